@@ -100,7 +100,7 @@ static struct world begin(const struct random_ask *ask, struct bytes *out)
 {
     struct world world = {.ask = ask,
                           .guest = ask->guest,
-                          .draws = {.seed = ask->seed, .kind = WORLD_KIND},
+                          .draws = {.seed = ask->seed, .kind = WORLD_KIND, .script = ask->script},
                           .out = out};
 
     ENSURE(ask->seed != 0 && ask->profile < PROFILES && ask->guest->worlds != NULL);
@@ -235,10 +235,18 @@ const struct random_maker *random_maker_of(const struct guest *guest)
 void random_write(const struct random_ask *ask, struct bytes *out)
 {
     const struct random_maker *maker = random_maker_of(ask->guest);
+    char room[80];
+    struct text words;
 
     ENSURE(maker != NULL);
     bytes_clear(out);
     maker->write(ask, out);
     random_take_words(ask, out);
-    (void)random_add_words("fuzz", "triggers=optional", out);
+    text_init(&words, room, sizeof(room));
+    text_str(&words, "triggers=optional");
+    if (ask->seeded) {
+        text_str(&words, " seeds=");
+        text_u64(&words, ask->seed);
+    }
+    (void)random_add_words("fuzz", room, out);
 }

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 
+struct draws_script;
 struct guest;
 
 struct random_ask {
@@ -28,6 +29,17 @@ struct random_ask {
     /* If `rounds` is not 0, the seed is the number of a schedule of twins for so many rounds, from
      * 1 to twins_count (twins_space.h). Only for random_any. */
     uint32_t first_round, rounds;
+    const struct draws_script *script; /* changes the world's random choices; or NULL */
+    bool seeded;                       /* write the seed into the world's `fuzz` line */
+};
+
+/* A feature that few worlds have. Guided search enables several of them in one world. */
+struct random_rarity {
+    uint64_t stream; /* the feature is enabled if choice `nth` of this stream is 0 */
+    uint32_t nth;
+    uint32_t weight;     /* how often to try it, relative to the others */
+    uint64_t kinds;      /* the kinds of faults that it enables, if any */
+    uint64_t details[2]; /* the streams that choose its variant; 0: none */
 };
 
 struct random_maker {
@@ -44,6 +56,8 @@ struct random_maker {
     /* The kinds that are behaviours of Byzantine nodes: the rows of the table of `sim fuzz`. Each
      * must work when all the others are omitted. With all of them omitted, no node is Byzantine. */
     uint64_t behaviours;
+    const struct random_rarity *rarities;
+    uint32_t rarity_count;
 };
 
 extern const struct random_maker random_any;

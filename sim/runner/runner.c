@@ -288,6 +288,7 @@ bool run_begin(struct run *run, const struct run_options *options, struct run_re
         return false;
     }
     run_claim_begin(run);
+    run_states_begin(run);
     start_all(run);
     run_fuzz_start(run);
     run_chains_start(run);

@@ -15,6 +15,7 @@
 #define RUN_LIMIT_US  120000000ull /* time limit for a file without a `run` line */
 #define RUN_SETTLE_US 1000000ull   /* real processes: time for messages in flight */
 #define RUN_NOOPS_MAX 64u
+#define RUN_STATES    32768u /* abstract states are hashed to so many numbers */
 
 /* The codes of the runner's own timeline lines; see docs/formats/run-recording.md. */
 #define RUN_CODE_FAULT     "sim.fault"
@@ -78,6 +79,8 @@ struct run_options {
     /* If not NULL, GUEST_PROCESS_MAX digests of what each process did: its trace events and the
      * fates of its operations, without their times and order. */
     uint64_t *conduct;
+    /* If not NULL, RUN_STATES flags that the run sets for the abstract states that it reaches. */
+    uint8_t *states;
 };
 
 enum run_result {

@@ -23,6 +23,7 @@ void run_put_value(struct text *values, const char *name, struct span value)
 
 void run_hit(struct run *run, uint32_t process, const char *fault)
 {
+    run_states_fault(run, process, fault);
     if (run->scenario->guest->fault != NULL && !sim_is_twin(run->sim, process)) {
         run->scenario->guest->fault(&run->face, process, fault);
     }

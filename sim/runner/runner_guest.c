@@ -274,6 +274,7 @@ void run_record_state(struct run *run, uint32_t process, uint32_t state)
     struct run_record *record = &run->record;
     uint64_t now = sim_now(run->sim);
 
+    run_states_change(run, process, state);
     if (run->options.viewer != NULL) {
         run->options.viewer->state(run->options.viewer->context, process, state);
     }

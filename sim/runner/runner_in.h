@@ -190,7 +190,8 @@ struct run {
     uint32_t bar_room, arrow_room, tick_room, cut_room;
     char why[256];
     char defect[200];
-    const struct scn_line *refused; /* the line that the guest refused when the world was built */
+    struct run_situation *situations; /* by process; NULL without options.states */
+    const struct scn_line *refused;   /* the line that the guest refused when the world was built */
 };
 
 /* ---- memory ---- */
@@ -457,6 +458,12 @@ bool run_wait_is_optional(const struct run *run, const struct run_chain *chain);
 uint32_t run_untriggered(const struct run *run);
 /* Length of the run; 0 if only the lines decide. */
 uint64_t run_length_us(const struct run *run);
+
+/* ---- abstract states: runner_states.c; each does nothing without options.states ---- */
+void run_states_begin(struct run *run);
+/* `state` is one of the guest's, SCN_STATE_DOWN or SCN_STATE_PAUSED. */
+void run_states_change(struct run *run, uint32_t process, uint32_t state);
+void run_states_fault(struct run *run, uint32_t process, const char *fault);
 
 /* ---- recording: runner_guest.c ---- */
 void run_record_state(struct run *run, uint32_t process, uint32_t state);

@@ -1,5 +1,6 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
+#include "base/array.h"
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "base/text.h"
@@ -518,7 +519,9 @@ static void choose_kinds(struct fuzz *fuzz)
 
 static struct fuzz fuzz_begin(const struct random_ask *ask, struct bytes *out)
 {
-    struct fuzz fuzz = {.ask = ask, .out = out, .draws = {.seed = ask->seed, .kind = FUZZ_KIND}};
+    struct fuzz fuzz = {.ask = ask,
+                        .out = out,
+                        .draws = {.seed = ask->seed, .kind = FUZZ_KIND, .script = ask->script}};
 
     ENSURE(ask->seed != 0 && ask->profile < ZK_FUZZ_PROFILES);
     choose_kinds(&fuzz);
@@ -557,6 +560,18 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
 
 static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL};
 
+/* The choices of rare_kinds, and that of fuzz_write_recipes. */
+static const struct random_rarity rarities[] = {
+    {11, 0, 12, 1ull << KIND_SETTINGS, {12}},
+    {11, 1, 5, 1ull << KIND_RARE_LOAD, {13, 16}},
+    {11, 2, 1, 1ull << KIND_ALONE, {14}},
+    {11, 3, 2, 1ull << KIND_DECAY, {15}},
+    {11, 4, 8, 1ull << KIND_CALM, {17}},
+    {11, 5, 1, 1ull << KIND_NAMES, {18}},
+    {11, 6, 1, 1ull << KIND_PLANNED, {100 + KIND_PLANNED}},
+    {7, 0, 1, 0, {7}},
+};
+
 const struct random_maker zk_fuzz = {
     .profiles = profile_names,
     .usual = ZK_FUZZ_ALL,
@@ -565,4 +580,6 @@ const struct random_maker zk_fuzz = {
     .write = write_world,
     .guards = guards,
     .behaviours = KINDS_BEHAVIOURS,
+    .rarities = rarities,
+    .rarity_count = ARRAY_COUNT(rarities),
 };
