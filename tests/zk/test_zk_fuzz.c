@@ -75,6 +75,25 @@ static bool has(struct worlds *worlds, const char *words)
     return found;
 }
 
+/* Without a purge, a low limit and large writes fill the simulator's memory with snapshots. */
+START_TEST(worlds_with_a_snapshot_size_limit_purge)
+{
+    struct worlds worlds;
+    uint32_t count = 0;
+
+    begin(&worlds);
+    for (uint64_t seed = 53060001; seed <= 53061000; seed++) {
+        write_world(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
+        if (has(&worlds, "snapSizeLimitInKb")) {
+            ck_assert_msg(has(&worlds, "autopurge.purgeInterval"), "seed %u", (unsigned)seed);
+            count++;
+        }
+    }
+    ck_assert_uint_gt(count, 0);
+    end(&worlds);
+}
+END_TEST
+
 START_TEST(profiles_have_their_faults_and_no_others)
 {
     static const struct {
@@ -252,6 +271,7 @@ Suite *suite_zk_fuzz(void)
 
     tcase_set_timeout(tcase, 300);
     tcase_add_test(tcase, every_world_is_a_good_file);
+    tcase_add_test(tcase, worlds_with_a_snapshot_size_limit_purge);
     tcase_add_test(tcase, profiles_have_their_faults_and_no_others);
     tcase_add_test(tcase, kinds_can_be_left_out);
     tcase_add_test(tcase, probes_have_names_and_are_reached);

@@ -13,6 +13,7 @@
 #define CUSTOM_QUORUMS 32u  /* not every majority is a quorum */
 #define FEW_AT_ONCE    64u  /* request limits: writes reach the disk one by one */
 #define COMPRESSES     128u /* compressed files, which cannot be searched for text */
+#define PURGES         256u /* so many snapshots that they exceed a world's memory unless purged */
 
 /* Lines of zoo.cfg, with placeholders as in fuzz_fill. */
 static const struct {
@@ -29,7 +30,7 @@ static const struct {
     {NEEDS_OBSERVER | NEEDS_MEMBERS, "observerMasterPort=2889"},
     {NEEDS_OBSERVER, "syncEnabled=false"},
     {0, "txnLogSizeLimitInKb=[1..64]"},
-    {0, "snapSizeLimitInKb=[1..200]"},
+    {PURGES, "snapSizeLimitInKb=[1..200]\\nautopurge.purgeInterval=3s"},
     {0, "preAllocSize=[1..64]"},
     {COMPRESSES, "snapshot.compression.method=gz"},
     {FEW_AT_ONCE, "globalOutstandingLimit=[1..30]"},
@@ -64,15 +65,18 @@ static const struct {
 };
 #define SETTINGS (sizeof(settings) / sizeof(settings[0]))
 
-static bool setting_fits(const struct fuzz *fuzz, uint32_t flags)
+/* `chosen` has the flags of the settings that the world already has. */
+static bool setting_fits(const struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
 {
+    uint32_t all = flags | chosen;
+
     return ((flags & NEEDS_ENSEMBLE) == 0 || fuzz->voters > 1) &&
            ((flags & NEEDS_OBSERVER) == 0 || fuzz->observers > 0) &&
            ((flags & NEEDS_THREE) == 0 || fuzz->voters == 3) &&
            ((flags & NEEDS_FIVE) == 0 || fuzz->voters == 5) &&
            ((flags & NEEDS_MEMBERS) == 0 || fuzz->joiners == 0) &&
            /* the data is searched for in the files, and only compressed ones may be left */
-           ((flags & COMPRESSES) == 0 || !fuzz->purges || !fuzz_has(fuzz, 1ull << KIND_ALONE));
+           ((all & COMPRESSES) == 0 || (all & PURGES) == 0 || !fuzz_has(fuzz, 1ull << KIND_ALONE));
 }
 
 /* The offset of the first `part` at or after `from`, or the length of the text. */
@@ -107,18 +111,20 @@ void fuzz_put_settings(struct fuzz *fuzz)
     struct draws outer = fuzz->draws;
     uint64_t count;
     uint64_t before = SETTINGS;
+    uint32_t chosen = fuzz->purges ? PURGES : 0;
 
     fuzz_stream(fuzz, 12);
     count = fuzz_between(fuzz, 1, 3);
     for (uint64_t i = 0; i < count; i++) {
         uint64_t row = fuzz_below(fuzz, SETTINGS);
 
-        if (row != before && setting_fits(fuzz, settings[row].flags) &&
+        if (row != before && setting_fits(fuzz, settings[row].flags, chosen) &&
             fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
             fuzz_put(fuzz, "\\n");
             fuzz_fill(fuzz, settings[row].words);
             fuzz->weighted = fuzz->weighted || (settings[row].flags & CUSTOM_QUORUMS) != 0;
             fuzz->few_at_once = fuzz->few_at_once || (settings[row].flags & FEW_AT_ONCE) != 0;
+            chosen |= settings[row].flags;
             before = row;
         }
     }
