@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BUMP_CHUNK_BYTES     65536u     /* size of the first chunk; each further one doubles */
-#define BUMP_CHUNK_BYTES_MAX (8u << 20) /* the size at which doubling stops */
+#define BUMP_CHUNK_BYTES 65536u /* size of the first chunk; each further one doubles */
+/* The size at which doubling stops. jemalloc returns blocks of 8 MiB or more to the kernel as soon
+ * as they are freed, so the next run would fault their pages in again. */
+#define BUMP_CHUNK_BYTES_MAX (4u << 20)
 #define BUMP_HUGE_BYTES      (2u << 20)
 #define BUMP_LIMIT_BYTES     (1ull << 30)
 #define BUMP_SPARE_BYTES_MAX (64u << 20) /* kept by bump_clear for reuse */

@@ -30,7 +30,7 @@
 /* How much resident memory a closed world may keep for the next one: for itself, and for each
  * process. */
 #define ARENA_KEEP_WORLD   (256ull << 20)
-#define ARENA_KEEP_PROCESS (8ull << 20)
+#define ARENA_KEEP_PROCESS (32ull << 20)
 
 /* Addresses that AddressSanitizer and MemorySanitizer leave free for applications. */
 static const uint64_t arena_bases[2] = {0x510000000000u, 0x530000010000u};
