@@ -218,6 +218,18 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     draws_put(out, "ms\n");
 }
 
+/* The template's lines for the time after the faults, with the choices of seed 1. */
+static void write_recovery(const struct scenario *scenario, struct bytes *out)
+{
+    struct draws draws = {.seed = 1, .kind = WORLD_KIND};
+
+    for (const char *const *line = scenario->guest->worlds; *line != NULL; line++) {
+        if (is_late(*line)) {
+            (void)random_line(&draws, *line, 0, out);
+        }
+    }
+}
+
 const struct random_maker random_any = {
     .profiles = random_profile_names,
     .usual = PROFILE_ALL,
@@ -225,6 +237,7 @@ const struct random_maker random_any = {
     .kinds_of = kinds_of,
     .write = write_world,
     .behaviours = KINDS_LIES,
+    .write_recovery = write_recovery,
 };
 
 const struct random_maker *random_maker_of(const struct guest *guest)

@@ -15,6 +15,7 @@
 
 struct draws_script;
 struct guest;
+struct scenario;
 
 struct random_ask {
     const struct guest *guest;
@@ -58,6 +59,9 @@ struct random_maker {
     uint64_t behaviours;
     const struct random_rarity *rarities;
     uint32_t rarity_count;
+    /* Append the lines that test whether the cluster of `scenario`, which was not generated, has
+     * recovered after all faults were healed. May be NULL, and may append nothing. */
+    void (*write_recovery)(const struct scenario *scenario, struct bytes *out);
 };
 
 extern const struct random_maker random_any;
@@ -67,6 +71,8 @@ const struct random_maker *random_maker_of(const struct guest *guest);
 /* True if an `except` or `also` line of the guest's template has a word that means nothing there.
  * `why` then gets a sentence about the first one. */
 bool random_template_doubt(const struct guest *guest, struct text *why);
+/* True if an `except` line of the guest's template excludes the kind of fault with this name. */
+bool random_is_excepted(const struct guest *guest, const char *kind);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */
 uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have

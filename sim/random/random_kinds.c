@@ -136,6 +136,18 @@ static uint64_t excepted(const struct guest *guest)
     return kinds | ((kinds & BIT(CUT)) != 0 ? BIT(ROUND_CUT) : 0);
 }
 
+bool random_is_excepted(const struct guest *guest, const char *kind)
+{
+    uint64_t kinds = random_maker_of(guest) == &random_any ? excepted(guest) : 0;
+
+    for (uint32_t i = 0; i < KIND_COUNT; i++) {
+        if (strcmp(random_kind_names[i], kind) == 0) {
+            return (kinds >> i & 1) != 0;
+        }
+    }
+    return false;
+}
+
 /* The kinds that can occur in a world of this guest and profile. */
 static uint64_t possible(const struct random_ask *ask)
 {

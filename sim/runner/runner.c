@@ -143,7 +143,7 @@ uint32_t run_stuck_line(const struct run *run)
         if (chain->wait == CHAIN_EVENT || chain->wait == CHAIN_CONDITION) {
             const struct scn_line *line = &run->scenario->lines[run->steps[chain->next]];
 
-            if (line->kind != SCN_WITHIN && !run_wait_is_optional(run, chain)) {
+            if (line->kind != SCN_WITHIN && !line->optional && !run_wait_is_optional(run, chain)) {
                 return line->number;
             }
         }
@@ -266,6 +266,7 @@ void run_reset(struct run *run, const struct run_options *options)
 
 static void report_lists(struct run *run, struct run_report *report)
 {
+    report->ending = run->ending;
     report->verdicts = run->verdicts;
     report->verdict_count = run->verdict_count;
     report->noops = run->noops;

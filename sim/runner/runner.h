@@ -185,6 +185,13 @@ enum run_harm {
     RUN_HARM_DEFECT,   /* an assertion, or the check guest->sturdy */
 };
 
+/* What became of the line `at end by TIME`. */
+struct run_ending {
+    bool begun;
+    bool forced; /* by its time: some lines above it had not completed */
+    uint64_t at_us;
+};
+
 struct run_report {
     enum run_result result;
     bool inverted;    /* a canary: it failed as it must */
@@ -216,6 +223,7 @@ struct run_report {
      * after these, and `finding` is the worst one unless something else has stopped it. */
     const struct sim_finding *violations;
     uint32_t violation_count;
+    struct run_ending ending;
 };
 
 /* The reported cause of a failed run: the check that failed, or else the first expectation that
@@ -277,6 +285,13 @@ void run_words(struct run *run, const struct sim_event *event, struct text *text
 struct run_image *run_save(const struct run *run);
 void run_load(struct run *run, const struct run_image *image);
 void run_image_drop(struct run_image *image); /* NULL is allowed */
+
+/* A counter that grows whenever a timed line completes, acts, or matches an event. */
+uint64_t run_activity(const struct run *run);
+/* True if the event of this `on`, `before` or `whenever` line has occurred in the last run. */
+bool run_has_fired(const struct run *run, uint32_t line_index);
+/* True if the guest has turned off one of its checks in the last run. */
+bool run_has_check_off(const struct run *run);
 
 /* The processes of the last run, for reports that outlive the world. */
 uint32_t run_process_count(const struct run *run);

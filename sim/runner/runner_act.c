@@ -616,6 +616,7 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
         return;
     }
     run->acting = line->number;
+    run->activity++;
     run_workload_acts(run, action);
     if (action->fault != NULL) {
         run->last_fault = line;

@@ -67,6 +67,7 @@ void run_chains_make(struct run *run)
             continue;
         }
         if (run->chain_count == 0 || (line->kind == SCN_AT && !line->relative)) {
+            run->ending_chain = line->ending ? run->chain_count : run->ending_chain;
             run->chains[run->chain_count++] =
                 (struct run_chain){.first = run->step_count, .next = run->step_count};
         }
@@ -141,6 +142,14 @@ static void verdict_hold(struct run *run, struct run_verdict *verdict)
 
 /* ---- chains ---- */
 
+/* The condition of a `within` line has not come true. With `await`, that is no failure. */
+static void give_up(struct run *run, uint32_t line_index, const struct text *why)
+{
+    if (run->scenario->lines[line_index].kind == SCN_WITHIN) {
+        run_fail(run, &run->verdicts[run->verdict_of[line_index]], span_make(why->at, why->len));
+    }
+}
+
 static void chain_timer(struct sim *sim, void *context, uint64_t argument)
 {
     struct run *run = context;
@@ -161,7 +170,7 @@ static void chain_timer(struct sim *sim, void *context, uint64_t argument)
 
         text_init(&why, room, sizeof(room));
         if (run_ask(run, line, &process, &why) != GUEST_HOLDS) {
-            run_fail(run, &run->verdicts[run->verdict_of[line_index]], span_make(why.at, why.len));
+            give_up(run, line_index, &why);
             chain->base_us = sim_now(run->sim);
             chain->next++;
         }
@@ -222,8 +231,8 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
         run_actions(run, line_index, &where);
         return true;
     }
-    if (truth == GUEST_VIOLATED && line->kind == SCN_WITHIN) {
-        run_fail(run, &run->verdicts[run->verdict_of[line_index]], span_make(why.at, why.len));
+    if (truth == GUEST_VIOLATED && (line->kind == SCN_WITHIN || line->optional)) {
+        give_up(run, line_index, &why);
         chain->wait = CHAIN_READY;
         chain->base_us = sim_now(run->sim);
         chain->next++;
@@ -241,7 +250,8 @@ static void every_timer(struct sim *sim, void *context, uint64_t argument)
     struct run_where where = {.self = SIM_NONE, .peer = SIM_NONE};
 
     (void)argument;
-    if (run->over || (line->until_us > 0 && sim_now(sim) > line->until_us)) {
+    if (run->over || every->line_index < run->stopped_above ||
+        (line->until_us > 0 && sim_now(sim) > line->until_us)) {
         return;
     }
     where.round = ++every->round;
@@ -261,6 +271,21 @@ static void every_start(struct run *run, uint32_t line_index)
         .run = run, .line_index = line_index, .due_us = sim_now(run->sim), .next = run->everies};
     run->everies = every;
     sim_schedule(run->sim, every->due_us, every_timer, every, 0);
+}
+
+/* Begin a `when` or `within` line; true when the chain can continue. */
+static bool chain_wait(struct run *run, uint32_t chain_index, uint32_t line_index)
+{
+    const struct scn_line *line = &run->scenario->lines[line_index];
+
+    run_wait_begin(run, chain_index);
+    if (chain_condition(run, &run->chains[chain_index], line_index)) {
+        return true;
+    }
+    if (line->kind == SCN_WITHIN || line->optional) {
+        chain_schedule(run, chain_index, sim_now(run->sim) + line->time_us);
+    }
+    return false;
 }
 
 /* Run the next line of a chain; true when the chain can continue. */
@@ -284,10 +309,13 @@ static bool chain_step(struct run *run, uint32_t chain_index)
     switch (line->kind) {
     case SCN_AT:
         due = line->relative ? chain->base_us + line->time_us : line->time_us;
-        if (due > now) {
+        if (due > now && !(line->ending && run_ending_is_due(run, chain_index))) {
             chain->wait = CHAIN_TIME;
             chain_schedule(run, chain_index, due);
             return false;
+        }
+        if (line->ending) {
+            run_ending_begin(run, chain_index);
         }
         run_actions(run, line_index, &nowhere);
         break;
@@ -295,15 +323,9 @@ static bool chain_step(struct run *run, uint32_t chain_index)
         if (run->verdicts[run->verdict_of[line_index]].mark != RUN_FAILED) {
             run->verdicts[run->verdict_of[line_index]].mark = RUN_OPEN;
         }
-        run_wait_begin(run, chain_index);
-        if (chain_condition(run, chain, line_index)) {
-            return true;
-        }
-        chain_schedule(run, chain_index, now + line->time_us);
-        return false;
+        return chain_wait(run, chain_index, line_index);
     case SCN_WHEN:
-        run_wait_begin(run, chain_index);
-        return chain_condition(run, chain, line_index);
+        return chain_wait(run, chain_index, line_index);
     case SCN_ON:
         chain->wait = CHAIN_EVENT;
         run_trap_arm(run, line_index, chain_index);
@@ -329,6 +351,11 @@ static void chain_end(struct run *run, struct run_chain *chain)
 {
     chain->wait = CHAIN_DONE;
     run->done_count++;
+    if (run->ending_chain > 0 && !run->ending.begun &&
+        run->chains[run->ending_chain].wait == CHAIN_TIME &&
+        run_ending_is_due(run, run->ending_chain)) {
+        chain_schedule(run, run->ending_chain, sim_now(run->sim));
+    }
     if (run->done_count == run->chain_count && run_length_us(run) == 0) {
         sim_stop(run->sim);
     }
@@ -339,6 +366,7 @@ static void chain_go(struct run *run, uint32_t chain_index)
     struct run_chain *chain = &run->chains[chain_index];
 
     while (chain->wait == CHAIN_READY && !run->over) {
+        run->activity++;
         run_each_continue(run, chain);
         if (chain->next == chain->last) {
             chain_end(run, chain);

@@ -122,6 +122,10 @@ struct run {
     uint32_t step_count;
     struct run_chain *chains;
     uint32_t chain_count, done_count;
+    uint32_t ending_chain;  /* of the `at end` line; 0 if it has no sequence to wait for */
+    uint32_t stopped_above; /* index of that line, once it has begun; else 0 */
+    struct run_ending ending;
+    uint64_t activity; /* see run_activity */
     uint32_t *waiting; /* chains that wait for a condition, in ascending order */
     uint32_t waiting_count;
     uint32_t *sometimes; /* `sometimes` lines, as indexes in `verdicts` */
@@ -334,6 +338,12 @@ void run_finish_verdicts(struct run *run);
 /* The actions of a line: its own, then the indented ones. */
 void run_actions(struct run *run, uint32_t line_index, const struct run_where *where);
 void run_fail(struct run *run, struct run_verdict *verdict, struct span why);
+
+/* ---- `at end`: runner_ending.c ---- */
+/* True if the chain begins with `at end`, and all chains above it are done. */
+bool run_ending_is_due(const struct run *run, uint32_t chain);
+/* Stop the lines above this chain. */
+void run_ending_begin(struct run *run, uint32_t chain);
 
 /* ---- `for each`: runner_each.c ---- */
 /* Enter the block at which the chain stands; false if the chain cannot continue. */

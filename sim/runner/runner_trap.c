@@ -355,6 +355,7 @@ static enum sim_verdict traps_ask(struct run *run, const struct sim_event *event
             continue;
         }
         trap->left--;
+        run->activity++;
         if (trap->left == 0) {
             verdict = sim_stronger(verdict, fire(run, trap, event));
         }

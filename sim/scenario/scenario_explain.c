@@ -623,20 +623,33 @@ static void put_every(struct explain *explain, const struct scn_line *line)
     put(explain, ": ");
 }
 
+/* When an `at` line runs, or how long a line waits for its condition. */
+static void put_start(struct explain *explain, const struct scn_line *line)
+{
+    if (line->kind == SCN_WHEN && !line->optional) {
+        put(explain, "wait until ");
+    } else if (line->kind == SCN_WHEN) {
+        put(explain, "wait at most ");
+        put_time(explain, line->time_us);
+        put(explain, " until ");
+    } else if (line->ending) {
+        put(explain, "when all lines above have completed, or at the latest ");
+        put_time(explain, line->time_us);
+        put(explain, " after the start, stop those lines; then: ");
+    } else if (line->time_us == 0) {
+        put(explain, line->relative ? "immediately after the previous line: " : "at the start: ");
+    } else {
+        put_time(explain, line->time_us);
+        put(explain, line->relative ? " after the previous line: " : " after the start: ");
+    }
+}
+
 static void put_timed(struct explain *explain, const struct scn_line *line)
 {
     switch (line->kind) {
     case SCN_AT:
-        if (line->time_us == 0) {
-            put(explain,
-                line->relative ? "immediately after the previous line: " : "at the start: ");
-        } else {
-            put_time(explain, line->time_us);
-            put(explain, line->relative ? " after the previous line: " : " after the start: ");
-        }
-        break;
     case SCN_WHEN:
-        put(explain, "wait until ");
+        put_start(explain, line);
         break;
     case SCN_ON:
         put(explain, line->pattern->before ? "wait for this event, and act before it takes effect: "

@@ -151,11 +151,30 @@ static bool action_or_nothing(struct scn_parse *parse)
     return parse->line->action != NULL && scn_parse_action(parse, parse->line->action);
 }
 
+/* `at end by TIME` */
+static bool parse_ending(struct scn_parse *parse)
+{
+    for (const struct scn_line *line = parse->scenario->lines; line < parse->line; line++) {
+        if (line->ending) {
+            return scn_wrong(parse, 1, "a file can have only one line that begins with ",
+                             span_text("at end"));
+        }
+    }
+    parse->line->ending = true;
+    if (!scn_take_word(parse, "by")) {
+        return scn_expected(parse, "`by` and the latest time, as in `at end by 30s`", NULL);
+    }
+    return scn_parse_time(parse, &parse->line->time_us) && action_or_nothing(parse);
+}
+
 static bool parse_at(struct scn_parse *parse)
 {
     struct scn_token *token = (struct scn_token *)(uintptr_t)scn_peek(parse);
     int64_t value;
 
+    if (scn_take_word(parse, "end")) {
+        return parse_ending(parse);
+    }
     if (token != NULL && token->kind == SCN_WORD && token->text.len > 0 &&
         token->text.at[0] == '+') {
         parse->line->relative = true;
@@ -208,12 +227,23 @@ static bool parse_every(struct scn_parse *parse)
     return action_or_nothing(parse);
 }
 
+static bool parse_when(struct scn_parse *parse)
+{
+    return scn_parse_condition(parse, &parse->line->condition) &&
+           scn_parse_as(parse, SCN_NAME_BOUND, &parse->line->as) && scn_line_end(parse);
+}
+
 static bool parse_expect(struct scn_parse *parse)
 {
     struct scn_line *line = parse->line;
 
     if (line->kind == SCN_WITHIN && !scn_parse_time(parse, &line->time_us)) {
         return false;
+    }
+    if (line->kind == SCN_WITHIN && scn_take_word(parse, "await")) {
+        line->kind = SCN_WHEN;
+        line->optional = true;
+        return parse_when(parse);
     }
     if (!scn_take_word(parse, "expect")) {
         struct scn_near near;
@@ -287,8 +317,7 @@ bool scn_parse_body(struct scn_parse *parse)
     case SCN_AT:
         return parse_at(parse);
     case SCN_WHEN:
-        return scn_parse_condition(parse, &line->condition) &&
-               scn_parse_as(parse, SCN_NAME_BOUND, &line->as) && scn_line_end(parse);
+        return parse_when(parse);
     case SCN_ON:
     case SCN_WHENEVER:
         return parse_on(parse);

@@ -123,7 +123,7 @@ struct span scn_words(struct scn_parse *parse, uint32_t from, uint32_t to)
 static uint32_t head_tokens(const struct scn_line *line)
 {
     uint32_t count = line->kind == SCN_AT || line->kind == SCN_WITHIN || line->kind == SCN_EVERY ||
-                             line->kind == SCN_EACH
+                             line->kind == SCN_EACH || (line->kind == SCN_WHEN && line->optional)
                          ? 2
                          : 1;
 

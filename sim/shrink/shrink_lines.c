@@ -58,7 +58,8 @@ bool shrink_is_mending(struct span line)
 {
     static const char *const words[] = {"heal", "repair", "start", "resume", "restart", NULL};
 
-    return has_word(line, words);
+    /* `at end` keeps the faults above it from following the repairs. */
+    return has_word(line, words) || (line.len > 7 && memcmp(line.at, "at end ", 7) == 0);
 }
 
 /* Length of the block that begins at `at`: a line and its indented actions. */

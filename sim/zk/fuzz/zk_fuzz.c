@@ -579,6 +579,7 @@ const struct random_maker zk_fuzz = {
     .kinds_of = kinds_of,
     .write = write_world,
     .guards = guards,
+    .write_recovery = fuzz_write_recovery,
     .behaviours = KINDS_BEHAVIOURS,
     .rarities = rarities,
     .rarity_count = ARRAY_COUNT(rarities),

@@ -1,6 +1,7 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include "base/text.h"
+#include "sim/scenario/scenario.h"
 
 /* - the end of a random world: faults stop, or just enough servers are repaired. Those servers must
  * then serve requests. */
@@ -177,5 +178,46 @@ void fuzz_write_end(struct fuzz *fuzz)
     fuzz_print(fuzz, "\nat +#ms end\nrun       400s\n", idle_ms);
     if (!may_halt(fuzz)) {
         fuzz_put(fuzz, "never     expect halted\n");
+    }
+}
+
+/* ---- the same expectations for a scenario that was not generated ---- */
+
+/* True if the membership can differ from the servers of the cluster. */
+static bool changes_members(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_action *action = scenario->lines[i].action;
+
+        if (action != NULL && action->verb != NULL && strcmp(action->verb->name, "reconfig") == 0) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < scenario->guest->option_count; i++) {
+        if (strcmp(scenario->guest->options[i].name, "joiners") == 0) {
+            return scenario->cluster_args[i].number > 0;
+        }
+    }
+    return false;
+}
+
+/* If the membership changes, a client may know only servers that have left, so none writes. */
+void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out)
+{
+    bool has_clients = false;
+
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        has_clients = has_clients || scenario->lines[i].kind == SCN_CLIENT;
+    }
+    draws_put(out, "within 90s expect leader ready\n");
+    if (changes_members(scenario)) {
+        draws_put(out, "within 90s expect converged {leader, followers}\n");
+        return;
+    }
+    draws_put(out, "within 90s expect converged all\n");
+    if (has_clients) {
+        draws_put(out, "at +0s    clients create /recovered -s as Recovered\n"
+                       "within 60s expect Recovered is over\n"
+                       "within 30s expect converged all\n");
     }
 }

@@ -184,6 +184,8 @@ void fuzz_write_planned_rounds(struct fuzz *fuzz);
 void fuzz_write_joiners(struct fuzz *fuzz);
 void fuzz_write_faults(struct fuzz *fuzz);
 void fuzz_write_end(struct fuzz *fuzz);
+/* See random_maker.write_recovery. */
+void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out);
 /* If the server refuses to start with its files, it gets an empty disk. */
 void fuzz_put_refusal(struct fuzz *fuzz, uint64_t server);
 /* Does a disk that ignored fsync keep some of that data after a power loss? Then its files may be
