@@ -9,7 +9,7 @@ set(made ${PROJECT_BINARY_DIR})
 # These folders contain everything that a client needs.
 file(GLOB whole CONFIGURE_DEPENDS ${root}/client/*.c)
 file(GLOB parts CONFIGURE_DEPENDS ${root}/protocol/client/*.c ${root}/protocol/recipes/*.c ${root}/protocol/wire/*.c
-     ${root}/tree/*.c ${root}/base/*.c)
+     ${root}/protocol/sasl/*.c ${root}/tree/*.c ${root}/base/*.c ${root}/base/codec/kerberos_message.c)
 add_library(terrarium_client STATIC EXCLUDE_FROM_ALL ${whole})
 add_library(terrarium_parts STATIC EXCLUDE_FROM_ALL ${parts})
 foreach(target terrarium_client terrarium_parts)

@@ -177,7 +177,8 @@ static size_t find_secret(struct span text)
 static bool is_secret(struct span key, struct span value)
 {
     size_t end = find_secret(value);
-    bool hidden = find_secret(key) > 0;
+    bool hidden =
+        find_secret(key) > 0 || (key.len >= 14 && has_word_at(key, key.len - 14, CONFIG_JAAS_KEY));
 
     for (size_t at = 0; end > 0 && at < value.len && !hidden; at++) {
         hidden = strchr("=:# \t", value.at[at]) != NULL;

@@ -274,8 +274,7 @@ static enum err config_take_table(struct config_parser *parser, struct span key,
     return config_take_tls(parser, key, taken);
 }
 
-/* A key as the tables have it: "zookeeper.snapCount" is snapCount. */
-static struct span config_plain_key(struct span key)
+struct span config_plain_key(struct span key)
 {
     static const char prefix[] = "zookeeper.";
     size_t len = sizeof(prefix) - 1;
@@ -292,7 +291,7 @@ static enum err config_take_pair(struct config_parser *parser)
     bool taken;
     enum err err;
 
-    if (parser->properties.value.len > CONFIG_VALUE_MAX) {
+    if (parser->properties.value.len > CONFIG_VALUE_MAX && !span_is(key, CONFIG_JAAS_KEY)) {
         parser->properties.value = config_nothing();
         return config_refuse(parser, ERR_LONG, "is longer than 8192 bytes");
     }
@@ -348,6 +347,9 @@ static enum err config_parse_all(struct config_parser *parser)
     config_resolve(config);
     err = config_check_pairs(config, parser->error);
     if (err == ERR_OK) {
+        err = config_sasl_read(config, parser->error);
+    }
+    if (err == ERR_OK) {
         err = config_check_membership(config, parser->error);
     }
     if (err == ERR_OK && config->own_id >= 0 && config->has_membership) {
@@ -383,7 +385,7 @@ static enum err config_parse_plain(struct config *config, struct mem *mem, struc
     struct config_parser parser = {.config = &made, .error = error};
     enum err err;
 
-    if (text.len > CONFIG_TEXT_MAX) {
+    if (text.len > CONFIG_TEXT_MAX && text.len - config_jaas_size(mem, text) > CONFIG_TEXT_MAX) {
         return config_complain(error, ERR_LONG, "", "the file is longer than 65536 bytes");
     }
     made.text = mem_get(mem, made.text_size);
@@ -433,6 +435,7 @@ void config_drop(struct config *config)
     if (config == NULL || config->mem == NULL) {
         return;
     }
+    config_sasl_drop(config);
     membership_drop(&config->membership);
     mem_put(config->mem, config->others, config->other_count * sizeof(*config->others));
     mem_put(config->mem, config->text, config->text_size);

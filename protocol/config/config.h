@@ -10,6 +10,7 @@
 #define PROTOCOL_CONFIG_CONFIG_H
 
 #include "protocol/config/quorum.h"
+#include "protocol/sasl/jaas.h"
 
 #define CONFIG_SNAP_COUNT 100000 /* at this default, large trees are saved less often: store.h */
 
@@ -176,33 +177,39 @@
     X(keep_clients, "terrarium.keepClients", true)
 
 /* X(field, "key", "default") */
-#define CONFIG_TEXT_MAP(X)                                                           \
-    X(data_dir, "dataDir", "")                                                       \
-    X(log_dir, "dataLogDir", "") /* resolved: dataDir */                             \
-    X(client_address, "clientPortAddress", "")                                       \
-    X(secure_client_address, "secureClientPortAddress", "")                          \
-    X(dynamic_file, "dynamicConfigFile", "")                                         \
-    X(config_file, "terrarium.configFile", "zoo.cfg") /* the path of this file */    \
-    X(oracle_path, "oraclePath", "")                                                 \
-    X(four_letter_words, "4lw.commands.whitelist", "srvr")                           \
-    X(snapshot_compression, "snapshot.compression.method", "")                       \
-    X(sasl_learner_context, "quorum.auth.learner.saslLoginContext", "QuorumLearner") \
-    X(sasl_server_context, "quorum.auth.server.saslLoginContext", "QuorumServer")    \
-    X(sasl_principal, "quorum.auth.kerberos.servicePrincipal", "zkquorum/localhost") \
-    X(super_digest, "DigestAuthenticationProvider.superDigest", "")                  \
-    X(digest_algorithm, "DigestAuthenticationProvider.digestAlg", "SHA1")            \
-    X(x509_super_user, "X509AuthenticationProvider.superUser", "")                   \
-    X(super_user, "superUser", "")                                                   \
-    X(enforced_auth_schemes, "enforce.auth.schemes", "")                             \
-    X(ensemble_auth_name, "ensembleAuthName", "")                                    \
-    X(tls_auth_provider, "ssl.authProvider", "")                                     \
-    X(let_any_sasl_user, "letAnySaslUserDoX", "")                                    \
-    X(audit_file, "terrarium.auditFile", "")                                         \
-    X(audit_class, "audit.impl.class", "")                                           \
-    X(admin_address, "admin.serverAddress", "0.0.0.0")                               \
-    X(admin_url, "admin.commandURL", "/commands")                                    \
-    X(admin_remote, "terrarium.adminRemote", "") /* commands for remote callers */   \
-    X(metrics_class, "metricsProvider.className", "")                                \
+#define CONFIG_TEXT_MAP(X)                                                                     \
+    X(data_dir, "dataDir", "")                                                                 \
+    X(log_dir, "dataLogDir", "") /* resolved: dataDir */                                       \
+    X(client_address, "clientPortAddress", "")                                                 \
+    X(secure_client_address, "secureClientPortAddress", "")                                    \
+    X(dynamic_file, "dynamicConfigFile", "")                                                   \
+    X(config_file, "terrarium.configFile", "zoo.cfg") /* the path of this file */              \
+    X(oracle_path, "oraclePath", "")                                                           \
+    X(four_letter_words, "4lw.commands.whitelist", "srvr")                                     \
+    X(snapshot_compression, "snapshot.compression.method", "")                                 \
+    X(sasl_learner_context, "quorum.auth.learner.saslLoginContext", "QuorumLearner")           \
+    X(sasl_server_context, "quorum.auth.server.saslLoginContext", "QuorumServer")              \
+    X(sasl_principal, "quorum.auth.kerberos.servicePrincipal", "zkquorum/localhost")           \
+    X(sasl_client_port_context, "sasl.serverconfig", "Server")                                 \
+    X(jaas_file, "java.security.auth.login.config", "") /* read by the driver */               \
+    X(jaas_text, "terrarium.jaas", "")                  /* the content of that file; secret */ \
+    X(krb5_file, "java.security.krb5.conf", "")                                                \
+    X(name_rules, "security.auth_to_local", "DEFAULT")                                         \
+    X(super_password, "SASLAuthenticationProvider.superPassword", "")                          \
+    X(super_digest, "DigestAuthenticationProvider.superDigest", "")                            \
+    X(digest_algorithm, "DigestAuthenticationProvider.digestAlg", "SHA1")                      \
+    X(x509_super_user, "X509AuthenticationProvider.superUser", "")                             \
+    X(super_user, "superUser", "")                                                             \
+    X(enforced_auth_schemes, "enforce.auth.schemes", "")                                       \
+    X(ensemble_auth_name, "ensembleAuthName", "")                                              \
+    X(tls_auth_provider, "ssl.authProvider", "")                                               \
+    X(let_any_sasl_user, "letAnySaslUserDoX", "")                                              \
+    X(audit_file, "terrarium.auditFile", "")                                                   \
+    X(audit_class, "audit.impl.class", "")                                                     \
+    X(admin_address, "admin.serverAddress", "0.0.0.0")                                         \
+    X(admin_url, "admin.commandURL", "/commands")                                              \
+    X(admin_remote, "terrarium.adminRemote", "") /* commands for remote callers */             \
+    X(metrics_class, "metricsProvider.className", "")                                          \
     X(metrics_host, "metricsProvider.httpHost", "0.0.0.0")
 
 /* Decimal fractions between 0 and 1, as parts per million. A value above 1 selects the default, and
@@ -244,7 +251,19 @@ struct config_tls {
     bool host_written;    /* a key says explicitly whether host names are checked */
 };
 
-#define CONFIG_TEXT_MAX  65536u /* bytes of a whole zoo.cfg */
+/* The sections of the JAAS text that this server uses; mechanism SASL_NONE for the others. */
+struct config_sasl {
+    struct jaas *jaas;                      /* NULL if there is no text */
+    struct sasl_credentials server;         /* accepts clients: sasl.serverconfig */
+    struct sasl_credentials quorum_server;  /* accepts servers, with quorum.auth.enableSasl */
+    struct sasl_credentials quorum_learner; /* dials, with quorum.auth.learnerRequireSasl */
+    struct sasl_rules *rules;               /* security.auth_to_local; NULL without `server` */
+    int64_t relogin_ms;                     /* kerberos.minReLoginTimeMs */
+    struct sasl_user *users; /* backing storage of server.users, if superPassword changes one */
+};
+
+#define CONFIG_JAAS_KEY  "terrarium.jaas"
+#define CONFIG_TEXT_MAX  65536u /* bytes of a whole zoo.cfg, without terrarium.jaas */
 #define CONFIG_KEYS_MAX  1024u  /* pairs kept as text */
 #define CONFIG_VALUE_MAX 8192u  /* bytes of one value */
 
@@ -288,6 +307,7 @@ struct config {
     struct config_pair *others;
     uint8_t *text; /* backing storage of the spans */
     size_t text_size;
+    struct config_sasl sasl;
 };
 
 /* Parse a zoo.cfg and check what can be checked without knowing the machine.
@@ -326,6 +346,8 @@ void config_secure_address(const struct config *config, const struct member *own
 struct span config_other(const struct config *config, const char *key);
 /* Whether a key authProvider.N names this class, of whatever package. */
 bool config_has_provider(const struct config *config, const char *name);
+/* Is `name` the value of superUser, or of a key superUser.ANYTHING? */
+bool config_is_super_user(const struct config *config, struct span name);
 /* Are snapshots compressed with gzip? Also true when Snappy is configured: Terrarium only reads
  * Snappy, and the purpose of that setting is small files. */
 bool config_packs_snapshots(const struct config *config);

@@ -27,6 +27,14 @@ enum err config_read_interval(struct config_parser *parser, int64_t *ms);
 bool config_is_word(struct span value, const char *word);
 /* A copy that lives as long as the configuration. */
 struct span config_keep(struct config_parser *parser, struct span span);
+/* A key as the tables have it: "zookeeper.snapCount" is snapCount. */
+struct span config_plain_key(struct span key);
+
+/* config_sasl.c: fill and free config->sasl. */
+enum err config_sasl_read(struct config *config, struct config_error *error);
+void config_sasl_drop(struct config *config);
+/* The bytes of `text` that the last pair with CONFIG_JAAS_KEY takes. */
+size_t config_jaas_size(struct mem *mem, struct span text);
 
 /* config_tls.c: the keys after "ssl." and "ssl.quorum.". */
 void config_tls_defaults(struct config *config);
