@@ -36,6 +36,7 @@ endif()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(flags)
 include(libraries)
+include(kerberos)
 
 # Defines a library from the .c files directly inside the given folders. Folder names may be glob patterns.
 function(terrarium_library name)
@@ -77,10 +78,14 @@ terrarium_library(protocol protocol protocol/*)
 terrarium_library(sim sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe
                   sim/history sim/service)
 terrarium_library(simzk sim/zk sim/zk/*)
-terrarium_library(live live live/*)
+terrarium_library(live live live/disk live/http live/loop live/net live/os live/tls)
+terrarium_library(kerberos ${kerberos_folders})
+target_include_directories(kerberos SYSTEM PRIVATE ${kerberos_includes})
+target_compile_options(kerberos PRIVATE -fPIC) # it is part of the client library, and refers to dlopen
+target_link_libraries(kerberos PUBLIC base Threads::Threads ${CMAKE_DL_LIBS})
 terrarium_library(client client)
 foreach(pair "tree;base" "protocol;tree" "sim;base" "simzk;sim" "simzk;protocol" "live;base" "live;terrarium_libs_live"
-        "client;protocol" "client;Threads::Threads")
+        "live;kerberos" "client;protocol" "client;kerberos" "client;Threads::Threads")
   list(GET pair 0 user)
   list(GET pair 1 used)
   get_target_property(kind ${user} TYPE)

@@ -96,6 +96,16 @@ zk_properties() { # PREFIXES FLAGS
     set +f
 }
 
+# Prints the Java properties in FLAGS that SASL needs: the JAAS file, krb5.conf, and those that the JAAS file uses as ${NAME}.
+zk_sasl_properties() { # FLAGS
+    local file names=
+    file=$(zk_properties 'java\.security\.auth\.login\.config' "$1" | tail -n 1 | sed -E 's/^[^=]*=+(file:)?//')
+    if [ -f "$file" ] && [ -r "$file" ]; then
+        names=$(grep -aoE '\$\{[A-Za-z0-9_.-]+\}' "$file" | sed -E 's/\./\\./g; s/^..(.*).$/|\1=/' | tr -d '\n')
+    fi
+    zk_properties '' "$1" | grep -E "^(java\.security\.(auth\.login\.config=|krb5\.)$names)"
+}
+
 # --- the client port: clientPort, then this server's server.N line, then secureClientPort ---
 
 zk_find_port() { # sets address, port, secure

@@ -1,7 +1,7 @@
 # The installed client library: a static archive that includes the protocol client, its headers, and the files for pkg-config
 # and find_package.
 include(archive)
-terrarium_add_archive(${CMAKE_BINARY_DIR}/libterrarium.a client protocol tree base)
+terrarium_add_archive(${CMAKE_BINARY_DIR}/libterrarium.a client kerberos protocol tree base)
 
 configure_file(terrarium.pc.in ${CMAKE_CURRENT_BINARY_DIR}/terrarium.pc @ONLY)
 install(FILES ${CMAKE_BINARY_DIR}/libterrarium.a DESTINATION lib)

@@ -1,17 +1,20 @@
 # Builds Terrarium as part of another project (FetchContent, add_subdirectory). It defines only the two targets that
 # find_package provides: terrarium::terrarium (the client library) and terrarium::sim (the simulator). Each is built only if
-# something links it. The only dependency is the xxHash header.
+# something links it. The only required dependency is the xxHash header.
 find_package(Threads REQUIRED)
 include(${CMAKE_CURRENT_LIST_DIR}/archive.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/kerberos.cmake)
 set(root ${PROJECT_SOURCE_DIR})
 set(made ${PROJECT_BINARY_DIR})
 
 # These folders contain everything that a client needs.
 file(GLOB whole CONFIGURE_DEPENDS ${root}/client/*.c)
+list(TRANSFORM kerberos_folders REPLACE "(.+)" "${root}/\\1/*.c" OUTPUT_VARIABLE kerberos_patterns)
 file(GLOB parts CONFIGURE_DEPENDS ${root}/protocol/client/*.c ${root}/protocol/recipes/*.c ${root}/protocol/wire/*.c
-     ${root}/protocol/sasl/*.c ${root}/tree/*.c ${root}/base/*.c ${root}/base/codec/kerberos_message.c)
+     ${root}/protocol/sasl/*.c ${root}/tree/*.c ${root}/base/*.c ${root}/base/codec/kerberos_message.c ${kerberos_patterns})
 add_library(terrarium_client STATIC EXCLUDE_FROM_ALL ${whole})
 add_library(terrarium_parts STATIC EXCLUDE_FROM_ALL ${parts})
+target_include_directories(terrarium_parts SYSTEM PRIVATE ${kerberos_includes})
 foreach(target terrarium_client terrarium_parts)
   target_include_directories(${target} PRIVATE ${root} ${root}/client)
   # Do not apply the enclosing project's warning and optimisation flags to Terrarium's code.

@@ -21,6 +21,7 @@
 #define LIVE_LINGER_MS  3000u /* time limit for flushing a closed connection */
 #define LIVE_FILES_KEPT 64u   /* file descriptors reserved for uses other than connections */
 
+struct kerberos;
 struct net_tls;
 
 struct live {
@@ -68,8 +69,10 @@ struct live {
     uint64_t refused_count;     /* refused at the connection limit since the last log line */
     uint64_t refused_at_ms;     /* time of that line */
     struct tls_context *tls[LIVE_KEYS_COUNT];
-    struct bytes plain;   /* decrypted bytes of one read */
-    struct net_tls *keys; /* net_tls.c */
+    struct bytes plain;        /* decrypted bytes of one read */
+    struct net_tls *keys;      /* net_tls.c */
+    struct kerberos *kerberos; /* NULL until the first GSSAPI login */
+    uv_poll_t logins;          /* its responses */
     uint64_t stop_by_ms;
     bool stepping, halted;
     bool stop_signalled; /* a stop signal has arrived */

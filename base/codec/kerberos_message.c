@@ -7,6 +7,7 @@ void kerberos_request_post(struct fx *fx, const struct kerberos_request *request
     bytes_init(&out, fx->mem);
     bytes_u64(&out, request->tag);
     bytes_bool(&out, request->initiate);
+    bytes_bool(&out, request->urgent);
     bytes_bool(&out, request->canonicalize);
     bytes_buffer(&out, request->identity.principal);
     bytes_buffer(&out, request->identity.keytab);
@@ -57,6 +58,7 @@ bool kerberos_request_read(struct span datagram, struct kerberos_request *reques
     reader_init(&reader, datagram, READER_MAX_WHOLE);
     read.tag = reader_u64(&reader);
     read.initiate = reader_bool(&reader);
+    read.urgent = reader_bool(&reader);
     read.canonicalize = reader_bool(&reader);
     read.identity.principal = reader_buffer(&reader, NULL);
     read.identity.keytab = reader_buffer(&reader, NULL);

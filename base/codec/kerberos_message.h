@@ -35,6 +35,7 @@ struct kerberos_identity {
 struct kerberos_request {
     uint64_t tag; /* returned in the response; never use one for two logins */
     bool initiate;
+    bool urgent;       /* a login between servers, which must not wait behind those of clients */
     bool canonicalize; /* initiators: replace the host in `target` with its canonical DNS name */
     struct kerberos_identity identity;
     struct span target; /* initiators: the acceptor, as service/host or service/host@REALM */

@@ -177,6 +177,7 @@ static bool live_do(struct live *live, const struct effect *effect)
         live_take_answer(live, effect);
         return true;
     case FX_POST:
+        live_login_post(live, effect);
         return true;
     }
     UNREACHABLE();
@@ -473,6 +474,7 @@ static void live_shut(struct live *live)
     }
     net_stop(live);
     names_close(live);
+    live_login_close(live);
     disk_stop(&live->disk);
     live_unlock(live);
     net_tls_stop(live);

@@ -28,4 +28,9 @@ void live_unlock(struct live *live);
  * returns false. */
 bool live_boot(struct live *live);
 
+/* ---- login.c ---- */
+/* FX_POST. Only the Kerberos service receives datagrams. */
+void live_login_post(struct live *live, const struct effect *effect);
+void live_login_close(struct live *live);
+
 #endif

@@ -10,6 +10,7 @@ enum sasl_status sasl_gssapi_step(struct sasl_login *login, struct span token, s
     const struct kerberos_request request = {
         .tag = options->tag,
         .initiate = options->role == SASL_INITIATOR,
+        .urgent = options->port == SASL_QUORUM_PORT,
         .canonicalize = options->canonicalize,
         .identity = {.principal = own->principal,
                      .keytab = own->keytab,
