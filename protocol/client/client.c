@@ -25,6 +25,7 @@ static void *client_make(struct mem *mem, struct span config)
 static void client_boot(struct client *client, struct fx *fx, uint64_t seed)
 {
     rand_init(&client->rand, seed);
+    client->login.seed = seed;
     client_shuffle_hosts(client);
     if (!client->config.start_by_ask) {
         client_open_session(client, fx);
@@ -62,7 +63,8 @@ static void client_received(struct client *client, struct fx *fx, struct span in
 
 static bool client_is_linked(const struct client *client)
 {
-    return client->phase == CLIENT_PHASE_GREETING || client->phase == CLIENT_PHASE_CONNECTED;
+    return client->phase == CLIENT_PHASE_GREETING || client->phase == CLIENT_PHASE_LOGGING_IN ||
+           client->phase == CLIENT_PHASE_CONNECTED;
 }
 
 static void client_handle(struct client *client, const struct input *in, struct fx *fx)
@@ -98,10 +100,12 @@ static void client_handle(struct client *client, const struct input *in, struct 
     case IN_ASK:
         client_asked(client, fx, in->ask.tag, in->ask.span);
         return;
+    case IN_POST:
+        client_login_resume(client, in, fx);
+        return;
     case IN_WAKE:
     case IN_LISTENING:
     case IN_DRAINED:
-    case IN_POST:
     case IN_DONE:
     case IN_DATA:
         return;
@@ -113,8 +117,12 @@ static void client_run_timers(struct client *client, struct fx *fx)
 {
     uint64_t now_us = client->now_us;
 
+    if (client->login.exchange != NULL && now_us >= client->deadline_us) {
+        client_login_time_out(client, fx);
+    }
     switch (client->phase) {
     case CLIENT_PHASE_IDLE:
+    case CLIENT_PHASE_LOGGING_IN: /* no pings: a server that requires a login would refuse them */
         return;
     case CLIENT_PHASE_WAITING:
         if (now_us >= client->deadline_us) {
@@ -148,9 +156,11 @@ static void client_set_wake(const struct client *client, struct fx *fx)
     case CLIENT_PHASE_WAITING:
     case CLIENT_PHASE_DIALING:
     case CLIENT_PHASE_GREETING:
+    case CLIENT_PHASE_LOGGING_IN:
         fx_wake(fx, client->deadline_us);
         return;
     case CLIENT_PHASE_CONNECTED:
+        fx_wake(fx, client->login.exchange != NULL ? client->deadline_us : WAKE_NEVER);
         fx_wake(fx, client->last_heard_us + client->read_us);
         fx_wake(fx, client->last_sent_us + client->ping_us);
         fx_wake(fx, client->seek_at_us);
@@ -207,6 +217,7 @@ uint64_t client_get_pending(const void *self)
     const struct client *client = self;
     uint64_t count = ring_count(&client->ops) + (client->open_waiting ? 1 : 0);
 
+    count += client->login.waiting ? 1 : 0;
     for (uint64_t i = 0; i < ring_count(&client->pings); i++) {
         const struct client_ping *ping = ring_at(&client->pings, i);
 

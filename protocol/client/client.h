@@ -9,7 +9,8 @@
  * trace events EVENT. While connected, ops are sent at once; else they wait, in order. Replies must
  * come in the order of the requests, or the connection is closed. When a connection is lost, the
  * result of unanswered ops is UNKNOWN, and the client reconnects to the next server with the same
- * session: it first sends its auth packets, then its watches (setWatches2).
+ * session: it first logs in with SASL if it has credentials (client_login.h), then sends its auth
+ * packets, then its watches (setWatches2).
  *
  * Times, as in Apache's client: a server has timeout / number of hosts to answer the dial, and as
  * long again to answer the greeting; silence for 2/3 of the negotiated timeout breaks the
@@ -27,6 +28,7 @@
  *   readonly=no | yes           accept read-only servers
  *   xid=1                       first xid, unsigned; from any other, xids wrap to negative
  *   queue=10000                 ops that may wait or be in flight
+ *   login=...                   SASL credentials, as client_login_word writes them
  *
  * Source: Apache ClientCnxn, ClientCnxnSocketNIO, StaticHostProvider, ZKWatchManager;
  * docs/formats/wire.md. */

@@ -28,7 +28,7 @@ enum err client_ask_decode(struct span ask, struct wire_request *request)
     }
     op = (int32_t)peek_u32(ask.at);
     ask = span_make(ask.at + 4, ask.len - 4);
-    if (op == CLIENT_OP_OPEN) {
+    if (op == CLIENT_OP_OPEN || op == CLIENT_OP_LOGIN) { /* credentials stay out of all texts */
         *request = (struct wire_request){.type = op};
         return ERR_OK;
     }

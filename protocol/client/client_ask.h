@@ -27,6 +27,7 @@ enum client_op {
     CLIENT_OP_HOSTS = -1003, /* from now on the servers are those of `path` = "s1:2181,s4", as after
                                 a reconfiguration. Reconnects at once unless the present server is
                                 one of them. BADARGUMENTS: no list of hosts, or one with a chroot */
+    CLIENT_OP_LOGIN = -1004, /* log in with SASL: see client_ask_login in client_login.h */
 };
 
 /* Write an ask: any wire_request, or the client's own ops with their `path`. */

@@ -175,6 +175,9 @@ static enum err client_config_word(struct client_config *config, struct mem *mem
     if (span_is(key, "hosts")) {
         return client_config_connect(config, mem, value);
     }
+    if (span_is(key, "login")) {
+        return client_credentials_keep_hex(&config->credentials, mem, value);
+    }
     if (span_is(key, "timeout")) {
         return client_config_number(value, CLIENT_TIMEOUT_MAX_MS, &config->timeout_ms);
     }

@@ -31,6 +31,20 @@ static void client_digest_watches(const struct client *client, struct digest *ou
     }
 }
 
+static void client_digest_login(const struct client *client, struct digest *out)
+{
+    const struct client_credentials *credentials = &client->config.credentials;
+
+    if (credentials->record != NULL) {
+        digest_span(out, span_make(credentials->record, credentials->len));
+        digest_u64(out, client->login.exchange != NULL);
+        digest_u64(out, client->login.replaced.record != NULL);
+        digest_u64(out, client->login.accepts);
+        digest_u64(out, client->login.waiting);
+        digest_u64(out, client->held_back);
+    }
+}
+
 /* Deadlines relative to now; a deadline that has passed counts as now. */
 static void client_digest_deadlines(const struct client *client, uint64_t now_us,
                                     struct digest *out)
@@ -41,6 +55,7 @@ static void client_digest_deadlines(const struct client *client, uint64_t now_us
     case CLIENT_PHASE_WAITING:
     case CLIENT_PHASE_DIALING:
     case CLIENT_PHASE_GREETING:
+    case CLIENT_PHASE_LOGGING_IN:
         digest_u64(out, client->deadline_us > now_us ? client->deadline_us - now_us : 0);
         return;
     case CLIENT_PHASE_CONNECTED:
@@ -80,6 +95,7 @@ void client_digest(const void *self, uint64_t now_us, struct digest *out)
         digest_span(out, span_make(client->auths[i].record, client->auths[i].len));
         digest_u64(out, client->auths[i].waiting);
     }
+    client_digest_login(client, out);
     client_digest_ops(client, out);
     client_digest_watches(client, out);
     client_digest_deadlines(client, now_us, out);

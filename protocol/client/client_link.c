@@ -105,15 +105,25 @@ static bool client_send_watches(struct client *client, struct fx *fx,
     return true;
 }
 
+/* Give a new connection the identities and watches of the session. */
+static void client_restore(struct client *client, struct fx *fx)
+{
+    struct client_watch_cursor cursor = {0};
+
+    client->held_back = false;
+    client_send_auths(client, fx);
+    while (client_send_watches(client, fx, &cursor)) {
+    }
+}
+
 void client_greet(struct client *client, struct fx *fx)
 {
     uint64_t share_us = (uint64_t)client->config.timeout_ms * 1000 / client->config.host_count;
-    struct client_watch_cursor cursor = {0};
     struct bytes *out = fx_out(fx);
     size_t mark = wire_frame_begin(out);
 
     if (client->config.renumber) {
-        client->last_xid = 0; /* client_next_xid begins again */
+        client->last_xid = 0; /* client_take_xid begins again */
     }
     /* Other servers do not know the session of a read-only server. */
     wire_connect_encode(
@@ -132,8 +142,9 @@ void client_greet(struct client *client, struct fx *fx)
     client->deadline_us = client->now_us + share_us + 1;
     client->last_sent_us = client->now_us;
     client->last_heard_us = client->now_us;
-    client_send_auths(client, fx);
-    while (client_send_watches(client, fx, &cursor)) {
+    client->held_back = client_login_is_wanted(client);
+    if (!client->held_back) {
+        client_restore(client, fx);
     }
 }
 
@@ -166,6 +177,21 @@ void client_connected(struct client *client, struct fx *fx, struct span frame)
     client->read_us = timeout_us * 2 / 3;
     client->ping_us = client->read_us / 2 < PING_MAX_US ? client->read_us / 2 : PING_MAX_US;
     client->ping_us = client->ping_us > PING_MIN_US ? client->ping_us : PING_MIN_US;
+    if (client_login_is_wanted(client)) {
+        client->phase = CLIENT_PHASE_LOGGING_IN;
+        client_login_begin(client, fx);
+    } else {
+        client_ready(client, fx);
+    }
+}
+
+void client_ready(struct client *client, struct fx *fx)
+{
+    if (client->held_back) {
+        client_restore(client, fx);
+    } else {
+        client_send_auths(client, fx);
+    }
     client->attempts = 0;
     client->phase = CLIENT_PHASE_CONNECTED;
     client_seek_begin(client);
@@ -210,6 +236,7 @@ void client_lost(struct client *client, struct fx *fx, bool close)
     }
     client->conn = 0;
     client_seek_end(client, fx);
+    client_login_stop(client);
     /* closeSession is the last op of a session, so it is sent exactly when all ops are sent. */
     close_was_sent = client->closing && client->sent_count == ring_count(&client->ops);
     client_lose_sent(client, fx);
@@ -256,6 +283,7 @@ void client_end_session(struct client *client, struct fx *fx, enum client_state 
         client->conn = 0;
     }
     client_seek_end(client, fx);
+    client_login_stop(client);
     client->phase = CLIENT_PHASE_IDLE;
     client_trace_state(client, fx, state);
     client_lose_sent(client, fx);
@@ -274,6 +302,7 @@ void client_end_session(struct client *client, struct fx *fx, enum client_state 
                            wire_empty());
     }
     client_fail_auths(client, fx, code);
+    client_login_answer(client, fx, code);
     client_watches_drop(&client->watches);
     client->closing = false;
     client->session = 0;

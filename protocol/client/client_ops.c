@@ -148,8 +148,17 @@ static void client_ask_auth(struct client *client, struct fx *fx, uint64_t tag, 
     }
     memcpy(auth->record, record.at, record.len);
     client->auth_count++;
-    if (client->phase == CLIENT_PHASE_GREETING || client->phase == CLIENT_PHASE_CONNECTED) {
+    if ((client->phase == CLIENT_PHASE_GREETING && !client->held_back) || client_may_send(client)) {
         client_send_auths(client, fx);
+    }
+}
+
+static void client_ask_sasl(struct client *client, struct fx *fx, uint64_t tag, struct span record)
+{
+    int32_t code = client_login_asked(client, fx, tag, record);
+
+    if (code != ZK_OK) {
+        client_refuse(fx, tag, CLIENT_OP_LOGIN, code);
     }
 }
 
@@ -207,19 +216,19 @@ static bool client_keep(struct client *client, struct client_call *op, struct sp
 }
 
 /* Negative xids, which occur only with `xid=`, skip the values reserved for special packets. */
-static int32_t client_next_xid(const struct client *client)
+int32_t client_take_xid(struct client *client)
 {
     uint32_t first = client->config.first_xid;
     int32_t xid = (int32_t)(client->last_xid == 0 ? first : (uint32_t)client->last_xid + 1u);
 
-    return xid > 0 || (first > 1 && xid < XID_SET_WATCHES) ? xid : 1;
+    client->last_xid = xid > 0 || (first > 1 && xid < XID_SET_WATCHES) ? xid : 1;
+    return client->last_xid;
 }
 
 static void client_send_op(struct client *client, struct fx *fx, struct client_call *op,
                            struct span record)
 {
-    client->last_xid = client_next_xid(client);
-    op->xid = client->last_xid;
+    op->xid = client_take_xid(client);
     client->sent_count++;
     fx_trace(fx, TRACE_SENT, op->tag, (uint64_t)op->xid, (uint64_t)client->session, wire_empty());
     client_send(client, fx, (struct wire_request_header){.xid = op->xid, .type = op->op}, record);
@@ -257,7 +266,7 @@ static bool client_push_op(struct client *client, struct fx *fx, uint64_t tag,
     path = client_chroot_add(client, request->path);
     op->path_len = keep_path ? (uint32_t)path.len : 0;
     kept = !client->scratch.failed && !client->scratch_list.failed;
-    if (kept && client->phase != CLIENT_PHASE_CONNECTED) {
+    if (kept && !client_may_send(client)) {
         op->path_at = 4; /* after its length */
         kept = client_keep(client, op, record);
     } else if (kept && keep_path) {
@@ -267,7 +276,7 @@ static bool client_push_op(struct client *client, struct fx *fx, uint64_t tag,
         ring_pop_back(&client->ops);
         return false;
     }
-    if (client->phase == CLIENT_PHASE_CONNECTED) {
+    if (client_may_send(client)) {
         client_send_op(client, fx, op, record);
     }
     return true;
@@ -313,6 +322,9 @@ void client_asked(struct client *client, struct fx *fx, uint64_t tag, struct spa
         return;
     case CLIENT_OP_HOSTS:
         client_ask_hosts(client, fx, tag, request.path);
+        return;
+    case CLIENT_OP_LOGIN:
+        client_ask_sasl(client, fx, tag, record);
         return;
     case OP_AUTH:
         client_ask_auth(client, fx, tag, record);
@@ -507,7 +519,9 @@ void client_replied(struct client *client, struct fx *fx, struct span frame)
             client->set_watches -= fine ? 1 : 0;
             break;
         default:
-            fine = client_op_replied(client, fx, &header, frame);
+            fine = client->login.xid != 0 && header.xid == client->login.xid
+                       ? client_login_replied(client, fx, header.err, frame)
+                       : client_op_replied(client, fx, &header, frame);
             break;
         }
     }

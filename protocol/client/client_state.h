@@ -6,14 +6,16 @@
 #include "base/ring.h"
 #include "protocol/client/client.h"
 #include "protocol/client/client_ask.h"
+#include "protocol/client/client_login.h"
 #include "protocol/client/client_watch.h"
 
 enum client_phase {
     CLIENT_PHASE_IDLE,    /* no session wanted: before start, expired, closed */
     CLIENT_PHASE_WAITING, /* for the next attempt */
     CLIENT_PHASE_DIALING,
-    CLIENT_PHASE_GREETING, /* connect request, auth and watches are sent */
+    CLIENT_PHASE_GREETING, /* the connect request is sent */
     CLIENT_PHASE_CONNECTED,
+    CLIENT_PHASE_LOGGING_IN, /* between GREETING and CONNECTED, if there are credentials */
 };
 
 #define CLIENT_HOST_BYTES     272u
@@ -25,7 +27,15 @@ struct client_host {
     uint32_t len;
 };
 
+/* A copy of a login; its spans point into `record`. All zero: none. */
+struct client_credentials {
+    struct client_login login;
+    uint8_t *record;
+    size_t len;
+};
+
 struct client_config {
+    struct client_credentials credentials;
     struct client_host *hosts;
     uint32_t host_count;
     uint8_t *chroot; /* without '/' at the end; NULL for none */
@@ -60,6 +70,18 @@ struct client_auth {
     uint8_t *record;
 };
 
+struct client_sasl {
+    struct sasl_login *exchange;         /* the login in progress; NULL: none */
+    struct sasl_credentials credentials; /* of that login */
+    struct client_credentials replaced;  /* their memory, if an ask has replaced them since */
+    uint64_t seed, serial;
+    int32_t xid;  /* of the token that has no reply yet; 0: none */
+    bool accepts; /* this side is done, and a reply without an error completes the login */
+    bool waiting; /* CLIENT_OP_LOGIN with `tag` is not answered */
+    uint64_t tag;
+    char failure[768];
+};
+
 struct client {
     struct mem *mem;
     struct client_config config;
@@ -85,7 +107,7 @@ struct client {
     uint32_t last_conn;
     uint32_t host;        /* index of the current or last one */
     uint32_t attempts;    /* that failed since the last success */
-    uint64_t deadline_us; /* of WAITING, DIALING, GREETING */
+    uint64_t deadline_us; /* of WAITING, DIALING, GREETING, or a login */
     uint64_t read_us;     /* read timeout, after which the connection counts as lost */
     uint64_t ping_us;     /* a ping is sent after this long without sending */
     uint64_t last_sent_us;
@@ -96,6 +118,8 @@ struct client {
     uint64_t seek_at_us;   /* when to probe the next host, or give up on this one */
     uint64_t seek_wait_us; /* before the next one */
 
+    struct client_sasl login;
+    bool held_back;       /* auth packets and watches wait for the login of this connection */
     uint32_t set_watches; /* replies that are still to come */
 
     struct ring ops;     /* struct client_call, in order of submission */
@@ -111,6 +135,12 @@ struct client {
     struct bytes scratch; /* records with rewritten paths */
     struct bytes scratch_list;
 };
+
+/* May ops be sent now? */
+static inline bool client_may_send(const struct client *client)
+{
+    return client->phase == CLIENT_PHASE_CONNECTED && client->login.exchange == NULL;
+}
 
 /* client_config.c: read the configuration text. ERR_FORMAT, ERR_RANGE, ERR_UNKNOWN (a word),
  * ERR_LONG, ERR_MEMORY. */
@@ -137,6 +167,8 @@ void client_dial(struct client *client, struct fx *fx);
 uint32_t client_next_conn(struct client *client);
 void client_greet(struct client *client, struct fx *fx);
 void client_connected(struct client *client, struct fx *fx, struct span frame);
+/* The connection has a session and, if wanted, a login: report that, and send what has waited. */
+void client_ready(struct client *client, struct fx *fx);
 /* The connection is lost, or must be closed (`close`). The outcome of sent ops is UNKNOWN. Waits
  * and reconnects. */
 void client_lost(struct client *client, struct fx *fx, bool close);
@@ -144,6 +176,29 @@ void client_lost(struct client *client, struct fx *fx, bool close);
 void client_end_session(struct client *client, struct fx *fx, enum client_state state,
                         int32_t code);
 void client_trace_state(struct client *client, struct fx *fx, enum client_state state);
+
+/* client_credentials.c: replace *kept with the login in a record. Nothing changes on an error:
+ * ERR_FORMAT, ERR_LONG, ERR_MEMORY. */
+enum err client_credentials_keep(struct client_credentials *kept, struct mem *mem,
+                                 struct span record);
+enum err client_credentials_keep_hex(struct client_credentials *kept, struct mem *mem,
+                                     struct span hex);
+void client_credentials_drop(struct client_credentials *kept, struct mem *mem);
+
+/* client_login.c */
+bool client_login_is_wanted(const struct client *client);
+void client_login_begin(struct client *client, struct fx *fx);
+/* The reply with the xid of the last token. Returns false if it is malformed. */
+bool client_login_replied(struct client *client, struct fx *fx, int32_t code, struct span record);
+/* A datagram, which may be the driver's response to a GSSAPI step. */
+void client_login_resume(struct client *client, const struct input *in, struct fx *fx);
+void client_login_time_out(struct client *client, struct fx *fx);
+/* Abandon the login in progress, if there is one. */
+void client_login_stop(struct client *client);
+/* Take CLIENT_OP_LOGIN. Returns ZK_OK, or the code with which the caller must refuse it. */
+int32_t client_login_asked(struct client *client, struct fx *fx, uint64_t tag, struct span record);
+/* Answer that ask, if it is waiting. */
+void client_login_answer(struct client *client, struct fx *fx, int32_t code);
 
 /* client_seek.c: while the present server is read-only. */
 void client_seek_begin(struct client *client);
@@ -163,6 +218,7 @@ void client_replied(struct client *client, struct fx *fx, struct span frame);
 void client_send_ping(struct client *client, struct fx *fx);
 void client_send_auths(struct client *client, struct fx *fx);
 void client_send_waiting(struct client *client, struct fx *fx);
+int32_t client_take_xid(struct client *client);
 /* A frame of a request header and a record. */
 void client_send(struct client *client, struct fx *fx, struct wire_request_header header,
                  struct span record);

@@ -10,6 +10,8 @@ static const char *client_op_name(int32_t op)
         return "move";
     case CLIENT_OP_HOSTS:
         return "hosts";
+    case CLIENT_OP_LOGIN:
+        return "login";
     default:
         return zk_op_name(op);
     }
