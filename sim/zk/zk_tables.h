@@ -6,7 +6,7 @@
 #include "sim/guest.h"
 
 /* zk_words.c */
-#define ZK_RECORDS      55u
+#define ZK_RECORDS      56u
 #define ZK_TRACE_EVENTS ((uint32_t)TRACE_COUNT - 1u)
 extern const struct guest_record zk_records[];
 extern const char *const zk_record_colours[];

@@ -256,6 +256,28 @@ START_TEST(test_garbage)
 }
 END_TEST
 
+static void put_quorum_auth(int32_t status, struct span token)
+{
+    bytes_u64(&stream, WIRE_AUTH_MAGIC);
+    bytes_i32(&stream, status);
+    wire_put_buffer(&stream, token);
+}
+
+START_TEST(test_logins_between_servers)
+{
+    const char *wanted = "QUORUMAUTH status=0\nQUORUMAUTH status=1\nQUORUMAUTH status=-1\n";
+
+    codec_begin();
+    put_quorum_auth(0, span_text("a challenge"));
+    put_quorum_auth(1, wire_empty());
+    put_quorum_auth(-1, wire_null());
+
+    expect_records(&zk_codec_quorum, true, wanted);
+    expect_records(&zk_codec_election, false, wanted);
+    codec_end();
+}
+END_TEST
+
 Suite *suite_zk_codec(void)
 {
     Suite *suite = suite_create("zk_codec");
@@ -266,6 +288,7 @@ Suite *suite_zk_codec(void)
     tcase_add_test(tcase, test_votes);
     tcase_add_test(tcase, test_learner_packets);
     tcase_add_test(tcase, test_leader_packets);
+    tcase_add_test(tcase, test_logins_between_servers);
     tcase_add_test(tcase, test_garbage);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -1,6 +1,8 @@
-/* zk_codec_election.c - records of the election port: HELLO of the dialer, then NOTIFICATION. */
+/* zk_codec_election.c - records of the election port: HELLO of the dialer, QUORUMAUTH if the
+ * servers log in, then NOTIFICATION. */
 #include "protocol/store/history.h"
 #include "protocol/wire/wire_vote.h"
+#include "sim/zk/codec/zk_words.h"
 #include "sim/zk/zookeeper.h"
 
 struct election_flow {
@@ -58,6 +60,9 @@ static size_t election_cut(void *state, bool from_dialer, struct span input,
     struct election_flow *flow = state;
     size_t used;
 
+    if (zk_is_quorum_auth(input)) {
+        return zk_cut_quorum_auth(input, record);
+    }
     if (!from_dialer || flow->greeted) {
         return cut_vote(input, record);
     }

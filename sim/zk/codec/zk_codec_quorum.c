@@ -3,6 +3,7 @@
  * the rest is one unknown record. This affects only names in the trace, not the delivery.) */
 #include "protocol/store/history.h"
 #include "protocol/wire/wire_quorum.h"
+#include "sim/zk/codec/zk_words.h"
 #include "sim/zk/zookeeper.h"
 #include "tree/txn.h"
 
@@ -161,6 +162,28 @@ static void put_fields(struct sim_record *record, const struct wire_packet *pack
     }
 }
 
+size_t zk_cut_quorum_auth(struct span input, struct sim_record *record)
+{
+    const size_t header = 16; /* magic, status, length of the token */
+    int32_t status;
+    int32_t len;
+
+    if (input.len < header) {
+        return 0;
+    }
+    status = (int32_t)peek_u32(input.at + 8);
+    len = (int32_t)peek_u32(input.at + 12);
+    len = len < 0 ? 0 : len; /* a null token */
+    if ((size_t)len > input.len - header) {
+        return 0;
+    }
+    record->name = "QUORUMAUTH";
+    record->key = 65 + ((uint64_t)(uint32_t)status << 8);
+    record->essential = true;
+    put(record, "status", status);
+    return header + (size_t)len;
+}
+
 static size_t quorum_cut(void *state, bool from_dialer, struct span input,
                          struct sim_record *record)
 {
@@ -170,6 +193,9 @@ static size_t quorum_cut(void *state, bool from_dialer, struct span input,
 
     if (flow->streaming) {
         return cut_stream(flow, input, record);
+    }
+    if (zk_is_quorum_auth(input)) {
+        return zk_cut_quorum_auth(input, record);
     }
     if (wire_packet_next(input, INT32_MAX, &packet, &used) != ERR_OK) {
         return 0;

@@ -134,6 +134,7 @@ static const struct guest_field epoch_fields[] = {FIELD("epoch", 4, 4)};
 static const struct guest_field ackepoch_fields[] = {FIELD("current", 16, 4), FIELD("zxid", 4, 8),
                                                      FIELD("epoch", 4, 4), FIELD("counter", 8, 4),
                                                      PACKET_TYPE};
+static const struct guest_field quorum_auth_fields[] = {FIELD("status", 8, 4)};
 static const struct guest_field hello_fields[] = {
     {.name = "sid", .process = true, .at = 8, .bytes = 8}};
 static const struct guest_field vote_fields[] = {
@@ -186,6 +187,8 @@ const struct guest_record zk_records[] = {
     RECORD("NOTIFICATION", vote_fields),
     /* quorum port, between Terrarium servers */
     {"CONFIRM", NULL, 0},
+    /* both ports between servers, with quorum SASL */
+    RECORD("QUORUMAUTH", quorum_auth_fields),
 };
 /* Records with the same purpose share a colour. */
 const char *const zk_record_colours[] = {
@@ -197,7 +200,7 @@ const char *const zk_record_colours[] = {
     "REPLY EVENT",
     "FOLLOWERINFO OBSERVERINFO LEADERINFO ACKEPOCH DIFF TRUNC SNAP SNAPSHOT NEWLEADER UPTODATE",
     "CONNECT CONNECTED",
-    "PING PONG HELLO REVALIDATE CONFIRM",
+    "PING PONG HELLO REVALIDATE CONFIRM QUORUMAUTH",
     NULL};
 _Static_assert(ARRAY_COUNT(zk_records) == ZK_RECORDS, "zk_tables.h knows how many");
 
