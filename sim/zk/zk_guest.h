@@ -12,6 +12,7 @@
  *   zk_faulty.c       losses and risks in runs with Byzantine servers; blame and rejoins
  *   zk_budgets.c      the memory budgets of servers
  *   zk_watches.c      watches and their events
+ *   zk_identity*.c    SASL logins, and the permissions of requests
  *   zk_quota.c        the servers' quota counters
  *   zk_judge.c        compares responses with a model of the committed transactions
  *   zk_record.c       records the client history, on request
@@ -61,6 +62,9 @@ enum zk_option {
     ZK_OPTION_SNAPCOUNT,
     ZK_OPTION_COMMITLOG,
     ZK_OPTION_CONFIG,
+    ZK_OPTION_USERS,
+    ZK_OPTION_QUORUM_LOGIN,
+    ZK_OPTION_JAAS,
     ZK_OPTIONS
 };
 enum zk_client_option {
@@ -75,6 +79,7 @@ enum zk_client_option {
     ZK_CLIENT_SEED,
     ZK_CLIENT_VERIFY,
     ZK_CLIENT_CHECKS,
+    ZK_CLIENT_LOGIN,
     ZK_CLIENT_OPTIONS
 };
 
@@ -190,7 +195,9 @@ enum zk_lane {
       "with Byzantine servers, every quorum includes a server that has each committed "            \
       "transaction on disk")                                                                       \
     X(ONE_HISTORY, "one-history",                                                                  \
-      "with Byzantine servers, all leaders continue one committed history")
+      "with Byzantine servers, all leaders continue one committed history")                        \
+    X(IDENTITY, "identity",                                                                        \
+      "a request runs under exactly the SASL identities that its connection has proved")
 
 enum zk_check {
 #define X(name, text, help) ZK_CHECK_##name,
@@ -336,6 +343,13 @@ struct zk_session {
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
 };
 
+/* What the check `identity` knows about a request that was sent (zk_identity.h). */
+struct zk_ask_login {
+    uint32_t connection; /* index in zk_identity.proved; 0: unknown */
+    uint32_t confirmed;  /* set of users */
+    bool names_user;     /* an ACL in the request has an entry of the scheme sasl */
+};
+
 /* A client's request and its response. */
 #define ZK_OPS_BLOCK 64u
 struct zk_ask {
@@ -363,6 +377,7 @@ struct zk_ask {
     int64_t by;           /* recipes: the number in the request */
     int64_t number;       /* recipes: the number in the response (fence, list, sum) */
     struct span element;  /* REGISTER: name; ENQUEUE: data */
+    struct zk_ask_login login;
 };
 
 struct zk_run {
@@ -408,6 +423,7 @@ struct zk_run {
     bool record_dropped;       /* a `drop` line has removed a record from a connection */
     struct zk_offer *offers;   /* zk_offers.c */
     uint32_t offer_count, offer_room;
+    struct zk_identity *identity; /* zk_identity.h; NULL without users= */
 };
 
 /* ---- helpers: zk_run.c ---- */

@@ -123,6 +123,9 @@ static const char *why_off(const struct zk_run *zk, enum zk_check check)
     if (zk->forked && check != ZK_CHECK_HISTORY_KEPT) {
         return "after allow-fork or configure, only history-kept runs";
     }
+    if (check == ZK_CHECK_IDENTITY && zk->identity == NULL) {
+        return "it needs users= in the cluster line";
+    }
     return NULL;
 }
 

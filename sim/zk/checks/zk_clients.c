@@ -2,6 +2,7 @@
 #include "protocol/admin/admin.h"
 #include "protocol/connections/connections.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/report/zk_report.h"
@@ -216,7 +217,8 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
         zk_has_faulty_link(zk, client->process, client->server) ||
         may_be_taken_over(zk, client, settled_us) || asked_too_much(zk, client) ||
         zk_service_outgrown(zk, client) || zk_planned_disconnects(zk, client) ||
-        expired_by_fault(zk, client)) {
+        expired_by_fault(zk, client) ||
+        (zk->identity != NULL && zk_identity_is_refused(zk, client))) {
         return;
     }
     text_begin(zk, &text, room, client);

@@ -6,6 +6,7 @@
 #include "sim/zk/zk_judge.h"
 
 #include "base/hash.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_report.h"
 #include "tree/tree.h"
 
@@ -59,6 +60,9 @@ static void judge_commit(struct zk_run *zk, const struct zk_txn *known)
         return;
     }
     zk_record_txn(zk, &txn);
+    if (zk->identity != NULL) {
+        zk_identity_commit(zk, &txn, &commit, op);
+    }
     zk_oracle_commit(&zk->judge.oracle, &commit, op == NULL ? NULL : op->call);
 }
 
@@ -211,6 +215,9 @@ void zk_judge_answer(struct zk_run *zk, const struct zk_ask *op, const struct cl
     op->call->session = op->session;
     found = zk_parts_of_answer(&zk->judge.parts, answer, op->call);
     if (found != NULL && !zk->judge.blind) {
+        if (zk->identity != NULL) {
+            zk_identity_answer(zk, op, answer->zxid, found);
+        }
         zk_oracle_answer(&zk->judge.oracle, op->call, answer->zxid, found);
     }
 }

@@ -1,6 +1,7 @@
 /* zk_watches.c - compares the watches that clients have set with the events that they get. */
 #include "base/hash.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/zk_multi.h"
 
@@ -149,7 +150,8 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (armed == NULL || !shows_unreported_change(armed, op) || may_be_hidden(zk, op->path)) {
+    if (armed == NULL || !shows_unreported_change(armed, op) || may_be_hidden(zk, op->path) ||
+        (zk->identity != NULL && zk_identity_may_hide(zk, op->client, op->path))) {
         return;
     }
     text_begin(zk, &text, room, client);

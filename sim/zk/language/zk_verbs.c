@@ -9,6 +9,7 @@
 #include "sim/zk/language/zk_recipes.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/report/zk_report.h"
+#include "sim/zk/zk_sasl.h"
 #include "sim/zk/zk_tables.h"
 
 #define DATA_MAX (8 << 20) /* bytes that a line may write */
@@ -351,5 +352,6 @@ const struct guest_verb zk_verbs[] = {
     ZK_VERBS_RECIPES,
     ZK_VERBS_KEPT,
     ZK_VERB_CONNECTION,
+    ZK_VERBS_SASL,
 };
 _Static_assert(ARRAY_COUNT(zk_verbs) == ZK_VERBS, "zk_tables.h knows how many");

@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "protocol/client/client.h"
+#include "protocol/client/client_login.h"
 #include "protocol/config/config.h"
 #include "protocol/recipes/recipes.h"
 #include "protocol/trace.h"
@@ -15,7 +16,10 @@
 #include "sim/zk/setup/zk_defaults.h"
 #include "sim/zk/setup/zk_mistakes.h"
 #include "sim/zk/setup/zk_trace.h"
+#include "sim/zk/zk_sasl.h"
 #include "sim/zk/zk_tables.h"
+
+#define LOGIN_MAX 1024u
 
 /* ---- options ---- */
 
@@ -68,6 +72,20 @@ static const struct guest_param options[] = {
                           .kind = GUEST_TEXT,
                           .flags = GUEST_KEYED,
                           .help = "additional zoo.cfg lines, separated by \\n"},
+    [ZK_OPTION_USERS] = {.name = "users",
+                         .kind = GUEST_TEXT,
+                         .flags = GUEST_KEYED,
+                         .help = "SASL users of the client port, as NAME:PASSWORD,..."},
+    [ZK_OPTION_QUORUM_LOGIN] = {.name = "quorum-login",
+                                .kind = GUEST_TEXT,
+                                .flags = GUEST_KEYED,
+                                .help =
+                                    "NAME:PASSWORD with which servers must log in to each other"},
+    [ZK_OPTION_JAAS] = {.name = "jaas",
+                        .kind = GUEST_TEXT,
+                        .flags = GUEST_KEYED,
+                        .help =
+                            "text of a JAAS file, for what users= and quorum-login= cannot say"},
 };
 _Static_assert(ARRAY_COUNT(options) == ZK_OPTIONS, "every option is named");
 
@@ -137,6 +155,10 @@ static const struct guest_param client_options[] = {
                           .words = "no|yes",
                           .help = "with door=yes: whether the checks of replication are on "
                                   "(default: no)"},
+    [ZK_CLIENT_LOGIN] = {.name = "login",
+                         .kind = GUEST_TEXT,
+                         .flags = GUEST_KEYED,
+                         .help = "NAME:PASSWORD with which it logs in on each connection (SASL)"},
 };
 _Static_assert(ARRAY_COUNT(client_options) == ZK_CLIENT_OPTIONS, "every option is named");
 
@@ -213,6 +235,12 @@ static enum err config_try(struct zk_run *zk, struct mem *mem, struct span text,
     }
     if (err != ERR_OK) {
         config_error_print(&error, why);
+    } else if (zk->config.sasl.server.mechanism == SASL_GSSAPI ||
+               zk->config.sasl.quorum_server.mechanism == SASL_GSSAPI ||
+               zk->config.sasl.quorum_learner.mechanism == SASL_GSSAPI) {
+        text_str(why, "simulated servers have no Kerberos; use DigestLoginModule instead of "
+                      "Krb5LoginModule in the JAAS text");
+        err = ERR_FORMAT;
     }
     return err;
 }
@@ -280,6 +308,9 @@ static enum err build(struct guest_run *run, struct text *why)
     sim_set_trace_events(run->sim, zk_trace_words, ZK_TRACE_EVENTS);
     text_init(&text, room, sizeof(room));
     zk_old_defaults(run->release, run->options, &text);
+    if (!zk_sasl_print(run->options, &text, why)) {
+        return ERR_FORMAT;
+    }
     config_print(run->options, (int64_t)run->process_bytes, &text);
     common = text.len;
     for (uint32_t i = 0; i < zk->server_count; i++) {
@@ -292,7 +323,8 @@ static enum err build(struct guest_run *run, struct text *why)
         }
         config_line(&text, "myid", identity(run, i));
         if (text.cut) {
-            text_str(why, "config= is too long");
+            text_str(why,
+                     "config= is too long; with the SASL options, the limit is about 7500 bytes");
             return ERR_LONG;
         }
         if (i == 0) {
@@ -340,6 +372,31 @@ static enum err hosts_print(struct guest_run *run, struct span servers, struct t
         start = at + 1;
     }
     return ERR_OK;
+}
+
+static enum err login_print(struct guest_run *run, const struct guest_value *login,
+                            struct text *text, struct text *why)
+{
+    struct zk_sasl_user user;
+    struct bytes word;
+    bool failed;
+
+    if (!login->given) {
+        return ERR_OK;
+    }
+    if (!zk_sasl_user_read(login->text, &user) || login->text.len > LOGIN_MAX) {
+        text_str(why, "login= must have at most 1024 bytes, and be " ZK_SASL_FORM);
+        return ERR_FORMAT;
+    }
+    bytes_init(&word, run->mem);
+    client_login_word(&word, &(struct client_login){.credentials = {.mechanism = SASL_DIGEST_MD5,
+                                                                    .username = user.name,
+                                                                    .password = user.password}});
+    text_char(text, '\n');
+    text_span(text, bytes_span(&word));
+    failed = word.failed;
+    bytes_drop(&word);
+    return failed ? ERR_MEMORY : ERR_OK;
 }
 
 static enum err door_prepare(struct guest_run *run, const struct guest_value *values,
@@ -411,6 +468,7 @@ static enum err add_client(struct guest_run *run, const char *name,
                       values[ZK_CLIENT_SERVERS].given ? values[ZK_CLIENT_SERVERS].text
                                                       : span_make(all, servers.len),
                       &text, why);
+    err = err == ERR_OK ? login_print(run, &values[ZK_CLIENT_LOGIN], &text, why) : err;
     if (err != ERR_OK) {
         return err;
     }

@@ -5,6 +5,7 @@
 #include "protocol/wire/wire_jute.h"
 #include "sim/faulty.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_packet_order.h"
 #include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/checks/zk_replay.h"
@@ -30,6 +31,10 @@ bool zk_run_init(struct zk_run *zk)
     for (uint32_t i = 0; i < zk->server_count; i++) {
         zk->servers[i].applied = -1;
     }
+    if (!zk_identity_init(zk)) {
+        return false;
+    }
+    zk_report_checks_off(zk);
     return zk_members_init(zk);
 }
 

@@ -1,0 +1,253 @@
+/* zk_identity_access.c - compares the results of requests, and watch events, with the ACLs in the
+ * model of the tree and the users of their connection. */
+#include "sim/zk/checks/zk_identity.h"
+
+/* A permission that a part of a request needs. */
+struct need {
+    uint32_t perms; /* one of them suffices; 0: none is needed */
+    uint32_t place; /* of the znode whose ACL applies */
+};
+
+static bool is_create(int32_t op)
+{
+    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
+}
+
+/* Source: "ACL Permissions" in the ZooKeeper Programmer's Guide. */
+static struct need need_of(struct zk_run *zk, struct zk_part part)
+{
+    struct zk_model *model = &zk->judge.oracle.model;
+    uint32_t place = zk_model_place(model, &part);
+
+    if (place == 0 || !zk_places_covers(&model->places, place)) {
+        return (struct need){0};
+    }
+    if (is_create(part.op) || part.op == OP_DELETE) {
+        return (struct need){part.op == OP_DELETE ? PERM_DELETE : PERM_CREATE,
+                             zk_places_above(&model->places, place)};
+    }
+    switch (part.op) {
+    case OP_SET_DATA:
+        return (struct need){PERM_WRITE, place};
+    case OP_SET_ACL:
+        return (struct need){PERM_ADMIN, place};
+    case OP_GET_ACL:
+        return (struct need){PERM_READ | PERM_ADMIN, place};
+    case OP_EXISTS:
+        return (struct need){zk->config.compat == CONFIG_COMPAT_38 ? 0 : PERM_READ, place};
+    case OP_CHECK:
+    case OP_GET_DATA:
+    case OP_GET_CHILDREN:
+    case OP_GET_CHILDREN2:
+    case OP_GET_ALL_CHILDREN_NUMBER:
+        return (struct need){PERM_READ, place};
+    default:
+        return (struct need){0};
+    }
+}
+
+static enum zk_grant grant_at(struct zk_run *zk, struct need need, int64_t zxid, uint32_t users)
+{
+    const struct zk_model *model = &zk->judge.oracle.model;
+    const struct zk_model_node *node;
+
+    if (need.perms == 0 || zk_model_has_failed(model) ||
+        zk_places_is_doubtful(&model->places, need.place, zxid)) {
+        return ZK_UNDECIDED;
+    }
+    node = zk_model_node_at(model, need.place, zxid);
+    return node == NULL ? ZK_UNDECIDED
+                        : zk_access_grant(&zk->identity->access, node->acl, need.perms, users);
+}
+
+static bool may_be_super(const struct zk_run *zk, uint32_t client)
+{
+    return zk->identity->super_digest && zk->identity->clients[client].sent_auth;
+}
+
+/* Check the result of one part against the ACLs at `zxid`. */
+static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct zk_part *part,
+                       int32_t code, int64_t zxid)
+{
+    uint32_t users =
+        code == ZK_OK ? zk->identity->proved[op->login.connection] : op->login.confirmed;
+    struct need need = need_of(zk, *part);
+    enum zk_grant grant = grant_at(zk, need, zxid, users);
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (code == ZK_OK ? grant != ZK_DENIED || may_be_super(zk, op->client)
+                      : code != ZK_NOAUTH || grant != ZK_GRANTED) {
+        return;
+    }
+    zk_identity_text_begin(zk, &text, room, op->client);
+    text_format(&text, "%s ", zk_op_name(part->op));
+    text_quoted(&text, part->path);
+    text_str(&text, code == ZK_OK ? " succeeds" : " fails with NOAUTH");
+    text_str(&text, ", although the ACL of ");
+    text_quoted(&text, zk_places_path(&zk->judge.oracle.model.places, need.place));
+    text_str(&text, code == ZK_OK ? " does not permit it" : " permits it");
+    zk_identity_fail(zk, &text, users);
+}
+
+/* ---- writes ---- */
+
+/* Has an earlier part of the multi created or deleted the znode whose ACL applies to part `i`? The
+ * model does not have that state yet. */
+static bool is_replaced(struct zk_run *zk, const struct zk_commit *commit,
+                        const struct zk_call *call, uint32_t i)
+{
+    uint32_t place = i == 0 ? 0 : need_of(zk, call->parts[i]).place;
+
+    for (uint32_t j = 0; j < i; j++) {
+        if ((is_create(commit->parts[j].op) || commit->parts[j].op == OP_DELETE) &&
+            zk_model_place(&zk->judge.oracle.model, &commit->parts[j]) == place) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_write(struct zk_run *zk, const struct zk_commit *commit, const struct zk_ask *op)
+{
+    const struct zk_call *call = op->call;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (call->part_count == 0 || commit->part_count != call->part_count) {
+        return;
+    }
+    if (zk->identity->enforced && zk->identity->proved[op->login.connection] == 0) {
+        zk_identity_text_begin(zk, &text, room, op->client);
+        text_format(&text, "a login is required, but its %s is committed", zk_op_name(op->op));
+        zk_identity_fail(zk, &text, 0);
+    }
+    for (uint32_t i = 0; i < call->part_count; i++) {
+        bool refused = commit->parts[i].op == OP_ERROR;
+
+        if (!is_replaced(zk, commit, call, i)) {
+            check_part(zk, op, &call->parts[i], refused ? commit->parts[i].version : ZK_OK,
+                       commit->moment.zxid);
+        }
+        if (refused) {
+            return;
+        }
+    }
+}
+
+/* If a request names no SASL user, those in the stored ACL are the expansion of `auth`. */
+static void check_expansion(struct zk_run *zk, const struct zk_ask *op, struct acl_list stored)
+{
+    uint32_t proved = zk->identity->proved[op->login.connection];
+    char room[ZK_WORDS_MAX];
+    struct text text;
+    struct acl entry;
+
+    while (!op->login.names_user && acl_next(&stored, &entry)) {
+        if (span_is(entry.scheme, "sasl") &&
+            (zk_access_user(&zk->identity->access, entry.id) & proved) == 0) {
+            zk_identity_text_begin(zk, &text, room, op->client);
+            text_str(&text, "the scheme auth in its ACL is stored as the SASL user ");
+            text_quoted(&text, entry.id);
+            zk_identity_fail(zk, &text, proved);
+        }
+    }
+}
+
+static void keep_restricted(struct zk_run *zk, struct span path, uint64_t acl)
+{
+    struct zk_identity *identity = zk->identity;
+
+    if (zk_access_grant(&identity->access, acl, PERM_READ, 0) != ZK_GRANTED &&
+        zk_reserve(zk, &identity->restricted, &identity->restricted_room,
+                   identity->restricted_count, sizeof(*identity->restricted))) {
+        identity->restricted[identity->restricted_count++] = (struct zk_restricted){
+            .place = zk_places_number(&zk->judge.oracle.model.places, path), .acl = acl};
+    }
+}
+
+static void keep_acl(struct zk_run *zk, const struct txn *txn, const struct zk_ask *op)
+{
+    struct acl_list list;
+
+    if (!is_create(txn->header.type) && txn->header.type != OP_SET_ACL) {
+        return;
+    }
+    list = txn->header.type == OP_SET_ACL ? txn->set_acl.acl : txn->create.acl;
+    zk->ledger.failed = !zk_access_keep(&zk->identity->access, list) || zk->ledger.failed;
+    keep_restricted(zk, txn_path(txn), zk_parts_acl(list));
+    if (op != NULL) {
+        check_expansion(zk, op, list);
+    }
+}
+
+void zk_identity_commit(struct zk_run *zk, const struct txn *txn, const struct zk_commit *commit,
+                        const struct zk_ask *op)
+{
+    struct txn_multi rest = txn->multi;
+    struct txn part;
+
+    op = op != NULL && op->call != NULL && op->login.connection != 0 ? op : NULL;
+    if (op != NULL) {
+        check_write(zk, commit, op);
+    }
+    keep_acl(zk, txn, op);
+    while (txn->header.type == OP_MULTI && txn_multi_next(&rest, txn, &part)) {
+        keep_acl(zk, &part, op);
+    }
+}
+
+/* ---- reads ---- */
+
+void zk_identity_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid,
+                        const struct zk_found *found)
+{
+    if (op->login.connection == 0 || zk_oracle_is_write(op->op)) {
+        return;
+    }
+    for (uint32_t i = 0; i < op->call->part_count; i++) {
+        check_part(zk, op, &op->call->parts[i], found[i].code, zxid);
+    }
+}
+
+/* ---- watch events ---- */
+
+void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_event *event,
+                       int64_t zxid)
+{
+    const struct zk_txn *txn = zxid > 0 ? zk_ledger_find(&zk->ledger, zxid) : NULL;
+    uint32_t proved = zk->identity->proved[zk->identity->clients[client].place];
+    struct need need;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    /* Within a multi, a znode can have an ACL that it has at no zxid. */
+    if (txn == NULL || !txn->committed || txn->type == OP_MULTI || zk->judge.blind ||
+        zxid > zk->judge.oracle.zxid || may_be_super(zk, client)) {
+        return;
+    }
+    need = need_of(zk, (struct zk_part){.op = OP_GET_DATA, .path = zk_copy(zk, event->path)});
+    if (grant_at(zk, need, event->type == EVENT_DELETED ? zxid - 1 : zxid, proved) == ZK_DENIED) {
+        zk_identity_text_begin(zk, &text, room, client);
+        text_str(&text, "it receives a watch event for ");
+        text_quoted(&text, event->path);
+        text_str(&text, ", whose ACL does not let it read");
+        zk_identity_fail(zk, &text, proved);
+    }
+}
+
+bool zk_identity_may_hide(struct zk_run *zk, uint32_t client, struct span path)
+{
+    const struct zk_identity *identity = zk->identity;
+    uint32_t place = zk_places_number(&zk->judge.oracle.model.places, path);
+    uint32_t always = ~identity->clients[client].ever_lacked;
+
+    for (uint32_t i = 0; i < identity->restricted_count; i++) {
+        if (identity->restricted[i].place == place &&
+            zk_access_grant(&identity->access, identity->restricted[i].acl, PERM_READ, always) !=
+                ZK_GRANTED) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,79 @@
+#include "sim/zk/oracle/zk_access.h"
+
+#include "sim/zk/oracle/zk_parts.h"
+
+void zk_access_init(struct zk_access *access, struct mem *mem)
+{
+    *access = (struct zk_access){.mem = mem};
+    map_init(&access->lists, mem, 0);
+}
+
+uint32_t zk_access_user(const struct zk_access *access, struct span name)
+{
+    for (uint32_t i = 0; i < access->user_count; i++) {
+        if (span_equal(access->names[i], name)) {
+            return 1u << i;
+        }
+    }
+    return 0;
+}
+
+bool zk_access_keep(struct zk_access *access, struct acl_list list)
+{
+    uint64_t hash = zk_parts_acl(list);
+    struct acl_list *kept;
+
+    if (hash == ZK_MODEL_ACL_OPEN || list.count == 0 || map_find(&access->lists, hash) != NULL) {
+        return true;
+    }
+    kept = mem_get(access->mem, sizeof(*kept) + list.raw.len);
+    if (kept == NULL) {
+        return false;
+    }
+    memcpy(kept + 1, list.raw.at, list.raw.len);
+    *kept = (struct acl_list){.raw = span_make(kept + 1, list.raw.len), .count = list.count};
+    return map_put(&access->lists, hash, kept) == ERR_OK;
+}
+
+static enum zk_grant entry_grant(const struct zk_access *access, const struct acl *entry,
+                                 uint32_t users)
+{
+    uint32_t matching;
+
+    if (span_is(entry->scheme, "world")) {
+        return ZK_GRANTED;
+    }
+    if (!span_is(entry->scheme, "sasl")) {
+        return ZK_UNDECIDED;
+    }
+    /* A user whose name is "super" matches every entry of this scheme. */
+    matching = zk_access_user(access, entry->id) | zk_access_user(access, span_text("super"));
+    if (access->any_user.len > 0 && span_equal(entry->id, access->any_user)) {
+        matching = UINT32_MAX;
+    }
+    return (matching & users) != 0 ? ZK_GRANTED : ZK_DENIED;
+}
+
+enum zk_grant zk_access_grant(const struct zk_access *access, uint64_t acl, uint32_t perms,
+                              uint32_t users)
+{
+    enum zk_grant best = ZK_DENIED;
+    const struct acl_list *list;
+    struct acl_list rest;
+    struct acl entry;
+
+    if (acl == ZK_MODEL_ACL_OPEN || access->skip || (users & access->supers) != 0) {
+        return ZK_GRANTED;
+    }
+    list = map_find(&access->lists, acl);
+    if (list == NULL) {
+        return ZK_UNDECIDED;
+    }
+    for (rest = *list; acl_next(&rest, &entry);) {
+        enum zk_grant grant =
+            ((uint32_t)entry.perms & perms) == 0 ? ZK_DENIED : entry_grant(access, &entry, users);
+
+        best = grant > best ? grant : best;
+    }
+    return best;
+}
