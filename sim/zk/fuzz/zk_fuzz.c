@@ -11,7 +11,7 @@ static const char *const profile_names[ZK_FUZZ_PROFILES + 1] = {
     [ZK_FUZZ_QUIET] = "quiet",   [ZK_FUZZ_NETWORK] = "network", [ZK_FUZZ_CRASH] = "crash",
     [ZK_FUZZ_DISK] = "disk",     [ZK_FUZZ_CLOCK] = "clock",     [ZK_FUZZ_RECONFIG] = "reconfig",
     [ZK_FUZZ_DAMAGE] = "damage", [ZK_FUZZ_ALL] = "all",         [ZK_FUZZ_BYZANTINE] = "byzantine",
-    [ZK_FUZZ_PROFILES] = NULL};
+    [ZK_FUZZ_SASL] = "sasl",     [ZK_FUZZ_PROFILES] = NULL};
 
 #define FUZZ_KIND    0x7a6b66757a7aull
 #define FUZZ_CLIENTS 4u
@@ -36,6 +36,7 @@ static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
     [ZK_FUZZ_BYZANTINE] = KINDS_LIES | 1ull << KIND_CRASH | 1ull << KIND_EVENT |
                           1ull << KIND_PAUSE | 1ull << KIND_CUT | 1ull << KIND_BREAK |
                           1ull << KIND_RECONFIG,
+    [ZK_FUZZ_SASL] = ((1ull << KIND_COUNT) - 1) & ~(KINDS_LIES | 1ull << KIND_CALM),
 };
 
 /* ---- random numbers ---- */
@@ -279,7 +280,9 @@ static void put_config(struct fuzz *fuzz)
         fuzz_put(fuzz, "\\nobserverMasterPort=2889");
     }
     fuzz_put_settings(fuzz);
+    fuzz_put_sasl_settings(fuzz);
     fuzz_put(fuzz, "\"");
+    fuzz_put_sasl_users(fuzz);
 }
 
 static void write_cluster(struct fuzz *fuzz)
@@ -375,6 +378,7 @@ static void write_clients(struct fuzz *fuzz)
         fuzz_put(fuzz, fuzz->read_only && fuzz_one_in(fuzz, 2) ? " readonly=yes" : "");
         fuzz_put(fuzz, i % 2 == 0 ? " renumber=yes" : "");
         put_first_xid(fuzz, i);
+        fuzz_put_sasl_login(fuzz, i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? "\n" : " order=shuffle\n");
     }
 }
@@ -450,6 +454,7 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_CALM : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
+    kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;
     return kinds & profile_kinds[fuzz->ask->profile];
 }
 
@@ -545,6 +550,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     write_clients(&fuzz);
     write_knobs(&fuzz);
     fuzz_write_devices(&fuzz);
+    fuzz_write_sasl(&fuzz);
     fuzz_write_load(&fuzz);
     fuzz_write_rare_load(&fuzz);
     fuzz_write_alone(&fuzz);

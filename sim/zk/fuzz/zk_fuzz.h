@@ -21,6 +21,7 @@ enum zk_fuzz_profile {
     ZK_FUZZ_DAMAGE,   /* files of a minority are corrupted */
     ZK_FUZZ_ALL,
     ZK_FUZZ_BYZANTINE, /* one Byzantine server, and sometimes a Byzantine client */
+    ZK_FUZZ_SASL,      /* as `all`, but every world has SASL users */
     ZK_FUZZ_PROFILES
 };
 

@@ -61,7 +61,8 @@
     X(AMNESIA, "amnesia")                                                             \
     X(DISRUPT, "disrupt")                                                             \
     X(TWO_FAULTY, "two-faulty")           /* two of five voters are Byzantine */      \
-    X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */
+    X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */   \
+    X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -94,7 +95,7 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 /* Rare features, which are chosen separately from the faults. */
 #define KINDS_RARE                                                                              \
     (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_ALONE | 1ull << KIND_DECAY | \
-     1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES)
+     1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL)
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
@@ -115,6 +116,7 @@ struct fuzz {
     uint64_t reader;  /* a client that writes little; 0: none */
     bool weighted;    /* not every majority of the voters is a quorum */
     bool few_at_once; /* a limit on requests in progress makes clients wait */
+    bool needs_login; /* servers disconnect clients that have not logged in with SASL */
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
@@ -178,6 +180,13 @@ void fuzz_write_scaled(struct fuzz *fuzz);
 void fuzz_write_stranded(struct fuzz *fuzz);
 void fuzz_write_recipes(struct fuzz *fuzz);
 void fuzz_write_names(struct fuzz *fuzz);
+/* SASL: zk_fuzz_sasl.c. The parts are zoo.cfg lines, options of the cluster line, an option of a
+ * client line, and the timeline. */
+bool fuzz_chooses_sasl(struct fuzz *fuzz);
+void fuzz_put_sasl_settings(struct fuzz *fuzz);
+void fuzz_put_sasl_users(struct fuzz *fuzz);
+void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client);
+void fuzz_write_sasl(struct fuzz *fuzz);
 void fuzz_write_planned(struct fuzz *fuzz);
 /* The lines of a calm world that follow its cluster and clients: zk_fuzz_planned.c. */
 void fuzz_write_planned_rounds(struct fuzz *fuzz);

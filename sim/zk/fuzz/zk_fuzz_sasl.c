@@ -1,0 +1,174 @@
+/* zk_fuzz_sasl.c - worlds whose servers have SASL users. Clients log in early, late, twice, with a
+ * wrong password or never, and use znodes that only some users may access. All choices come from
+ * random streams of their own, so the rest of a world does not depend on them. */
+#include "base/array.h"
+#include "sim/zk/fuzz/zk_fuzz_in.h"
+
+#define SASL_STREAM 90u /* and the next three */
+#define VISITOR     21u /* the number of a client whose logins may fail */
+
+/* Some names are prefixes of others. Only admin can be a super user. */
+static const char *const users[] = {"alice:secret-1", "al:secret-2", "bob:secret-3",
+                                    "admin:secret-4", "admin2:secret-5"};
+static const char *const impostors[] = {"alice:secret-3", "alice:secret-", "admin:secret-5",
+                                        "bob:wrong-$n", "mallory:secret-1"};
+
+/* The ACLs of /s1, /s2, ... */
+static const char *const acls[] = {
+    "sasl:alice:cdrwa",
+    "sasl:al:cdrwa,sasl:bob:r",
+    "sasl:bob:cdrwa,world:anyone:r",
+    "sasl:anyuser:cdrwa,sasl:admin2:rw",
+};
+
+/* Placeholders as in fuzz_fill. */
+static const char *const operations[] = {
+    "get /s[1..4] -w",
+    "set /s[1..4] \"$n\"",
+    "set /s[1..4] \"$n\"",
+    "ls /s[1..4] -w",
+    "create /s[1..4]/k \"$n\" acl=auth::cdrwa",
+    "create /own^ \"$n\" acl=auth::cdrwa",
+    "get /own^ -w",
+    "delete /s[1..4]/k",
+    "exists /s[1..4]/k -w",
+    "getacl /s[1..4]",
+    "setacl /s[2..4] sasl:alice:cdrwa,sasl:bob:wa",
+    "multi \"set /s[1..4] $n; check /s[1..4]\"",
+    "multiread \"get /s[1..4]; ls /s[1..4]\"",
+    "addwatch /s[1..4] -r",
+    "whoami",
+};
+
+#define PICK(fuzz, rows) ((rows)[fuzz_below(fuzz, ARRAY_COUNT(rows))])
+
+/* Continue with another stream, and return the state to restore afterwards. */
+static struct draws enter_stream(struct fuzz *fuzz, uint64_t stream)
+{
+    struct draws outer = fuzz->draws;
+
+    fuzz_stream(fuzz, stream);
+    return outer;
+}
+
+bool fuzz_chooses_sasl(struct fuzz *fuzz)
+{
+    fuzz_stream(fuzz, SASL_STREAM);
+    return fuzz->ask->profile == ZK_FUZZ_SASL;
+}
+
+void fuzz_put_sasl_settings(struct fuzz *fuzz)
+{
+    static const char *const enforcements[] = {
+        "\\nsessionRequireClientSASLAuth=true",
+        "\\nenforce.auth.enabled=true\\nenforce.auth.schemes=sasl"};
+    static const char *const supers[] = {"", "\\nsuperUser=admin", "\\nsuperUser.ops=admin"};
+    struct draws outer;
+
+    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+        return;
+    }
+    outer = enter_stream(fuzz, SASL_STREAM + 1);
+    fuzz_put(fuzz, PICK(fuzz, supers));
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nletAnySaslUserDoX=anyuser" : "");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\\nallowSaslFailedClients=true" : "");
+    /* The extra clients of a rare load do not log in. */
+    fuzz->needs_login = fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_RARE_LOAD & 1) == 0;
+    fuzz_put(fuzz, fuzz->needs_login ? PICK(fuzz, enforcements) : "");
+    fuzz->draws = outer;
+}
+
+void fuzz_put_sasl_users(struct fuzz *fuzz)
+{
+    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(users); i++) {
+        fuzz_put(fuzz, i == 0 ? " users=" : ",");
+        fuzz_put(fuzz, users[i]);
+    }
+}
+
+void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
+{
+    struct draws outer;
+
+    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+        return;
+    }
+    outer = enter_stream(fuzz, (SASL_STREAM + 2) << 8 | client);
+    if (!fuzz_one_in(fuzz, 3) || (fuzz->needs_login && client != VISITOR)) {
+        fuzz_put(fuzz, " login=");
+        fuzz_put(fuzz, PICK(fuzz, users));
+    }
+    fuzz->draws = outer;
+}
+
+static void put_operations(struct fuzz *fuzz, uint64_t client)
+{
+    uint64_t lines = fuzz_between(fuzz, 2, 4);
+
+    for (uint64_t i = 0; i < lines; i++) {
+        fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, 100, 2000),
+                   fuzz->faults_ms + 1000, client);
+        fuzz_fill(fuzz, PICK(fuzz, operations));
+        fuzz_put(fuzz, "\n");
+    }
+}
+
+static void put_login(struct fuzz *fuzz, uint64_t client, const char *user)
+{
+    fuzz_print(fuzz, "c# login \"", client);
+    fuzz_put(fuzz, user);
+    fuzz_put(fuzz, "\"\n");
+}
+
+/* A client changes its credentials. After a move, its session must have lost the old identity. Only
+ * the visitor can lose its session, so that the other clients keep the world busy. */
+static void put_change(struct fuzz *fuzz, uint64_t client)
+{
+    uint64_t what = fuzz_below(fuzz, 4);
+
+    fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));
+    if (what < 2 && client == VISITOR) {
+        put_login(fuzz, client, PICK(fuzz, impostors));
+        fuzz_fill(fuzz, "at +[100..3000]ms ");
+        put_login(fuzz, client, PICK(fuzz, users));
+        fuzz_print(fuzz, "at +0s    c# reopen\n", client);
+    } else if (what == 2 && (client == VISITOR || !fuzz->needs_login)) {
+        fuzz_print(fuzz, "c# logout\n", client);
+    } else {
+        put_login(fuzz, client, PICK(fuzz, users));
+    }
+    if (fuzz_one_in(fuzz, 2)) {
+        fuzz_fill(fuzz, "at +[100..2000000]us ");
+        fuzz_print(fuzz, "c# move s#\n", client, fuzz_between(fuzz, 1, fuzz->voters));
+    }
+}
+
+void fuzz_write_sasl(struct fuzz *fuzz)
+{
+    uint64_t changes;
+
+    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+        return;
+    }
+    fuzz_stream(fuzz, SASL_STREAM + 3);
+    fuzz_print(fuzz, "client    c# timeout=#ms reopen=yes order=shuffle", (uint64_t)VISITOR,
+               fuzz_spread(fuzz, 1000, 12000));
+    fuzz_put_sasl_login(fuzz, VISITOR);
+    fuzz_put(fuzz, "\n");
+    for (uint64_t i = 0; i < ARRAY_COUNT(acls); i++) {
+        fuzz_print(fuzz, "at 1ms    c1 create /s# \"0\" acl=", i + 1);
+        fuzz_put(fuzz, acls[i]);
+        fuzz_put(fuzz, "\n");
+    }
+    for (uint64_t client = 1; client <= fuzz->clients; client++) {
+        put_operations(fuzz, client);
+    }
+    put_operations(fuzz, VISITOR);
+    changes = fuzz_between(fuzz, 2, 8);
+    for (uint64_t i = 0; i < changes; i++) {
+        put_change(fuzz, fuzz_one_in(fuzz, 2) ? VISITOR : fuzz_between(fuzz, 1, fuzz->clients));
+    }
+}
