@@ -182,6 +182,36 @@
     X(HANDSHAKE_TIMEOUT, "handshake-timeout", "the peer did not send its initial message in time") \
     X(NOTIFICATION_LENGTH, "notification-length",                                                  \
       "the peer sent an election notification with an invalid length")                             \
+    X(PEER_USES_SASL, "peer-uses-sasl",                                                            \
+      "the peer logs in with SASL, which this server does not accept; set "                        \
+      "quorum.auth.enableSasl=true here, and add the JAAS section QuorumServer")                   \
+    /* How a SASL login between servers ended (TRACE_PEER_LOGIN). Each has a detail. */            \
+    X(LOGGED_IN, "logged-in", "the SASL login succeeded")                                          \
+    X(LOGIN_MISSING, "login-missing",                                                              \
+      "the peer did not log in with SASL; if it is a server of this ensemble, set "                \
+      "quorum.auth.learnerRequireSasl=true there, and check its log")                              \
+    X(LOGIN_FAILED, "login-failed", "the SASL login failed")                                       \
+    X(LOGIN_FOREIGN_HOST, "login-foreign-host",                                                    \
+      "the peer's Kerberos principal is not service/host@REALM with the host of a server line; "   \
+      "spell the host alike in both, and add a new server with reconfig before it connects")       \
+    X(LOGIN_REJECTED, "login-rejected",                                                            \
+      "the peer refused this server's SASL login, and its log has the cause; compare the JAAS "    \
+      "section QuorumLearner here with QuorumServer there")                                        \
+    X(LOGIN_CLOSED, "login-closed",                                                                \
+      "the peer closed the connection during the SASL login; unless it has just stopped, check "   \
+      "its log, and that it has quorum.auth.enableSasl=true")                                      \
+    X(LOGIN_MALFORMED, "login-malformed",                                                          \
+      "the peer sent an invalid, oversized or untimely packet during the SASL login; check that "  \
+      "it is a ZooKeeper server with quorum.auth.enableSasl=true and the same mechanism")          \
+    X(LOGIN_TIMEOUT, "login-timeout",                                                              \
+      "the peer did not continue the SASL login in time; check the network, the peer's log, and "  \
+      "its quorum.auth settings")                                                                  \
+    X(LOGIN_KERBEROS_TIMEOUT, "login-kerberos-timeout",                                            \
+      "this server's Kerberos library did not finish in time; check the KDC, and its address in "  \
+      "krb5.conf")                                                                                 \
+    X(TOO_MANY_LOGINS, "too-many-logins",                                                          \
+      "too many connections have not finished their SASL login, and this host has the most; "      \
+      "allow only the ensemble's servers to reach this port")                                      \
     /* A problem that a server survives (TRACE_PEER_REFUSED with its own id). */                   \
     X(NEW_CLIENT_PORT_BIND, "new-client-port-bind",                                                \
       "the client port of the new configuration cannot be bound")                                  \

@@ -5,7 +5,7 @@
  * "c", "bytes") names the fields; "" means unused. All code that prints trace events uses this
  * table, so a new event needs no new printing code. Fields named zxid, epoch, session and hash
  * print in hexadecimal. `hash` is hash_bytes(txn bytes, 0). reason_of (reason.h) decodes the `why`
- * of RETIRED, PEER_REFUSED, PEER_FAULTY and ELECTED. */
+ * of RETIRED, PEER_REFUSED, PEER_FAULTY, PEER_LOGIN and ELECTED. */
 #ifndef PROTOCOL_TRACE_H
 #define PROTOCOL_TRACE_H
 
@@ -93,7 +93,9 @@
       "") /* a connection was closed, since its heartbeats were not confirmed in time */           \
     X(WAS_MEMBER, "was-member", "", "", "", "") /* standalone on the directory of an ensemble */   \
     X(PEER_FAULTY, "peer-faulty", "peer", "count", "ms",                                           \
-      "why") /* violations, back-off; the detail of `why` is a learner's address */
+      "why") /* violations, back-off; the detail of `why` is a learner's address */                \
+    X(PEER_LOGIN, "peer-login", "peer", "outcome", "count",                                        \
+      "why") /* enum peer_login; count: since the last event of this kind and peer */
 
 enum trace_kind {
     TRACE_NONE = 0,
@@ -136,6 +138,13 @@ enum turned_away {
     AWAY_HTTP,        /* HTTP on the client port; the first four bytes */
     AWAY_NO_CLIENT,   /* another protocol (detail: its input); the first four bytes */
     AWAY_COUNT
+};
+/* How a SASL login between servers ended. The detail of `why` describes the connection; more may
+ * follow after ": ". `peer` is the id that an accepted peer claims, or -1. */
+enum peer_login {
+    PEER_LOGIN_PROVED,
+    PEER_LOGIN_WAIVED, /* the peer proved nothing, but no login is required */
+    PEER_LOGIN_CLOSED
 };
 enum quota_trace {
     QUOTA_TRACE_BYTES = 1,  /* the byte quota; otherwise the node quota */

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/server/server_audit.h"
 #include "cli/server/server_away.h"
+#include "cli/server/server_peer_login.h"
 #include "cli/server/server_phrase.h"
 #include "cli/server/systemd.h"
 #include "live/os/log_queue.h"
@@ -510,6 +511,8 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return server_silent_text(trace, room);
     case TRACE_PEER_FAULTY:
         return server_faulty_text(trace, room);
+    case TRACE_PEER_LOGIN:
+        return server_peer_login_text(trace, room, SERVER_TRACE_MAX);
     case TRACE_UNCONFIRMED:
         return server_unconfirmed_text(trace, room);
     case TRACE_CLIENT_CUT:
@@ -533,6 +536,15 @@ static const char *server_fault_text(struct server_log *log, const struct effect
     }
 }
 
+/* A peer whose login this server does not understand tries again several times a second. */
+static bool server_is_repeated(struct server_log *log, const struct effect *trace)
+{
+    uint32_t suppressed;
+
+    return trace->id == TRACE_PEER_REFUSED && reason_of(trace->bytes) == REASON_PEER_USES_SASL &&
+           !server_may_log(&log->peer_sasl, &suppressed);
+}
+
 void server_log_trace(void *context, const struct effect *trace)
 {
     char room[SERVER_TRACE_MAX];
@@ -550,7 +562,7 @@ void server_log_trace(void *context, const struct effect *trace)
     if (trace->id == TRACE_DISK_ERROR && trace->a == ERR_REFUSED) {
         ((struct server_log *)context)->refused = true;
     }
-    if (level == NULL) {
+    if (level == NULL || server_is_repeated(context, trace)) {
         return;
     }
     server_phrase_append(trace, room, sizeof room);

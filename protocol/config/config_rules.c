@@ -112,11 +112,6 @@ enum err config_check_pairs(const struct config *config, struct config_error *er
         return config_complain(error, ERR_FORMAT, "quorum.auth.enableSasl",
                                "must be true when quorum.auth.learnerRequireSasl is true");
     }
-    if (config->sasl_learner_required) {
-        return config_complain(
-            error, ERR_FORMAT, "quorum.auth.learnerRequireSasl",
-            "is not supported: servers can authenticate each other only with TLS (sslQuorum)");
-    }
     return ERR_OK;
 }
 

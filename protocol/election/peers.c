@@ -2,8 +2,8 @@
 
 #include "base/ensure.h"
 #include "protocol/election/peers_table.h"
-#include "protocol/reason.h"
 #include "protocol/trace.h"
+#include "protocol/wire/wire_quorum.h"
 
 #define PEERS_EXIT_BIND 14u /* Apache's exit code when the election port cannot be bound */
 
@@ -87,6 +87,22 @@ static struct span peer_address(const struct peer *peer)
         return bytes_span(&peer->given);
     }
     return peer->member->addresses[index - (peer->given.len > 0 ? 1 : 0)].election;
+}
+
+bool peers_is_dialing(const struct peers *peers, uint32_t conn, int64_t *sid, struct span *host)
+{
+    const struct peer *peer = peers_find_conn(peers, conn);
+    struct span port;
+
+    if (peer == NULL || peer->state != PEER_DIALING) {
+        return false;
+    }
+    *sid = peer->sid;
+    (void)text_split_address(peer_address(peer), host, &port);
+    if (peer->member != NULL && span_equal(peer_address(peer), bytes_span(&peer->given))) {
+        *host = peer->member->addresses[0].host; /* a member does not choose its own name */
+    }
+    return true;
 }
 
 /* Dial, unless a connection exists, is on its way, or was just asked for by a nudge. */
@@ -286,7 +302,7 @@ static bool peers_on_hello(struct peers *peers, struct fx *fx, uint64_t now_us,
         peer->absent = false;
         /* A nudge. An earlier dial may still be pending from when that server was down, so dial
          * again now that it is up. */
-        fx_close(fx, conn, true);
+        fx_close(fx, conn, !peers->settings.accepts_logins);
         peer_hang_up(peer, fx);
         peer->waiting = true;
         peers_connect(peers, fx, now_us, peer);
@@ -305,7 +321,7 @@ static bool peers_is_tls(struct span bytes)
     return bytes.len > 1 && (bytes.at[0] == 0x16 || bytes.at[0] == 0x15) && bytes.at[1] == 3;
 }
 
-static enum reason peers_why_malformed(struct span bytes, enum err err)
+enum reason peers_why_malformed(struct span bytes, enum err err)
 {
     if (peers_is_tls(bytes)) {
         return REASON_PEER_USES_TLS;
@@ -314,6 +330,14 @@ static enum reason peers_why_malformed(struct span bytes, enum err err)
         return REASON_HANDSHAKE_VERSION;
     }
     return err == ERR_LONG ? REASON_HANDSHAKE_LENGTH : REASON_HANDSHAKE_MALFORMED;
+}
+
+static enum reason peers_why_no_frame(struct span bytes)
+{
+    if (peers_is_tls(bytes)) {
+        return REASON_PEER_USES_TLS;
+    }
+    return wire_auth_peek(bytes) == ERR_MAGIC ? REASON_NOTIFICATION_LENGTH : REASON_PEER_USES_SASL;
 }
 
 /* -- inputs -- */
@@ -343,7 +367,9 @@ void peers_on_opened(struct peers *peers, struct fx *fx, const struct input *in)
         return;
     }
     peer_silence_dialed(peer, fx, now_us, peer_address(peer));
-    fx_send(fx, peer->conn, bytes_span(&peers->hello));
+    if (!peers->settings.logs_in) {
+        fx_send(fx, peer->conn, bytes_span(&peers->hello));
+    }
     if (peer->sid > peers->settings.sid) {
         fx_close(fx, peer->conn, false);
         peer->state = PEER_IDLE;
@@ -450,9 +476,7 @@ bool peers_next(struct peers *peers, struct fx *fx, int64_t *from, struct wire_v
     }
     peers->in_conn = 0;
     if (err != ERR_SHORT) {
-        peers_trace_refused(peers, fx, peer->sid,
-                            peers_is_tls(peers->in) ? REASON_PEER_USES_TLS
-                                                    : REASON_NOTIFICATION_LENGTH);
+        peers_trace_refused(peers, fx, peer->sid, peers_why_no_frame(peers->in));
         peer_hang_up(peer, fx);
         peers_plan(peers);
     }

@@ -17,6 +17,7 @@
 
 #include "base/step.h"
 #include "protocol/config/quorum.h"
+#include "protocol/reason.h"
 #include "protocol/wire/wire_vote.h"
 
 #define PEERS_STRANGERS_MAX 16u  /* ids that are in no membership, such as new observers */
@@ -37,6 +38,8 @@ struct peers_settings {
     uint64_t send_max_bytes; /* limit of unsent bytes, then the connection is replaced; 1 MiB */
     bool listen_on_all;      /* quorumListenOnAllIPs */
     bool multi_address;      /* the opening message has all addresses of this server */
+    bool accepts_logins;     /* the owner may have just sent the last packet of a SASL login */
+    bool logs_in;            /* the owner sends `hello` and logs in, before peers_on_opened */
 };
 /* The defaults above; sid, listener and conn_* are the caller's. */
 void peers_settings_default(struct peers_settings *settings);
@@ -84,6 +87,10 @@ enum err peers_set_ensemble(struct peers *peers, struct fx *fx, const struct ens
  * process halts with exit code 14. */
 void peers_listen(struct peers *peers, struct fx *fx);
 bool peers_owns_conn(const struct peers *peers, uint32_t conn);
+/* Whether a dial on `conn` is in progress, and if so, to which server and host name. */
+bool peers_is_dialing(const struct peers *peers, uint32_t conn, int64_t *sid, struct span *host);
+/* Why `bytes`, for which wire_hello_next returned `err`, are not an opening message. */
+enum reason peers_why_malformed(struct span bytes, enum err err);
 void peers_on_listening(struct peers *peers, struct fx *fx, uint64_t now_us,
                         const struct input *in);
 void peers_on_opened(struct peers *peers, struct fx *fx, const struct input *in);

@@ -159,6 +159,8 @@ static bool server_make_ensemble(struct server *server)
     settings.bind_tries = (uint32_t)config->election_bind_tries;
     settings.listen_on_all = config->listen_on_all;
     settings.multi_address = config->multi_address;
+    settings.accepts_logins = config->sasl.quorum_server.mechanism != SASL_NONE;
+    settings.logs_in = config->sasl_learner_required;
     if (peers_init(&server->peers, server->mem, &server->members.ensemble, &settings) != ERR_OK ||
         election_init(&server->election, server->mem, &server->members.ensemble, config->own_id) !=
             ERR_OK) {
@@ -207,6 +209,7 @@ static void server_boot(struct server *server, struct fx *fx, const struct input
         server_halt(fx, 1, "out of memory", "");
         return;
     }
+    server_gate_init(server);
     server->booted = true;
     server_listen(server, fx);
     store_boot(server->store, in, fx);
@@ -388,7 +391,7 @@ static void server_on_store(struct server *server, struct fx *fx, const struct i
     zab_learner_on_store(&server->learner, fx, events, in->mono_us);
 }
 
-static void server_route(struct server *server, struct fx *fx, const struct input *in)
+void server_route(struct server *server, struct fx *fx, const struct input *in)
 {
     switch (in->kind) {
     case IN_BOOT:
@@ -556,7 +559,11 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
         members_forget(&server->members);
         server_check_freeze(server, in);
     }
-    server_route(server, fx, in);
+    if (server->gate.enabled) {
+        server_gate_route(server, fx, in);
+    } else {
+        server_route(server, fx, in);
+    }
     if (!server->booted) {
         return;
     }

@@ -14,6 +14,7 @@
 #include "protocol/request/session.h"
 #include "protocol/server/server.h"
 #include "protocol/server/server_backup.h"
+#include "protocol/server/server_gate.h"
 #include "protocol/store/digest_check.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store.h"
@@ -163,6 +164,8 @@ struct server {
     struct tree_result result;
     struct bytes txn;              /* scratch for prep */
     struct bytes maintenance_body; /* of the deleteContainer under way */
+
+    struct server_gate gate;
 };
 
 static inline bool server_is_serving(const struct server *server)
@@ -174,6 +177,10 @@ static inline bool server_has_clients(const struct server *server)
 {
     return server_is_serving(server) || connections_are_kept(server->connections);
 }
+
+/* -- server.c -- */
+/* Pass an input to the module that it is for. */
+void server_route(struct server *server, struct fx *fx, const struct input *in);
 
 /* -- server_role.c: from one role to the next -- */
 void server_go(struct server *server, enum server_phase next);

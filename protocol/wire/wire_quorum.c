@@ -361,3 +361,33 @@ enum err wire_auth_peek(struct span input)
     }
     return len < sizeof magic ? ERR_SHORT : ERR_OK;
 }
+
+enum err wire_auth_next(struct span input, uint32_t token_max, struct wire_auth *packet,
+                        size_t *used)
+{
+    size_t pos = 12; /* after the magic number and the status */
+    struct span token;
+    enum err err = wire_auth_peek(input);
+    int32_t status;
+
+    if (err == ERR_OK) {
+        err = wire_stream_buffer(input, &pos, token_max, &token);
+    }
+    if (err != ERR_OK) {
+        return err;
+    }
+    status = (int32_t)peek_u32(input.at + 8);
+    if (status < WIRE_AUTH_ERROR || status > WIRE_AUTH_SUCCESS) {
+        return ERR_RANGE;
+    }
+    *packet = (struct wire_auth){.status = (enum wire_auth_status)status, .token = token};
+    *used = pos;
+    return ERR_OK;
+}
+
+void wire_auth_put(struct bytes *bytes, const struct wire_auth *packet)
+{
+    bytes_u64(bytes, WIRE_AUTH_MAGIC);
+    bytes_i32(bytes, packet->status);
+    wire_put_buffer(bytes, packet->token);
+}

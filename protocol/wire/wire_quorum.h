@@ -151,4 +151,21 @@ void wire_activate_put(struct bytes *bytes, enum packet_type type, int64_t zxid,
  * one byte differs, and ERR_SHORT while it is undecided. */
 enum err wire_auth_peek(struct span input);
 
+enum wire_auth_status {
+    WIRE_AUTH_ERROR = -1,
+    WIRE_AUTH_IN_PROGRESS,
+    WIRE_AUTH_SUCCESS
+};
+struct wire_auth {
+    enum wire_auth_status status;
+    struct span token; /* may be null */
+};
+/* The authentication packet at the start of `input`, and its length in *used.
+ *
+ * Errors: ERR_SHORT when more bytes are needed; ERR_MAGIC, ERR_RANGE (an unknown status), ERR_LONG
+ *         (a token above `token_max` bytes), ERR_FORMAT: the stream is not usable any more. */
+enum err wire_auth_next(struct span input, uint32_t token_max, struct wire_auth *packet,
+                        size_t *used);
+void wire_auth_put(struct bytes *bytes, const struct wire_auth *packet);
+
 #endif

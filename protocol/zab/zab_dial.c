@@ -21,6 +21,16 @@ static const struct member *dial_find_leader(const struct zab_learner *learner)
     return member;
 }
 
+struct span zab_learner_dialed_host(const struct zab_learner *learner)
+{
+    const struct member *member =
+        learner->master == -1 ? dial_find_leader(learner)
+                              : membership_find(learner->deps.ensemble->committed, learner->master);
+
+    return member == NULL ? span_text("")
+                          : member->addresses[learner->network % member->address_count].host;
+}
+
 bool zab_master_address(const struct member_address *server, int64_t port, struct text *address)
 {
     struct span quorum = server->quorum;

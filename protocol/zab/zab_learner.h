@@ -113,6 +113,8 @@ void zab_learner_give_up(struct zab_learner *learner, enum reason why);
  * same leader again. May emit TRACE_PEER_FAULTY. */
 uint64_t zab_learner_back_off(struct zab_learner *learner, struct fx *fx, uint64_t now_us);
 bool zab_learner_owns(const struct zab_learner *learner, uint32_t conn);
+/* In phase CONNECT: the host name that is being dialed; empty if that server has been removed. */
+struct span zab_learner_dialed_host(const struct zab_learner *learner);
 
 void zab_learner_on_opened(struct zab_learner *learner, struct fx *fx, uint64_t now_us);
 void zab_learner_on_closed(struct zab_learner *learner, struct fx *fx, uint64_t now_us);

@@ -97,6 +97,25 @@ static void fuzz_packet(struct mem *mem, const struct wire_packet *packet, struc
     bytes_drop(&second);
 }
 
+/* Returns the stream after its authentication packets. */
+static struct span fuzz_login(struct mem *mem, struct span rest)
+{
+    struct wire_auth packet;
+    struct bytes again;
+    size_t used;
+
+    bytes_init(&again, mem);
+    while (wire_auth_next(rest, MAX_DATA, &packet, &used) == ERR_OK) {
+        ENSURE(used <= rest.len && packet.token.len <= MAX_DATA);
+        bytes_clear(&again);
+        wire_auth_put(&again, &packet);
+        ENSURE(span_equal(bytes_span(&again), span_make(rest.at, used)));
+        rest = span_make(rest.at + used, rest.len - used);
+    }
+    bytes_drop(&again);
+    return rest;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct span rest = span_make(data, size);
@@ -106,6 +125,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t used = 0;
 
     mem_heap_init(&heap, UINT64_MAX);
+    rest = fuzz_login(&heap.mem, rest);
     while ((err = wire_packet_next(rest, MAX_DATA, &packet, &used)) == ERR_OK) {
         ENSURE(used > 0 && used <= rest.len);
         fuzz_packet(&heap.mem, &packet, span_make(rest.at, used));

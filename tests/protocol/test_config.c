@@ -332,9 +332,6 @@ static const struct {
      "SHA-512, ...)"},
     {"dataDir=/d\nquorum.auth.serverRequireSasl=true",
      "quorum.auth.learnerRequireSasl: must be true when quorum.auth.serverRequireSasl is true"},
-    {"dataDir=/d\nquorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true",
-     "quorum.auth.learnerRequireSasl: is not supported: servers can authenticate each other only "
-     "with TLS (sslQuorum)"},
     {"dataDir=/d\nserver.1=a:1:2:observer", "server: there are no participants"},
     {"dataDir=/d\nserver.1=a:1:2\nserver.2=b:1:2:observer",
      "server: an ensemble with observers needs more than one participant"},

@@ -103,7 +103,8 @@ void zk_config_warn(struct guest_run *run)
 
 const char *zk_trace_text_code(uint32_t kind, uint32_t index)
 {
-    bool has_reason = kind == TRACE_RETIRED || kind == TRACE_PEER_REFUSED || kind == TRACE_ELECTED;
+    bool has_reason = kind == TRACE_RETIRED || kind == TRACE_PEER_REFUSED ||
+                      kind == TRACE_ELECTED || kind == TRACE_PEER_LOGIN;
 
     return has_reason && index + 1 < REASON_COUNT ? reason_code((enum reason)(index + 1)) : NULL;
 }

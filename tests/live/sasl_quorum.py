@@ -1,0 +1,232 @@
+#!/usr/bin/env python3
+"""Tests SASL between servers on real processes.
+
+usage: sasl_quorum.py PROGRAM [digest] [gssapi] [switch-on]    (default: all three)
+
+  digest     DIGEST-MD5 inside TLS, in an ensemble with Apache's servers
+  gssapi     Kerberos with one principal for each host, in an ensemble with Apache's servers
+  switch-on  the three rolling restarts that switch SASL on
+
+APACHE_JARS names a directory with an Apache release to use instead of Debian's. TERRARIUM_RELEASE names the program of an
+earlier release, with which switch-on then begins.
+"""
+import os
+import re
+import socket
+import ssl
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+
+from help_ensemble import Ensemble
+from help_live import PATIENCE_S, Failure, cannot_run, class_path, wait_until
+from help_ports import free_ports
+from kdc import Kdc
+
+PROGRAM = os.path.abspath(sys.argv[1])
+TIMING = 'tickTime=1000\ninitLimit=30\nsyncLimit=20\n4lw.commands.whitelist=srvr\n'
+KEYS = ('quorum.auth.enableSasl=true\n', 'quorum.auth.learnerRequireSasl=true\n', 'quorum.auth.serverRequireSasl=true\n')
+JAVA = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto', '-Dzookeeper.fips-mode=false']
+DIGEST = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
+PASSWORD, WRONG_PASSWORD = 'right-Xq7', 'wrong-Zk3'
+
+
+def write(path, text):
+    with open(path, 'w', encoding='ascii') as file:
+        file.write(text)
+    return path
+
+
+def digest_jaas(path, password):
+    return write(path, f'QuorumServer {{ {DIGEST} user_peer="{PASSWORD}"; }};\n'
+                       f'QuorumLearner {{ {DIGEST} username="peer" password="{password}"; }};\n')
+
+
+class Servers(Ensemble):
+    """Server N has the loopback address 127.0.0.N, so that each has a host of its own. Server 4 is an observer."""
+
+    def __init__(self, directory, count, lines, flags=(), tls=None):
+        super().__init__(directory, PROGRAM, count, TIMING + lines)
+        self.flags = list(flags)
+        self.tls = tls
+        for server in self.servers:
+            with open(self.config(server), encoding='ascii') as file:
+                text = re.sub(r'server\.(\d)=127\.0\.0\.1', r'server.\1=127.0.0.\1', file.read())
+            write(self.config(server), re.sub(r'(server\.4=.*)', r'\1:observer', text) + ('peerType=observer\n' if server == 4 else ''))
+
+    def run(self, kind, server, jaas):
+        """Start a server with an empty log."""
+        write(self.directory(server) + '/server.out', '')
+        flags = [*self.flags, f'-Djava.security.auth.login.config={jaas}']
+        if kind == 'Apache':
+            command = [*JAVA, *flags, '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
+        else:
+            command = [PROGRAM, 'server', *flags]
+        self.start(server, command=[*command, self.config(server)])
+
+    def mode(self, server):
+        """The server's role, or None if it does not serve."""
+        if self.running[server].poll() is not None:
+            raise Failure(f'server {server} has exited')
+        try:
+            with socket.create_connection(('127.0.0.1', self.port(server)), PATIENCE_S) as link:
+                link.sendall(b'srvr')
+                found = re.search(rb'^Mode: (\w+)', link.makefile('rb').read(), re.MULTILINE)
+        except OSError:
+            found = None
+        if found is None:
+            time.sleep(0.1)  # Polling must not starve a JVM that is starting.
+        return found and found.group(1).decode()
+
+    def await_mode(self, server, *modes):
+        wait_until(f'server {server} to be {" or ".join(modes)}', lambda: self.mode(server) in modes, 90)
+
+    def await_log(self, server, pattern):
+        wait_until(f'server {server} to log {pattern}', lambda: re.search(pattern, self.log(server)), 90)
+
+    def replicate(self, path, source, target):
+        self.ask('cli', '-server', self.host(source), 'create', path, 'x', code=0)
+        self.ask('cli', '-server', self.host(target), 'sync', '/', code=0)
+        self.ask('cli', '-server', self.host(target), 'get', path, code=0)
+
+    def answers_without_login(self, leader):
+        """Whether the leader responds to an OBSERVERINFO that no login precedes."""
+        with socket.create_connection((f'127.0.0.{leader}', self.ports[len(self.servers) + leader - 1]), PATIENCE_S) as plain:
+            with self.tls.wrap_socket(plain) if self.tls else plain as link:
+                link.sendall(struct.pack('>iqiqiqi', 16, 0, 20, 9, 0x10000, 0, -1))
+                try:
+                    return link.recv(4) != b''
+                except (ConnectionError, ssl.SSLEOFError):
+                    return False
+
+    def __exit__(self, error, *_):
+        for server in self.servers:
+            if os.path.exists(self.directory(server) + '/server.out'):
+                log = self.log(server)
+                if error is not None:
+                    print(f'---- server {server}\n{log[-5000:]}')
+                elif PASSWORD in log or WRONG_PASSWORD in log:
+                    super().__exit__()
+                    raise Failure(f'the log of server {server} has a password')
+        super().__exit__()
+
+
+def refuse(servers, kind, jaas, cause):
+    """Server 3 has credentials that are not valid, and both Terrarium's server 1 and Apache's server 2 must refuse it."""
+    seen = len(servers.log(1))
+    servers.run(kind, 3, jaas)
+    wait_until(f'server 1 to refuse {kind}', lambda: re.search(f'closed the connection from .*{cause}', servers.log(1)[seen:]), 90)
+    if kind == 'Terrarium':
+        for other in (1, 2):
+            servers.await_log(3, f'election port of server {other} .*login-rejected')
+    assert servers.mode(3) is None, f'{kind} serves without valid credentials'
+    assert PASSWORD not in servers.log(3) and WRONG_PASSWORD not in servers.log(3)
+    servers.kill(3)
+
+
+def mix(servers, jaas, intruders):
+    """`jaas` has the JAAS file of each server. Apache's server 2 dials a smaller id and is dialed by a larger one."""
+    servers.run('Terrarium', 1, jaas[1])
+    servers.run('Apache', 2, jaas[2])
+    servers.await_mode(2, 'leader')
+    servers.await_mode(1, 'follower')
+    servers.replicate('/apache-leads', 1, 2)
+    assert not servers.answers_without_login(2)
+
+    servers.run('Apache', 4, jaas[4])
+    servers.await_mode(4, 'observer')
+    servers.await_log(1, 'opened the connection from .* to the observer master port')
+    servers.replicate('/apache-observes', 4, 2)
+    servers.kill(4)
+
+    for intruder in intruders:
+        refuse(servers, *intruder)
+
+    servers.run('Terrarium', 3, jaas[3])
+    servers.await_mode(3, 'follower')
+    servers.kill(2)
+    leader = wait_until('a new leader', lambda: [server for server in (1, 3) if servers.mode(server) == 'leader'])[0]
+    servers.run('Apache', 2, jaas[2])
+    servers.await_mode(2, 'follower')
+    servers.kill(4 - leader)  # From here on, the leader needs Apache's server for its quorum.
+    servers.replicate('/terrarium-leads', 2, leader)
+    assert not servers.answers_without_login(leader)
+    servers.await_log(leader, 'closed the connection from .* to the quorum port.*login-missing')
+
+    servers.run('Terrarium', 4, jaas[4])
+    servers.await_mode(4, 'observer')
+    servers.await_log(4, 'opened the connection to the observer master port of server 2')
+    servers.replicate('/terrarium-observes', 4, 2)
+
+
+def required():
+    if class_path() is None:
+        cannot_run('java or ZooKeeper', 'default-jdk-headless libzookeeper-java')
+    return ''.join(KEYS) + f'observerMasterPort={free_ports(1)[0]}\n'
+
+
+def test_digest(work):
+    key, certificate = work + '/key.pem', work + '/certificate.pem'
+    subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=zookeeper', '-keyout', key, '-out', certificate],
+                   check=True, capture_output=True)
+    with open(key, 'a', encoding='ascii') as both, open(certificate, encoding='ascii') as file:
+        both.write(file.read())
+    tls = ssl.create_default_context(cafile=certificate)
+    tls.check_hostname = False
+    tls.load_cert_chain(key)
+    lines = (f'sslQuorum=true\nssl.quorum.keyStore.location={key}\nssl.quorum.trustStore.location={certificate}\n'
+             'ssl.quorum.hostnameVerification=false\n')
+    right, wrong = digest_jaas(work + '/right.jaas', PASSWORD), digest_jaas(work + '/wrong.jaas', WRONG_PASSWORD)
+    unknown = write(work + '/unknown.jaas', f'QuorumServer {{ {DIGEST} user_peer="{PASSWORD}"; }};\n'
+                                            f'QuorumLearner {{ {DIGEST} username="other" password="{PASSWORD}"; }};\n')
+    with Servers(work, 4, required() + lines, tls=tls) as servers:
+        mix(servers, dict.fromkeys(servers.servers, right),
+            [('Apache', wrong, 'the password is wrong'), ('Terrarium', unknown, 'the user is unknown')])
+
+
+def test_gssapi(work):
+    with Kdc(work + '/kdc') as kdc:
+        def jaas(name, acceptor, initiator):
+            keytab = kdc.keytab(name + '.keytab', *{acceptor, initiator})
+            return write(f'{work}/{name}.jaas', kdc.section('QuorumServer', acceptor, keytab) + kdc.section('QuorumLearner', initiator, keytab))
+
+        os.environ.update(kdc.environment)
+        files = {server: jaas(str(server), f'zk/127.0.0.{server}', f'zk/127.0.0.{server}') for server in (1, 2, 3, 4)}
+        foreign, hostless = jaas('foreign', 'zk/127.0.0.3', 'zk/elsewhere.test'), jaas('hostless', 'zk/127.0.0.3', 'alice')
+        lines = required() + 'quorum.auth.kerberos.servicePrincipal=zk/_HOST\n'
+        with Servers(work, 4, lines, [f'-Djava.security.krb5.conf={kdc.config}']) as servers:
+            mix(servers, files, [('Terrarium', foreign, 'zk/elsewhere.test@.*login-foreign-host'),
+                                 ('Terrarium', hostless, 'alice@.*login-foreign-host')])
+
+
+def test_switch_on(work):
+    jaas = digest_jaas(work + '/right.jaas', PASSWORD)
+    with Servers(work, 3, '') as servers:
+        for server in servers.servers:
+            servers.start(server, command=[os.environ.get('TERRARIUM_RELEASE', PROGRAM), 'server', servers.config(server)])
+        for step, key in enumerate(KEYS):
+            for server in (2, 3, 1):
+                for other in servers.servers:
+                    servers.await_mode(other, 'leader', 'follower')
+                servers.replicate(f'/before-{step}-{server}', server, server % 3 + 1)
+                leader, = [other for other in servers.servers if servers.mode(other) == 'leader']
+                assert step == 2 or servers.answers_without_login(leader)
+                servers.stop(server)
+                with open(servers.config(server), 'a', encoding='ascii') as file:
+                    file.write(key)
+                servers.run('Terrarium', server, jaas)
+        for server in servers.servers:
+            servers.await_mode(server, 'leader', 'follower')
+        servers.replicate('/after', 1, 2)
+        leader, = [server for server in servers.servers if servers.mode(server) == 'leader']
+        assert not servers.answers_without_login(leader)
+
+
+TESTS = {'digest': test_digest, 'gssapi': test_gssapi, 'switch-on': test_switch_on}
+for chosen in sys.argv[2:] or TESTS:
+    with tempfile.TemporaryDirectory() as folder:
+        began = time.monotonic()
+        TESTS[chosen](folder)
+        print(f'{chosen}: ok after {time.monotonic() - began:.1f} s', flush=True)
