@@ -21,8 +21,7 @@
 
 #define SEEDS_NAMED 20u /* per kind, because a finding may occur in half of all worlds */
 
-#define WORLD_CPU_S 600  /* no world takes a second, but valgrind and sanitizers are slow */
-#define HURRY_MS    2000 /* grace period for the jobs after a stop signal */
+#define HURRY_MS 2000 /* grace period for the jobs after a stop signal */
 
 _Static_assert(sizeof(struct fuzz_outcome) <= PIPE_BUF, "a result fits into one write to a pipe");
 
@@ -37,10 +36,7 @@ struct campaign {
     uint64_t start_us, shown_us;
     struct fuzz_report report;
     bool show;
-    int error;     /* the exit code for an invalid world, or for a file that was not saved */
-    bool warned;   /* only the first warning is printed, since most worlds would repeat it */
-    uint64_t seen; /* see struct fuzz_outcome */
-    char unseen[64][FUZZ_NAME_BYTES]; /* by bit */
+    int error; /* the exit code for an invalid world, or for a file that was not saved */
 };
 
 /* ---- jobs ---- */
@@ -86,7 +82,7 @@ static void job(const struct campaign *campaign, uint32_t nth, int out)
             return; /* `at` keeps the seed that was not run */
         }
         /* A signal ends the job if a step never ends; the parent then reports the seed. */
-        setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = WORLD_CPU_S}, NULL);
+        setitimer(ITIMER_VIRTUAL, &(struct itimerval){.it_value.tv_sec = FUZZ_WORLD_CPU_S}, NULL);
         ask.seed = seed;
         if (!play(campaign, &ask, &text, &outcome) ||
             write(out, &outcome, sizeof(outcome)) != (ssize_t)sizeof(outcome)) {
@@ -141,44 +137,6 @@ static void progress(struct campaign *campaign, bool last)
 }
 
 /* ---- findings ---- */
-
-/* The options that reproduce the same worlds. */
-static void world_options(const struct fuzz_settings *settings, char *text, size_t room)
-{
-    FILE *out = fmemopen(text, room, "w");
-
-    text[0] = 0;
-    if (out == NULL) {
-        return;
-    }
-    fprintf(out, "--profile %s", settings->profile);
-    if (settings->omit != 0) {
-        fprintf(out, " --omit ");
-        fuzz_kinds_print(out, settings->omit, ",");
-    }
-    if (settings->only != FUZZ_ROW_SEVERAL) {
-        fprintf(out, " --only %s", fuzz_only_name(settings->only));
-    }
-    if (settings->ask.servers != 0) {
-        fprintf(out, " --servers %u", settings->ask.servers);
-    }
-    if (settings->ask.rounds != 0) {
-        fprintf(out, " --enumerate %u..%u", settings->ask.first_round,
-                settings->ask.first_round + settings->ask.rounds - 1);
-    }
-    if (settings->ask.faulty != 0) {
-        fprintf(out, " --faulty %u", settings->ask.faulty);
-    }
-    if (settings->ask.with != NULL) {
-        char with[FUZZ_WORLD_BYTES];
-        struct text word;
-
-        text_init(&word, with, sizeof(with));
-        cli_shell_word(&word, settings->ask.with);
-        fprintf(out, " --with %s", with);
-    }
-    fclose(out);
-}
 
 /* The faults that a world needs for an expected loss. Computed once for
  * each kind of finding. */
@@ -251,13 +209,9 @@ static void print_outcome(const struct fuzz_outcome *outcome)
 {
     printf("{\"seed\":%llu,\"verdict\":\"%s\",\"exit\":%u,\"events\":%llu,\"messages\":%llu,"
            "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"cpu_seconds\":%llu.%06llu",
-           (unsigned long long)outcome->seed,
-           outcome->result == RUN_GOOD        ? "holds"
-           : outcome->lost                    ? "lost"
-           : outcome->result == RUN_UNDECIDED ? "UNDECIDED"
-                                              : "VIOLATED",
-           outcome->result, (unsigned long long)outcome->events,
-           (unsigned long long)outcome->messages, (unsigned long long)(outcome->sim_us / 1000000),
+           (unsigned long long)outcome->seed, fuzz_verdict_word(outcome), outcome->result,
+           (unsigned long long)outcome->events, (unsigned long long)outcome->messages,
+           (unsigned long long)(outcome->sim_us / 1000000),
            (unsigned long long)(outcome->sim_us % 1000000),
            (unsigned long long)(outcome->wall_us / 1000000),
            (unsigned long long)(outcome->wall_us % 1000000),
@@ -284,31 +238,6 @@ static void print_outcome(const struct fuzz_outcome *outcome)
     printf("}\n");
 }
 
-static void warn(const struct campaign *campaign, uint64_t seed, const char *why)
-{
-    fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
-    fprintf(cli_message(), "seed %llu: warning: %s\n", (unsigned long long)seed, why);
-}
-
-/* Count and report what the world did not test. */
-static void gaps_take(struct campaign *campaign, const struct fuzz_outcome *outcome)
-{
-    if (outcome->note[0] != 0 && !campaign->warned) {
-        campaign->warned = true;
-        warn(campaign, outcome->seed, outcome->note);
-    }
-    if (outcome->cut_short && campaign->report.cut_short++ == 0) {
-        warn(campaign, outcome->seed,
-             "this world was cut short: at least one of its expectations was not evaluated");
-    }
-    campaign->report.untriggered += outcome->untriggered ? 1 : 0;
-    campaign->report.checked += outcome->checked ? 1 : 0;
-    campaign->seen |= outcome->seen;
-    if (outcome->unseen[0] != 0) {
-        memcpy(campaign->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
-    }
-}
-
 static void outcome_take(struct campaign *campaign, const struct fuzz_outcome *outcome)
 {
     const struct fuzz_settings *settings = campaign->settings;
@@ -321,12 +250,7 @@ static void outcome_take(struct campaign *campaign, const struct fuzz_outcome *o
         *campaign->stop = 1;
         return;
     }
-    gaps_take(campaign, outcome);
-    fuzz_byzantine_take(&campaign->report.byzantine, outcome);
-    campaign->report.worlds++;
-    campaign->report.events += outcome->events;
-    campaign->report.messages += outcome->messages;
-    campaign->report.sim_us += outcome->sim_us;
+    fuzz_report_take(&campaign->report, outcome, "seed", outcome->seed, campaign->show);
     if (settings->json && !settings->quiet) {
         print_outcome(outcome);
         if (ferror(stdout) != 0) { /* further results would be lost */
@@ -471,13 +395,7 @@ static int campaign_report(struct campaign *campaign)
     const struct fuzz_settings *settings = campaign->settings;
     int result;
 
-    for (uint32_t bit = 0; bit < 64 && !campaign->report.interrupted; bit++) {
-        if (campaign->unseen[bit][0] != 0 && (campaign->seen >> bit & 1) == 0) {
-            campaign->warned = true;
-            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
-                    campaign->unseen[bit]);
-        }
-    }
+    fuzz_report_warn_unseen(&campaign->report);
     if (settings->json) {
         fuzz_report_json(&campaign->report);
     } else {
@@ -487,12 +405,7 @@ static int campaign_report(struct campaign *campaign)
     if (settings->report != NULL && !fuzz_html_write(settings, &campaign->report)) {
         result = cli_worse(result, CLI_USAGE);
     }
-    if (result == CLI_OK && settings->strict &&
-        (campaign->warned || campaign->report.cut_short > 0)) {
-        cli_error("--strict", "warnings are errors");
-        return CLI_USAGE;
-    }
-    return result;
+    return fuzz_report_strict(&campaign->report, settings->strict, result);
 }
 
 int fuzz_campaign(const struct fuzz_settings *settings)
@@ -506,7 +419,7 @@ int fuzz_campaign(const struct fuzz_settings *settings)
                                 .show = !settings->json && isatty(STDERR_FILENO) != 0};
     int result;
 
-    world_options(settings, campaign.report.world, sizeof(campaign.report.world));
+    fuzz_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
     if (!jobs_start(&campaign)) {
         cli_error("sim fuzz", strerror(errno));
         return CLI_DEFECT;

@@ -37,6 +37,7 @@ enum fuzz_effect {
 struct fuzz_outcome {
     uint64_t seed, events, messages, sim_us, wall_us;
     uint64_t cpu_us; /* CPU time, so that a busy machine does not matter */
+    uint64_t cost;   /* an estimate of cpu_us that depends only on the run; above 0 */
     uint64_t fingerprint;
     uint32_t result;  /* enum run_result */
     uint64_t needs;   /* kinds of faults that are each necessary for the failure */
@@ -63,6 +64,15 @@ static inline bool fuzz_is_finding(const struct fuzz_outcome *outcome)
     return run_is_failure(outcome->result) && !outcome->lost && !outcome->invalid;
 }
 
+/* The value of "verdict" in JSON. */
+static inline const char *fuzz_verdict_word(const struct fuzz_outcome *outcome)
+{
+    return outcome->result == RUN_GOOD        ? "holds"
+           : outcome->lost                    ? "lost"
+           : outcome->result == RUN_UNDECIDED ? "UNDECIDED"
+                                              : "VIOLATED";
+}
+
 /* What each process of a run did: see run_options.conduct. */
 struct fuzz_conduct {
     uint32_t count;
@@ -86,8 +96,9 @@ bool fuzz_is_possible(void);
 typedef _Atomic uint64_t fuzz_probes;
 /* One in this many worlds is run again with different memory contents and addresses, and must have
  * the same result. */
-#define FUZZ_TWICE 20u
-/* These four return false if the world could not be run or was interrupted. fuzz_play leaves
+#define FUZZ_TWICE       20u
+#define FUZZ_WORLD_CPU_S 600 /* no world takes a second, but valgrind and sanitizers are slow */
+/* These six return false if the world could not be run or was interrupted. fuzz_play leaves
  * `needs` unknown, and fuzz_needs determines it if it can. `probes` and `conduct` may be NULL. */
 bool fuzz_play(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                fuzz_probes *probes, struct fuzz_conduct *conduct);
@@ -95,6 +106,11 @@ bool fuzz_needs(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
 /* Like fuzz_play, but never runs the world twice. */
 bool fuzz_watch(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                 struct fuzz_conduct *conduct);
+/* Like fuzz_watch, but report what the world reached; see run_options.states. */
+bool fuzz_reach(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
+                fuzz_probes *probes, uint8_t *states);
+/* Run the world of `outcome` again, and make it a finding if the result differs. */
+bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome);
 /* sim_fuzz_trials.c: like fuzz_play, with further runs that determine `effects`. */
 bool fuzz_play_trials(const struct random_ask *ask, struct bytes *text,
                       struct fuzz_outcome *outcome, fuzz_probes *probes);
@@ -106,6 +122,10 @@ const char *fuzz_only_name(uint32_t only);
 bool fuzz_only_parse(const char *word, uint32_t *only);
 
 /* ---- sim_fuzz_file.c ---- */
+#define FUZZ_SHRINK_US  60000000ull
+#define FUZZ_STEM_BYTES 48u
+/* The name of a finding as the beginning of a file name. */
+void fuzz_file_stem(const char *name, char stem[FUZZ_STEM_BYTES]);
 struct fuzz_file {
     const char *path;  /* ends in .scn */
     const char *world; /* the options that generate it */
@@ -142,6 +162,8 @@ void fuzz_probes_json(FILE *out, const fuzz_probes *probes);
 bool fuzz_profile_parse(const char *value, struct random_ask *ask);
 bool fuzz_with_parse(const char *value, struct random_ask *ask);
 bool fuzz_faulty_parse(const char *value, struct random_ask *ask);
+/* False, after printing an error, if no world has as many servers as --faulty asks for. */
+bool fuzz_faulty_fits(const struct random_ask *ask);
 /* The kinds of faults that occur in the worlds of the profile if `omit` is left out. */
 uint64_t fuzz_kinds_possible(const struct random_ask *ask, uint64_t omit);
 /* True if the profile is meant to have Byzantine nodes. */

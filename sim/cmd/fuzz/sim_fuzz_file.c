@@ -11,7 +11,6 @@
 /* sim_fuzz_file.c - writes random worlds as scenario files, both as generated and shrunk. */
 
 #define PATH_BYTES (PATH_MAX + 128)
-#define SHRINK_US  60000000ull
 
 static bool shrink_goes_on(void *context, const struct shrink_state *state)
 {
@@ -21,23 +20,30 @@ static bool shrink_goes_on(void *context, const struct shrink_state *state)
     return cli_wall_us() < *end_us && !stop_asked();
 }
 
-/* DIR/NAME-SEED.scn, where characters other than letters and digits become dashes. */
-static void file_name(const char *directory, struct fuzz_kind *kind)
+/* Characters other than letters and digits become dashes. */
+void fuzz_file_stem(const char *name, char stem[FUZZ_STEM_BYTES])
 {
-    char name[48];
     size_t len = 0;
 
-    for (const char *c = kind->name; *c != 0 && len < sizeof(name) - 1; c++) {
+    for (const char *c = name; *c != 0 && len < FUZZ_STEM_BYTES - 1; c++) {
         bool plain =
             (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9');
 
-        name[len++] = *c;
+        stem[len++] = *c;
         if (!plain) {
-            name[len - 1] = '-';
+            stem[len - 1] = '-';
         }
     }
-    name[len] = 0;
-    snprintf(kind->file, sizeof(kind->file), "%s/%s-%llu.scn", directory, name,
+    stem[len] = 0;
+}
+
+/* DIR/NAME-SEED.scn */
+static void file_name(const char *directory, struct fuzz_kind *kind)
+{
+    char stem[FUZZ_STEM_BYTES];
+
+    fuzz_file_stem(kind->name, stem);
+    snprintf(kind->file, sizeof(kind->file), "%s/%s-%llu.scn", directory, stem,
              (unsigned long long)kind->first_seed);
 }
 
@@ -74,7 +80,8 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
     bytes_init(&text, &heap.mem);
     good = put_world(ask, &world, note);
     if (good) {
-        snprintf(note, sizeof(note), "# A whole random world: run it with --seed %llu\n",
+        snprintf(note, sizeof(note), "# A whole random world: %s %llu\n",
+                 ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
                  (unsigned long long)ask->seed);
         bytes_raw(&text, note, strlen(note));
         bytes_raw(&text, world.at, world.len);
@@ -125,8 +132,9 @@ enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct f
         !report.fails) {
         fprintf(cli_message(),
                 "seed %llu was not saved, because a single run does not "
-                "reproduce its failure; --print writes its world\n",
-                (unsigned long long)ask->seed);
+                "reproduce its failure%s\n",
+                (unsigned long long)ask->seed,
+                ask->script == NULL ? "; --print writes its world" : "");
     } else if (cli_shrunk_write(&shrunk, &report, bytes_span(&text))) {
         written = report.stopped ? FUZZ_WRITTEN_ROUGH : FUZZ_WRITTEN;
     }
@@ -161,7 +169,7 @@ void fuzz_save(const struct random_ask *asked, const char *world, const char *di
 {
     struct random_ask ask = fuzz_only(asked, kind->only);
     const struct fuzz_file file = {
-        .path = kind->file, .world = world, .view = kind->view, .shrink_us = SHRINK_US};
+        .path = kind->file, .world = world, .view = kind->view, .shrink_us = FUZZ_SHRINK_US};
     enum fuzz_written written;
 
     ask.seed = kind->first_seed;

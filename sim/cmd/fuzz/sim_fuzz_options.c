@@ -1,5 +1,6 @@
 #include "sim/cmd/fuzz/sim_fuzz_options.h"
 
+#include "sim/cmd/fuzz/sim_guided.h"
 #include "sim/cmd/stop.h"
 
 #include <stdlib.h>
@@ -31,7 +32,9 @@ enum fuzz_option {
     FUZZ_JSON,
     FUZZ_QUIET,
     FUZZ_STRICT,
-    FUZZ_MERGE
+    FUZZ_MERGE,
+    FUZZ_GUIDED,
+    FUZZ_CORPUS
 };
 static const struct cli_option fuzz_options[] = {
     [FUZZ_PROFILE] = {"profile", 0, "P",
@@ -80,6 +83,12 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_STRICT] = {"strict", 0, NULL, "exit with 2 after a warning, or if a world was cut short"},
     [FUZZ_MERGE] = {"merge", 0, NULL,
                     "combine the --json summaries of shards in FILE...; run nothing"},
+    [FUZZ_GUIDED] = {"guided", 0, NULL,
+                     "mutate the worlds that reach rare code and states (docs/guided.md);\n"
+                     "--seeds A..B then runs as many worlds as the range has seeds"},
+    [FUZZ_CORPUS] = {"corpus", 0, "DIR",
+                     "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
+                     "--merge, write only a minimal set of the worlds of the given directories"},
 };
 
 static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, const char *value)
@@ -125,6 +134,10 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
     case FUZZ_SAVE:
         settings->save = value;
         return true;
+    case FUZZ_CORPUS:
+        settings->corpus = value;
+        return true;
+    case FUZZ_GUIDED:
     case FUZZ_VIEW:
     case FUZZ_PLAIN:
     case FUZZ_PRINT:
@@ -150,10 +163,48 @@ static void flags_set(struct fuzz_settings *settings, uint64_t given)
     settings->quiet = (given & OPTION(QUIET)) != 0;
     settings->strict = (given & OPTION(STRICT)) != 0;
     settings->merge = (given & OPTION(MERGE)) != 0;
+    settings->guided = (given & OPTION(GUIDED)) != 0;
     settings->profile = fuzz_maker()->profiles[settings->ask.profile];
     if ((given & OPTION(TABLE)) == 0) {
         settings->table = settings->plain && settings->report == NULL ? 0 : TABLE_WORLDS;
     }
+}
+
+void fuzz_options_print(const struct fuzz_settings *settings, char *text, size_t room)
+{
+    FILE *out = fmemopen(text, room, "w");
+
+    text[0] = 0;
+    if (out == NULL) {
+        return;
+    }
+    fprintf(out, "--profile %s", settings->profile);
+    if (settings->omit != 0) {
+        fprintf(out, " --omit ");
+        fuzz_kinds_print(out, settings->omit, ",");
+    }
+    if (settings->only != FUZZ_ROW_SEVERAL) {
+        fprintf(out, " --only %s", fuzz_only_name(settings->only));
+    }
+    if (settings->ask.servers != 0) {
+        fprintf(out, " --servers %u", settings->ask.servers);
+    }
+    if (settings->ask.rounds != 0) {
+        fprintf(out, " --enumerate %u..%u", settings->ask.first_round,
+                settings->ask.first_round + settings->ask.rounds - 1);
+    }
+    if (settings->ask.faulty != 0) {
+        fprintf(out, " --faulty %u", settings->ask.faulty);
+    }
+    if (settings->ask.with != NULL) {
+        char with[FUZZ_WORLD_BYTES];
+        struct text word;
+
+        text_init(&word, with, sizeof(with));
+        cli_shell_word(&word, settings->ask.with);
+        fprintf(out, " --with %s", with);
+    }
+    fclose(out);
 }
 
 static void warn_ignored(uint64_t options, const char *why)
@@ -197,16 +248,42 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
     }
 }
 
+/* False if --guided and --corpus do not fit the other options. */
+static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
+{
+    const uint64_t refused = OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT);
+
+    if (settings->corpus != NULL && !settings->guided) {
+        cli_error("--corpus", "this option requires --guided");
+        return false;
+    }
+    if (settings->guided && (given & refused) != 0) {
+        fprintf(cli_message(), "--%s: this option cannot be combined with --guided\n",
+                fuzz_options[__builtin_ctzll(given & refused)].name);
+        return false;
+    }
+    if (settings->guided && settings->merge &&
+        (settings->corpus == NULL || settings->file_count == 0)) {
+        cli_error("--merge", "with --guided, expected --corpus OUT and the directories to merge");
+        return false;
+    }
+    if (settings->guided && !settings->merge && settings->file_count > 0) {
+        cli_error(settings->files[0], "name a corpus directory with --corpus (see --help)");
+        return false;
+    }
+    return true;
+}
+
 /* False if the command cannot run. */
 static bool settings_check(struct fuzz_settings *settings, uint64_t given)
 {
-    if (settings->merge) {
+    if (settings->merge && !settings->guided) {
         warn_ignored(given & ~(OPTION(MERGE) | OPTION(JSON) | OPTION(PROBES) | OPTION(QUIET) |
                                OPTION(STRICT)),
                      "this option has no effect with --merge, which runs nothing");
         return cli_options_accepted(settings->strict);
     }
-    if (!fuzz_is_possible()) {
+    if (!fuzz_is_possible() || !fuzz_faulty_fits(&settings->ask)) {
         return false;
     }
     settings->byzantine = fuzz_is_byzantine(&settings->ask);
@@ -219,6 +296,11 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
                               OPTION(SAVE) | OPTION(VIEW) | OPTION(TABLE) | OPTION(REPORT) |
                               OPTION(PROBES) | OPTION(JSON)),
                      "this option has no effect with --print, which runs nothing");
+    } else if (settings->guided) {
+        warn_ignored(given & (OPTION(PLAIN) | OPTION(TABLE) | OPTION(PROBES)),
+                     "this option has no effect with --guided");
+        warn_ignored(settings->merge ? given & (OPTION(SEEDS) | OPTION(SHARD)) : 0,
+                     "this option has no effect with --merge, which generates no worlds");
     } else if (settings->ask.guest->probe_count == 0) {
         warn_ignored(given & OPTION(PROBES), "this protocol defines no probes");
     }
@@ -248,6 +330,10 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         }
     }
     flags_set(settings, parse.given);
+    if (!guided_check(settings, parse.given) ||
+        (settings->guided && !guided_program_enter(argc, argv))) {
+        return CLI_USAGE;
+    }
     if (settings->merge != (settings->file_count > 0)) {
         cli_error(command->name, settings->merge ? "--merge: expected a FILE"
                                                  : "this command takes no FILE, because it "
@@ -272,7 +358,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         cli_error("--shard", "there are more shards than seeds");
         return CLI_USAGE;
     }
-    if (!settings->seeds_given && settings->budget_us == 0) {
+    if (!settings->seeds_given && !settings->merge && settings->budget_us == 0) {
         settings->budget_us = 60000000;
     }
     return settings_check(settings, parse.given) ? CLI_OK : CLI_USAGE;
@@ -302,7 +388,8 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         settings.omit = settings.ask.omit;
         settings.ask = fuzz_only(&settings.ask, settings.only);
         stop_catch();
-        result = settings.merge   ? fuzz_merge(settings.files, settings.file_count, settings.json,
+        result = settings.guided  ? guided_campaign(&settings)
+                 : settings.merge ? fuzz_merge(settings.files, settings.file_count, settings.json,
                                                settings.probes, settings.strict)
                  : settings.print ? fuzz_show(&settings.ask, settings.profile, settings.first)
                                   : fuzz_campaign(&settings);
@@ -379,7 +466,10 @@ const struct cli_command cli_sim_fuzz = {
     .name = "sim fuzz",
     .usage = "sim fuzz [--profile P] [--with WORDS] [--seeds A..B [--shard I/N]] [--budget 60s] "
              "[--save DIR [--view]]\n"
-             "       terrarium sim fuzz --merge FILE...",
+             "       terrarium sim fuzz --merge FILE...\n"
+             "       terrarium sim fuzz --guided [--corpus DIR] [--seeds A..B] [--budget 60s] "
+             "[--save DIR]\n"
+             "       terrarium sim fuzz --guided --merge --corpus OUT DIR...",
     .summary =
         "Runs randomly generated simulations with fault injection and all checks enabled.\n"
         "Each seed generates one world: a cluster with its workload and faults. A finding "

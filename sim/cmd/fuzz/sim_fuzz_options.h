@@ -6,7 +6,7 @@
 
 struct fuzz_settings {
     struct random_ask ask;
-    const char *profile, *save, *report;
+    const char *profile, *save, *report, *corpus;
     uint64_t omit;  /* ask.omit without the kinds that `only` adds */
     uint32_t only;  /* see FUZZ_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */
@@ -14,10 +14,13 @@ struct fuzz_settings {
     uint64_t first, last, findings, budget_us, jobs;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct fuzz_shard shard;
-    bool seeds_given, view, plain, print, probes, json, quiet, merge, strict;
+    bool seeds_given, view, plain, print, probes, json, quiet, merge, strict, guided;
     char **files; /* of --merge */
     uint32_t file_count;
 };
+
+/* The options that generate the same worlds: "--profile all". */
+void fuzz_options_print(const struct fuzz_settings *settings, char *text, size_t room);
 
 /* sim_fuzz_twins.c: parse the value of --enumerate; then set the profile and the seeds, and print
  * the number of schedules. Both print an error on failure. */

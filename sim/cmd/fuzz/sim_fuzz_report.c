@@ -127,6 +127,58 @@ int fuzz_report_result(const struct fuzz_report *report)
     return result;
 }
 
+/* ---- counts and warnings ---- */
+
+static void warn(const char *noun, uint64_t number, bool show, const char *why)
+{
+    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    fprintf(cli_message(), "%s %llu: warning: %s\n", noun, (unsigned long long)number, why);
+}
+
+void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
+                      const char *noun, uint64_t number, bool show)
+{
+    if (outcome->note[0] != 0 && !report->warned) {
+        report->warned = true;
+        warn(noun, number, show, outcome->note);
+    }
+    if (outcome->cut_short && report->cut_short++ == 0) {
+        warn(noun, number, show,
+             "this world was cut short: at least one of its expectations was not evaluated");
+    }
+    report->untriggered += outcome->untriggered ? 1 : 0;
+    report->checked += outcome->checked ? 1 : 0;
+    report->seen |= outcome->seen;
+    if (outcome->unseen[0] != 0) {
+        memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
+    }
+    fuzz_byzantine_take(&report->byzantine, outcome);
+    report->worlds++;
+    report->events += outcome->events;
+    report->messages += outcome->messages;
+    report->sim_us += outcome->sim_us;
+}
+
+void fuzz_report_warn_unseen(struct fuzz_report *report)
+{
+    for (uint32_t bit = 0; bit < 64 && !report->interrupted; bit++) {
+        if (report->unseen[bit][0] != 0 && (report->seen >> bit & 1) == 0) {
+            report->warned = true;
+            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
+                    report->unseen[bit]);
+        }
+    }
+}
+
+int fuzz_report_strict(const struct fuzz_report *report, bool strict, int result)
+{
+    if (result == CLI_OK && strict && (report->warned || report->cut_short > 0)) {
+        cli_error("--strict", "warnings are errors");
+        return CLI_USAGE;
+    }
+    return result;
+}
+
 /* ---- text ---- */
 
 /* List the probes that were never reached only after enough worlds. */

@@ -39,6 +39,9 @@ struct fuzz_report {
     bool timed_out;      /* the time limit ended a range of seeds before `next` */
     uint64_t next;       /* the lowest seed that was not run */
     struct fuzz_byzantine byzantine;
+    bool warned;   /* only the first warning is printed, since most worlds would repeat it */
+    uint64_t seen; /* see struct fuzz_outcome */
+    char unseen[64][FUZZ_NAME_BYTES]; /* by bit */
 };
 
 /* Parse "3/40", the fourth of forty shards. Prints an error on failure. */
@@ -56,6 +59,14 @@ void fuzz_options_again(const char *world, uint32_t only, char *room);
 
 /* The kind with that name, a new one with count 0 if necessary; NULL when there are too many. */
 struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name);
+/* Count a world, and warn about what it did not test. The warning calls it `noun` and `number`,
+ * such as "seed 7". `show`: a progress line must be cleared first. */
+void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
+                      const char *noun, uint64_t number, bool show);
+/* Warn about the `sometimes` lines that were true in no world. */
+void fuzz_report_warn_unseen(struct fuzz_report *report);
+/* The exit code `result`, or CLI_USAGE after an error message if --strict objects to a warning. */
+int fuzz_report_strict(const struct fuzz_report *report, bool strict, int result);
 /* The number of worlds whose checks were undecided. */
 uint64_t fuzz_report_undecided(const struct fuzz_report *report);
 /* Print the report as text, with every probe if `probes`. */

@@ -6,6 +6,7 @@
 #include "sim/cmd/guests.h"
 #include "sim/cmd/release.h"
 #include "sim/cmd/stop.h"
+#include "sim/random/twins_space.h"
 #include "sim/shrink/shrink.h"
 
 #include <string.h>
@@ -14,6 +15,8 @@
 #define PROBES       fuzz_guest()->probe_count
 #define KINDS_SAMPLE 2000u /* seeds that together have every kind of fault of a profile */
 #define FAULTY_MAX   63u
+#define SIZES_SAMPLE 200u /* seeds that together have every size of cluster */
+#define VOTERS_MOST  5u   /* of ZooKeeper, without --servers */
 #define NOT_THE_SAME "not the same twice: sim twice shows the first event that differs"
 
 const struct guest *fuzz_guest(void)
@@ -191,6 +194,12 @@ static void take_names(const struct run *run, struct fuzz_conduct *conduct)
     }
 }
 
+/* The factors come from a linear fit to the CPU time of ZooKeeper's worlds. */
+static uint64_t cost_of(const struct sim_counts *counts)
+{
+    return 500 + counts->events + counts->message_bytes / 500;
+}
+
 static void take_report(const struct scenario *scenario, const struct run_report *report,
                         struct fuzz_outcome *outcome)
 {
@@ -199,6 +208,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
     outcome->events = report->counts.events;
     outcome->messages = report->counts.messages;
     outcome->sim_us = report->sim_us;
+    outcome->cost = cost_of(&report->counts);
     outcome->fingerprint = report->fingerprint;
     outcome->result = report->result;
     take_coverage(report, outcome);
@@ -234,6 +244,7 @@ static uint64_t cpu_us(void)
 struct play {
     fuzz_probes *probes;
     struct fuzz_conduct *conduct;
+    uint8_t *states;
     bool elsewhere;
 };
 
@@ -244,6 +255,7 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
                                         .stop_at_failure = true,
                                         .conduct =
                                             how.conduct == NULL ? NULL : how.conduct->digests,
+                                        .states = how.states,
                                         .elsewhere = how.elsewhere,
                                         .fill = how.elsewhere ? FILL_ELSEWHERE : 0};
     uint64_t start_cpu_us = cpu_us();
@@ -315,15 +327,24 @@ bool fuzz_needs(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
     return true;
 }
 
+bool fuzz_reach(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
+                fuzz_probes *probes, uint8_t *states)
+{
+    return play_at(ask, text, outcome, (struct play){.probes = probes, .states = states});
+}
+
 bool fuzz_play(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                fuzz_probes *probes, struct fuzz_conduct *conduct)
 {
+    return play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) &&
+           (ask->seed % FUZZ_TWICE != 0 || fuzz_repeat(ask, text, outcome));
+}
+
+bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome)
+{
     struct fuzz_outcome again;
 
-    if (!play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct})) {
-        return false;
-    }
-    if (ask->seed % FUZZ_TWICE != 0 || outcome->invalid) {
+    if (outcome->invalid) {
         return true;
     }
     if (!play_at(ask, text, &again, (struct play){.elsewhere = true})) {
@@ -394,6 +415,42 @@ bool fuzz_faulty_parse(const char *value, struct random_ask *ask)
     }
     ask->faulty = (uint32_t)number;
     return true;
+}
+
+/* The servers of the largest world; 0 if the worlds are invalid, which is reported later. */
+static uint32_t servers_most(const struct random_ask *asked)
+{
+    struct random_ask ask = *asked;
+    struct mem_heap heap;
+    struct bytes text;
+    uint32_t most = 0;
+
+    if (fuzz_maker() != &random_any) {
+        return ask.servers != 0 ? ask.servers : VOTERS_MOST;
+    }
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    for (ask.seed = 1; ask.seed <= SIZES_SAMPLE && most < ask.faulty; ask.seed++) {
+        uint32_t servers = random_space(&ask, &text).servers;
+
+        most = servers > most ? servers : most;
+    }
+    bytes_drop(&text);
+    return most;
+}
+
+bool fuzz_faulty_fits(const struct random_ask *ask)
+{
+    uint32_t most = ask->faulty == 0 ? 0 : servers_most(ask);
+
+    if (most == 0 || ask->faulty <= most) {
+        return true;
+    }
+    fprintf(cli_message(),
+            "--faulty: %u is more than the number of servers, which is at most %u; use a smaller "
+            "number, or add servers with %s\n",
+            ask->faulty, most, fuzz_maker() == &random_any ? "--with" : "--servers");
+    return false;
 }
 
 /* ---- sets of kinds ---- */

@@ -224,7 +224,7 @@ static int sim_mutants_main(const struct cli_command *command, int argc, char **
             return CLI_USAGE;
         }
     }
-    if (!fuzz_is_possible()) {
+    if (!fuzz_is_possible() || !fuzz_faulty_fits(&settings.ask)) {
         return CLI_USAGE;
     }
     warn_options(&settings.ask, parse.given);

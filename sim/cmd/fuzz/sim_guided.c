@@ -1,0 +1,207 @@
+/* sim_guided.c - `sim fuzz --guided`: runs the worlds of the corpus, and then those that the search
+ * derives. Results are taken in the order of the worlds, so timing has no effect on the search. */
+#include "sim/cmd/fuzz/sim_guided.h"
+
+#include "sim/cmd/stop.h"
+
+#include <stdlib.h>
+
+struct guided {
+    const struct fuzz_settings *settings;
+    struct search *search;
+    struct guided_corpus corpus;
+    struct guided_jobs jobs;
+    struct guided_report report;
+    struct mem_heap heap;
+    struct bytes text;
+    bool over; /* enough was found, the time is up, or there was an error */
+};
+
+static void fail(struct guided *guided, int code)
+{
+    guided->report.error = cli_worse(guided->report.error, code);
+    guided->over = true;
+}
+
+static void save(void *context, const struct search_result *world)
+{
+    struct guided *guided = context;
+    const char *directory = guided->settings->corpus;
+
+    if (directory != NULL && guided->report.error == CLI_OK &&
+        !guided_corpus_write(directory, world)) {
+        fail(guided, CLI_USAGE);
+    }
+}
+
+/* The search does not learn from failures, since their descendants would mostly repeat them. */
+static void take(struct guided *guided, const struct guided_slot *slot)
+{
+    const struct fuzz_settings *settings = guided->settings;
+    const struct fuzz_outcome *outcome = &slot->outcome;
+    const struct search_result result = {
+        .genome = &slot->genome,
+        .hash = genome_write(&slot->genome, &settings->ask, &guided->text, NULL),
+        .cost = outcome->cost,
+        .marks = slot->marks,
+        .mark_count = slot->mark_count};
+    uint32_t fresh = 0;
+
+    if (outcome->invalid) {
+        fail(guided, fuzz_invalid(&settings->ask, outcome->seed, outcome->note));
+        return;
+    }
+    if ((outcome->result == RUN_GOOD || outcome->lost) &&
+        !search_take(guided->search, &result, &fresh)) {
+        cli_error("sim fuzz", "out of memory");
+        fail(guided, CLI_DEFECT);
+    }
+    if (fresh > 0 && slot->origin != NULL) {
+        save(guided, &result);
+    }
+    guided->report.reached = search_reached(guided->search);
+    guided_report_take(&guided->report, slot, result.hash, fresh);
+    if ((settings->findings != 0 && guided->report.sum.found >= settings->findings) ||
+        ferror(stdout) != 0) {
+        guided->over = true;
+    }
+}
+
+static bool is_time_up(const struct guided *guided)
+{
+    uint64_t budget_us = guided->settings->budget_us;
+
+    return budget_us > 0 && cli_wall_us() - guided->report.start_us > budget_us;
+}
+
+/* Run `count` worlds: those of `files`, or new ones if it is NULL. Returns true if all have run. */
+static bool run_worlds(struct guided *guided, const struct genome_file *files, uint64_t count)
+{
+    uint64_t added = 0;
+    uint64_t taken = 0;
+
+    while (taken < count && !guided->over) {
+        struct guided_slot *slot = added < count ? guided_jobs_add(&guided->jobs) : NULL;
+        const struct guided_slot *done;
+
+        if (slot != NULL) {
+            slot->origin = files == NULL ? search_next(guided->search, &slot->genome) : NULL;
+            if (files != NULL) {
+                slot->genome = files[added].genome;
+            }
+            added++;
+            slot->twice = added % FUZZ_TWICE == 0;
+            continue;
+        }
+        done = guided_jobs_take(&guided->jobs);
+        if (done == NULL) {
+            fail(guided, stop_asked() ? CLI_OK : CLI_DEFECT);
+            break;
+        }
+        take(guided, done);
+        taken++;
+        if (taken < count && is_time_up(guided)) {
+            guided->report.sum.timed_out = true;
+            guided->over = true;
+        }
+    }
+    return taken == count;
+}
+
+static bool read_corpus(struct guided *guided)
+{
+    const struct fuzz_settings *settings = guided->settings;
+    struct guided_corpus *corpus = &guided->corpus;
+
+    for (uint32_t i = 0; i < settings->file_count; i++) {
+        uint32_t before = corpus->count;
+
+        if (!guided_corpus_read(corpus, &settings->ask, settings->files[i])) {
+            return false;
+        }
+        if (corpus->count == before) {
+            cli_error(settings->files[i], "this directory has no usable corpus file (NAME.world)");
+            return false;
+        }
+    }
+    if (settings->corpus != NULL &&
+        (!cli_can_fill(settings->corpus) ||
+         !guided_corpus_read(corpus, &settings->ask, settings->corpus))) {
+        return false;
+    }
+    if (corpus->skipped > 0) {
+        fprintf(cli_message(), "warning: %u of the corpus files cannot be used\n", corpus->skipped);
+    }
+    if (corpus->changed > 0) {
+        fprintf(cli_message(),
+                "note: %u of %u corpus files come from another version or other options, and now "
+                "generate different worlds; all worlds are evaluated again\n",
+                corpus->changed, corpus->count);
+    }
+    guided_corpus_sort(corpus);
+    guided->report.corpus_count = corpus->count;
+    return true;
+}
+
+static int run_campaign(struct guided *guided)
+{
+    const struct fuzz_settings *settings = guided->settings;
+    bool whole = run_worlds(guided, guided->corpus.files, guided->corpus.count);
+
+    if (whole && !settings->merge) {
+        search_seed(guided->search, settings->first);
+        (void)run_worlds(guided, NULL, settings->last - settings->first + 1);
+    }
+    guided_jobs_close(&guided->jobs);
+    if (whole) {
+        guided->report.minimal = search_minimal(guided->search, save, guided);
+    } else if (settings->merge) {
+        cli_error(settings->corpus, "nothing was merged, because not all worlds have run");
+        fail(guided, guided->report.sum.found > 0 ? CLI_OK : CLI_NO_PROGRESS);
+    } else if (guided->report.sum.timed_out) {
+        cli_error("--budget", "warning: the time ended before all worlds of the corpus had run; "
+                              "allow more time, or minimise the corpus with --merge");
+        guided->report.sum.warned = true;
+    }
+    if (guided->report.minimal == UINT32_MAX) {
+        cli_error("sim fuzz", "out of memory");
+        return CLI_DEFECT;
+    }
+    guided->report.sum.warned = guided->report.sum.warned || guided->corpus.skipped > 0;
+    guided->report.sum.interrupted = stop_asked();
+    return guided->report.error != CLI_OK && guided->report.sum.worlds == 0
+               ? guided->report.error
+               : guided_report_end(&guided->report);
+}
+
+int guided_campaign(const struct fuzz_settings *settings)
+{
+    struct guided *guided = calloc(1, sizeof(*guided));
+    int result = CLI_DEFECT;
+
+    if (guided == NULL) {
+        cli_error("sim fuzz", "out of memory");
+        return CLI_DEFECT;
+    }
+    guided->settings = settings;
+    mem_heap_init(&guided->heap, UINT64_MAX);
+    bytes_init(&guided->text, &guided->heap.mem);
+    guided_report_begin(&guided->report, settings);
+    if (!read_corpus(guided)) {
+        result = CLI_USAGE;
+    } else if (guided_jobs_open(&guided->jobs, &settings->ask, (uint32_t)settings->jobs)) {
+        guided->report.places = guided->jobs.places;
+        guided->search = search_make(&settings->ask, guided->jobs.places);
+        if (guided->search == NULL) {
+            cli_error("sim fuzz", "out of memory");
+            guided_jobs_close(&guided->jobs);
+        } else {
+            result = run_campaign(guided);
+        }
+    }
+    search_drop(guided->search);
+    guided_corpus_drop(&guided->corpus);
+    bytes_drop(&guided->text);
+    free(guided);
+    return result;
+}
