@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "client/terrarium_state.h"
+#include "live/kerberos/kerberos.h"
 #include "protocol/recipes/recipes.h"
 
 #include <signal.h>
@@ -35,26 +36,36 @@ static bool open_options(struct terrarium *client, const struct terrarium_option
 }
 
 /* Create the protocol client; NULL when the hosts are invalid. */
-static void *open_process(struct terrarium *client, const char *hosts)
+/* Returns NULL, or what is wrong. */
+static const char *open_process(struct terrarium *client, const char *hosts,
+                                const struct terrarium_sasl *sasl)
 {
     const struct terrarium_options *options = &client->options;
-    size_t room = strlen(hosts) + 256;
-    char *text = mem_get(&client->mem, room);
-    void *process;
-    int len;
+    const char *problem = NULL;
+    struct bytes config;
+    char words[256];
 
-    if (text == NULL) {
-        return NULL;
+    bytes_init(&config, &client->mem);
+    if (sasl != NULL) {
+        problem = terrarium_sasl_open(client, sasl, &config);
     }
     /* The limit of the queue is checked here; the protocol client needs one more for
      * closeSession. */
-    len = snprintf(text, room, "timeout=%d order=%s reopen=%s readonly=%s queue=%d connect=%s",
-                   options->timeout_ms, options->fixed_order ? "fixed" : "shuffle",
-                   options->reopen ? "yes" : "no", options->read_only ? "yes" : "no",
-                   options->queue_max + 16, hosts);
-    process = recipes_ops.make(&client->mem, span_make(text, (size_t)len));
-    mem_put(&client->mem, text, room);
-    return process;
+    snprintf(words, sizeof words,
+             "timeout=%d order=%s reopen=%s readonly=%s queue=%d connect=", options->timeout_ms,
+             options->fixed_order ? "fixed" : "shuffle", options->reopen ? "yes" : "no",
+             options->read_only ? "yes" : "no", options->queue_max + 16);
+    bytes_raw(&config, words, strlen(words));
+    bytes_raw(&config, hosts, strlen(hosts));
+    if (problem == NULL && config.failed) {
+        problem = "out of memory";
+    }
+    if (problem == NULL &&
+        (client->process = recipes_ops.make(&client->mem, bytes_span(&config))) == NULL) {
+        problem = "hosts: expected host[:port][,host[:port]...][/chroot], with at most 64 hosts";
+    }
+    bytes_drop(&config);
+    return problem;
 }
 
 /* A condition variable that uses the clock of deadline_in. */
@@ -103,6 +114,7 @@ static bool open_threads(struct terrarium *client)
 
 static void close_rest(struct terrarium *client)
 {
+    kerberos_close(client->kerberos);
     terrarium_watches_drop(&client->watches);
     terrarium_memory_drop(client);
     if (client->wake_fd >= 0) {
@@ -111,8 +123,11 @@ static void close_rest(struct terrarium *client)
     free(client);
 }
 
-static const char *open_parts(struct terrarium *client, const struct terrarium_options *options)
+static const char *open_parts(struct terrarium *client, const struct terrarium_options *options,
+                              const struct terrarium_sasl *sasl)
 {
+    const char *problem;
+
     client->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     client->state = TERRARIUM_CONNECTING;
     list_init(&client->asked);
@@ -129,9 +144,9 @@ static const char *open_parts(struct terrarium *client, const struct terrarium_o
     if (options->hosts == NULL || !open_options(client, options)) {
         return "options: hosts is not set, or a numeric option is out of range";
     }
-    client->process = open_process(client, options->hosts);
-    if (client->process == NULL) {
-        return "hosts: expected host[:port][,host[:port]...][/chroot], with at most 64 hosts";
+    problem = open_process(client, options->hosts, sasl);
+    if (problem != NULL) {
+        return problem;
     }
     client->protocol = recipes_client(client->process);
     if (client->wake_fd < 0 || !open_locks(client) || !open_threads(client)) {
@@ -142,11 +157,17 @@ static const char *open_parts(struct terrarium *client, const struct terrarium_o
 
 struct terrarium *terrarium_open(const struct terrarium_options *options, const char **why)
 {
+    return terrarium_open_sasl(options, NULL, why);
+}
+
+struct terrarium *terrarium_open_sasl(const struct terrarium_options *options,
+                                      const struct terrarium_sasl *sasl, const char **why)
+{
     struct terrarium *client = calloc(1, sizeof *client);
     const char *problem = "out of memory";
 
     if (client != NULL) {
-        problem = open_parts(client, options);
+        problem = open_parts(client, options, sasl);
         if (problem == NULL) {
             return client;
         }

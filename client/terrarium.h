@@ -191,6 +191,40 @@ struct terrarium;
  * memory or threads run out. */
 struct terrarium *terrarium_open(const struct terrarium_options *options, const char **why);
 
+enum terrarium_mechanism {
+    TERRARIUM_DIGEST_MD5 = 1,
+    TERRARIUM_GSSAPI /* Kerberos */
+};
+
+/* The credentials of a SASL login. The texts are copied. */
+struct terrarium_sasl {
+    enum terrarium_mechanism mechanism;
+    /* The user name, or the Kerberos principal. GSSAPI with NULL: the owner of the ticket cache, or
+     * the first principal in the keytab. */
+    const char *user;
+    const char *password; /* DIGEST-MD5 only */
+    /* GSSAPI only. With both, the ticket cache is tried first. With neither, the default ticket
+     * cache is used, which kinit fills. */
+    const char *keytab;
+    const char *ticket_cache;
+    /* The servers' principal: SERVICE[@REALM], to which each server's host name is added (NULL for
+     * the default, "zookeeper"), or SERVICE/HOST[@REALM] for all servers. */
+    const char *server_principal;
+    bool literal_hosts; /* add the host name as it is in `hosts`, not its canonical DNS name */
+};
+
+/* Like terrarium_open, but log in on every connection, before any request is sent. `sasl` may be
+ * NULL. A failed login ends the session with TERRARIUM_AUTH_FAILED, unless the KDC was only
+ * unreachable: the client then tries again. GSSAPI uses two more threads, and loads MIT's library
+ * libgssapi_krb5.so.2 at run time.
+ *
+ * Errors: also returns NULL if `sasl` is incomplete. */
+struct terrarium *terrarium_open_sasl(const struct terrarium_options *options,
+                                      const struct terrarium_sasl *sasl, const char **why);
+/* Copy the cause and remedy of the last failed login, which has at most 1023 bytes and no secrets;
+ * "" if none has failed since the last success. */
+void terrarium_get_login_failure(struct terrarium *client, char *text, size_t room);
+
 /* Wait until there is a connection. Errors: SESSIONEXPIRED, AUTHFAILED; OPERATIONTIMEOUT after
  * timeout_ms (< 0: no limit). */
 int terrarium_wait_connected(struct terrarium *client, int timeout_ms);

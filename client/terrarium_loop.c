@@ -3,6 +3,7 @@
 #define _GNU_SOURCE 1 /* ppoll */
 
 #include "client/terrarium_state.h"
+#include "live/kerberos/kerberos.h"
 #include "protocol/recipes/recipes.h"
 
 #include <errno.h>
@@ -39,6 +40,8 @@ static void loop_set_state(struct terrarium *client, enum terrarium_state state,
     struct terrarium_notice notice = {.client = client, .zxid = -1};
     bool changed = client->state != state;
 
+    terrarium_sasl_note(client,
+                        state == TERRARIUM_CONNECTED || state == TERRARIUM_CONNECTED_READ_ONLY);
     pthread_mutex_lock(&client->lock);
     client->state = state;
     client->session = client_get_session(client->protocol);
@@ -110,6 +113,7 @@ static void loop_do(struct terrarium *client, const struct effect *effect)
         terrarium_link_send(client, effect->id, effect->bytes);
         return;
     case FX_CLOSE:
+        terrarium_sasl_note(client, false);
         terrarium_link_close(client, effect->id, effect->a == 1);
         return;
     case FX_ANSWER:
@@ -124,7 +128,10 @@ static void loop_do(struct terrarium *client, const struct effect *effect)
     case FX_HALT:
         client->fatal = true;
         return;
-    default: /* a client has no files, listeners or datagrams */
+    case FX_POST: /* only a GSSAPI login sends datagrams */
+        kerberos_submit(client->kerberos, effect->bytes);
+        return;
+    default: /* a client has no files or listeners */
         return;
     }
 }
@@ -208,19 +215,22 @@ static bool loop_is_over(const struct terrarium *client)
 
 static void loop_wait(struct terrarium *client)
 {
-    struct pollfd wanted[2] = {{.fd = client->wake_fd, .events = POLLIN}};
+    struct pollfd wanted[3] = {
+        {.fd = client->wake_fd, .events = POLLIN},
+        {.fd = client->kerberos == NULL ? -1 : kerberos_get_fd(client->kerberos),
+         .events = POLLIN}};
     uint64_t now_us = terrarium_now_us();
     uint64_t until_us = client->fatal ? WAKE_NEVER : client->wake_us;
     uint64_t left_us;
     struct timespec wait;
-    nfds_t count = 1;
+    nfds_t count = 2;
     bool paused;
     int got;
 
     pthread_mutex_lock(&client->lock);
     paused = client->paused;
     pthread_mutex_unlock(&client->lock);
-    count += terrarium_link_wants(client, paused, &wanted[1]) ? 1 : 0;
+    count += terrarium_link_wants(client, paused, &wanted[2]) ? 1 : 0;
     if (client->close_tag != 0 && client->close_by_us < until_us) {
         until_us = client->close_by_us;
     }
@@ -236,7 +246,10 @@ static void loop_wait(struct terrarium *client)
         client->woken = false;
         pthread_mutex_unlock(&client->lock);
     }
-    terrarium_link_ready(client, got > 0 && count > 1 ? wanted[1].revents : 0);
+    terrarium_link_ready(client, got > 0 && count > 2 ? wanted[2].revents : 0);
+    if (got > 0 && wanted[1].revents != 0) {
+        terrarium_sasl_collect(client);
+    }
 }
 
 static void loop_boot(struct terrarium *client)

@@ -76,6 +76,8 @@ struct terrarium_link {
     size_t in_len, in_room;
 };
 
+struct kerberos;
+
 struct terrarium {
     struct terrarium_options options; /* hosts is NULL after the start */
     size_t chroot_len;
@@ -99,6 +101,7 @@ struct terrarium {
     int64_t session;
     int timeout_ms;
     char server[TERRARIUM_SERVER_BYTES];
+    char login_failure[1024];
 
     /* owned by the connection's thread */
     pthread_t loop_thread, due_thread;
@@ -108,9 +111,10 @@ struct terrarium {
     void *protocol; /* the client in it */
     struct fx fx;
     struct terrarium_link link;
-    struct map calls;  /* by tag */
-    struct map claims; /* by number: struct claim_listener */
-    struct list taken; /* struct terrarium_call: those passed to the protocol client */
+    struct kerberos *kerberos; /* NULL without GSSAPI */
+    struct map calls;          /* by tag */
+    struct map claims;         /* by number: struct claim_listener */
+    struct list taken;         /* struct terrarium_call: those passed to the protocol client */
     uint64_t last_tag;
     struct terrarium_watches watches;
     struct list ready; /* struct terrarium_due of this loop iteration */
@@ -184,6 +188,15 @@ void terrarium_step(struct terrarium *client, struct input *in);
 uint64_t terrarium_now_us(void);
 /* Wake the connection's thread; the caller must hold the lock. */
 void terrarium_wake(struct terrarium *client);
+
+/* ---- terrarium_sasl.c ---- */
+/* Append the login to the protocol client's configuration. Returns NULL, or what is wrong. */
+const char *terrarium_sasl_open(struct terrarium *client, const struct terrarium_sasl *sasl,
+                                struct bytes *config);
+/* Give the Kerberos service's responses to the protocol client. */
+void terrarium_sasl_collect(struct terrarium *client);
+/* Update `login_failure` when a connection has been closed, or has become usable. */
+void terrarium_sasl_note(struct terrarium *client, bool connected);
 
 /* ---- terrarium_link.c ---- */
 struct pollfd;

@@ -26,6 +26,10 @@ static void shell_on_state(void *context, enum shell_link_state state)
     struct shell *shell = context;
     const char *name = "SyncConnected";
 
+    if (state == SHELL_LINK_AUTH_FAILED && shell_link_login_failure(shell->link)[0] != '\0') {
+        fprintf(stderr, "terrarium: the SASL login failed: %s\n",
+                shell_link_login_failure(shell->link));
+    }
     if (shell->quiet) {
         return;
     }
@@ -49,6 +53,9 @@ static void shell_on_state(void *context, enum shell_link_state state)
         break;
     }
     shell_print_event(shell, name, "None", wire_null());
+    if (state == SHELL_LINK_CONNECTED && shell->login.len > 0) {
+        shell_print_event(shell, "SaslAuthenticated", "None", wire_null());
+    }
 }
 
 static void shell_on_event(void *context, int32_t type, struct span path)
@@ -92,6 +99,7 @@ bool shell_connect(struct shell *shell, const char *server)
         .on_event = shell_on_event,
         .context = shell,
         .slow_told = shell->quiet && isatty(STDERR_FILENO),
+        .login = bytes_span(&shell->login),
     };
     char *kept = strdup(server);
     const char *why = "out of memory";
@@ -111,7 +119,9 @@ bool shell_connect(struct shell *shell, const char *server)
     client_watches_drop(&shell->watches);
     client_watches_init(&shell->watches, &shell->heap.mem);
     if (shell->wait_for_connection && !shell_link_await(link, shell->timeout_ms, true)) {
-        (void)shell_fail(ZK_CONNECTIONLOSS, NULL);
+        bool refused = shell_link_get_state(link) == SHELL_LINK_AUTH_FAILED;
+
+        (void)shell_fail(refused ? ZK_AUTHFAILED : ZK_CONNECTIONLOSS, NULL);
         shell_explain(shell);
         shell_close(shell);
         return false;
@@ -376,21 +386,52 @@ struct shell_options {
     int first; /* index of the command in argv; argc when there is none */
 };
 
+/* Where the value of an option goes, if it is a text; otherwise NULL. */
+static const char **shell_find_text_option(struct shell_options *options, const char *word)
+{
+    const struct {
+        const char *name;
+        const char **value;
+    } texts[] = {
+        {"-server", &options->server},
+        {"-client-configuration", &options->configuration},
+        {"-user", &options->keys.login.user},
+        {"-password-file", &options->keys.login.password_file},
+        {"-keytab", &options->keys.login.keytab},
+    };
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        if (strcmp(word, texts[i].name) == 0) {
+            return texts[i].value;
+        }
+    }
+    return NULL;
+}
+
 /* Parse the options before the command, with a single dash as in zkCli. Results: CLI_OK, CLI_USAGE,
  * or -1 when help was printed. */
 static int shell_parse(struct shell *shell, const struct cli_command *command, int argc,
                        char **argv, struct shell_options *options)
 {
-    static const char *const known[] = {
-        "-server",  "-timeout", "-r", "-waitforconnection", "-quiet", "-client-configuration",
-        "-verbose", NULL};
+    static const char *const known[] = {"-server",
+                                        "-timeout",
+                                        "-r",
+                                        "-waitforconnection",
+                                        "-quiet",
+                                        "-client-configuration",
+                                        "-verbose",
+                                        "-user",
+                                        "-password-file",
+                                        "-kerberos",
+                                        "-keytab",
+                                        NULL};
     const char *notes = NULL;
     int at = 0;
 
     while (at < argc && argv[at][0] == '-') {
         const char *word = argv[at++];
-        bool takes = strcmp(word, "-server") == 0 || strcmp(word, "-timeout") == 0 ||
-                     strcmp(word, "-client-configuration") == 0;
+        const char **text = shell_find_text_option(options, word);
+        bool takes = text != NULL || strcmp(word, "-timeout") == 0;
 
         if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
             cli_help(command, stdout);
@@ -400,10 +441,10 @@ static int shell_parse(struct shell *shell, const struct cli_command *command, i
             fprintf(stderr, "Error: no argument found for option %s\n", word);
             return CLI_USAGE;
         }
-        if (strcmp(word, "-server") == 0) {
-            options->server = argv[at++];
-        } else if (strcmp(word, "-client-configuration") == 0) {
-            options->configuration = argv[at++];
+        if (text != NULL) {
+            *text = argv[at++];
+        } else if (strcmp(word, "-kerberos") == 0) {
+            options->keys.login.kerberos = true;
         } else if (strcmp(word, "-timeout") == 0) {
             if (!cli_number("timeout", argv[at++], 0, UINT64_MAX, &options->timeout_ms)) {
                 return CLI_USAGE;
@@ -473,6 +514,7 @@ static void shell_drop(struct shell *shell)
     shell_link_drop(shell->link);
     client_watches_drop(&shell->watches);
     bytes_drop(&shell->ask);
+    bytes_drop(&shell->login);
     for (uint32_t i = 0; i < shell->line_room; i++) {
         free(shell->lines[i]);
     }
@@ -493,9 +535,10 @@ static int shell_main(const struct cli_command *command, int argc, char **argv)
     mem_heap_init(&shell.heap, UINT64_MAX);
     client_watches_init(&shell.watches, &shell.heap.mem);
     bytes_init(&shell.ask, &shell.heap.mem);
+    bytes_init(&shell.login, &shell.heap.mem);
     if ((options.configuration != NULL &&
          !shell_keys_add_file(&options.keys, options.configuration)) ||
-        !shell_keys_open(&options.keys, &shell.keys)) {
+        !shell_keys_open(&options.keys, &shell.keys, &shell.login)) {
         shell_drop(&shell);
         return CLI_USAGE;
     }
@@ -535,7 +578,12 @@ const struct cli_command cli_shell = {
                "  -client-configuration F   read ZooKeeper client properties from the file F,\n"
                "                            such as zookeeper.client.secure=true and the\n"
                "                            locations of the key store and trust store\n"
-               "  -DKEY=VALUE               set one client property",
+               "  -DKEY=VALUE               set one client property, such as the JAAS file\n"
+               "                            (java.security.auth.login.config)\n"
+               "  -user NAME                SASL user name, or Kerberos principal\n"
+               "  -password-file F          log in with DIGEST-MD5 and the password in F\n"
+               "  -kerberos                 log in with the Kerberos ticket from kinit\n"
+               "  -keytab F                 log in with Kerberos and the keytab F",
     .example = "terrarium cli create /greeting \"hello world\"\n"
                "terrarium cli -server zk1:2181,zk2:2181 ls -s /\n"
                "terrarium cli <commands.txt",

@@ -24,6 +24,7 @@ struct shell {
     uint32_t timeout_ms;
     bool read_only, wait_for_connection;
     struct tls_context *keys; /* NULL: no TLS */
+    struct bytes login;       /* for shell_link_options */
     struct shell_link *link;
     struct client_watches watches; /* watches that were set and have not fired */
     struct bytes ask;              /* for building requests */

@@ -67,7 +67,8 @@ static int32_t config_ask_whole(struct shell *shell, size_t hosts, struct client
     struct shell_link_options options = {.servers = server,
                                          .timeout_ms = shell->timeout_ms,
                                          .read_only = shell->read_only,
-                                         .keys = shell->keys};
+                                         .keys = shell->keys,
+                                         .login = bytes_span(&shell->login)};
     const char *why;
 
     if (server == NULL) {

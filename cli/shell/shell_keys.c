@@ -65,7 +65,8 @@ static struct tls_context *keys_make(const struct config *config)
     return context;
 }
 
-bool shell_keys_open(const struct shell_keys *keys, struct tls_context **context)
+bool shell_keys_open(const struct shell_keys *keys, struct tls_context **context,
+                     struct bytes *login)
 {
     static const char server[] = "myid=1\n"; /* makes the text a valid server configuration */
     char text[SHELL_KEYS_BYTES + sizeof server];
@@ -91,6 +92,7 @@ bool shell_keys_open(const struct shell_keys *keys, struct tls_context **context
         *context = keys_make(&config);
         fine = *context != NULL;
     }
+    fine = fine && (login == NULL || shell_login_read(&keys->login, &config, login));
     config_drop(&config);
     return fine;
 }

@@ -155,7 +155,7 @@ static bool word_read_keys(const char *path, struct tls_context **keys)
     static struct shell_keys texts;
 
     return shell_keys_add_property(&texts, "-Dzookeeper.client.secure=true") &&
-           shell_keys_add_file(&texts, path) && shell_keys_open(&texts, keys);
+           shell_keys_add_file(&texts, path) && shell_keys_open(&texts, keys, NULL);
 }
 
 static int word_main(const struct cli_command *command, int argc, char **argv)

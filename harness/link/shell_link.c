@@ -3,7 +3,9 @@
 #include "base/bytes.h"
 #include "base/step.h"
 #include "harness/link/shell_conn.h"
+#include "live/kerberos/kerberos.h"
 #include "protocol/client/client.h"
+#include "protocol/client/client_login.h"
 #include "sim/cmd/cmd.h"
 
 #include <inttypes.h>
@@ -28,6 +30,8 @@ struct shell_link {
     void *client;
     struct fx fx;
     struct shell_conn conn;
+    struct kerberos *kerberos; /* NULL until the first GSSAPI login */
+    char login_failure[1024];  /* since the last success */
     enum shell_link_state state;
     bool closing, halted, was_connected;
     uint32_t failures; /* failed dials since the last wait began */
@@ -80,6 +84,9 @@ static void link_trace_state(struct shell_link *link, enum client_state state)
         break;
     }
     link->was_connected = state == CLIENT_CONNECTED;
+    if (link->was_connected) {
+        link->login_failure[0] = '\0';
+    }
     if (link->options.on_state != NULL) {
         link->options.on_state(link->options.context, link->state);
     }
@@ -94,6 +101,16 @@ static void link_trace(struct shell_link *link, const struct effect *trace)
         link_trace_state(link, (enum client_state)trace->a);
     } else if (trace->id == TRACE_EVENT && link->options.on_event != NULL) {
         link->options.on_event(link->options.context, (int32_t)trace->a, trace->bytes);
+    }
+}
+
+static void link_post(struct shell_link *link, const struct effect *effect)
+{
+    if (link->kerberos == NULL) {
+        link->kerberos = kerberos_open();
+    }
+    if (link->kerberos != NULL) { /* otherwise the login times out */
+        kerberos_submit(link->kerberos, effect->bytes);
     }
 }
 
@@ -121,13 +138,15 @@ static void link_do(struct shell_link *link, const struct effect *effect)
     case FX_TRACE:
         link_trace(link, effect);
         break;
+    case FX_POST:
+        link_post(link, effect);
+        break;
     case FX_HALT:
         link->halted = true;
         break;
     case FX_LISTEN:
     case FX_UNLISTEN:
     case FX_THROTTLE:
-    case FX_POST:
     case FX_READ:
     case FX_APPEND:
     case FX_SYNC:
@@ -151,10 +170,19 @@ static void link_step(struct shell_link *link, struct input *in)
     in->wall_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
     fx_clear(&link->fx);
     client_ops.step(link->client, in, &link->fx);
+    if (client_get_login_failure(link->client)[0] != '\0') {
+        snprintf(link->login_failure, sizeof link->login_failure, "%s",
+                 client_get_login_failure(link->client));
+    }
     for (uint32_t i = 0; i < link->fx.count; i++) {
         link_do(link, &link->fx.list[i]);
     }
     link->halted = link->halted || link->fx.failed;
+}
+
+static void link_respond(void *context, struct input *in)
+{
+    link_step(context, in);
 }
 
 static void link_lost(struct shell_link *link, enum err err)
@@ -229,31 +257,25 @@ static void link_serve(struct shell_link *link, short events)
 bool shell_link_turn(struct shell_link *link, int fd, int wait_ms)
 {
     struct shell_conn *conn = &link->conn;
-    struct pollfd polls[2];
-    nfds_t count = 0;
-    nfds_t own = 0;
-    int ready;
+    struct pollfd polls[3] = {{.fd = fd, .events = POLLIN}}; /* poll ignores an fd of -1 */
 
     if (!shell_conn_flush(conn)) {
         link_lost(link, ERR_IO);
     }
-    if (fd >= 0) {
-        polls[count++] = (struct pollfd){.fd = fd, .events = POLLIN};
-    }
-    if (conn->fd >= 0) {
-        own = count;
-        polls[count].fd = conn->fd;
-        polls[count].events = shell_conn_events(conn);
-        polls[count++].revents = 0;
-    }
-    ready = poll(polls, count, link_wait_ms(link, wait_ms));
-    if (ready < 0) {
+    polls[1] = (struct pollfd){.fd = conn->fd, .events = shell_conn_events(conn)};
+    polls[2] = (struct pollfd){.fd = link->kerberos == NULL ? -1 : kerberos_get_fd(link->kerberos),
+                               .events = POLLIN};
+    if (poll(polls, 3, link_wait_ms(link, wait_ms)) < 0) {
         return false; /* interrupted by a signal */
     }
     if (conn->failed) {
         link_lost(link, ERR_REFUSED);
-    } else if (conn->fd >= 0 && count > own && polls[own].fd == conn->fd) {
-        link_serve(link, polls[own].revents);
+    } else if (conn->fd >= 0) {
+        link_serve(link, polls[1].revents);
+    }
+    if (polls[2].revents != 0) {
+        kerberos_collect(link->kerberos,
+                         &(struct kerberos_receiver){.respond = link_respond, .context = link});
     }
     if (link->fx.wake_us != WAKE_NEVER && link->fx.wake_us <= cli_wall_us()) {
         struct input in = {.kind = IN_WAKE};
@@ -263,7 +285,7 @@ bool shell_link_turn(struct shell_link *link, int fd, int wait_ms)
     if (!shell_conn_flush(conn)) {
         link_lost(link, ERR_IO);
     }
-    return fd >= 0 && ready > 0 && polls[0].revents != 0;
+    return polls[0].revents != 0;
 }
 
 /* ---- interface ---- */
@@ -299,7 +321,14 @@ struct shell_link *shell_link_open(const struct shell_link_options *options, con
     bytes_init(&link->answer, &link->heap.mem);
     fx_init(&link->fx, &link->heap.mem);
     if (len > 0 && (size_t)len < sizeof text) {
-        link->client = client_ops.make(&link->client_heap.mem, span_text(text));
+        struct bytes config;
+
+        bytes_init(&config, &link->heap.mem);
+        bytes_raw(&config, options->login.at, options->login.len);
+        bytes_raw(&config, text, (size_t)len);
+        link->client =
+            config.failed ? NULL : client_ops.make(&link->client_heap.mem, bytes_span(&config));
+        bytes_drop(&config);
     }
     if (link->client == NULL) {
         *why = "expected host:port[,host:port...][/chroot], with ports from 1 to 65535";
@@ -319,6 +348,7 @@ void shell_link_drop(struct shell_link *link)
         return;
     }
     shell_conn_drop(&link->conn);
+    kerberos_close(link->kerberos);
     bytes_drop(&link->answer);
     fx_drop(&link->fx);
     /* The memory of a process cannot be freed (base/step.h); keep a pointer for leak checkers. */
@@ -333,7 +363,15 @@ enum shell_link_state shell_link_get_state(const struct shell_link *link)
 
 const char *shell_link_why(const struct shell_link *link)
 {
-    return link->state == SHELL_LINK_CONNECTING ? link->conn.why : "";
+    if (link->state != SHELL_LINK_CONNECTING) {
+        return "";
+    }
+    return link->login_failure[0] != '\0' ? link->login_failure : link->conn.why;
+}
+
+const char *shell_link_login_failure(const struct shell_link *link)
+{
+    return link->login_failure;
 }
 
 bool shell_link_alive(const struct shell_link *link)

@@ -1,7 +1,7 @@
 /* shell_link.h - the shell's connection to an ensemble: the client of protocol/client/client.h with
  * one socket and poll.
  *
- * There is a single thread, and things only happen in shell_link_turn and in the calls that wait
+ * Only Kerberos has threads of its own. Things only happen in shell_link_turn and in the calls that wait
  * with it. So events are printed between two lines of the shell, never within one. */
 #ifndef HARNESS_LINK_SHELL_LINK_H
 #define HARNESS_LINK_SHELL_LINK_H
@@ -30,7 +30,8 @@ struct shell_link_options {
                      const struct effect *trace); /* all trace events of the client; may be
                                                                 * NULL */
     void *context;
-    bool slow_told; /* if connecting is slow, print a notice on standard error */
+    bool slow_told;    /* if connecting is slow, print a notice on standard error */
+    struct span login; /* from client_login_word; empty: no SASL */
 };
 
 struct shell_link;
@@ -45,6 +46,8 @@ void shell_link_close(struct shell_link *link);
 enum shell_link_state shell_link_get_state(const struct shell_link *link);
 /* While it is connecting: why the last server that was tried failed; "" if none was. */
 const char *shell_link_why(const struct shell_link *link);
+/* Why the last SASL login failed; "" if none has failed since the last success. */
+const char *shell_link_login_failure(const struct shell_link *link);
 /* Is the session neither closed nor expired, and were its credentials accepted? */
 bool shell_link_alive(const struct shell_link *link);
 /* Is the present server read-only? */

@@ -25,6 +25,7 @@ static void login_put(struct bytes *out, const struct client_login *login, bool 
     login_put_byte(out, own->mechanism, hex);
     login_put_byte(out, own->use_keytab, hex);
     login_put_byte(out, own->use_ticket_cache, hex);
+    login_put_byte(out, login->canonicalize, hex);
     for (uint32_t i = 0; i < LOGIN_TEXTS; i++) {
         for (uint32_t shift = 32; shift > 0; shift -= 8) {
             login_put_byte(out, (uint32_t)texts[i].len >> (shift - 8), hex);
@@ -61,6 +62,7 @@ static enum err login_read(struct span record, struct client_login *login)
     mechanism = reader_u8(&in);
     own->use_keytab = reader_bool(&in);
     own->use_ticket_cache = reader_bool(&in);
+    login->canonicalize = reader_bool(&in);
     for (uint32_t i = 0; i < LOGIN_TEXTS; i++) {
         *texts[i] = wire_read_buffer(&in);
         len += texts[i]->len;

@@ -146,15 +146,17 @@ void client_login_begin(struct client *client, struct fx *fx)
     login->credentials = client->config.credentials.login.credentials;
     login->failure[0] = '\0';
     login->serial++;
-    login->exchange = sasl_make(client->mem, &(struct sasl_options){
-                                                 .role = SASL_INITIATOR,
-                                                 .port = SASL_CLIENT_PORT,
-                                                 .credentials = &login->credentials,
-                                                 .target = span_make(room, target.len),
-                                                 .tag = login->serial,
-                                                 .seed = login->seed,
-                                                 .now_us = client->now_us,
-                                             });
+    login->exchange =
+        sasl_make(client->mem, &(struct sasl_options){
+                                   .role = SASL_INITIATOR,
+                                   .port = SASL_CLIENT_PORT,
+                                   .credentials = &login->credentials,
+                                   .target = span_make(room, target.len),
+                                   .canonicalize = client->config.credentials.login.canonicalize,
+                                   .tag = login->serial,
+                                   .seed = login->seed,
+                                   .now_us = client->now_us,
+                               });
     client->deadline_us = client->now_us + client->read_us;
     if (login->exchange == NULL || target.cut) {
         login_failed(client, fx,

@@ -22,6 +22,7 @@ struct client_login {
     /* GSSAPI: the servers' principal. SERVICE or SERVICE@REALM gets the host name of each server
      * after the service; empty means "zookeeper". SERVICE/HOST[@REALM] is used as it is. */
     struct span server;
+    bool canonicalize; /* GSSAPI: replace the host name with its canonical DNS name */
 };
 
 /* Append the word `login=...` and a space to a client's configuration (client.h). The word contains

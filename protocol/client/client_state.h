@@ -79,7 +79,7 @@ struct client_sasl {
     bool accepts; /* this side is done, and a reply without an error completes the login */
     bool waiting; /* CLIENT_OP_LOGIN with `tag` is not answered */
     uint64_t tag;
-    char failure[768];
+    char failure[1024];
 };
 
 struct client {
