@@ -76,7 +76,7 @@ target_link_libraries(base PUBLIC terrarium_libs_base)
 terrarium_library(tree tree)
 terrarium_library(protocol protocol protocol/*)
 terrarium_library(sim sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe
-                  sim/history sim/service sim/guided)
+                  sim/history sim/service sim/explore sim/guided)
 terrarium_library(simzk sim/zk sim/zk/*)
 terrarium_library(live live live/disk live/http live/loop live/net live/os live/tls)
 terrarium_library(kerberos ${kerberos_folders})

@@ -3,6 +3,7 @@
 #include "harness/realnet/stage.h"
 #include "harness/testserver/testing_main.h"
 #include "sim/cmd/guests.h"
+#include "sim/cmd/sim_explore.h"
 #include "sim/view/view_files.h"
 
 #include <string.h>
@@ -22,6 +23,7 @@ static const struct cli_command *const commands[] = {&cli_server,
                                                      &cli_sim_shrink,
                                                      &cli_sim_fuzz,
                                                      &cli_sim_mutants,
+                                                     &cli_sim_explore,
                                                      &cli_sim_check,
                                                      &cli_bench,
                                                      &cli_log,

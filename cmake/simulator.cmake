@@ -4,7 +4,7 @@
 set(root ${PROJECT_SOURCE_DIR})
 set(made ${PROJECT_BINARY_DIR})
 set(patterns base sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe sim/cmd
-    sim/cmd/fuzz sim/history sim/service sim/guided)
+    sim/cmd/fuzz sim/history sim/service sim/explore sim/guided)
 list(TRANSFORM patterns REPLACE "(.+)" "${root}/\\1/*.c")
 file(GLOB sources CONFIGURE_DEPENDS ${patterns})
 if(NOT view_files_source)

@@ -2,6 +2,7 @@
 
 #include "sim/cmd/cmd.h"
 #include "sim/cmd/guests.h"
+#include "sim/cmd/sim_explore.h"
 #include "sim/world/isolate.h"
 
 #include <stddef.h>
@@ -11,9 +12,8 @@
  * commands of `terrarium sim`. */
 
 static const struct cli_command *const commands[] = {
-    &cli_sim_run,    &cli_sim_twice,   &cli_sim_fuzz,
-    &cli_sim_shrink, &cli_sim_explain, &cli_sim_format,
-    &cli_sim_judge,  &cli_sim_mutants, NULL};
+    &cli_sim_run,    &cli_sim_twice, &cli_sim_fuzz,    &cli_sim_shrink,  &cli_sim_explain,
+    &cli_sim_format, &cli_sim_judge, &cli_sim_mutants, &cli_sim_explore, NULL};
 
 int sim_main_sized(size_t guest_size, const struct guest *const *guests, int argc, char **argv)
 {

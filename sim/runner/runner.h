@@ -290,8 +290,8 @@ void run_image_drop(struct run_image *image); /* NULL is allowed */
 uint64_t run_activity(const struct run *run);
 /* True if the event of this `on`, `before` or `whenever` line has occurred in the last run. */
 bool run_has_fired(const struct run *run, uint32_t line_index);
-/* True if the guest has turned off one of its checks in the last run. */
-bool run_has_check_off(const struct run *run);
+/* The checks that the guest has turned off in the last run: bit i stands for guest->checks[i]. */
+uint64_t run_checks_off(const struct run *run);
 
 /* The processes of the last run, for reports that outlive the world. */
 uint32_t run_process_count(const struct run *run);

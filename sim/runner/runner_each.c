@@ -88,7 +88,9 @@ bool run_each_begin(struct run *run, struct run_chain *chain)
     chain->each = each;
     if (!list_members(run, each)) {
         chain->wait = CHAIN_EVENT; /* no event is armed, so the chain never continues */
-        sim_stop(run->sim);
+        if (run->ending_chain == 0 || run->ending.begun) { /* or `at end` will stop it */
+            sim_stop(run->sim);
+        }
         return false;
     }
     begin_turn(run, chain);

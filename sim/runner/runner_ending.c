@@ -72,12 +72,12 @@ bool run_has_fired(const struct run *run, uint32_t line_index)
     return false;
 }
 
-bool run_has_check_off(const struct run *run)
+uint64_t run_checks_off(const struct run *run)
 {
+    uint64_t checks = 0;
+
     for (uint32_t i = 0; i < SCN_CHECKS_MAX; i++) {
-        if (run->check_off[i] != NULL) {
-            return true;
-        }
+        checks |= run->check_off[i] != NULL ? 1ull << i : 0;
     }
-    return false;
+    return checks;
 }

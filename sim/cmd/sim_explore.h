@@ -1,0 +1,54 @@
+/* sim_explore.h - the parts of `sim explore`: options, worker processes, and the report. */
+#ifndef SIM_CMD_SIM_EXPLORE_H
+#define SIM_CMD_SIM_EXPLORE_H
+
+#include "sim/cmd/cmd.h"
+#include "sim/explore/explore.h"
+
+extern const struct cli_command cli_sim_explore;
+
+struct explore_settings {
+    const char *file, *save;
+    struct explore_options options;
+    uint32_t excepted; /* kinds that are left out because of the guest's template */
+    uint32_t depth;
+    uint64_t jobs;
+    uint64_t budget_us, findings; /* 0: no limit */
+    bool json, print;
+};
+
+/* Why a search has ended. */
+enum explore_end {
+    EXPLORE_COMPLETE,
+    EXPLORE_INTERRUPTED,
+    EXPLORE_TIMED_OUT,
+    EXPLORE_FOUND_ENOUGH,
+    EXPLORE_BROKEN, /* a worker process died or could not be started, or memory ran out */
+};
+
+/* The single faults, or the pairs. */
+struct explore_stage {
+    struct explore_tally tally;
+    uint64_t units, done;
+    uint64_t wall_us;
+};
+
+struct explore_search {
+    const struct explore_settings *settings;
+    const struct guest *guest;
+    struct explore *explore;
+    uint64_t start_us;
+    struct explore_stage stages[EXPLORE_DEPTH_MAX];
+    enum explore_end end;
+};
+
+/* sim_explore_jobs.c: play the units of a stage in worker processes, and set search->end. The
+ * result depends on neither their number nor their speed, unless time runs out. */
+void explore_jobs_play(struct explore_search *search, uint32_t depth);
+/* "about 5 min": the time that the remaining units need. The stage must have finished one. */
+void explore_put_remaining(const struct explore_stage *stage, struct text *text);
+
+/* sim_explore_report.c: save the findings, print the result, and return the exit code. */
+int explore_report(const struct explore_search *search);
+
+#endif
