@@ -29,12 +29,12 @@ static void end(struct worlds *worlds)
 static struct scenario *parse(struct worlds *worlds, uint64_t seed)
 {
     struct scenario *scenario = NULL;
+    enum err err = scenario_parse("world", bytes_span(&worlds->text), guests, 1, &scenario);
 
-    ck_assert_int_eq((int)scenario_parse("world", bytes_span(&worlds->text), guests, 1, &scenario),
-                     (int)ERR_OK);
-    ck_assert_msg(scenario->problem_count == 0, "seed %u: line %u: %s in\n%.*s", (unsigned)seed,
-                  scenario->problems[0].line, scenario->problems[0].text, (int)worlds->text.len,
-                  (const char *)worlds->text.at);
+    ck_assert_ptr_nonnull(scenario);
+    ck_assert_msg(scenario->problem_count == 0, "seed %u: line %u: %s", (unsigned)seed,
+                  scenario->problems[0].line, scenario->problems[0].text);
+    ck_assert_int_eq((int)err, (int)ERR_OK);
     return scenario;
 }
 

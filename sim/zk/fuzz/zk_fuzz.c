@@ -253,9 +253,9 @@ static void put_snapshots(struct fuzz *fuzz)
     uint64_t count;
 
     if (!fuzz_one_in(fuzz, 4)) {
-        count = fuzz_spread(fuzz, few ? 1000 : 4, few ? 4000 : 200);
+        count = fuzz_spread(fuzz, few ? 1000 : 4, few ? 4000 : 120);
         fuzz->purges = count < 40; /* hundreds of snapshots exceed a world's memory */
-        fuzz_print(fuzz, " snapcount=# commitlog=#", count, fuzz_spread(fuzz, 4, 200));
+        fuzz_print(fuzz, " snapcount=# commitlog=#", count, fuzz_spread(fuzz, 4, 100));
     }
 }
 
@@ -447,11 +447,11 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     uint64_t kinds = 0;
 
     fuzz_stream(fuzz, 11);
-    kinds |= fuzz_one_in(fuzz, 4) ? 1ull << KIND_SETTINGS : 0;
+    kinds |= fuzz_one_in(fuzz, 2) ? 1ull << KIND_SETTINGS : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RARE_LOAD : 0;
     kinds |= fuzz_one_in(fuzz, 40) ? 1ull << KIND_ALONE : 0;
     kinds |= fuzz_one_in(fuzz, 12) || fuzz->ask->profile == ZK_FUZZ_DAMAGE ? 1ull << KIND_DECAY : 0;
-    kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_CALM : 0;
+    kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_CALM : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;

@@ -35,8 +35,7 @@ static void write_burst(struct fuzz *fuzz)
     uint64_t limit_ms = fuzz->tick_ms * 5;
 
     fuzz->clients = 2;
-    put_world(fuzz,
-              " memory=[12..16] config=\"terrarium.bufferBytes=4000000\\njute.maxbuffer=300000\"");
+    put_world(fuzz, " memory=4 config=\"terrarium.bufferBytes=1000000\\njute.maxbuffer=75000\"");
     /* A client whose server is down keeps all its requests, and has no more memory than others. */
     fuzz_print(fuzz, "client    c3 timeout=#ms servers=s#\n", fuzz->tick_ms * 20,
                how == 2 || how == 3 ? (uint64_t)fuzz->voters : fuzz_between(fuzz, 1, fuzz->voters));
@@ -53,7 +52,7 @@ static void write_burst(struct fuzz *fuzz)
     } else {
         fuzz_fill(fuzz, "slow follower 1 [900..4000]ms for [2000..6000]ms");
     }
-    fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[100000..250000] times=[50..120]\n"
+    fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
                     "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
                     "within 60s expect converged all\n" END
                     "always    expect leader == L\nnever     expect halted\n");

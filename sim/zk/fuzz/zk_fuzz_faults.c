@@ -433,7 +433,7 @@ void fuzz_write_faults(struct fuzz *fuzz)
         uint64_t count;
 
         fuzz_stream(fuzz, 100 + kind);
-        if (!fuzz_has(fuzz, 1ull << kind & ~(1ull << KIND_POWER) & ~KINDS_LIES & ~KINDS_RARE)) {
+        if ((fuzz->drawn & 1ull << kind & ~(1ull << KIND_POWER) & ~KINDS_LIES & ~KINDS_RARE) == 0) {
             continue;
         }
         count = fuzz_spread(fuzz, 1, few >> kind & 1 ? 3 : 12);
@@ -441,8 +441,15 @@ void fuzz_write_faults(struct fuzz *fuzz)
          * no file would reveal that. */
         count = kind == KIND_SYNC_LIES ? 1 : count;
         for (uint64_t i = 0; i < count; i++) {
+            uint64_t at_ms;
+
             fuzz_stream(fuzz, (100 + kind) << 8 | (i + 1)); /* so that one can be left out */
-            put_fault(fuzz, (enum kind)kind, fuzz_between(fuzz, 100, fuzz->faults_ms));
+            at_ms = fuzz_between(fuzz, 100, fuzz->faults_ms);
+            if (fuzz_has(fuzz, 1ull << kind)) {
+                put_fault(fuzz, (enum kind)kind, at_ms);
+            }
+            fuzz_stream(fuzz, (200 + kind) << 8 | (i + 1));
+            fuzz_write_requests_near(fuzz, at_ms);
         }
     }
 }

@@ -117,6 +117,7 @@ struct fuzz {
     bool weighted;    /* not every majority of the voters is a quorum */
     bool few_at_once; /* a limit on requests in progress makes clients wait */
     bool needs_login; /* servers disconnect clients that have not logged in with SASL */
+    bool idle, busy;  /* the clients repeat no requests, or very many */
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
@@ -164,6 +165,8 @@ void fuzz_put_settings(struct fuzz *fuzz);
 /* Print the cluster options that the world's rare load needs. */
 void fuzz_put_workload(struct fuzz *fuzz);
 void fuzz_write_load(struct fuzz *fuzz);
+/* For some faults, a few requests in quick succession that are in progress at `at_ms`. */
+void fuzz_write_requests_near(struct fuzz *fuzz, uint64_t at_ms);
 void fuzz_write_rare_load(struct fuzz *fuzz);
 void fuzz_write_alone(struct fuzz *fuzz);
 void fuzz_write_decay(struct fuzz *fuzz);

@@ -80,6 +80,35 @@ void fuzz_put_operation(struct fuzz *fuzz, uint64_t client)
     }
 }
 
+#define ORDERS_MAX  56
+#define RECIPES_MAX 24 /* each call of a recipe is several requests */
+
+/* Requests take most of a run's CPU time, and those between faults find few bugs. Only a few
+ * worlds therefore repeat a line more than about `most` times. */
+static uint64_t draw_period_ms(struct fuzz *fuzz, uint64_t low_ms, uint64_t high_ms, uint64_t most)
+{
+    uint64_t period_ms = fuzz_spread(fuzz, low_ms, high_ms);
+    uint64_t least_ms = fuzz->faults_ms / fuzz_spread(fuzz, most / 8, most);
+
+    return fuzz->busy || period_ms > least_ms ? period_ms : least_ms;
+}
+
+void fuzz_write_requests_near(struct fuzz *fuzz, uint64_t at_ms)
+{
+    uint64_t period_ms = fuzz_spread(fuzz, 1, 64);
+    uint64_t before_ms = 1 + period_ms * fuzz_below(fuzz, 4);
+    uint64_t after_ms = period_ms * fuzz_below(fuzz, 5);
+    uint64_t client = fuzz_between(fuzz, 1, fuzz->clients);
+
+    if (fuzz->idle || !fuzz_one_in(fuzz, 3)) {
+        return;
+    }
+    fuzz_print(fuzz, "at #ms\nevery #ms until #ms c# ", at_ms > before_ms ? at_ms - before_ms : 1,
+               period_ms, at_ms + after_ms, client);
+    fuzz_put_operation(fuzz, client);
+    fuzz_put(fuzz, "\n");
+}
+
 /* Operations that a client repeats. */
 static void put_orders(struct fuzz *fuzz, uint64_t client)
 {
@@ -93,7 +122,7 @@ static void put_orders(struct fuzz *fuzz, uint64_t client)
         fuzz->reader = tasks[task].rows == reader ? client : fuzz->reader;
     }
     for (uint64_t i = 0; i < lines; i++) {
-        fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, 20, 1200),
+        fuzz_print(fuzz, "every #ms until #ms c# ", draw_period_ms(fuzz, 20, 1200, ORDERS_MAX),
                    fuzz->faults_ms + 1000, client);
         if (task < ARRAY_COUNT(tasks)) {
             fuzz->client = client;
@@ -108,7 +137,6 @@ static void put_orders(struct fuzz *fuzz, uint64_t client)
 void fuzz_write_load(struct fuzz *fuzz)
 {
     uint64_t big;
-    bool idle;
 
     fuzz_stream(fuzz, 4);
     for (uint64_t i = 0; i < FUZZ_NODES / 2; i++) {
@@ -120,8 +148,10 @@ void fuzz_write_load(struct fuzz *fuzz)
         fuzz_print(fuzz, "at #ms c1 create /big# bytes=60000\n", 10 + i, i);
     }
     /* Epochs without any write are a special case. */
-    idle = fuzz_one_in(fuzz, 8);
-    for (uint64_t client = 1; client <= fuzz->clients && !idle; client++) {
+    fuzz->idle = fuzz_one_in(fuzz, 8);
+    /* A Byzantine server needs messages to alter. */
+    fuzz->busy = fuzz_one_in(fuzz, 40) || fuzz->liar != 0;
+    for (uint64_t client = 1; client <= fuzz->clients && !fuzz->idle; client++) {
         put_orders(fuzz, client);
     }
     /* After all `every` lines, since each of these lines waits for the one above it. */
@@ -206,8 +236,9 @@ void fuzz_write_recipes(struct fuzz *fuzz)
              * others try again: hundreds of them would take minutes. */
             uint64_t least_ms = recipe == FUZZ_COUNTER ? 1000 : 200;
 
-            fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, least_ms, 3000),
-                       fuzz->faults_ms + 1000, client);
+            fuzz_print(fuzz, "every #ms until #ms c# ",
+                       draw_period_ms(fuzz, least_ms, 3000, RECIPES_MAX), fuzz->faults_ms + 1000,
+                       client);
             put_recipe(fuzz, client, recipe);
             fuzz_put(fuzz, "\n");
         }

@@ -227,7 +227,8 @@ void fuzz_write_rare_load(struct fuzz *fuzz)
     }
     fuzz_stream(fuzz, 13);
     row = workload_of(fuzz);
-    times = fuzz_between(fuzz, 1, 4);
+    /* One round of large values already fills the buffers, and costs as much as several worlds. */
+    times = fuzz_between(fuzz, 1, workloads[row].cluster[0] == '\0' ? 4 : 2);
     fuzz->client = fuzz_between(fuzz, 1, fuzz->clients);
     fuzz_fill(fuzz, workloads[row].once);
     for (uint64_t i = 0; i < times; i++) {
