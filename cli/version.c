@@ -1,5 +1,6 @@
 #include "cli/built.h"
 #include "cli/cli.h"
+#include "live/kerberos/kerberos.h"
 #include "protocol/admin/admin.h"
 
 #ifdef HAVE_JEMALLOC
@@ -49,7 +50,7 @@ static int version_main(const struct cli_command *command, int argc, char **argv
            (int)(XXH_versionNumber() / 10000), (int)(XXH_versionNumber() / 100 % 100),
            (int)(XXH_versionNumber() % 100), OpenSSL_version(OPENSSL_VERSION), BUILT_DEFLATE);
     print_allocator();
-    putchar('\n');
+    printf(", %s\n", kerberos_is_built() ? "MIT Kerberos (loaded on demand)" : "without Kerberos");
     return CLI_OK;
 }
 

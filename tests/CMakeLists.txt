@@ -45,7 +45,7 @@ terrarium_tests(zk simzk)
 target_sources(test_zk PRIVATE protocol/help_rows.c protocol/help_row_answers.c protocol/help_table.c sim/help_forge.c)
 terrarium_tests(examples ${TERRARIUM_GUESTS})
 target_sources(test_examples PRIVATE sim/help_forge.c)
-terrarium_tests(live protocol PkgConfig::SSL)
+terrarium_tests(live protocol kerberos PkgConfig::SSL)
 target_sources(test_live PRIVATE ${CMAKE_SOURCE_DIR}/live/os/memory.c ${CMAKE_SOURCE_DIR}/live/http/http_remote.c)
 set_tests_properties(live PROPERTIES TIMEOUT 1200)
 
@@ -113,6 +113,13 @@ target_include_directories(terrarium_pulse PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} $
 target_link_libraries(terrarium_pulse PRIVATE simzk live view_module terrarium_libs_cli terrarium_flags)
 add_dependencies(terrarium_pulse built_header)
 add_dependencies(checks terrarium_pulse)
+# The program as -DTERRARIUM_KERBEROS=OFF builds it. The other backend comes first, so the linker does not take MIT's.
+add_executable(terrarium_without_kerberos $<TARGET_OBJECTS:terrarium> ${CMAKE_SOURCE_DIR}/live/kerberos/none/none.c)
+get_target_property(program_libraries terrarium LINK_LIBRARIES)
+target_link_libraries(terrarium_without_kerberos PRIVATE ${program_libraries})
+add_dependencies(terrarium_without_kerberos terrarium)
+add_dependencies(checks terrarium_without_kerberos)
+add_test(NAME without_kerberos COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/without_kerberos.sh $<TARGET_FILE:terrarium_without_kerberos>)
 # 2,000 sessions expire in the same tick, at most 1,000 per step. Every request must get a response.
 add_dependencies(checks bench_server)
 add_test(NAME bench_server COMMAND bench_server 20000)
