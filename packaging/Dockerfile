@@ -4,7 +4,7 @@ FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
 RUN apt-get update && apt-get install -y --no-install-recommends \
         gcc libc6-dev cmake ninja-build pkg-config dpkg-dev file git libxxhash-dev libdeflate-dev zlib1g-dev \
-        libssl-dev libuv1-dev libmicrohttpd-dev libedit-dev libjemalloc-dev libraft-dev \
+        libssl-dev libuv1-dev libmicrohttpd-dev libedit-dev libjemalloc-dev libkrb5-dev libraft-dev \
         python3 clang llvm lld wasi-libc libclang-rt-14-dev-wasm32 && \
     rm -rf /var/lib/apt/lists/*
 WORKDIR /source
@@ -18,7 +18,7 @@ ENV DEBIAN_FRONTEND=noninteractive
 COPY --from=build /package/terrarium_*.deb /tmp/
 # The user has the same UID as in the official image, so existing volumes can be reused. Health checks in compose files use nc
 # and wget.
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/terrarium_*.deb netcat-openbsd wget && \
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/terrarium_*.deb libgssapi-krb5-2 netcat-openbsd wget && \
     rm -rf /var/lib/apt/lists/* /tmp/terrarium_*.deb && \
     groupadd -r -g 1000 zookeeper && useradd -r -g zookeeper -u 1000 zookeeper && \
     install -d -o zookeeper -g zookeeper /conf /data /datalog /logs

@@ -54,7 +54,8 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, gnuplot-nox, terrarium-dev")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS libgssapi-krb5-2) # loaded at run time, so dpkg-shlibdeps does not see it
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, gnuplot-nox, krb5-user, terrarium-dev")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "ZooKeeper-compatible coordination service
 A drop-in replacement for the Apache ZooKeeper server. The package includes a
 zkCli.sh-compatible shell, tools for logs and snapshots, a C client library,
@@ -72,6 +73,7 @@ set(CPACK_PACKAGE_FILE_NAME terrarium-dev)
 set(CPACK_INSTALL_CMAKE_PROJECTS \"${CMAKE_BINARY_DIR};${PROJECT_NAME};simulator;/;${CMAKE_BINARY_DIR};${PROJECT_NAME};development;/\")
 set(CPACK_DEBIAN_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS \"terrarium (= ${PROJECT_VERSION}), libc6-dev\")
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS \"\")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS \"gcc, make, cmake, pkg-config\")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA \"\")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION \"simulator for distributed protocols

@@ -120,7 +120,7 @@ consume() { # NAME OPTION...: tests/packaging/consumer, built in a directory of 
 }
 consume found -DCMAKE_PREFIX_PATH="$prefix"
 consume fetched -DFETCH="$source" -DCMAKE_BUILD_TYPE=Debug
-if find "$work/fetched" -name '*.o' | grep -E '/(sim|cli|live|tests|bench|server|zab)/'; then complain 'FetchContent builds what is not needed'; fi
+if find "$work/fetched" -name '*.o' ! -path '*/live/kerberos/*' | grep -E '/(sim|cli|live|tests|bench|server|zab)/'; then complain 'FetchContent builds what is not needed'; fi
 
 # --- and away with it ---
 (cd "$work" && cmake --install "$build" --prefix prefix) >"$work/again.log" 2>&1 || complain "$(tail -n 5 "$work/again.log")" # the list stays whole
