@@ -110,6 +110,7 @@ bool zk_sasl_print_jaas(const struct guest_value *users, const struct guest_valu
     }
     if (text.len > 0) {
         properties_print(config, span_text("terrarium.jaas"), span_make(room, text.len));
+        text_char(config, '\n');
     }
     config->cut = config->cut || text.cut;
     return true;

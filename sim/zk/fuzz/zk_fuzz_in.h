@@ -113,11 +113,12 @@ struct fuzz {
     bool read_only;        /* servers without a quorum serve reads */
     uint64_t faults_ms;    /* length of the fault phase */
     uint64_t tick_ms;
-    uint64_t reader;  /* a client that writes little; 0: none */
-    bool weighted;    /* not every majority of the voters is a quorum */
-    bool few_at_once; /* a limit on requests in progress makes clients wait */
-    bool needs_login; /* servers disconnect clients that have not logged in with SASL */
-    bool idle, busy;  /* the clients repeat no requests, or very many */
+    uint64_t reader;   /* a client that writes little; 0: none */
+    bool weighted;     /* not every majority of the voters is a quorum */
+    bool few_at_once;  /* a limit on requests in progress makes clients wait */
+    bool needs_login;  /* servers disconnect clients that have not logged in with SASL */
+    bool peers_log_in; /* quorum SASL */
+    bool idle, busy;   /* the clients repeat no requests, or very many */
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */

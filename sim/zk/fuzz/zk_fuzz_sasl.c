@@ -1,5 +1,5 @@
 /* zk_fuzz_sasl.c - worlds whose servers have SASL users. Clients log in early, late, twice, with a
- * wrong password or never, and use znodes that only some users may access. All choices come from
+ * wrong password or never, and use znodes that only some users may access. In half of the ensembles, servers log in to each other too. All choices come from
  * random streams of their own, so the rest of a world does not depend on them. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
@@ -33,7 +33,7 @@ static const char *const operations[] = {
     "delete /s[1..4]/k",
     "exists /s[1..4]/k -w",
     "getacl /s[1..4]",
-    "setacl /s[2..4] sasl:alice:cdrwa,sasl:bob:wa",
+    "setacl /s[2..4] \"sasl:alice:cdrwa,sasl:bob:wa\"",
     "multi \"set /s[1..4] $n; check /s[1..4]\"",
     "multiread \"get /s[1..4]; ls /s[1..4]\"",
     "addwatch /s[1..4] -r",
@@ -72,6 +72,7 @@ void fuzz_put_sasl_settings(struct fuzz *fuzz)
     fuzz_put(fuzz, PICK(fuzz, supers));
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nletAnySaslUserDoX=anyuser" : "");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\\nallowSaslFailedClients=true" : "");
+    fuzz->peers_log_in = fuzz_one_in(fuzz, 2) && fuzz->voters > 1;
     /* The extra clients of a rare load do not log in. */
     fuzz->needs_login = fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_RARE_LOAD & 1) == 0;
     fuzz_put(fuzz, fuzz->needs_login ? PICK(fuzz, enforcements) : "");
@@ -87,6 +88,7 @@ void fuzz_put_sasl_users(struct fuzz *fuzz)
         fuzz_put(fuzz, i == 0 ? " users=" : ",");
         fuzz_put(fuzz, users[i]);
     }
+    fuzz_put(fuzz, fuzz->peers_log_in ? " quorum-login=peer:secret-6" : "");
 }
 
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
