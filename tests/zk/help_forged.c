@@ -4,6 +4,7 @@
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "tree/node.h"
 #include "tree/state.h"
 
@@ -279,6 +280,67 @@ static void expect_frequent_removals(struct guest_run *run)
     zk_of(run)->config.container_check_ms = 100;
 }
 
+/* ---- SASL ---- */
+
+enum {
+    ALICE,
+    CAROL
+};
+
+/* s1 confuses the user of c1 with another one, whose name has the same length. */
+static void turn_alice_into_carol(struct guest_run *run)
+{
+    struct server_look look;
+    const struct connection *connection;
+
+    server_get_look(server_of(run, S1), &look);
+    connection = connections_find_session(look.connections, session_of_c1(run)->id);
+    for (uint32_t i = 0; i < connection->auth.who.id_count; i++) {
+        if (span_is(connection->auth.ids[i].id, "alice")) {
+            memcpy((uint8_t *)(uintptr_t)connection->auth.ids[i].id.at, "carol", 5);
+        }
+    }
+}
+
+static void expect_carol_too(struct guest_run *run)
+{
+    zk_of(run)->identity->clients[0].confirmed |= 1u << CAROL;
+}
+
+static void change_password(struct guest_run *run)
+{
+    zk_of(run)->identity->passwords[CAROL] = span_text("changed");
+}
+
+static void forget_super_users(struct guest_run *run)
+{
+    zk_of(run)->identity->access.supers = 0;
+}
+
+static void require_login(struct guest_run *run)
+{
+    zk_of(run)->identity->enforced = true;
+}
+
+/* Show the check two logins of c1 that get the same challenge. */
+static void repeat_challenge(struct guest_run *run)
+{
+    static const char request[] = "\0\0\0\x0c\0\0\0\x63\0\0\0\x66\0\0\0\0";
+    static const char reply[] = "\0\0\0\x1b\0\0\0\x63\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x07nonce=x";
+    const struct sim_record record = {.name = "SASL"};
+    struct sim_event event = {.process = C1,
+                              .port = ZK_PORT_CLIENT,
+                              .conn = zk_of(run)->identity->clients[0].conn,
+                              .record = &record};
+
+    for (uint32_t i = 0; i < 4; i++) {
+        event.at = i % 2 == 0 ? SIM_AT_SEND : SIM_AT_RECEIVE;
+        event.bytes = i % 2 == 0 ? span_make(request, sizeof(request) - 1)
+                                 : span_make(reply, sizeof(reply) - 1);
+        zk_identity_on_record(zk_of(run), &event);
+    }
+}
+
 /* s3 leads, and c1 is connected to s1. */
 #define ENSEMBLE_WITH(options)                           \
     "cluster zookeeper voters=3 tick=200ms" options "\n" \
@@ -289,6 +351,12 @@ static void expect_frequent_removals(struct guest_run *run)
 #define TAMPER     "at +100ms tamper\nat +0s end\n"
 #define FAULTY_S2  "byz s2 on PING replay 0\n"
 #define END        "at +100ms end\n"
+#define USERS      " users=alice:a,carol:c"
+/* c1 has logged in as alice, and has created a znode for each user. */
+#define AS_ALICE(options)                                                     \
+    ENSEMBLE_WITH(USERS options)                                              \
+    "at +0s c1 login alice:a\nat +0s c1 create /alice acl=sasl:alice:cdrwa\n" \
+    "at +0s c1 create /carol acl=sasl:carol:cdrwa\nat +100ms tamper\n"
 
 const struct forge_case forged_cases[] = {
     {"expiry", "less than the session timeout", ENSEMBLE TAMPER, expire},
@@ -385,5 +453,36 @@ const struct forge_case forged_cases[] = {
     {"rejoins", "contradicted", ENSEMBLE "at +100ms tamper\nat +0s break s1 <-> s3\n" END,
      contradict_snapshot},
     {"rejoins", "41 times", ENSEMBLE TAMPER, leave_often},
+
+    {"identity", "getData /carol succeeds", AS_ALICE("") "at +0s c1 get /carol\n" END,
+     turn_alice_into_carol},
+    {"identity", "setData /carol succeeds", AS_ALICE("") "at +0s c1 set /carol x\n" END,
+     turn_alice_into_carol},
+    {"identity", "create /carol/k succeeds",
+     AS_ALICE("") "at +0s c1 multi \"create /b; create /carol/k\"\n" END, turn_alice_into_carol},
+    {"identity", "getData /alice fails with NOAUTH", AS_ALICE("") "at +0s c1 get /alice\n" END,
+     turn_alice_into_carol},
+    {"identity", "setData /alice fails with NOAUTH", AS_ALICE("") "at +0s c1 set /alice x\n" END,
+     turn_alice_into_carol},
+    {"identity", "is stored as the SASL user carol",
+     AS_ALICE("") "at +0s c1 create /b acl=auth::cdrwa\n" END, turn_alice_into_carol},
+    {"identity", "watch event for /b",
+     AS_ALICE("") "at +0s c1 addwatch /b\nat +0s c1 create /b acl=sasl:carol:r\n" END,
+     turn_alice_into_carol},
+    {"identity", "returns the SASL user carol", AS_ALICE("") "at +0s c1 whoami\n" END,
+     turn_alice_into_carol},
+    {"identity", "omits the SASL user carol", AS_ALICE("") "at +0s c1 whoami\n" END,
+     expect_carol_too},
+    {"identity", "returns a super user",
+     AS_ALICE(" config=\"superUser=alice\"") "at +0s c1 whoami\n" END, forget_super_users},
+    {"identity", "accepts a login",
+     ENSEMBLE_WITH(USERS) "at +0s tamper\nat +0s c1 login carol:c\n" END, change_password},
+    {"identity", "refuses a correct password",
+     ENSEMBLE_WITH(USERS) "at +0s tamper\nat +0s c1 login carol:changed\n" END, change_password},
+    {"identity", "executes its exists",
+     ENSEMBLE_WITH(USERS) "at +0s tamper\nat +0s c1 exists /\n" END, require_login},
+    {"identity", "its create is committed",
+     ENSEMBLE_WITH(USERS) "at +0s tamper\nat +0s c1 create /a\n" END, require_login},
+    {"identity", "repeats the nonce", ENSEMBLE_WITH(USERS) TAMPER, repeat_challenge},
 };
 const size_t forged_case_count = ARRAY_COUNT(forged_cases);

@@ -118,6 +118,9 @@ START_TEST(profiles_have_their_faults_and_no_others)
         {ZK_FUZZ_ALL, "expect stored", NULL},
         {ZK_FUZZ_ALL, "jump ", NULL},
         {ZK_FUZZ_ALL, "on any syncs", NULL},
+        {ZK_FUZZ_ALL, " login=", NULL},
+        {ZK_FUZZ_CRASH, "crash ", " users="},
+        {ZK_FUZZ_SASL, "sessionRequireClientSASLAuth", NULL},
     };
     struct worlds worlds;
 
