@@ -23,6 +23,7 @@ enum bench_option {
     BENCH_RATE,
     BENCH_READS,
     BENCH_HISTORY,
+    BENCH_JAAS,
     BENCH_JSON,
     BENCH_TSV,
 };
@@ -55,10 +56,19 @@ static const struct cli_option bench_options[] = {
     [BENCH_HISTORY] = {"history", 0, "OUT",
                        "run contending operations on a few znodes,\n"
                        "and record their history for `sim check`"},
+    [BENCH_JAAS] = {"jaas", 0, "FILE",
+                    "log in with the section Client of this JAAS\n"
+                    "file (DIGEST-MD5); --servers use it too"},
     [BENCH_JSON] = {"json", 0, NULL, "print the results as one JSON object"},
     [BENCH_TSV] = {"tsv", 0, NULL,
                    "print the results as tab-separated values,\n"
                    "with a header line"},
+};
+
+enum bench_format {
+    BENCH_AS_TEXT,
+    BENCH_AS_JSON,
+    BENCH_AS_TSV
 };
 
 struct bench_figures {
@@ -244,7 +254,8 @@ static bool bench_measure(struct bench_plan *plan, uint32_t servers, struct benc
     sigaddset(&interrupts, SIGTERM);
     sigprocmask(SIG_BLOCK, &interrupts, NULL);
     if (servers > 0) {
-        fine = bench_servers_start(&own, servers, why, room);
+        fine = bench_servers_start(&own, servers, plan->login == NULL ? NULL : plan->login->path,
+                                   why, room);
         plan->servers = &own;
         plan->abandon = true;
         plan->hosts = own.hosts;
@@ -280,8 +291,8 @@ static bool bench_workload(const char *workload, struct bench_plan *plan)
     return true;
 }
 
-static int bench_run(const char *workload, struct bench_plan *plan, uint32_t servers, bool json,
-                     bool tsv)
+static int bench_run(const char *workload, struct bench_plan *plan, uint32_t servers,
+                     enum bench_format format)
 {
     static struct bench_result result;
     char why[1024];
@@ -294,12 +305,31 @@ static int bench_run(const char *workload, struct bench_plan *plan, uint32_t ser
         cli_error("bench", why);
         return CLI_USAGE;
     }
-    if (json || tsv) {
-        print_machine(workload, plan, &result, json);
+    if (format != BENCH_AS_TEXT) {
+        print_machine(workload, plan, &result, format == BENCH_AS_JSON);
     } else {
         print_text(workload, plan, &result);
     }
     return result.errors > 0 || result.broken > 0 ? CLI_VIOLATED : CLI_OK;
+}
+
+/* Run with the login of a JAAS file. */
+static int bench_run_as(const char *jaas, const char *workload, struct bench_plan *plan,
+                        uint32_t servers, enum bench_format format)
+{
+    static struct bench_login login;
+    int result = CLI_USAGE;
+
+    if (plan->history != NULL) {
+        cli_error("bench", "--history cannot be combined with --jaas");
+        return CLI_USAGE;
+    }
+    if (bench_login_read(&login, jaas)) {
+        plan->login = &login;
+        result = bench_run(workload, plan, servers, format);
+    }
+    bench_login_drop(&login);
+    return result;
 }
 
 static int bench_main(const struct cli_command *command, int argc, char **argv)
@@ -316,8 +346,8 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
                               .run_us = 5000000};
     const char *workload = NULL;
     const char *value;
-    bool json = false;
-    bool tsv = false;
+    const char *jaas = NULL;
+    enum bench_format format = BENCH_AS_TEXT;
     int option;
 
     while ((option = cli_next(&parse, &value)) != CLI_END) {
@@ -340,9 +370,10 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
         } else if (option == BENCH_HISTORY) {
             plan.history = value;
             plan.outstanding = 1;
+        } else if (option == BENCH_JAAS) {
+            jaas = value;
         } else if (option == BENCH_JSON || option == BENCH_TSV) {
-            json = json || option == BENCH_JSON;
-            tsv = tsv || option == BENCH_TSV;
+            format = option == BENCH_JSON || format == BENCH_AS_JSON ? BENCH_AS_JSON : BENCH_AS_TSV;
         } else if (!bench_number(&plan, option, value, &servers)) {
             return CLI_USAGE;
         }
@@ -353,7 +384,8 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
         return CLI_USAGE;
     }
     plan.hosts = plan.hosts == NULL ? "127.0.0.1:2181" : plan.hosts;
-    return bench_run(workload, &plan, servers, json, tsv);
+    return jaas == NULL ? bench_run(workload, &plan, servers, format)
+                        : bench_run_as(jaas, workload, &plan, servers, format);
 }
 
 const struct cli_command cli_bench = {

@@ -120,6 +120,10 @@ static bool load_join(struct load *load, struct bench_session *session, struct s
     if (why != NULL) {
         return load_fail(load, "session", why);
     }
+    why = load->plan->login == NULL ? NULL : bench_session_log_in(session, load->plan->login);
+    if (why != NULL) {
+        return load_fail(load, "cannot log in", why);
+    }
     if (load->plan->idle) {
         bench_session_make_ping(session);
         return true;

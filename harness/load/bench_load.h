@@ -8,6 +8,7 @@
 #define HARNESS_LOAD_BENCH_LOAD_H
 
 #include "harness/load/bench_histogram.h"
+#include "harness/load/bench_login.h"
 #include "harness/load/bench_servers.h"
 
 #include <stdbool.h>
@@ -22,6 +23,7 @@ struct bench_plan {
     const struct bench_servers *servers; /* to be measured, too; may be NULL */
     bool abandon;                        /* do not close sessions: the servers will be stopped */
     const char *history;                 /* a file for bench_history.h; NULL: none */
+    struct bench_login *login; /* sessions log in, and own their nodes; NULL: they do not */
 };
 
 struct bench_result {

@@ -2,11 +2,13 @@
 
 #include "harness/load/bench_servers.h"
 
+#include "protocol/config/properties.h"
 #include "sim/cmd/cmd.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
@@ -69,6 +71,18 @@ static bool servers_write(const struct bench_servers *servers, uint32_t index)
     for (uint32_t i = 0; servers->count > 1 && i < servers->count; i++) {
         fprintf(file, "server.%u=127.0.0.1:%d:%d\n", i + 1, servers->servers[i].ports[1],
                 servers->servers[i].ports[2]);
+    }
+    if (servers->jaas != NULL) {
+        char room[2 * PATH_MAX];
+        struct text line;
+
+        text_init(&line, room, sizeof room);
+        properties_print(&line, span_text("java.security.auth.login.config"),
+                         span_text(servers->jaas));
+        fprintf(file,
+                "%s\nsessionRequireClientSASLAuth=true\n"
+                "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n",
+                room);
     }
     return fclose(file) == 0;
 }
@@ -165,13 +179,14 @@ static void servers_explain(const struct bench_servers *servers, char *why, size
     }
 }
 
-bool bench_servers_start(struct bench_servers *servers, uint32_t count, char *why, size_t room)
+bool bench_servers_start(struct bench_servers *servers, uint32_t count, const char *jaas, char *why,
+                         size_t room)
 {
     const char *place = getenv("TMPDIR");
     bool fine = true;
 
     place = place == NULL || place[0] == '\0' ? "/var/tmp" : place;
-    *servers = (struct bench_servers){.count = count};
+    *servers = (struct bench_servers){.count = count, .jaas = jaas};
     for (uint32_t i = 0; i < count; i++) {
         servers->servers[i] = (struct bench_server){.notify = -1, .held = {-1, -1, -1}};
     }

@@ -21,13 +21,16 @@ struct bench_servers {
     char directory[256];
     char hosts[BENCH_SERVERS_MAX * 24]; /* "127.0.0.1:P,..." */
     uint32_t count;
+    const char *jaas; /* NULL: no SASL */
     struct bench_server servers[BENCH_SERVERS_MAX];
 };
 
 /* Start `count` servers (1: standalone) and wait until all serve. On failure, sets `why`;
  * bench_servers_stop must still be called. The data is in TMPDIR, or else in /var/tmp, which is
- * rarely an in-memory file system. */
-bool bench_servers_start(struct bench_servers *servers, uint32_t count, char *why, size_t room);
+ * rarely an in-memory file system. If `jaas` is not NULL, the servers read that JAAS file and
+ * require a login. */
+bool bench_servers_start(struct bench_servers *servers, uint32_t count, const char *jaas, char *why,
+                         size_t room);
 /* Measure other servers on this machine, given by their process ids "PID,PID...". False: not such a
  * list. */
 bool bench_servers_name(struct bench_servers *servers, const char *pids);

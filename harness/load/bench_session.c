@@ -102,12 +102,17 @@ static int32_t session_answer(struct bench_session *session)
     return header.err;
 }
 
-/* Send one request and wait for its reply. */
-static int32_t session_request(struct bench_session *session, const struct wire_request *request)
+static void session_send(struct bench_session *session, const struct wire_request *request)
 {
     session_frame(&session->out, ++session->xid, request);
     (void)session_send_all(session->fd, bytes_span(&session->out)); /* on failure, the read fails */
     bytes_clear(&session->out);
+}
+
+/* Send one request and wait for its reply. */
+static int32_t session_request(struct bench_session *session, const struct wire_request *request)
+{
+    session_send(session, request);
     return session_answer(session);
 }
 
@@ -146,6 +151,52 @@ const char *bench_session_greeted(struct bench_session *session)
            "(maxClientCnxns)";
 }
 
+/* Send a token, and replace it with the server's. Returns false if the server refuses it. */
+static bool session_exchange(struct bench_session *session, struct span *token)
+{
+    struct wire_reply_header header;
+    struct wire_reply reply;
+    struct span frame;
+
+    session_send(session, &(struct wire_request){.type = OP_SASL,
+                                                 .data = token->len == 0 ? wire_empty() : *token});
+    if (!session_await(session, &frame) || wire_reply_header_take(&frame, &header) != ERR_OK ||
+        header.err != ZK_OK || wire_reply_decode(OP_SASL, frame, &reply) != ERR_OK) {
+        return false;
+    }
+    *token = reply.data;
+    return true;
+}
+
+const char *bench_session_log_in(struct bench_session *session, struct bench_login *login)
+{
+    struct sasl_login *exchange =
+        sasl_make(&login->heap.mem, &(struct sasl_options){.role = SASL_INITIATOR,
+                                                           .port = SASL_CLIENT_PORT,
+                                                           .credentials = &login->credentials,
+                                                           .tag = session->number,
+                                                           .seed = login->seed});
+    struct span token = wire_empty();
+    struct sasl_result result;
+    struct fx fx; /* DIGEST-MD5 has no effects */
+
+    if (exchange == NULL) {
+        return "out of memory";
+    }
+    fx_init(&fx, &login->heap.mem);
+    do {
+        result = sasl_step(exchange, token, &fx);
+        token = result.token;
+    } while (result.status == SASL_SEND && session_exchange(session, &token));
+    sasl_drop(exchange);
+    fx_drop(&fx);
+    session->logged_in = result.status == SASL_DONE;
+    if (result.status == SASL_SEND) {
+        return "the server refused the login; check the user name and the password";
+    }
+    return session->logged_in ? NULL : sasl_failure_text(result.failure);
+}
+
 void bench_session_make_ping(struct bench_session *session)
 {
     size_t mark = wire_frame_begin(&session->get);
@@ -172,15 +223,21 @@ void bench_session_ask_node(struct bench_session *session, struct span data)
         .type = OP_CREATE, .data = data, .acl = acl_open(), .flags = MODE_EPHEMERAL};
     struct wire_request set = {.type = OP_SET_DATA, .data = data, .version = -1};
     struct wire_request get = {.type = OP_GET_DATA};
+    struct bytes acl;
 
+    bytes_init(&acl, session->out.mem);
+    if (session->logged_in) {
+        acl_write_item(
+            &acl, (struct acl){.perms = PERM_ALL, .scheme = span_text("auth"), .id = wire_empty()});
+        node.acl = (struct acl_list){.raw = bytes_span(&acl), .count = 1};
+    }
     snprintf(session->path, sizeof session->path, BENCH_FOLDER "/%d-%u-", (int)getpid(),
              session->number);
     node.path = set.path = get.path = span_text(session->path);
     session_frame(&session->set, 0, &set);
     session_frame(&session->get, 0, &get);
-    session_frame(&session->out, ++session->xid, &node);
-    (void)session_send_all(session->fd, bytes_span(&session->out));
-    bytes_clear(&session->out);
+    session_send(session, &node);
+    bytes_drop(&acl);
 }
 
 const char *bench_session_has_node(struct bench_session *session)

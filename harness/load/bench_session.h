@@ -4,6 +4,7 @@
 #define HARNESS_LOAD_BENCH_SESSION_H
 
 #include "base/bytes.h"
+#include "harness/load/bench_login.h"
 
 #include <stdbool.h>
 
@@ -24,12 +25,15 @@ struct bench_session {
     uint64_t sent_count; /* also the number of its next request in an open loop */
     int32_t xid;
     bool wants_out;
+    bool logged_in;
 };
 
 /* Connect to "host[:port]" and request a session. NULL, or why it failed. */
 const char *bench_session_dial(struct bench_session *session, struct span host);
 /* Wait for the answer. */
 const char *bench_session_greeted(struct bench_session *session);
+/* Log in with SASL. Only that user may then access the node of the session. */
+const char *bench_session_log_in(struct bench_session *session, struct bench_login *login);
 /* Create the folder of all nodes, unless it exists. */
 const char *bench_session_make_folder(struct bench_session *session);
 /* Request its node with `data`, without waiting, and prepare the frames of its requests. */
