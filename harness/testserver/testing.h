@@ -17,6 +17,7 @@
 #include <sys/types.h>
 
 #define TESTING_SERVERS_MAX 9u
+#define TESTING_USERS_MAX   32u
 #define TESTING_DOOR        "Outside" /* the name of the door in the world */
 
 struct testing_rule;
@@ -142,6 +143,11 @@ struct testing {
 };
 
 /* ---- the world: testing_world.c ---- */
+struct testing_sasl {
+    const char *users[TESTING_USERS_MAX]; /* NAME:PASSWORD */
+    uint32_t user_count;
+    const char *jaas; /* a file; or NULL */
+};
 struct testing_options {
     uint32_t servers;
     uint64_t seed;
@@ -150,6 +156,7 @@ struct testing_options {
     const char *scenario;                         /* a file with faults; or NULL */
     const char *directories[TESTING_SERVERS_MAX]; /* --data-dir of each server; or NULL */
     uint32_t directory_count;
+    struct testing_sasl sasl;
 };
 /* Start the servers and wait until they serve. Prints an error on failure. */
 bool testing_world_open(struct testing *testing, const struct testing_options *options);
@@ -231,6 +238,11 @@ struct testing_setting {
 /* Check a setting and append it to `config` (see testing_options). Prints an error on failure. */
 bool testing_setting_add(struct testing *testing, const struct testing_setting *setting,
                          struct bytes *config);
+
+/* ---- SASL users: testing_sasl.c. Both functions print an error on failure. ---- */
+bool testing_sasl_add_user(struct testing_sasl *sasl, const char *user);
+/* Append the options of the cluster line, each after a space. */
+bool testing_sasl_write(const struct testing_sasl *sasl, struct bytes *out);
 
 /* ---- data directories: testing_data.c. Both functions print an error on failure. ---- */
 /* Lock a directory, and copy its files to the disk of a server that has not booted yet. */

@@ -12,9 +12,10 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#define PAIRS_MAX    200u
-#define DELAY_MAX_US 10000000
-#define HOST_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+#define PAIRS_MAX     200u
+#define DELAY_MAX_US  10000000
+#define JAAS_PROPERTY "java.security.auth.login.config="
+#define HOST_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
 enum testing_option {
     TESTING_SERVERS,
@@ -27,6 +28,8 @@ enum testing_option {
     TESTING_DELAY_LINKS,
     TESTING_CONFIG,
     TESTING_PROPERTY,
+    TESTING_USER,
+    TESTING_JAAS,
     TESTING_DATA_DIR,
     TESTING_SCENARIO,
     TESTING_SAVE,
@@ -59,6 +62,10 @@ static const struct cli_option testing_options[] = {
     [TESTING_PROPERTY] = {"property", 0, "KEY=VALUE",
                           "set a Java system property of the servers, such\n"
                           "as zookeeper.skipACL=yes (repeatable)"},
+    [TESTING_USER] = {"user", 0, "NAME:PASSWORD",
+                      "add a user who can log in with SASL\n"
+                      "DIGEST-MD5 (repeatable)"},
+    [TESTING_JAAS] = {"jaas", 0, "FILE", "the servers' JAAS file, for SASL DIGEST-MD5"},
     [TESTING_DATA_DIR] = {"data-dir", 0, "DIR",
                           "start from the data in DIR, and store the data\n"
                           "there on exit (once for each server)"},
@@ -221,6 +228,12 @@ static bool check_options(struct testing *testing, const struct settings *settin
                              ignored)) {
         return false;
     }
+    if (scenario && (settings->world.sasl.user_count > 0 || settings->world.sasl.jaas != NULL)) {
+        cli_error(settings->world.sasl.jaas != NULL ? "--jaas" : "--user",
+                  "this option cannot be combined with --scenario; add users= or jaas= to the "
+                  "file's cluster line");
+        return false;
+    }
     if (scenario && settings->world.delay_us > 0 &&
         !testing_warn_option(testing, "--delay", ignored)) {
         return false;
@@ -287,6 +300,7 @@ static int run(const struct settings *settings)
     bytes_init(&testing->faults.warnings, &testing->heap.mem);
     testing->strict = settings->strict;
     if (cli_spares_input(settings->save, settings->world.scenario) &&
+        cli_spares_input(settings->save, settings->world.sasl.jaas) &&
         open_world(testing, settings)) {
         http = testing_http_start(testing, (uint16_t)settings->control);
         if (http == NULL) {
@@ -308,6 +322,10 @@ static int run(const struct settings *settings)
 
 static bool take_pair(struct settings *settings, const char *pair, bool property)
 {
+    if (strncmp(pair, JAAS_PROPERTY, strlen(JAAS_PROPERTY)) == 0) {
+        settings->world.sasl.jaas = pair + strlen(JAAS_PROPERTY);
+        return true;
+    }
     if (settings->pair_count == PAIRS_MAX) {
         cli_error("--set", "at most 200 settings and properties can be given");
         return false;
@@ -365,6 +383,16 @@ static bool take_delay(const char *value, uint64_t *delay_us)
     return true;
 }
 
+static bool take_host(struct settings *settings, const char *host)
+{
+    if (host[0] == 0 || host[strspn(host, HOST_LETTERS)] != 0 || strlen(host) > 60) {
+        cli_error("--host", "expected a host name or an IPv4 address");
+        return false;
+    }
+    settings->host = host;
+    return true;
+}
+
 static bool take(struct settings *settings, int option, const char *value)
 {
     uint64_t number = 0;
@@ -391,12 +419,7 @@ static bool take(struct settings *settings, int option, const char *value)
     case TESTING_CONTROL:
         return cli_number("control", value, 1, 65535, &settings->control);
     case TESTING_HOST:
-        if (value[0] == 0 || value[strspn(value, HOST_LETTERS)] != 0 || strlen(value) > 60) {
-            cli_error("--host", "expected a host name or an IPv4 address");
-            return false;
-        }
-        settings->host = value;
-        return true;
+        return take_host(settings, value);
     case TESTING_BIND:
         settings->bind = value;
         return true;
@@ -407,6 +430,11 @@ static bool take(struct settings *settings, int option, const char *value)
     case TESTING_CONFIG:
     case TESTING_PROPERTY:
         return take_pair(settings, value, option == TESTING_PROPERTY);
+    case TESTING_USER:
+        return testing_sasl_add_user(&settings->world.sasl, value);
+    case TESTING_JAAS:
+        settings->world.sasl.jaas = value;
+        return true;
     case TESTING_DATA_DIR:
         return take_directory(&settings->world, value);
     case TESTING_STRICT:

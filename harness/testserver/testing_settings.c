@@ -16,6 +16,7 @@
 #define NO_HTTP  "test-server has no AdminServer and no metrics port"
 #define NO_PORTS "test-server chooses its addresses from --ports, --port-base, --host and --bind"
 #define NO_TCP   "test-server does not apply it to its sockets"
+#define NO_KDC   "test-server supports DIGEST-MD5, but not Kerberos"
 #define NO_AUDIT "test-server writes no audit log; GET /story lists the requests"
 
 /* Keys that a real server uses and test-server cannot. A name that ends with a dot is a prefix. */
@@ -42,6 +43,9 @@ static const struct {
     {"clientTcpKeepAlive", NO_TCP},
     {"audit.enable", NO_AUDIT},
     {"terrarium.auditFile", NO_AUDIT},
+    {"kerberos.", NO_KDC},
+    {"java.security.krb5.conf", NO_KDC},
+    {"quorum.auth.kerberos.", NO_KDC},
     {"dynamicConfigFile", "test-server reads no configuration files; use --servers"},
     {"myid", "test-server numbers its servers from 1"},
 };
@@ -77,9 +81,10 @@ static const char *obstacle(struct span key, struct span value)
         return "as in Apache ZooKeeper, only the value \"no\" turns it off";
     }
     if (begins(key, "authProvider.") && !ends(value, "EnsembleAuthenticationProvider") &&
-        !ends(value, "DigestAuthenticationProvider") && !ends(value, "IPAuthenticationProvider")) {
-        return "test-server has only the providers for digest, ip and ensemble, and cannot load "
-               "Java classes";
+        !ends(value, "DigestAuthenticationProvider") && !ends(value, "IPAuthenticationProvider") &&
+        !ends(value, "SASLAuthenticationProvider")) {
+        return "test-server has only the providers for digest, ip, sasl and ensemble, and cannot "
+               "load Java classes";
     }
     return config_key_kind(key) == CONFIG_KEY_IDLE ? config_key_why(key) : NULL;
 }

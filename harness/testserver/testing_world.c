@@ -97,13 +97,16 @@ static void put_default(struct bytes *out, struct span config, const char *key, 
 
 /* Links and disks are as fast as possible; delays come only from commands. The server lines contain
  * this program's real ports, because some clients connect to the addresses in /zookeeper/config. */
-static void write_cluster(const struct testing *testing, const struct testing_options *options,
+static bool write_cluster(const struct testing *testing, const struct testing_options *options,
                           struct bytes *out)
 {
     char line[300];
 
     snprintf(line, sizeof(line), "cluster zookeeper voters=%u", options->servers);
     put(out, line);
+    if (!testing_sasl_write(&options->sasl, out)) {
+        return false;
+    }
     put_default(out, options->config, "tickTime", " tick=200ms");
     put_default(out, options->config, "initLimit", " init=50");
     put_default(out, options->config, "syncLimit", " sync=25");
@@ -126,6 +129,7 @@ static void write_cluster(const struct testing *testing, const struct testing_op
              (unsigned long long)(options->delay_us == 0 ? DELAY_US : options->delay_us),
              (long long)(wall_ms() - SIM_WALL_START_MS));
     put(out, line);
+    return true;
 }
 
 /* The seed is part of the text, so that a recording has it too. */
@@ -250,9 +254,8 @@ bool testing_world_open(struct testing *testing, const struct testing_options *o
     struct run_report report;
     const char *name = options->scenario == NULL ? "test-server" : options->scenario;
 
-    if (options->scenario == NULL) {
-        write_cluster(testing, options, &testing->text);
-    } else if (!read_scenario(testing, options->scenario)) {
+    if (options->scenario == NULL ? !write_cluster(testing, options, &testing->text)
+                                  : !read_scenario(testing, options->scenario)) {
         return false;
     }
     write_door(options, &testing->text);

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
 final class TestingProcess {
     private static final String IGNORE = "terrarium.ignoreProperties";
     private static final String READ_ONLY = "readonlymode.enabled";
+    private static final String JAAS = "java.security.auth.login.config";
     /** Properties of logging, JMX and the build. They change nothing that a client can see. */
     private static final List<String> HARMLESS = Arrays.asList("zookeeper.jmx.log4j.disable", "zookeeper.version",
             "zookeeper.root.logger", "zookeeper.console.threshold", "zookeeper.log.dir", "zookeeper.log.file",
@@ -260,6 +261,9 @@ final class TestingProcess {
                     || key.equals(READ_ONLY)) {
                 settings.put(key, System.getProperty(key, ""));
             }
+        }
+        if (new File(System.getProperty(JAAS, "")).isFile()) {
+            settings.put(JAAS, System.getProperty(JAAS));
         }
         if (Boolean.getBoolean(READ_ONLY)) {
             settings.put("localSessionsEnabled", "true");
