@@ -41,7 +41,7 @@ fi
 # As in Java, the last value of a property wins. The logging and JMX properties do not apply to Terrarium.
 mapfile -t settings < <(zk_properties 'zookeeper\.|jute\.|readonlymode\.|znode\.|fsync\.' "$SERVER_JVMFLAGS $JVMFLAGS" |
     grep -vE '^zookeeper\.(log\.|root\.logger=|console\.|jmx\.)'
-    zk_sasl_properties "$SERVER_JVMFLAGS $JVMFLAGS")
+    zk_sasl_properties "$JAVA_TOOL_OPTIONS $SERVER_JVMFLAGS $JVMFLAGS" | sed '/^java\.security\./!s/^/terrarium.jaas./')
 data_dir=$(zk_value dataDir)
 log_dir=$(zk_value dataLogDir)
 [ -n "$data_dir" ] || zk_fail "$ZOOCFG does not set dataDir"

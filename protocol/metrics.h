@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 /* Counters. The last METRIC_COUNTERS_39 were added in 3.9, or exist only in Terrarium. */
-#define METRIC_COUNTERS_39 22u
+#define METRIC_COUNTERS_39 24u
 #define METRIC_COUNTER_MAP(X, O)                                  \
     X(PROPOSALS, "proposal_count")                                \
     X(WATCH_BYTES, "watch_bytes")                                 \
@@ -88,6 +88,9 @@
     X(AWAY_TLS, "turned_away_tls_at_plain_port")                  \
     X(AWAY_HTTP, "turned_away_http")                              \
     X(AWAY_NO_CLIENT, "turned_away_other_protocol")               \
+    X(AWAY_LOGIN, "turned_away_sasl_login")                       \
+    /* connections_login.c */                                     \
+    X(SASL_LOGINS, "sasl_logins")                                 \
     /* connections_keep.c */                                      \
     X(CLIENTS_KEPT, "connections_kept")                           \
     X(CLIENTS_LOST, "connections_lost_with_leader")

@@ -95,7 +95,9 @@
     X(PEER_FAULTY, "peer-faulty", "peer", "count", "ms",                                           \
       "why") /* violations, back-off; the detail of `why` is a learner's address */                \
     X(PEER_LOGIN, "peer-login", "peer", "outcome", "count",                                        \
-      "why") /* enum peer_login; count: since the last event of this kind and peer */
+      "why") /* enum peer_login; count: since the last event of this kind and peer */              \
+    X(LOGGED_IN, "logged-in", "session", "mechanism", "super", "name") /* a client's SASL login */ \
+    X(SASL_ACLS, "sasl-acls", "nodes", "", "", "") /* the data has them, but nobody can log in */
 
 enum trace_kind {
     TRACE_NONE = 0,
@@ -137,6 +139,7 @@ enum turned_away {
     AWAY_TLS,         /* TLS on the plaintext port; the first four bytes */
     AWAY_HTTP,        /* HTTP on the client port; the first four bytes */
     AWAY_NO_CLIENT,   /* another protocol (detail: its input); the first four bytes */
+    AWAY_LOGIN,       /* its SASL login failed (detail: why); enum sasl_failure */
     AWAY_COUNT
 };
 /* How a SASL login between servers ended. The detail of `why` describes the connection; more may

@@ -163,6 +163,17 @@ static enum zk_code acl_fixer_auth(struct acl_fixer *fixer, int32_t perms)
     return proved ? ZK_OK : ZK_INVALIDACL;
 }
 
+static bool acl_fixer_accepts(const struct acl_fixer *fixer, struct acl acl)
+{
+    struct acl_policy policy = *fixer->policy;
+    bool is_sasl = span_is(acl.scheme, "sasl");
+
+    for (uint32_t i = 0; is_sasl && !policy.sasl && i < fixer->who->id_count; i++) {
+        policy.sasl = span_is(fixer->who->ids[i].scheme, "sasl");
+    }
+    return acl_id_valid(acl.scheme, acl.id, &policy);
+}
+
 static enum zk_code acl_fixer_item(struct acl_fixer *fixer, struct acl acl)
 {
     if (span_is(acl.scheme, "auth")) { /* the id is ignored; kazoo's is null */
@@ -175,7 +186,7 @@ static enum zk_code acl_fixer_item(struct acl_fixer *fixer, struct acl acl)
         acl_fixer_write(fixer, acl);
         return ZK_OK;
     }
-    if (!acl_id_valid(acl.scheme, acl.id, fixer->policy)) {
+    if (!acl_fixer_accepts(fixer, acl)) {
         return ZK_INVALIDACL;
     }
     acl_fixer_write(fixer, acl);

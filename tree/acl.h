@@ -38,7 +38,9 @@ struct acl_policy {
     bool digest_disabled;   /* DigestAuthenticationProvider.enabled=false */
     struct span any_sasl;   /* zookeeper.letAnySaslUserDoX */
     struct span x509_super; /* X509AuthenticationProvider.superUser */
-    bool sasl, x509;        /* providers that are loaded */
+    /* Providers that are loaded. Without `sasl`, ids of that scheme still count, but only a client
+     * with such an id may name the scheme in an ACL. */
+    bool sasl, x509;
 };
 
 /* -- encoding -- */

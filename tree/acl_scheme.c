@@ -24,7 +24,7 @@ static enum acl_scheme acl_scheme_of(struct span scheme, const struct acl_policy
     if (span_is(scheme, "x509") && policy->x509) {
         return SCHEME_X509;
     }
-    if (span_is(scheme, "sasl") && policy->sasl) {
+    if (span_is(scheme, "sasl")) { /* another server may have logged the client in */
         return SCHEME_SASL;
     }
     return SCHEME_NONE;
@@ -254,7 +254,7 @@ bool acl_id_valid(struct span scheme, struct span id, const struct acl_policy *p
     case SCHEME_X509:
         return x509_id_valid(id);
     case SCHEME_SASL:
-        return sasl_id_valid(id);
+        return policy->sasl && sasl_id_valid(id);
     }
     return false;
 }

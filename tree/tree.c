@@ -500,3 +500,22 @@ enum err tree_set_config(struct tree *tree, struct span text, int64_t version, i
     }
     return err;
 }
+
+uint64_t tree_count_acl_scheme(const struct tree *tree, const char *scheme)
+{
+    const struct list *entries = &tree->acls.entries;
+    uint64_t count = 0;
+
+    for (struct list *link = entries->next; link != entries; link = link->next) {
+        const struct acl_entry *entry = LIST_ITEM(link, struct acl_entry, link);
+        struct acl_list list = acl_entry_list(entry);
+        struct acl acl;
+        bool found = false;
+
+        while (!found && acl_next(&list, &acl)) {
+            found = span_is(acl.scheme, scheme);
+        }
+        count += found ? entry->refs : 0;
+    }
+    return count;
+}

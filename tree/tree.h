@@ -103,6 +103,9 @@ uint64_t tree_count_below(const struct tree *tree, const struct node *node);
  * first; NULL at the end. Start with node = top. */
 const struct node *tree_next(const struct node *top, const struct node *node);
 
+/* The number of nodes whose ACL has an entry of `scheme`. It visits every distinct ACL. */
+uint64_t tree_count_acl_scheme(const struct tree *tree, const char *scheme);
+
 /* -- sessions: the table that all servers share -- */
 
 uint64_t tree_session_count(const struct tree *tree);

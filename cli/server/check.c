@@ -1,6 +1,7 @@
 #include "cli/server/check.h"
 
 #include "cli/cli.h"
+#include "cli/server/server_sasl.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -98,13 +99,19 @@ static int check_report(const struct check *check)
     return check->errors > 0 ? CLI_VIOLATED : CLI_OK;
 }
 
-int check_run(char *text, uint32_t lines, const char *const *paths, uint32_t count)
+int check_run(char *text, size_t room, uint32_t lines, const char *const *paths, uint32_t count)
 {
+    char why[SERVER_JAAS_WHY];
+    bool jaas_read = server_sasl_add_jaas(text, room, why);
     struct mem_heap heap;
     struct check check = {
         .path = paths[0], .file_lines = lines, .mem = &heap.mem, .text = text, .len = strlen(text)};
 
     mem_heap_init(&heap, UINT64_MAX);
+    if (!jaas_read) {
+        check_error(&check, check_line_of(&check, CONFIG_JAAS_FILE_KEY),
+                    CONFIG_JAAS_FILE_KEY ": %s", why);
+    }
     check_text(&check);
     if (check.parsed) {
         check_files(&check);

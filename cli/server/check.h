@@ -52,6 +52,8 @@ void check_effects(struct check *check);
 /* check_security.c: security settings that cannot be honoured (errors) or that are permissive
  * (warnings). A server runs the same function, and does not start after an error. */
 void check_security(struct check *check);
+/* check_sasl.c: the part of check_security for SASL. It reads keytabs, but contacts no KDC. */
+void check_sasl(struct check *check);
 /* check_files.c: directories, myid, files of the server. */
 void check_files(struct check *check);
 /* Advice for a dataDir or dataLogDir that is not an absolute path or that includes a comment; NULL
@@ -63,7 +65,8 @@ void check_net(struct check *check);
 void check_other(struct check *check, const char *path);
 
 /* Run all checks on `text`, whose first `lines` lines come from the file paths[0] and the rest from
- * the command line. The other paths are compared with it. Returns an exit code. */
-int check_run(char *text, uint32_t lines, const char *const *paths, uint32_t count);
+ * the command line. The other paths are compared with it. The JAAS file is appended to `text`,
+ * which has `room` bytes. Returns an exit code. */
+int check_run(char *text, size_t room, uint32_t lines, const char *const *paths, uint32_t count);
 
 #endif

@@ -35,7 +35,7 @@ static const struct value_list {
      "is not a four-letter word, so it enables nothing; use a list such as ruok,mntr, or * for "
      "all"},
     {"enforce.auth.schemes", "|digest|x509|ip|ensemble|sasl|",
-     "is not an authentication scheme for clients: use digest, x509 or ip"},
+     "is not an authentication scheme for clients: use sasl, digest, x509 or ip"},
 };
 
 static void value_check_words(struct check *check, uint32_t line, const struct value_list *list,

@@ -271,7 +271,8 @@ static void files_check_id(struct check *check)
                     ": use one of %s, or add the line on all servers",
                     path, config->own_id, config->own_id, ids);
     } else {
-        check_error(check, 0, "%s %s: an ensemble needs it", error.key, error.why);
+        check_error(check, 0, "%s %s%s", error.key, error.why,
+                    strchr(error.why, ':') == NULL ? ": an ensemble needs it" : "");
     }
 }
 

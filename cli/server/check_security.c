@@ -188,16 +188,21 @@ static void security_check_provider(struct check *check, const struct config_pai
         }
     }
     if (span_is(pair->value, SECURITY_PACKAGE "SASLAuthenticationProvider")) {
-        check_warning(check, pair->line,
-                      "%.*s: SASL and Kerberos are not supported: clients cannot authenticate with "
-                      "them, and ACLs with the scheme sasl match no client",
-                      (int)pair->key.len, (const char *)pair->key.at);
+        struct span section = check->config.sasl_client_port_context;
+
+        if (check->config.sasl.server.mechanism == SASL_NONE) {
+            check_warning(check, pair->line,
+                          "%.*s: clients cannot log in with SASL without the JAAS section %.*s: "
+                          "set " CONFIG_JAAS_FILE_KEY " to a file with that section",
+                          (int)pair->key.len, (const char *)pair->key.at, (int)section.len,
+                          (const char *)section.at);
+        }
         return;
     }
     check_error(
         check, pair->line, "%.*s: the Java class %.*s cannot be loaded: %s", (int)pair->key.len,
         (const char *)pair->key.at, (int)pair->value.len, (const char *)pair->value.at,
-        flaw != NULL ? flaw : "only the schemes digest, ip, x509 and ensemble are built in");
+        flaw != NULL ? flaw : "only the schemes digest, ip, x509, sasl and ensemble are built in");
 }
 
 static bool security_begins(struct span text, const char *start)
@@ -208,8 +213,7 @@ static bool security_begins(struct span text, const char *start)
 static void security_check_authentication(struct check *check)
 {
     const struct config *config = &check->config;
-    const char *key =
-        config->require_client_sasl ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes";
+    const char *key = "enforce.auth.schemes";
 
     for (uint32_t i = 0; i < config->other_count; i++) {
         if (security_begins(config->others[i].key, "authProvider.") ||
@@ -217,17 +221,11 @@ static void security_check_authentication(struct check *check)
             security_check_provider(check, &config->others[i]);
         }
     }
-    if (!config->require_client_sasl && !config->enforce_auth) {
-        if (config->enforced_auth_schemes.len > 0) {
-            check_warning(check, check_line_of(check, key),
-                          "%s has no effect, and clients need not authenticate: set "
-                          "enforce.auth.enabled=true",
-                          key);
-        }
-    } else if (span_is(config->enforced_auth_schemes, "sasl")) {
+    if (!config->require_client_sasl && !config->enforce_auth &&
+        config->enforced_auth_schemes.len > 0) {
         check_warning(check, check_line_of(check, key),
-                      "%s: SASL is not supported, so every client is rejected: remove this line, "
-                      "or require digest or x509 with enforce.auth.schemes",
+                      "%s has no effect, and clients need not authenticate: set "
+                      "enforce.auth.enabled=true",
                       key);
     }
 }
@@ -272,5 +270,6 @@ void check_security(struct check *check)
     security_check_clients(check);
     security_check_quorum(check);
     security_check_authentication(check);
+    check_sasl(check);
     security_check_http(check);
 }

@@ -276,9 +276,9 @@ static void text_check_flaw(struct check *check, uint32_t line, struct span key,
 {
     const char *flaw = config_value_flaw(value);
 
-    /* check_path_advice covers the two directories. */
+    /* check_path_advice covers the two directories. The JAAS text has its own syntax. */
     if (flaw == NULL || config_key_kind(key) != CONFIG_KEY_USED || text_key_has(key, "dataDir") ||
-        text_key_has(key, "dataLogDir")) {
+        text_key_has(key, "dataLogDir") || text_key_has(key, CONFIG_JAAS_KEY)) {
         return;
     }
     if ((text_key_has(key, "assword") && !text_key_has(key, "asswordPath")) ||

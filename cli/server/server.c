@@ -5,6 +5,7 @@
 #include "cli/server/server_audit.h"
 #include "cli/server/server_http.h"
 #include "cli/server/server_log.h"
+#include "cli/server/server_sasl.h"
 #include "cli/server/server_settings.h"
 #include "cli/server/server_text.h"
 #include "cli/server/server_tls.h"
@@ -129,7 +130,7 @@ static void server_use_files(struct live_options *options, struct server_files *
 
 static void server_complain(const char *what, const char *why, const char *advice)
 {
-    char room[1024];
+    char room[SERVER_JAAS_WHY + 512];
 
     snprintf(room, sizeof room, "%s; %s", why, advice);
     cli_error(what, room);
@@ -261,8 +262,7 @@ static void server_advise_on_data(struct server_log *log, const struct live_opti
 static int server_live(const struct live_options *options, const struct config *config,
                        struct server_log *log, const struct server_files *files)
 {
-    const struct passwd *user = getpwuid(getuid());
-    struct span name = span_text(user != NULL ? user->pw_name : "");
+    struct span name = config_audit_user(config);
     int code;
 
     if (!server_log_open(log)) {
@@ -398,13 +398,17 @@ static int server_run(char *text, size_t room, struct server_files *files, struc
     struct mem_heap heap;
     struct config config;
     struct config_error error;
-    char why[512];
+    char why[SERVER_JAAS_WHY];
     struct text printed;
     int code = CLI_USAGE;
 
     /* Append the facts before other generated settings: they mark the end of the operator's
      * settings (own_text in protocol/admin/admin_commands.c). */
     server_add_facts(text, room);
+    if (!server_sasl_add_jaas(text, room, why)) {
+        cli_error(CONFIG_JAAS_FILE_KEY, why);
+        return CLI_USAGE;
+    }
     mem_heap_init(&heap, UINT64_MAX);
     if (config_parse(&config, &heap.mem, span_text(text), &error) != ERR_OK) {
         bool set = error.line > files->lines; /* on the command line */
@@ -487,7 +491,7 @@ static int server_take_words(const struct cli_command *command, int argc, char *
 
 static int server_main(const struct cli_command *command, int argc, char **argv)
 {
-    static char text[CONFIG_TEXT_MAX + 8192];
+    static char text[CONFIG_TEXT_MAX + 8192 + SERVER_JAAS_ROOM];
     static struct server_files files;
     static struct server_words words;
     struct server_log log = {.fd = STDERR_FILENO};
@@ -520,7 +524,8 @@ static int server_main(const struct cli_command *command, int argc, char **argv)
     }
     if (words.check) {
         words.words[0] = plain ? "server" : path;
-        return check_run(text, files.lines, words.words, plain ? 1 : words.count);
+        server_add_facts(text, sizeof text); /* a JAAS file may refer to them */
+        return check_run(text, sizeof text, files.lines, words.words, plain ? 1 : words.count);
     }
     return path[0] == '\0' || server_find_files(path, text, sizeof text, &files)
                ? server_run(text, sizeof text, &files, &log)

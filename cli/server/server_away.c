@@ -45,7 +45,7 @@ static const struct away_line away_lines[AWAY_COUNT] = {
                      "an authProvider)"},
     [AWAY_NO_AUTH] = {"WARN", "session ", NUMBER_HEX, " is not authenticated",
                       ", but enforce.auth.schemes or sessionRequireClientSASLAuth requires "
-                      "authentication: the client must call addauth first"},
+                      "authentication: the client must log in with SASL or call addauth first"},
     [AWAY_SESSION] = {"INFO", "session ", NUMBER_HEX, " is unknown",
                       ": it has expired or belongs to another ensemble, so the client must open a "
                       "new session. If this happens often, raise the client's session timeout"},
@@ -67,6 +67,7 @@ static const struct away_line away_lines[AWAY_COUNT] = {
     [AWAY_NO_CLIENT] = {"WARN", "it does not use the ZooKeeper protocol; its data begins with ",
                         NUMBER_NONE, "",
                         ": check which other program is configured to use this port"},
+    [AWAY_LOGIN] = {"WARN", "", NUMBER_NONE, "", ""},
 };
 
 const char *server_away_text(const struct effect *trace, char *room, size_t size)
@@ -91,7 +92,8 @@ const char *server_away_text(const struct effect *trace, char *room, size_t size
         snprintf(suppressed, sizeof suppressed, " (%" PRIu64 " more since the last such line)",
                  trace->c);
     }
-    snprintf(room, size, "rejected client %.*s: %s%s%s%.*s%s%s", host, who, line->before, number,
+    snprintf(room, size, "rejected %sclient %.*s: %s%s%s%.*s%s%s",
+             trace->a == AWAY_LOGIN ? "the SASL login of " : "", host, who, line->before, number,
              line->after, word, blank == NULL ? "" : blank + 1, line->advice, suppressed);
     return line->level;
 }

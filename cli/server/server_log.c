@@ -5,6 +5,7 @@
 #include "cli/server/server_away.h"
 #include "cli/server/server_peer_login.h"
 #include "cli/server/server_phrase.h"
+#include "cli/server/server_sasl.h"
 #include "cli/server/systemd.h"
 #include "live/os/log_queue.h"
 #include "live/os/owner.h"
@@ -477,6 +478,16 @@ static const char *server_unconfirmed_text(const struct effect *trace, char room
     return "WARN";
 }
 
+static const char *server_login_text(struct server_log *log, const struct effect *trace,
+                                     char room[SERVER_TRACE_MAX])
+{
+    uint32_t suppressed;
+
+    return server_may_log(&log->login, &suppressed)
+               ? server_sasl_login_text(trace, suppressed, room, SERVER_TRACE_MAX)
+               : NULL;
+}
+
 /* The same for trace events about problems with the data or its disk. */
 static const char *server_fault_text(struct server_log *log, const struct effect *trace,
                                      char room[SERVER_TRACE_MAX])
@@ -513,6 +524,10 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return server_faulty_text(trace, room);
     case TRACE_PEER_LOGIN:
         return server_peer_login_text(trace, room, SERVER_TRACE_MAX);
+    case TRACE_LOGGED_IN:
+        return server_login_text(log, trace, room);
+    case TRACE_SASL_ACLS:
+        return server_sasl_acls_text(trace, room, SERVER_TRACE_MAX);
     case TRACE_UNCONFIRMED:
         return server_unconfirmed_text(trace, room);
     case TRACE_CLIENT_CUT:

@@ -28,6 +28,7 @@ struct server_log {
     struct server_pause ensemble;
     struct server_pause quota;
     struct server_pause same_id;
+    struct server_pause login;
     struct server_pause peer_sasl;
     bool refused; /* the server refuses to run with the files in its directories */
 };

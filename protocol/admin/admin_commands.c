@@ -156,8 +156,9 @@ static bool has_word_at(struct span text, size_t at, const char *word)
 /* The offset after the first word in `text` that announces a secret; 0 if there is none. */
 static size_t find_secret(struct span text)
 {
-    static const char *const words[] = {"password", "passwd", "passphrase", "storepass",
-                                        "keypass",  "secret", "credential", "superdigest"};
+    static const char *const words[] = {"password",   "passwd",      "passphrase",
+                                        "storepass",  "keypass",     "secret",
+                                        "credential", "superdigest", CONFIG_JAAS_KEY};
 
     for (size_t at = 0; at < text.len; at++) {
         if (has_word_at(text, at, "passwordpath")) { /* it names a file */
@@ -177,8 +178,7 @@ static size_t find_secret(struct span text)
 static bool is_secret(struct span key, struct span value)
 {
     size_t end = find_secret(value);
-    bool hidden =
-        find_secret(key) > 0 || (key.len >= 14 && has_word_at(key, key.len - 14, CONFIG_JAAS_KEY));
+    bool hidden = find_secret(key) > 0;
 
     for (size_t at = 0; end > 0 && at < value.len && !hidden; at++) {
         hidden = strchr("=:# \t", value.at[at]) != NULL;

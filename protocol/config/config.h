@@ -258,14 +258,14 @@ struct config_sasl {
     struct sasl_credentials quorum_server;  /* accepts servers, with quorum.auth.enableSasl */
     struct sasl_credentials quorum_learner; /* dials, with quorum.auth.learnerRequireSasl */
     struct sasl_rules *rules;               /* security.auth_to_local; NULL without `server` */
-    int64_t relogin_ms;                     /* kerberos.minReLoginTimeMs */
     struct sasl_user *users; /* backing storage of server.users, if superPassword changes one */
 };
 
-#define CONFIG_JAAS_KEY  "terrarium.jaas"
-#define CONFIG_TEXT_MAX  65536u /* bytes of a whole zoo.cfg, without terrarium.jaas */
-#define CONFIG_KEYS_MAX  1024u  /* pairs kept as text */
-#define CONFIG_VALUE_MAX 8192u  /* bytes of one value */
+#define CONFIG_JAAS_FILE_KEY "java.security.auth.login.config"
+#define CONFIG_JAAS_KEY      "terrarium.jaas"
+#define CONFIG_TEXT_MAX      65536u /* bytes of a whole zoo.cfg, without terrarium.jaas */
+#define CONFIG_KEYS_MAX      1024u  /* pairs kept as text */
+#define CONFIG_VALUE_MAX     8192u  /* bytes of one value */
 
 enum config_compat {
     CONFIG_COMPAT_38,
@@ -346,6 +346,12 @@ void config_secure_address(const struct config *config, const struct member *own
 struct span config_other(const struct config *config, const char *key);
 /* Whether a key authProvider.N names this class, of whatever package. */
 bool config_has_provider(const struct config *config, const char *name);
+/* May a client without a SASL login put entries of the scheme sasl into an ACL? Yes if an
+ * authProvider key names the scheme, or if this server accepts logins. */
+bool config_has_sasl(const struct config *config);
+/* The user that the audit log shows for the server itself: its principal, or else its account.
+ * Source: Login.getUserName. */
+struct span config_audit_user(const struct config *config);
 /* Is `name` the value of superUser, or of a key superUser.ANYTHING? */
 bool config_is_super_user(const struct config *config, struct span name);
 /* Are snapshots compressed with gzip? Also true when Snappy is configured: Terrarium only reads

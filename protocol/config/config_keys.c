@@ -20,7 +20,11 @@ static const char *const config_used[] = {
     X(JAVA, "it tunes the threads, queues, caches or classes of Apache's Java server")         \
     X(RATE, "only maxCnxns and maxClientCnxns limit new connections")                          \
     X(COMMIT, "transactions that arrive during an fsync are always written with the next one") \
-    X(SASL, "SASL and Kerberos are not supported")                                             \
+    X(TICKET, "tickets are renewed at half of their lifetime")                                 \
+    X(REALM, "the realm and its KDC come only from krb5.conf: write them there")               \
+    X(REQUIRE,                                                                                 \
+      "it enforces nothing, as in Apache ZooKeeper, and clients without a login are served: "  \
+      "set sessionRequireClientSASLAuth=true to require one")                                  \
     X(PLAIN, "the admin and metrics ports do not support TLS")                                 \
     X(LOOKUP, "the server makes no reverse DNS lookups to verify a certificate")               \
     X(DELAY, "TCP_NODELAY is always set")                                                      \
@@ -45,7 +49,6 @@ struct config_idle {
 static const struct config_idle config_idle[] = {
     {"admin.httpVersion", IDLE_JAVA},
     {"admin.portUnification", IDLE_PLAIN},
-    {"allowSaslFailedClients", IDLE_SASL},
     {"audit.impl.class", IDLE_JAVA},
     {"bitHashCacheSize", IDLE_JAVA},
     {"client.secure", IDLE_CLIENT},
@@ -71,22 +74,20 @@ static const struct config_idle config_idle[] = {
     {"forward_learner_requests_to_commit_processor_disabled", IDLE_JAVA},
     {"intBufferStartingSizeBytes", IDLE_JAVA},
     {"IPAuthenticationProvider.usexforwardedfor", IDLE_FORWARDED},
-    {"jaasLoginRenew", IDLE_SASL},
+    {"jaasLoginRenew", IDLE_TICKET},
+    {"java.security.krb5.kdc", IDLE_REALM},
+    {"java.security.krb5.realm", IDLE_REALM},
     {"jmx.log4j.disable", IDLE_JAVA},
     {"jvm.pause.info-threshold.ms", IDLE_JAVA},
     {"jvm.pause.monitor", IDLE_JAVA},
     {"jvm.pause.sleep.time.ms", IDLE_JAVA},
     {"jvm.pause.warn-threshold.ms", IDLE_JAVA},
-    {"kerberos.canonicalizeHostNames", IDLE_SASL},
-    {"kerberos.minReLoginTimeMs", IDLE_SASL},
-    {"kerberos.removeHostFromPrincipal", IDLE_SASL},
-    {"kerberos.removeRealmFromPrincipal", IDLE_SASL},
+    {"kerberos.minReLoginTimeMs", IDLE_TICKET},
     {"leader.ackLoggingFrequency", IDLE_JAVA},
     {"leader.closeSocketAsync", IDLE_JAVA},
     {"leader.nodelay", IDLE_DELAY},
     {"learner.asyncSending", IDLE_JAVA},
     {"learner.closeSocketAsync", IDLE_JAVA},
-    {"letAnySaslUserDoX", IDLE_SASL},
     {"maxBatchSize", IDLE_COMMIT},
     {"maxGetChildrenResponseCacheSize", IDLE_JAVA},
     {"maxInProcessingDeadWatchers", IDLE_JAVA},
@@ -114,10 +115,6 @@ static const struct config_idle config_idle[] = {
     {"pathStats.slotCapacity", IDLE_JAVA},
     {"pathStats.slotDuration", IDLE_JAVA},
     {"pathStats.topPathMax", IDLE_JAVA},
-    {"quorum.auth.enableSasl", IDLE_SASL},
-    {"quorum.auth.kerberos.servicePrincipal", IDLE_SASL},
-    {"quorum.auth.learner.saslLoginContext", IDLE_SASL},
-    {"quorum.auth.server.saslLoginContext", IDLE_SASL},
     {"quorum.cnxn.threads.size", IDLE_JAVA},
     {"request.timeout", IDLE_CLIENT},
     {"request_stale_connection_check", IDLE_STALE},
@@ -125,15 +122,12 @@ static const struct config_idle config_idle[] = {
     {"request_throttle_drop_stale", IDLE_STALE},
     {"request_throttle_stall_time", IDLE_JAVA},
     {"request_throttler.shutdownTimeout", IDLE_JAVA},
-    {"requireClientAuthScheme", IDLE_SASL},
-    {"requireKerberosConfig", IDLE_SASL},
+    {"requireClientAuthScheme", IDLE_REQUIRE},
+    {"requireKerberosConfig", IDLE_JAVA},
     {"sasl.client", IDLE_CLIENT},
     {"sasl.client.username", IDLE_CLIENT},
     {"sasl.clientconfig", IDLE_CLIENT},
-    {"sasl.serverconfig", IDLE_SASL},
-    {"security.auth_to_local", IDLE_SASL},
     {"serverCnxnFactory", IDLE_JAVA},
-    {"superUser", IDLE_SASL},
     {"terrarium.maxProposals", IDLE_BYTES},
     {"testingonly.initialZxid", IDLE_JAVA},
     {"watcherCleanIntervalInSeconds", IDLE_JAVA},
@@ -202,9 +196,6 @@ static const struct config_idle *config_idle_find(struct span key)
             return idle;
         }
     }
-    if (config_keys_strip(key, "superUser.").len < key.len) {
-        key = span_text("superUser"); /* of which there may be many */
-    }
     return config_idle_in(config_idle, ARRAY_COUNT(config_idle), key);
 }
 
@@ -236,6 +227,10 @@ enum config_key_kind config_key_kind(struct span key)
     }
     if (config_keys_strip(key, "authProvider.").len < key.len) {
         return CONFIG_KEY_USED; /* any suffix is valid: authProvider.1, authProvider.x509 */
+    }
+    if (config_keys_strip(key, "superUser.").len < key.len ||
+        config_keys_strip(key, CONFIG_JAAS_KEY ".").len < key.len) {
+        return CONFIG_KEY_USED;
     }
     for (size_t i = 0; i < ARRAY_COUNT(config_numbered); i++) {
         rest = config_keys_strip(key, config_numbered[i]);

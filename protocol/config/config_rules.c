@@ -160,6 +160,10 @@ enum err config_check(const struct config *config, struct config_error *error)
     if (config->standalone) {
         return ERR_OK;
     }
+    if (config->sasl_learner_required && config->sasl.jaas == NULL) {
+        return config_complain(error, ERR_MISSING, "quorum.auth.learnerRequireSasl",
+                               "needs a JAAS file: set " CONFIG_JAAS_FILE_KEY);
+    }
     if (config->init_ticks == 0) {
         return config_complain(error, ERR_MISSING, "initLimit", "is not set");
     }

@@ -1,25 +1,29 @@
 /* config_sasl.c - the settings of SASL: the JAAS text, the rules for names, and the super users. */
 #include "protocol/config/config_parse.h"
 #include "protocol/config/config_rules.h"
+#include "protocol/sasl/sasl_rules.h"
 
-#define SASL_RELOGIN_MS 60000
-#define SASL_FILE_KEY   "java.security.auth.login.config"
+static bool sasl_key_is(struct span key, const char *prefix, struct span name)
+{
+    size_t len = strlen(prefix);
 
-/* Java's system properties are the keys that no table has, and the facts of the machine. */
+    return key.len == len + name.len && memcmp(key.at, prefix, len) == 0 &&
+           span_equal(span_make(key.at + len, name.len), name);
+}
+
+/* ${NAME} is the key terrarium.jaas.NAME, or else a fact of the machine, such as user.home. */
 static struct span sasl_find_property(const void *context, struct span name)
 {
-    static const char fact[] = "terrarium.fact.";
     const struct config *config = context;
     struct span found = span_text("");
 
     for (uint32_t i = 0; i < config->other_count; i++) {
         struct span key = config_plain_key(config->others[i].key);
 
-        if (span_equal(key, config_plain_key(name))) {
+        if (sasl_key_is(key, CONFIG_JAAS_KEY ".", name)) {
             return config->others[i].value;
         }
-        if (key.len == sizeof(fact) - 1 + name.len && memcmp(key.at, fact, sizeof(fact) - 1) == 0 &&
-            span_equal(span_make(key.at + sizeof(fact) - 1, name.len), name)) {
+        if (sasl_key_is(key, "terrarium.fact.", name)) {
             found = config->others[i].value;
         }
     }
@@ -38,8 +42,8 @@ static enum err sasl_refuse_text(const struct config *config, enum err err,
         text_format(&out, "%sline %u", out.len > 0 ? ", " : "", cause->line);
     }
     text_format(&out, "%s%s", out.len > 0 ? ": " : "", cause->why);
-    return config_complain(error, err, config->jaas_file.len > 0 ? SASL_FILE_KEY : CONFIG_JAAS_KEY,
-                           why);
+    return config_complain(error, err,
+                           config->jaas_file.len > 0 ? CONFIG_JAAS_FILE_KEY : CONFIG_JAAS_KEY, why);
 }
 
 /* `needed_by` is the key that makes a missing section an error, or NULL. */
@@ -61,8 +65,7 @@ static enum err sasl_read_section(struct config *config, const struct jaas_wante
     text_init(&out, why, sizeof(why));
     text_str(&out, "needs a JAAS file with the section ");
     text_quoted(&out, wanted->name);
-    text_format(&out, ", but %s",
-                config->sasl.jaas != NULL ? cause.why : "none is named: set " SASL_FILE_KEY);
+    text_format(&out, ", but %s", cause.why);
     return config_complain(error, ERR_MISSING, needed_by, why);
 }
 
@@ -112,30 +115,36 @@ static enum err sasl_read_sections(struct config *config, struct config_error *e
     return err == ERR_OK ? sasl_set_super_password(config) : err;
 }
 
-static int64_t sasl_relogin_ms(const struct config *config)
+/* Rules that no login uses cannot do harm, so they do not keep a server from starting. */
+static enum err sasl_read_rules(struct config *config, struct config_error *error)
 {
-    int64_t ms;
-    struct span value = sasl_find_property(config, span_text("kerberos.minReLoginTimeMs"));
+    char why[sizeof(error->why)];
+    struct text out;
+    enum err err;
 
-    return text_parse_i64(value, &ms) == ERR_OK && ms >= 0 && ms <= INT32_MAX ? ms
-                                                                              : SASL_RELOGIN_MS;
+    if (config->sasl.server.mechanism == SASL_NONE) {
+        return ERR_OK;
+    }
+    text_init(&out, why, sizeof(why));
+    err = sasl_rules_parse(config->mem, config->name_rules, &config->sasl.rules, &out);
+    return err == ERR_OK ? ERR_OK : config_complain(error, err, "security.auth_to_local", why);
 }
 
 enum err config_sasl_read(struct config *config, struct config_error *error)
 {
     const struct jaas_properties properties = {.find = sasl_find_property, .context = config};
-    struct config_sasl *sasl = &config->sasl;
     struct jaas_error cause;
-    enum err err = ERR_OK;
+    enum err err;
 
-    sasl->relogin_ms = sasl_relogin_ms(config);
-    if (config->jaas_text.len > 0) {
-        err = jaas_parse(config->mem, config->jaas_text, &properties, &sasl->jaas, &cause);
+    if (config->jaas_text.len == 0) {
+        return ERR_OK; /* tools do not read the JAAS file; config_check says if a server needs it */
     }
+    err = jaas_parse(config->mem, config->jaas_text, &properties, &config->sasl.jaas, &cause);
     if (err != ERR_OK) {
         return sasl_refuse_text(config, err, &cause, error);
     }
-    return sasl_read_sections(config, error);
+    err = sasl_read_sections(config, error);
+    return err == ERR_OK ? sasl_read_rules(config, error) : err;
 }
 
 void config_sasl_drop(struct config *config)
@@ -143,6 +152,7 @@ void config_sasl_drop(struct config *config)
     struct config_sasl *sasl = &config->sasl;
 
     mem_put(config->mem, sasl->users, sasl->server.user_count * sizeof(*sasl->users));
+    sasl_rules_drop(sasl->rules);
     jaas_drop(sasl->jaas);
 }
 
@@ -160,6 +170,18 @@ size_t config_jaas_size(struct mem *mem, struct span text)
     }
     properties_drop(&pairs);
     return size;
+}
+
+bool config_has_sasl(const struct config *config)
+{
+    return config->sasl.server.mechanism != SASL_NONE ||
+           config_has_provider(config, "SASLAuthenticationProvider");
+}
+
+struct span config_audit_user(const struct config *config)
+{
+    return config->sasl.server.principal.len > 0 ? config->sasl.server.principal
+                                                 : config_other(config, "terrarium.fact.user.name");
 }
 
 bool config_is_super_user(const struct config *config, struct span name)

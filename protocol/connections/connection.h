@@ -43,6 +43,20 @@ struct conn_auth {
     struct acl_who who;   /* all its identities, for ACL checks */
 };
 
+enum conn_login_phase {
+    LOGIN_OPEN,      /* the client may send a token */
+    LOGIN_PENDING,   /* the driver works on a step */
+    LOGIN_RESPONDED, /* it has responded; the client is answered when the failover is over */
+    LOGIN_OVER       /* with success or not */
+};
+
+/* connections_login.c; connections_table.c frees `steps`. */
+struct conn_login {
+    struct sasl_login *steps; /* NULL before the first token and after the last */
+    enum conn_login_phase phase;
+    int32_t xid; /* of the last token */
+};
+
 /* A queue looks like this, front first. A write is passed to the owner ("sent") as soon as it
  * cannot change what a request before it sees:
  *
@@ -90,7 +104,8 @@ enum conn_stall {
     STALL_JOINING = 1,
     STALL_OUTPUT = 2, /* paused: too much undrained output */
     STALL_QUEUE = 4,  /* its own queue is full */
-    STALL_LOAD = 8    /* the server has too many requests or request bytes */
+    STALL_LOAD = 8,   /* the server has too many requests or request bytes */
+    STALL_LOGIN = 16  /* a token waits for the driver */
 };
 
 /* connections_flow.c: flow control of the input. */
@@ -158,6 +173,7 @@ struct connection {
     uint64_t touch_mark;    /* connections_tracker.c, for session_touches_put */
     struct conn_session session;
     struct conn_auth auth;
+    struct conn_login login;
     struct conn_queue queue;
     struct conn_flow flow;
     struct conn_unread unread;
@@ -254,6 +270,7 @@ struct connections {
     struct watch_hits hits; /* connections_output.c: the watchers of the current event */
     struct map hosts;       /* connections_hosts.c: hash of the name -> struct conn_host */
     struct conn_away *away; /* connections_away.c; NULL until a client is rejected */
+    bool sasl_acls_counted; /* connections_login.c */
     struct connections_table table;
     struct connections_submitted submitted;
     struct connections_queues queues;
@@ -274,6 +291,12 @@ static inline const struct conn_item *conn_item_at(const struct connection *conn
 static inline uint64_t conn_queue_count(const struct connection *connection)
 {
     return ring_count(&connection->queue.items);
+}
+
+static inline bool connections_accept_logins(const struct connections *connections)
+{
+    return connections->options.config != NULL &&
+           connections->options.config->sasl.server.mechanism != SASL_NONE;
 }
 
 static inline struct connection *connections_find_session(const struct connections *connections,

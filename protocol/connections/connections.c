@@ -50,6 +50,8 @@ struct connections_options connections_options_of(const struct config *config)
     options.unread_bytes_max = budget_unread(config);
     options.acl = (struct acl_policy){.skip = config->skip_acl,
                                       .digest_disabled = !config->digest_auth_enabled,
+                                      .any_sasl = config->let_any_sasl_user,
+                                      .sasl = config_has_sasl(config),
                                       .x509 = config_has_x509(config),
                                       .x509_super = config->x509_super_user};
     options.super_digest = config->super_digest;
@@ -74,7 +76,8 @@ struct connections_options connections_options_of(const struct config *config)
     options.enforced_schemes =
         config->enforce_auth ? config->enforced_auth_schemes : span_text("sasl");
     options.audit = config->audit_enabled;
-    options.audit_user = config_other(config, "terrarium.fact.user.name");
+    options.audit_user = config_audit_user(config);
+    options.config = config;
     return options;
 }
 
@@ -142,6 +145,7 @@ enum err connections_serve(struct connections *connections, const struct connect
     connections->now_us = role->now_us;
     connections->zxid = role->zxid;
     connections->serving = true;
+    connections_report_locked_nodes(connections, fx);
     if (connections->failover.active) {
         conn_keep_end(connections, fx);
     }

@@ -101,6 +101,7 @@ struct connections_options {
     bool audit;                 /* audit.enable: TRACE_AUDIT for every change requested here */
     struct span audit_user;     /* the user that the server runs as; borrowed likewise */
     uint32_t secure_listener;   /* listener whose connections use TLS; 0 if none */
+    const struct config *config; /* for SASL logins; borrowed likewise; NULL: there are none */
 };
 
 /* Options from Apache's defaults for a tick of `tick_ms`, and from the configuration. */
@@ -182,6 +183,9 @@ void connections_on_bytes(struct connections *connections, const struct input *i
 void connections_on_closed(struct connections *connections, uint32_t conn);
 /* IN_DRAINED. */
 void connections_on_drained(struct connections *connections, const struct input *in, struct fx *fx);
+/* IN_POST: the driver's response to a Kerberos step of a login. Other datagrams are ignored. */
+void connections_on_login_step(struct connections *connections, const struct input *in,
+                               struct fx *fx);
 /* Any input: closes connections that were idle for too long, continues work that a step left, and
  * asks for the next wake-up (fx_wake). Call it once at the end of every step while connections
  * exist. */

@@ -55,9 +55,12 @@ static void audit_put_session(struct bytes *out, int64_t session)
     audit_put_field(out, "session", span_make(buffer, text.len));
 }
 
-/* Print the identities, newest first and the address last. For digest ids, only the user name. */
+/* Print the identities, newest first and the address last. For digest ids, only the user name.
+ * The scheme super has no user. */
 static void audit_put_users(struct bytes *out, const struct connection *connection)
 {
+    const char *separator = "";
+
     audit_put(out, "\tuser=");
     for (uint32_t i = connection->auth.who.id_count; i > 0; i--) {
         const struct acl_id *id = &connection->auth.ids[i - 1u];
@@ -67,8 +70,11 @@ static void audit_put_users(struct bytes *out, const struct connection *connecti
         if (span_is(id->scheme, "digest") && colon != NULL) {
             user.len = (size_t)(colon - user.at);
         }
-        audit_put(out, i < connection->auth.who.id_count ? "," : "");
-        audit_put_value(out, user);
+        if (!span_is(id->scheme, "super")) {
+            audit_put(out, separator);
+            audit_put_value(out, user);
+            separator = ",";
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 #include "protocol/wire/wire_quorum.h"
 #include "tree/path.h"
 
+#define AUTH_UNPROVED_BYTES 16384u /* of the ids of a client that enforce.auth still rejects */
+
 struct wire_vector conn_auth_ids(const struct connection *connection)
 {
     return (struct wire_vector){.items = bytes_span(&connection->auth.encoded),
@@ -59,6 +61,11 @@ static enum err conn_auth_put(struct connections *connections, struct connection
     if (connection->auth.who.id_count >= WIRE_AUTHINFO_MAX || id.len > WIRE_ID_MAX) {
         return ERR_LONG;
     }
+    if (before + id.len > AUTH_UNPROVED_BYTES && span_is(scheme, "digest") &&
+        !conn_auth_is_enforced(connections, "digest") &&
+        !conn_auth_suffices(connections, connection)) {
+        return ERR_LONG;
+    }
     bytes_ustring(&connection->auth.encoded, scheme);
     bytes_ustring(&connection->auth.encoded, id);
     if (connection->auth.encoded.failed ||
@@ -86,6 +93,16 @@ enum err conn_auth_begin(struct connections *connections, struct connection *con
         }
     }
     return err;
+}
+
+enum err conn_auth_add_sasl(struct connections *connections, struct connection *connection,
+                            struct span name, bool is_super)
+{
+    enum err err = conn_auth_put(connections, connection, span_text("sasl"), name);
+
+    return err == ERR_OK && is_super
+               ? conn_auth_put(connections, connection, span_text("super"), wire_empty())
+               : err;
 }
 
 void conn_auth_drop(struct connections *connections, struct connection *connection)
@@ -324,6 +341,19 @@ int32_t conn_auth_check_eagerly(const struct connections *connections,
     node = tree_find(connections->role.tree, path);
     return node == NULL || acl_check(node_acl(node), wanted, &connection->auth.who) ? ZK_OK
                                                                                     : ZK_NOAUTH;
+}
+
+bool conn_auth_is_enforced(const struct connections *connections, const char *scheme)
+{
+    struct span rest = connections->options.enforced_schemes;
+    struct span name;
+
+    while (connections->options.enforce_auth && names_next(&rest, &name)) {
+        if (span_is(name, scheme)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* AuthenticationHelper.enforceAuthentication */

@@ -6,9 +6,10 @@
 #include "base/text.h"
 #include "protocol/connections/connections_internal.h"
 
-#define AWAY_KEPT     64u
-#define AWAY_PAUSE_US UINT64_C(60000000)
-#define AWAY_WORD_MAX 64u
+#define AWAY_KEPT         64u
+#define AWAY_PAUSE_US     UINT64_C(60000000)
+#define AWAY_WORD_MAX     64u
+#define AWAY_SENTENCE_MAX 1600u
 
 struct conn_away {
     struct {
@@ -53,7 +54,8 @@ static bool away_may_trace(struct connections *connections, uint64_t key, uint32
 static void away_report(struct connections *connections, const struct span who[2],
                         enum turned_away why, uint64_t number, struct fx *fx)
 {
-    char buffer[64 + 4 * AWAY_WORD_MAX];
+    char buffer[64 + AWAY_SENTENCE_MAX];
+    uint64_t reason = why == AWAY_LOGIN ? AWAY_COUNT + number : why;
     struct text text;
     uint32_t suppressed;
 
@@ -62,12 +64,15 @@ static void away_report(struct connections *connections, const struct span who[2
         connections->away = mem_get_zero(connections->mem, sizeof(*connections->away));
     }
     if (connections->away == NULL ||
-        !away_may_trace(connections, hash_bytes(who[0], connections->seed + why), &suppressed)) {
+        !away_may_trace(connections, hash_bytes(who[0], connections->seed + reason), &suppressed)) {
         return;
     }
     text_init(&text, buffer, sizeof(buffer));
     text_span(&text, who[0]);
-    if (who[1].len > 0) {
+    if (why == AWAY_LOGIN) {
+        text_char(&text, ' ');
+        text_span(&text, who[1]);
+    } else if (who[1].len > 0) {
         text_char(&text, ' ');
         text_quoted(&text,
                     span_make(who[1].at, who[1].len < AWAY_WORD_MAX ? who[1].len : AWAY_WORD_MAX));

@@ -63,20 +63,6 @@ static void conn_auth(struct connections *connections, struct connection *connec
     conn_reply(connections, connection, bytes_span(out), code != ZK_OK, fx);
 }
 
-/* No mechanism is configured: Apache answers a null token. */
-static void conn_sasl(struct connections *connections, struct connection *connection,
-                      const struct wire_request_header *header, struct fx *fx)
-{
-    struct bytes *out = fx_out(fx);
-    struct wire_reply_header reply = {.xid = header->xid};
-    size_t frame = wire_frame_begin(out);
-
-    wire_reply_header_encode(out, &reply);
-    bytes_buffer_null(out);
-    wire_frame_end(out, frame);
-    conn_reply(connections, connection, bytes_span(out), false, fx);
-}
-
 /* Apache closes the connection after the reply. Here it stays open, since the frame was complete: a
  * client that probes for supported ops need not reconnect each time. */
 static void conn_unknown(struct connections *connections, struct connection *connection,
@@ -182,7 +168,11 @@ static void conn_request(struct connections *connections, struct connection *con
         conn_auth(connections, connection, &header, frame, fx);
         return;
     case CLASS_SASL:
-        conn_sasl(connections, connection, &header, fx);
+        /* Clients send no pings during a login, so its few tokens count as heartbeats. */
+        if (!conn_login_is_open(connections, connection) ||
+            conn_session_holds(connections, connection, fx)) {
+            conn_login(connections, connection, &header, frame, fx);
+        }
         return;
     case CLASS_UNKNOWN:
         conn_unknown(connections, connection, &header, fx);

@@ -26,6 +26,12 @@ void conn_host_end(struct connections *connections, struct connection *connectio
 /* ---- connections_auth.c ---- */
 /* Is the client authenticated by one of the enforced schemes, or is none enforced? */
 bool conn_auth_suffices(const struct connections *connections, const struct connection *connection);
+/* Is `scheme` one of the enforced schemes? */
+bool conn_auth_is_enforced(const struct connections *connections, const char *scheme);
+/* Add the identity of a SASL login. Errors: ERR_LONG, ERR_MEMORY; the caller must then close the
+ * connection. */
+enum err conn_auth_add_sasl(struct connections *connections, struct connection *connection,
+                            struct span name, bool is_super);
 /* Authenticate a new connection by its address and its certificate's subject. Errors:
  * ERR_MEMORY. */
 enum err conn_auth_begin(struct connections *connections, struct connection *connection,
@@ -45,7 +51,8 @@ void conn_auth_drop(struct connections *connections, struct connection *connecti
 
 /* ---- connections_away.c ---- */
 /* Count a rejected client, and emit a trace event unless there was a recent one for the same reason
- * and host. `word` may be empty; it comes from the client and is escaped. */
+ * and host. `word` may be empty; it comes from the client and is escaped. For
+ * AWAY_LOGIN, it is a printable sentence, and each `number` counts as a reason. */
 void conn_turn_away(struct connections *connections, const struct connection *connection,
                     enum turned_away why, uint64_t number, struct span word, struct fx *fx);
 /* The same for a peer that has no struct connection; `peer` is "host:port". */
@@ -325,6 +332,18 @@ void conn_take_write(struct connections *connections, struct connection *connect
 /* The reply to a local write whose transaction was applied. */
 void connections_answer_applied(struct connections *connections,
                                 const struct connections_applied *applied, struct fx *fx);
+
+/* ---- connections_login.c ---- */
+/* Can the next token still lead to a login? */
+bool conn_login_is_open(const struct connections *connections, const struct connection *connection);
+/* A SASL token arrived. */
+void conn_login(struct connections *connections, struct connection *connection,
+                const struct wire_request_header *header, struct span record, struct fx *fx);
+/* Answer the token whose step the driver has finished, if there is one. */
+void conn_login_resume(struct connections *connections, struct connection *connection,
+                       struct fx *fx);
+/* If the server accepts no logins, report once that the tree has ACLs that need them. */
+void connections_report_locked_nodes(struct connections *connections, struct fx *fx);
 
 /* ---- connections_local.c ---- */
 /* Create a session that only this server knows. False: the caller must refuse the connection. */

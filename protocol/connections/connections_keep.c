@@ -144,6 +144,7 @@ static void keep_release(struct connections *connections, struct connection *con
         fx_throttle(fx, connection->conn, true); /* makes the driver offer the unread bytes again */
         fx_throttle(fx, connection->conn, false);
     }
+    conn_login_resume(connections, connection, fx);
 }
 
 void conn_keep_end(struct connections *connections, struct fx *fx)

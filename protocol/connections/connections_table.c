@@ -21,6 +21,7 @@ static void conn_free(struct connections *connections, struct connection *connec
     conn_queue_drop(connections, connection);
     conn_host_end(connections, connection);
     conn_unread_drop(connection);
+    sasl_drop(connection->login.steps);
     conn_auth_drop(connections, connection);
     mem_put(connections->mem, connection, sizeof(*connection));
 }

@@ -42,6 +42,8 @@ struct prep_options prep_options_of(const struct config *config, bool ensemble)
         .late_us = 2 * config_us(config->tick_ms * config->sync_ticks), /* round trip */
         .acl = {.skip = config->skip_acl,
                 .digest_disabled = !config->digest_auth_enabled,
+                .any_sasl = config->let_any_sasl_user,
+                .sasl = config_has_sasl(config),
                 .x509 = config_has_x509(config),
                 .x509_super = config->x509_super_user},
     };

@@ -52,7 +52,7 @@ static struct span value_of(struct reading *reading, const struct jaas_option *o
         text_quoted(&out, span_make(value.at, value.len < 30 ? value.len : 30));
         text_str(&out, "} is not set");
     }
-    text_str(&out, ": pass it as -DNAME=VALUE or --set NAME=VALUE, or write the value itself");
+    text_str(&out, ": add -DNAME=VALUE to the JVM flags, or write the value itself");
     complain(reading, option->line, why);
     return span_text("");
 }

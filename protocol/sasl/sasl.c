@@ -64,18 +64,11 @@ static enum sasl_status sasl_check_name(struct sasl_login *login)
     return SASL_DONE;
 }
 
-static struct sasl_result sasl_conclude(struct sasl_login *login, enum sasl_status status)
+struct sasl_result sasl_last_result(const struct sasl_login *login)
 {
-    struct sasl_result result = {.failure = SASL_FAILURE_OK};
+    const enum sasl_status status = login->status;
+    struct sasl_result result = {.status = status, .failure = SASL_FAILURE_OK};
 
-    if (login->token.failed || login->name.failed || login->authorization.failed ||
-        login->gssapi.state.failed || login->gssapi.realm.failed) {
-        status = sasl_fail(login, SASL_FAILURE_BUSY, "");
-    } else if (status == SASL_DONE && login->options.role == SASL_ACCEPTOR) {
-        status = sasl_check_name(login);
-    }
-    login->status = status;
-    result.status = status;
     if (status == SASL_SEND || (status == SASL_DONE && login->has_token)) {
         result.has_token = true;
         result.token = bytes_span(&login->token);
@@ -90,6 +83,18 @@ static struct sasl_result sasl_conclude(struct sasl_login *login, enum sasl_stat
         result.detail = bytes_span(&login->detail);
     }
     return result;
+}
+
+static struct sasl_result sasl_conclude(struct sasl_login *login, enum sasl_status status)
+{
+    if (login->token.failed || login->name.failed || login->authorization.failed ||
+        login->gssapi.state.failed || login->gssapi.realm.failed) {
+        status = sasl_fail(login, SASL_FAILURE_BUSY, "");
+    } else if (status == SASL_DONE && login->options.role == SASL_ACCEPTOR) {
+        status = sasl_check_name(login);
+    }
+    login->status = status;
+    return sasl_last_result(login);
 }
 
 static void sasl_clear(struct sasl_login *login)

@@ -105,7 +105,12 @@ struct sasl_options {
     X(KERBEROS, "kerberos", "Kerberos refused the login")                                          \
     X(UNUSABLE, "unusable", "this side cannot use Kerberos")                                       \
     X(UNAVAILABLE, "unavailable", "Kerberos is unavailable for now")                               \
-    X(BUSY, "busy", "too many logins are in progress, or memory is short: try again")
+    X(BUSY, "busy", "too many logins are in progress, or memory is short: try again")              \
+    X(REPEATED, "repeated",                                                                        \
+      "this connection has already tried to log in: reconnect for another login")                  \
+    X(NO_SECTION, "no-section",                                                                    \
+      "this server has no JAAS section for clients, and accepts no logins: set "                   \
+      "java.security.auth.login.config, or disable SASL in the client")
 
 enum sasl_failure {
 #define X(name, word, text) SASL_FAILURE_##name,
@@ -149,6 +154,8 @@ struct sasl_result sasl_step(struct sasl_login *login, struct span token, struct
 bool sasl_response_tag(const struct input *in, uint64_t *tag);
 /* Continue after SASL_PENDING with such a response. */
 struct sasl_result sasl_resume(struct sasl_login *login, const struct input *in);
+/* What the last sasl_step or sasl_resume returned. */
+struct sasl_result sasl_last_result(const struct sasl_login *login);
 
 /* Can the same login succeed later without a change of settings? */
 bool sasl_failure_is_temporary(enum sasl_failure failure);

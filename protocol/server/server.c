@@ -424,8 +424,10 @@ void server_route(struct server *server, struct fx *fx, const struct input *in)
     case IN_ASK:
         server_on_ask(server, fx, in);
         return;
-    case IN_WAKE:
     case IN_POST:
+        connections_on_login_step(server->connections, in, fx);
+        return;
+    case IN_WAKE:
         return;
     }
 }

@@ -618,9 +618,9 @@ START_TEST(test_kinds_of_keys)
     ck_assert(config_key_kind(span_text("nio.numWorkerThreads")) == CONFIG_KEY_IDLE);
     ck_assert(config_key_kind(span_text("zookeeper.flushDelay")) == CONFIG_KEY_IDLE);
     ck_assert(config_key_kind(span_text("ssl.quorum.sslProvider")) == CONFIG_KEY_IDLE);
-    ck_assert(config_key_kind(span_text("superUser.2")) == CONFIG_KEY_IDLE);
-    ck_assert_str_eq(config_key_why(span_text("zookeeper.letAnySaslUserDoX")),
-                     "SASL and Kerberos are not supported");
+    ck_assert(config_key_kind(span_text("superUser.2")) == CONFIG_KEY_USED);
+    ck_assert_str_eq(config_key_why(span_text("zookeeper.jaasLoginRenew")),
+                     "tickets are renewed at half of their lifetime");
     ck_assert(config_key_kind(span_text("tickTimes")) == CONFIG_KEY_UNKNOWN);
     ck_assert(config_key_kind(span_text("")) == CONFIG_KEY_UNKNOWN);
     for (uint32_t i = 0; config_key_name(i) != NULL; i++) {

@@ -236,8 +236,9 @@ START_TEST(test_check_wants_one_matching_item)
     ck_assert(!check("31 digest a:b", PERM_READ, "digest", "a:c"));
     ck_assert(!check("31 digest a:b", PERM_READ, "ip", "a:b"));
     ck_assert(check("31 digest a:b", PERM_READ, "super", ""));
-    ck_assert(!check("31 sasl a", PERM_READ, "sasl", "a")); /* there is no such provider */
-    ck_assert(check("", PERM_READ, "ip", "1.1.1.1"));       /* an empty list protects nothing */
+    ck_assert(check("31 sasl a", PERM_READ, "sasl", "a")); /* it needs no provider */
+    ck_assert(!check("31 sasl a", PERM_READ, "sasl", "b"));
+    ck_assert(check("", PERM_READ, "ip", "1.1.1.1")); /* an empty list protects nothing */
 }
 END_TEST
 
