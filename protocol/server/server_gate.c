@@ -1,10 +1,7 @@
 #include "protocol/server/server_gate.h"
 
 #include "base/ensure.h"
-#include "base/hash.h"
 #include "protocol/server/server_state.h"
-
-#define GATE_TAG (UINT64_C(1) << 63) /* the logins of the client port have the other tags */
 
 /* One input of the server. */
 struct gate_step {
@@ -29,7 +26,7 @@ void server_gate_init(struct server *server)
     gate->wake_us = WAKE_NEVER;
 }
 
-/* ---- the table ---- */
+/* ---- deadlines ---- */
 
 static void gate_set_deadline(struct gate_step *step, struct gate_entry *entry, uint64_t wait_us)
 {
@@ -49,65 +46,6 @@ static void gate_await(struct gate_step *step, struct gate_entry *entry)
                       entry->port == LISTENER_ELECTION
                           ? step->server->peers.settings.opening_us
                           : config_us(config->tick_ms) * (uint64_t)config->init_ticks);
-}
-
-static void gate_forget(struct gate_step *step, struct gate_entry *entry)
-{
-    struct server_gate *gate = &step->server->gate;
-
-    list_take(&entry->link);
-    map_take(&gate->by_conn, entry->conn);
-    if (!entry->dialed) {
-        gate->accepted_count--;
-        for (struct list *link = gate->accepted.next; link != &gate->accepted; link = link->next) {
-            struct gate_entry *other = LIST_ITEM(link, struct gate_entry, link);
-
-            other->neighbours -= other->host == entry->host ? 1 : 0;
-        }
-    }
-    sasl_peer_drop(&entry->login);
-    bytes_drop(&entry->greeting);
-    mem_put(step->server->mem, entry, sizeof *entry);
-}
-
-/* An entry for the connection of an IN_OPENED. NULL if out of memory. */
-static struct gate_entry *gate_add(struct gate_step *step, uint32_t port)
-{
-    struct server_gate *gate = &step->server->gate;
-    struct span address = step->in->opened.peer;
-    struct gate_entry *entry = mem_get_zero(step->server->mem, sizeof *entry);
-    struct span host;
-    struct span digits;
-
-    if (entry == NULL || map_put(&gate->by_conn, step->in->opened.conn, entry) != ERR_OK) {
-        mem_put(step->server->mem, entry, sizeof *entry);
-        return NULL;
-    }
-    (void)text_split_address(address, &host, &digits);
-    entry->conn = step->in->opened.conn;
-    entry->port = port;
-    entry->dialed = step->in->opened.listener == 0;
-    entry->sid = -1;
-    entry->tag = GATE_TAG | ++gate->serial;
-    entry->host = hash_bytes(host, 0);
-    entry->address_len = address.len < GATE_ADDRESS_MAX ? (uint32_t)address.len : GATE_ADDRESS_MAX;
-    if (entry->address_len > 0) {
-        memcpy(entry->address, address.at, entry->address_len);
-    }
-    bytes_init(&entry->greeting, step->server->mem);
-    if (!entry->dialed) {
-        gate->accepted_count++;
-        for (struct list *link = gate->accepted.next; link != &gate->accepted; link = link->next) {
-            struct gate_entry *other = LIST_ITEM(link, struct gate_entry, link);
-            uint32_t same = other->host == entry->host ? 1 : 0;
-
-            other->neighbours += same;
-            entry->neighbours += same;
-        }
-    }
-    list_push(entry->dialed ? &gate->dialed : &gate->accepted, &entry->link);
-    gate_await(step, entry);
-    return entry;
 }
 
 /* ---- leaving the gate ---- */
@@ -171,7 +109,7 @@ static void gate_admit(struct gate_step *step, struct gate_entry *entry)
     if (taken > 0) {
         step->rest = span_make(step->rest.at + taken, step->rest.len - taken);
     }
-    gate_forget(step, entry);
+    gate_table_remove(step->server, entry);
 }
 
 /* With `flush`, the peer still receives the packet that reports the failure. */
@@ -183,7 +121,7 @@ static void gate_close(struct gate_step *step, struct gate_entry *entry,
 
     server_gate_report(step->server, step->fx, entry, PEER_LOGIN_CLOSED, result);
     fx_close(step->fx, conn, !flush);
-    gate_forget(step, entry);
+    gate_table_remove(step->server, entry);
     if (dialed) {
         gate_tell_closed(step, conn);
     }
@@ -320,7 +258,7 @@ static void gate_on_dialed(struct gate_step *step)
     int64_t sid;
     struct span host;
     uint32_t port = gate_dial_of(server, conn, &sid, &host);
-    struct gate_entry *entry = port == 0 ? NULL : gate_add(step, port);
+    struct gate_entry *entry = port == 0 ? NULL : gate_table_add(step->server, step->in, port);
     char room[SASL_NAME_MAX + 2]; /* a principal that is cut is still too long for the login */
     struct text target;
 
@@ -330,6 +268,7 @@ static void gate_on_dialed(struct gate_step *step)
         return;
     }
     entry->sid = sid;
+    gate_await(step, entry);
     if (port == LISTENER_ELECTION) {
         bytes_raw(&entry->greeting, server->peers.hello.at, server->peers.hello.len);
     }
@@ -341,31 +280,19 @@ static void gate_on_dialed(struct gate_step *step)
     }
 }
 
-/* The oldest connection of the host that has the most. A flood thus displaces only itself. */
-static struct gate_entry *gate_most_crowded(const struct server_gate *gate)
-{
-    struct gate_entry *most = LIST_ITEM(gate->accepted.next, struct gate_entry, link);
-
-    for (struct list *link = most->link.next; link != &gate->accepted; link = link->next) {
-        struct gate_entry *entry = LIST_ITEM(link, struct gate_entry, link);
-
-        most = entry->neighbours > most->neighbours ? entry : most;
-    }
-    return most;
-}
-
 static void gate_on_accepted(struct gate_step *step)
 {
     struct server_gate *gate = &step->server->gate;
-    struct gate_entry *entry = gate_add(step, step->in->opened.listener);
+    struct gate_entry *entry = gate_table_add(step->server, step->in, step->in->opened.listener);
 
     if (entry == NULL) {
         fx_close(step->fx, step->in->opened.conn, true);
         return;
     }
     entry->phase = entry->port == LISTENER_ELECTION ? GATE_GREETING : GATE_PEEK;
+    gate_await(step, entry);
     if (gate->accepted_count > GATE_ACCEPTED_MAX) {
-        gate_refuse(step, gate_most_crowded(gate), REASON_TOO_MANY_LOGINS);
+        gate_refuse(step, gate_table_most_crowded(gate), REASON_TOO_MANY_LOGINS);
     }
 }
 
@@ -376,7 +303,7 @@ static bool gate_on_opened(struct gate_step *step)
     struct gate_entry *stale = map_find(&step->server->gate.by_conn, step->in->opened.conn);
 
     if (stale != NULL) {
-        gate_forget(step, stale);
+        gate_table_remove(step->server, stale);
     }
     if (listener == 0 && step->server->config.sasl_learner_required) {
         gate_on_dialed(step);
@@ -487,33 +414,19 @@ static void gate_on_closed(struct gate_step *step, struct gate_entry *entry)
         gate_on_no_login(step, entry); /* a nudge consists of the opening message alone */
         gate_tell_closed(step, conn);
     } else {
-        gate_forget(step, entry);
+        gate_table_remove(step->server, entry);
     }
-}
-
-static struct gate_entry *gate_find_pending(const struct list *entries, uint64_t tag)
-{
-    for (struct list *link = entries->next; link != entries; link = link->next) {
-        struct gate_entry *entry = LIST_ITEM(link, struct gate_entry, link);
-
-        if (entry->tag == tag && entry->login.pending) {
-            return entry;
-        }
-    }
-    return NULL;
 }
 
 static bool gate_on_post(struct gate_step *step)
 {
-    struct server_gate *gate = &step->server->gate;
     struct gate_entry *entry;
     uint64_t tag;
 
     if (!sasl_response_tag(step->in, &tag) || (tag & GATE_TAG) == 0) {
         return false;
     }
-    entry = gate_find_pending(&gate->dialed, tag);
-    entry = entry != NULL ? entry : gate_find_pending(&gate->accepted, tag);
+    entry = gate_table_find_pending(&step->server->gate, tag);
     if (entry != NULL) {
         gate_on_result(step, entry, sasl_peer_resume(&entry->login, step->fx, step->in));
     }
@@ -560,7 +473,7 @@ static void gate_forget_abandoned(struct gate_step *step)
 
         next = link->next;
         if (gate_dial_of(step->server, entry->conn, &sid, &host) == 0) {
-            gate_forget(step, entry);
+            gate_table_remove(step->server, entry);
         }
     }
 }

@@ -23,6 +23,7 @@
 #define GATE_ACCEPTED_MAX 256u /* accepted connections that have not finished their login */
 #define GATE_ADDRESS_MAX  72u
 #define GATE_REPORTS_MAX  32u
+#define GATE_TAG          (UINT64_C(1) << 63) /* the logins of the client port have the other tags */
 
 enum gate_phase {
     GATE_GREETING, /* the opening message of the election port is incomplete */
@@ -74,6 +75,18 @@ void server_gate_init(struct server *server);
 /* Takes the place of server_route while the gate is enabled. */
 void server_gate_route(struct server *server, struct fx *fx, const struct input *in);
 
+/* -- server_gate_table.c -- */
+/* An entry for the connection of the IN_OPENED `in`. NULL if out of memory. */
+struct gate_entry *gate_table_add(struct server *server, const struct input *in, uint32_t port);
+/* Free the entry. The connection stays as it is. */
+void gate_table_remove(struct server *server, struct gate_entry *entry);
+/* The oldest accepted connection of the host that has the most, so that a flood displaces only
+ * itself. There must be one. */
+struct gate_entry *gate_table_most_crowded(const struct server_gate *gate);
+/* The entry that waits for the driver's response with this tag, or NULL. */
+struct gate_entry *gate_table_find_pending(const struct server_gate *gate, uint64_t tag);
+
+/* -- server_gate_report.c -- */
 /* Emit TRACE_PEER_LOGIN, at most once in 10 seconds for each reason, peer and port. */
 void server_gate_report(struct server *server, struct fx *fx, const struct gate_entry *entry,
                         enum peer_login outcome, const struct sasl_peer_result *result);
