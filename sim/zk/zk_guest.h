@@ -13,6 +13,7 @@
  *   zk_budgets.c      the memory budgets of servers
  *   zk_watches.c      watches and their events
  *   zk_identity*.c    SASL logins, and the permissions of requests
+ *   zk_peer_login.c   SASL logins between servers
  *   zk_quota.c        the servers' quota counters
  *   zk_judge.c        compares responses with a model of the committed transactions
  *   zk_record.c       records the client history, on request
@@ -197,7 +198,10 @@ enum zk_lane {
     X(ONE_HISTORY, "one-history",                                                                  \
       "with Byzantine servers, all leaders continue one committed history")                        \
     X(IDENTITY, "identity",                                                                        \
-      "a request runs under exactly the SASL identities that its connection has proved")
+      "a request runs under exactly the SASL identities that its connection has proved")           \
+    X(PEER_IDENTITY, "peer-identity",                                                              \
+      "with quorum SASL, a server sends votes and ZAB packets only to peers that have proved the " \
+      "password")
 
 enum zk_check {
 #define X(name, text, help) ZK_CHECK_##name,
@@ -424,6 +428,8 @@ struct zk_run {
     struct zk_offer *offers;   /* zk_offers.c */
     uint32_t offer_count, offer_room;
     struct zk_identity *identity; /* zk_identity.h; NULL without users= */
+    bool peers_log_in;            /* a server has, or has had, quorum SASL settings */
+    struct map peer_logins;       /* zk_peer_login.c */
 };
 
 /* ---- helpers: zk_run.c ---- */

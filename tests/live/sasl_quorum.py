@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Tests SASL between servers on real processes.
 
-usage: sasl_quorum.py PROGRAM [digest] [gssapi] [switch-on]    (default: all three)
+usage: sasl_quorum.py PROGRAM [digest] [gssapi] [reconfig] [switch-on]    (default: all)
 
   digest     DIGEST-MD5 inside TLS, in an ensemble with Apache's servers
   gssapi     Kerberos with one principal for each host, in an ensemble with Apache's servers
+  reconfig   Kerberos admits the hosts of the current membership, also while the KDC is down
   switch-on  the three rolling restarts that switch SASL on
 
 APACHE_JARS names a directory with an Apache release to use instead of Debian's. TERRARIUM_RELEASE names the program of an
@@ -28,6 +29,7 @@ from kdc import Kdc
 PROGRAM = os.path.abspath(sys.argv[1])
 TIMING = 'tickTime=1000\ninitLimit=30\nsyncLimit=20\n4lw.commands.whitelist=srvr\n'
 KEYS = ('quorum.auth.enableSasl=true\n', 'quorum.auth.learnerRequireSasl=true\n', 'quorum.auth.serverRequireSasl=true\n')
+PRINCIPAL = 'quorum.auth.kerberos.servicePrincipal=zk/_HOST\n'
 JAVA = ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Xshare:auto', '-Dzookeeper.fips-mode=false']
 DIGEST = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 PASSWORD, WRONG_PASSWORD = 'right-Xq7', 'wrong-Zk3'
@@ -42,6 +44,14 @@ def write(path, text):
 def digest_jaas(path, password):
     return write(path, f'QuorumServer {{ {DIGEST} user_peer="{PASSWORD}"; }};\n'
                        f'QuorumLearner {{ {DIGEST} username="peer" password="{password}"; }};\n')
+
+
+def kerberos_jaas(kdc, server, initiator=None):
+    """A JAAS file for a server that logs in as `initiator`, by default as its own host."""
+    own = f'zk/127.0.0.{server}'
+    initiator = initiator or own
+    keytab = kdc.keytab(initiator.replace('/', '-') + '.keytab', *sorted({own, initiator}))
+    return write(keytab + '.jaas', kdc.section('QuorumServer', own, keytab) + kdc.section('QuorumLearner', initiator, keytab))
 
 
 class Servers(Ensemble):
@@ -188,17 +198,43 @@ def test_digest(work):
 
 def test_gssapi(work):
     with Kdc(work + '/kdc') as kdc:
-        def jaas(name, acceptor, initiator):
-            keytab = kdc.keytab(name + '.keytab', *{acceptor, initiator})
-            return write(f'{work}/{name}.jaas', kdc.section('QuorumServer', acceptor, keytab) + kdc.section('QuorumLearner', initiator, keytab))
-
         os.environ.update(kdc.environment)
-        files = {server: jaas(str(server), f'zk/127.0.0.{server}', f'zk/127.0.0.{server}') for server in (1, 2, 3, 4)}
-        foreign, hostless = jaas('foreign', 'zk/127.0.0.3', 'zk/elsewhere.test'), jaas('hostless', 'zk/127.0.0.3', 'alice')
-        lines = required() + 'quorum.auth.kerberos.servicePrincipal=zk/_HOST\n'
-        with Servers(work, 4, lines, [f'-Djava.security.krb5.conf={kdc.config}']) as servers:
+        files = {server: kerberos_jaas(kdc, server) for server in (1, 2, 3, 4)}
+        foreign, hostless = kerberos_jaas(kdc, 3, 'zk/elsewhere.test'), kerberos_jaas(kdc, 3, 'alice')
+        with Servers(work, 4, required() + PRINCIPAL, [f'-Djava.security.krb5.conf={kdc.config}']) as servers:
             mix(servers, files, [('Terrarium', foreign, 'zk/elsewhere.test@.*login-foreign-host'),
                                  ('Terrarium', hostless, 'alice@.*login-foreign-host')])
+
+
+def test_reconfig(work):
+    with Kdc(work + '/kdc') as kdc, Servers(work, 4, ''.join(KEYS) + PRINCIPAL + 'reconfigEnabled=true\nskipACL=yes\n') as servers:
+        os.environ.update(kdc.environment)
+        files = {server: kerberos_jaas(kdc, server) for server in servers.servers}
+        for server in (1, 2, 3):
+            with open(servers.config(server), encoding='ascii') as file:
+                text = file.read()
+            line = re.search(r'server\.4=.*', text).group()
+            write(servers.config(server), text.replace(line, ''))
+        for server in servers.servers:
+            servers.run('Terrarium', server, files[server])
+        for server in (1, 2, 3):
+            servers.await_mode(server, 'leader', 'follower')
+            servers.await_log(server, 'zk/127.0.0.4@.*login-foreign-host')
+        assert servers.mode(4) is None
+
+        servers.ask('cli', '-server', servers.host(1), 'reconfig', '-add', f'{line};{servers.port(4)}', code=0)
+        servers.await_mode(4, 'observer')
+        kdc.stop()
+        servers.replicate('/without-kdc', 4, 1)
+        kdc.start()
+
+        servers.ask('cli', '-server', servers.host(1), 'reconfig', '-remove', '4', code=0)
+        servers.kill(4)
+        servers.run('Terrarium', 4, files[4])
+        servers.await_log(4, 'login-rejected')
+        assert servers.mode(4) is None
+        with open(servers.config(1), encoding='ascii') as file:
+            assert 'Krb5LoginModule' not in file.read(), 'the rewritten zoo.cfg has the JAAS text'
 
 
 def test_switch_on(work):
@@ -224,7 +260,7 @@ def test_switch_on(work):
         assert not servers.answers_without_login(leader)
 
 
-TESTS = {'digest': test_digest, 'gssapi': test_gssapi, 'switch-on': test_switch_on}
+TESTS = {'digest': test_digest, 'gssapi': test_gssapi, 'reconfig': test_reconfig, 'switch-on': test_switch_on}
 for chosen in sys.argv[2:] or TESTS:
     with tempfile.TemporaryDirectory() as folder:
         began = time.monotonic()

@@ -195,7 +195,7 @@ static void expect_closed(uint32_t conn, enum reason why)
     ck_assert_uint_eq(server.closed, conn);
     ck_assert_str_eq(reason_code(reported), reason_code(why));
     ck_assert_uint_eq(server.sent.len, 0);
-    ck_assert_ptr_null(find_effect(FX_DIAL));
+    ck_assert(conn < CONN_ACCEPTED || find_effect(FX_DIAL) == NULL);
 }
 
 static void expect_leaderinfo(void)

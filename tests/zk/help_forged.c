@@ -5,6 +5,7 @@
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
+#include "sim/zk/checks/zk_peer_login.h"
 #include "tree/node.h"
 #include "tree/state.h"
 
@@ -341,6 +342,44 @@ static void repeat_challenge(struct guest_run *run)
     }
 }
 
+/* Show the check a record that s3 sends to s1 on a connection without a login. */
+static void send_as_s3(struct guest_run *run, bool dialer, const char *name, struct span bytes)
+{
+    const struct sim_record record = {.name = name};
+
+    zk_peer_login_on_send(zk_of(run), &(struct sim_event){.at = SIM_AT_SEND,
+                                                          .process = S3,
+                                                          .peer = S1,
+                                                          .port = ZK_PORT_ELECTION,
+                                                          .conn = 777,
+                                                          .dialer = dialer,
+                                                          .record = &record,
+                                                          .bytes = bytes});
+}
+
+#define LOGIN_PACKET(status) \
+    span_make("\x5f\x24\x35\x01\x35\x01\xed\xcc\0\0\0" status "\0\0\0\0", 16)
+
+static void vote_before_success(struct guest_run *run)
+{
+    send_as_s3(run, false, "QUORUMAUTH", LOGIN_PACKET("\0"));
+    send_as_s3(run, false, "NOTIFICATION", span_text(""));
+}
+
+static void accept_a_wrong_password(struct guest_run *run)
+{
+    server_of(run, S1)->config.sasl.quorum_learner.password = span_text("wrong");
+    send_as_s3(run, false, "QUORUMAUTH", LOGIN_PACKET("\0"));
+    send_as_s3(run, false, "QUORUMAUTH", LOGIN_PACKET("\1"));
+}
+
+static void vote_without_proof(struct guest_run *run)
+{
+    server_of(run, S1)->config.sasl.quorum_server.user_count = 0;
+    send_as_s3(run, true, "QUORUMAUTH", LOGIN_PACKET("\0"));
+    send_as_s3(run, true, "NOTIFICATION", span_text(""));
+}
+
 /* s3 leads, and c1 is connected to s1. */
 #define ENSEMBLE_WITH(options)                           \
     "cluster zookeeper voters=3 tick=200ms" options "\n" \
@@ -484,5 +523,12 @@ const struct forge_case forged_cases[] = {
     {"identity", "its create is committed",
      ENSEMBLE_WITH(USERS) "at +0s tamper\nat +0s c1 create /a\n" END, require_login},
     {"identity", "repeats the nonce", ENSEMBLE_WITH(USERS) TAMPER, repeat_challenge},
+
+    {"peer-identity", "has not logged in", ENSEMBLE_WITH(" quorum-login=p:w") TAMPER,
+     vote_before_success},
+    {"peer-identity", "does not have a valid password", ENSEMBLE_WITH(" quorum-login=p:w") TAMPER,
+     accept_a_wrong_password},
+    {"peer-identity", "cannot have proved", ENSEMBLE_WITH(" quorum-login=p:w") TAMPER,
+     vote_without_proof},
 };
 const size_t forged_case_count = ARRAY_COUNT(forged_cases);

@@ -551,6 +551,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     write_knobs(&fuzz);
     fuzz_write_devices(&fuzz);
     fuzz_write_sasl(&fuzz);
+    fuzz_write_peer_login(&fuzz);
     fuzz_write_load(&fuzz);
     fuzz_write_rare_load(&fuzz);
     fuzz_write_alone(&fuzz);

@@ -191,6 +191,8 @@ void fuzz_put_sasl_settings(struct fuzz *fuzz);
 void fuzz_put_sasl_users(struct fuzz *fuzz);
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client);
 void fuzz_write_sasl(struct fuzz *fuzz);
+/* Intruders among the servers, and restarts that switch quorum SASL on: zk_fuzz_peer_login.c. */
+void fuzz_write_peer_login(struct fuzz *fuzz);
 void fuzz_write_planned(struct fuzz *fuzz);
 /* The lines of a calm world that follow its cluster and clients: zk_fuzz_planned.c. */
 void fuzz_write_planned_rounds(struct fuzz *fuzz);

@@ -125,6 +125,7 @@ enum err zk_run_quorum_login(struct guest_run *run, const struct guest_call *cal
     if (lines.len == 0 || lines.cut) {
         return lines.cut ? ERR_LONG : ERR_FORMAT;
     }
+    ((struct zk_run *)run->state)->peers_log_in = true;
     for (uint32_t p = guest_set_next(who, 0); err == ERR_OK && p != SIM_NONE;
          p = guest_set_next(who, p + 1)) {
         err = guest_is_client(run, p) ? ERR_RANGE : append_config(run, p, &lines);

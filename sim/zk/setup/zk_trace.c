@@ -7,6 +7,7 @@
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_packet_order.h"
+#include "sim/zk/checks/zk_peer_login.h"
 #include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/checks/zk_replay.h"
 #include "sim/zk/report/zk_probes.h"
@@ -17,6 +18,8 @@ bool zk_run_init(struct zk_run *zk)
     zk_ledger_init(&zk->ledger, zk->run->mem);
     bytes_init(&zk->result_text, zk->run->mem);
     map_init(&zk->results, zk->run->mem, 0);
+    map_init(&zk->peer_logins, zk->run->mem, 0);
+    zk->peers_log_in = zk->config.sasl_enabled;
     zk_judge_init(zk);
     zk_record_begin(zk);
     zk->leader = SIM_NONE;
@@ -104,6 +107,9 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
         zk_faulty_on_send(zk, event);
         zk_packet_order_on_send(zk, event);
         zk_offers_on_send(zk, event);
+        if (zk->peers_log_in) {
+            zk_peer_login_on_send(zk, event);
+        }
         break;
     case SIM_AT_ANSWER:
         if (!zk_replay_on_answer(zk, event)) {

@@ -1,0 +1,105 @@
+#include "sim/zk/checks/zk_peer_login.h"
+
+#include "base/rand.h"
+#include "protocol/server/server_state.h"
+#include "sim/zk/checks/zk_checks.h"
+
+/* What is known about one end of a connection. Each fact is a key of zk->peer_logins. */
+enum fact {
+    SHARES_PASSWORD, /* when this end last sent a token, the passwords of the two ends matched */
+    SENT_SUCCESS
+};
+
+static uint64_t fact_key(const struct zk_run *zk, const struct sim_event *event, enum fact fact)
+{
+    return rand_keyed(zk->servers[event->process].started_us, fact, event->process, event->conn);
+}
+
+static bool fact_holds(const struct zk_run *zk, const struct sim_event *event, enum fact fact)
+{
+    return map_find(&zk->peer_logins, fact_key(zk, event, fact)) != NULL;
+}
+
+static void fact_set(struct zk_run *zk, const struct sim_event *event, enum fact fact, bool holds)
+{
+    if (!holds) {
+        map_take(&zk->peer_logins, fact_key(zk, event, fact));
+    } else if (map_put(&zk->peer_logins, fact_key(zk, event, fact), zk) != ERR_OK) {
+        zk->ledger.failed = true;
+    }
+}
+
+/* NULL if the process is not a running server. */
+static const struct config *config_of(const struct zk_run *zk, uint32_t process)
+{
+    const struct server *server = zk_is_server(zk, process) && sim_is_up(zk->run->sim, process)
+                                      ? sim_self(zk->run->sim, process)
+                                      : NULL;
+
+    return server == NULL ? NULL : &server->config;
+}
+
+static bool shares_password(const struct config *initiator, const struct config *acceptor)
+{
+    bool shares = false;
+
+    for (uint32_t i = 0;
+         initiator != NULL && acceptor != NULL && initiator->sasl_learner_required &&
+         i < acceptor->sasl.quorum_server.user_count;
+         i++) {
+        const struct sasl_user *user = &acceptor->sasl.quorum_server.users[i];
+
+        if (span_equal(user->name, initiator->sasl.quorum_learner.username)) {
+            shares = span_equal(user->password, initiator->sasl.quorum_learner.password);
+        }
+    }
+    return shares;
+}
+
+static void fail(struct zk_run *zk, const struct sim_event *event, const char *what,
+                 const char *why)
+{
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s sends %s to %s, %s", sim_name(zk->run->sim, event->process), what,
+                sim_name(zk->run->sim, event->peer), why);
+    zk_fail(zk, ZK_CHECK_PEER_IDENTITY, &text);
+}
+
+/* Only the incarnation that runs when a token is sent can respond to it, so its password counts. */
+static void on_login_packet(struct zk_run *zk, const struct sim_event *event,
+                            const struct config *own, enum wire_auth_status status)
+{
+    const struct config *other = config_of(zk, event->peer);
+
+    if (status == WIRE_AUTH_IN_PROGRESS) {
+        fact_set(zk, event, SHARES_PASSWORD,
+                 event->dialer ? shares_password(own, other) : shares_password(other, own));
+    } else if (status == WIRE_AUTH_SUCCESS && !fact_holds(zk, event, SHARES_PASSWORD)) {
+        fail(zk, event, "the success of a SASL login", "which does not have a valid password");
+    }
+    fact_set(zk, event, SENT_SUCCESS, status == WIRE_AUTH_SUCCESS);
+}
+
+void zk_peer_login_on_send(struct zk_run *zk, const struct sim_event *event)
+{
+    const struct config *own = config_of(zk, event->process);
+    struct wire_auth packet;
+    size_t used;
+
+    if (own == NULL || event->port == ZK_PORT_CLIENT || zk->has_door) {
+        return;
+    }
+    if (wire_auth_next(event->bytes, INT32_MAX, &packet, &used) == ERR_OK) {
+        on_login_packet(zk, event, own, packet.status);
+    } else if (!event->dialer && own->sasl_server_required &&
+               !fact_holds(zk, event, SENT_SUCCESS)) {
+        fail(zk, event, event->record->name, "which has not logged in on this connection");
+    } else if (event->dialer && own->sasl_learner_required &&
+               strcmp(event->record->name, "HELLO") != 0 &&
+               !fact_holds(zk, event, SHARES_PASSWORD)) {
+        fail(zk, event, event->record->name, "which cannot have proved that it knows the password");
+    }
+}
