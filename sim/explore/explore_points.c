@@ -9,25 +9,25 @@
  *
  *     any fault                  a new instant; a scenario line that acts, completes or matches;
  *                                an event that no tap shows, such as a refused connection
- *     crash, power, tear, eio    an event or a step of the server
+ *     crash, power, tear, eio    an event or a step of the server; data or a dial for it
  *     full                       an append or a replace of the server
  *     pause                      the beginning of a step of the server
- *     cut                        an arrival or a datagram on the link; a step of either end whose
- *                                cause is unknown
+ *     cut                        data that arrives on the link; a dial or a datagram that is sent on it
  *
  * tests/zk/test_zk_explore.c compares the states of all points of each group. */
 #include "sim/explore/explore_in.h"
 
+#include "sim/link_uses.h"
+
 #include <stdlib.h>
 
 #define GROUP_NONE 0u
-#define ARRIVALS   (1u << SIM_AT_RECEIVE | 1u << SIM_AT_OPENED | 1u << SIM_AT_CLOSED)
-#define INPUTS     (ARRIVALS | 1u << SIM_AT_SYNCED)
+#define INPUTS     (1u << SIM_AT_RECEIVE | 1u << SIM_AT_SYNCED)
 #define EFFECTS                                                                           \
     (1u << SIM_AT_SEND | 1u << SIM_AT_APPEND | 1u << SIM_AT_SYNC | 1u << SIM_AT_REPLACE | \
      1u << SIM_AT_TRACE)
 /* The events before which a scenario line can inject a fault. */
-#define POINTS (EFFECTS | 1u << SIM_AT_RECEIVE | 1u << SIM_AT_SYNCED)
+#define POINTS (EFFECTS | INPUTS)
 #define LIFE                                                                             \
     (1u << SIM_AT_PAUSE | 1u << SIM_AT_RESUME | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT | \
      1u << SIM_AT_START)
@@ -52,6 +52,7 @@ struct lister {
     bool last_durable;      /* its process had no unsynced data */
     struct guest_set paused;
     uint32_t groups;
+    uint32_t *uses; /* by direction of a link, at the last event */
     uint32_t *open; /* by server: a group for each kind, then one for the link to each process */
 };
 
@@ -104,36 +105,46 @@ static void close_link(struct lister *lister, uint32_t one, uint32_t other)
     }
 }
 
-static void close_links(struct lister *lister, uint32_t process)
-{
-    for (uint32_t other = 0; other < lister->processes; other++) {
-        close_link(lister, process, other);
-    }
-}
-
-/* While a process takes no input, its syncs complete and its messages arrive without an event. */
+/* While a process takes no input, its syncs complete without an event. */
 static void close_suspended(struct lister *lister)
 {
-    for (uint32_t p = 0; p < lister->processes; p++) {
+    for (uint32_t p = 0; p < lister->servers; p++) {
         struct sim_timing timing;
 
         sim_get_timing(lister->sim, p, &timing);
-        if ((timing.suspended && sim_is_up(lister->sim, p)) || sim_is_deaf(lister->sim, p)) {
+        if (timing.suspended && sim_is_up(lister->sim, p)) {
             close_server(lister, p);
-            close_links(lister, p);
+        }
+    }
+}
+
+/* A crash of the sender may discard data that is held back or, with a seed, still in flight. */
+static void close_used(struct lister *lister)
+{
+    for (uint32_t i = 0; i < lister->processes * lister->processes; i++) {
+        uint32_t from = i / lister->processes;
+        uint32_t to = i % lister->processes;
+        uint32_t uses = sim_link_uses(lister->sim, from, to);
+        struct sim_link link;
+
+        if (uses == lister->uses[i]) {
+            continue;
+        }
+        lister->uses[i] = uses;
+        sim_get_link(lister->sim, from, to, &link);
+        close_link(lister, from, to);
+        close_server(lister, to);
+        if (lister->explore->options.seed != 0 || link.cut || link.stall) {
+            close_server(lister, from);
         }
     }
 }
 
 static void begin_step(struct lister *lister, uint32_t process)
 {
-    if (lister->stepping == process) {
-        return;
-    }
-    lister->stepping = process;
-    close_kind(lister, process, EXPLORE_PAUSE);
-    if (lister->receiving != process) {
-        close_links(lister, process);
+    if (lister->stepping != process) {
+        lister->stepping = process;
+        close_kind(lister, process, EXPLORE_PAUSE);
     }
 }
 
@@ -153,12 +164,10 @@ static void close_before(struct lister *lister, const struct sim_event *event)
     lister->hidden = hidden;
     lister->activity = run_activity(lister->run);
     close_suspended(lister);
+    close_used(lister);
     close_server(lister, event->process);
     if (in_step) {
         begin_step(lister, event->process);
-    }
-    if (event->at == SIM_AT_RECEIVE && lister->explore->options.seed != 0) {
-        close_server(lister, event->peer); /* its crash may discard the data in flight */
     }
 }
 
@@ -357,7 +366,7 @@ static void see(struct lister *lister, const struct sim_event *event)
     if (event->now_us != lister->instant_us) {
         begin_instant(lister, event->now_us);
     }
-    if (is_among(event->at, ARRIVALS)) {
+    if (event->at == SIM_AT_RECEIVE && event->port == 0) {
         close_link(lister, event->process, event->peer);
     }
     if (is_among(event->at, POINTS)) {
@@ -441,21 +450,24 @@ static void watch(struct lister *lister)
     struct explore_points *points = lister->points;
     uint64_t end_us = lister->until_us + lister->explore->longest_us + EXPLORE_SETTLE_US;
     size_t open_bytes;
+    size_t bytes;
 
     lister->sim = run_face(lister->run)->sim;
     lister->processes = run_process_count(lister->run);
     open_bytes = (size_t)lister->servers * (EXPLORE_KINDS + lister->processes) * sizeof(uint32_t);
-    lister->open = mem_get_zero(mem, open_bytes + 1);
+    bytes = open_bytes + (size_t)lister->processes * lister->processes * sizeof(uint32_t);
+    lister->open = mem_get_zero(mem, bytes);
     if (lister->open == NULL) {
         return;
     }
+    lister->uses = lister->open + open_bytes / sizeof(uint32_t);
     points->failed = false;
-    sim_add_tap(lister->sim, POINTS | ARRIVALS | LIFE | 1u << SIM_AT_STEPPED, tap, lister);
+    sim_add_tap(lister->sim, POINTS | LIFE | 1u << SIM_AT_STEPPED, tap, lister);
     while (!points->failed && sim_next(lister->sim, end_us)) {
         mark(lister);
     }
     end_instant(lister);
-    mem_put(mem, lister->open, open_bytes + 1);
+    mem_put(mem, lister->open, bytes);
     mem_put(mem, lister->instant, lister->instant_room * sizeof(*lister->instant));
 }
 

@@ -1,6 +1,7 @@
 /* arrive.c - the receiving side of one direction of a connection (flow.c): arrival, delays, and
  * delivery to the process. */
 #include "base/ensure.h"
+#include "sim/link_uses.h"
 #include "sim/world/world.h"
 
 #define ARRIVE_RETRY_US 1000000u /* between attempts to reach an unresponsive host */
@@ -196,11 +197,17 @@ static void arrive_mark(struct sim *sim, struct sim_conn *conn, uint32_t side,
     UNREACHABLE();
 }
 
+uint32_t sim_link_uses(struct sim *sim, uint32_t from, uint32_t to)
+{
+    return sim_pair_at(sim, from, to)->uses;
+}
+
 void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
 {
     struct sim_flow *flow = &conn->flows[side];
     const struct sim_end *end = &conn->ends[1 - side];
     struct sim_process *p = sim->processes[end->process];
+    struct sim_pair *pair = sim_pair_at(sim, conn->ends[side].process, end->process);
     enum segment_mark mark;
 
     flow->token = 0;
@@ -211,8 +218,8 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
         sim_flow_arm(sim, conn, side);
         return;
     }
-    if ((flow->stalled || sim_pair_at(sim, conn->ends[side].process, end->process)->link.cut) &&
-        arrive_blocked(sim, conn, side)) {
+    pair->uses++;
+    if ((flow->stalled || pair->link.cut) && arrive_blocked(sim, conn, side)) {
         return;
     }
     mark = sim_flow_segment(flow, 0)->mark;

@@ -274,6 +274,7 @@ static void stream_connect(struct sim *sim, struct sim_conn *conn, struct sim_pr
 {
     struct sim_route route = sim_look_up(sim, p, target);
 
+    sim_pair_at(sim, p->index, target)->uses++;
     conn->dial_us = route.from_us;
     if (!route.found) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us);

@@ -330,6 +330,7 @@ struct sim_pair {
     uint64_t settled_us;  /* see sim_settled_us; for connections that one end has shut */
     uint64_t broken_us;   /* sim_broken_us */
     uint32_t rerouted;    /* 1 + the process that dials reach instead; 0: none */
+    uint32_t uses;        /* see sim_link_uses */
 };
 struct sim_tap_entry {
     uint32_t mask;
