@@ -190,7 +190,8 @@ enum recipe_once recipe_once_heard(struct recipe *recipe, const struct client_an
         recipe->witness->version++;
         return once_known(recipe, RECIPE_ONCE_DONE);
     }
-    if (*index > 0 || !answer->has_reply) {
+    /* A refusal of the whole request, such as AUTHFAILED, says nothing about a lost attempt. */
+    if (*index > 0 || (!answer->has_reply && !recipe->lost)) {
         *index -= answer->has_reply ? 1 : 0;
         return once_known(recipe, RECIPE_ONCE_REFUSED);
     }
@@ -198,7 +199,8 @@ enum recipe_once recipe_once_heard(struct recipe *recipe, const struct client_an
         recipe->witness->version++;
         return once_known(recipe, RECIPE_ONCE_DONE);
     }
-    /* The witness was deleted with its session, or changed by another client. */
+    /* The witness was deleted with its session, was changed by another client, or has an unknown
+     * version. */
     recipe->witness->dead = true;
     return recipe->lost ? RECIPE_ONCE_UNKNOWN : RECIPE_ONCE_AGAIN;
 }
