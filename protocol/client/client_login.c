@@ -173,8 +173,8 @@ static void login_succeeded(struct client *client, struct fx *fx)
     bool again = client->login.replaced.record != NULL && client_login_is_wanted(client);
 
     client_login_stop(client);
-    if (again) {
-        client_login_begin(client, fx);
+    if (again) { /* a server accepts one login on a connection */
+        client_lost(client, fx, true);
         return;
     }
     client_login_answer(client, fx, ZK_OK);

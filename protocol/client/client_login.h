@@ -30,7 +30,7 @@ struct client_login {
 void client_login_word(struct bytes *config, const struct client_login *login);
 
 /* Write the ask CLIENT_OP_LOGIN, which replaces the credentials. The client logs in on its present
- * connection, or else on the next one, and answers when that login has ended. Apache's servers
+ * connection, or else on the next one, and answers when that login has ended. Servers
  * refuse a second login on one connection. With the mechanism SASL_NONE, later connections do not
  * log in, and the answer comes at once. */
 void client_ask_login(struct bytes *bytes, const struct client_login *login);
