@@ -1,10 +1,12 @@
 """Tests the options, data directories and fault report of `terrarium test-server`. usage: test_server_setup.py [PROGRAM]"""
 import glob
+import hashlib
 import os
+import re
 import subprocess
 
 from help_live import run
-from help_test_server import Session, TestServer, create, expect, read, run_checks
+from help_test_server import Session, TestServer, create, expect, read, run_checks, string
 
 
 def refused(program, name, *options):
@@ -77,6 +79,37 @@ def check_settings(program, _):
         expect("the warnings", [warning.split()[1].strip('":') for warning in zk.faults()["warnings"]], ["unheard", "zookeeper.connect"])
 
 
+def log_in(port, user, password):
+    """Logs in with DIGEST-MD5 (RFC 2831) on a new session. Returns the error code."""
+    def md5(*parts):
+        return hashlib.md5(b":".join(part if isinstance(part, bytes) else part.encode() for part in parts))
+
+    client = Session(port)
+    client.send(102, string(""))
+    nonce = re.search(r'nonce="([^"]+)"', client.reply()[2][4:].decode()).group(1)
+    secret = md5(md5(user, "zk-sasl-md5", password).digest(), nonce, "c").hexdigest()
+    proof = md5(secret, nonce, "00000001:c:auth", md5("AUTHENTICATE:zookeeper/zk-sasl-md5").hexdigest()).hexdigest()
+    return client.call(102, string('username="%s",realm="zk-sasl-md5",nonce="%s",cnonce="c",nc=00000001,qop=auth,charset=utf-8,'
+                                   'digest-uri="zookeeper/zk-sasl-md5",response=%s' % (user, nonce, proof)))
+
+
+def check_sasl(program, directory):
+    jaas, recording = directory + "/jaas.conf", directory + "/sasl.scn"
+    with open(jaas, "w", encoding="utf-8-sig", newline="\r\n") as file:
+        file.write('// \u00e9\nServer {\n\tDigestLoginModule required\n user_bob="a \\"b\\" #$n";\n};\n')
+    for options in (("--user", "alice:x", "--user", 'bob:a "b" #$n'), ("--jaas", jaas),
+                    ("--property", "java.security.auth.login.config=" + jaas)):
+        with TestServer(program, "--strict", "--save", recording, *options) as zk:
+            expect("the logins", [log_in(zk.ports[0], "bob", password) for password in ('a "b" #$n', "x")], [0, -115])
+        expect("the replay", subprocess.run([program, "sim", "run", "--quiet", recording], capture_output=True, check=False).returncode, 0)
+    refused(program, "NAME:PASSWORD", "--user", "alice")
+    refused(program, "none.conf", "--jaas", directory + "/none.conf")
+    refused(program, "same name", "--jaas", jaas, "--user", "alice:x")
+    with open(jaas, "w", encoding="utf-8") as file:
+        file.write('Server { Krb5LoginModule required useKeyTab=true keyTab="/k" principal="zookeeper/h"; };')
+    refused(program, "no Kerberos", "--jaas", jaas)
+
+
 def check_scenario(program, directory):
     path = directory + "/own.scn"
     with open(path, "w", encoding="utf-8") as file:
@@ -133,8 +166,8 @@ def check_data_is_never_lost(program, directory):
 
 
 def main(program, directory):
-    run_checks((check_report, check_commands, check_settings, check_scenario, check_data, check_data_is_never_lost),
-               program, directory)
+    run_checks((check_report, check_commands, check_settings, check_sasl, check_scenario, check_data,
+                check_data_is_never_lost), program, directory)
 
 
 if __name__ == "__main__":
