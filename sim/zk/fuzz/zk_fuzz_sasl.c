@@ -54,7 +54,7 @@ static struct draws enter_stream(struct fuzz *fuzz, uint64_t stream)
 bool fuzz_chooses_sasl(struct fuzz *fuzz)
 {
     fuzz_stream(fuzz, SASL_STREAM);
-    return fuzz->ask->profile == ZK_FUZZ_SASL;
+    return fuzz_one_in(fuzz, 7) || fuzz->ask->profile == ZK_FUZZ_SASL;
 }
 
 void fuzz_put_sasl_settings(struct fuzz *fuzz)
@@ -125,27 +125,36 @@ static void put_login(struct fuzz *fuzz, uint64_t client, const char *user)
     fuzz_put(fuzz, "\"\n");
 }
 
-/* A client changes its credentials. After a move, its session must have lost the old identity. Only
- * the visitor can lose its session, so that the other clients keep the world busy. */
+static void put_move(struct fuzz *fuzz, uint64_t client)
+{
+    fuzz_print(fuzz, "c# move s#\n", client, fuzz_between(fuzz, 1, fuzz->voters));
+}
+
+/* A client changes its credentials. After a move, its session must have lost the old identity. */
 static void put_change(struct fuzz *fuzz, uint64_t client)
 {
+    bool may_lack = client == VISITOR || !fuzz->needs_login;
     uint64_t what = fuzz_below(fuzz, 4);
 
     fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));
-    if (what < 2 && client == VISITOR) {
-        put_login(fuzz, client, PICK(fuzz, impostors));
-        fuzz_fill(fuzz, "at +[100..3000]ms ");
-        put_login(fuzz, client, PICK(fuzz, users));
-        fuzz_print(fuzz, "at +0s    c# reopen\n", client);
-    } else if (what == 2 && (client == VISITOR || !fuzz->needs_login)) {
-        fuzz_print(fuzz, "c# logout\n", client);
-    } else {
-        put_login(fuzz, client, PICK(fuzz, users));
-    }
-    if (fuzz_one_in(fuzz, 2)) {
+    if (what == 0 && may_lack) { /* a connection without a login, or with a late one */
+        fuzz_print(fuzz, "c# logout\nat +0s    ", client);
+        put_move(fuzz, client);
+        if (fuzz_one_in(fuzz, 2)) {
+            return;
+        }
         fuzz_fill(fuzz, "at +[100..2000000]us ");
-        fuzz_print(fuzz, "c# move s#\n", client, fuzz_between(fuzz, 1, fuzz->voters));
+    } else if (what != 1) { /* otherwise it may be the second login of its connection */
+        put_move(fuzz, client);
+        fuzz_put(fuzz, "at +0s    ");
+        if (client == VISITOR) {
+            put_login(fuzz, client, PICK(fuzz, impostors));
+            fuzz_fill(fuzz, "at +[100..3000]ms ");
+        }
     }
+    put_login(fuzz, client, PICK(fuzz, users));
+    fuzz_fill(fuzz, "at +[100..2000]ms "); /* a failed login has ended the session */
+    fuzz_print(fuzz, "c# reopen\n", client);
 }
 
 void fuzz_write_sasl(struct fuzz *fuzz)
