@@ -83,6 +83,9 @@ static void shell_explain(const struct shell *shell)
                 "terrarium: the request has %" PRIu64
                 " bytes, but servers accept at most %u unless jute.maxbuffer is raised\n",
                 (uint64_t)shell->ask.len, REQUEST_BYTES_MAX);
+    } else if (shell->last_code == ZK_SESSIONCLOSEDREQUIRESASLAUTH) {
+        fprintf(stderr, "terrarium: the server requires a login: use -user with -password-file, "
+                        "-kerberos, -keytab, or -Djava.security.auth.login.config=FILE\n");
     } else if (why[0] != '\0') {
         fprintf(stderr, "terrarium: %s\n", why);
     }

@@ -19,7 +19,8 @@ struct shell_keys {
 /* Prints an error on failure. */
 bool shell_keys_add_property(struct shell_keys *keys, const char *property);
 bool shell_keys_add_file(struct shell_keys *keys, const char *path);
-/* Create the TLS context; *context is NULL unless zookeeper.client.secure=true. Append the result of shell_login_read to `login`, unless that is NULL. Prints an error on failure. */
+/* Create the TLS context; *context is NULL unless zookeeper.client.secure=true. Append the result
+ * of shell_login_read to `login`, unless that is NULL. Prints an error on failure. */
 bool shell_keys_open(const struct shell_keys *keys, struct tls_context **context,
                      struct bytes *login);
 

@@ -1,6 +1,8 @@
 #include "cli/shell/shell_login.h"
 
 #include "cli/cli.h"
+#include "cli/server/check.h"
+#include "cli/server/server_sasl.h"
 #include "live/kerberos/kerberos.h"
 #include "protocol/client/client_login.h"
 
@@ -8,11 +10,11 @@
 #include <strings.h>
 
 #define LOGIN_PATH_BYTES 4096u
-#define LOGIN_JAAS_KEY   "java.security.auth.login.config"
 
 /* What a login's spans point into. */
 struct login_sources {
-    struct cli_text file;
+    struct cli_text file; /* the password */
+    struct bytes jaas_text;
     struct jaas *jaas;
     char server[2 * SASL_NAME_MAX];
 };
@@ -29,18 +31,6 @@ static bool login_flag(const struct config *properties, const char *key)
 
     return value.len == 0 ||
            (value.len == 4 && strncasecmp((const char *)value.at, "true", 4) == 0);
-}
-
-static bool login_path(const char *key, struct span value, char room[LOGIN_PATH_BYTES])
-{
-    struct text path;
-
-    text_init(&path, room, LOGIN_PATH_BYTES);
-    text_span(&path, value);
-    if (path.cut) {
-        cli_error(key, "the path is too long");
-    }
-    return !path.cut;
 }
 
 /* ---- options ---- */
@@ -128,30 +118,22 @@ static bool login_from_jaas(const struct config *properties, struct mem *mem,
     const struct jaas_wanted wanted = {.name = section.len > 0 ? section : span_text("Client"),
                                        .role = SASL_INITIATOR,
                                        .port = SASL_CLIENT_PORT};
-    char room[LOGIN_PATH_BYTES];
-    const char *path = room;
     struct jaas_error error;
-    char why[sizeof error.why + 32];
+    char why[SERVER_JAAS_WHY];
+    struct text text;
     enum err err;
 
     if (properties->jaas_file.len == 0) {
         if (section.len > 0) {
-            cli_error("zookeeper.sasl.clientconfig", "needs a JAAS file: set " LOGIN_JAAS_KEY);
+            cli_error("zookeeper.sasl.clientconfig", "needs a JAAS file: set " CONFIG_JAAS_FILE_KEY);
         }
         return section.len == 0;
     }
-    if (!login_path(LOGIN_JAAS_KEY, properties->jaas_file, room)) {
+    if (!server_sasl_read_jaas(properties->jaas_file, &sources->jaas_text, why)) {
+        cli_error(CONFIG_JAAS_FILE_KEY, why);
         return false;
     }
-    path += path[0] == '=' ? 1 : 0; /* in Java: ignore the default JAAS files */
-    path += strncmp(path, "file:", 5) == 0 ? 5 : 0;
-    if (!cli_read(path, &sources->file)) {
-        cli_error(LOGIN_JAAS_KEY,
-                  "correct it, or set zookeeper.sasl.client=false to connect without a login");
-        return false;
-    }
-    err = jaas_parse(mem, span_make(sources->file.at, sources->file.len), &lookup, &sources->jaas,
-                     &error);
+    err = jaas_parse(mem, bytes_span(&sources->jaas_text), &lookup, &sources->jaas, &error);
     if (err == ERR_OK) {
         err = jaas_credentials(sources->jaas, &wanted, credentials, &error);
     }
@@ -159,8 +141,12 @@ static bool login_from_jaas(const struct config *properties, struct mem *mem,
     if (err == ERR_OK || (err == ERR_MISSING && section.len == 0)) {
         return true;
     }
-    snprintf(why, sizeof why, "line %u: %s", error.line, error.why);
-    cli_error(path, error.line > 0 ? why : error.why);
+    text_init(&text, why, sizeof why);
+    text_span(&text, properties->jaas_file);
+    if (error.line > 0) {
+        text_format(&text, ", line %u", error.line);
+    }
+    cli_error(why, error.why);
     return false;
 }
 
@@ -193,9 +179,7 @@ static bool login_prepare_kerberos(const struct config *properties, struct login
     login->server = span_make(sources->server, server.len);
     login->canonicalize =
         principal.len == 0 && login_flag(properties, "zookeeper.sasl.client.canonicalize.hostname");
-    if (!login_path("java.security.krb5.conf", properties->krb5_file, path)) {
-        return false;
-    }
+    check_copy(path, sizeof path, properties->krb5_file);
     /* With both sources, either may work. */
     if ((path[0] != '\0' && !kerberos_use_config(path, why)) ||
         (own->use_keytab != own->use_ticket_cache && !kerberos_check(&identity, true, why))) {
@@ -227,6 +211,7 @@ bool shell_login_read(const struct shell_login_options *options, const struct co
     struct client_login login = {0};
     bool fine = true;
 
+    bytes_init(&sources.jaas_text, word->mem);
     if (options->user != NULL || options->password_file != NULL || options->keytab != NULL ||
         options->kerberos) {
         fine = login_from_options(options, &sources, &login.credentials);
@@ -241,6 +226,7 @@ bool shell_login_read(const struct shell_login_options *options, const struct co
         client_login_word(word, &login);
     }
     jaas_drop(sources.jaas);
+    bytes_drop(&sources.jaas_text);
     free(sources.file.at);
     return fine && !word->failed;
 }

@@ -1,8 +1,8 @@
 /* shell_link.h - the shell's connection to an ensemble: the client of protocol/client/client.h with
  * one socket and poll.
  *
- * Only Kerberos has threads of its own. Things only happen in shell_link_turn and in the calls that wait
- * with it. So events are printed between two lines of the shell, never within one. */
+ * Only Kerberos has threads of its own. Things only happen in shell_link_turn and in the calls that
+ * wait with it. So events are printed between two lines of the shell, never within one. */
 #ifndef HARNESS_LINK_SHELL_LINK_H
 #define HARNESS_LINK_SHELL_LINK_H
 
