@@ -696,14 +696,14 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
     if (peer == NULL || leader->phase == LEADER_RETIRED) {
         return 0;
     }
-    event->owner = peer->owner;
-    err = wire_packet_next(input,
-                           peer->phase >= ZAB_PEER_READY ? TXN_BYTES_MAX : PACKET_DATA_EARLY_MAX,
-                           &packet, &used);
     if (peer->phase == ZAB_PEER_NEW && wire_auth_peek(input) == ERR_OK) {
         zab_peer_drop(leader, fx, peer, REASON_PEER_USES_SASL);
         return 0;
     }
+    event->owner = peer->owner;
+    err = wire_packet_next(input,
+                           peer->phase >= ZAB_PEER_READY ? TXN_BYTES_MAX : PACKET_DATA_EARLY_MAX,
+                           &packet, &used);
     if (err == ERR_SHORT) {
         return 0;
     }
