@@ -1,6 +1,7 @@
 #!/bin/sh
 # Servers of every release work in one ensemble. Builds each earlier release from the git history, and checks the history of clients
-# while each server of a mixed ensemble is killed in turn. usage: releases.sh [COMMIT...]; exit code 77: a commit is not in this clone.
+# while each server of a mixed ensemble is killed in turn. It also switches quorum SASL on while it replaces that release.
+# usage: releases.sh [COMMIT...]; exit code 77: a commit is not in this clone.
 set -eu
 cd "$(dirname "$0")/../.."
 [ $# -gt 0 ] || set -- a0d15da 86608249
@@ -17,4 +18,5 @@ for commit in "$@"; do
         echo "$commit, $kinds:"
         TERRARIUM_RELEASE=$PWD/$source/build/terrarium /usr/bin/python3 tests/live/history.py "$kinds"
     done
+    TERRARIUM_RELEASE=$PWD/$source/build/terrarium /usr/bin/python3 tests/live/sasl_quorum.py build/terrarium switch-on
 done

@@ -57,9 +57,9 @@ def kerberos_jaas(kdc, server, initiator=None):
 class Servers(Ensemble):
     """Server N has the loopback address 127.0.0.N, so that each has a host of its own. Server 4 is an observer."""
 
-    def __init__(self, directory, count, lines, flags=(), tls=None):
+    def __init__(self, directory, count, lines, properties=(), tls=None):
         super().__init__(directory, PROGRAM, count, TIMING + lines)
-        self.flags = list(flags)
+        self.properties = properties
         self.tls = tls
         for server in self.servers:
             with open(self.config(server), encoding='ascii') as file:
@@ -69,11 +69,11 @@ class Servers(Ensemble):
     def run(self, kind, server, jaas):
         """Start a server with an empty log."""
         write(self.directory(server) + '/server.out', '')
-        flags = [*self.flags, f'-Djava.security.auth.login.config={jaas}']
+        properties = [*self.properties, f'java.security.auth.login.config={jaas}']
         if kind == 'Apache':
-            command = [*JAVA, *flags, '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
+            command = [*JAVA, *('-D' + pair for pair in properties), '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
         else:
-            command = [PROGRAM, 'server', *flags]
+            command = [PROGRAM, 'server', *(word for pair in properties for word in ('--set', pair))]
         self.start(server, command=[*command, self.config(server)])
 
     def mode(self, server):
@@ -136,7 +136,7 @@ def refuse(servers, kind, jaas, cause):
     servers.kill(3)
 
 
-def mix(servers, jaas, intruders):
+def mix(servers, jaas, observer, intruders):
     """`jaas` has the JAAS file of each server. Apache's server 2 dials a smaller id and is dialed by a larger one."""
     servers.run('Terrarium', 1, jaas[1])
     servers.run('Apache', 2, jaas[2])
@@ -145,10 +145,10 @@ def mix(servers, jaas, intruders):
     servers.replicate('/apache-leads', 1, 2)
     assert not servers.answers_without_login(2)
 
-    servers.run('Apache', 4, jaas[4])
+    servers.run(observer, 4, jaas[4])
     servers.await_mode(4, 'observer')
     servers.await_log(1, 'opened the connection from .* to the observer master port')
-    servers.replicate('/apache-observes', 4, 2)
+    servers.replicate('/terrarium-is-master', 4, 2)
     servers.kill(4)
 
     for intruder in intruders:
@@ -168,7 +168,7 @@ def mix(servers, jaas, intruders):
     servers.run('Terrarium', 4, jaas[4])
     servers.await_mode(4, 'observer')
     servers.await_log(4, 'opened the connection to the observer master port of server 2')
-    servers.replicate('/terrarium-observes', 4, 2)
+    servers.replicate('/apache-is-master', 4, 2)
 
 
 def required():
@@ -192,7 +192,7 @@ def test_digest(work):
     unknown = write(work + '/unknown.jaas', f'QuorumServer {{ {DIGEST} user_peer="{PASSWORD}"; }};\n'
                                             f'QuorumLearner {{ {DIGEST} username="other" password="{PASSWORD}"; }};\n')
     with Servers(work, 4, required() + lines, tls=tls) as servers:
-        mix(servers, dict.fromkeys(servers.servers, right),
+        mix(servers, dict.fromkeys(servers.servers, right), 'Apache',
             [('Apache', wrong, 'the password is wrong'), ('Terrarium', unknown, 'the user is unknown')])
 
 
@@ -201,9 +201,10 @@ def test_gssapi(work):
         os.environ.update(kdc.environment)
         files = {server: kerberos_jaas(kdc, server) for server in (1, 2, 3, 4)}
         foreign, hostless = kerberos_jaas(kdc, 3, 'zk/elsewhere.test'), kerberos_jaas(kdc, 3, 'alice')
-        with Servers(work, 4, required() + PRINCIPAL, [f'-Djava.security.krb5.conf={kdc.config}']) as servers:
-            mix(servers, files, [('Terrarium', foreign, 'zk/elsewhere.test@.*login-foreign-host'),
-                                 ('Terrarium', hostless, 'alice@.*login-foreign-host')])
+        with Servers(work, 4, required() + PRINCIPAL, [f'java.security.krb5.conf={kdc.config}']) as servers:
+            # Apache's observers cannot expand _HOST for an observer master: QuorumPeer.updateObserverMasterList omits its name.
+            mix(servers, files, 'Terrarium', [('Terrarium', foreign, 'zk/elsewhere.test@.*login-foreign-host'),
+                                              ('Terrarium', hostless, 'alice@.*login-foreign-host')])
 
 
 def test_reconfig(work):
