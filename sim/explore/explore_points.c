@@ -264,7 +264,13 @@ static void add_server(struct lister *lister, const struct explore_event *event,
     fault.kind = EXPLORE_PAUSE;
     if (!up || guest_set_has(&lister->paused, server)) {
         add_inapplicable(lister, EXPLORE_PAUSE);
-    } else if (!own_input) { /* an input that is being delivered cannot be held back any more */
+    } else if (own_input) { /* it is too late to hold this input back, so the pause follows it */
+        struct explore_fault later = fault;
+        uint32_t alone = GROUP_NONE;
+
+        later.after = true;
+        add_point(lister, later, &alone);
+    } else {
         add_point(lister, fault, &groups[EXPLORE_PAUSE]);
     }
     fault.kind = EXPLORE_CUT;

@@ -201,13 +201,31 @@ static bool changes_members(const struct scenario *scenario)
     return false;
 }
 
+/* A session may have expired, so only the write of a new session must succeed. */
+static void put_new_session(struct span client, struct bytes *out)
+{
+    static const char *const steps[][2] = {
+        {" close as Closed\n", "Closed is over\n"},
+        {" reopen as Reopened\n", "Reopened is over\n"},
+        {" create /recovered -s as Written\n", "Written is acknowledged\n"},
+    };
+
+    for (uint32_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        draws_put(out, "at +0s    ");
+        bytes_raw(out, client.at, client.len);
+        draws_put(out, steps[i][0]);
+        draws_put(out, "within 60s expect ");
+        draws_put(out, steps[i][1]);
+    }
+}
+
 /* If the membership changes, a client may know only servers that have left, so none writes. */
 void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out)
 {
-    bool has_clients = false;
+    uint32_t client = 0;
 
-    for (uint32_t i = 0; i < scenario->line_count; i++) {
-        has_clients = has_clients || scenario->lines[i].kind == SCN_CLIENT;
+    while (client < scenario->line_count && scenario->lines[client].kind != SCN_CLIENT) {
+        client++;
     }
     draws_put(out, "within 90s expect leader ready\n");
     if (changes_members(scenario)) {
@@ -215,9 +233,10 @@ void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out)
         return;
     }
     draws_put(out, "within 90s expect converged all\n");
-    if (has_clients) {
-        draws_put(out, "at +0s    clients create /recovered -s as Recovered\n"
-                       "within 60s expect Recovered is over\n"
-                       "within 30s expect converged all\n");
+    if (client < scenario->line_count) {
+        draws_put(out, "at +0s    clients create /recovered -s as Answered\n"
+                       "within 60s expect Answered is over\n");
+        put_new_session(scenario->names[scenario->lines[client].name].text, out);
+        draws_put(out, "within 30s expect converged all\n");
     }
 }
