@@ -6,5 +6,5 @@
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 
 mapfile -t settings < <(zk_properties 'zookeeper\.(client\.|ssl\.|sasl\.client|server\.(principal|realm))' "$CLIENT_JVMFLAGS $JVMFLAGS"
-    zk_sasl_properties "$CLIENT_JVMFLAGS $JVMFLAGS")
+    zk_sasl_properties "$JAVA_TOOL_OPTIONS $CLIENT_JVMFLAGS $JVMFLAGS")
 exec "$TERRARIUM" cli "${settings[@]/#/-D}" -verbose "$@"

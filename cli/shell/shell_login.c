@@ -125,7 +125,8 @@ static bool login_from_jaas(const struct config *properties, struct mem *mem,
 
     if (properties->jaas_file.len == 0) {
         if (section.len > 0) {
-            cli_error("zookeeper.sasl.clientconfig", "needs a JAAS file: set " CONFIG_JAAS_FILE_KEY);
+            cli_error("zookeeper.sasl.clientconfig",
+                      "needs a JAAS file: set " CONFIG_JAAS_FILE_KEY);
         }
         return section.len == 0;
     }

@@ -217,6 +217,8 @@ def case_tokens(lab):
     refused(lab.serve(), Login(), "too short", choice=b"\1")
     refused(lab.serve(), Login(mech_oid=kerberos.GSS_MECH_OID_SPNEGO), "not a valid Kerberos ticket")
     refused(lab.serve(), Login("zkquorum@localhost"), "no key for the peer's ticket.*check the host name")
+    anyone = lab.serve(jaas=f'Server {{ {MODULE} required useKeyTab=true keyTab="{lab.keytab}" principal="*"; }};')
+    expect("any key of the keytab", Login("zkquorum@localhost").finish(anyone.port(1)), [ALICE])
     servers = lab.serve()
     with Connection(servers.port(1)) as connection:  # it has a recorded token, but not the key
         code, offer = connection.sasl(Login().first)
