@@ -130,6 +130,7 @@ add_test(NAME released COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/
 add_test(NAME layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/layers.sh ${CMAKE_SOURCE_DIR})
 add_test(NAME steps COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/steps.sh ${CMAKE_SOURCE_DIR})
 add_test(NAME check COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/check.sh $<TARGET_FILE:terrarium>)
+add_test(NAME sasl_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/sasl.py $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME fleet COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/fleet.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/run.sh $<TARGET_FILE:terrarium_pulse> ${CMAKE_SOURCE_DIR})
 add_test(NAME guests_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/guests.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})

@@ -1,5 +1,6 @@
 #include "tests/protocol/help_pipe.h"
 
+#include "base/codec/kerberos_message.h"
 #include "protocol/connections/reply.h"
 #include "protocol/wire/wire_quorum.h"
 
@@ -221,7 +222,13 @@ static void pipe_effect(struct pipe *pipe, const struct effect *effect)
 {
     struct pipe_conn *conn = NULL;
     struct pipe_trace *trace;
+    struct kerberos_request request;
 
+    if (effect->kind == FX_POST) {
+        ck_assert(kerberos_request_read(effect->bytes, &request));
+        pipe->kerberos_tag = request.tag;
+        return;
+    }
     if (effect->kind != FX_TRACE) {
         ck_assert_uint_ge(effect->id, CONN_ACCEPTED);
         ck_assert_uint_lt(effect->id, CONN_ACCEPTED + PIPE_CONNS);
@@ -441,6 +448,18 @@ void pipe_hang_up(struct pipe *pipe, uint32_t number)
     pipe_end_step(pipe, &in);
 }
 
+void pipe_post(struct pipe *pipe, uint32_t from, struct span datagram)
+{
+    struct input in = pipe_input(pipe, IN_POST);
+
+    in.post.from = from;
+    in.post.span = datagram;
+    fx_clear(&pipe->fx);
+    connections_on_login_step(pipe->connections, &in, &pipe->fx);
+    pipe_end_step(pipe, &in);
+    pipe_run(pipe);
+}
+
 void pipe_drain(struct pipe *pipe, uint32_t number)
 {
     struct input in = pipe_input(pipe, IN_DRAINED);
@@ -618,6 +637,8 @@ int32_t pipe_expect(struct pipe *pipe, uint32_t conn, int32_t xid, struct wire_r
     ck_assert_int_eq(last_header.xid, xid);
     if (last_header.err == ZK_OK && reply != NULL) {
         ck_assert_int_eq(wire_reply_decode(op, rest, reply), ERR_OK);
+    } else if (last_header.err != ZK_OK && op == OP_SASL) { /* Apache adds a null token */
+        ck_assert(span_is(rest, "\xff\xff\xff\xff"));
     } else if (last_header.err != ZK_OK) {
         ck_assert_uint_eq(rest.len, 0);
     }

@@ -68,6 +68,7 @@ struct pipe {
     struct pipe_request requests[PIPE_REQUESTS]; /* learner */
     uint32_t request_count;
     uint64_t digest_failures; /* number of wrongly predicted digests */
+    uint64_t kerberos_tag;    /* of the last request for a Kerberos step */
 };
 
 struct pipe_options {
@@ -104,6 +105,8 @@ void pipe_open_from(struct pipe *pipe, uint32_t conn, const char *peer);
 void pipe_feed(struct pipe *pipe, uint32_t conn, struct span bytes);
 /* The client disconnects. */
 void pipe_hang_up(struct pipe *pipe, uint32_t conn);
+/* A datagram arrives. */
+void pipe_post(struct pipe *pipe, uint32_t from, struct span datagram);
 void pipe_drain(struct pipe *pipe, uint32_t conn);
 /* Apply up to `count` held transactions. */
 void pipe_commit(struct pipe *pipe, uint32_t count);

@@ -242,6 +242,20 @@ START_TEST(test_check_wants_one_matching_item)
 }
 END_TEST
 
+/* A follower has logged the client in, and the leader has no SASL settings. */
+START_TEST(test_a_sasl_id_needs_no_provider)
+{
+    struct acl_id id = {.scheme = span_text("sasl"), .id = span_text("kafka")};
+    struct acl_who who = {.ids = &id, .id_count = 1};
+    struct acl_list fixed;
+
+    ck_assert_int_eq(acl_fixup(list_of("31 auth x;1 sasl other"), &who, &raw, &fixed), ZK_OK);
+    ck_assert(acl_check(fixed, PERM_WRITE, &who));
+    id.scheme = span_text("digest");
+    ck_assert_int_eq(acl_fixup(list_of("1 sasl other"), &who, &raw, &fixed), ZK_INVALIDACL);
+}
+END_TEST
+
 START_TEST(test_policy_changes_what_passes)
 {
     struct acl_policy policy = {.sasl = true,
@@ -328,6 +342,7 @@ Suite *suite_acl(void)
     tcase_add_test(tcase, test_fixup_of_a_long_list_is_fast_and_finds_every_duplicate);
     tcase_add_test(tcase, test_fixup_bounds_what_auth_multiplies);
     tcase_add_test(tcase, test_check_wants_one_matching_item);
+    tcase_add_test(tcase, test_a_sasl_id_needs_no_provider);
     tcase_add_test(tcase, test_policy_changes_what_passes);
     tcase_add_test(tcase, test_masking_hides_the_hash_of_digest_ids);
     tcase_add_test(tcase, test_the_table_holds_each_list_once_and_never_reuses_an_index);
