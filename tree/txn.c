@@ -170,7 +170,16 @@ static void txn_read_sub(struct reader *in, struct txn *sub)
         return;
     }
     reader_init(&record, bytes, in->max_len);
-    txn_read_simple(&record, sub);
+    if (sub->header.type == OP_ERROR && bytes.len > sizeof(int32_t)) {
+        /* When Apache applies a failed multi, it changes the type of each successful part to
+         * error, but keeps the part's record (DataTree.processTxn). From 3.9.2 on, a leader encodes
+         * a DIFF from these changed objects. Each such record begins with a path. */
+        (void)txn_read_path(&record);
+        (void)reader_raw(&record, reader_left(&record));
+        sub->error = ZK_OK;
+    } else {
+        txn_read_simple(&record, sub);
+    }
     if (reader_finish(&record) != ERR_OK) {
         reader_fail(in, record.err == ERR_OK ? ERR_FORMAT : record.err);
     }

@@ -322,6 +322,50 @@ START_TEST(test_sessions_are_walked_by_id_unsigned)
 }
 END_TEST
 
+/* Encode a failed multi whose first part has the type error, but `record` as its record. */
+static void encode_relabelled_multi(struct bytes *out, struct span record)
+{
+    struct txn txn = help_header(OP_MULTI, 5, 1);
+    struct txn sub = help_header(OP_ERROR, 0, 0);
+    struct bytes raw;
+
+    bytes_init(&raw, &heap.mem);
+    bytes_i32(&raw, OP_ERROR);
+    bytes_buffer(&raw, record);
+    sub.error = ZK_NONODE;
+    txn_multi_add(&raw, &sub);
+    txn.multi = (struct txn_multi){.raw = bytes_span(&raw), .count = 2};
+    bytes_init(out, &heap.mem);
+    txn_encode(out, &txn);
+    bytes_drop(&raw);
+}
+
+/* An Apache leader from 3.9.2 on sends a failed multi in this form in a DIFF. */
+START_TEST(test_a_failed_multi_may_keep_the_records_of_its_parts)
+{
+    struct txn create = help_create("/a", "1", 0, -1);
+    struct bytes record;
+    struct bytes bytes;
+    struct txn txn;
+
+    bytes_init(&record, &heap.mem);
+    txn_encode_record(&record, &create);
+    encode_relabelled_multi(&bytes, bytes_span(&record));
+
+    ck_assert_int_eq(txn_decode(bytes_span(&bytes), &txn), ERR_OK);
+    ck_assert_int_eq(apply(txn), ZK_NONODE);
+    ck_assert_uint_eq(result.op_count, 2);
+    ck_assert_int_eq(result.ops[0].code, ZK_OK);
+    ck_assert_uint_eq(result.trigger_count, 0);
+    bytes_drop(&bytes);
+
+    encode_relabelled_multi(&bytes, span_make(bytes_span(&record).at, 5)); /* the path is cut off */
+    ck_assert_int_ne(txn_decode(bytes_span(&bytes), &txn), ERR_OK);
+    bytes_drop(&bytes);
+    bytes_drop(&record);
+}
+END_TEST
+
 /* DataTree.processTxn. */
 START_TEST(test_a_multi_applies_all_or_nothing)
 {
@@ -553,6 +597,7 @@ Suite *suite_tree(void)
     tcase_add_test(tcase, test_closing_a_session_deletes_named_and_other_ephemerals);
     tcase_add_test(tcase, test_sessions_are_walked_by_id_unsigned);
     tcase_add_test(tcase, test_a_multi_applies_all_or_nothing);
+    tcase_add_test(tcase, test_a_failed_multi_may_keep_the_records_of_its_parts);
     tcase_add_test(tcase, test_an_error_moves_the_zxid_only);
     tcase_add_test(tcase, test_children_come_by_age);
     tcase_add_test(tcase, test_the_configuration_node_is_no_transaction);
