@@ -130,6 +130,17 @@ static void put_move(struct fuzz *fuzz, uint64_t client)
     fuzz_print(fuzz, "c# move s#\n", client, fuzz_between(fuzz, 1, fuzz->voters));
 }
 
+/* The client connects to its own server again, which may not have seen the old connection end. */
+static void put_takeover(struct fuzz *fuzz, uint64_t client)
+{
+    uint64_t held_ms = fuzz_spread(fuzz, 20, 2000);
+
+    if (fuzz_has(fuzz, 1ull << KIND_HOLD)) {
+        fuzz_print(fuzz, "hold c# -> all for #ms\nat +0s    ", client, held_ms);
+    }
+    fuzz_print(fuzz, "c# move host #\n", client, client == VISITOR ? fuzz->clients + 1 : client);
+}
+
 /* A client changes its credentials. After a move, its session must have lost the old identity. */
 static void put_change(struct fuzz *fuzz, uint64_t client)
 {
@@ -139,7 +150,7 @@ static void put_change(struct fuzz *fuzz, uint64_t client)
     fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));
     if (what == 0 && may_lack) { /* a connection without a login, or with a late one */
         fuzz_print(fuzz, "c# logout\nat +0s    ", client);
-        put_move(fuzz, client);
+        (fuzz_one_in(fuzz, 2) ? put_takeover : put_move)(fuzz, client);
         if (fuzz_one_in(fuzz, 2)) {
             return;
         }
