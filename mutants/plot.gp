@@ -25,5 +25,6 @@ plot family("control") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc
      family("clock") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#1b7837" title "clock", \
      family("limits") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#8c6bb1" title "limits", \
      family("kept") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#c51b7d" title "kept", \
+     family("sasl") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#01665e" title "SASL", \
      family("byzantine") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#543005" title "byzantine", \
      any_missed ? missed : "/dev/null" using 5:1:ytic(2) with points pt 2 ps 1 lw 2 lc rgb "#000000" title (any_missed ? "not caught in so many" : "")
