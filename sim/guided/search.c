@@ -6,10 +6,12 @@
 #include <stdlib.h>
 
 #define WARM_UP        64u    /* random worlds before the first mutation */
-#define RANDOM_PERCENT 25u    /* of the later worlds */
+#define RANDOM_PERCENT 15u    /* of the later worlds */
 #define PARENTS        16u    /* chosen at once, since that reads all features */
 #define SEEN_COUNT     65536u /* hashes of recent worlds, to avoid running one twice */
-#define EDGE_WEIGHT    4u     /* of the first level of an edge; all other features have 1 */
+#define EDGE_WEIGHT    32u /* of the first level of an edge, and of a probe; other features have 1 */
+#define MUTATIONS_MAX  4u  /* of one world */
+#define RARITIES_MAX   2u  /* that are added to a random world */
 
 struct entry {
     struct genome genome;
@@ -103,7 +105,9 @@ void search_seed(struct search *search, uint64_t seed)
  * do not reach again, because they depend on timing. */
 static uint64_t weight_of(const struct feature *feature, const struct entry *entry)
 {
-    return ((uint64_t)feature->weight << 44) / feature->hits / entry->cost / (4 + entry->picks) + 1;
+    uint64_t rarity = ((uint64_t)feature->weight << 48) / feature->hits / (feature->hits + 3ull);
+
+    return rarity / entry->cost / (8ull + entry->picks) + 1;
 }
 
 static struct entry *entry_of(const struct feature *feature, uint32_t index, uint64_t salt)
@@ -139,12 +143,11 @@ static void choose_parents(struct search *search)
     search->parents_left = PARENTS;
 }
 
-/* Most random worlds get rare features, up to three. */
 static const char *next_random(struct search *search)
 {
     uint64_t seed = (search->next_seed++ - 1) % GENOME_SEED_MAX + 1;
     const struct genome genome = {.seed = seed, .base = seed};
-    uint64_t count = rand_below(&search->rand, 3);
+    uint64_t count = rand_below(&search->rand, RARITIES_MAX + 1);
 
     mutate_begin(&search->mutator, &genome);
     for (uint64_t i = 0; i < count; i++) {
@@ -155,7 +158,7 @@ static const char *next_random(struct search *search)
 
 static const char *next_mutated(struct search *search)
 {
-    uint64_t count = 1 + rand_below(&search->rand, 3);
+    uint64_t count = 1 + rand_below(&search->rand, MUTATIONS_MAX);
     enum mutation last = MUTATION_TIMING;
     bool changed = false;
 
@@ -199,7 +202,7 @@ static void feature_add(struct search *search, uint32_t mark)
     bool edge = place < search->places.edges;
     bool state = !edge && place - search->places.edges < search->places.states;
 
-    search->features[search->feature_count++].weight = first && !state ? (uint32_t)EDGE_WEIGHT : 1;
+    search->features[search->feature_count++].weight = first && !state ? EDGE_WEIGHT : 1;
     search->index[mark] = search->feature_count;
     if (first) {
         search->reached.edges += edge ? 1 : 0;

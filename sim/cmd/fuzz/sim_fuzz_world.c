@@ -197,7 +197,7 @@ static void take_names(const struct run *run, struct fuzz_conduct *conduct)
 /* The factors come from a linear fit to the CPU time of ZooKeeper's worlds. */
 static uint64_t cost_of(const struct sim_counts *counts)
 {
-    return 500 + counts->events + counts->message_bytes / 500;
+    return 300 + counts->events + counts->message_bytes / 1000;
 }
 
 static void take_report(const struct scenario *scenario, const struct run_report *report,
