@@ -143,6 +143,11 @@ add_test(NAME view_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/view.sh $<TARGET_
 add_test(NAME workload_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/workload.py $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME services COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/services/services.py $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME campaigns COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/campaigns.py $<TARGET_FILE:terrarium>)
+add_test(NAME guided_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/guided.py $<TARGET_FILE:terrarium>
+  $<IF:$<TARGET_EXISTS:terrarium_guided>,counted,plain>)
+if(TARGET terrarium_guided)
+  add_dependencies(checks terrarium_guided)
+endif()
 add_test(NAME twins_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/twins.py $<TARGET_FILE:terrarium>)
 add_test(NAME bft_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/bft.py $<TARGET_FILE:terrarium>)
 add_test(NAME sim_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/sim.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})

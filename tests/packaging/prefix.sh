@@ -34,6 +34,9 @@ done
 # --- web pages: those of the installed program and the installed tour ---
 tests/packaging/pages.sh "$prefix" || complain 'the web pages'
 
+# --- guided search finds its instrumented program ---
+"$prefix/bin/terrarium" sim fuzz --guided --strict --profile quiet --seeds 1..2 | grep -q '^reached [0-9]* edges' || complain 'guided search has no edges'
+
 # --- man pages: one a command and one a script, with every option, and no word from those who check them ---
 "$prefix/bin/terrarium" --help | sed -n 's/^  \([a-z][a-z -]*[a-z]\)  .*/\1/p' >"$work/commands"
 [ "$(wc -l <"$work/commands")" -ge 16 ] || complain "--help names $(wc -l <"$work/commands") commands"
