@@ -322,8 +322,8 @@ static bool gate_on_opened(struct gate_step *step)
 /* Returns true if the opening message is complete.
  *
  * A peer that does not log in may send nothing more, because it waits for this server's vote.
- * Apache then waits for its socket timeout. Here such a peer is admitted after a short grace period,
- * unless a login is required. */
+ * Apache then waits for its socket timeout. Here such a peer is admitted after a short grace
+ * period, unless a login is required. */
 static bool gate_on_greeting(struct gate_step *step, struct gate_entry *entry)
 {
     struct wire_hello hello;

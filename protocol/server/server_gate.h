@@ -23,7 +23,7 @@
 #define GATE_ACCEPTED_MAX 256u /* accepted connections that have not finished their login */
 #define GATE_ADDRESS_MAX  72u
 #define GATE_REPORTS_MAX  32u
-#define GATE_TAG          (UINT64_C(1) << 63) /* the logins of the client port have the other tags */
+#define GATE_TAG          (UINT64_C(1) << 63) /* the client port has the other tags */
 
 enum gate_phase {
     GATE_GREETING, /* the opening message of the election port is incomplete */

@@ -32,9 +32,8 @@ static void fact_set(struct zk_run *zk, const struct sim_event *event, enum fact
 /* NULL if the process is not a running server. */
 static const struct config *config_of(const struct zk_run *zk, uint32_t process)
 {
-    const struct server *server = zk_is_server(zk, process) && sim_is_up(zk->run->sim, process)
-                                      ? sim_self(zk->run->sim, process)
-                                      : NULL;
+    const struct server *server =
+        zk_is_server(zk, process) ? sim_self(zk->run->sim, process) : NULL;
 
     return server == NULL ? NULL : &server->config;
 }
