@@ -11,6 +11,7 @@
  * Each ask gets exactly one answer, whatever happens; its code is of enum zk_code:
  *   CONNECTIONLOSS   sent, and the connection broke: it may have happened (trace event UNKNOWN)
  *   SESSIONEXPIRED   never sent, the session is over (trace event FAIL)
+ *   AUTHFAILED       never sent, the server has refused the credentials (trace event FAIL)
  *   REQUESTTIMEOUT   never sent, too many wait already (trace event FAIL)
  *   BADARGUMENTS     not a request (trace event FAIL) */
 #ifndef PROTOCOL_CLIENT_CLIENT_ASK_H

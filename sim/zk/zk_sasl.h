@@ -8,9 +8,8 @@
 #include "sim/guest.h"
 #include "sim/zk/oracle/zk_access.h"
 
-#define ZK_SASL_FORM                                                                            \
-    "NAME:PASSWORD, where NAME has only letters, digits and the characters - _ . and PASSWORD " \
-    "is printable ASCII without a comma and without ${"
+/* Short, because the messages that contain it are cut after about 200 bytes. */
+#define ZK_SASL_FORM "NAME:PASSWORD (NAME: letters, digits, -_.; PASSWORD: ASCII, no comma or ${)"
 
 struct zk_sasl_user {
     struct span name, password;

@@ -165,6 +165,10 @@ expect 0 '"errors": 0, "lost_sessions": 0, "cpu_us": [0-9]*, "servers": 3, "serv
     bench mixed --servers 3 --sessions 6 --outstanding 2 --warm 0 --seconds 1 --json
 expect 0 ', open loop at 500/s,' bench write --servers 1 --sessions 2 --rate 500 --warm 0 --seconds 1
 expect 0 '^idle, 300 sessions, open loop at 31/s' bench idle --servers 1 --sessions 300 --warm 0 --seconds 1
+printf 'Server { DigestLoginModule required user_a="b"; };\nClient { DigestLoginModule required username="a" password="b"; };\n' >"$work/jaas"
+expect 0 '"errors": 0, "lost_sessions": 0,' bench write --servers 1 --sessions 2 --rate 100 --warm 0 --seconds 1 --json --jaas "$work/jaas"
+sed 's/password="b"/password="c"/' "$work/jaas" >"$work/jaas.wrong"
+expect 2 'the server refused the login' bench write --servers 1 --jaas "$work/jaas.wrong"
 expect 2 'list of ids of running processes' bench write --pids 1,x
 (TMPDIR=$work/none && export TMPDIR && expect 2 'none: No such file .*set TMPDIR' bench read --servers 1; exit $failed) || failed=1
 # An output that cannot be written is refused before the work, here before servers start.

@@ -1,6 +1,7 @@
 /* zk_fuzz_sasl.c - worlds whose servers have SASL users. Clients log in early, late, twice, with a
- * wrong password or never, and use znodes that only some users may access. In half of the ensembles, servers log in to each other too. All choices come from
- * random streams of their own, so the rest of a world does not depend on them. */
+ * wrong password or never, and use znodes that only some users may access. In half of the
+ * ensembles, servers log in to each other too. All choices come from random streams of their own,
+ * so the rest of a world does not depend on them. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -211,6 +212,9 @@ final class TestingProcess {
         } catch (IllegalStateException e) {
             if (e.getMessage().contains("ddress already in use")) {
                 throw new BindException(e.getMessage()); // tests written for Curator catch this and retry
+            }
+            if (settings.containsKey(JAAS) && e.getMessage().toLowerCase(Locale.ROOT).contains("jaas")) {
+                throw refusal(JAAS + ": " + e.getMessage());
             }
             throw e.getMessage().contains("--property") ? refusal(e.getMessage()) : e;
         }
