@@ -355,7 +355,7 @@ static enum err map_principal(const struct sasl_rules *rules, const struct sasl_
     }
     err = shorten(rules, &parts, mapping->default_realm, out);
     if (err != ERR_OK) {
-        *why = err == ERR_MISSING ? "DEFAULT covers only the default realm of krb5.conf"
+        *why = err == ERR_MISSING ? "DEFAULT, if listed, covers only the default realm"
                                   : "the rules need too many steps, or give too long a name";
         return err;
     }
