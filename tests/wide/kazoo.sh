@@ -12,7 +12,7 @@ mkdir -p "$place/bin"
 ln -sf "$PWD/tests/wide/java_ours.sh" "$place/bin/java"
 /usr/bin/python3 -m venv "$place/venv" || exit 1
 # The suite makes certificates by calls that later releases of pyOpenSSL do not have.
-if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout 'pyopenssl<24'; then
+if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout pure-sasl==0.6.2 'pyopenssl<24'; then
     echo "kazoo: pip cannot install kazoo $version and what its tests need: does it reach PyPI, or the index of its settings?"
     exit 1
 fi
@@ -41,7 +41,9 @@ suite() {
 }
 
 echo "kazoo $version, our servers:"
-suite ours "$place/bin:$PATH" "$(cd "$place" && echo venv/lib/python3*/site-packages/kazoo/tests)"
+# In test_invalid_sasl_auth, a race between kazoo's threads decides which exception reports the refused login.
+# tests/live/sasl_clients.py covers that case.
+suite ours "$place/bin:$PATH" -k 'not test_invalid_sasl_auth' "$(cd "$place" && echo venv/lib/python3*/site-packages/kazoo/tests)"
 [ -s "$place/ours.failed" ] || exit 0
 echo 'those that failed, again:'
 # shellcheck disable=SC2046 # names without blanks

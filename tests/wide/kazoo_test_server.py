@@ -2,12 +2,14 @@
 
 Used by kazoo_test_server.sh.
 """
+import tempfile
+
 import kazoo.testing.harness as harness
 import pytest
 from terrarium_zk import Ensemble
 
 NO_TLS = "terrarium test-server has no TLS"
-NO_SASL = "terrarium test-server has no SASL"
+RACY = "a race between kazoo's threads decides which exception reports the refused login"
 
 
 class Server:
@@ -36,10 +38,15 @@ class Server:
 class Cluster:
     """What the harness wants of its ZookeeperCluster."""
 
-    def __init__(self, size, configuration_entries=(), java_system_properties=(), **_):
+    def __init__(self, size, configuration_entries=(), java_system_properties=(), jaas_config=None, **_):
         entries = list(configuration_entries) + ["readonlymode.enabled=true"]
         entries += [entry.replace("-Dzookeeper.", "", 1) for entry in java_system_properties]
         self.options = [word for entry in entries for word in ("--set", entry)]
+        if jaas_config:
+            self.jaas = tempfile.NamedTemporaryFile("w", encoding="utf-8")
+            self.jaas.write(jaas_config)
+            self.jaas.flush()
+            self.options += ["--jaas", self.jaas.name]
         self.ensemble = None
         self.servers = [Server(self, number) for number in range(size)]
 
@@ -75,5 +82,5 @@ def pytest_collection_modifyitems(items):
     for item in items:
         if "SSL" in item.nodeid:
             item.add_marker(pytest.mark.skip(reason=NO_TLS))
-        elif "test_sasl" in item.nodeid:
-            item.add_marker(pytest.mark.skip(reason=NO_SASL))
+        elif "test_invalid_sasl_auth" in item.nodeid:
+            item.add_marker(pytest.mark.skip(reason=RACY))

@@ -13,7 +13,7 @@ place=$root/build/wide/kazoo-$version
 mkdir -p "$place"
 /usr/bin/python3 -m venv "$place/venv" || exit 1
 # The suite makes certificates by calls that later releases of pyOpenSSL do not have.
-if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout 'pyopenssl<24'; then
+if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout pure-sasl==0.6.2 'pyopenssl<24'; then
     echo "kazoo: pip cannot install kazoo $version and what its tests need: does it reach PyPI, or the index of its settings?"
     exit 1
 fi
