@@ -54,6 +54,7 @@ expect 2 'bench: tre: unknown; did you mean tree?' - bench base tre
 expect 2 'ensemble: upp: unknown; did you mean up?' - ensemble upp
 expect 2 'ensemble needs one of these commands: up' - ensemble
 expect 2 'test: --ful: unknown; did you mean --full?' - test --ful
+expect 2 'test --products: kafak: unknown; did you mean kafka?' - test --products hadoop kafak
 expect 2 'build: debug: unknown; expected one of: release shipped' - build debug
 expect 2 'mutants: clasic: unknown; did you mean classic?' - mutants --budget 60s clasic
 expect 2 'coverage: nowhere: no such folder' - coverage nowhere
