@@ -84,8 +84,9 @@ default = FILE:{self.directory}/admin.log
         """Run one command of kadmin, such as admin("modprinc", "-maxlife", "5s", "alice")."""
         return self.run("kadmin.local", *words)
 
-    def start(self):
-        self.process = subprocess.Popen(["krb5kdc", "-n"], env=self.environment, stdin=subprocess.DEVNULL,
+    def start(self, ahead_s=0):
+        """`ahead_s` is added to the KDC's clock."""
+        self.process = subprocess.Popen(["krb5kdc", "-n", "-T", str(ahead_s)], env=self.environment, stdin=subprocess.DEVNULL,
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         wait_until("the KDC to listen", lambda: listens(self.port))
 

@@ -248,6 +248,19 @@ def case_times(lab):
     expect_text("the shell", lab.cli(servers, "-kerberos", code=2), "default.ccache has expired: run kinit")
 
 
+def case_skewed_kdc(lab):
+    """By default, the library adapts to the clock of a KDC that has issued a ticket for a keytab."""
+    rigid = "-Djava.security.krb5.conf=" + lab.kdc.write_config("rigid.conf", lab.kdc.port, "kdc_timesync = 0")
+    keytab = ("-keytab", lab.alice)
+    strict = [("-kerberos",), (*keytab, rigid)]
+    servers = lab.serve()
+    for ahead_s, logins in ((3600, [*strict, keytab]), (-3600, strict), (-200000, [keytab])):
+        lab.kdc.stop()
+        lab.kdc.start(ahead_s)
+        for words in logins:
+            expect_text(f"{words}, {ahead_s} s", lab.cli(servers, *words, code=1), "clock skew between this host and the KDC .* NTP")
+
+
 def case_keytabs(lab):
     good = shutil.copy(lab.keytab, lab.directory + "/good.keytab")
 

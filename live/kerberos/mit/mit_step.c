@@ -265,7 +265,10 @@ static void mit_initiate(struct mit_call *call, const struct backend_ticket *tic
                                                        0, GSS_C_NO_CHANNEL_BINDINGS,
                                                        GSS_C_NO_BUFFER, NULL, &token, NULL, NULL);
         mit_move(call, &token, &call->result->token);
-        if (mit_expect(call, status)) {
+        if (GSS_ERROR(status.major) && (krb5_error_code)status.minor == KRB5KRB_AP_ERR_TKT_NYV) {
+            /* The library hides a clock that is behind the KDC's until the ticket is used. */
+            mit_fail_fetch(call, KRB5KRB_AP_ERR_TKT_NYV, ticket->credentials->server);
+        } else if (mit_expect(call, status)) {
             mit_suspend(call, context, MIT_AWAIT_OFFER);
         }
     }
