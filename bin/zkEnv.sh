@@ -97,9 +97,12 @@ zk_properties() { # PREFIXES FLAGS
 }
 
 # Prints the Java properties in FLAGS that SASL needs: the JAAS file, krb5.conf, and those that the JAAS file uses as ${NAME}.
-zk_sasl_properties() { # FLAGS
+# JAAS_FILE takes precedence over the file that FLAGS name.
+zk_sasl_properties() { # FLAGS [JAAS_FILE]
     local file names=
-    file=$(zk_properties 'java\.security\.auth\.login\.config' "$1" | tail -n 1 | sed -E 's/^[^=]*=+(file:)?//')
+    file=${2:-$(zk_properties 'java\.security\.auth\.login\.config' "$1" | tail -n 1 | cut -d= -f2-)}
+    file=${file#=}
+    file=${file#file:}
     if [ -f "$file" ] && [ -r "$file" ]; then
         names=$(grep -aoE '\$\{[A-Za-z0-9_.-]+\}' "$file" | sed -E 's/\./\\./g; s/^..(.*).$/|\1=/' | tr -d '\n')
     fi

@@ -39,9 +39,14 @@ fi
 [ -r "$ZOOCFG" ] || zk_fail "$(id -un) cannot read $ZOOCFG: run this script as the server's user"
 
 # As in Java, the last value of a property wins. The logging and JMX properties do not apply to Terrarium.
-mapfile -t settings < <(zk_properties 'zookeeper\.|jute\.|readonlymode\.|znode\.|fsync\.' "$SERVER_JVMFLAGS $JVMFLAGS" |
-    grep -vE '^zookeeper\.(log\.|root\.logger=|console\.|jmx\.)'
-    zk_sasl_properties "$JAVA_TOOL_OPTIONS $SERVER_JVMFLAGS $JVMFLAGS" | sed '/^java\.security\./!s/^/terrarium.jaas./')
+# JAVA_TOOL_OPTIONS can name the JAAS file, so its other SASL settings count too: logins would otherwise work, but not be required.
+sasl='sasl\.serverconfig|sessionRequireClientSASLAuth|enforce\.auth\.|allowSaslFailedClients|security\.auth_to_local|kerberos\.'
+sasl+='|superUser|letAnySaslUserDoX|SASLAuthenticationProvider\.'
+mapfile -t settings < <(zk_properties "zookeeper\.($sasl)" "$JAVA_TOOL_OPTIONS"
+    zk_properties 'zookeeper\.|jute\.|readonlymode\.|znode\.|fsync\.' "$SERVER_JVMFLAGS $JVMFLAGS" |
+        grep -vE '^zookeeper\.(log\.|root\.logger=|console\.|jmx\.)'
+    zk_sasl_properties "$JAVA_TOOL_OPTIONS $SERVER_JVMFLAGS $JVMFLAGS" "$(zk_value 'java\.security\.auth\.login\.config')" |
+        sed '/^java\.security\./!s/^/terrarium.jaas./')
 data_dir=$(zk_value dataDir)
 log_dir=$(zk_value dataLogDir)
 [ -n "$data_dir" ] || zk_fail "$ZOOCFG does not set dataDir"

@@ -165,6 +165,24 @@ class Jaas(unittest.TestCase):
             with open(path, encoding="utf-8") as file:
                 self.assertNotIn(SECRET, file.read())
 
+    def script_command(self, **variables):
+        return subprocess.run([f"{SOURCE}/bin/zkServer.sh", "--config", self.folder, "print-cmd"], capture_output=True, text=True,
+                              env={"PATH": os.environ["PATH"], "TERRARIUM": PROGRAM, **variables}, timeout=60, check=True).stdout
+
+    def test_the_script_passes_the_properties_of_a_file_that_the_configuration_names(self):
+        self.prepare("", USERS.replace(SECRET, "${pw}"))
+
+        self.assertIn("terrarium.jaas.pw=x", self.script_command(SERVER_JVMFLAGS="-Dpw=x"))
+
+    def test_the_script_takes_the_other_sasl_settings_from_where_it_takes_the_file(self):
+        self.prepare("", USERS, named=False)
+        keys = ["sessionRequireClientSASLAuth", "enforce.auth.enabled", "security.auth_to_local", "sasl.serverconfig", "superUser.1",
+                "kerberos.removeRealmFromPrincipal", "letAnySaslUserDoX"]
+
+        command = self.script_command(JAVA_TOOL_OPTIONS=" ".join(f"-Dzookeeper.{key}=x" for key in [*keys, "skipACL"]))
+
+        self.assertEqual(re.findall(r"zookeeper\.([\w.]+)=x", command), keys)
+
     def test_a_jaas_text_in_the_configuration_is_hidden(self):
         self.prepare(f"terrarium.jaas=Server {{{{ M required user_bob={SECRET}; }}}};\nterrarium.jaas.a={SECRET}\n", None,
                      named=False)
