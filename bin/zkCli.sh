@@ -5,6 +5,9 @@
 # shellcheck source=bin/zkEnv.sh
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 
-mapfile -t settings < <(zk_properties 'zookeeper\.(client\.|ssl\.|sasl\.client|server\.(principal|realm))' "$CLIENT_JVMFLAGS $JVMFLAGS"
+sasl='sasl\.client|server\.(principal|realm)'
+mapfile -t settings < <(zk_properties "zookeeper\.($sasl)" "$JAVA_TOOL_OPTIONS"
+    zk_properties "zookeeper\.(client\.|ssl\.|$sasl)" "$CLIENT_JVMFLAGS $JVMFLAGS"
     zk_sasl_properties "$JAVA_TOOL_OPTIONS $CLIENT_JVMFLAGS $JVMFLAGS")
-exec "$TERRARIUM" cli "${settings[@]/#/-D}" -verbose "$@"
+# As Apache's shell does, it continues without a login if the JAAS file or its credentials are unusable.
+exec "$TERRARIUM" cli -Dterrarium.sasl.optional=true "${settings[@]/#/-D}" -verbose "$@"

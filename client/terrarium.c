@@ -35,8 +35,7 @@ static bool open_options(struct terrarium *client, const struct terrarium_option
            own->max_request_bytes > 0 && own->patience_ms >= 0;
 }
 
-/* Create the protocol client; NULL when the hosts are invalid. */
-/* Returns NULL, or what is wrong. */
+/* Create the protocol client. Returns NULL, or what is wrong. */
 static const char *open_process(struct terrarium *client, const char *hosts,
                                 const struct terrarium_sasl *sasl)
 {

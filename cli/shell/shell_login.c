@@ -6,8 +6,10 @@
 #include "live/kerberos/kerberos.h"
 #include "protocol/client/client_login.h"
 
+#include <pwd.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define LOGIN_PATH_BYTES 4096u
 
@@ -95,6 +97,24 @@ static bool login_from_options(const struct shell_login_options *options,
 
 /* ---- JAAS ---- */
 
+/* The properties that Java defines itself. The text is valid until the next call. */
+static const char *login_find_predefined(struct span name)
+{
+    static char directory[LOGIN_PATH_BYTES];
+
+    // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread
+    if (span_is(name, "user.home")) {
+        return getenv("HOME");
+    }
+    if (span_is(name, "user.name")) {
+        const struct passwd *user = getpwuid(getuid());
+
+        return user == NULL ? NULL : user->pw_name;
+    }
+    // NOLINTEND(concurrency-mt-unsafe)
+    return span_is(name, "user.dir") ? getcwd(directory, sizeof directory) : NULL;
+}
+
 static struct span login_find_property(const void *context, struct span name)
 {
     char key[256];
@@ -104,10 +124,7 @@ static struct span login_find_property(const void *context, struct span name)
     text_init(&text, key, sizeof key);
     text_span(&text, name);
     value = text.cut ? span_text("") : config_other(context, key);
-    if (value.len == 0 && span_is(name, "user.home")) {
-        return login_text(getenv("HOME")); // NOLINT(concurrency-mt-unsafe): there is one thread
-    }
-    return value;
+    return value.len > 0 ? value : login_text(login_find_predefined(name));
 }
 
 static bool login_from_jaas(const struct config *properties, struct mem *mem,
@@ -153,15 +170,21 @@ static bool login_from_jaas(const struct config *properties, struct mem *mem,
 
 /* ---- Kerberos ---- */
 
+/* With both a ticket cache and a keytab, one of them is enough. */
+static bool login_has_keys(const struct sasl_credentials *own, char why[KERBEROS_REASON_MAX])
+{
+    const struct kerberos_identity cache = {
+        .principal = own->principal, .ticket_cache = own->ticket_cache, .use_ticket_cache = true};
+    const struct kerberos_identity keytab = {
+        .principal = own->principal, .keytab = own->keytab, .use_keytab = true};
+
+    return (own->use_ticket_cache && kerberos_check(&cache, true, why)) ||
+           (own->use_keytab && kerberos_check(&keytab, true, why));
+}
+
 static bool login_prepare_kerberos(const struct config *properties, struct login_sources *sources,
                                    struct client_login *login)
 {
-    const struct sasl_credentials *own = &login->credentials;
-    const struct kerberos_identity identity = {.principal = own->principal,
-                                               .keytab = own->keytab,
-                                               .ticket_cache = own->ticket_cache,
-                                               .use_keytab = own->use_keytab,
-                                               .use_ticket_cache = own->use_ticket_cache};
     struct span principal = config_other(properties, "zookeeper.server.principal");
     struct span service = config_other(properties, "zookeeper.sasl.client.username");
     struct span realm = config_other(properties, "zookeeper.server.realm");
@@ -181,9 +204,8 @@ static bool login_prepare_kerberos(const struct config *properties, struct login
     login->canonicalize =
         principal.len == 0 && login_flag(properties, "zookeeper.sasl.client.canonicalize.hostname");
     check_copy(path, sizeof path, properties->krb5_file);
-    /* With both sources, either may work. */
     if ((path[0] != '\0' && !kerberos_use_config(path, why)) ||
-        (own->use_keytab != own->use_ticket_cache && !kerberos_check(&identity, true, why))) {
+        !login_has_keys(&login->credentials, why)) {
         cli_error("Kerberos", why);
         return false;
     }
@@ -210,11 +232,12 @@ bool shell_login_read(const struct shell_login_options *options, const struct co
 {
     struct login_sources sources = {0};
     struct client_login login = {0};
+    bool has_options = options->user != NULL || options->password_file != NULL ||
+                       options->keytab != NULL || options->kerberos;
     bool fine = true;
 
     bytes_init(&sources.jaas_text, word->mem);
-    if (options->user != NULL || options->password_file != NULL || options->keytab != NULL ||
-        options->kerberos) {
+    if (has_options) {
         fine = login_from_options(options, &sources, &login.credentials);
     } else if (login_flag(properties, "zookeeper.sasl.client")) {
         fine = login_from_jaas(properties, word->mem, &sources, &login.credentials);
@@ -225,6 +248,13 @@ bool shell_login_read(const struct shell_login_options *options, const struct co
     fine = fine && login_fits(&login);
     if (fine && login.credentials.mechanism != SASL_NONE) {
         client_login_word(word, &login);
+    }
+    /* For zkCli.sh, whose JVMFLAGS often name a file that only the server may read. Source:
+     * ClientCnxn.startConnect. */
+    if (!fine && !has_options &&
+        span_is(config_other(properties, "terrarium.sasl.optional"), "true")) {
+        fprintf(stderr, "terrarium: continuing without a SASL login\n");
+        fine = true;
     }
     jaas_drop(sources.jaas);
     bytes_drop(&sources.jaas_text);

@@ -7,6 +7,7 @@ import base64
 import concurrent.futures
 import contextlib
 import os
+import pwd
 import re
 import shutil
 import signal
@@ -340,6 +341,34 @@ def case_digest_clients(lab):
     lab.library(servers.host(1), "digest", "bob").wait_out("needs a user and a password")
     reconnect(lab, servers, lab.shell(servers, "-user", "bob", "-password-file", password),
               lab.library(servers.host(1), "digest", "bob", "s3 cret"), "bob")
+
+
+def case_unusable_jaas(lab):
+    """Apache's zkCli.sh continues without a login, and scripts depend on that: JVMFLAGS often names the server's private file."""
+    servers = lab.serve()
+    missing = lab.directory + "/missing"
+
+    def flag(name, text):
+        return "-Djava.security.auth.login.config=" + write(f"{lab.directory}/{name}.jaas", text)
+    cache = f'Client {{ {MODULE} required useTicketCache=true ticketCache="{missing}"'
+    for option, pattern in (
+            (f"-Djava.security.auth.login.config={missing}", "missing cannot be read"), (flag("syntax", "Client {"), "not closed"),
+            ("-Dzookeeper.sasl.clientconfig=Other", "needs a JAAS file"), (flag("cache", cache + "; };"), "run kinit"),
+            (flag("both", f'{cache} useKeyTab=true keyTab="{missing}"; }};'), "cannot read the keytab")):
+        output = lab.cli(servers, script=option)
+        expect_text("zkCli.sh", output, f"(?s){pattern}.*continuing without a SASL login")
+        expect("a login with " + option, "sasl:" in output, False)
+        expect_text("the shell", lab.cli(servers, option, code=2), pattern)
+        lab.cli(servers, "-Dterrarium.sasl.optional=false", script=option, code=2)
+    lab.cli(servers, "-keytab", missing, script="", code=2)
+
+    names = flag("names", f'Client {{ {MODULE} required useTicketCache=true ticketCache="${{user.dir}}/${{user.name}}.missing"; }};')
+    expect_text("predefined properties", lab.cli(servers, names, code=2), re.escape(f"{os.getcwd()}/{pwd.getpwuid(os.getuid()).pw_name}.missing"))
+    os.environ["JAVA_TOOL_OPTIONS"] = flag("good", lab.kdc.section("Client", "alice", lab.alice))
+    lab.callback(os.environ.pop, "JAVA_TOOL_OPTIONS")
+    expect_text("JAVA_TOOL_OPTIONS", lab.cli(servers, script=""), "sasl: " + ALICE)
+    os.environ["JAVA_TOOL_OPTIONS"] += " -Dzookeeper.sasl.client=false"
+    expect("a login that JAVA_TOOL_OPTIONS switches off", "sasl:" in lab.cli(servers, script=""), False)
 
 
 def case_kerberos_clients(lab):
