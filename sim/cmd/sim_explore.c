@@ -38,7 +38,8 @@ static const struct cli_option options_table[] = {
     [OPTION_FAULTS] = {"faults", 0, "KINDS",
                        "a comma-separated list of crash, power, tear, cut, full, eio and\n"
                        "pause (default: all that the protocol is designed to survive)"},
-    [OPTION_FOR] = {"for", 0, "TIMES", "up to four durations for each fault (default: 100ms,12s)"},
+    [OPTION_FOR] = {"for", 0, "TIMES",
+                    "up to four durations for each fault (default: 1ms,100ms,12s)"},
     [OPTION_SEED] = {"seed", 0, "N",
                      "random seed for network and disk behaviour (default: the first seed\n"
                      "of the `fuzz` line, or none)"},
@@ -290,8 +291,8 @@ static int sim_explore_main(const struct cli_command *command, int argc, char **
 {
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     struct explore_settings settings = {
-        .options = {.durations_us = {100000, 12000000},
-                    .duration_count = 2,
+        .options = {.durations_us = {1000, 100000, 12000000},
+                    .duration_count = 3,
                     .until_us = UINT64_MAX,
                     .gap_us = UINT64_MAX},
         .depth = 1,
