@@ -148,6 +148,7 @@ add_test(NAME guided_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cl
 if(TARGET terrarium_guided)
   add_dependencies(checks terrarium_guided)
 endif()
+add_test(NAME explore_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/explore.py $<TARGET_FILE:terrarium>)
 add_test(NAME twins_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/twins.py $<TARGET_FILE:terrarium>)
 add_test(NAME bft_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/bft.py $<TARGET_FILE:terrarium>)
 add_test(NAME sim_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/sim.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})

@@ -314,7 +314,7 @@ static void print_scope(const struct explore_search *search)
     fputs("\n  faults:  ", stdout);
     print_kinds(options->kinds, "", ", ");
     for (uint32_t i = 0; i < options->duration_count; i++) {
-        print_time(i == 0 ? "; each for " : " and for ", options->durations_us[i]);
+        print_time(i == 0 ? "; each for " : ", ", options->durations_us[i]);
     }
     if (settings->depth > 1 && options->gap_us != UINT64_MAX) {
         print_time("; the second at most ", options->gap_us);

@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "sim/shrink/shrink.h"
 
-/* Saving and loading a copy takes about as long as this many events. */
+/* A shorter common part is not worth a copy. */
 #define COPY_EVENTS 50u
 
 /* ---- tallies ---- */

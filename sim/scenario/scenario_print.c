@@ -127,6 +127,7 @@ static uint32_t head_tokens(const struct scn_line *line)
                          ? 2
                          : 1;
 
+    count = line->ending ? 4 : count; /* at end by TIME */
     return count < line->token_count ? count : line->token_count;
 }
 

@@ -29,7 +29,7 @@ def respond(r):
 CHECKS = {"polite": "Nothing violates this check."}
 WORLDS = ["cluster g nodes=2", "except full eio", "within 5s expect n2 is done"]
 GREETING = "cluster g nodes=2 %s\nwithin 1s expect n2 is done\n"
-PAYMENT = "cluster twophase nodes=3 %s\nat 100ms t1 run \"pay\" as w1\nwithin 10ms expect decided w1 commit all\n"
+PAYMENT = "cluster twophase nodes=3 %s\nat 100ms t1 run \"pay\" as w1\nwithin 50ms expect decided w1 commit all\n"
 WRITE = "cluster zookeeper\nclient c1 start=100ms servers=s1\nwhen connected c1\n%sat +10ms c1 create /a as w1\nwithin 1s expect w1 is acknowledged\n"
 FEW = ("--window", "115ms..117ms", "--for", "100ms", "--faults", "crash")  # of WRITE's points
 

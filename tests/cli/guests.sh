@@ -17,7 +17,7 @@ expect 2 'zookeeper: this protocol defines no deliberate bugs' mutants
 expect 0 '^  network .* straggler late-dup$' fuzz --guest paxos --help
 grep -q '^  forget=nothing|promise' out || complain 'the help lacks the options of paxos'
 expect 0 '^  network  *(no faults)$' fuzz --guest generals --help
-for command in run twice fuzz shrink explain format mutants list; do
+for command in run twice fuzz explore shrink explain format mutants list; do
     expect 0 '^usage: ' $command --guest paxos --help
     ! grep -qiE -e 'zookeeper|reconfig|failover|--servers|  --release|--live' out || complain "the help of sim $command speaks of ZooKeeper"
 done
