@@ -1,4 +1,4 @@
-/* link_uses.h - counts the moments at which the state of a link matters, even if no tap sees them. */
+/* link_uses.h - counts the moments at which the state of a link matters, seen by taps or not. */
 #ifndef SIM_LINK_USES_H
 #define SIM_LINK_USES_H
 

@@ -140,13 +140,18 @@ static void add_up(struct explore_search *search, uint32_t depth, const struct j
     bool shows = isatty(STDERR_FILENO) != 0;
     uint64_t start_us = cli_wall_us();
     uint64_t shown_us = start_us;
+    uint64_t job = 0;
 
     while (stage->done < stage->units &&
            (search->end = reason_to_stop(search)) == EXPLORE_COMPLETE) {
-        if (!take_result(stage, jobs[stage->done % search->settings->jobs].results)) {
+        uint64_t before = stage->done;
+
+        if (!take_result(stage, jobs[job].results)) {
             search->end = EXPLORE_BROKEN;
             break;
         }
+        job += stage->done - before;
+        job = job == search->settings->jobs ? 0 : job;
         stage->wall_us = cli_wall_us() - start_us;
         if (shows && cli_wall_us() - shown_us >= SHOWN_MS * 1000ull) {
             shown_us = cli_wall_us();

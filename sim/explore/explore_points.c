@@ -12,7 +12,7 @@
  *     crash, power, tear, eio    an event or a step of the server; data or a dial for it
  *     full                       an append or a replace of the server
  *     pause                      the beginning of a step of the server
- *     cut                        data that arrives on the link; a dial or a datagram that is sent on it
+ *     cut                        data that arrives on the link; a dial or datagram sent on it
  *
  * tests/zk/test_zk_explore.c compares the states of all points of each group. */
 #include "sim/explore/explore_in.h"
