@@ -1,9 +1,9 @@
 /* pattern.h - the part of Java's regular expressions that auth_to_local rules use.
  *
  * Supported: literals, `.`, classes with ranges, \d \w \s and their negations, \Q...\E, the anchors
- * ^ $ \A \z \Z, groups, (?:...), alternatives, greedy and reluctant quantifiers, and a leading (?i).
- * Everything else is refused, so a pattern never means something else than in Java. Texts are UTF-8
- * without line terminators. Source: java.util.regex.Pattern. */
+ * ^ $ \A \z \Z, groups, (?:...), alternatives, greedy and reluctant quantifiers, and a leading
+ * (?i). Everything else is refused, so a pattern never means something else than in Java. Texts are
+ * UTF-8 without line terminators. Source: java.util.regex.Pattern. */
 #ifndef PROTOCOL_SASL_PATTERN_H
 #define PROTOCOL_SASL_PATTERN_H
 

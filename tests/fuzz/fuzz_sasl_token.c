@@ -1,5 +1,5 @@
-/* Fuzzes the tokens of DIGEST-MD5 for both roles. The input is a challenge, and after a line feed the
- * next token. Without the password, no input completes a login. */
+/* Fuzzes the tokens of DIGEST-MD5 for both roles. The input is a challenge, and after a line feed
+ * the next token. Without the password, no input completes a login. */
 #include "base/ensure.h"
 #include "protocol/sasl/sasl.h"
 #include "tests/fuzz/fuzz.h"
