@@ -57,6 +57,8 @@ struct live {
     struct list hidden;            /* ports for servers that only this host reaches */
     struct sockaddr_storage outer; /* this host's external address; AF_UNSPEC: unknown */
     uint32_t unreachable_count;
+    /* The IN_DONE of this step's barrier, if that has failed; otherwise done.err is ERR_OK. */
+    struct input failed_barrier;
     struct ring later; /* inputs caused by effects, for after the step */
     uv_idle_t idle;    /* active while `later` is not empty */
     uint32_t next_accepted;

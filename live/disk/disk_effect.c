@@ -27,9 +27,11 @@ static bool live_replace(struct live *live, const struct effect *effect)
     } else if (number != 0 && effect->dir == DIR_CONF) {
         live_log(live, "ERROR", "cannot write %s: %s", path, strerror(number));
     }
-    if (number != 0 || effect->tag != 0) {
-        in.done.tag = effect->tag;
-        in.done.err = disk_err(number);
+    in.done.tag = effect->tag;
+    in.done.err = disk_err(number);
+    if (number != 0) {
+        live->failed_barrier = in;
+    } else if (effect->tag != 0) {
         live_later(live, &in);
     }
     return number == 0;

@@ -228,7 +228,7 @@ static void live_end_step(struct live *live)
     }
 }
 
-void live_give(struct live *live, struct input *in)
+static void live_step(struct live *live, struct input *in)
 {
     struct witness_verdict verdict;
     uint64_t taken;
@@ -264,6 +264,27 @@ void live_give(struct live *live, struct input *in)
     }
     live->fx.taken = taken;
     live_end_step(live);
+}
+
+/* Until it hears of a failed barrier, the process believes that the file is durable and that the
+ * dropped effects have happened. No other input may therefore come first. */
+static void live_report_barrier(struct live *live)
+{
+    uint64_t taken = live->fx.taken;
+
+    while (live->failed_barrier.done.err != ERR_OK) {
+        struct input in = live->failed_barrier;
+
+        live->failed_barrier.done.err = ERR_OK;
+        live_step(live, &in);
+        live->fx.taken = taken;
+    }
+}
+
+void live_give(struct live *live, struct input *in)
+{
+    live_step(live, in);
+    live_report_barrier(live);
 }
 
 /* ---- inputs caused by effects ---- */
@@ -512,6 +533,7 @@ static bool live_loop(void *context)
             live->suspended = false;
             (void)live_carry_out(live, UINT32_MAX);
             live_end_step(live);
+            live_report_barrier(live);
         } else if (disk_next_answer(&live->disk, &in)) {
             live->may_suspend = true;
             live_give(live, &in);

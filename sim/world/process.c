@@ -235,12 +235,11 @@ void sim_replace_done(struct sim *sim, struct sim_process *p, enum err err)
         sim_schedule_crash(sim, p, kind);
         return;
     }
-    if (tag != 0 || err != ERR_OK) {
+    if (tag != 0 && err == ERR_OK) {
         struct sim_scheduled *scheduled =
             sim_scheduled_make(sim, SCHEDULED_DONE, p->index, span_make(NULL, 0));
 
         scheduled->tag = tag;
-        scheduled->err = err;
         sim_scheduled_send(sim, scheduled, sim->now_us);
     }
     if (err == ERR_OK) {
@@ -248,6 +247,9 @@ void sim_replace_done(struct sim *sim, struct sim_process *p, enum err err)
     }
     fx_drop(rest);
     sim_put(sim, rest, sizeof(*rest));
+    if (err != ERR_OK) { /* before any other input that is due now */
+        sim_give(sim, p, &(struct input){.kind = IN_DONE, .done = {.tag = tag, .err = err}}, false);
+    }
     sim_release(sim, p);
 }
 

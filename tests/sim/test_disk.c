@@ -617,6 +617,32 @@ START_TEST(test_what_stands_behind_a_failed_replace_is_dropped)
 }
 END_TEST
 
+static enum sim_verdict count_done_tap(void *context, struct sim *sim,
+                                       const struct sim_event *event)
+{
+    (void)event;
+    *(uint64_t *)context = guest_at(sim, 0)->done;
+    return SIM_GO;
+}
+
+/* Until it hears of the failure, the process believes that the dropped effects have happened. */
+START_TEST(test_a_failed_replace_is_the_next_input)
+{
+    struct sim *sim = clerk_world(0);
+    uint64_t done_before_request = 0;
+
+    sim_add_tap(sim, 1u << SIM_AT_TRACE, count_done_tap, &done_before_request);
+    set_disk(sim, (struct sim_disk){.eio = true, .stall = true});
+    ask(sim, "rone");
+    wait(sim, 5000);
+    set_disk(sim, (struct sim_disk){.eio = true});
+    ask(sim, "nB"); /* due at the same time as the failure */
+
+    ck_assert_uint_eq(done_before_request, 1);
+    sim_close(sim);
+}
+END_TEST
+
 START_TEST(test_a_pause_keeps_the_rest_of_a_replace_waiting)
 {
     struct sim *sim = clerk_world(0);
@@ -934,6 +960,7 @@ Suite *suite_disk(void)
     tcase_add_test(tcase, test_a_replace_is_a_barrier);
     tcase_add_test(tcase, test_a_replace_is_atomic);
     tcase_add_test(tcase, test_what_stands_behind_a_failed_replace_is_dropped);
+    tcase_add_test(tcase, test_a_failed_replace_is_the_next_input);
     tcase_add_test(tcase, test_a_pause_keeps_the_rest_of_a_replace_waiting);
     tcase_add_test(tcase, test_every_effect_fails_on_a_broken_disk);
     tcase_add_test(tcase, test_a_full_disk_takes_no_appends);
