@@ -9,9 +9,9 @@
 #define RANDOM_PERCENT 15u    /* of the later worlds */
 #define PARENTS        16u    /* chosen at once, since that reads all features */
 #define SEEN_COUNT     65536u /* hashes of recent worlds, to avoid running one twice */
-#define EDGE_WEIGHT    32u /* of the first level of an edge, and of a probe; other features have 1 */
-#define MUTATIONS_MAX  4u  /* of one world */
-#define RARITIES_MAX   2u  /* that are added to a random world */
+#define EDGE_WEIGHT    32u    /* of a probe, and of the first level of an edge; others have 1 */
+#define MUTATIONS_MAX  4u     /* of one world */
+#define RARITIES_MAX   2u     /* that are added to a random world */
 
 struct entry {
     struct genome genome;
@@ -82,7 +82,7 @@ void search_drop(struct search *search)
     if (search == NULL) {
         return;
     }
-    for (uint32_t i = 0; i < search->feature_count; i++) {
+    for (uint32_t i = 0; search->features != NULL && i < search->feature_count; i++) {
         entry_release(search->features[i].cheapest);
         entry_release(search->features[i].sampled);
     }

@@ -5,7 +5,7 @@
  * worlds in proportion to the rarity of their features, divided by their cost. Nothing here reads a
  * clock: the same calls give the same worlds. See docs/guided.md.
  *
- * Source: AFL's favoured inputs and hit counts; the power schedule of AFLFast (Böhme et al., 2016). */
+ * Source: AFL's favoured inputs and hit counts; the power schedule of AFLFast. */
 #ifndef SIM_GUIDED_SEARCH_H
 #define SIM_GUIDED_SEARCH_H
 

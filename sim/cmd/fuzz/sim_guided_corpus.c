@@ -45,7 +45,7 @@ static bool read_file(const char *path, struct genome_file *file, struct text *w
 {
     uint8_t room[GENOME_FILE_BYTES];
     char guest[GENOME_NAME_BYTES];
-    struct span text;
+    struct span text = {0};
     const char *error = read_small(path, room, &text);
 
     if (error != NULL) {

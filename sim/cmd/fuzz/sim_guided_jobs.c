@@ -263,7 +263,7 @@ const struct guided_slot *guided_jobs_take(struct guided_jobs *jobs)
         }
         (void)poll(sockets, jobs->job_count, POLL_MS);
         for (uint32_t i = 0; i < jobs->job_count; i++) {
-            if (sockets[i].revents != 0) {
+            if (jobs->jobs[i].slot != NULL && sockets[i].revents != 0) {
                 job_receive(&jobs->jobs[i]);
             }
         }
