@@ -324,6 +324,9 @@ bool mutate_apply(struct mutator *mutator, enum mutation mutation, const struct 
     const struct genome before = mutator->genome;
     const uint64_t hash = mutator->hash;
 
+    if (mutation == MUTATION_RARITY && random_maker_of(mutator->ask->guest)->rarity_count == 0) {
+        return false;
+    }
     for (uint32_t i = 0; i < TRIES && mutator->log.count > 0; i++) {
         struct genome changed = before;
 

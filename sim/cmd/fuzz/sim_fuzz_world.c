@@ -233,11 +233,12 @@ static void take_report(const struct scenario *scenario, const struct run_report
     }
 }
 
+/* The clock of the process is updated only now and then while the timer of a world is running. */
 static uint64_t cpu_us(void)
 {
     struct timespec now;
 
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
     return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
 }
 
