@@ -567,7 +567,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
 
 static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL};
 
-/* The choices of rare_kinds, and that of fuzz_write_recipes. */
+/* The choices of rare_kinds, fuzz_chooses_sasl and fuzz_write_recipes. */
 static const struct random_rarity rarities[] = {
     {11, 0, 12, 1ull << KIND_SETTINGS, {12}},
     {11, 1, 5, 1ull << KIND_RARE_LOAD, {13, 16}},
@@ -576,6 +576,7 @@ static const struct random_rarity rarities[] = {
     {11, 4, 8, 1ull << KIND_CALM, {17}},
     {11, 5, 1, 1ull << KIND_NAMES, {18}},
     {11, 6, 1, 1ull << KIND_PLANNED, {100 + KIND_PLANNED}},
+    {90, 0, 2, 1ull << KIND_SASL, {93, 91}},
     {7, 0, 1, 0, {7}},
 };
 
