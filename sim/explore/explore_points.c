@@ -264,7 +264,7 @@ static void add_server(struct lister *lister, const struct explore_event *event,
     fault.kind = EXPLORE_PAUSE;
     if (!up || guest_set_has(&lister->paused, server)) {
         add_inapplicable(lister, EXPLORE_PAUSE);
-    } else if (own_input) { /* it is too late to hold this input back, so the pause follows it */
+    } else if (own_input) { /* `before` cannot hold back `synced`, so the pause follows inputs */
         struct explore_fault later = fault;
         uint32_t alone = GROUP_NONE;
 

@@ -64,6 +64,16 @@ static void arrive_unheard(struct sim *sim, struct sim_conn *conn, uint32_t side
     sim_flow_arm(sim, conn, side);
 }
 
+static void arrive_offer_later(struct sim *sim, struct sim_end *end)
+{
+    struct sim_scheduled *scheduled =
+        sim_scheduled_make(sim, SCHEDULED_OFFER, end->process, span_make(NULL, 0));
+
+    scheduled->id = end->number;
+    end->offering = true;
+    sim_scheduled_send(sim, scheduled, sim->now_us);
+}
+
 /* Show the records that have arrived to the taps, and remove those that a verdict forbids. Returns
  * what happens to the receiver: SIM_GO, SIM_CRASH_AFTER its step, or SIM_DROP for no step at
  * all. */
@@ -71,7 +81,7 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
                                             uint64_t shown)
 {
     struct sim_flow *flow = &conn->flows[side];
-    const struct sim_end *end = &conn->ends[1 - side];
+    struct sim_end *end = &conn->ends[1 - side];
     struct sim_process *p = sim->processes[end->process];
 
     while (ring_count(&flow->passages) > 0) {
@@ -102,7 +112,7 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
         if (sim_watched(sim, SIM_AT_RECEIVE)) {
             verdict = sim_tell(sim, &event);
         }
-        if (!conn->live || !end->open || !sim_takes_input(p)) {
+        if (!conn->live || !end->open) {
             return SIM_DROP;
         }
         if (verdict == SIM_DROP && passage.start >= shown) {
@@ -111,11 +121,19 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
             uint64_t last = verdict == SIM_CRASH_BEFORE ? passage.start : passage.end;
 
             flow->arrived = last;
-            if (last <= flow->taken) {
+            if (last <= flow->taken || !sim_takes_input(p)) {
                 sim_schedule_crash(sim, p, sim->verdict_kind);
                 return SIM_DROP;
             }
             return SIM_CRASH_AFTER;
+        }
+        if (!sim_takes_input(p)) {
+            flow->withheld = true;
+            flow->withheld_from = shown;
+            if (!end->offering) {
+                arrive_offer_later(sim, end);
+            }
+            return SIM_DROP;
         }
     }
     return flow->arrived > shown ? SIM_GO : SIM_DROP;
@@ -135,21 +153,14 @@ static void arrive_give(struct sim *sim, struct sim_conn *conn, uint32_t side)
     sim_step(sim, sim->processes[end->process], &in, end);
 }
 
-static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
+/* Show the bytes from position `shown` on to the taps, and then give them to the receiver. */
+static void arrive_deliver(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64_t shown)
 {
     struct sim_flow *flow = &conn->flows[side];
     struct sim_process *p = sim->processes[conn->ends[1 - side].process];
-    uint64_t shown = flow->arrived;
     enum sim_verdict verdict = SIM_GO;
 
-    do {
-        flow->arrived = sim_flow_segment(flow, 0)->end;
-        p->input_delay_us = sim->now_us - sim_flow_segment(flow, 0)->sent_us;
-        flow->segment_head++;
-        flow->segment_count--;
-    } while (flow->segment_count > 0 && sim_flow_segment(flow, 0)->mark == SEGMENT_BYTES &&
-             sim_flow_segment(flow, 0)->due_us <= sim->now_us);
-    sim_flow_arm(sim, conn, side);
+    flow->withheld = false;
     if (ring_count(&flow->passages) > 0) {
         verdict = arrive_tell_receive(sim, conn, side, shown);
         if (verdict == SIM_DROP) {
@@ -160,6 +171,23 @@ static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
     if (verdict == SIM_CRASH_AFTER) {
         sim_schedule_crash(sim, p, sim->verdict_kind);
     }
+}
+
+static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
+{
+    struct sim_flow *flow = &conn->flows[side];
+    struct sim_process *p = sim->processes[conn->ends[1 - side].process];
+    uint64_t shown = flow->withheld ? flow->withheld_from : flow->arrived;
+
+    do {
+        flow->arrived = sim_flow_segment(flow, 0)->end;
+        p->input_delay_us = sim->now_us - sim_flow_segment(flow, 0)->sent_us;
+        flow->segment_head++;
+        flow->segment_count--;
+    } while (flow->segment_count > 0 && sim_flow_segment(flow, 0)->mark == SEGMENT_BYTES &&
+             sim_flow_segment(flow, 0)->due_us <= sim->now_us);
+    sim_flow_arm(sim, conn, side);
+    arrive_deliver(sim, conn, side, shown);
 }
 
 /* A segment without bytes has arrived. */
@@ -256,6 +284,11 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
         arrive_bytes(sim, conn, side);
         return;
     }
+    if (flow->withheld && flow->arrived > flow->taken && !end->throttled && !p->deaf) {
+        sim_flow_arm(sim, conn, side); /* a close or reset must not overtake these bytes */
+        arrive_deliver(sim, conn, side, flow->withheld_from);
+        return;
+    }
     flow->segment_head++;
     flow->segment_count--;
     sim_flow_arm(sim, conn, side);
@@ -268,20 +301,15 @@ void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
     const struct sim_flow *flow = &conn->flows[side];
     const struct sim_end *end = &conn->ends[1 - side];
 
-    if (end->open && !end->throttled && !sim->processes[end->process]->deaf &&
-        flow->arrived > flow->taken) {
+    if (!end->open || end->throttled || sim->processes[end->process]->deaf ||
+        flow->arrived <= flow->taken) {
+        return;
+    }
+    if (flow->withheld) {
+        arrive_deliver(sim, conn, side, flow->withheld_from);
+    } else {
         arrive_give(sim, conn, side);
     }
-}
-
-static void arrive_offer_later(struct sim *sim, struct sim_end *end)
-{
-    struct sim_scheduled *scheduled =
-        sim_scheduled_make(sim, SCHEDULED_OFFER, end->process, span_make(NULL, 0));
-
-    scheduled->id = end->number;
-    end->offering = true;
-    sim_scheduled_send(sim, scheduled, sim->now_us);
 }
 
 /* Send a requested IN_DRAINED once little of the sender's data is still in flight. */

@@ -187,6 +187,18 @@ void sim_post(struct sim *sim, struct sim_process *p, const struct effect *effec
 
 /* ---- receiving ---- */
 
+/* A tap has paused the receiver. The datagram has arrived, so a later cut does not stop it. */
+static void post_withhold(struct sim *sim, struct sim_process *p, const struct sim_event *receive)
+{
+    struct sim_scheduled *held = sim_scheduled_make(sim, SCHEDULED_POST, p->index, receive->bytes);
+
+    held->id = receive->peer;
+    held->serial = receive->serial;
+    held->straggler = true;
+    held->shown = true;
+    sim_hold(sim, p, &held->token, SOURCE_SCHEDULED, held->index);
+}
+
 void sim_post_due(struct sim *sim, struct sim_scheduled *scheduled)
 {
     struct sim_process *p = sim->processes[scheduled->process];
@@ -198,7 +210,7 @@ void sim_post_due(struct sim *sim, struct sim_scheduled *scheduled)
     if (sim_pair_at(sim, scheduled->id, p->index)->link.cut && !scheduled->straggler) {
         return;
     }
-    if (sim_watched(sim, SIM_AT_RECEIVE)) {
+    if (sim_watched(sim, SIM_AT_RECEIVE) && !scheduled->shown) {
         struct sim_record record = {.name = "?", .essential = true};
         struct sim_event event = {
             .at = SIM_AT_RECEIVE,
@@ -211,10 +223,14 @@ void sim_post_due(struct sim *sim, struct sim_scheduled *scheduled)
 
         (void)post_cut(sim, bytes, &record);
         verdict = sim_tell(sim, &event);
-        if (verdict == SIM_CRASH_BEFORE) {
+        if (verdict == SIM_CRASH_BEFORE || (verdict == SIM_CRASH_AFTER && p->paused)) {
             sim_schedule_crash(sim, p, sim->verdict_kind);
         }
-        if (verdict == SIM_DROP || !p->up || !sim_takes_input(p)) {
+        if (verdict == SIM_DROP || !p->up) {
+            return;
+        }
+        if (!sim_takes_input(p)) {
+            post_withhold(sim, p, &event);
             return;
         }
     }

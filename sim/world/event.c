@@ -144,6 +144,7 @@ struct sim_scheduled *sim_scheduled_make(struct sim *sim, enum scheduled_kind ki
     scheduled->err = ERR_OK;
     scheduled->tag = 0;
     scheduled->of_sync = false;
+    scheduled->shown = false;
     return scheduled;
 }
 

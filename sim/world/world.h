@@ -71,6 +71,7 @@ struct sim_scheduled {
     void *context;
     bool of_sync;    /* DONE of a sync */
     bool straggler;  /* POST: a cut does not stop it */
+    bool shown;      /* POST: the taps have seen it arrive */
     uint32_t serial; /* POST: of the record */
 };
 
@@ -115,10 +116,12 @@ struct sim_flow {
     uint64_t stale_us; /* when the last data that was sent before a change of the link arrives */
     struct sim_segment *segments;
     uint32_t segment_head, segment_count, segment_room; /* room is a power of two */
-    bool waiting;      /* the head is due, but the link or a throttle holds it back */
-    bool stalled;      /* by sim_link.stall */
-    bool coded;        /* the codec runs on it */
-    uint64_t tried_us; /* since when the other host is unresponsive; 0: it responds */
+    bool waiting;  /* the head is due, but the link or a throttle holds it back */
+    bool stalled;  /* by sim_link.stall */
+    bool coded;    /* the codec runs on it */
+    bool withheld; /* a tap paused the receiver before it got the bytes that have arrived */
+    uint64_t withheld_from; /* the position of the first of them */
+    uint64_t tried_us;      /* since when the other host is unresponsive; 0: it responds */
     void *codec_state;
     struct ring passages;
 };
