@@ -34,7 +34,7 @@ static const struct cli_option options_table[] = {
                        "130ms..160ms (default: the whole run)"},
     [OPTION_GAP] = {"gap", 0, "TIME",
                     "with --pairs: inject the second fault at most TIME after the first\n"
-                    "(default: until everything is healed)"},
+                    "(default: at any time before all faults are healed)"},
     [OPTION_FAULTS] = {"faults", 0, "KINDS",
                        "a comma-separated list of crash, power, tear, cut, full, eio and\n"
                        "pause (default: all that the protocol is designed to survive)"},
@@ -48,7 +48,8 @@ static const struct cli_option options_table[] = {
     [OPTION_BUDGET] = {"budget", 0, "TIME", "time limit, such as 60s or 5m (default: none)"},
     [OPTION_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
     [OPTION_BRUTE_FORCE] = {"brute-force", 0, NULL,
-                            "skip no equivalent point, and run each one from the start"},
+                            "also inject the faults that are equivalent to another one, and\n"
+                            "start each run from the beginning (slower)"},
     [OPTION_PRINT] = {"print", 0, NULL,
                       "only print the scenario to which the extra faults are added"},
     [OPTION_JSON] = {"json", 0, NULL, "print the result as one JSON object"},
@@ -323,7 +324,7 @@ const struct cli_command cli_sim_explore = {
         "Each run then heals all faults. No check may be violated, and the cluster must recover.\n"
         "The file's own expectations are not tested in these runs, since a fault may break them.\n"
         "Exit code: 0 holds, 1 violated, 2 invalid input or the file fails by itself,\n"
-        "3 incomplete or nothing was tested, 5 undecided.",
+        "3 incomplete or nothing was tested, 5 undecided, 70 a worker process died.",
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",
     CLI_OPTIONS(options_table),
     .page = "docs/explore.md",

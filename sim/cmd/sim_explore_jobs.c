@@ -122,7 +122,9 @@ static bool take_result(struct explore_stage *stage, int results)
         return true;
     }
     if (read(results, &tally, sizeof(tally)) != (ssize_t)sizeof(tally)) {
-        cli_error("sim explore", "a worker process died");
+        cli_error("sim explore",
+                  "a worker process died, so its runs have no verdict; if the protocol crashed it, "
+                  "repeat the search with a smaller --window and fewer --faults to find the fault");
         return false;
     }
     if (tally.out_of_memory) {

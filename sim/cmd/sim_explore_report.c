@@ -3,12 +3,16 @@
 #include "base/mem.h"
 #include "sim/cmd/folders.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* sim_explore_report.c - the verdict of `sim explore`, its counts and its findings. */
 
-#define ULL(number) ((unsigned long long)(number))
+#define ULL(number)    ((unsigned long long)(number))
+#define SAVED_NAME_MAX 200u /* leaves room for the rest of a file name */
 
 struct verdict {
     const char *word;
@@ -88,6 +92,9 @@ static bool put_doubt(const struct explore_search *search, const struct explore_
                       "tolerates; examine the findings");
     } else if (sum->outcomes[EXPLORE_UNDECIDED] > 0) {
         text_str(why, "no run failed, but some have no verdict");
+    } else if (sum->failed_first > 0) {
+        text_str(why, "a single fault passed at first, but not when it was repeated for the pairs; "
+                      "use `sim twice` to check that the protocol is deterministic");
     } else if (plan->unjudged[0] != 0) {
         text_format(why, "no check was violated, but the recovery cannot be judged: %s",
                     plan->unjudged);
@@ -153,20 +160,68 @@ static void put_comment(struct bytes *out, const char *before, const char *words
     bytes_u8(out, '\n');
 }
 
-static bool save(const struct explore_search *search, uint32_t nth, struct shown *shown)
+static bool has_text(const char *path, struct span text)
 {
-    const char *file = search->settings->file;
-    const char *name = strrchr(file, '/') == NULL ? file : strrchr(file, '/') + 1;
+    FILE *file = fopen(path, "rb");
+    size_t at = 0;
+
+    if (file == NULL) {
+        return false;
+    }
+    while (at < text.len && getc(file) == text.at[at]) {
+        at++;
+    }
+    fclose(file);
+    return at == text.len;
+}
+
+/* Write DIR/NAME-explored-N.scn with the lowest free N, unless one of these files has this text. A
+ * partly written scenario might pass, so it is removed. */
+static bool write_new(const struct explore_settings *settings, struct span text, char *path)
+{
+    const char *slash = strrchr(settings->file, '/');
+    const char *name = slash == NULL ? settings->file : slash + 1;
     size_t len = strlen(name);
     size_t suffix = strlen(FOLDERS_SUFFIX);
+    struct stat status;
+    FILE *file = NULL;
+    bool good;
+
+    len -= len > suffix && strcmp(name + len - suffix, FOLDERS_SUFFIX) == 0 ? suffix : 0;
+    len = len < SAVED_NAME_MAX ? len : SAVED_NAME_MAX;
+    for (uint32_t nth = 1; file == NULL; nth++) {
+        if (snprintf(path, PATH_MAX, "%s/%.*s-explored-%u" FOLDERS_SUFFIX, settings->save, (int)len,
+                     name, nth) >= PATH_MAX) {
+            cli_error(settings->save, "this name is too long; choose another directory");
+            return false;
+        }
+        file = fopen(path, "wbx");
+        if (file == NULL && errno != EEXIST) {
+            cli_error(path, strerror(errno));
+            return false;
+        }
+        if (file == NULL && stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+            (uint64_t)status.st_size == text.len && has_text(path, text)) {
+            return true;
+        }
+    }
+    good = fwrite(text.at, 1, text.len, file) == text.len;
+    good = fclose(file) == 0 && good;
+    if (!good) {
+        cli_error(path, strerror(errno));
+        (void)unlink(path);
+    }
+    return good;
+}
+
+static bool save(const struct explore_search *search, struct shown *shown)
+{
+    const char *file = search->settings->file;
     struct mem_heap heap;
     struct bytes all;
     struct bytes lines;
     bool good;
 
-    len -= len > suffix && strcmp(name + len - suffix, FOLDERS_SUFFIX) == 0 ? suffix : 0;
-    snprintf(shown->path, sizeof(shown->path), "%s/%.*s-explored-%u" FOLDERS_SUFFIX,
-             search->settings->save, (int)len, name, nth);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&all, &heap.mem);
     bytes_init(&lines, &heap.mem);
@@ -176,9 +231,10 @@ static bool save(const struct explore_search *search, uint32_t nth, struct shown
     explore_write(search->explore, shown->finding->faults, shown->finding->depth, &lines);
     bytes_raw(&all, lines.at, lines.len);
     if (all.failed || lines.failed) {
-        cli_error(shown->path, "out of memory");
+        cli_error(file, "out of memory");
     }
-    good = !all.failed && !lines.failed && cli_write(shown->path, bytes_span(&all));
+    good =
+        !all.failed && !lines.failed && write_new(search->settings, bytes_span(&all), shown->path);
     shown->path[good ? strlen(shown->path) : 0] = 0;
     bytes_drop(&all);
     bytes_drop(&lines);
@@ -255,7 +311,7 @@ static bool report_findings(const struct explore_search *search, const struct ex
 
         shown.reproduced = explore_replay(search->explore, shown.finding, &shown.found);
         if (search->settings->save != NULL) {
-            good = save(search, i + 1, &shown) && good;
+            good = save(search, &shown) && good;
         }
         if (search->settings->json) {
             fputs(i == 0 ? "" : ",", stdout);
@@ -336,8 +392,8 @@ static void print_stage(const struct explore_stage *stage, const char *name)
            "server\n",
            name, (int)(7 - strlen(name)), "", ULL(tally->points), ULL(tally->runs),
            ULL(tally->equivalent), ULL(tally->inapplicable));
-    printf("           in %llu runs the fault had no effect, and in %llu a line of the file still "
-           "waited at the end; %llu.%llu s\n",
+    printf("           %llu runs in which the fault had no effect, %llu in which a line of the "
+           "file never completed; took %llu.%llu s\n",
            ULL(tally->no_effect), ULL(tally->unfinished), ULL(stage->wall_us / 1000000),
            ULL(stage->wall_us % 1000000 / 100000));
 }

@@ -90,10 +90,11 @@ struct explore_tally {
     uint64_t equivalent;   /* skipped, because another point stands for them */
     uint64_t inapplicable; /* skipped, because the server was already down or paused */
     uint64_t runs;
-    uint64_t no_effect;  /* runs in which no process noticed the last fault */
-    uint64_t unfinished; /* runs in which the ending had to stop lines that still waited */
-    uint64_t copied;     /* runs that continued from a copy */
-    uint64_t checks_on;  /* bit i: guest->checks[i] was on in at least one run */
+    uint64_t no_effect;    /* runs in which no process noticed the last fault */
+    uint64_t unfinished;   /* runs in which the ending had to stop lines that still waited */
+    uint64_t copied;       /* runs that continued from a copy */
+    uint64_t failed_first; /* first faults that got no second one, because they did not pass */
+    uint64_t checks_on;    /* bit i: guest->checks[i] was on in at least one run */
     uint64_t outcomes[EXPLORE_OUTCOMES];
     uint64_t fingerprint; /* the sum over all runs */
     bool out_of_memory;

@@ -37,6 +37,7 @@ void explore_tally_join(struct explore_tally *sum, const struct explore_tally *m
     sum->no_effect += more->no_effect;
     sum->unfinished += more->unfinished;
     sum->copied += more->copied;
+    sum->failed_first += more->failed_first;
     sum->checks_on |= more->checks_on;
     sum->fingerprint += more->fingerprint;
     sum->out_of_memory = sum->out_of_memory || more->out_of_memory;
@@ -322,6 +323,7 @@ static void play_pairs(struct explore *explore, const struct explore_fault *firs
     explore_run(explore, first, 1, &alone, &result);
     tally->out_of_memory = tally->out_of_memory || alone.out_of_memory;
     if (result.outcome != EXPLORE_PASSED) {
+        tally->failed_first++;
         return;
     }
     explore_list(explore, first,

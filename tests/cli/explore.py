@@ -2,6 +2,7 @@
 """Tests `sim explore` with ZooKeeper, C guests and a guest program. usage: explore.py PROGRAM"""
 import json
 import os
+import resource
 import signal
 import subprocess
 import sys
@@ -25,6 +26,16 @@ def respond(r):
     elif r.get("in") == "message":
         return {"do": [{"do": "state", "state": "done"}]}
     return {}
+'''
+# An addition to SCRIPT that is not deterministic: after so many runs, n2 ignores the greeting.
+TIRING = r'''
+fresh = respond
+def respond(r):
+    if "world" in r:
+        with open("runs", "a") as runs:
+            runs.write("x")
+            s["tired"] = runs.tell() > %d
+    return {} if s.get("tired") and r.get("in") == "message" else fresh(r)
 '''
 CHECKS = {"polite": "Nothing violates this check."}
 WORLDS = ["cluster g nodes=2", "except full eio", "within 5s expect n2 is done"]
@@ -87,6 +98,35 @@ def test_a_planted_bug_is_found_replayed_and_shrunk():
             code, output = sim("shrink", finding["file"], "-o", "small.scn")
             assert code == 0 and len(statements("small.scn")) < len(statements(finding["file"])) / 2, output
             assert "VIOLATED " + finding["check"] in sim("run", "small.scn")[1]
+
+
+def test_saving_replaces_no_file_and_leaves_no_partial_one():
+    def save(folder):
+        return explore(PAYMENT % "forget=vote", "--for", "1ms", "--save", folder)["findings"][0]["file"]
+
+    def limit():
+        signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
+
+    first = save("found")
+    assert save("found") == first and len(os.listdir("found")) == 1
+    write(first, "mine\n")
+    assert sim("run", save("found"))[0] == 1 and statements(first) == ["mine\n"]
+    done = subprocess.run([PROGRAM, "sim", "explore", "a.scn", "--for", "1ms", "--save", "full"], check=False, capture_output=True,
+                          text=True, preexec_fn=limit)
+    assert done.returncode == 2 and "VIOLATED" in done.stdout and os.listdir("full") == [], done
+    os.rename("a.scn", "a" * 250 + ".scn")
+    assert sim("explore", "a" * 250 + ".scn", "--for", "1ms", "--save", "long")[0] == 1 and len(os.listdir("long")) == 1
+
+
+def test_a_single_fault_that_fails_only_when_it_is_repeated_is_no_pass():
+    def search(limit, *words):
+        write("runs", "")
+        write("script.py", SCRIPT % (CHECKS, WORLDS) + TIRING % limit)
+        return explore(GREETING % "", "--guest", GUEST, "--jobs", "1", "--faults", "crash", "--for", "1ms", *words)
+
+    expect(search(10**6), "holds", 0)
+    expect(search(os.path.getsize("runs"), "--pairs"), "UNDECIDED", 5, "not when it was repeated")
 
 
 def test_brute_force_finds_the_same():
