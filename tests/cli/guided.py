@@ -17,8 +17,9 @@ COUNTED = os.path.join(os.path.dirname(PROGRAM), 'terrarium-guided')
 
 # A combination lock with five digits from 0 to 7. Each further correct digit reaches a probe, and the last one is the
 # bug, so one random world in 32,768 fails. With the argument `dies`, a first correct digit crashes the simulator.
+# With `slow`, each world takes at least 0.1 s.
 GUEST = r'''
-import json, os, sys
+import json, os, sys, time
 CODE = [3, 1, 4, 6, 5]
 print(json.dumps({"version": 1, "guest": "lock", "processes": "n", "checks": {"shut": "the lock stays shut"},
     "options": [{"name": f"d{i}", "kind": "number", "standard": "0"} for i in range(5)], "verbs": {"turn": {}},
@@ -29,6 +30,7 @@ for text in sys.stdin:
     line, answer = json.loads(text), {}
     if "world" in line:
         right = 0
+        time.sleep(0.1 if sys.argv[1:] == ["slow"] else 0)
         while right < 5 and line["options"][f"d{right}"] == CODE[right]:
             right += 1
     elif line.get("in") == "ask":
@@ -41,6 +43,7 @@ for text in sys.stdin:
 '''
 LOCK = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py')
 DYING = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py dies')
+SLOW = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py slow')
 PAXOS = 'fuzz --guided --guest paxos'
 failures = []
 
@@ -93,6 +96,26 @@ def keeps_findings():
     check('a finding is saved in the corpus directory', done.returncode == 1 and 'buggy/findings/' in ''.join(command), done)
     again = sim(command[0].strip().removeprefix('terrarium sim '))
     check('the printed command reproduces it', again.returncode == 1, again)
+
+
+def survives_an_unwritable_directory():
+    Path('blocked').mkdir()
+    Path('blocked/findings').touch()
+    words = f'{PAXOS} --with forget=value --findings 1 --json --seeds'
+    done = sim(f'{words} 1..2000 --corpus blocked')
+    check('a finding without a file is printed', done.returncode == 1 and 'was not saved' in done.stderr, done)
+    Path('rescued').mkdir()
+    Path('rescued/finding.world').write_text(done.stderr.partition('--corpus DIR\n')[2])
+    again = sim(f'{words} 1..1 --corpus rescued')
+    check('the printed lines reproduce it', again.returncode == 1 and worlds(again)[0]['hash'] == worlds(done)[-1]['hash'], again)
+
+
+def needs_time_for_its_corpus():
+    Path('slow').mkdir()
+    for seed in range(1, 41):
+        Path(f'slow/{seed}.world').write_text(f'terrarium-world 1\nguest lock\nhash 0\ncost 1\nseed {seed}\nbase {seed}\nend\n')
+    done = sim(f'fuzz --guided {SLOW} --profile quiet --jobs 1 --budget 1s --corpus slow')
+    check('a search that never began is no pass', done.returncode == 3 and 'did not begin' in done.stderr, done)
 
 
 def repeats():
@@ -180,6 +203,7 @@ def counts_edges():
 with tempfile.TemporaryDirectory() as work:
     os.chdir(work)
     Path('lock.py').write_text(GUEST)
-    for part in (learns, keeps_findings, repeats, distrusts_files, exit_codes, counts_edges):
+    for part in (learns, keeps_findings, survives_an_unwritable_directory, needs_time_for_its_corpus, repeats, distrusts_files,
+                 exit_codes, counts_edges):
         part()
 sys.exit(1 if failures else 0)

@@ -82,7 +82,8 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_QUIET] = {"quiet", 'q', NULL, "print only the summary"},
     [FUZZ_STRICT] = {"strict", 0, NULL, "exit with 2 after a warning, or if a world was cut short"},
     [FUZZ_MERGE] = {"merge", 0, NULL,
-                    "combine the --json summaries of shards in FILE...; run nothing"},
+                    "combine the --json summaries of shards in FILE...; run nothing\n"
+                    "(with --guided: merge and minimise the corpus directories DIR...)"},
     [FUZZ_GUIDED] = {"guided", 0, NULL,
                      "mutate the worlds that reach rare code and states (docs/guided.md);\n"
                      "--seeds A..B then runs as many worlds as the range has seeds"},

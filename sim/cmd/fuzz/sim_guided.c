@@ -159,9 +159,10 @@ static int run_campaign(struct guided *guided)
         cli_error(settings->corpus, "nothing was merged, because not all worlds have run");
         fail(guided, guided->report.sum.found > 0 ? CLI_OK : CLI_NO_PROGRESS);
     } else if (guided->report.sum.timed_out) {
-        cli_error("--budget", "warning: the time ended before all worlds of the corpus had run; "
-                              "allow more time, or minimise the corpus with --merge");
-        guided->report.sum.warned = true;
+        cli_error("--budget",
+                  "the time ended before all worlds of the corpus had run, so the search "
+                  "did not begin; allow more time, or minimise the corpus with --merge");
+        fail(guided, guided->report.sum.found > 0 ? CLI_OK : CLI_NO_PROGRESS);
     }
     if (guided->report.minimal == UINT32_MAX) {
         cli_error("sim fuzz", "out of memory");

@@ -93,6 +93,27 @@ static bool write_finding(const struct fuzz_settings *settings, const struct gen
            fuzz_write_whole(&ask, &(struct fuzz_file){.path = kind->file}) != FUZZ_NOT_WRITTEN;
 }
 
+/* No seed reproduces a mutated world, so a finding without a file would be lost. */
+static void print_unsaved(const struct guided_slot *slot, uint64_t hash)
+{
+    struct genome_file file = {.hash = hash, .cost = slot->outcome.cost, .genome = slot->genome};
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    genome_guest_name(fuzz_guest()->name, file.guest);
+    genome_print(&file, &text);
+    if (!text.failed) {
+        fprintf(
+            cli_message(),
+            "a finding was not saved. To reproduce it, copy the following lines to "
+            "DIR/finding.world in a new directory, and repeat this command with --corpus DIR\n%.*s",
+            (int)text.len, (const char *)text.at);
+    }
+    bytes_drop(&text);
+}
+
 static void print_kind(const struct fuzz_kind *kind)
 {
     printf("world %llu%s %s\n", (unsigned long long)kind->first_seed,
@@ -122,6 +143,7 @@ static void finding(struct guided_report *report, const struct guided_slot *slot
     progress_clear(report);
     if (!write_finding(settings, &slot->genome, hash, kind)) {
         kind->file[0] = 0;
+        print_unsaved(slot, hash);
     }
     if (!settings->json && !settings->quiet) {
         print_kind(kind);
