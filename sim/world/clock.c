@@ -106,5 +106,5 @@ void sim_get_timing(const struct sim *sim, uint32_t process, struct sim_timing *
     *timing = (struct sim_timing){.clock = p->clock,
                                   .rate_set_us = p->rate_set_us,
                                   .input_delay_us = p->input_delay_us,
-                                  .suspended = !sim_takes_input(p)};
+                                  .suspended = !sim_takes_input(p) || p->finishing};
 }

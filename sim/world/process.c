@@ -243,7 +243,9 @@ void sim_replace_done(struct sim *sim, struct sim_process *p, enum err err)
         sim_scheduled_send(sim, scheduled, sim->now_us);
     }
     if (err == ERR_OK) {
+        p->finishing = true;
         sim_carry_out(sim, p, rest, p->rest_from);
+        p->finishing = false;
     }
     fx_drop(rest);
     sim_put(sim, rest, sizeof(*rest));

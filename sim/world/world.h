@@ -266,6 +266,7 @@ struct sim_process {
     bool deaf;            /* reads nothing of its connections */
     bool sends_elsewhere; /* sim_send_from */
     bool barrier;         /* a replace is in progress: no input until it is durable */
+    bool finishing;       /* the effects behind a barrier are being carried out */
     bool replaced;        /* it is done, but the process was paused */
     enum err replace_err;
     uint8_t crash_after_replace; /* crash kind + 1, to happen once it is durable */
