@@ -288,8 +288,7 @@ struct zk_armed {
     int64_t mzxid;     /* ZK_WATCH_DATA: of the node when the watch was set */
     uint64_t children; /* ZK_WATCH_CHILD: sum of the names at that time */
     uint32_t doubtful; /* kinds whose read may have shown uncommitted data */
-    bool again;        /* the event for the data has reported a missed deletion; the one for the
-                        * children comes next */
+    int32_t again;     /* a missed event that may still follow the last one; 0: none */
 };
 /* A watch event that a client has received. */
 struct zk_heard {

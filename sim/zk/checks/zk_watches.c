@@ -202,15 +202,22 @@ static uint32_t kept_watch(const struct zk_client *client, struct span path, int
     return 0;
 }
 
-/* A missed deletion is reported once for each list in which the client sets the watch again, so
- * twice if it watched data and children. Source: Apache DataTree.setWatches. */
+/* A missed change is reported once for each list in which the client sets a watch again. A deletion
+ * comes twice if it watched data and children. A creation follows a change of data if it still
+ * watched for a creation that an ACL had hidden. Source: Apache DataTree.setWatches. */
 static bool is_told_again(struct zk_armed *armed, int32_t type, int64_t zxid)
 {
     const uint32_t data = ZK_WATCH_DATA | ZK_WATCH_EXIST;
-    bool missed = type == EVENT_DELETED && zxid == -1;
-    bool again = missed && armed->again;
+    bool missed = zxid == -1;
+    bool again = missed && armed->again == type;
 
-    armed->again = missed && (armed->kinds & data) != 0 && (armed->kinds & ZK_WATCH_CHILD) != 0;
+    armed->again = 0;
+    if (missed && type == EVENT_DELETED && (armed->kinds & data) != 0 &&
+        (armed->kinds & ZK_WATCH_CHILD) != 0) {
+        armed->again = EVENT_DELETED;
+    } else if (missed && type == EVENT_DATA_CHANGED && (armed->kinds & data) == data) {
+        armed->again = EVENT_CREATED;
+    }
     return again;
 }
 
