@@ -249,13 +249,13 @@ void fuzz_fill(struct fuzz *fuzz, const char *words)
 static void put_snapshots(struct fuzz *fuzz)
 {
     /* With sanitizers a world has little memory. */
-    bool few = fuzz->ask->profile == ZK_FUZZ_BYZANTINE;
+    bool few = fuzz_is_byzantine_world(fuzz);
     uint64_t count;
 
     if (!fuzz_one_in(fuzz, 4)) {
         count = fuzz_spread(fuzz, few ? 1000 : 4, few ? 4000 : 120);
         fuzz->purges = count < 40; /* hundreds of snapshots exceed a world's memory */
-        fuzz_print(fuzz, " snapcount=# commitlog=#", count, fuzz_spread(fuzz, 4, 100));
+        fuzz_print(fuzz, " snapcount=# commitlog=#", count, fuzz_spread(fuzz, 4, few ? 200 : 100));
     }
 }
 

@@ -156,7 +156,11 @@ void fuzz_write_end(struct fuzz *fuzz)
     uint64_t idle_ms;
 
     fuzz_stream(fuzz, 8);
-    idle_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 10000, 60000) : 0;
+    if (fuzz_is_byzantine_world(fuzz)) { /* the effects of forged messages may come late */
+        idle_ms = fuzz_one_in(fuzz, 2) ? fuzz_between(fuzz, 10000, 60000) : 0;
+    } else {
+        idle_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 10000, 60000) : 0;
+    }
     if (fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_SITE)) {
         /* After this crash all state comes from the disks, and no newer state hides it. */
         fuzz_print(fuzz, "at #ms crash all for 100ms\n", fuzz->faults_ms + 5000);

@@ -151,6 +151,11 @@ void fuzz_print(struct fuzz *fuzz, const char *words, ...);
 void fuzz_fill(struct fuzz *fuzz, const char *words);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
 
+/* These worlds always have a steady load, because a Byzantine server needs messages to alter. */
+static inline bool fuzz_is_byzantine_world(const struct fuzz *fuzz)
+{
+    return fuzz->ask->profile == ZK_FUZZ_BYZANTINE;
+}
 static inline bool fuzz_is_faulty(const struct fuzz *fuzz, uint64_t id)
 {
     return (fuzz->faulty >> id & 1) != 0;

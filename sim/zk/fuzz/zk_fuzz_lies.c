@@ -297,7 +297,8 @@ void fuzz_choose_behaviours(struct fuzz *fuzz)
         fuzz->kinds |= 1ull << KIND_TWO_FAULTY;
     }
     for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0;) {
-        uint64_t kind = 1ull << fuzz_below(fuzz, KIND_COUNT);
+        /* Later kinds are left out, so that a new one does not change the documented seeds. */
+        uint64_t kind = 1ull << fuzz_below(fuzz, KIND_FAULTY_OBSERVER + 1);
 
         fuzz->kinds |= kind & from;
         left -= (kind & from) != 0 ? 1 : 0;

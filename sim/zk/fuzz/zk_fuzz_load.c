@@ -88,8 +88,12 @@ void fuzz_put_operation(struct fuzz *fuzz, uint64_t client)
 static uint64_t draw_period_ms(struct fuzz *fuzz, uint64_t low_ms, uint64_t high_ms, uint64_t most)
 {
     uint64_t period_ms = fuzz_spread(fuzz, low_ms, high_ms);
-    uint64_t least_ms = fuzz->faults_ms / fuzz_spread(fuzz, most / 8, most);
+    uint64_t least_ms;
 
+    if (fuzz_is_byzantine_world(fuzz)) {
+        return period_ms;
+    }
+    least_ms = fuzz->faults_ms / fuzz_spread(fuzz, most / 8, most);
     return fuzz->busy || period_ms > least_ms ? period_ms : least_ms;
 }
 
@@ -100,7 +104,7 @@ void fuzz_write_requests_near(struct fuzz *fuzz, uint64_t at_ms)
     uint64_t after_ms = period_ms * fuzz_below(fuzz, 5);
     uint64_t client = fuzz_between(fuzz, 1, fuzz->clients);
 
-    if (fuzz->idle || !fuzz_one_in(fuzz, 3)) {
+    if (fuzz->idle || fuzz_is_byzantine_world(fuzz) || !fuzz_one_in(fuzz, 3)) {
         return;
     }
     fuzz_print(fuzz, "at #ms\nevery #ms until #ms c# ", at_ms > before_ms ? at_ms - before_ms : 1,
@@ -149,8 +153,7 @@ void fuzz_write_load(struct fuzz *fuzz)
     }
     /* Epochs without any write are a special case. */
     fuzz->idle = fuzz_one_in(fuzz, 8);
-    /* A Byzantine server needs messages to alter. */
-    fuzz->busy = fuzz_one_in(fuzz, 40) || fuzz->liar != 0;
+    fuzz->busy = !fuzz_is_byzantine_world(fuzz) && fuzz_one_in(fuzz, 40);
     for (uint64_t client = 1; client <= fuzz->clients && !fuzz->idle; client++) {
         put_orders(fuzz, client);
     }
