@@ -192,10 +192,11 @@ bool client_login_replied(struct client *client, struct fx *fx, int32_t code, st
 
     client->login.xid = 0;
     if (code != ZK_OK) {
-        login_explain(client,
-                      "the server refused the login: check the credentials and the mechanism; the "
-                      "server's log has the cause of this ",
-                      zk_code_name(code));
+        login_explain(
+            client,
+            "the server refused the login: check the credentials and the mechanism, and see the "
+            "server's log for the cause; the error code is ",
+            zk_code_name(code));
         client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
         return true;
     }

@@ -25,7 +25,8 @@ export PKG_CONFIG_PATH="$prefix/lib/pkgconfig"
 manual=$prefix/share/doc/terrarium
 for page in README.md $(find docs -name '*.md'); do
     [ -s "$manual/$page" ] || { complain "$page is not installed"; continue; }
-    grep -oE '\]\([^)# ]+' "$manual/$page" | cut -c 3- | grep -vE '^[a-z]+:' >"$work/links"
+    # Code can look like a link.
+    sed -E '/^ *```/,/^ *```/d; s/`[^`]*`//g' "$manual/$page" | grep -oE '\]\([^)# ]+' | cut -c 3- | grep -vE '^[a-z]+:' >"$work/links"
     while read -r target; do
         [ -e "$(dirname "$manual/$page")/$target" ] || complain "the installed $page has a dead link to $target"
     done <"$work/links"
