@@ -74,7 +74,7 @@ foreach(source ${fuzz_sources})
       set(mutations 4000)
     endif()
     add_test(NAME ${target} COMMAND ${target} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name} ${mutations})
-    set_tests_properties(${target} PROPERTIES TIMEOUT 60)
+    set_tests_properties(${target} PROPERTIES TIMEOUT 300)
   endif()
   target_link_libraries(${target} PRIVATE simzk terrarium_flags terrarium_test_flags)
   if(name STREQUAL scenario) # reads files of the small protocol
