@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* sim_explore_jobs.c - job i of n plays every n-th unit, and writes each tally to a pipe. The
+/* sim_explore_jobs.c - job i of n runs every n-th unit, and writes each tally to a pipe. The
  * tallies are added in the order of the units. */
 
 #define SHOWN_MS 200

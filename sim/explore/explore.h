@@ -86,7 +86,7 @@ struct explore_finding {
 };
 
 struct explore_tally {
-    uint64_t points;       /* = runs + equivalent + inapplicable, once all units have been played */
+    uint64_t points;       /* = runs + equivalent + inapplicable, once all units have been run */
     uint64_t equivalent;   /* skipped, because another point stands for them */
     uint64_t inapplicable; /* skipped, because the server was already down or paused */
     uint64_t runs;
