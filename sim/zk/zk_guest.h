@@ -12,9 +12,13 @@
  *   zk_faulty.c       losses and risks in runs with Byzantine servers; blame and rejoins
  *   zk_budgets.c      the memory budgets of servers
  *   zk_watches.c      watches and their events
+ *   zk_events.c       the events that the model of the tree implies for those watches
+ *   zk_permissions.c  ACLs of the schemes world, digest, ip and auth
+ *   zk_refusals.c     the reasons of error codes, and the effects of failed writes
+ *   zk_reconfigs.c    the memberships that reconfigurations produce
  *   zk_identity*.c    SASL logins, and the permissions of requests
  *   zk_peer_login.c   SASL logins between servers
- *   zk_quota.c        the servers' quota counters
+ *   zk_quota.c        the servers' quota counters and their enforcement
  *   zk_judge.c        compares responses with a model of the committed transactions
  *   zk_record.c       records the client history, on request
  *   zk_claims.c       recipe calls and their claims; zk_recipe_checks.c checks their guarantees
@@ -41,6 +45,7 @@
 #include "protocol/server/server.h"
 #include "protocol/trace.h"
 #include "protocol/wire/wire_client.h"
+#include "sim/zk/oracle/zk_access.h"
 #include "sim/zk/zk_faulty.h"
 #include "sim/zk/zk_judge.h"
 #include "sim/zk/zk_kept.h"
@@ -201,7 +206,11 @@ enum zk_lane {
       "a request runs under exactly the SASL identities that its connection has proved")           \
     X(PEER_IDENTITY, "peer-identity",                                                              \
       "with quorum SASL, a server sends votes and ZAB packets only to peers that have proved the " \
-      "password")
+      "password")                                                                                  \
+    X(PERMISSIONS, "permissions",                                                                  \
+      "an ACL is stored as requested, and admits exactly the clients that it names")               \
+    X(REFUSALS, "refusals",                                                                        \
+      "a request fails only for a documented reason, and a write that failed has no effect")
 
 enum zk_check {
 #define X(name, text, help) ZK_CHECK_##name,
@@ -251,6 +260,8 @@ struct zk_server {
     bool snap_late;       /* the snapshot has already missed one deadline */
     bool halted;          /* the process has halted */
     bool forgiven;        /* the epochs found at its next start are not checked */
+    bool had_all;         /* it has loaded its files without finding a loss */
+    bool may_lose;        /* a fault may have corrupted or removed its durable data */
 
     bool joins_as_observer; /* its last connection to a leader began with OBSERVERINFO */
     uint64_t exit_by_us;    /* deadline of its planned stop; 0 if none is in progress */
@@ -287,7 +298,11 @@ struct zk_armed {
     uint32_t kinds;
     int64_t mzxid;     /* ZK_WATCH_DATA: of the node when the watch was set */
     uint64_t children; /* ZK_WATCH_CHILD: sum of the names at that time */
-    uint32_t doubtful; /* kinds whose read may have shown uncommitted data */
+    uint32_t doubtful; /* kinds whose read may have shown uncommitted data, or that an event
+                        * may have consumed which the client was not allowed to see */
+    uint32_t place;    /* of the path in the model */
+    uint32_t digests;  /* identities that the client had for all of these watches */
+    bool stale;        /* the client may remember a watch here that its server has consumed */
     int32_t again;     /* a missed event that may still follow the last one; 0: none */
 };
 /* A watch event that a client has received. */
@@ -326,7 +341,14 @@ struct zk_client {
     uint32_t armed_count, armed_room;
     struct zk_heard *heard;
     uint32_t heard_count, heard_room;
-    bool shed; /* its server was told to shed connections while it had this one */
+    bool shed;             /* its server was told to shed connections while it had this one */
+    uint32_t asked_ms;     /* the session timeout that it requests */
+    int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
+    uint32_t next_change;  /* the first change in the model that may still cause an event for it */
+    bool restoring;        /* it has received no zxid on this connection yet */
+    int64_t wrote_zxid;    /* of the last reply to a write in this session that has a transaction */
+    uint32_t digests;      /* the identities that it sends on each connection (zk_access.h) */
+    uint32_t digests_ever; /* all that it has ever been given */
 };
 
 /* An ephemeral that a client knows to exist. */
@@ -344,6 +366,7 @@ struct zk_session {
     bool expired;        /* by a leader */
     bool unheard;        /* it expired when a fault may have kept its heartbeats from the leader */
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
+    uint64_t last_tag;   /* of its last committed write, apart from those of recipes */
 };
 
 /* What the check `identity` knows about a request that was sent (zk_identity.h). */
@@ -381,6 +404,8 @@ struct zk_ask {
     int64_t number;       /* recipes: the number in the response (fence, list, sum) */
     struct span element;  /* REGISTER: name; ENQUEUE: data */
     struct zk_ask_login login;
+    uint32_t digests;     /* identities that its connection certainly has (zk_access.h) */
+    struct span reconfig; /* RECONFIG: the request (client_ask.h) */
 };
 
 struct zk_run {
@@ -429,6 +454,7 @@ struct zk_run {
     struct zk_identity *identity; /* zk_identity.h; NULL without users= */
     bool peers_log_in;            /* a server has, or has had, quorum SASL settings */
     struct map peer_logins;       /* zk_peer_login.c */
+    struct zk_access access;      /* zk_permissions.c */
 };
 
 /* ---- helpers: zk_run.c ---- */
@@ -479,6 +505,9 @@ bool zk_has_faulty_server(const struct zk_run *zk);
 /* In a run with Byzantine servers: is this violation reported? If so, remember that it was. */
 bool zk_faulty_counts(struct zk_run *zk, enum zk_check check);
 
+/* May the checks rely on the model of the tree, and on what the clients have received? */
+bool zk_is_modelled(const struct zk_run *zk);
+
 /* ---- zk_members.c; sets of servers have the bit 1 << process ---- */
 bool zk_members_init(struct zk_run *zk);
 /* A server proposes this transaction. Record it if it changes the membership. */
@@ -502,5 +531,9 @@ bool zk_may_count(const struct zk_run *zk, uint32_t process);
 bool zk_is_voter(const struct zk_run *zk, uint32_t process);
 bool zk_is_observer(const struct zk_run *zk, uint32_t process);
 bool zk_is_member(const struct zk_run *zk, uint32_t process);
+/* Does the newest committed membership give the server the weight 0? */
+bool zk_is_weightless(const struct zk_run *zk, uint32_t process);
+/* The version of the newest committed membership; 0 for the configured one. */
+int64_t zk_members_version(const struct zk_run *zk);
 
 #endif

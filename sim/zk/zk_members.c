@@ -78,6 +78,35 @@ static const struct zk_members *members_now(const struct zk_run *zk)
     return &zk->members[i];
 }
 
+/* More than half of the weight in more than half of the groups that have any weight. Without
+ * groups, all voters are one group and have the weight 1. The servers' own function is not used, so
+ * that a bug in it shows. */
+static bool is_quorum(const struct membership *membership, uint64_t bits)
+{
+    uint32_t groups = 0;
+    uint32_t won = 0;
+
+    if (!membership->hierarchical) {
+        return 2 * (uint32_t)__builtin_popcountll(bits) > membership->voter_count;
+    }
+    for (uint32_t group = 0; group < membership->group_count; group++) {
+        uint64_t all = 0;
+        uint64_t present = 0;
+
+        for (uint32_t i = 0; i < membership->count; i++) {
+            const struct member *member = &membership->members[i];
+
+            if (member->role == MEMBER_PARTICIPANT && member->group == group) {
+                all += member->weight;
+                present += (bits >> i & 1) != 0 ? member->weight : 0;
+            }
+        }
+        groups += all > 0 ? 1 : 0;
+        won += 2 * present > all ? 1 : 0;
+    }
+    return 2 * won > groups;
+}
+
 static bool members_have_quorum(const struct zk_run *zk, const struct zk_members *members,
                                 uint64_t processes)
 {
@@ -89,7 +118,7 @@ static bool members_have_quorum(const struct zk_run *zk, const struct zk_members
     for (uint32_t p = 0; p < zk->server_count; p++) {
         bits |= ((processes >> p) & 1) != 0 ? members->bit[p] : 0;
     }
-    return membership_has_quorum(&members->membership, bits);
+    return is_quorum(&members->membership, bits);
 }
 
 bool zk_has_quorum(const struct zk_run *zk, uint64_t processes)
@@ -156,6 +185,19 @@ bool zk_is_member(const struct zk_run *zk, uint32_t process)
 {
     return zk->standalone ||
            membership_find(&members_now(zk)->membership, zk_sid(zk, process)) != NULL;
+}
+
+bool zk_is_weightless(const struct zk_run *zk, uint32_t process)
+{
+    const struct membership *membership = &members_now(zk)->membership;
+    const struct member *member = membership_find(membership, zk_sid(zk, process));
+
+    return membership->hierarchical && member != NULL && member->weight == 0;
+}
+
+int64_t zk_members_version(const struct zk_run *zk)
+{
+    return members_now(zk)->version;
 }
 
 /* ---- reports of servers ---- */

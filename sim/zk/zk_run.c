@@ -96,6 +96,12 @@ void zk_text_session(const struct zk_run *zk, struct text *text, int64_t session
     }
 }
 
+bool zk_is_modelled(const struct zk_run *zk)
+{
+    return !zk->judge.blind && !zk_model_has_failed(&zk->judge.oracle.model) && !zk->forked &&
+           !zk->record_dropped && !zk->has_door && guest_set_count(&zk->run->liars) == 0;
+}
+
 static const char *check_name(enum zk_check check)
 {
     switch (check) {

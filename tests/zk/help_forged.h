@@ -7,5 +7,8 @@
 
 extern const struct forge_case forged_cases[];
 extern const size_t forged_case_count;
+/* help_forged_model.c */
+extern const struct forge_case model_cases[];
+extern const size_t model_case_count;
 
 #endif

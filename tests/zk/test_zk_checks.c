@@ -350,10 +350,17 @@ START_TEST(test_forged)
 }
 END_TEST
 
+START_TEST(test_forged_against_the_model)
+{
+    forge_expect_violation(&zookeeper_guest, &model_cases[_i]);
+}
+END_TEST
+
 START_TEST(test_every_check_has_a_violation)
 {
     const char *check = zookeeper_guest.checks[_i].name;
-    bool found = forge_has_case(forged_cases, forged_case_count, check);
+    bool found = forge_has_case(forged_cases, forged_case_count, check) ||
+                 forge_has_case(model_cases, model_case_count, check);
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         found = found || strcmp(cases[i].check, check) == 0;
@@ -398,6 +405,7 @@ Suite *suite_zk_checks(void)
 
     tcase_add_loop_test(tcase, test_planted, 0, (int)(sizeof(cases) / sizeof(cases[0])));
     tcase_add_loop_test(tcase, test_forged, 0, (int)forged_case_count);
+    tcase_add_loop_test(tcase, test_forged_against_the_model, 0, (int)model_case_count);
     tcase_add_loop_test(tcase, test_every_check_has_a_violation, 0,
                         (int)zookeeper_guest.check_count);
     tcase_add_test(tcase, test_byzantine_reasons_need_a_byzantine_server);

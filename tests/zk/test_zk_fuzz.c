@@ -102,6 +102,10 @@ START_TEST(profiles_have_their_faults_and_no_others)
     } rows[] = {
         {ZK_FUZZ_QUIET, "every ", "crash "},
         {ZK_FUZZ_QUIET, "every ", "partition "},
+        {ZK_FUZZ_QUIET, " times=", "deaf "},
+        {ZK_FUZZ_QUIET, "\\nterrarium.max", "slow "},
+        {ZK_FUZZ_QUIET, "auth digest", "break "},
+        {ZK_FUZZ_RECONFIG, "members=", "pause "},
         {ZK_FUZZ_NETWORK, "partition ", "crash "},
         {ZK_FUZZ_NETWORK, "delay ", "eio "},
         {ZK_FUZZ_CRASH, "crash all", "partition "},

@@ -76,21 +76,22 @@ START_TEST(each_rarity_enables_its_kind_and_has_variants)
         uint32_t varied = 0;
 
         for (uint64_t seed = 1; seed <= 40; seed++) {
-            struct genome genome = {.seed = seed, .base = seed, .edit_count = 1};
+            struct genome genome = {.seed = seed, .base = seed, .edit_count = 2};
             struct draws_script script;
             struct random_ask own;
 
-            genome.edits[0] = (struct draws_edit){.stream = rarity->stream, .nth = rarity->nth};
+            /* A calm world would replace the other features. */
+            genome.edits[0] = (struct draws_edit){.stream = 11, .nth = 4, .value = UINT64_MAX};
+            genome.edits[1] = (struct draws_edit){.stream = rarity->stream, .nth = rarity->nth};
             own = genome_ask(&genome, &ask, &script, NULL);
             enabled += (zk_fuzz.kinds_of(&own) & rarity->kinds) == rarity->kinds ? 1 : 0;
             (void)genome_write(&genome, &ask, &text, NULL);
-            genome.edits[1] = genome.edits[0];
-            genome.edits[0] = (struct draws_edit){.stream = rarity->details[0], .tail = true};
-            genome.edit_count = 2;
+            genome.edits[2] = genome.edits[1];
+            genome.edits[1] = (struct draws_edit){.stream = rarity->details[0], .tail = true};
+            genome.edit_count = 3;
             (void)genome_write(&genome, &ask, &again, NULL);
             varied += same_texts() ? 0 : 1;
         }
-        /* A calm world replaces the other features. */
         ck_assert_msg(enabled >= 25 && varied >= 20, "rarity %u: %u, %u", i, enabled, varied);
     }
 }

@@ -63,6 +63,8 @@ void zk_sessions_follow(struct zk_run *zk, const struct sim_event *event);
 void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id);
 /* An operation was rejected. Check the reason if it is a closed or local session. */
 void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op);
+/* A server has granted the client this session timeout. */
+void zk_sessions_check_timeout(struct zk_run *zk, const struct zk_client *client);
 /* Does a serving server know exactly the sessions that are open? */
 void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct server_view *view);
 /* At the end, at a leader: have all unused sessions expired? */
@@ -157,6 +159,8 @@ void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct
 void zk_disks_replace(struct zk_run *zk, uint32_t process, const struct effect *effect);
 
 /* zk_quota.c */
+/* A leader proposes the transaction of a request, or refuses it with `code`. */
+void zk_quota_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code);
 void zk_quota_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree);
 
 /* zk_watches.c */
@@ -166,6 +170,47 @@ void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct 
 void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, int64_t zxid);
 /* An operation has completed. The events for the state that it shows must have arrived. It may also
  * have set a watch. */
-void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op);
+void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid);
+/* The kinds of one-shot watches that an event consumes. */
+uint32_t zk_watches_consumed(int32_t type);
+/* The kind of a persistent watch in `armed` that gets this event; 0: none. */
+uint32_t zk_watches_kept(const struct zk_armed *armed, struct span path, int32_t type);
+/* Is `path` equal to `top`, or below it? */
+bool zk_is_below(struct span path, struct span top);
+
+/* zk_events.c */
+void zk_events_connected(struct zk_run *zk, struct zk_client *client);
+/* A client receives an event, which has not consumed its watches yet. `armed` may be NULL. */
+void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct zk_armed *armed,
+                     const struct zk_heard *event);
+/* A client receives a reply at `zxid`: has it received the events of all changes up to there? */
+void zk_events_reply(struct zk_run *zk, struct zk_client *client, int64_t zxid);
+
+/* zk_permissions.c */
+void zk_permissions_init(struct zk_run *zk);
+void zk_permissions_ask(struct zk_run *zk, struct zk_ask *op, const struct wire_request *request);
+/* A transaction is committed, and the model does not have it yet. `op` may be NULL. */
+void zk_permissions_commit(struct zk_run *zk, const struct txn *txn, const struct zk_commit *commit,
+                           const struct zk_ask *op);
+/* A client has received a response, with one item of `found` for each part. */
+void zk_permissions_answer(struct zk_run *zk, const struct zk_ask *op,
+                           const struct client_answer *answer, const struct zk_found *found);
+/* A server has refused a single write with NOAUTH, without a transaction. */
+void zk_permissions_refused(struct zk_run *zk, const struct zk_ask *op);
+/* Does the ACL with this hash keep the client from reading, with any identity that it has had? */
+bool zk_permissions_hide(const struct zk_run *zk, const struct zk_client *client, uint64_t acl);
+
+/* zk_refusals.c */
+/* A transaction is committed, and the model does not have it yet. */
+void zk_refusals_commit(struct zk_run *zk, const struct zk_commit *commit, uint64_t tag);
+void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
+                        const struct client_answer *answer);
+
+/* zk_reconfigs.c */
+/* A leader proposes the transaction of a reconfig request, or refuses it with `code`. */
+void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn,
+                           int32_t code);
+/* At the end: does a serving server use and show the newest membership? */
+void zk_reconfigs_check_end(struct zk_run *zk, uint32_t process, const struct server_view *view);
 
 #endif

@@ -276,6 +276,10 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
     }
     if (effect->a == CLIENT_CONNECTED) {
         client->timeout_ms = (uint32_t)effect->c;
+        client->watched_zxid = session == client->session ? client->watched_zxid : 0;
+        client->wrote_zxid = session == client->session ? client->wrote_zxid : 0;
+        zk_sessions_check_timeout(zk, client);
+        zk_events_connected(zk, client);
     }
     client->state = (enum client_state)effect->a;
     client->state_us = sim_now(zk->run->sim);
@@ -425,6 +429,7 @@ static void on_sent(struct zk_run *zk, struct zk_client *client, const struct ef
     op->xid = (int32_t)xid;
     op->session = (int64_t)effect->c;
     op->sent_us = sim_now(zk->run->sim);
+    op->digests &= client->digests;
     if (shown != NULL) {
         shown->a = effect->c;
         shown->b = xid;
@@ -535,6 +540,10 @@ void zk_clients_answer(struct zk_run *zk, const struct sim_event *event)
     }
     zk_probe_answer(zk, op);
     zk_judge_answer(zk, op, &answer);
+    zk_refusals_answer(zk, op, &answer);
+    if (op->op == OP_AUTH && answer.code != ZK_OK) { /* the client may forget all of them */
+        zk->clients[op->client].digests = 0;
+    }
     zk_record_answer(zk, event->effect->b, &answer);
     if (answer.has_reply) {
         zk_result_keep(zk, op, &answer);
@@ -545,7 +554,7 @@ void zk_clients_answer(struct zk_run *zk, const struct sim_event *event)
             keep_ephemeral(zk, event->effect->b, op);
         }
     }
-    zk_watches_answer(zk, op);
+    zk_watches_answer(zk, op, answer.zxid);
 }
 
 /* A client disconnects from its server because it rejects a response. */
@@ -571,6 +580,7 @@ void zk_clients_down(struct zk_run *zk, uint32_t process)
     if (client->state == CLIENT_CONNECTED) { /* its next process begins without a connection */
         client->state = CLIENT_CONNECTING;
     }
+    client->digests = 0;
     for (uint32_t tag = 1; tag < zk->op_room; tag++) {
         const struct zk_ask *op = zk_op_at(zk, tag);
 

@@ -2,62 +2,14 @@
  * model of the tree and the users of their connection. */
 #include "sim/zk/checks/zk_identity.h"
 
-/* A permission that a part of a request needs. */
-struct need {
-    uint32_t perms; /* one of them suffices; 0: none is needed */
-    uint32_t place; /* of the znode whose ACL applies */
-};
-
-static bool is_create(int32_t op)
+static struct zk_need need_of(struct zk_run *zk, struct zk_part part)
 {
-    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
+    return zk_access_need(&zk->judge.oracle.model, part, zk->config.compat == CONFIG_COMPAT_38);
 }
 
-/* Source: "ACL Permissions" in the ZooKeeper Programmer's Guide. */
-static struct need need_of(struct zk_run *zk, struct zk_part part)
+static enum zk_grant grant_at(struct zk_run *zk, struct zk_need need, int64_t zxid, uint32_t users)
 {
-    struct zk_model *model = &zk->judge.oracle.model;
-    uint32_t place = zk_model_place(model, &part);
-
-    if (place == 0 || !zk_places_covers(&model->places, place)) {
-        return (struct need){0};
-    }
-    if (is_create(part.op) || part.op == OP_DELETE) {
-        return (struct need){part.op == OP_DELETE ? PERM_DELETE : PERM_CREATE,
-                             zk_places_above(&model->places, place)};
-    }
-    switch (part.op) {
-    case OP_SET_DATA:
-        return (struct need){PERM_WRITE, place};
-    case OP_SET_ACL:
-        return (struct need){PERM_ADMIN, place};
-    case OP_GET_ACL:
-        return (struct need){PERM_READ | PERM_ADMIN, place};
-    case OP_EXISTS:
-        return (struct need){zk->config.compat == CONFIG_COMPAT_38 ? 0 : PERM_READ, place};
-    case OP_CHECK:
-    case OP_GET_DATA:
-    case OP_GET_CHILDREN:
-    case OP_GET_CHILDREN2:
-    case OP_GET_ALL_CHILDREN_NUMBER:
-        return (struct need){PERM_READ, place};
-    default:
-        return (struct need){0};
-    }
-}
-
-static enum zk_grant grant_at(struct zk_run *zk, struct need need, int64_t zxid, uint32_t users)
-{
-    const struct zk_model *model = &zk->judge.oracle.model;
-    const struct zk_model_node *node;
-
-    if (need.perms == 0 || zk_model_has_failed(model) ||
-        zk_places_is_doubtful(&model->places, need.place, zxid)) {
-        return ZK_UNDECIDED;
-    }
-    node = zk_model_node_at(model, need.place, zxid);
-    return node == NULL ? ZK_UNDECIDED
-                        : zk_access_grant(&zk->identity->access, node->acl, need.perms, users);
+    return zk_access_grant_at(&zk->identity->access, &zk->judge.oracle.model, need, zxid, users);
 }
 
 static bool may_be_super(const struct zk_run *zk, uint32_t client)
@@ -71,7 +23,7 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
 {
     uint32_t users =
         code == ZK_OK ? zk->identity->proved[op->login.connection] : op->login.confirmed;
-    struct need need = need_of(zk, *part);
+    struct zk_need need = need_of(zk, *part);
     enum zk_grant grant = grant_at(zk, need, zxid, users);
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -100,7 +52,7 @@ static bool is_replaced(struct zk_run *zk, const struct zk_commit *commit,
     uint32_t place = i == 0 ? 0 : need_of(zk, call->parts[i]).place;
 
     for (uint32_t j = 0; j < i; j++) {
-        if ((is_create(commit->parts[j].op) || commit->parts[j].op == OP_DELETE) &&
+        if ((zk_is_create(commit->parts[j].op) || commit->parts[j].op == OP_DELETE) &&
             zk_model_place(&zk->judge.oracle.model, &commit->parts[j]) == place) {
             return true;
         }
@@ -170,7 +122,7 @@ static void keep_acl(struct zk_run *zk, const struct txn *txn, const struct zk_a
 {
     struct acl_list list;
 
-    if (!is_create(txn->header.type) && txn->header.type != OP_SET_ACL) {
+    if (!zk_is_create(txn->header.type) && txn->header.type != OP_SET_ACL) {
         return;
     }
     list = txn->header.type == OP_SET_ACL ? txn->set_acl.acl : txn->create.acl;
@@ -217,7 +169,7 @@ void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_eve
 {
     const struct zk_txn *txn = zxid > 0 ? zk_ledger_find(&zk->ledger, zxid) : NULL;
     uint32_t proved = zk->identity->proved[zk->identity->clients[client].place];
-    struct need need;
+    struct zk_need need;
     char room[ZK_WORDS_MAX];
     struct text text;
 

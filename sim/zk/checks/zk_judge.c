@@ -6,6 +6,7 @@
 #include "sim/zk/zk_judge.h"
 
 #include "base/hash.h"
+#include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_report.h"
 #include "tree/tree.h"
@@ -28,6 +29,7 @@ void zk_judge_init(struct zk_run *zk)
     zk_oracle_init(&zk->judge.oracle, zk->run->mem, judge_fail, zk);
     zk->judge.oracle.model.unused_ms = zk->config.container_unused_ms;
     zk_parts_init(&zk->judge.parts, zk->run->mem);
+    zk_permissions_init(zk);
 }
 
 void zk_judge_ask(struct zk_run *zk, struct zk_ask *op, struct span ask)
@@ -37,6 +39,10 @@ void zk_judge_ask(struct zk_run *zk, struct zk_ask *op, struct span ask)
     op->call = NULL;
     if (client_ask_decode(ask, &request) != ERR_OK || !zk_op_known(request.type)) {
         return; /* not sent to servers */
+    }
+    zk_permissions_ask(zk, op, &request);
+    if (request.type == OP_RECONFIG) {
+        op->reconfig = zk_copy(zk, ask);
     }
     op->call = mem_get(zk->run->mem, sizeof(*op->call));
     if (op->call == NULL || !zk_parts_of_request(zk->run->mem, &request, op->call)) {
@@ -63,6 +69,8 @@ static void judge_commit(struct zk_run *zk, const struct zk_txn *known)
     if (zk->identity != NULL) {
         zk_identity_commit(zk, &txn, &commit, op);
     }
+    zk_permissions_commit(zk, &txn, &commit, op);
+    zk_refusals_commit(zk, &commit, known->tag);
     zk_oracle_commit(&zk->judge.oracle, &commit, op == NULL ? NULL : op->call);
 }
 
@@ -201,11 +209,44 @@ enum guest_truth zk_ask_history(struct guest_run *run, const struct guest_value 
 
 /* ---- responses ---- */
 
+/* The model does not have the znodes below /zookeeper, which also count for the root. */
+static void check_descendants(struct zk_run *zk, const struct zk_ask *op,
+                              const struct client_answer *answer)
+{
+    const struct zk_model *model = &zk->judge.oracle.model;
+    int64_t count = -1; /* the znode itself does not count */
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (op->path.len == 1 || zk_is_below(op->path, span_text("/zookeeper")) ||
+        model->places.doubts > 0 || !zk_is_modelled(zk)) {
+        return;
+    }
+    for (uint32_t i = 1; i < model->places.count; i++) {
+        count += zk_is_below(zk_places_path(&model->places, i), op->path) &&
+                 zk_model_node_at(model, i, answer->zxid) != NULL;
+    }
+    if (count != answer->reply.number) {
+        text_init(&text, room, sizeof(room));
+        text_str(&text, "reads: getAllChildrenNumber ");
+        text_quoted(&text, op->path);
+        text_str(&text, " at ");
+        zk_text_zxid(&text, answer->zxid);
+        text_format(&text, ": it returned %lld, expected %lld", (long long)answer->reply.number,
+                    (long long)count);
+        zk_fail(zk, ZK_CHECK_HISTORY, &text);
+    }
+}
+
 void zk_judge_answer(struct zk_run *zk, const struct zk_ask *op, const struct client_answer *answer)
 {
     const struct zk_session *session = zk_session_find(zk, op->session);
     const struct zk_found *found;
 
+    if (op->call != NULL && answer->zxid == 0 && answer->code == ZK_NOAUTH && op->is_write &&
+        op->call->part_count == 1) {
+        zk_permissions_refused(zk, op);
+    }
     if (op->call == NULL || answer->zxid <= 0 || (session != NULL && session->read_only)) {
         return;
     }
@@ -219,5 +260,9 @@ void zk_judge_answer(struct zk_run *zk, const struct zk_ask *op, const struct cl
             zk_identity_answer(zk, op, answer->zxid, found);
         }
         zk_oracle_answer(&zk->judge.oracle, op->call, answer->zxid, found);
+        zk_permissions_answer(zk, op, answer, found);
+        if (op->op == OP_GET_ALL_CHILDREN_NUMBER && answer->code == ZK_OK) {
+            check_descendants(zk, op, answer);
+        }
     }
 }

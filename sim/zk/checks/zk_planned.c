@@ -6,6 +6,7 @@
 #define TAG_HAND_OVER UINT32_MAX
 #define TAG_SHUTDOWN  (UINT32_MAX - 1)
 #define TAG_SHED      (UINT32_MAX - 2)
+#define TAG_QUERY     (UINT32_MAX - 3)
 
 #define CREDENTIALS "authorization=ip x\n"
 #define SHUTDOWN_US \
@@ -48,6 +49,31 @@ enum err zk_run_shed(struct guest_run *run, const struct guest_call *call)
     text_i64(&text, call->values[0].number / 10000);
     text_char(&text, '\n');
     (void)planned_ask(run, call, TAG_SHED, span_make(room, text.len));
+    return ERR_OK;
+}
+
+const struct guest_param zk_query_params[1] = {
+    {.name = "NAME",
+     .kind = GUEST_CHOICE,
+     .words =
+         "conf|cons|crst|dirs|dump|envi|gtmk|hash|isro|mntr|ruok|srst|srvr|stat|wchc|wchp|wchs|"
+         "configuration|connections|connection_stat_reset|environment|get_trace_mask|"
+         "initial_configuration|is_read_only|last_snapshot|leader|monitor|observers|"
+         "observer_connection_stat_reset|server_stats|stat_reset|stats|system_properties|"
+         "voting_view|watches|watches_by_path|watch_summary|zabstate|metrics|snapshot"}};
+
+enum err zk_run_query(struct guest_run *run, const struct guest_call *call)
+{
+    struct span name = call->values[0].text;
+    bool snapshot = span_is(name, "snapshot");
+    char room[80];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_str(&text, name.len == 4 || snapshot || span_is(name, "metrics") ? "" : "json ");
+    text_span(&text, name);
+    text_str(&text, snapshot ? "\n" CREDENTIALS "streaming=false\n" : "");
+    (void)planned_ask(run, call, TAG_QUERY, span_make(room, text.len));
     return ERR_OK;
 }
 

@@ -7,6 +7,8 @@
 
 enum err zk_run_hand_over(struct guest_run *run, const struct guest_call *call);
 enum err zk_run_shutdown(struct guest_run *run, const struct guest_call *call);
+extern const struct guest_param zk_query_params[1];
+enum err zk_run_query(struct guest_run *run, const struct guest_call *call);
 enum err zk_run_shed(struct guest_run *run, const struct guest_call *call);
 extern const struct guest_param zk_shed_params[1];
 

@@ -1,5 +1,5 @@
 /* zk_quota.c - checks that each server counts quotas correctly, since no digest and no transaction
- * covers them. */
+ * covers them, and that a leader enforces exactly the hard limits. */
 #include "tree/quota.h"
 
 #include "sim/zk/checks/zk_checks.h"
@@ -91,4 +91,118 @@ void zk_quota_check_tree(struct zk_run *zk, uint32_t process, const struct tree 
             check_quota(zk, process, tree, at);
         }
     }
+}
+
+/* ---- enforcement ---- */
+
+/* The number after `key` in the text of a quota; -1 if there is none. */
+static int64_t limit_of(struct span text, const char *key)
+{
+    size_t len = strlen(key);
+    int64_t limit = -1;
+
+    for (size_t at = 0; at + len <= text.len; at++) {
+        size_t end = at + len;
+
+        if (memcmp(text.at + at, key, len) == 0) {
+            while (end < text.len && text.at[end] >= '0' && text.at[end] <= '9') {
+                end++;
+            }
+            (void)text_parse_i64(span_make(text.at + at + len, end - at - len), &limit);
+        }
+    }
+    return limit;
+}
+
+static const struct node *quota_node(struct zk_run *zk, const struct tree *tree, struct span path,
+                                     const char *name)
+{
+    struct bytes *whole = &zk->result_text;
+
+    bytes_clear(whole);
+    bytes_raw(whole, quota_top, sizeof(quota_top) - 1);
+    bytes_raw(whole, path.at, path.len);
+    bytes_raw(whole, name, strlen(name));
+    return whole->failed ? NULL : tree_find(tree, bytes_span(whole));
+}
+
+enum excess {
+    EXCESS_NONE,
+    EXCESS_UNKNOWN,
+    EXCESS_HARD
+};
+
+/* Would the write exceed a hard limit of the deepest quota above it? */
+static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
+                                const struct zk_part *part)
+{
+    const struct node *node = part->op == OP_SET_DATA ? tree_find(tree, part->path) : NULL;
+    int64_t bytes = (int64_t)part->length - (node == NULL ? 0 : (int64_t)node->data_len);
+    struct span path = part->path;
+    const struct node *limits = NULL;
+    struct quota used;
+    int64_t count_max;
+    int64_t bytes_max;
+
+    while (path.len > 1 && (limits = quota_node(zk, tree, path, limits_name)) == NULL) {
+        path.len -= zk_places_name(path).len + 1;
+    }
+    if (limits == NULL || quota_node(zk, tree, path, stats_name) == NULL) {
+        return EXCESS_NONE;
+    }
+    /* The name of a sequential node is longer than its request shows. */
+    if ((path.len == part->path.len && part->op != OP_SET_DATA && part->flags != MODE_PERSISTENT) ||
+        quota_parse(node_data(limits), &used) != ERR_OK) {
+        return EXCESS_UNKNOWN;
+    }
+    count_max = limit_of(node_data(limits), "countHardLimit=");
+    bytes_max = limit_of(node_data(limits), "byteHardLimit=");
+    if (count_max < 0 && bytes_max < 0) {
+        return EXCESS_NONE;
+    }
+    used = usage_of(tree, path);
+    return (part->op != OP_SET_DATA && count_max >= 0 && used.count + 1 > count_max) ||
+                   (bytes != 0 && bytes_max >= 0 && used.bytes + bytes > bytes_max)
+               ? EXCESS_HARD
+               : EXCESS_NONE;
+}
+
+/* A leader compares a write with the usage in its tree, without the writes in flight. That tree is
+ * known only if it has not changed in this step. Of a multi, only the first part is checked. */
+void zk_quota_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code)
+{
+    const struct zk_call *call = zk_op_at(zk, txn->tag)->call;
+    const struct zk_txn *applied;
+    struct server_view view;
+    enum excess excess;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if ((code != ZK_QUOTAEXCEEDED && (code != ZK_OK || !zk->config.enforce_quota)) ||
+        call == NULL || call->part_count == 0 ||
+        (!zk_is_create(call->parts->op) && call->parts->op != OP_SET_DATA) || !zk_is_modelled(zk) ||
+        !zk_view(zk, process, &view) || view.tree == NULL) {
+        return;
+    }
+    applied = zk_ledger_find(&zk->ledger, tree_zxid(view.tree));
+    if (applied == NULL || !applied->committed || applied->committed_us >= sim_now(zk->run->sim) ||
+        (call->parts->op != OP_SET_DATA &&
+         tree_node_count(view.tree) >= (uint64_t)zk->config.nodes_max)) {
+        return;
+    }
+    /* The size that a setData replaces may be that of a write in flight. */
+    if (call->parts->op == OP_SET_DATA && applied->zxid != txn->zxid - 1) {
+        return;
+    }
+    excess = zk->config.enforce_quota ? quota_excess(zk, view.tree, call->parts) : EXCESS_NONE;
+    if (excess != (code == ZK_OK ? EXCESS_HARD : EXCESS_NONE)) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s %s %s ", sim_name(zk->run->sim, process),
+                code == ZK_OK ? "accepts" : "refuses", zk_op_name(call->parts->op));
+    text_quoted(&text, call->parts->path);
+    text_str(&text, code == ZK_OK ? ", which exceeds a hard quota"
+                                  : " with QUOTAEXCEEDED, but it exceeds no enforced limit");
+    zk_fail(zk, ZK_CHECK_QUOTA, &text);
 }

@@ -43,6 +43,7 @@ void zk_servers_forget(struct zk_server *server)
     server->durable = 0;
     server->promised = 0;
     server->pledged = 0;
+    server->had_all = false;
 }
 
 /* A kill may have interrupted the replacement of an epoch file: if the new one is there, it counts
@@ -206,6 +207,23 @@ static void recover_epochs(struct zk_run *zk, uint32_t process, int64_t current,
     server->accepted = view->accepted;
 }
 
+/* Crashes alone never cost a server its vote (LV-4). Its first files may be anything. */
+static void check_intact(struct zk_run *zk, uint32_t process, const struct server_view *view)
+{
+    struct zk_server *server = &zk->servers[process];
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (!view->trusted && server->had_all && !server->may_lose && zk->config.force_sync &&
+        guest_set_count(&zk->run->liars) == 0) {
+        text_begin(zk, &text, room, process);
+        text_str(&text,
+                 " reports that it has lost data, although no fault has corrupted its files");
+        zk_fail(zk, ZK_CHECK_RECOVERY, &text);
+    }
+    server->had_all = view->trusted;
+}
+
 static void on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid, int64_t epoch)
 {
     struct zk_server *server = &zk->servers[process];
@@ -232,6 +250,7 @@ static void on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid, int6
     if (!seen) {
         return;
     }
+    check_intact(zk, process, &view);
     if (zk->standalone) {
         zk_txns_commit_history(zk, zxid); /* there are no other servers */
     } else {
@@ -579,6 +598,10 @@ static void on_established(struct zk_run *zk, uint32_t process, int64_t number, 
     if (!zk_has_quorum_for(zk, bits, zxid)) {
         established_fail(zk, process, ZK_CHECK_COMMIT_DURABLE, number, zxid,
                          ", which is not on the disks of a quorum");
+    }
+    if (zk->members_count == 1 && zk_is_weightless(zk, process) && !zk_has_faulty_server(zk)) {
+        established_fail(zk, process, ZK_CHECK_VOTE_TRUTH, number, zxid,
+                         ", although a server with the weight 0 cannot win an election");
     }
     if (number < zk->epoch) {
         return; /* too late to get anything committed: the others refuse its epoch */

@@ -97,6 +97,31 @@ void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op)
     }
 }
 
+static int64_t timeout_of(const struct zk_run *zk, const struct zk_client *client)
+{
+    int64_t wanted_ms = client->asked_ms;
+
+    wanted_ms = wanted_ms < zk->config.min_session_ms ? zk->config.min_session_ms : wanted_ms;
+    return wanted_ms > zk->config.max_session_ms ? zk->config.max_session_ms : wanted_ms;
+}
+
+void zk_sessions_check_timeout(struct zk_run *zk, const struct zk_client *client)
+{
+    int64_t wanted_ms = timeout_of(zk, client);
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (client->timeout_ms == wanted_ms || client->timeout_ms == 0 ||
+        guest_set_count(&zk->run->liars) > 0) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s gets a session timeout of %u ms, but its request and the limits imply ",
+                sim_name(zk->run->sim, client->process), client->timeout_ms);
+    text_i64(&text, wanted_ms);
+    zk_fail(zk, ZK_CHECK_EXPIRY, &text);
+}
+
 /* Its epoch has no zxid left: it proposes nothing more, and will step down. */
 static bool epoch_is_full(const struct zk_run *zk, uint32_t process)
 {
@@ -152,6 +177,11 @@ void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct s
         } else if (!known && session_is_open(zk, session, zxid)) {
             fail_session(zk, ZK_CHECK_EPHEMERALS, process, " does not have session ", session,
                          ", which is open");
+        } else if (known && session->client != SIM_NONE && zk_is_modelled(zk) &&
+                   zk->clients[session->client].timeout_ms != 0 &&
+                   timeout_ms != timeout_of(zk, &zk->clients[session->client])) {
+            fail_session(zk, ZK_CHECK_EXPIRY, process, " stores session ", session,
+                         " with another timeout than its client was granted");
         }
     }
 }

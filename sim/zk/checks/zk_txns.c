@@ -90,6 +90,11 @@ static void txn_describe(struct zk_run *zk, struct zk_txn *txn, uint32_t process
             if (shown != NULL) {
                 shown->c = (uint64_t)txn->zxid;
             }
+            if (op->op == OP_RECONFIG) {
+                zk_reconfigs_proposed(zk, process, txn, code);
+            } else {
+                zk_quota_proposed(zk, process, txn, code);
+            }
         }
     }
 }

@@ -95,12 +95,18 @@ static void watch_arm(struct zk_run *zk, struct zk_client *client, const struct 
             return;
         }
         armed = &client->armed[client->armed_count++];
-        *armed = (struct zk_armed){.path = op->path};
+        *armed = (struct zk_armed){
+            .path = op->path, .place = zk_places_number(&zk->judge.oracle.model.places, op->path)};
     }
+    armed->digests = armed->kinds == 0 ? op->digests : armed->digests & op->digests;
     session = zk_session_find(zk, client->session);
     armed->doubtful &= ~kind;
     armed->doubtful |= session != NULL && session->read_only ? kind : 0;
     armed->kinds |= kind;
+    /* In ZooKeeper 3.8, a recursive watch replaces a child watch. */
+    if (zk->config.compat == CONFIG_COMPAT_38 && (armed->kinds & ZK_WATCH_RECURSIVE) != 0) {
+        armed->doubtful |= ZK_WATCH_CHILD;
+    }
     if (kind == ZK_WATCH_DATA) {
         armed->mzxid = op->stat.mzxid;
     } else if (kind == ZK_WATCH_CHILD) {
@@ -161,8 +167,7 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
     zk_fail(zk, ZK_CHECK_WATCH_ORDER, &text);
 }
 
-/* The kinds of watches that an event consumes. */
-static uint32_t event_kinds(int32_t type)
+uint32_t zk_watches_consumed(int32_t type)
 {
     switch (type) {
     case EVENT_CREATED:
@@ -178,28 +183,32 @@ static uint32_t event_kinds(int32_t type)
     }
 }
 
-static bool is_below(struct span path, struct span top)
+bool zk_is_below(struct span path, struct span top)
 {
     return top.len == 1 || span_equal(path, top) ||
            (path.len > top.len && path.at[top.len] == '/' && memcmp(path.at, top.at, top.len) == 0);
 }
 
-/* The kind of a persistent watch that gets this event; 0: none. Recursive ones get events of nodes,
- * but not of their lists of children. */
+/* Recursive watches get events of nodes, but not of their lists of children. */
+uint32_t zk_watches_kept(const struct zk_armed *armed, struct span path, int32_t type)
+{
+    if ((armed->kinds & ZK_WATCH_PERSISTENT) != 0 && span_equal(armed->path, path)) {
+        return ZK_WATCH_PERSISTENT;
+    }
+    return (armed->kinds & ZK_WATCH_RECURSIVE) != 0 && type != EVENT_CHILDREN_CHANGED &&
+                   zk_is_below(path, armed->path)
+               ? ZK_WATCH_RECURSIVE
+               : 0;
+}
+
 static uint32_t kept_watch(const struct zk_client *client, struct span path, int32_t type)
 {
-    for (uint32_t i = 0; i < client->armed_count; i++) {
-        const struct zk_armed *armed = &client->armed[i];
+    uint32_t kind = 0;
 
-        if ((armed->kinds & ZK_WATCH_PERSISTENT) != 0 && span_equal(armed->path, path)) {
-            return ZK_WATCH_PERSISTENT;
-        }
-        if ((armed->kinds & ZK_WATCH_RECURSIVE) != 0 && type != EVENT_CHILDREN_CHANGED &&
-            is_below(path, armed->path)) {
-            return ZK_WATCH_RECURSIVE;
-        }
+    for (uint32_t i = 0; i < client->armed_count && kind == 0; i++) {
+        kind = zk_watches_kept(&client->armed[i], path, type);
     }
-    return 0;
+    return kind;
 }
 
 /* A missed change is reported once for each list in which the client sets a watch again. A deletion
@@ -226,7 +235,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
 {
     char room[ZK_WORDS_MAX];
     struct text text;
-    uint32_t kinds = event_kinds(type);
+    uint32_t kinds = zk_watches_consumed(type);
     struct zk_armed *armed;
 
     if (kinds == 0) {
@@ -247,6 +256,9 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
         zk_probe_event(zk, kinds, type);
         return;
     }
+    if (armed != NULL && armed->stale) {
+        return; /* the client has restored a consumed watch beside a new one, and both fire */
+    }
     text_begin(zk, &text, room, client);
     text_str(&text, " receives the watch event ");
     text_str(&text, zk_event_name(type));
@@ -261,6 +273,7 @@ void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct 
     int32_t type = (int32_t)(int64_t)effect->a;
     int64_t zxid = (int64_t)effect->b;
     struct span path = zk_copy(zk, effect->bytes);
+    const struct zk_heard event = {.path = path, .type = type, .zxid = zxid};
 
     for (uint32_t i = 0; i < client->fire_count; i++) {
         const struct zk_fire *fire = &client->fires[i];
@@ -274,9 +287,9 @@ void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct 
     }
     if (zk_reserve(zk, &client->heard, &client->heard_room, client->heard_count,
                    sizeof(*client->heard))) {
-        client->heard[client->heard_count++] =
-            (struct zk_heard){.path = path, .type = type, .zxid = zxid};
+        client->heard[client->heard_count++] = event;
     }
+    zk_events_heard(zk, client, armed_find(client, path), &event);
     watch_use(zk, client, path, type, zxid);
 }
 
@@ -293,8 +306,8 @@ static void arm_of_op(struct zk_run *zk, const struct zk_ask *op)
     }
 }
 
-/* removeWatches was successful: remove these. */
-static void disarm(struct zk_client *client, const struct zk_ask *op)
+/* The kinds that a checkWatches or removeWatches names. */
+static uint32_t named_kinds(const struct zk_ask *op)
 {
     static const uint32_t kinds[] = {
         [WATCH_TYPE_CHILDREN] = ZK_WATCH_CHILD,
@@ -303,18 +316,53 @@ static void disarm(struct zk_client *client, const struct zk_ask *op)
         [WATCH_TYPE_PERSISTENT] = ZK_WATCH_PERSISTENT,
         [WATCH_TYPE_RECURSIVE] = ZK_WATCH_RECURSIVE,
     };
+
+    return kinds[op->flags];
+}
+
+/* removeWatches was successful: remove these. */
+static void disarm(struct zk_client *client, const struct zk_ask *op)
+{
     struct zk_armed *armed = armed_find(client, op->path);
 
     if (armed != NULL) {
-        armed->kinds &= ~kinds[op->flags];
+        armed->kinds &= ~named_kinds(op);
     }
 }
 
-void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op)
+/* checkWatches and removeWatches must find exactly the watches that have not fired yet. */
+static void check_found(struct zk_run *zk, const struct zk_client *client, const struct zk_ask *op)
+{
+    const struct zk_armed *armed = armed_find(client, op->path);
+    bool has = armed != NULL && (armed->kinds & named_kinds(op)) != 0;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (op->code != (has ? ZK_NOWATCHER : ZK_OK) || !zk_is_modelled(zk) ||
+        zk->config.compat == CONFIG_COMPAT_38 ||
+        (armed != NULL && (armed->stale || armed->doubtful != 0 ||
+                           !zk_places_covers(&zk->judge.oracle.model.places, armed->place)))) {
+        return;
+    }
+    text_begin(zk, &text, room, client);
+    text_format(&text, ": %s ", zk_op_name(op->op));
+    text_quoted(&text, op->path);
+    text_str(&text, has ? " returns NOWATCHER, although the client has such a watch"
+                        : " succeeds, although the client has no such watch");
+    zk_fail(zk, has ? ZK_CHECK_WATCH_ORDER : ZK_CHECK_WATCH_ONCE, &text);
+}
+
+void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
 {
     struct zk_client *client = &zk->clients[op->client];
 
+    if (op->xid != 0 && zxid > 0) {
+        zk_events_reply(zk, client, zxid);
+    }
     check_missed_event(zk, client, op);
+    if (op->op == OP_CHECK_WATCHES || op->op == OP_REMOVE_WATCHES) {
+        check_found(zk, client, op);
+    }
     if (op->op == OP_REMOVE_WATCHES && op->code == ZK_OK) {
         disarm(client, op);
     } else if (op->op == OP_ADD_WATCH && op->code == ZK_OK) {

@@ -441,6 +441,9 @@ static uint64_t with_dependent(uint64_t omit)
     return omit;
 }
 
+/* These are not faults, so all profiles have them, except for the fixed Byzantine worlds. */
+#define KINDS_EVERYWHERE (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD)
+
 /* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
 static uint64_t rare_kinds(struct fuzz *fuzz)
 {
@@ -451,11 +454,12 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RARE_LOAD : 0;
     kinds |= fuzz_one_in(fuzz, 40) ? 1ull << KIND_ALONE : 0;
     kinds |= fuzz_one_in(fuzz, 12) || fuzz->ask->profile == ZK_FUZZ_DAMAGE ? 1ull << KIND_DECAY : 0;
-    kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_CALM : 0;
+    kinds |= fuzz_one_in(fuzz, 3) ? 1ull << KIND_CALM : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;
-    return kinds & profile_kinds[fuzz->ask->profile];
+    return kinds & (profile_kinds[fuzz->ask->profile] |
+                    (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
 }
 
 /* Some worlds have few kinds of faults, others many, and one of sixteen has none, unless it is
@@ -557,6 +561,8 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_alone(&fuzz);
     fuzz_write_decay(&fuzz);
     fuzz_write_recipes(&fuzz);
+    fuzz_write_mixed(&fuzz);
+    fuzz_write_queries(&fuzz, fuzz.faults_ms);
     fuzz_write_names(&fuzz);
     fuzz_write_joiners(&fuzz);
     fuzz_write_planned(&fuzz);
@@ -567,7 +573,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
 
 static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL};
 
-/* The choices of rare_kinds, fuzz_chooses_sasl and fuzz_write_recipes. */
+/* The choices of rare_kinds, fuzz_chooses_sasl, fuzz_write_recipes and fuzz_write_mixed. */
 static const struct random_rarity rarities[] = {
     {11, 0, 12, 1ull << KIND_SETTINGS, {12}},
     {11, 1, 5, 1ull << KIND_RARE_LOAD, {13, 16}},
@@ -578,6 +584,7 @@ static const struct random_rarity rarities[] = {
     {11, 6, 1, 1ull << KIND_PLANNED, {100 + KIND_PLANNED}},
     {90, 0, 2, 1ull << KIND_SASL, {93, 91}},
     {7, 0, 1, 0, {7}},
+    {60, 0, 3, 0, {61}},
 };
 
 const struct random_maker zk_fuzz = {

@@ -7,9 +7,6 @@
  * recover promptly. */
 
 #define CROWD 16u /* clients, at most */
-#define END   "at +0s    end\nrun       400s\n"
-/* Network and disk latencies. */
-#define TIMES "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
 
 static void put_world(struct fuzz *fuzz, const char *cluster)
 {
@@ -24,7 +21,7 @@ static void put_world(struct fuzz *fuzz, const char *cluster)
         }
         fuzz_put(fuzz, "\n");
     }
-    fuzz_fill(fuzz, TIMES);
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
 }
 
 /* More writes than fit in the buffers, with slow disks: either all disks, or that of one follower
@@ -54,7 +51,7 @@ static void write_burst(struct fuzz *fuzz)
     }
     fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
                     "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
-                    "within 60s expect converged all\n" END
+                    "within 60s expect converged all\n" FUZZ_CALM_END
                     "always    expect leader == L\nnever     expect halted\n");
 }
 
@@ -70,7 +67,7 @@ static void write_crowd(struct fuzz *fuzz)
         fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
     }
     fuzz_fill(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
-                    "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" END
+                    "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END
                     "never     expect halted\n");
 }
 
@@ -147,8 +144,9 @@ static void write_maintenance(struct fuzz *fuzz)
     fuzz_put(fuzz,
              local ? "\\nlocalSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true" : "");
     fuzz_fill(fuzz,
-              "\"\nclient    c1 timeout=[400..4000]ms\nclient    c2 timeout=[400..4000]ms\n" TIMES
-              "at 2ms    c1 create /x0 \"0\"\n"
+              "\"\nclient    c1 timeout=[400..4000]ms\nclient    c2 "
+              "timeout=[400..4000]ms\n" FUZZ_CALM_TIMES "at 2ms    c1 create /x0 \"0\"\n"
+              "at 2ms    c1 create /ttl0 \"0\" ttl=1s\n"
               "at 2ms    c1 create /zookeeper/quota/x0\n"
               "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_limits \"count=5,bytes=9\"\n"
               "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_stats \"count=0,bytes=0\"\n");
@@ -164,7 +162,7 @@ static void write_maintenance(struct fuzz *fuzz)
         fuzz_print(fuzz, "at #ms pause leader for #ms\n", 2000 + i * 3000,
                    fuzz_between(fuzz, 1000, 2000));
     }
-    fuzz_put(fuzz, "at 22s    end\nrun       400s\n");
+    fuzz_put(fuzz, "at 22s\nwithin 5s expect absent /ttl0 at all\n" FUZZ_CALM_END);
 }
 
 /* A one-way cut between the leader and the others, in either direction. The leader's client
@@ -210,7 +208,8 @@ static void write_sides(struct fuzz *fuzz)
                    weight);
     }
     fuzz_fill(fuzz, "\nclient    c1 timeout=4s servers=s1\nclient    c2 timeout=4s servers=s2\n"
-                    "client    c3 timeout=4s servers=s3\n" TIMES "at 2ms    c1 create /x0 \"0\"\n");
+                    "client    c3 timeout=4s servers=s3\n" FUZZ_CALM_TIMES
+                    "at 2ms    c1 create /x0 \"0\"\n");
     for (uint64_t client = 1; client <= 2; client++) { /* c3 only syncs */
         fuzz_print(fuzz, "every #ms until #s c# set /x0 \"$n\"\n", fuzz_spread(fuzz, 20, 300),
                    1 + rounds * 6, client);
@@ -222,7 +221,7 @@ static void write_sides(struct fuzz *fuzz)
             put_late_answers(fuzz, 1000 + round * 6000);
         }
     }
-    fuzz_print(fuzz, "at #s\nwithin 30s expect converged all\n" END, 2 + rounds * 6);
+    fuzz_print(fuzz, "at #s\nwithin 30s expect converged all\n" FUZZ_CALM_END, 2 + rounds * 6);
 }
 
 /* The leader can send but not receive. It wins the next election too, and the others must notice
@@ -238,7 +237,7 @@ static void write_deaf_leader(struct fuzz *fuzz)
         fuzz_fill(fuzz, "every [50..2000]ms until 16s c1 set /x0 \"$n\"\n");
     }
     fuzz_put(fuzz, "within 15s expect L is looking\nwithin 2500ms expect leader != L\n");
-    fuzz_fill(fuzz, "at +[1..8000]ms heal\nwithin 70s expect converged all\n" END);
+    fuzz_fill(fuzz, "at +[1..8000]ms heal\nwithin 70s expect converged all\n" FUZZ_CALM_END);
 }
 
 /* A formerly standalone server joins an ensemble that lacks its data, and crashes while it sets its
@@ -249,7 +248,7 @@ static void write_moved(struct fuzz *fuzz)
     uint64_t last = fuzz_between(fuzz, 1, 20);
 
     fuzz_put(fuzz, "cluster   zookeeper voters=3 start=none\n");
-    fuzz_fill(fuzz, TIMES);
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
     fuzz_print(fuzz, "history   s# zxid=0:#\nat 0s     start {s#, s#}\nat 1s     start s#\n",
                server, last, server % 3 + 1, (server + 1) % 3 + 1, server);
     fuzz_print(fuzz, "on        s# notes overwrites\nat +#us crash s# power for 1s\n", server,
@@ -257,7 +256,7 @@ static void write_moved(struct fuzz *fuzz)
     fuzz_print(fuzz,
                "at 9s\nwithin 9s expect converged all\nwithin 1s expect stored \"0:#\" at s#\n",
                last, server);
-    fuzz_print(fuzz, "within 1s expect stored \"state: complete\" at s#\n" END, server);
+    fuzz_print(fuzz, "within 1s expect stored \"state: complete\" at s#\n" FUZZ_CALM_END, server);
 }
 
 /* One of three may stay down, or start later. */
@@ -338,7 +337,7 @@ static void write_twins(struct fuzz *fuzz)
 
     fuzz_print(fuzz, "cluster   zookeeper voters=3 twin=#\nclient    c1 servers=s#\n", twin,
                leader ? UINT64_C(3) : UINT64_C(1));
-    fuzz_fill(fuzz, TIMES);
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
     if (leader) {
         fuzz_print(fuzz, "whenever  s# notes looking\n          reroute s3 -> s# s#\n", twin, twin,
                    twin);
@@ -377,13 +376,26 @@ void fuzz_write_calm(struct fuzz *fuzz)
         uint32_t least, most; /* voters */
         uint32_t weight;      /* relative probability */
     } themes[] = {
-        {write_chains, 1, 5, 1},          {write_burst, 1, 5, 3},
-        {write_crowd, 1, 5, 1},           {write_maintenance, 1, 5, 2},
-        {write_votes, 3, 5, 2},           {write_twins, 3, 3, 1},
-        {write_sides, 3, 3, 2},           {write_moved, 3, 3, 1},
-        {fuzz_write_calm_stall, 1, 3, 1}, {fuzz_write_wiped, 3, 3, 1},
-        {fuzz_write_scaled, 3, 3, 1},     {write_planned, 3, 5, 2},
-        {fuzz_write_stranded, 1, 5, 3},   {write_deaf_leader, 3, 5, 1},
+        {write_chains, 1, 5, 1},
+        {write_burst, 1, 5, 3},
+        {write_crowd, 1, 5, 1},
+        {write_maintenance, 1, 5, 2},
+        {write_votes, 3, 5, 2},
+        {write_twins, 3, 3, 1},
+        {write_sides, 3, 3, 2},
+        {write_moved, 3, 3, 1},
+        {fuzz_write_calm_stall, 1, 3, 1},
+        {fuzz_write_wiped, 3, 3, 1},
+        {fuzz_write_scaled, 3, 3, 1},
+        {write_planned, 3, 5, 2},
+        {fuzz_write_stranded, 1, 5, 3},
+        {write_deaf_leader, 3, 5, 1},
+        {fuzz_write_contention, 1, 5, 12},
+        {fuzz_write_sessions, 1, 5, 3},
+        {fuzz_write_read_only, 3, 3, 1},
+        {fuzz_write_members, 3, 3, 3},
+        {fuzz_write_failover, 3, 5, 3},
+        {fuzz_write_catch_up, 3, 3, 3},
     };
     uint64_t all = 0;
     uint64_t turn;

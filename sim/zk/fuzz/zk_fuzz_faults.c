@@ -105,7 +105,18 @@ static const char *const moments[] = {
     "on any notes truncated",
     "on any notes snapshot",
     "on any notes session-expired",
+    /* the last LATER_MOMENTS rows are not for Byzantine worlds */
+    "on any notes session-closed",
+    "on any notes session-upgraded",
+    "on any notes retired",
+    "on any notes recovered",
+    "on any notes sees-config",
+    "on any notes config",
+    "on any sends INFORM",
+    "on any sends CONNECTED",
+    "on any sends EVENT",
 };
+#define LATER_MOMENTS 9u
 
 /* Print "until T, Nth". The trap expires with the fault phase, because healed servers must not be
  * disturbed. */
@@ -130,7 +141,8 @@ static void put_event(struct fuzz *fuzz, uint64_t at_ms)
     static const char *const crashes[] = {
         "crash self! for [5..3000]ms", "crash self for [5..3000]ms", "crash leader for [5..3000]ms",
         "crash peer for [5..3000]ms"};
-    uint64_t moment = fuzz_below(fuzz, sizeof(moments) / sizeof(moments[0]));
+    uint64_t moment = fuzz_below(fuzz, sizeof(moments) / sizeof(moments[0]) -
+                                           (fuzz_is_byzantine_world(fuzz) ? LATER_MOMENTS : 0));
     uint64_t nth = fuzz_spread(fuzz, 1, 40);
     uint64_t pick = fuzz_below(fuzz, EVENT_FAULTS);
     uint64_t again = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 2) : 0;
@@ -329,13 +341,51 @@ static void put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
     }
 }
 
+/* A whole new membership, in which `first` is a voter. */
+static void put_members(struct fuzz *fuzz, uint64_t first)
+{
+    static const char *const roles[] = {",s#", ",s#", ",s#", ",s#:observer", ""};
+
+    fuzz_print(fuzz, "members=s#", first);
+    for (uint64_t server = 1; server <= fuzz_servers(fuzz); server++) {
+        fuzz_print(fuzz, server == first ? "" : FUZZ_PICK(fuzz, roles), server);
+    }
+}
+
+/* A client fails, or is given other servers. */
+static void put_client_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
+{
+    uint64_t client = fuzz_between(fuzz, 1, fuzz->clients);
+
+    if (kind == KIND_BREAK) {
+        fuzz_print(fuzz, "at #ms c# hosts s#\n", at_ms, client,
+                   fuzz_between(fuzz, 1, fuzz->voters));
+        fuzz_fill(fuzz, "at +[1..3000]ms ");
+        fuzz_print(fuzz, "c# hosts \"s1", client);
+        for (uint64_t server = 2; server <= fuzz->voters + fuzz->observers; server++) {
+            fuzz_print(fuzz, ",s#", server);
+        }
+        fuzz_put(fuzz, "\"\n");
+        return;
+    }
+    fuzz_print(fuzz, kind == KIND_CRASH ? "at #ms crash c#" : "at #ms pause c#", at_ms, client);
+    fuzz_fill(fuzz, " for [5..5000]ms\n");
+}
+
 /* Change one member, sometimes two; most of these changes are possible. */
 static void put_reconfig(struct fuzz *fuzz)
 {
     uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
 
     fuzz_print(fuzz, "c# reconfig ", fuzz_between(fuzz, 1, fuzz->clients));
-    switch (fuzz_below(fuzz, 5)) {
+    switch (fuzz_below(fuzz, fuzz_is_byzantine_world(fuzz) ? 5 : 7)) {
+    case 5:
+        put_members(fuzz, server);
+        return;
+    case 6: /* the second change often finds the first one in flight */
+        fuzz_print(fuzz, "add=s#\n", server);
+        fuzz_fill(fuzz, "at +[100..50000]us c1 reconfig remove=s[1..3]");
+        return;
     case 0:
         fuzz_print(fuzz, "remove=s#", server);
         return;
@@ -381,6 +431,11 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         } else {
             put_event(fuzz, at_ms);
         }
+        return;
+    }
+    if ((kind == KIND_CRASH || kind == KIND_PAUSE || kind == KIND_BREAK) &&
+        !fuzz_is_byzantine_world(fuzz) && fuzz_one_in(fuzz, 10)) {
+        put_client_fault(fuzz, kind, at_ms);
         return;
     }
     if (kind == KIND_TEAR) {

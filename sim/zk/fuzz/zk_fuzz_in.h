@@ -99,6 +99,14 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
+/* Network and disk latencies of calm worlds, for fuzz_fill; and their last lines. */
+#define FUZZ_CALM_TIMES \
+    "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
+#define FUZZ_CALM_END "at +0s    end\nrun       400s\n"
+/* The super user's credentials are super:root. */
+#define FUZZ_SUPER_DIGEST \
+    "DigestAuthenticationProvider.superDigest=super:zUZ0bpqYS7FucDXsnUgxOWTto1s="
+
 struct fuzz {
     const struct random_ask *ask;
     struct bytes *out;
@@ -130,6 +138,7 @@ uint64_t fuzz_between(struct fuzz *fuzz, uint64_t low, uint64_t high); /* both i
 bool fuzz_one_in(struct fuzz *fuzz, uint64_t count);
 /* Spread over orders of magnitude: each is about equally likely. */
 uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high);
+#define FUZZ_PICK(fuzz, rows) ((rows)[fuzz_below(fuzz, sizeof(rows) / sizeof((rows)[0]))])
 /* Does the world have any of these kinds? */
 bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
@@ -151,7 +160,8 @@ void fuzz_print(struct fuzz *fuzz, const char *words, ...);
 void fuzz_fill(struct fuzz *fuzz, const char *words);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
 
-/* These worlds always have a steady load, because a Byzantine server needs messages to alter. */
+/* These worlds always have a steady load, because a Byzantine server needs messages to alter. The
+ * docs cite their seeds, so new rules of the generator leave them out. */
 static inline bool fuzz_is_byzantine_world(const struct fuzz *fuzz)
 {
     return fuzz->ask->profile == ZK_FUZZ_BYZANTINE;
@@ -187,6 +197,22 @@ void fuzz_write_wiped(struct fuzz *fuzz);
 void fuzz_write_scaled(struct fuzz *fuzz);
 /* A calm world with idle lock holders at servers that are cut off: zk_fuzz_stranded.c. */
 void fuzz_write_stranded(struct fuzz *fuzz);
+/* Calm worlds with strict expectations: zk_fuzz_promises.c, zk_fuzz_return.c. */
+void fuzz_write_contention(struct fuzz *fuzz);
+void fuzz_write_sessions(struct fuzz *fuzz);
+void fuzz_write_read_only(struct fuzz *fuzz);
+void fuzz_write_members(struct fuzz *fuzz);
+void fuzz_write_failover(struct fuzz *fuzz);
+void fuzz_write_catch_up(struct fuzz *fuzz);
+/* Choose observers, and print the cluster line up to the middle of its config= text. */
+void fuzz_put_ensemble(struct fuzz *fuzz);
+/* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_fill. */
+void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in);
+/* In some worlds, rounds of random requests on a few znodes: zk_fuzz_mixed.c. */
+void fuzz_write_mixed(struct fuzz *fuzz);
+void fuzz_write_mixed_rounds(struct fuzz *fuzz, uint64_t rounds, uint64_t period_ms);
+/* In some worlds, four-letter words and admin commands until that time: zk_fuzz_planned.c. */
+void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms);
 void fuzz_write_recipes(struct fuzz *fuzz);
 void fuzz_write_names(struct fuzz *fuzz);
 /* SASL: zk_fuzz_sasl.c. The parts are zoo.cfg lines, options of the cluster line, an option of a

@@ -182,7 +182,8 @@ void fuzz_write_load(struct fuzz *fuzz)
     }
 }
 
-#define FUZZ_RECIPES 10
+#define FUZZ_RECIPES 13
+#define FUZZ_WAITING 10 /* this recipe and the later ones are not for Byzantine worlds */
 #define FUZZ_COUNTER 7
 
 /* Calls of recipes (docs/recipes.md), on paths of their own. */
@@ -212,6 +213,16 @@ static void put_recipe(struct fuzz *fuzz, uint64_t client, uint64_t recipe)
     case 8:
         fuzz_put(fuzz, "members /r/m");
         return;
+    case FUZZ_WAITING:
+        fuzz_fill(fuzz, "members /r/m -w wait=[1..2000]ms");
+        return;
+    case FUZZ_WAITING + 1:
+        fuzz_fill(fuzz, "waitbarrier /r/gate wait=[1..4000]ms");
+        return;
+    case FUZZ_WAITING + 2:
+        fuzz_fill(fuzz, "enter /r/double [1..3] wait=[1..4000]ms as k~");
+        fuzz_fill(fuzz, "\nevery [300..3000]ms until 6s c~ release k~");
+        return;
     default:
         fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "setbarrier /r/gate" : "removebarrier /r/gate");
         return;
@@ -234,7 +245,8 @@ void fuzz_write_recipes(struct fuzz *fuzz)
         uint64_t lines = fuzz_between(fuzz, 1, 3);
 
         for (uint64_t i = 0; i < lines; i++) {
-            uint64_t recipe = fuzz_below(fuzz, FUZZ_RECIPES);
+            uint64_t recipe =
+                fuzz_below(fuzz, fuzz_is_byzantine_world(fuzz) ? FUZZ_WAITING : FUZZ_RECIPES);
             /* When several clients add to a counter at the same time, only one succeeds and the
              * others try again: hundreds of them would take minutes. */
             uint64_t least_ms = recipe == FUZZ_COUNTER ? 1000 : 200;
@@ -242,6 +254,7 @@ void fuzz_write_recipes(struct fuzz *fuzz)
             fuzz_print(fuzz, "every #ms until #ms c# ",
                        draw_period_ms(fuzz, least_ms, 3000, RECIPES_MAX), fuzz->faults_ms + 1000,
                        client);
+            fuzz->client = client;
             put_recipe(fuzz, client, recipe);
             fuzz_put(fuzz, "\n");
         }

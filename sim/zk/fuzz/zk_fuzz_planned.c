@@ -1,8 +1,10 @@
-/* zk_fuzz_planned.c - hand-overs, planned stops and shed connections in random worlds. */
+/* zk_fuzz_planned.c - hand-overs, planned stops and other admin commands in random worlds. */
 #include "base/array.h"
+#include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define ROUND_MS 8000u
+#define ROUND_MS       8000u
+#define QUERIES_STREAM 62u
 
 /* ---- among other faults ---- */
 
@@ -59,6 +61,43 @@ void fuzz_write_planned(struct fuzz *fuzz)
         } else {
             put_hand_over(fuzz, at_ms);
         }
+    }
+}
+
+/* A server must respond to these in any state, so some come at the start of a role. */
+void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms)
+{
+    static const char *const moments[] = {
+        "starts",        "notes looking",      "notes role",
+        "notes retired", "receives NEWLEADER", "notes disk-error"};
+    struct span names = span_text(zk_query_params[0].words);
+    uint64_t count = 1;
+
+    if (fuzz_is_byzantine_world(fuzz)) {
+        return;
+    }
+    fuzz_stream(fuzz, QUERIES_STREAM);
+    for (size_t i = 0; i < names.len; i++) {
+        count += names.at[i] == '|' ? 1 : 0;
+    }
+    for (uint64_t left = fuzz_one_in(fuzz, 4) ? fuzz_between(fuzz, 1, 8) : 0; left > 0; left--) {
+        uint64_t skip = fuzz_below(fuzz, count);
+
+        fuzz_print(fuzz, "at #ms", fuzz_between(fuzz, 1, until_ms));
+        if (fuzz_one_in(fuzz, 4)) {
+            fuzz_put(fuzz, "\non any ");
+            fuzz_put(fuzz, FUZZ_PICK(fuzz, moments));
+            fuzz_print(fuzz, " until #ms\n         ", until_ms);
+        }
+        fuzz_put(fuzz, " all admin ");
+        for (size_t i = 0; i < names.len; i++) {
+            if (names.at[i] == '|') {
+                skip--;
+            } else if (skip == 0) {
+                bytes_u8(fuzz->out, names.at[i]);
+            }
+        }
+        fuzz_put(fuzz, "\n");
     }
 }
 

@@ -20,6 +20,11 @@ static const struct {
     uint32_t flags;
     const char *words;
 } settings[] = {
+    /* the first OBSERVER_SETTINGS rows are for observers */
+    {NEEDS_OBSERVER | NEEDS_MEMBERS, "observerMasterPort=2889"},
+    {NEEDS_OBSERVER | NEEDS_MEMBERS,
+     "observerMasterPort=2889\\nobserver.reconnectDelayMs=[1..2000]"},
+    {NEEDS_OBSERVER, "syncEnabled=false"},
     {NEEDS_ENSEMBLE, "localSessionsEnabled=true"},
     /* listed twice, to double its probability */
     {NEEDS_ENSEMBLE, "localSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true"},
@@ -27,8 +32,8 @@ static const struct {
     {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\\nweight.1=[2..4]"},
     {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS,
      "group.1=1:2:3:4:5\\nweight.2=0\\nweight.3=[2..4]"},
-    {NEEDS_OBSERVER | NEEDS_MEMBERS, "observerMasterPort=2889"},
-    {NEEDS_OBSERVER, "syncEnabled=false"},
+    {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\\nweight.[1..3]=0"},
+    {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2\\ngroup.2=3:4\\ngroup.3=5"},
     {0, "txnLogSizeLimitInKb=[1..64]"},
     {PURGES, "snapSizeLimitInKb=[1..200]\\nautopurge.purgeInterval=3s"},
     {0, "preAllocSize=[1..64]"},
@@ -62,16 +67,26 @@ static const struct {
     {0, "serializeLastProcessedZxid.enabled=false"},
     {0, "znode.container.maxPerMinute=[1..200]"},
     {0, "znode.container.maxNeverUsedIntervalMs=[100..5000]"},
+    {0, "terrarium.compat=3.8"},
+    {0, "audit.enable=true\\nfsync.warningthresholdms=[1..100]"},
+    {0, FUZZ_SUPER_DIGEST},
+    {0, "DigestAuthenticationProvider.digestAlg=SHA-256"},
+    {0, "minSessionTimeout=[1000..4000]"},
+    {0, "autopurge.snapRetainCount=[3..6]"},
+    {NEEDS_ENSEMBLE, "terrarium.electionSettleMs=[1..1000]"},
+    {NEEDS_ENSEMBLE, "quorumListenOnAllIPs=true"},
 };
-#define SETTINGS (sizeof(settings) / sizeof(settings[0]))
+#define OBSERVER_SETTINGS 3u
+#define SETTINGS          (sizeof(settings) / sizeof(settings[0]))
 
 /* `chosen` has the flags of the settings that the world already has. */
 static bool setting_fits(const struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
 {
     uint32_t all = flags | chosen;
 
-    return ((flags & NEEDS_ENSEMBLE) == 0 || fuzz->voters > 1) &&
-           ((flags & NEEDS_OBSERVER) == 0 || fuzz->observers > 0) &&
+    return (flags & chosen & CUSTOM_QUORUMS) == 0 &&
+           ((flags & NEEDS_ENSEMBLE) == 0 || fuzz->voters > 1) &&
+           ((flags & NEEDS_OBSERVER) == 0 || fuzz->observers + fuzz->joiners > 0) &&
            ((flags & NEEDS_THREE) == 0 || fuzz->voters == 3) &&
            ((flags & NEEDS_FIVE) == 0 || fuzz->voters == 5) &&
            ((flags & NEEDS_MEMBERS) == 0 || fuzz->joiners == 0) &&
@@ -116,7 +131,8 @@ void fuzz_put_settings(struct fuzz *fuzz)
     fuzz_stream(fuzz, 12);
     count = fuzz_between(fuzz, 1, 3);
     for (uint64_t i = 0; i < count; i++) {
-        uint64_t row = fuzz_below(fuzz, SETTINGS);
+        bool for_observers = i == 0 && fuzz_one_in(fuzz, 2) && fuzz->observers > 0;
+        uint64_t row = fuzz_below(fuzz, for_observers ? OBSERVER_SETTINGS : SETTINGS);
 
         if (row != before && setting_fits(fuzz, settings[row].flags, chosen) &&
             fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
@@ -141,6 +157,8 @@ void fuzz_put_settings(struct fuzz *fuzz)
     "client    c11 timeout=20s\nclient    c12 timeout=20s\nclient    c13 timeout=20s\n" \
     "client    c14 timeout=20s\nclient    c15 timeout=20s\nclient    c16 timeout=20s\n" \
     "at 5ms    c1 create /large \"$n\" bytes=[100000..900000]\n"
+#define TEN_TIMES(text) text text text text text text text text text text
+#define LONG_NAME       TEN_TIMES(TEN_TIMES("-long-name"))
 
 /* Each row is a workload: the lines of one client (~). The lines of `often` are printed several
  * times, with different times. */
@@ -187,6 +205,9 @@ static const struct {
     /* more distinct ACLs than a word has bits */
     {"", "every [5..40]ms until 5s c~ setacl /x^ \"world:anyone:cdrwa,digest:u$n:x=:r\"\n",
      "create /listed- \"$n\" -s acl=world:anyone:cdrwa,digest:v$n:x=:r times=[60..90]"},
+    /* more watches than one setWatches request holds */
+    {"", "at 300ms  c~ exists /w$n" LONG_NAME " -w times=[130..160]\n",
+     "move @\nat +[1..500]ms c1 create /w$n" LONG_NAME " times=[1..160]"},
     /* a quota, enforced or only counted */
     {"",
      "at 2ms    c1 create /zookeeper/quota/x0\n"
@@ -197,6 +218,12 @@ static const struct {
 };
 #define WORKLOADS (sizeof(workloads) / sizeof(workloads[0]))
 
+/* Most workloads with large values have a fault: slow disks, or clients that do not read. */
+static bool workload_fits(const struct fuzz *fuzz, uint64_t row)
+{
+    return workloads[row].cluster[0] == '\0' || fuzz->ask->profile != ZK_FUZZ_QUIET;
+}
+
 /* Uses its own random stream, because the cluster line is printed first. */
 static uint64_t workload_of(struct fuzz *fuzz)
 {
@@ -206,6 +233,9 @@ static uint64_t workload_of(struct fuzz *fuzz)
     fuzz_stream(fuzz, 16);
     row = fuzz_below(fuzz, WORKLOADS);
     fuzz->draws = outer;
+    while (!workload_fits(fuzz, row)) {
+        row = (row + 7) % WORKLOADS;
+    }
     return row;
 }
 

@@ -41,8 +41,6 @@ static const char *const operations[] = {
     "whoami",
 };
 
-#define PICK(fuzz, rows) ((rows)[fuzz_below(fuzz, ARRAY_COUNT(rows))])
-
 /* Continue with another stream, and return the state to restore afterwards. */
 static struct draws enter_stream(struct fuzz *fuzz, uint64_t stream)
 {
@@ -55,7 +53,7 @@ static struct draws enter_stream(struct fuzz *fuzz, uint64_t stream)
 bool fuzz_chooses_sasl(struct fuzz *fuzz)
 {
     fuzz_stream(fuzz, SASL_STREAM);
-    return fuzz_one_in(fuzz, 7) || fuzz->ask->profile == ZK_FUZZ_SASL;
+    return fuzz_one_in(fuzz, 6) || fuzz->ask->profile == ZK_FUZZ_SASL;
 }
 
 void fuzz_put_sasl_settings(struct fuzz *fuzz)
@@ -70,13 +68,13 @@ void fuzz_put_sasl_settings(struct fuzz *fuzz)
         return;
     }
     outer = enter_stream(fuzz, SASL_STREAM + 1);
-    fuzz_put(fuzz, PICK(fuzz, supers));
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, supers));
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nletAnySaslUserDoX=anyuser" : "");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\\nallowSaslFailedClients=true" : "");
     fuzz->peers_log_in = fuzz_one_in(fuzz, 2) && fuzz->voters > 1;
     /* The extra clients of a rare load do not log in. */
     fuzz->needs_login = fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_RARE_LOAD & 1) == 0;
-    fuzz_put(fuzz, fuzz->needs_login ? PICK(fuzz, enforcements) : "");
+    fuzz_put(fuzz, fuzz->needs_login ? FUZZ_PICK(fuzz, enforcements) : "");
     fuzz->draws = outer;
 }
 
@@ -102,7 +100,7 @@ void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
     outer = enter_stream(fuzz, (SASL_STREAM + 2) << 8 | client);
     if (!fuzz_one_in(fuzz, 3) || (fuzz->needs_login && client != VISITOR)) {
         fuzz_put(fuzz, " login=");
-        fuzz_put(fuzz, PICK(fuzz, users));
+        fuzz_put(fuzz, FUZZ_PICK(fuzz, users));
     }
     fuzz->draws = outer;
 }
@@ -114,7 +112,7 @@ static void put_operations(struct fuzz *fuzz, uint64_t client)
     for (uint64_t i = 0; i < lines; i++) {
         fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, 100, 2000),
                    fuzz->faults_ms + 1000, client);
-        fuzz_fill(fuzz, PICK(fuzz, operations));
+        fuzz_fill(fuzz, FUZZ_PICK(fuzz, operations));
         fuzz_put(fuzz, "\n");
     }
 }
@@ -160,11 +158,11 @@ static void put_change(struct fuzz *fuzz, uint64_t client)
         put_move(fuzz, client);
         fuzz_put(fuzz, "at +0s    ");
         if (client == VISITOR) {
-            put_login(fuzz, client, PICK(fuzz, impostors));
+            put_login(fuzz, client, FUZZ_PICK(fuzz, impostors));
             fuzz_fill(fuzz, "at +[100..3000]ms ");
         }
     }
-    put_login(fuzz, client, PICK(fuzz, users));
+    put_login(fuzz, client, FUZZ_PICK(fuzz, users));
     fuzz_fill(fuzz, "at +[100..2000]ms "); /* a failed login has ended the session */
     fuzz_print(fuzz, "c# reopen\n", client);
 }

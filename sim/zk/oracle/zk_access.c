@@ -43,7 +43,14 @@ static enum zk_grant entry_grant(const struct zk_access *access, const struct ac
     if (span_is(entry->scheme, "world")) {
         return ZK_GRANTED;
     }
-    if (!span_is(entry->scheme, "sasl")) {
+    if (access->by_digest && span_is(entry->scheme, "digest")) {
+        matching = zk_access_user(access, entry->id);
+        return (matching & users) != 0 ? ZK_GRANTED : access->incomplete ? ZK_UNDECIDED : ZK_DENIED;
+    }
+    if (access->by_digest && span_is(entry->scheme, "ip")) {
+        return ZK_DENIED; /* a simulated host has a name, and no address */
+    }
+    if (access->by_digest || !span_is(entry->scheme, "sasl")) {
         return ZK_UNDECIDED;
     }
     /* A user whose name is "super" matches every entry of this scheme. */
@@ -65,7 +72,7 @@ enum zk_grant zk_access_grant(const struct zk_access *access, uint64_t acl, uint
     if (acl == ZK_MODEL_ACL_OPEN || access->skip || (users & access->supers) != 0) {
         return ZK_GRANTED;
     }
-    list = map_find(&access->lists, acl);
+    list = zk_access_list(access, acl);
     if (list == NULL) {
         return ZK_UNDECIDED;
     }
@@ -76,4 +83,59 @@ enum zk_grant zk_access_grant(const struct zk_access *access, uint64_t acl, uint
         best = grant > best ? grant : best;
     }
     return best;
+}
+
+const struct acl_list *zk_access_list(const struct zk_access *access, uint64_t acl)
+{
+    return map_find(&access->lists, acl);
+}
+
+bool zk_is_create(int32_t op)
+{
+    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
+}
+
+/* Source: "ACL Permissions" in the ZooKeeper Programmer's Guide. */
+struct zk_need zk_access_need(struct zk_model *model, struct zk_part part, bool open_exists)
+{
+    uint32_t place = zk_model_place(model, &part);
+
+    if (place == 0 || !zk_places_covers(&model->places, place)) {
+        return (struct zk_need){0};
+    }
+    if (zk_is_create(part.op) || part.op == OP_DELETE) {
+        return (struct zk_need){part.op == OP_DELETE ? PERM_DELETE : PERM_CREATE,
+                                zk_places_above(&model->places, place)};
+    }
+    switch (part.op) {
+    case OP_SET_DATA:
+        return (struct zk_need){PERM_WRITE, place};
+    case OP_SET_ACL:
+        return (struct zk_need){PERM_ADMIN, place};
+    case OP_GET_ACL:
+        return (struct zk_need){PERM_READ | PERM_ADMIN, place};
+    case OP_EXISTS:
+        return (struct zk_need){open_exists ? 0 : PERM_READ, place};
+    case OP_CHECK:
+    case OP_GET_DATA:
+    case OP_GET_CHILDREN:
+    case OP_GET_CHILDREN2:
+    case OP_GET_ALL_CHILDREN_NUMBER:
+        return (struct zk_need){PERM_READ, place};
+    default:
+        return (struct zk_need){0};
+    }
+}
+
+enum zk_grant zk_access_grant_at(const struct zk_access *access, const struct zk_model *model,
+                                 struct zk_need need, int64_t zxid, uint32_t users)
+{
+    const struct zk_model_node *node;
+
+    if (need.perms == 0 || zk_model_has_failed(model) ||
+        zk_places_is_doubtful(&model->places, need.place, zxid)) {
+        return ZK_UNDECIDED;
+    }
+    node = zk_model_node_at(model, need.place, zxid);
+    return node == NULL ? ZK_UNDECIDED : zk_access_grant(access, node->acl, need.perms, users);
 }

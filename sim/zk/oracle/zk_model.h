@@ -30,6 +30,7 @@ struct zk_part {
     int64_t ttl_ms; /* of createTTL */
     struct span path;
     uint32_t place; /* place of the path, see zk_model_place; 0: not looked up yet */
+    uint32_t shown; /* in a multi: a hash of the stat just after this part; 0: not known */
 };
 
 /* The transaction that applies an operation. */

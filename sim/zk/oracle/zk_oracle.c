@@ -1,6 +1,7 @@
 #include "sim/zk/oracle/zk_oracle_in.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 #include "protocol/store/history.h"
 
 const char *zk_promise_name(enum zk_promise promise)
@@ -133,6 +134,13 @@ static const char *difference(struct zk_oracle *oracle, const struct zk_part *as
     return NULL;
 }
 
+uint32_t oracle_stat_hash(const struct zk_stat *stat)
+{
+    uint64_t sizes = (uint64_t)(uint32_t)stat->data_length << 32 | (uint32_t)stat->num_children;
+
+    return (uint32_t)hash_u64(sizes, (uint32_t)stat->version) | 1u;
+}
+
 /* Apply the parts of the request. Returns the first that fails; part_count for none. */
 static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commit,
                          struct zk_call *call)
@@ -143,6 +151,7 @@ static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commi
     for (uint32_t i = 0; i < call->part_count; i++) {
         struct zk_part *recorded = &commit->parts[i];
         struct zk_part part = call->parts[i];
+        struct zk_stat stat;
         const char *why;
 
         if (!zk_places_covers(&oracle->model.places, zk_model_place(&oracle->model, &part))) {
@@ -155,6 +164,9 @@ static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commi
         }
         call->parts[i].path = part.path;
         call->parts[i].place = part.place;
+        if (call->part_count > 1 && zk_model_stat(&oracle->model, part.place, INT64_MAX, &stat)) {
+            call->parts[i].shown = oracle_stat_hash(&stat);
+        }
         why = recorded->op == OP_ERROR ? NULL : difference(oracle, &part, recorded, commit->bare);
         if (why != NULL) {
             oracle_text_begin(&text, room, &call->parts[i], commit->moment.zxid);

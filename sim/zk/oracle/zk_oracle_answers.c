@@ -251,8 +251,15 @@ static bool done_differs(struct zk_oracle *oracle, const struct zk_call *call, u
         text_quoted(why, found->path);
         return true;
     }
-    return found->stat != NULL && !is_changed_twice(oracle, call, i) &&
-           zk_model_stat(model, place, call->zxid, &stat) && stat_differs(found->stat, &stat, why);
+    if (found->stat != NULL && is_changed_twice(oracle, call, i)) {
+        if (part->shown == 0 || part->shown == oracle_stat_hash(found->stat)) {
+            return false;
+        }
+        text_str(why, "the stat is not the one that this part of the multi produced");
+        return true;
+    }
+    return found->stat != NULL && zk_model_stat(model, place, call->zxid, &stat) &&
+           stat_differs(found->stat, &stat, why);
 }
 
 /* The code that this part must have, if the transaction failed at part expected_at. */

@@ -11,5 +11,7 @@
 void oracle_text_begin(struct text *text, char *room, const struct zk_part *part, int64_t zxid);
 void oracle_found(struct zk_oracle *oracle, enum zk_promise promise, uint64_t line,
                   const struct text *text);
+/* A hash of the fields of a stat that differ between the parts of a multi; never 0. */
+uint32_t oracle_stat_hash(const struct zk_stat *stat);
 
 #endif

@@ -1,5 +1,6 @@
 
 #include "sim/zk/setup/zk_trace.h"
+#include "base/array.h"
 #include "base/ensure.h"
 #include "protocol/store/store_log.h"
 #include "protocol/wire/wire_jute.h"
@@ -153,8 +154,13 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
 
 void zk_fault(struct guest_run *run, uint32_t process, const char *fault)
 {
+    static const char *const losses[] = {"wipe", "restore",   "rot",       "blank",     "shorten",
+                                         "lose", "misdirect", "lie-fsync", "fail-fsync"};
     struct zk_run *zk = run->state;
 
+    for (size_t i = 0; i < ARRAY_COUNT(losses) && zk_is_server(zk, process); i++) {
+        zk->servers[process].may_lose |= strcmp(fault, losses[i]) == 0;
+    }
     zk->record_dropped = zk->record_dropped || strcmp(fault, "drop") == 0;
     zk_probe_fault(run, process, fault);
 }
@@ -179,6 +185,7 @@ void zk_finish(struct guest_run *run)
             zk_faulty_check_kept(zk, p, &view);
             zk_clients_check_tree(zk, p, &view);
             zk_quota_check_tree(zk, p, view.tree);
+            zk_reconfigs_check_end(zk, p, &view);
             zk_recipes_check_tree(zk, p, view.tree);
             if (view.role == ROLE_LEADING || view.role == ROLE_STANDALONE) {
                 zk_sessions_check_end(zk, p, &view);

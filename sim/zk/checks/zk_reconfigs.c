@@ -1,0 +1,207 @@
+/* zk_reconfigs.c - a part of the check `membership`: a reconfiguration produces the members that
+ * its request names, and all servers end up with them. Source: docs/reconfig.md, "The request". */
+#include "sim/zk/checks/zk_checks.h"
+#include "tree/node.h"
+
+/* Sets of servers, with the bit 1 << id. */
+struct roster {
+    uint64_t voters, observers;
+    bool known; /* all ids fit, and the request has nothing but ids and server lines */
+};
+
+static void report(struct zk_run *zk, uint32_t process, const char *what, int64_t zxid,
+                   const char *why)
+{
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s %s ", sim_name(zk->run->sim, process), what);
+    zk_text_zxid(&text, zxid);
+    text_str(&text, why);
+    zk_fail(zk, ZK_CHECK_MEMBERS, &text);
+}
+
+static struct roster roster_of(const struct membership *membership)
+{
+    struct roster roster = {.known = true};
+
+    for (uint32_t i = 0; i < membership->count && roster.known; i++) {
+        const struct member *member = &membership->members[i];
+
+        roster.known = member->sid < 64;
+        *(member->role == MEMBER_OBSERVER ? &roster.observers : &roster.voters) |=
+            1ull << (member->sid & 63);
+    }
+    return roster;
+}
+
+static bool contains(struct span text, const char *part)
+{
+    size_t len = strlen(part);
+
+    for (size_t at = 0; at + len <= text.len; at++) {
+        if (memcmp(text.at + at, part, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Apply a list of ids to remove, or of lines "server.N=..." to add. */
+static void roster_apply(struct roster *roster, struct span list, bool adds)
+{
+    while (list.len > 0 && roster->known) {
+        const uint8_t *comma = memchr(list.at, ',', list.len);
+        struct span item = span_make(list.at, comma == NULL ? list.len : (size_t)(comma - list.at));
+        const uint8_t *equals = memchr(item.at, '=', item.len);
+        struct span id = item;
+        uint64_t sid = 0;
+
+        list =
+            span_make(list.at + item.len + (comma != NULL), list.len - item.len - (comma != NULL));
+        if (adds && equals != NULL && equals - item.at > 7 && memcmp(item.at, "server.", 7) == 0) {
+            id = span_make(item.at + 7, (size_t)(equals - item.at) - 7);
+        }
+        roster->known = text_parse_u64(id, &sid) == ERR_OK && sid < 64 &&
+                        (!adds || contains(item, ":observer") || contains(item, ":participant"));
+        roster->voters &= ~(1ull << (sid & 63));
+        roster->observers &= ~(1ull << (sid & 63));
+        if (adds) {
+            *(contains(item, ":observer") ? &roster->observers : &roster->voters) |= 1ull
+                                                                                     << (sid & 63);
+        }
+    }
+}
+
+static struct roster roster_asked(const struct membership *before,
+                                  const struct wire_request *request)
+{
+    struct roster roster = {.known = true};
+
+    if (wire_is_null(request->reconfig.members)) {
+        roster = roster_of(before);
+        roster_apply(&roster, request->reconfig.leaving, false);
+        roster_apply(&roster, request->reconfig.joining, true);
+    } else {
+        roster_apply(&roster, request->reconfig.members, true);
+    }
+    return roster;
+}
+
+static const struct membership *proposed_by(const struct zk_run *zk, int64_t zxid)
+{
+    for (uint32_t i = zk->members_count; i-- > 0;) {
+        if (zk->members[i].version == zxid) {
+            return &zk->members[i].membership;
+        }
+    }
+    return NULL;
+}
+
+/* Has the leader proposed an earlier change in this epoch that it has not committed yet? */
+static bool is_changing(const struct zk_run *zk, int64_t zxid)
+{
+    for (uint32_t i = 1; i < zk->members_count; i++) {
+        const struct zk_txn *txn = zk_ledger_find(&zk->ledger, zk->members[i].version);
+
+        if (txn != NULL && txn->zxid < zxid && zxid_epoch(txn->zxid) == zxid_epoch(zxid) &&
+            !txn->committed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_reconfigure(const struct zk_run *zk, const struct zk_ask *op)
+{
+    return zk->config.skip_acl || (op->digests & zk->access.supers) != 0;
+}
+
+static void check_accepted(struct zk_run *zk, uint32_t process, int64_t zxid,
+                           const struct membership *before, const struct wire_request *request)
+{
+    const struct membership *next = proposed_by(zk, zxid);
+    struct roster asked = roster_asked(before, request);
+    struct roster is = next == NULL ? (struct roster){0} : roster_of(next);
+    const char *why = NULL;
+
+    if (is_changing(zk, zxid)) {
+        why = ", while another change is in flight";
+    } else if (request->reconfig.config_id != -1 &&
+               (uint64_t)request->reconfig.config_id != before->version) {
+        why = ", although the request expects another version";
+    } else if (asked.known && is.known &&
+               (asked.voters != is.voters || asked.observers != is.observers)) {
+        why = ", whose servers or roles differ from those in the request";
+    } else if (is.known && __builtin_popcountll(is.voters) < 1 + zk->config.standalone_enabled) {
+        why = ", which has too few voters";
+    }
+    if (why != NULL) {
+        report(zk, process, "proposes the membership of zxid", zxid, why);
+    }
+}
+
+void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn,
+                           int32_t code)
+{
+    const struct zk_ask *op = zk_op_at(zk, txn->tag);
+    const struct membership *before;
+    struct wire_request request;
+    struct server_view view;
+
+    if (zk->standalone || !zk_is_modelled(zk) || !zk_view(zk, process, &view) ||
+        view.ensemble == NULL || client_ask_decode(op->reconfig, &request) != ERR_OK) {
+        return;
+    }
+    before = view.ensemble->committed;
+    if ((int64_t)before->version >= txn->zxid ||
+        (int64_t)before->version != zk->servers[process].members) {
+        return; /* the same step has committed a change */
+    }
+    if (code == ZK_OK) {
+        check_accepted(zk, process, txn->zxid, before, &request);
+    } else if ((code == ZK_RECONFIGINPROGRESS && !is_changing(zk, txn->zxid)) ||
+               (code == ZK_NOAUTH && may_reconfigure(zk, op)) ||
+               (code == ZK_BADVERSION &&
+                (request.reconfig.config_id == -1 ||
+                 (uint64_t)request.reconfig.config_id == before->version))) {
+        report(zk, process, "refuses the reconfig of zxid", txn->zxid,
+               ", although the reason that it gives does not apply");
+    }
+}
+
+/* Does /zookeeper/config have the members of `wanted`? */
+static bool shows(struct zk_run *zk, const struct tree *tree, const struct membership *wanted)
+{
+    const struct node *node = tree_find(tree, span_text("/zookeeper/config"));
+    struct roster roster = roster_of(wanted);
+    struct membership shown;
+    bool same;
+
+    if (node == NULL || membership_parse(&shown, zk->run->mem, node_data(node), NULL) != ERR_OK) {
+        return false;
+    }
+    same = roster_of(&shown).voters == roster.voters &&
+           roster_of(&shown).observers == roster.observers;
+    membership_drop(&shown);
+    return same;
+}
+
+void zk_reconfigs_check_end(struct zk_run *zk, uint32_t process, const struct server_view *view)
+{
+    int64_t version = zk->standalone ? 0 : zk_members_version(zk);
+    const struct zk_txn *txn = zk_ledger_find(&zk->ledger, version);
+
+    if (version == 0 || txn == NULL || !txn->committed || !zk_is_modelled(zk) ||
+        tree_zxid(view->tree) <= version) {
+        return;
+    }
+    if ((int64_t)view->ensemble->committed->version < version) {
+        report(zk, process, "has applied the reconfiguration of zxid", version,
+               ", but uses an older membership");
+    } else if (!shows(zk, view->tree, proposed_by(zk, version))) {
+        report(zk, process, "has applied the reconfiguration of zxid", version,
+               ", but its /zookeeper/config shows other members");
+    }
+}
