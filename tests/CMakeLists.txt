@@ -139,6 +139,10 @@ add_test(NAME pipe_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/
 add_test(NAME tour COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/tour.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME wording COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/wording.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME view_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/view.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
+# With ASan, the thousands of forks of this test exceed the program's own limit of CPU time for an estimate.
+if(NOT TERRARIUM_ASAN)
+  add_test(NAME likely_cli COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cli/likely.sh $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
+endif()
 add_test(NAME workload_cli COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/workload.py $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME services COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/services/services.py $<TARGET_FILE:terrarium> ${CMAKE_SOURCE_DIR})
 add_test(NAME campaigns COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/cli/campaigns.py $<TARGET_FILE:terrarium>)

@@ -26,3 +26,8 @@ expect() {
         complain "sim $*: exit $got, not $code, or no line like: $pattern"
     fi
 }
+
+# unpack PAGE: the recording in a page.
+unpack() {
+    sed -n '/id="run">$/,/^<\/script>/p' "$1" | sed '1d;$d' | base64 -d | gzip -dc
+}

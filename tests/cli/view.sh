@@ -4,11 +4,6 @@
 # shellcheck source=tests/cli/help_sim.sh
 . "$(dirname "$0")/help_sim.sh"
 
-# unpack PAGE: the recording in a page.
-unpack() {
-    sed -n '/id="run">$/,/^<\/script>/p' "$1" | sed '1d;$d' | base64 -d | gzip -dc
-}
-
 file=$source/scenarios/failover/two_in_a_row.scn
 expect 0 'holds' run "$file" --view one.html
 # The builds with sanitizers have no simulator for pages, and the release build has one.
@@ -52,14 +47,6 @@ grep -q '^"finding":{"check":"recovery"' lost.json || complain 'the violation is
 expect 0 'violates recovery' shrink lost.scn -o small.scn --view small.html
 unpack small.html | grep -q '^"finding":{"check":"recovery"' || complain 'the page of the smallest file shows no violation'
 unpack small.html | grep -q '"text":"# Shrunk from lost.scn' || complain 'the page has another text than the file'
-expect 1 'violates' fuzz --guest twophase --with forget=vote --seeds 100..500 --findings 1 --save found --view
-for page in found/*.html; do
-    [ -f "$page" ] || complain 'no page of the finding'
-    page=${page%-world.html}
-    [ -f "${page%.html}.scn" ] || complain 'no file beside the page'
-done
-
-unpack found/*-world.html | grep -q '^"likelihood":' || complain 'the page of the world does not say when it became likely'
 
 # This world crashes t2 after each message. Shrinking must not try restarts without a delay, which take minutes.
 expect 1 'saved: storm/atomic-57.scn$' fuzz --guest twophase --with forget=vote --seeds 57 --save storm
@@ -74,17 +61,8 @@ for quiet in '' --quiet --json; do
 done
 expect 0 'no seed failed, so no page was written' run "$file" --seeds 1..2 --view x.html
 
-# When it became likely: in words and in the recording, the same with any number of jobs. Without --copies a slow machine gives up.
-for jobs in 1 3; do
-    expect 1 'of 100 continuations fail in the same way from 4\.[0-9]* s on, ' run paxos.scn --seed 2690 --copies 100 --jobs $jobs --view "likely$jobs.json"
-done
-cmp likely1.json likely3.json || complain 'what was likely depends on the jobs'
-python3 -c '
-import json
-run = json.load(open("likely1.json"))
-shares = run["likelihood"]
-assert shares[0][:2] == [0, 0] and shares[-1][:2] == [run["finding"]["at"], 1], shares
-assert 4000000 < run["likely_at"] < 5000000, run["likely_at"]' >out 2>&1 || complain 'the recording says something else'
+# likely.sh tests the estimate of when a violation became likely. Its code also runs here, for the builds with sanitizers.
+expect 1 'of 4 continuations fail in the same way' run paxos.scn --seed 2690 --copies 4 --jobs 2 --view likely.json
 expect 1 'VIOLATED' run paxos.scn --seed 2690 --copies 0 --view none.json
 ! grep -q -e likely none.json out || complain 'copies were played all the same'
 expect 2 'copies requires --view' run paxos.scn --seed 2690 --copies 5

@@ -1,7 +1,8 @@
 #!/bin/sh
-# Runs Curator's recipe tests with its TestingServer backed by Apache, and again backed by Terrarium.
+# Runs Curator's recipe tests with its TestingServer backed by Terrarium.
 # usage: curator.sh VERSION [GROUP...]
-# A test that fails only with Terrarium is rerun alone, and counts as a failure if it fails again.
+# A test that fails is run with Apache. If it passes there, it is rerun alone, and counts as a failure if it fails again.
+# With TERRARIUM_LONG, all tests run with Apache too, for a comparison of their times.
 set -u
 version=$1
 shift
@@ -119,21 +120,32 @@ side() {
     report "$1" "$(($(date +%s) - began))"
 }
 
-side apache 'jars/*' || exit 1
-[ ! -e starts ] || { echo 'curator: the first run had our servers, too'; exit 1; }
+# only NAME CLASSPATH FILE: the tests that the file lists
+only() {
+    rm -rf "$1" && mkdir "$1"
+    began=$(date +%s)
+    # shellcheck disable=SC2046 # names without blanks
+    tests "$1/all" "$2" $(sed 's/^/-m /' "$3")
+    report "$1" "$(($(date +%s) - began))"
+}
+
 side ours 'classes:jars/*' || exit 1
-[ -e starts ] || { echo 'curator: the second run had none of our servers'; exit 1; }
+[ -e starts ] || { echo 'curator: the tests did not start Terrarium'; exit 1; }
 echo "ours: started $(wc -l <starts) times"
+rm starts
+if [ -n "${TERRARIUM_LONG:-}" ]; then
+    side apache 'jars/*' || exit 1
+else
+    [ -s ours.failed ] || exit 0
+    only apache 'jars/*' ours.failed || exit 1
+fi
+[ ! -e starts ] || { echo 'curator: the tests with Apache started Terrarium'; exit 1; }
 comm -12 apache.failed ours.failed | sed 's/^/fails with both: /'
 comm -13 apache.failed ours.failed | grep "$racy" | sed 's/^/fails at random with any server: /'
 comm -13 apache.failed ours.failed | grep -v "$racy" >alone
 [ -s alone ] || exit 0
 echo 'those that failed with ours alone, again:'
-rm -rf again && mkdir again
-began=$(date +%s)
-# shellcheck disable=SC2046 # names without blanks
-tests again/all 'classes:jars/*' $(sed 's/^/-m /' alone)
-report again "$(($(date +%s) - began))" || exit 1
+only again 'classes:jars/*' alone || exit 1
 if [ -s again.failed ]; then
     cat again.failed
     echo "curator: these fail with our servers alone; what they said is in $place/again/all.out"

@@ -59,7 +59,7 @@ class TestingServerTest {
 
     @AfterEach
     void clearProperties() {
-        List.of("zookeeper.skipACL", "zookeeper.superUser", "terrarium.ignoreProperties")
+        List.of("zookeeper.skipACL", "zookeeper.audit.enable", "terrarium.ignoreProperties")
                 .forEach(System::clearProperty);
     }
 
@@ -88,9 +88,9 @@ class TestingServerTest {
     void unsupportedSettingsAreRefusedByName() throws Exception {
         assertRefused("secureClientPort", spec(null, -1, Map.of("secureClientPort", 2281), null));
         assertRefused("tickTime", spec(null, 100, null, null), spec(null, 200, null, null));
-        System.setProperty("zookeeper.superUser", "root");
-        assertRefused("zookeeper.superUser", spec(null, -1, null, null));
-        System.setProperty("terrarium.ignoreProperties", "other, zookeeper.superUser");
+        System.setProperty("zookeeper.audit.enable", "true");
+        assertRefused("zookeeper.audit.enable", spec(null, -1, null, null));
+        System.setProperty("terrarium.ignoreProperties", "other, zookeeper.audit.enable");
         new TestingServer().close();
     }
 
