@@ -72,6 +72,15 @@ void client_login_time_out(struct client *client, struct fx *fx)
     client_lost(client, fx, true);
 }
 
+/* A throttled server reads the token only after the earlier requests. No new request is sent during
+ * a login, so their replies cannot extend it forever. */
+void client_login_extend(struct client *client)
+{
+    if (client->login.exchange != NULL) {
+        client->deadline_us = client->now_us + client->read_us;
+    }
+}
+
 /* ---- the exchange ---- */
 
 static void login_send(struct client *client, struct fx *fx, struct span token)

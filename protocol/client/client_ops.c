@@ -495,6 +495,7 @@ static bool client_op_replied(struct client *client, struct fx *fx,
     if (header->zxid > 0) {
         client->last_zxid = header->zxid;
     }
+    client_login_extend(client);
     return client_finish_op(client, fx, header, record);
 }
 

@@ -193,6 +193,8 @@ bool client_login_replied(struct client *client, struct fx *fx, int32_t code, st
 /* A datagram, which may be the driver's response to a GSSAPI step. */
 void client_login_resume(struct client *client, const struct input *in, struct fx *fx);
 void client_login_time_out(struct client *client, struct fx *fx);
+/* An earlier request has got its reply. */
+void client_login_extend(struct client *client);
 /* Abandon the login in progress, if there is one. */
 void client_login_stop(struct client *client);
 /* Take CLIENT_OP_LOGIN. Returns ZK_OK, or the code with which the caller must refuse it. */
