@@ -100,6 +100,7 @@ static void watch_arm(struct zk_run *zk, struct zk_client *client, const struct 
     }
     armed->digests = armed->kinds == 0 ? op->digests : armed->digests & op->digests;
     session = zk_session_find(zk, client->session);
+    armed->again = 0; /* the events for restored watches come before any reply */
     armed->doubtful &= ~kind;
     armed->doubtful |= session != NULL && session->read_only ? kind : 0;
     armed->kinds |= kind;

@@ -609,7 +609,7 @@ static void tell_event(struct story *story)
     text_quoted(&story->text, story->effect->bytes);
     if ((int64_t)story->effect->b > 0) {
         put_zxid(story, " at zxid ", (int64_t)story->effect->b);
-    } else {
+    } else if (story->zk->config.compat != CONFIG_COMPAT_38) { /* there, no event has a zxid */
         put(story, ", which occurred while the client was disconnected");
     }
     say(story, GUEST_SAY_CLIENT);
