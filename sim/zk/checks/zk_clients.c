@@ -1,5 +1,6 @@
 /* zk_clients.c - sessions and operations, and the checks of the state that clients observe. */
 #include "protocol/admin/admin.h"
+#include "protocol/client/client.h"
 #include "protocol/connections/connections.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
@@ -165,10 +166,12 @@ static bool watches_refused(const struct zk_run *zk, const struct zk_client *cli
     uint64_t refused = large_refused(zk, client->server);
     int64_t bytes = 0;
 
-    for (uint32_t i = 0; refused > 0 && i < client->armed_count; i++) {
-        bytes += (int64_t)client->armed[i].path.len;
+    for (uint32_t i = 0; i < client->armed_count; i++) {
+        bytes += (int64_t)(client->armed[i].path.len + sizeof(int32_t)) *
+                 __builtin_popcount(client->armed[i].kinds);
     }
-    return refused > 0 && bytes > zk->config.large_request_bytes;
+    return (refused > 0 && bytes > zk->config.large_request_bytes) ||
+           (bytes > zk->config.frame_max && zk->config.frame_max < CLIENT_SET_WATCHES_BYTES);
 }
 
 /* Was a request larger than the server accepts? Then the server closes the connection. */

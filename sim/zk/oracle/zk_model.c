@@ -277,6 +277,13 @@ static void own(struct zk_model *model, int64_t session, uint32_t path, int64_t 
 {
     void *first = map_find(&model->sessions, (uint64_t)session);
 
+    /* A multi can create an ephemeral node, delete it, and create it again. */
+    for (uint32_t i = (uint32_t)(uintptr_t)first; i != 0 && model->owned[i].czxid == czxid;
+         i = model->owned[i].next) {
+        if (model->owned[i].path == path) {
+            return;
+        }
+    }
     if (!mem_reserve(model->mem, &model->owned, &model->owned_room, model->owned_count,
                      sizeof(*model->owned))) {
         model->failed = true;
@@ -495,7 +502,7 @@ uint32_t zk_model_close(struct zk_model *model, const struct zk_moment *moment)
         const struct zk_model_owned owned = model->owned[place];
         const struct zk_model_node *node = node_newest(model, owned.path);
 
-        if (node != NULL && node->czxid == owned.czxid) {
+        if (node != NULL && node->czxid == owned.czxid && node->owner == moment->session) {
             (void)do_delete(model, moment, owned.path);
             count++;
         }
@@ -516,7 +523,8 @@ uint32_t zk_model_ephemerals(const struct zk_model *model, const struct zk_momen
         const struct zk_model_node *node =
             zk_model_node_at(model, model->owned[place].path, moment->zxid);
 
-        if (node != NULL && node->czxid == model->owned[place].czxid && path.len >= prefix.len &&
+        if (node != NULL && node->czxid == model->owned[place].czxid &&
+            node->owner == moment->session && path.len >= prefix.len &&
             span_equal(span_make(path.at, prefix.len), prefix)) {
             *names += zk_model_name_hash(path);
             count++;
