@@ -370,28 +370,30 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
     }
 }
 
-/* A voter promises an epoch only once. If it reconnects afterwards, its ACKEPOCH carries -1. When
- * the remaining voters cannot form a quorum, this epoch cannot succeed and a new one is needed.
- * (Apache waits for its timeout.) */
+/* Can these voters still give the epoch its quorum of promises? A voter promises an epoch only
+ * once. If it reconnects afterwards, its ACKEPOCH carries -1. */
+static bool leader_can_get_promises(const struct zab_leader *leader, struct acks voters)
+{
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+        if (leader->phase == LEADER_EPOCH_ACK && peer->phase == ZAB_PEER_ACKED &&
+            peer->state_epoch == -1) {
+            voters.committed &= ~peer->bits.committed;
+            voters.seen &= ~peer->bits.seen;
+        }
+    }
+    return ensemble_has_quorum(leader->deps.ensemble, voters);
+}
+
+/* An epoch that cannot succeed needs to be replaced by a new one. (Apache waits for its
+ * timeout.) */
 static void leader_check_epoch_possible(struct zab_leader *leader)
 {
     const struct ensemble *ensemble = leader->deps.ensemble;
-    struct acks spent = {0};
-    struct acks left = {.committed = ensemble->committed->voters,
-                        .seen = ensemble->seen == NULL ? 0 : ensemble->seen->voters};
+    const struct acks all = {.committed = ensemble->committed->voters,
+                             .seen = ensemble->seen == NULL ? 0 : ensemble->seen->voters};
 
-    if (leader->phase != LEADER_EPOCH_ACK) {
-        return;
-    }
-    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
-        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
-        if (peer->phase == ZAB_PEER_ACKED && peer->state_epoch == -1) {
-            acks_join(&spent, peer->bits);
-        }
-    }
-    left.committed &= ~spent.committed;
-    left.seen &= ~spent.seen;
-    if (!ensemble_has_quorum(ensemble, left)) {
+    if (leader->phase == LEADER_EPOCH_ACK && !leader_can_get_promises(leader, all)) {
         zab_leader_retire(leader, REASON_EPOCH_ACK_IMPOSSIBLE);
     }
 }
@@ -747,7 +749,7 @@ static void leader_check_deserted(struct zab_leader *leader, uint64_t now_us)
     if (leader->phase >= LEADER_BROADCAST || now_us < leader->deserted_until_us) {
         return;
     }
-    if (ensemble_has_quorum(leader->deps.ensemble, zab_leader_bits(leader, ZAB_PEER_INFO, false))) {
+    if (leader_can_get_promises(leader, zab_leader_bits(leader, ZAB_PEER_INFO, false))) {
         leader->deserted_until_us = now_us + leader_tick_us(leader) / 2;
         return;
     }
