@@ -179,7 +179,7 @@ uint32_t zk_watches_kept(const struct zk_armed *armed, struct span path, int32_t
 bool zk_is_below(struct span path, struct span top);
 
 /* zk_events.c */
-void zk_events_connected(struct zk_run *zk, struct zk_client *client);
+void zk_events_restart(struct zk_run *zk, struct zk_client *client);
 /* A client receives an event, which has not consumed its watches yet. `armed` may be NULL. */
 void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct zk_armed *armed,
                      const struct zk_heard *event);

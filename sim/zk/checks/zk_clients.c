@@ -282,8 +282,8 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         client->watched_zxid = session == client->session ? client->watched_zxid : 0;
         client->wrote_zxid = session == client->session ? client->wrote_zxid : 0;
         zk_sessions_check_timeout(zk, client);
-        zk_events_connected(zk, client);
     }
+    zk_events_restart(zk, client);
     client->state = (enum client_state)effect->a;
     client->state_us = sim_now(zk->run->sim);
     client->server = server_named(zk, effect->bytes);

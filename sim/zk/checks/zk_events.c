@@ -182,8 +182,9 @@ static void pass_to(struct zk_run *zk, struct zk_client *client, uint32_t end, i
     client->next_change = end > client->next_change ? end : client->next_change;
 }
 
-/* The next server may be behind the events that the client has received, but not behind a reply. */
-void zk_events_connected(struct zk_run *zk, struct zk_client *client)
+/* The next server may be behind the events that the client has received, but not behind a reply.
+ * Its first events can arrive during a login, before the client reports that it is connected. */
+void zk_events_restart(struct zk_run *zk, struct zk_client *client)
 {
     client->restoring = true;
     if (is_checked(zk)) {
