@@ -9,7 +9,7 @@
 #define RANDOM_PERCENT 15u    /* of the later worlds */
 #define PARENTS        16u    /* chosen at once, since that reads all features */
 #define SEEN_COUNT     65536u /* hashes of recent worlds, to avoid running one twice */
-#define EDGE_WEIGHT    32u    /* of a probe, and of the first level of an edge; others have 1 */
+#define EDGE_WEIGHT    1024u  /* of a probe, and of the first level of an edge; others have 1 */
 #define MUTATIONS_MAX  4u     /* of one world */
 #define RARITIES_MAX   2u     /* that are added to a random world */
 
@@ -101,13 +101,14 @@ void search_seed(struct search *search, uint64_t seed)
     rand_init(&search->rand, search->next_seed);
 }
 
-/* A world that was chosen often has had its chance. This matters for features that its descendants
- * do not reach again, because they depend on timing. */
+/* The weight falls with the square of hits times cost, so that rare features get about equal shares
+ * of the CPU time. A world that was chosen often has had its chance. This matters for features that
+ * its descendants do not reach again, because they depend on timing. */
 static uint64_t weight_of(const struct feature *feature, const struct entry *entry)
 {
     uint64_t rarity = ((uint64_t)feature->weight << 48) / feature->hits / (feature->hits + 3ull);
 
-    return rarity / entry->cost / (8ull + entry->picks) + 1;
+    return rarity / entry->cost / (entry->cost / 64 + 1) / (8ull + entry->picks) + 1;
 }
 
 static struct entry *entry_of(const struct feature *feature, uint32_t index, uint64_t salt)
