@@ -257,6 +257,7 @@ struct zk_server {
     int64_t snap_from;    /* last zxid of its history when it wrote its last snapshot */
     uint32_t unsnapped;   /* transactions logged since its last snapshot */
     uint64_t snap_due_us; /* since when the next snapshot is due; 0: it is not */
+    uint64_t logged_us;   /* when `unsnapped` last grew */
     bool snap_late;       /* the snapshot has already missed one deadline */
     bool halted;          /* the process has halted */
     bool forgiven;        /* the epochs found at its next start are not checked */

@@ -152,6 +152,7 @@ void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event);
 /* A server's log is durable up to `zxid`. server->durable still has the previous value. */
 void zk_maintenance_logged(struct zk_run *zk, uint32_t process, int64_t zxid);
 void zk_maintenance_snapshot(struct zk_run *zk, uint32_t process);
+void zk_maintenance_check_end(struct zk_run *zk, uint32_t process);
 /* Check a leader's tree at the end of the run. */
 void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree);
 

@@ -35,17 +35,40 @@ static uint64_t count_max(const struct zk_run *zk, uint32_t process)
     return count;
 }
 
+/* Has the server had the time and the conditions for a snapshot that is long overdue? */
+static bool is_overdue(const struct zk_run *zk, uint32_t process)
+{
+    const struct zk_server *server = &zk->servers[process];
+
+    return server->serving && sim_now(zk->run->sim) - server->serving_us > SNAPSHOT_US &&
+           commits_calm_us(zk, process) > SNAPSHOT_US &&
+           server->unsnapped > 2 * count_max(zk, process);
+}
+
+static void fail_overdue(struct zk_run *zk, uint32_t process)
+{
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_str(&text, sim_name(zk->run->sim, process));
+    text_str(&text, " has logged ");
+    text_u64(&text, zk->servers[process].unsnapped);
+    text_str(&text, " transactions since its last snapshot; snapCount is ");
+    text_i64(&text, zk->config.snap_count);
+    zk_fail(zk, ZK_CHECK_UPKEEP, &text);
+}
+
 void zk_maintenance_logged(struct zk_run *zk, uint32_t process, int64_t zxid)
 {
     struct zk_server *server = &zk->servers[process];
     uint64_t now_us = sim_now(zk->run->sim);
     int64_t before = server->snap_from > server->durable ? server->snap_from : server->durable;
-    char room[ZK_WORDS_MAX];
-    struct text text;
 
     if (zxid <= before) {
         return;
     }
+    server->logged_us = now_us;
     server->unsnapped +=
         zxid_epoch(zxid) == zxid_epoch(before) ? (uint32_t)(zxid - before) : zxid_counter(zxid);
     if (zk->config.snap_count == 0 || server->unsnapped <= (uint64_t)zk->config.snap_count) {
@@ -55,22 +78,25 @@ void zk_maintenance_logged(struct zk_run *zk, uint32_t process, int64_t zxid)
         server->snap_due_us += server->snap_due_us == 0 ? now_us : 0;
         return;
     }
-    if (!server->snap_late || !server->serving || now_us - server->serving_us <= SNAPSHOT_US ||
-        commits_calm_us(zk, process) <= SNAPSHOT_US ||
-        server->unsnapped <= 2 * count_max(zk, process)) {
-        /* After a burst of writes this may take until the next write: the tree already has a
-         * snapshot, and the rest of the log is not committed yet. */
+    if (!server->snap_late || !is_overdue(zk, process)) {
+        /* After a burst of writes, the tree may already have a snapshot while the rest of the log
+         * is not committed yet. */
         server->snap_late = true;
         server->snap_due_us = now_us;
         return;
     }
-    text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " has logged ");
-    text_u64(&text, server->unsnapped);
-    text_str(&text, " transactions since its last snapshot; snapCount is ");
-    text_i64(&text, zk->config.snap_count);
-    zk_fail(zk, ZK_CHECK_UPKEEP, &text);
+    fail_overdue(zk, process);
+}
+
+/* A snapshot that is due must not wait for another write. */
+void zk_maintenance_check_end(struct zk_run *zk, uint32_t process)
+{
+    const struct zk_server *server = &zk->servers[process];
+
+    if (server->snap_due_us != 0 && sim_now(zk->run->sim) - server->logged_us > SNAPSHOT_US &&
+        is_overdue(zk, process)) {
+        fail_overdue(zk, process);
+    }
 }
 
 /* Transactions that were on their way to the log when the snapshot began do not count for the next

@@ -454,7 +454,7 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RARE_LOAD : 0;
     kinds |= fuzz_one_in(fuzz, 40) ? 1ull << KIND_ALONE : 0;
     kinds |= fuzz_one_in(fuzz, 12) || fuzz->ask->profile == ZK_FUZZ_DAMAGE ? 1ull << KIND_DECAY : 0;
-    kinds |= fuzz_one_in(fuzz, 3) ? 1ull << KIND_CALM : 0;
+    kinds |= fuzz_one_in(fuzz, 2) ? 1ull << KIND_CALM : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;

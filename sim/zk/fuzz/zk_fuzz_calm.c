@@ -6,9 +6,7 @@
  * world the ensemble is healthy, has little memory and suffers only one disturbance, so it must
  * recover promptly. */
 
-#define CROWD 16u /* clients, at most */
-
-static void put_world(struct fuzz *fuzz, const char *cluster)
+void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster)
 {
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms", (uint64_t)fuzz->voters,
                fuzz->tick_ms);
@@ -22,53 +20,6 @@ static void put_world(struct fuzz *fuzz, const char *cluster)
         fuzz_put(fuzz, "\n");
     }
     fuzz_fill(fuzz, FUZZ_CALM_TIMES);
-}
-
-/* More writes than fit in the buffers, with slow disks: either all disks, or that of one follower
- * which is not needed or was down. The leader must not change. */
-static void write_burst(struct fuzz *fuzz)
-{
-    uint64_t how = fuzz->voters == 1 ? 1 : fuzz_below(fuzz, 6);
-    uint64_t limit_ms = fuzz->tick_ms * 5;
-
-    fuzz->clients = 2;
-    put_world(fuzz, " memory=4 config=\"terrarium.bufferBytes=1000000\\njute.maxbuffer=75000\"");
-    /* A client whose server is down keeps all its requests, and has no more memory than others. */
-    fuzz_print(fuzz, "client    c3 timeout=#ms servers=s#\n", fuzz->tick_ms * 20,
-               how == 2 || how == 3 ? (uint64_t)fuzz->voters : fuzz_between(fuzz, 1, fuzz->voters));
-    fuzz_put(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n");
-    fuzz_fill(fuzz, "every [50..400]ms until 6s c1 set /x0 \"$n\"\n"
-                    "every [50..400]ms until 6s c2 get /x0\nat 1500ms ");
-    if (how == 0) { /* each sync takes nearly as long as a server may be silent */
-        fuzz_print(fuzz, "slow all #ms for 5s",
-                   fuzz_between(fuzz, limit_ms / 2, limit_ms * 9 / 10));
-    } else if (how == 1) {
-        fuzz_fill(fuzz, "slow all [5..100]ms for [500..4000]ms");
-    } else if (how <= 3) {
-        fuzz_fill(fuzz, "crash follower 1 for [500..3000]ms\n          slow all [5..100]ms for 5s");
-    } else {
-        fuzz_fill(fuzz, "slow follower 1 [900..4000]ms for [2000..6000]ms");
-    }
-    fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
-                    "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
-                    "within 60s expect converged all\n" FUZZ_CALM_END
-                    "always    expect leader == L\nnever     expect halted\n");
-}
-
-/* Many clients request large values and do not read the responses; the others do read theirs. */
-static void write_crowd(struct fuzz *fuzz)
-{
-    uint64_t times = fuzz_between(fuzz, 2, 8);
-
-    fuzz->clients = (uint32_t)fuzz_between(fuzz, 5, CROWD);
-    put_world(fuzz, " memory=[8..16] config=\"terrarium.bufferBytes=4000000\"");
-    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
-    for (uint64_t i = 3; i <= fuzz->clients; i++) {
-        fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
-    }
-    fuzz_fill(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
-                    "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END
-                    "never     expect halted\n");
 }
 
 /* Occasional bursts of requests, with nothing else that could wake a server. The check `answered`
@@ -98,7 +49,7 @@ static void write_chains(struct fuzz *fuzz)
     uint64_t times = fuzz_between(fuzz, 4, 12);
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, 2);
-    put_world(fuzz, "");
+    fuzz_put_calm_world(fuzz, "");
     fuzz_put(fuzz, "at 1s     c1 create /x0 \"0\"\n");
     for (uint64_t i = 0; i < times; i++) {
         uint64_t count = fuzz_between(fuzz, 2, 7);
@@ -230,7 +181,7 @@ static void write_deaf_leader(struct fuzz *fuzz)
 {
     fuzz->tick_ms = 2000;
     fuzz->clients = 1;
-    put_world(fuzz, "");
+    fuzz_put_calm_world(fuzz, "");
     fuzz_fill(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n"
                     "at [1100..3000]ms cut followers -> L\n");
     if (fuzz_one_in(fuzz, 2)) {
@@ -257,74 +208,6 @@ static void write_moved(struct fuzz *fuzz)
                "at 9s\nwithin 9s expect converged all\nwithin 1s expect stored \"0:#\" at s#\n",
                last, server);
     fuzz_print(fuzz, "within 1s expect stored \"state: complete\" at s#\n" FUZZ_CALM_END, server);
-}
-
-/* One of three may stay down, or start later. */
-static void put_starts(struct fuzz *fuzz, uint64_t begin_ms, uint64_t absent)
-{
-    fuzz_print(fuzz, "at #ms crash all\n", begin_ms);
-    for (uint64_t server = 1; server <= fuzz->voters; server++) {
-        if (server != absent) {
-            fuzz_print(fuzz, "at #ms start s#\n",
-                       begin_ms + (fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 1500) : 1), server);
-        }
-    }
-}
-
-/* A fault for a server that is about to vote, to be elected, or to follow. */
-static void put_election_fault(struct fuzz *fuzz, uint64_t begin_ms)
-{
-    static const char *const moments[] = {
-        "sends FOLLOWERINFO", "sends FOLLOWERINFO", "receives FOLLOWERINFO", "notes elected",
-        "notes elected",      "sends LEADERINFO",   "notes new-epoch",       "sends NOTIFICATION",
-    };
-    uint64_t moment = fuzz_below(fuzz, ARRAY_COUNT(moments));
-
-    fuzz_print(fuzz, "at #ms\non any ", begin_ms);
-    fuzz_put(fuzz, moments[moment]);
-    fuzz_print(fuzz, " until #ms, #th\n          ", begin_ms + 3000, fuzz_between(fuzz, 1, 2));
-    if (fuzz_one_in(fuzz, 3)) {
-        fuzz_put(fuzz, "break self <-> everyone");
-    } else if (fuzz_one_in(fuzz, 3)) {
-        fuzz_fill(fuzz, "crash self for [1..1000]ms");
-    } else if (fuzz_one_in(fuzz, 2)) {
-        fuzz_fill(fuzz, "pause self for [100..3000]ms");
-    } else { /* a server that may not yet know that it was elected */
-        uint64_t pause_ms = fuzz_between(fuzz, 500, 3000);
-
-        fuzz_print(fuzz, "pause s# for #ms", fuzz_between(fuzz, 1, fuzz->voters), pause_ms);
-    }
-}
-
-/* All servers restart several times, with a fault during the election. They must have a leader
- * after some seconds, without waiting for a timeout. */
-static void write_votes(struct fuzz *fuzz)
-{
-    uint64_t rounds = fuzz_between(fuzz, 4, 12);
-
-    fuzz->tick_ms = 2000;
-    fuzz->clients = 1;
-    put_world(fuzz, "");
-    for (uint64_t round = 0; round < rounds; round++) {
-        uint64_t begin_ms = 5000 + round * 15000;
-        uint64_t absent = fuzz_one_in(fuzz, 2) ? fuzz_between(fuzz, 1, fuzz->voters) : 0;
-
-        put_starts(fuzz, begin_ms, absent);
-        put_election_fault(fuzz, begin_ms);
-        if (absent != 0 && fuzz_one_in(fuzz, 2)) {
-            fuzz_print(fuzz, "\n          start s#\nat #ms start s#", absent, begin_ms + 3000,
-                       absent);
-            absent = 0;
-        }
-        fuzz_print(fuzz, "\nat #ms\nwithin 6s expect converged ", begin_ms + 6000);
-        for (uint64_t server = 1; server <= fuzz->voters; server++) {
-            if (server != absent) {
-                fuzz_print(fuzz, server == 1 + (absent == 1) ? "{s#" : ", s#", server);
-            }
-        }
-        fuzz_print(fuzz, "}\nat #ms c1 create /round# \"1\"\n", begin_ms + 12500, round);
-    }
-    fuzz_print(fuzz, "at #ms end\nrun       400s\n", 5000 + rounds * 15000);
 }
 
 /* Two servers have the same id. The others must report that, and not alternate between them
@@ -363,7 +246,7 @@ static void write_planned(struct fuzz *fuzz)
 {
     fuzz->tick_ms = 2000;
     fuzz->clients = 2;
-    put_world(fuzz, "");
+    fuzz_put_calm_world(fuzz, "");
     fuzz_write_planned_rounds(fuzz);
 }
 
@@ -377,10 +260,10 @@ void fuzz_write_calm(struct fuzz *fuzz)
         uint32_t weight;      /* relative probability */
     } themes[] = {
         {write_chains, 1, 5, 1},
-        {write_burst, 1, 5, 3},
-        {write_crowd, 1, 5, 1},
+        {fuzz_write_burst, 1, 5, 3},
+        {fuzz_write_crowd, 1, 5, 1},
         {write_maintenance, 1, 5, 2},
-        {write_votes, 3, 5, 2},
+        {fuzz_write_votes, 3, 5, 2},
         {write_twins, 3, 3, 1},
         {write_sides, 3, 3, 2},
         {write_moved, 3, 3, 1},
@@ -396,6 +279,16 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {fuzz_write_members, 3, 3, 3},
         {fuzz_write_failover, 3, 5, 3},
         {fuzz_write_catch_up, 3, 3, 3},
+        {fuzz_write_resets, 3, 5, 3},
+        {fuzz_write_slow_names, 3, 5, 1},
+        {fuzz_write_pipeline, 1, 3, 1},
+        {fuzz_write_throttled, 1, 3, 1},
+        {fuzz_write_flapping, 3, 3, 1},
+        {fuzz_write_backlog, 3, 5, 1},
+        {fuzz_write_recoveries, 3, 3, 4},
+        {fuzz_write_lagging, 3, 5, 1},
+        {fuzz_write_expiring, 1, 3, 1},
+        {fuzz_write_stale_leader, 3, 5, 1},
     };
     uint64_t all = 0;
     uint64_t turn;

@@ -204,6 +204,26 @@ void fuzz_write_read_only(struct fuzz *fuzz);
 void fuzz_write_members(struct fuzz *fuzz);
 void fuzz_write_failover(struct fuzz *fuzz);
 void fuzz_write_catch_up(struct fuzz *fuzz);
+/* Disturbed elections: zk_fuzz_elections.c. */
+void fuzz_write_votes(struct fuzz *fuzz);
+void fuzz_write_resets(struct fuzz *fuzz);
+void fuzz_write_slow_names(struct fuzz *fuzz);
+/* Clients at the limits of a server: zk_fuzz_limits.c. */
+void fuzz_write_burst(struct fuzz *fuzz);
+void fuzz_write_crowd(struct fuzz *fuzz);
+void fuzz_write_pipeline(struct fuzz *fuzz);
+void fuzz_write_throttled(struct fuzz *fuzz);
+void fuzz_write_flapping(struct fuzz *fuzz);
+/* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
+void fuzz_write_backlog(struct fuzz *fuzz);
+void fuzz_write_lagging(struct fuzz *fuzz);
+void fuzz_write_expiring(struct fuzz *fuzz);
+void fuzz_write_stale_leader(struct fuzz *fuzz);
+/* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
+void fuzz_write_recoveries(struct fuzz *fuzz);
+/* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has
+ * further options, with placeholders as in fuzz_fill. */
+void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster);
 /* Choose observers, and print the cluster line up to the middle of its config= text. */
 void fuzz_put_ensemble(struct fuzz *fuzz);
 /* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_fill. */

@@ -198,14 +198,16 @@ void fuzz_write_read_only(struct fuzz *fuzz)
                                          "multi \"set /x0 2\"", "setacl /x0 \"world:anyone:r\""};
     bool crash = fuzz_one_in(fuzz, 2);
     uint64_t alone = fuzz_one_in(fuzz, 2) ? 1 : 3;
+    uint64_t timeout_s = fuzz_one_in(fuzz, 2) ? 4 : 40; /* a new epoch may have no transaction */
 
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=200ms config=\"readonlymode.enabled=true");
+    fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=200ms config=\"readonlymode.enabled=true"
+                   "\\nmaxSessionTimeout=60000");
     fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 2);
     fuzz_print(fuzz,
-               "\"\nclient    c1 timeout=4s servers=s#\n"
+               "\"\nclient    c1 timeout=#s servers=s#\n"
                "client    c2 timeout=4s servers=s#,s2 readonly=yes start=6s\n"
                "client    c3 timeout=4s servers=s# start=6s\n",
-               alone, alone, alone);
+               timeout_s, alone, alone, alone);
     fuzz_fill(fuzz, FUZZ_CALM_TIMES "at 1500ms c1 create /x0 \"1\"\nat [2000..2500]ms ");
     if (crash) {
         fuzz_print(fuzz, "crash {s2, s#}\n", 4 - alone);

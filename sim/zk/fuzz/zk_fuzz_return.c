@@ -45,7 +45,8 @@ static void put_failure(struct fuzz *fuzz, uint64_t round)
 {
     uint64_t what = fuzz_below(fuzz, 7);
 
-    fuzz_print(fuzz, "at +#ms\nwithin 1ms expect leader ready as L#\n", fuzz_spread(fuzz, 1, 1500),
+    /* A leader allows initLimit until a follower has acknowledged UPTODATE. */
+    fuzz_print(fuzz, "at +#ms\nwithin 1ms expect leader ready as L#\n", fuzz_spread(fuzz, 30, 1500),
                round);
     fuzz_fill(fuzz, "at +0s    clients set /x0 \"$n\" times=[1..6]\nat +[100..20000]us ");
     if (what < 3) {

@@ -187,6 +187,7 @@ void zk_finish(struct guest_run *run)
             zk_quota_check_tree(zk, p, view.tree);
             zk_reconfigs_check_end(zk, p, &view);
             zk_recipes_check_tree(zk, p, view.tree);
+            zk_maintenance_check_end(zk, p);
             if (view.role == ROLE_LEADING || view.role == ROLE_STANDALONE) {
                 zk_sessions_check_end(zk, p, &view);
                 zk_maintenance_check_tree(zk, p, view.tree);

@@ -1,0 +1,84 @@
+/* zk_fuzz_delays.c - calm worlds in which transactions are delayed between the servers, while
+ * clients, snapshots and expiry continue. */
+#include "base/array.h"
+#include "sim/zk/fuzz/zk_fuzz_in.h"
+
+/* The leader logs several snapshots' worth of writes, which are committed at once. No write
+ * follows, and the check `upkeep` requires a snapshot anyway. */
+void fuzz_write_backlog(struct fuzz *fuzz)
+{
+    fuzz->tick_ms = 2000;
+    fuzz->clients = 1;
+    fuzz_put_calm_world(fuzz, " snapcount=[4..12]");
+    fuzz_fill(fuzz, "at 1s     c1 move leader\nat +500ms c1 create /x0\n"
+                    "at +0s    c1 set /x0 \"$n\" times=[1..30]\n"
+                    "at +500ms hold followers -> leader for [1000..3000]ms\n");
+    for (uint64_t burst = fuzz_between(fuzz, 2, 5); burst > 0; burst--) {
+        fuzz_fill(fuzz, "at +[10..150]ms c1 set /x0 \"$n\" times=[8..30]\n");
+    }
+    fuzz_put(fuzz, "at +8s\nwithin 1s expect converged all\n" FUZZ_CALM_END);
+}
+
+/* A client moves to a follower that lacks a write which the client has seen. That follower must
+ * refuse it at once, so that it continues at another server. */
+void fuzz_write_lagging(struct fuzz *fuzz)
+{
+    fuzz->tick_ms = 2000;
+    fuzz->clients = 1;
+    fuzz_put_calm_world(fuzz, "");
+    fuzz_put(fuzz, "at 1s     c1 create /x0\nat +100ms\n");
+    for (uint64_t round = fuzz_between(fuzz, 1, 3); round > 0; round--) {
+        uint64_t follower = fuzz_between(fuzz, 1, fuzz->voters - 1);
+
+        fuzz_print(fuzz, "at +0s    c1 move leader\nat +1s    hold leader -> follower #\n",
+                   follower);
+        fuzz_put(fuzz, "at +0s    c1 set /x0 \"$n\" times=2 as w1\n"
+                       "within 1s expect w1 is acknowledged\n");
+        fuzz_print(fuzz, "at +0s    c1 move follower #\n", follower);
+        fuzz_put(fuzz, "at +1ms   c1 get /x0 as r1\nwithin 3s expect r1 is acknowledged\n"
+                       "at +0s    heal\nwithin 1s expect converged all\n");
+    }
+    fuzz_put(fuzz, FUZZ_CALM_END);
+}
+
+/* TTL nodes and containers are written just as they become due. The writes are still in flight
+ * when the leader looks for nodes to remove. */
+void fuzz_write_expiring(struct fuzz *fuzz)
+{
+    uint64_t ttl_ms = fuzz_between(fuzz, 50, 200);
+
+    fuzz->tick_ms = 2000;
+    fuzz->clients = 2;
+    fuzz_put_calm_world(fuzz, " config=\"extendedTypesEnabled=true\\n"
+                              "znode.container.checkIntervalMs=[5..40]\"");
+    fuzz_fill(fuzz, "at 1s     slow all [10..60]ms\n");
+    fuzz_print(fuzz, "every #ms until 4s c1 create /ttl0 \"$n\" ttl=#ms\n", 2 * ttl_ms, ttl_ms);
+    fuzz_print(fuzz, "every #ms until 4s c2 set /ttl0 \"$n\"\n",
+               fuzz_between(fuzz, ttl_ms * 3 / 4, ttl_ms * 5 / 4));
+    fuzz_fill(fuzz, "every [100..400]ms until 4s c1 create /box0 -c\n"
+                    "every [100..400]ms until 4s c2 multi \"create /box0/k; delete /box0/k\"\n"
+                    "at 5s\nwithin 3s expect absent /ttl0 at all\n" FUZZ_CALM_END);
+}
+
+/* A leader is paused until it has been replaced. When it resumes, it finds a write or a
+ * reconfiguration, and perhaps a faulty disk. It must be able to lead again. */
+void fuzz_write_stale_leader(struct fuzz *fuzz)
+{
+    static const char *const requests[] = {"reconfig add=s1", "reconfig add=s1", "create /k -s"};
+    static const char *const faults[] = {"eio", "eio", "full", "fail-fsync"};
+    uint64_t leader = fuzz->voters;
+    uint64_t pause_ms = fuzz_between(fuzz, 1500, 3000);
+
+    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms config=\"", leader);
+    fuzz_put(fuzz, "reconfigEnabled=true\\nskipACL=yes\\nmaxSessionTimeout=60000\"\n");
+    fuzz_print(fuzz, "client    c1 timeout=40s servers=s#\nclient    c2 timeout=40s servers=s1\n",
+               leader);
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES "at [1500..2000]ms pause leader");
+    fuzz_print(fuzz, " for #ms\n          c# ", pause_ms, fuzz_between(fuzz, 1, 2));
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, requests));
+    fuzz_put(fuzz, "\n          ");
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, faults));
+    fuzz_print(fuzz, " leader for #ms\n", pause_ms + fuzz_spread(fuzz, 1, 500));
+    fuzz_put(fuzz, "at 6s\nwithin 9s expect converged all\nat +0s    crash leader for 500ms\n"
+                   "at +600ms\nwithin 9s expect converged all\n" FUZZ_CALM_END);
+}

@@ -1,0 +1,122 @@
+/* zk_fuzz_limits.c - calm worlds in which clients reach the servers' limits of memory and of
+ * requests in progress. */
+#include "base/array.h"
+#include "sim/zk/fuzz/zk_fuzz_in.h"
+
+#define CROWD 16u /* clients, at most */
+/* The smallest budget. It allows 250 kB of unread responses. */
+#define SMALL_BUDGET "terrarium.bufferBytes=1000000\\njute.maxbuffer=75000"
+
+/* More writes than fit in the buffers, with slow disks: either all disks, or that of one follower
+ * which is not needed or was down. The leader must not change. */
+void fuzz_write_burst(struct fuzz *fuzz)
+{
+    uint64_t how = fuzz->voters == 1 ? 1 : fuzz_below(fuzz, 6);
+    uint64_t limit_ms = fuzz->tick_ms * 5;
+
+    fuzz->clients = 2;
+    fuzz_put_calm_world(fuzz, " memory=4 config=\"" SMALL_BUDGET "\"");
+    /* A client whose server is down keeps all its requests, and has no more memory than others. */
+    fuzz_print(fuzz, "client    c3 timeout=#ms servers=s#\n", fuzz->tick_ms * 20,
+               how == 2 || how == 3 ? (uint64_t)fuzz->voters : fuzz_between(fuzz, 1, fuzz->voters));
+    fuzz_put(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n");
+    fuzz_fill(fuzz, "every [50..400]ms until 6s c1 set /x0 \"$n\"\n"
+                    "every [50..400]ms until 6s c2 get /x0\nat 1500ms ");
+    if (how == 0) { /* each sync takes nearly as long as a server may be silent */
+        fuzz_print(fuzz, "slow all #ms for 5s",
+                   fuzz_between(fuzz, limit_ms / 2, limit_ms * 9 / 10));
+    } else if (how == 1) {
+        fuzz_fill(fuzz, "slow all [5..100]ms for [500..4000]ms");
+    } else if (how <= 3) {
+        fuzz_fill(fuzz, "crash follower 1 for [500..3000]ms\n          slow all [5..100]ms for 5s");
+    } else {
+        fuzz_fill(fuzz, "slow follower 1 [900..4000]ms for [2000..6000]ms");
+    }
+    fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
+                    "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
+                    "within 60s expect converged all\n" FUZZ_CALM_END
+                    "always    expect leader == L\nnever     expect halted\n");
+}
+
+/* Many clients request large values and do not read the responses; the others do read theirs. */
+void fuzz_write_crowd(struct fuzz *fuzz)
+{
+    uint64_t times = fuzz_between(fuzz, 2, 8);
+
+    fuzz->clients = (uint32_t)fuzz_between(fuzz, 5, CROWD);
+    fuzz_put_calm_world(fuzz, " memory=[8..16] config=\"terrarium.bufferBytes=4000000\"");
+    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "          c2 move s1\n");
+    for (uint64_t i = 3; i <= fuzz->clients; i++) {
+        fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
+    }
+    fuzz_fill(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
+                    "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END
+                    "never     expect halted\n");
+}
+
+/* A client's reads of a large znode, with writes between them, pile up and arrive at once. The
+ * responses exceed the budget, so the server must pace them instead of closing the connection. */
+void fuzz_write_pipeline(struct fuzz *fuzz)
+{
+    static const char *const delays[] = {"hold c1 -> all", "hold c1 -> all", "pause all"};
+    uint64_t pile_ms = fuzz_between(fuzz, 1000, 3000);
+
+    fuzz->tick_ms = 2000;
+    fuzz->clients = 1;
+    fuzz_put_calm_world(fuzz, " config=\"" SMALL_BUDGET "\"");
+    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"$n,\" bytes=[8000..60000]\n"
+                    "at +0s    delay all -> c1 [1..20]ms\nat 1500ms ");
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, delays));
+    fuzz_print(fuzz, " for #ms\n", pile_ms);
+    fuzz_print(fuzz, "every #ms until #ms c1 get /x0\n", fuzz_between(fuzz, 15, 40),
+               1400 + pile_ms);
+    fuzz_print(fuzz, "every #ms until #ms c1 create /q- -s\n", fuzz_between(fuzz, 30, 120),
+               1400 + pile_ms);
+    fuzz_print(fuzz, "at #ms c1 create /end as w1\n", 1450 + pile_ms);
+    fuzz_put(fuzz, "within 10s expect w1 is acknowledged\n" FUZZ_CALM_END);
+}
+
+/* One client keeps a server's few request slots busy. Another one sets watches and reconnects
+ * meanwhile. Its requests may fail with THROTTLEDOP, but its session and watches must survive. */
+void fuzz_write_throttled(struct fuzz *fuzz)
+{
+    static const char *const watches[] = {"ls /x0 -w", "get /x0 -w", "exists /x0/k -w",
+                                          "addwatch /x0"};
+    static const char *const limits[] = {"request_throttle_max_requests=[1..3]",
+                                         "globalOutstandingLimit=[1..6]"};
+
+    fuzz_print(fuzz, "cluster   zookeeper voters=# config=\"", (uint64_t)fuzz->voters);
+    fuzz_fill(fuzz, FUZZ_PICK(fuzz, limits));
+    fuzz_fill(fuzz,
+              "\\nthrottled_op_wait_time=[1..30]\"\nclient    c1 timeout=20s\n"
+              "client    c2 timeout=20s servers=s1\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
+    for (uint64_t round = fuzz_between(fuzz, 1, 4); round > 0; round--) {
+        fuzz_put(fuzz, "at +500ms c1 ");
+        fuzz_put(fuzz, FUZZ_PICK(fuzz, watches));
+        fuzz_fill(fuzz, "\nat +100ms c2 create /q- -s times=[10..60]\n"
+                        "at +[1..3000]us c1 move s1\n"
+                        "at +1s    c2 multi \"set /x0 A; create /x0/k\"\n"
+                        "at +200ms c2 delete /x0/k\nat +200ms c1 sync /\n");
+    }
+    fuzz_put(fuzz, "at +1s    end\nrun       400s\nnever     expect session c1 expired\n");
+}
+
+/* A follower's disk falls behind, and then its link to the leader flaps for so long that the
+ * follower uses its connection numbers again. It must rejoin promptly each time. */
+void fuzz_write_flapping(struct fuzz *fuzz)
+{
+    fuzz_fill(fuzz,
+              "cluster   zookeeper voters=3 tick=2s config=\"" SMALL_BUDGET
+              "\\nsnapshotSizeFactor=1000\"\nclient    c1 timeout=40s servers=s3\n" FUZZ_CALM_TIMES
+              "at 1s     crash s1\n"
+              "          c1 create /x0\n"
+              "          c1 set /x0 bytes=[50000..65000] times=[8..16]\n"
+              "at 1600ms slow s1 [200..600]ms\n          start s1\n"
+              "at +[200..900]ms repair s1\n");
+    for (uint64_t left = fuzz_between(fuzz, 60, 80); left > 0; left--) {
+        fuzz_put(fuzz, "          break s1 <-> {s2, s3}\nat +300ms\n"
+                       "within 3s expect converged all\n");
+    }
+    fuzz_put(fuzz, FUZZ_CALM_END);
+}
