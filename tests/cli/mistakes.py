@@ -185,7 +185,7 @@ LOSSY = {
 }
 # The checker once found violations in the histories of these correct runs.
 ONCE_WRONG = ("container/ttl_across_failover", "watch/missed_deletion_twice", "recipes/elected", "readonly/watch_goes_over",
-              "kept/refused_late", "kept/xids_used_again", "found/answered_by_an_old_write")
+              "kept/refused_late", "kept/xids_used_again", "found/answered_by_an_old_write", "found/hidden_creation_is_reported_later")
 
 failures = []
 

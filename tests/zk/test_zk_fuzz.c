@@ -262,7 +262,7 @@ START_TEST(worlds_hold)
         run_play(run, &options, &report);
         ck_assert_msg(report.result == RUN_GOOD, "seed %u: result %d", (unsigned)seed,
                       (int)report.result);
-        ck_assert_uint_gt(report.counts.events, 200);
+        ck_assert_uint_gt(report.counts.events, 100); /* some worlds have only an election */
         run_drop(run);
         scenario_drop(scenario);
     }

@@ -433,6 +433,7 @@ static void on_sent(struct zk_run *zk, struct zk_client *client, const struct ef
     op->session = (int64_t)effect->c;
     op->sent_us = sim_now(zk->run->sim);
     op->digests &= client->digests;
+    client->leaves = client->leaves || op->op == OP_CLOSE_SESSION; /* asked before it connected */
     if (shown != NULL) {
         shown->a = effect->c;
         shown->b = xid;

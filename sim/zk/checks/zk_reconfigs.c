@@ -99,14 +99,16 @@ static const struct membership *proposed_by(const struct zk_run *zk, int64_t zxi
     return NULL;
 }
 
-/* Has the leader proposed an earlier change in this epoch that it has not committed yet? */
-static bool is_changing(const struct zk_run *zk, int64_t zxid)
+/* Has the leader proposed an earlier change in this epoch that it has not activated yet? A deposed
+ * leader does not know that its successor has committed that change. */
+static bool is_changing(const struct zk_run *zk, const struct membership *active, int64_t zxid)
 {
     for (uint32_t i = 1; i < zk->members_count; i++) {
-        const struct zk_txn *txn = zk_ledger_find(&zk->ledger, zk->members[i].version);
+        int64_t version = zk->members[i].version;
 
-        if (txn != NULL && txn->zxid < zxid && zxid_epoch(txn->zxid) == zxid_epoch(zxid) &&
-            !txn->committed) {
+        if (version > (int64_t)active->version && version < zxid &&
+            zxid_epoch(version) == zxid_epoch(zxid) &&
+            zk_ledger_find(&zk->ledger, version) != NULL) {
             return true;
         }
     }
@@ -126,7 +128,7 @@ static void check_accepted(struct zk_run *zk, uint32_t process, int64_t zxid,
     struct roster is = next == NULL ? (struct roster){0} : roster_of(next);
     const char *why = NULL;
 
-    if (is_changing(zk, zxid)) {
+    if (is_changing(zk, before, zxid)) {
         why = ", while another change is in flight";
     } else if (request->reconfig.config_id != -1 &&
                (uint64_t)request->reconfig.config_id != before->version) {
@@ -161,7 +163,7 @@ void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_
     }
     if (code == ZK_OK) {
         check_accepted(zk, process, txn->zxid, before, &request);
-    } else if ((code == ZK_RECONFIGINPROGRESS && !is_changing(zk, txn->zxid)) ||
+    } else if ((code == ZK_RECONFIGINPROGRESS && !is_changing(zk, before, txn->zxid)) ||
                (code == ZK_NOAUTH && may_reconfigure(zk, op)) ||
                (code == ZK_BADVERSION &&
                 (request.reconfig.config_id == -1 ||

@@ -26,7 +26,8 @@ struct check_watch {
     uint32_t life;            /* the client's `life` when the watch was set */
     int64_t due[WAITS];
     uint32_t connection[WAITS];
-    uint32_t second_deletion; /* the connection on which NodeDeleted may come again; 0: none */
+    int32_t second_type;        /* an event that may follow the last one without a watch */
+    uint32_t second_connection; /* on this connection; 0: none */
 };
 
 static struct check_watch *watch_find(const struct check_client *client, uint32_t place)
@@ -225,13 +226,25 @@ static bool is_kept(const struct zk_check *check, const struct check_watch *watc
     return false;
 }
 
-/* When a client restores its watches, the server checks data and child watches separately, and
- * reports a missed deletion for each. */
-static bool is_deleted_twice(const struct check_client *client, const struct check_watch *watch)
+static bool is_restored(const struct check_client *client, const struct check_watch *watch,
+                        uint32_t kind)
 {
-    return (watch->kinds >> WAITS_CHILD & 1) != 0 && (watch->kinds >> WAITS_DATA & 1) != 0 &&
-           watch->connection[WAITS_CHILD] != client->connections &&
-           watch->connection[WAITS_DATA] != client->connections;
+    return (watch->kinds >> kind & 1) != 0 && watch->connection[kind] != client->connections;
+}
+
+/* When a client restores its watches, the server reports a missed change for each kind. A deletion
+ * can come twice. A creation that an ACL had hidden follows a change of the data. */
+static int32_t second_event(const struct check_client *client, const struct check_watch *watch,
+                            int32_t type)
+{
+    if (!is_restored(client, watch, WAITS_DATA)) {
+        return EVENT_NONE;
+    }
+    if (type == EVENT_DELETED && is_restored(client, watch, WAITS_CHILD)) {
+        return EVENT_DELETED;
+    }
+    return type == EVENT_DATA_CHANGED && is_restored(client, watch, WAITS_EXIST) ? EVENT_CREATED
+                                                                                 : EVENT_NONE;
 }
 
 static void hear(struct zk_check *check, const struct check_entry *entry)
@@ -249,13 +262,12 @@ static void hear(struct zk_check *check, const struct check_entry *entry)
     struct text text;
 
     if (watch != NULL && (watch->kinds & kinds[news->type]) != 0) {
-        bool twice = news->type == EVENT_DELETED && is_deleted_twice(client, watch);
-
-        watch->second_deletion = twice ? client->connections : 0;
+        watch->second_type = second_event(client, watch, news->type);
+        watch->second_connection = client->connections;
         watch->kinds &= ~kinds[news->type];
-    } else if (watch != NULL && news->type == EVENT_DELETED && watch->second_deletion != 0 &&
-               watch->second_deletion == client->connections) {
-        watch->second_deletion = 0;
+    } else if (watch != NULL && news->type == watch->second_type && watch->second_connection != 0 &&
+               watch->second_connection == client->connections) {
+        watch->second_connection = 0;
     } else if (!is_kept(check, watch, news)) {
         text_init(&text, room, sizeof(room));
         text_str(&text, zk_event_name(news->type));
