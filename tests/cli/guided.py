@@ -91,6 +91,9 @@ def keeps_findings():
     found = summary(done).get('findings', [{}])[0]
     check('a crash is a finding, and the search continues', done.returncode == 70 and summary(done)['worlds'] == 25, done)
     check('the crash has a file', found['file'].startswith('findings/') and 'd0=3' in Path(found['file']).read_text(), done)
+    done = sim(f'{PAXOS} --with forget=value --seeds 1..4000 --findings 9 --corpus several')
+    kinds = [path.name.split('-')[0] for path in Path('several/findings').glob('*-world.scn')]
+    check('later findings of a kind are saved too', len(kinds) == 9 and len(set(kinds)) < 9, done)
     done = sim(f'{PAXOS} --with forget=value --seeds 1..2000 --findings 1 --corpus buggy')
     command = [line for line in done.stdout.splitlines() if line.strip().startswith('terrarium sim run')]
     check('a finding is saved in the corpus directory', done.returncode == 1 and 'buggy/findings/' in ''.join(command), done)

@@ -10,7 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WHOLE "-world.scn" /* the ending of a finding's file before shrinking */
+#define WHOLE     "-world.scn" /* the ending of a finding's file before shrinking */
+#define SAVED_MAX 20u          /* worlds of one kind */
 
 void guided_report_begin(struct guided_report *report, const struct fuzz_settings *settings)
 {
@@ -127,13 +128,31 @@ static void print_kind(const struct fuzz_kind *kind)
     fflush(stdout);
 }
 
+/* Different bugs can violate the same check. `kind` is a copy, so the summary keeps the first. */
+static void save_another(const struct guided_report *report, const struct guided_slot *slot,
+                         uint64_t hash, struct fuzz_kind kind)
+{
+    const struct fuzz_settings *settings = report->settings;
+
+    kind.first_seed = report->sum.worlds;
+    progress_clear(report);
+    if (write_finding(settings, &slot->genome, hash, &kind) && !settings->json &&
+        !settings->quiet) {
+        print_kind(&kind);
+    }
+}
+
 static void finding(struct guided_report *report, const struct guided_slot *slot, uint64_t hash)
 {
     const struct fuzz_settings *settings = report->settings;
     struct fuzz_kind *kind = fuzz_report_kind(&report->sum, slot->outcome.name);
 
     report->sum.found += slot->outcome.result == RUN_UNDECIDED ? 0 : 1;
-    if (kind == NULL || kind->count++ > 0) {
+    if (kind == NULL || ++kind->count > SAVED_MAX) {
+        return;
+    }
+    if (kind->count > 1) {
+        save_another(report, slot, hash, *kind);
         return;
     }
     kind->first_seed = report->sum.worlds;
