@@ -311,6 +311,7 @@ void store_aside_go(struct store *store, const struct input *in, struct fx *fx)
 {
     struct store_file *file = store->job.file;
 
+    store->aside.unrecorded = false; /* a failed replace would have cancelled this rename */
     /* Missing: it was moved earlier, before an error or before the leader was lost. */
     if (in->done.err != ERR_OK && in->done.err != ERR_MISSING) {
         store_fail(store, fx, in->done.err, "move aside", file->name);
@@ -331,6 +332,16 @@ void store_aside_go(struct store *store, const struct input *in, struct fx *fx)
     aside_next(store, fx);
 }
 
+/* Write the files with which a later start can complete the move. */
+static void aside_record(struct store *store, struct fx *fx)
+{
+    store->aside.unrecorded = true;
+    aside_tell(store, fx, DIR_DATA, false);
+    store_mark_lower(store, fx, store->aside.zxid);
+    aside_copy_epoch(store, fx, "acceptedEpoch", store->accepted_epoch);
+    aside_copy_epoch(store, fx, "currentEpoch", store->current_epoch);
+}
+
 void store_aside_begin(struct store *store, struct fx *fx)
 {
     struct store_aside *aside = &store->aside;
@@ -349,10 +360,7 @@ void store_aside_begin(struct store *store, struct fx *fx)
     aside_count(store, &aside->files, &aside->size);
     store->job.change = SET_ASIDE;
     store->job.file = snap->scrap;
-    aside_tell(store, fx, DIR_DATA, false);
-    store_mark_lower(store, fx, aside->zxid);
-    aside_copy_epoch(store, fx, "acceptedEpoch", store->accepted_epoch);
-    aside_copy_epoch(store, fx, "currentEpoch", store->current_epoch);
+    aside_record(store, fx);
     aside_next(store, fx);
 }
 
@@ -370,6 +378,9 @@ bool store_aside_resume(struct store *store, struct fx *fx, bool after_error)
     store->replacing_zxid = -1;
     store->job.load = LOAD_NONE; /* the load starts afterwards */
     store->job.change = SET_ASIDE;
+    if (aside->unrecorded) {
+        aside_record(store, fx);
+    }
     aside_next(store, fx);
     return true;
 }

@@ -28,6 +28,7 @@ struct store_aside {
     /* The set that is being created, from its first effect to its last. */
     bool wanted; /* the install in progress will make one */
     bool moving;
+    bool unrecorded;  /* its about file and the copies of the epochs may not be on disk yet */
     bool installing;  /* for store_install; else a load that finishes what a crash interrupted */
     bool after_error; /* of that load */
     bool disturbed;   /* another program has changed the files meanwhile: nothing more is moved */

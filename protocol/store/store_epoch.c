@@ -21,7 +21,8 @@ static const char *store_replaced_name(const struct store *store, enum store_rep
     case REPLACED_MARK:
         return MARK_FILE;
     case REPLACED_FILE: /* a load that began in the same step has no file yet */
-        return store->job.file != NULL ? store->job.file->name : ASIDE_PREFIX ASIDE_ABOUT;
+        return store->job.file != NULL && !store->aside.unrecorded ? store->job.file->name
+                                                                   : ASIDE_PREFIX ASIDE_ABOUT;
     }
     UNREACHABLE();
 }

@@ -192,7 +192,7 @@ static void write_deaf_leader(struct fuzz *fuzz)
 }
 
 /* A formerly standalone server joins an ensemble that lacks its data, and crashes while it sets its
- * files aside. The files must stay intact. */
+ * files aside, perhaps after a disk error. The files must stay intact. */
 static void write_moved(struct fuzz *fuzz)
 {
     uint64_t server = fuzz_between(fuzz, 1, 3);
@@ -202,8 +202,12 @@ static void write_moved(struct fuzz *fuzz)
     fuzz_fill(fuzz, FUZZ_CALM_TIMES);
     fuzz_print(fuzz, "history   s# zxid=0:#\nat 0s     start {s#, s#}\nat 1s     start s#\n",
                server, last, server % 3 + 1, (server + 1) % 3 + 1, server);
-    fuzz_print(fuzz, "on        s# notes overwrites\nat +#us crash s# power for 1s\n", server,
-               fuzz_between(fuzz, 100, 15000), server);
+    fuzz_print(fuzz, "on        s# notes overwrites\n", server);
+    if (fuzz_one_in(fuzz, 2)) { /* after a disk error, the server retries 100 ms later */
+        fuzz_print(fuzz, "at +#us full s# for 20ms\nat +100ms\n", fuzz_between(fuzz, 100, 8000),
+                   server);
+    }
+    fuzz_print(fuzz, "at +#us crash s# power for 1s\n", fuzz_between(fuzz, 100, 15000), server);
     fuzz_print(fuzz,
                "at 9s\nwithin 9s expect converged all\nwithin 1s expect stored \"0:#\" at s#\n",
                last, server);
