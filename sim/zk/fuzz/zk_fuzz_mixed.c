@@ -385,7 +385,7 @@ static void put_watches(const struct mix *mix, uint64_t client)
     struct fuzz *fuzz = mix->fuzz;
 
     if (uses(mix, WATCHES, 2)) {
-        for (size_t i = 0; i < 2 * ARRAY_COUNT(all); i++) {
+        for (size_t i = 0; i / 2 < ARRAY_COUNT(all); i++) {
             fuzz_print(fuzz, i % 2 == 0 ? "at +0ms c# exists /n#" : "at +0ms c# ls /n#", client,
                        mix->root);
             fuzz_put(fuzz, all[i / 2]);

@@ -105,7 +105,7 @@ void fuzz_write_contention(struct fuzz *fuzz)
 
 /* ---- sessions ---- */
 
-#define SESSION_TICK_MS 200u
+#define SESSION_TICK_MS UINT64_C(200)
 #define SESSION_MAX_MS  (20u * SESSION_TICK_MS)
 
 /* The session of c1 ends no sooner than its timeout after the last ping, and at most a few ticks
