@@ -173,9 +173,10 @@ static void ask_for_other_version(struct guest_run *run)
     replace_reconfig(run, "2", 99);
 }
 
+/* The change seems to be the next transaction, which the leader has not activated. */
 static void mark_change_in_flight(struct guest_run *run)
 {
-    zk_ledger_find(&zk_of(run)->ledger, zk_of(run)->members[1].version)->committed = false;
+    zk_of(run)->members[1].version++;
 }
 
 static void require_two_voters(struct guest_run *run)

@@ -1,6 +1,6 @@
 /* zk_fuzz_planned.c - hand-overs, planned stops and other admin commands in random worlds. */
 #include "base/array.h"
-#include "sim/guest.h"
+#include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define ROUND_MS       8000u
@@ -64,24 +64,13 @@ void fuzz_write_planned(struct fuzz *fuzz)
     }
 }
 
-/* The choices of the verb `admin`, separated by "|". */
-static struct span query_names(const struct fuzz *fuzz)
-{
-    const struct guest_verb *verb = fuzz->ask->guest->verbs;
-
-    while (strcmp(verb->name, "admin") != 0) {
-        verb++;
-    }
-    return span_text(verb->params[0].words);
-}
-
 /* A server must respond to these in any state, so some come at the start of a role. */
 void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms)
 {
     static const char *const moments[] = {
         "starts",        "notes looking",      "notes role",
         "notes retired", "receives NEWLEADER", "notes disk-error"};
-    struct span names = query_names(fuzz);
+    struct span names = span_text(zk_query_params[0].words);
     uint64_t count = 1;
 
     if (fuzz_is_byzantine_world(fuzz)) {
