@@ -294,7 +294,7 @@ static int32_t prep_dispatch(struct prep *prep, struct txn *txn)
     case OP_ERROR: /* request_move_session */
         return SESSION_MOVE_CODE;
     default:
-        return prep_single(prep, txn);
+        return request_is_outdated(prep->request) ? ZK_SESSIONMOVED : prep_single(prep, txn);
     }
 }
 

@@ -28,6 +28,24 @@ struct request request_move_session(int64_t session, int32_t cxid)
                             .auth_ids = wire_vector_null()};
 }
 
+/* A null path, and ZK_SESSIONMOVED as the version. */
+static const uint8_t outdated_body[] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x8a};
+
+struct request request_outdated(const struct request *write)
+{
+    struct request request = *write;
+
+    request.op = OP_DELETE;
+    request.body = span_make(outdated_body, sizeof outdated_body);
+    return request;
+}
+
+bool request_is_outdated(const struct request *request)
+{
+    return request->op == OP_DELETE && request->owner >= SESSION_OWNER_LEARNERS &&
+           span_equal(request->body, span_make(outdated_body, sizeof outdated_body));
+}
+
 struct request request_delete_container(struct span body)
 {
     return (struct request){.kind = REQUEST_WRITE,

@@ -26,11 +26,28 @@ void server_start_observer_master(struct server *server, struct fx *fx, const st
     }
 }
 
+void server_forward(struct server *server, struct fx *fx, const struct request *request,
+                    uint64_t owner)
+{
+    struct bytes *out = fx_out(fx);
+
+    /* As at the leader, any connection of a session may open or close it. */
+    if (request->kind == REQUEST_WRITE && request->op != OP_CREATE_SESSION &&
+        request->op != OP_CLOSE_SESSION &&
+        observer_master_has_moved(&server->observer_master, request->session, owner)) {
+        struct request outdated = request_outdated(request);
+
+        request_forward_encode(out, &outdated);
+    } else {
+        request_forward_encode(out, request);
+    }
+    zab_learner_send(&server->learner, fx, out);
+}
+
 static void master_on_request(struct server *server, struct fx *fx, const struct zab_event *event)
 {
     struct zab_leader *master = &server->observer_master.leader;
     struct request request;
-    struct bytes *out;
 
     if (request_from_learner(event->bytes, &event->auth, event->owner, &request) != ERR_OK) {
         zab_leader_refuse(master, fx, event->conn, REASON_REQUEST_MALFORMED);
@@ -43,9 +60,7 @@ static void master_on_request(struct server *server, struct fx *fx, const struct
         zab_leader_refuse(master, fx, event->conn, REASON_TOO_MANY_SYNCS);
         return;
     }
-    out = fx_out(fx);
-    request_forward_encode(out, &request);
-    zab_learner_send(&server->learner, fx, out);
+    server_forward(server, fx, &request, event->owner);
 }
 
 static void master_on_revalidate(struct server *server, struct fx *fx,

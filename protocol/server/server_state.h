@@ -315,6 +315,9 @@ void server_on_confirmed(struct server *server, struct fx *fx, const struct inpu
 /* -- server_observer_master.c: a follower that serves observers -- */
 void server_start_observer_master(struct server *server, struct fx *fx, const struct input *in);
 /* Process bytes received from an observer. */
+/* Send a write or sync to the leader. `owner` is that of an observer, or 0 for this server. */
+void server_forward(struct server *server, struct fx *fx, const struct request *request,
+                    uint64_t owner);
 void server_on_observer_bytes(struct server *server, struct fx *fx, const struct input *in);
 
 /* -- server_maintenance.c: background maintenance -- */

@@ -143,22 +143,23 @@ static void server_submit(struct server *server, struct fx *fx, const struct inp
         return;
     }
     ENSURE(server->role == ROLE_FOLLOWING || server->role == ROLE_OBSERVING);
-    out = fx_out(fx);
     if (request->kind == REQUEST_REVALIDATE) {
-        wire_revalidate_put(out, &ask);
         err = observer_master_push_ask(&server->observer_master,
                                        (struct zab_waiter){.session = request->session});
     } else {
-        request_forward_encode(out, request);
         err = request->kind == REQUEST_SYNC
                   ? observer_master_push_sync(&server->observer_master, (struct zab_waiter){0})
                   : ERR_OK;
     }
     if (err != ERR_OK) {
         server_halt_out_of_memory(fx);
-        return;
+    } else if (request->kind == REQUEST_REVALIDATE) {
+        out = fx_out(fx);
+        wire_revalidate_put(out, &ask);
+        zab_learner_send(&server->learner, fx, out);
+    } else {
+        server_forward(server, fx, request, 0);
     }
-    zab_learner_send(&server->learner, fx, out);
 }
 
 /* ---- events of learners and the leader ---- */
@@ -374,6 +375,8 @@ static void server_after_apply(struct server *server, struct fx *fx, const struc
 
     if (txn->header.type == OP_CREATE_SESSION) {
         session_ids_seen(&server->ids, txn->header.client_id);
+    } else if (txn->header.type == OP_CLOSE_SESSION) {
+        observer_master_forget(&server->observer_master, txn->header.client_id);
     }
     if (server->role != ROLE_STANDALONE) { /* Apache has no commit queue in standalone mode */
         metrics_count(&server->metrics, METRIC_TXNS_APPLIED, 1);

@@ -5,15 +5,74 @@
 
 #define ASKERS_MAX 65536u
 
+struct session_owner {
+    struct list link;
+    int64_t session;
+    uint64_t owner; /* as in struct zab_waiter */
+};
+
+static enum err master_set_owner(struct observer_master *observer_master, int64_t session,
+                                 uint64_t owner)
+{
+    struct mem *mem = observer_master->leader.deps.mem;
+    struct session_owner *entry = map_find(&observer_master->owners, (uint64_t)session);
+
+    if (entry == NULL) {
+        entry = mem_get(mem, sizeof(*entry));
+        if (entry == NULL) {
+            return ERR_MEMORY;
+        }
+        if (map_put(&observer_master->owners, (uint64_t)session, entry) != ERR_OK) {
+            mem_put(mem, entry, sizeof(*entry));
+            return ERR_MEMORY;
+        }
+        entry->session = session;
+        list_push(&observer_master->owned, &entry->link);
+    }
+    entry->owner = owner;
+    return ERR_OK;
+}
+
+bool observer_master_has_moved(const struct observer_master *observer_master, int64_t session,
+                               uint64_t owner)
+{
+    const struct session_owner *entry = map_find(&observer_master->owners, (uint64_t)session);
+
+    return entry != NULL && entry->owner != owner;
+}
+
+void observer_master_forget(struct observer_master *observer_master, int64_t session)
+{
+    struct session_owner *entry = map_take(&observer_master->owners, (uint64_t)session);
+
+    if (entry != NULL) {
+        list_take(&entry->link);
+        mem_put(observer_master->leader.deps.mem, entry, sizeof(*entry));
+    }
+}
+
+static void master_forget_all(struct observer_master *observer_master)
+{
+    while (observer_master->owners.count > 0) {
+        observer_master_forget(
+            observer_master,
+            LIST_ITEM(observer_master->owned.next, struct session_owner, link)->session);
+    }
+}
+
 void observer_master_init(struct observer_master *observer_master, const struct zab_deps *deps)
 {
     zab_leader_init(&observer_master->leader, deps);
     ring_init(&observer_master->syncs, deps->mem, sizeof(struct zab_waiter));
     ring_init(&observer_master->asks, deps->mem, sizeof(struct zab_waiter));
+    map_init(&observer_master->owners, deps->mem, deps->seed);
+    list_init(&observer_master->owned);
 }
 
 void observer_master_drop(struct observer_master *observer_master)
 {
+    master_forget_all(observer_master);
+    map_drop(&observer_master->owners);
     ring_drop(&observer_master->syncs);
     ring_drop(&observer_master->asks);
     ring_drop(&observer_master->leader.barriers);
@@ -46,6 +105,7 @@ void observer_master_stop(struct observer_master *observer_master, struct fx *fx
 {
     zab_leader_stop(&observer_master->leader, fx);
     observer_master->leader.round_wanted = 0;
+    master_forget_all(observer_master);
     ring_clear(&observer_master->syncs);
     ring_clear(&observer_master->asks);
 }
@@ -109,8 +169,13 @@ enum err observer_master_push_sync(struct observer_master *observer_master,
 
 enum err observer_master_push_ask(struct observer_master *observer_master, struct zab_waiter waiter)
 {
-    return observer_master_runs(observer_master) ? master_push(&observer_master->asks, waiter)
-                                                 : ERR_OK;
+    enum err err;
+
+    if (!observer_master_runs(observer_master)) {
+        return ERR_OK;
+    }
+    err = master_push(&observer_master->asks, waiter);
+    return err != ERR_OK ? err : master_set_owner(observer_master, waiter.session, waiter.owner);
 }
 
 /* Pop the oldest requester. Returns NULL with *own false for an observer that has disconnected. */
@@ -155,6 +220,10 @@ bool observer_master_on_validity(struct observer_master *observer_master, struct
 
     if (waiter == NULL || waiter->session != reply->session) {
         return false;
+    }
+    if (!reply->valid &&
+        !observer_master_has_moved(observer_master, reply->session, waiter->owner)) {
+        observer_master_forget(observer_master, reply->session); /* it has ended, or is local */
     }
     peer = master_pop(observer_master, &observer_master->asks, &own);
     if (peer != NULL) {

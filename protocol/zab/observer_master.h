@@ -10,6 +10,9 @@
  * sends them over the follower's connection. The leader replies in request order, so a queue
  * identifies each requester: an observer, or one of the follower's own clients.
  *
+ * The leader sees one owner for the sessions of this follower and of all its observers. So the
+ * follower itself records where a session has reconnected, and replaces writes from anywhere else.
+ *
  * observerMaster.sizeLimit bounds what may wait to be sent to an observer: one that reads too
  * slowly is dropped, and synchronises again. Source: Apache ObserverMaster, LearnerHandler. */
 #ifndef PROTOCOL_ZAB_OBSERVER_MASTER_H
@@ -21,6 +24,8 @@ struct observer_master {
     struct zab_leader leader;
     struct ring syncs; /* struct zab_waiter: SYNC replies expected from the leader, oldest first */
     struct ring asks;  /* the same for REVALIDATE */
+    struct map owners; /* by session: the requester of its last REVALIDATE */
+    struct list owned; /* the entries of `owners` */
 };
 
 /* A requester: an observer (connection and owner number) or a client of this server (owner 0). */
@@ -59,6 +64,12 @@ enum err observer_master_push_ask(struct observer_master *observer_master,
 bool observer_master_on_synced(struct observer_master *observer_master, struct fx *fx);
 bool observer_master_on_validity(struct observer_master *observer_master, struct fx *fx,
                                  const struct wire_revalidate *reply);
+
+/* Has the session reconnected through this follower, at another server than `owner`? */
+bool observer_master_has_moved(const struct observer_master *observer_master, int64_t session,
+                               uint64_t owner);
+/* The session has ended. */
+void observer_master_forget(struct observer_master *observer_master, int64_t session);
 
 /* Does an observer wait for this follower's next CONFIRM? */
 static inline bool observer_master_wants_confirmation(const struct observer_master *observer_master)
