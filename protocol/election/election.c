@@ -530,6 +530,24 @@ static void election_begin_round(struct election *election)
     election->grace_until_us = WAKE_NEVER;
 }
 
+/* Joining voters withdraw together. If they took turns, one of them would always be a candidate,
+ * and the voters that do not know them would never be part of a quorum. */
+static void election_withdraw_with(struct election *election, int64_t from,
+                                   const struct ballot *ballot)
+{
+    if (!election->joins || election->own.leader == VOTE_OF_OBSERVER ||
+        membership_is_voter(election->ensemble.committed, from) || ballot->state != VOTE_LOOKING ||
+        ballot->vote.leader != VOTE_OF_OBSERVER || ballot->vote.round < election->round) {
+        return;
+    }
+    if (ballot->vote.round > election->round) {
+        election->round = ballot->vote.round - 1; /* it has no vote in the sender's round yet */
+    }
+    election->attempts += election->attempts % 2;
+    election_begin_round(election);
+    election_broadcast(election);
+}
+
 void election_start(struct election *election, struct fx *fx, uint64_t now_us,
                     const struct vote *own)
 {
@@ -649,6 +667,7 @@ void election_on_notification(struct election *election, struct fx *fx, uint64_t
     if (notice->state == VOTE_LOOKING && ballot.vote.round < election->round) {
         election_remind(election, slot, &ballot.vote, now_us);
     }
+    election_withdraw_with(election, from, &ballot);
     if (notice->leader != election->avoided || now_us >= election->avoided_until_us) {
         election_take(election, fx, now_us, slot, &ballot);
     } else if (election->avoided_until_us < election->resend_at_us) {

@@ -24,7 +24,8 @@
  * of each. Two exceptions:
  * - A server that is a voter only in the new membership votes for itself in every second round, and
  *   begins a new round whenever it would send its vote again. It may have the newest history, but
- *   the others may not know yet that it is a voter. (In Apache it never votes for itself.)
+ *   the others may not know yet that it is a voter. When one such server withdraws, all of them do.
+ *   (In Apache it never votes for itself.)
  * - Some new voters may not know yet that they are voters, and then do not send their votes. So
  *   after ten waits a quorum of the committed membership is enough. (Apache waits forever.)
  * Safety does not depend on either: a leader needs the promises of both quorums before it acts.

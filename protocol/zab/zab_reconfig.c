@@ -78,14 +78,39 @@ enum err zab_reconfig_begin(struct zab_leader *leader, struct fx *fx)
     return err;
 }
 
-/* Voters that are only in the new membership may have a later history than the leader. That is
- * harmless unless they form a quorum of it: their extra transactions cannot have been committed. */
+static bool reconfig_is_before(const struct membership *next, int64_t epoch, int64_t zxid)
+{
+    return epoch <= zxid_epoch((int64_t)next->version) && zxid < (int64_t)next->version;
+}
+
+/* A change becomes active only when a quorum of the committed membership has logged it, or has
+ * joined a later epoch. Has every such quorum a server that has done neither, and has promised not
+ * to? If the leader is one, so is the quorum that is not ahead of it. A learner without a positive
+ * zxid may have lost its data, and proves nothing. */
+static bool reconfig_was_never_active(const struct zab_leader *leader)
+{
+    const struct ensemble *ensemble = leader->deps.ensemble;
+    uint64_t others = ensemble->committed->voters;
+
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+        if (zab_peer_has_promised(peer) && peer->state_zxid > 0 &&
+            reconfig_is_before(ensemble->seen, peer->state_epoch, peer->state_zxid)) {
+            others &= ~peer->bits.committed;
+        }
+    }
+    return reconfig_is_before(ensemble->seen, leader->state_epoch, leader->state_zxid) ||
+           !membership_has_quorum(ensemble->committed, others);
+}
+
+/* Voters that are only in the new membership may have a later history than the leader. Their extra
+ * transactions can have been committed only if they form a quorum of it, and it has been active. */
 bool zab_reconfig_is_latest(const struct zab_leader *leader)
 {
     const struct membership *seen = leader->deps.ensemble->seen;
     uint64_t bits = leader->own_bits.seen;
 
-    if (!ensemble_is_changing(leader->deps.ensemble)) {
+    if (!ensemble_is_changing(leader->deps.ensemble) || reconfig_was_never_active(leader)) {
         return true;
     }
     for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
