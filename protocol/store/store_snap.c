@@ -1,5 +1,7 @@
 /* store_snap.c - writes snapshots in the background, and removes old ones.
  *
+ *      CLEAR    only if a snapshot at <zxid> was abandoned: remove snapshot.<zxid>.tmp
+ *        |
  *      WRITE    append the image piece by piece to snapshot.<zxid>.tmp
  *        |
  *      SYNC
@@ -55,6 +57,7 @@ enum err store_snap_begin(struct store *store, struct fx *fx, enum snap_purpose 
     struct store_snap *snap = &store->snap;
     struct image_options options = store->config.image;
     struct image_writer *writer;
+    bool abandoned;
     enum err err;
 
     ENSURE(snap->phase == SNAP_NONE);
@@ -63,6 +66,7 @@ enum err store_snap_begin(struct store *store, struct fx *fx, enum snap_purpose 
     if (err != ERR_OK) {
         return err;
     }
+    abandoned = store_file_find(store, FILE_SCRAP, image_writer_zxid(writer)) != NULL;
     snap->scrap = store_file_put(store, FILE_SCRAP, image_writer_zxid(writer));
     if (snap->scrap == NULL) {
         image_writer_drop(writer);
@@ -82,9 +86,13 @@ enum err store_snap_begin(struct store *store, struct fx *fx, enum snap_purpose 
     snap->zxid = image_writer_zxid(writer);
     snap->purpose = purpose;
     snap->begun_us = metrics_now_us(store->config.metrics);
-    snap->phase = SNAP_WRITE;
+    snap->phase = abandoned ? SNAP_CLEAR : SNAP_WRITE;
     snap->written = false;
-    snap_write(store, fx);
+    if (abandoned) { /* store_snap_cancel does not learn whether its removal or rename fails */
+        snap->tag = store_emit_remove(store, fx, snap->scrap);
+    } else {
+        snap_write(store, fx);
+    }
     return ERR_OK;
 }
 
@@ -225,6 +233,14 @@ void store_snap_go(struct store *store, const struct input *in, struct fx *fx)
     case SNAP_NONE:
     case SNAP_WAIT:
         break;
+    case SNAP_CLEAR:
+        if (err != ERR_OK && err != ERR_MISSING) {
+            snap_failed(store, fx, err, "remove");
+        } else {
+            snap->phase = SNAP_WRITE;
+            snap_write(store, fx);
+        }
+        return;
     case SNAP_WRITE:
         if (err != ERR_OK) {
             snap_failed(store, fx, err, "append");

@@ -144,6 +144,7 @@ struct store_job {
 
 enum snap_phase {
     SNAP_NONE,
+    SNAP_CLEAR,
     SNAP_WRITE,
     SNAP_SYNC,
     SNAP_WAIT,
