@@ -69,6 +69,10 @@ void sim_release(struct sim *sim, struct sim_process *p)
             } else if ((held.payload >> 32) == SOURCE_FLOW) {
                 sim->conns[(uint32_t)held.payload / 2]->flows[held.payload % 2].armed_us =
                     sim->now_us;
+            } else if ((held.payload >> 32) == SOURCE_SCHEDULED &&
+                       sim->scheduled[(uint32_t)held.payload]->kind == SCHEDULED_ASK) {
+                sim->scheduled[(uint32_t)held.payload]->released = true;
+                p->released_asks++;
             }
         }
     }
@@ -145,6 +149,7 @@ struct sim_scheduled *sim_scheduled_make(struct sim *sim, enum scheduled_kind ki
     scheduled->tag = 0;
     scheduled->of_sync = false;
     scheduled->shown = false;
+    scheduled->released = false;
     return scheduled;
 }
 
@@ -232,6 +237,13 @@ void sim_scheduled_due(struct sim *sim, struct sim_scheduled *scheduled)
         return;
     }
     p = sim->processes[scheduled->process];
+    if (scheduled->released) {
+        scheduled->released = false;
+        p->released_asks--;
+    } else if (scheduled->kind == SCHEDULED_ASK && p->released_asks > 0) {
+        sim_scheduled_send(sim, scheduled, sim->now_us); /* older requests come first */
+        return;
+    }
     if (!p->up || (scheduled->kind != SCHEDULED_POST && scheduled->incarnation != p->incarnation)) {
         sim_scheduled_drop(sim, scheduled);
         return;

@@ -73,6 +73,7 @@ struct sim_scheduled {
     bool straggler;  /* POST: a cut does not stop it */
     bool shown;      /* POST: the taps have seen it arrive */
     uint32_t serial; /* POST: of the record */
+    bool released;   /* ASK: it was held, and is due again */
 };
 
 /* ---- streams ---- */
@@ -292,7 +293,8 @@ struct sim_process {
     uint32_t next_accepted;
     uint16_t next_port;
     struct ring held; /* struct sim_held: inputs that were due while the process could take none */
-    struct fx *rest;  /* effects after a replace */
+    uint32_t released_asks; /* requests that were held, and are due again */
+    struct fx *rest;        /* effects after a replace */
     uint32_t rest_from;
     uint64_t rest_tag;
     struct sim_store disk;

@@ -342,7 +342,8 @@ struct zk_client {
     uint32_t armed_count, armed_room;
     struct zk_heard *heard;
     uint32_t heard_count, heard_room;
-    bool shed;             /* its server was told to shed connections while it had this one */
+    uint64_t shed_by;      /* a bit for each server that may have shed its present connection */
+    bool renumbers;        /* it restarts its xids on each connection */
     uint32_t asked_ms;     /* the session timeout that it requests */
     int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
     uint32_t next_change;  /* the first change in the model that may still cause an event for it */

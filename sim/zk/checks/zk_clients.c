@@ -262,7 +262,7 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         zk_service_lost(zk, client);
     }
     client->leaves = false;
-    client->shed = client->shed && effect->a == CLIENT_CONNECTED;
+    client->shed_by = effect->a == CLIENT_CONNECTED ? client->shed_by : 0;
     client->waits = 0;
     int64_t session = (int64_t)effect->b;
     struct zk_session *known;

@@ -5,6 +5,7 @@
 #include "tree/tree.h"
 
 #define SNAPSHOT_US 2000000u /* deadline for a snapshot that is due */
+#define MINUTE_US   60000000u
 #define REMOVAL_US  2000000u /* allowed in addition to two passes over the tree */
 
 /* For how long this server's leader has been able to commit, and this server to receive commits
@@ -114,16 +115,35 @@ void zk_maintenance_snapshot(struct zk_run *zk, uint32_t process)
 
 /* ---- containers ---- */
 
-/* Did the container lose its last child before `until_us`, according to the ledger? */
-static bool is_empty_since(const struct zk_run *zk, const struct node *node, uint64_t until_us)
+/* For how long may znode.container.maxPerMinute delay the removal of a node that became due at
+ * `zxid`? The leader pauses after each earlier removal, also if it was refused. */
+static uint64_t removal_pauses_us(const struct zk_run *zk, int64_t zxid)
+{
+    uint64_t pauses = 1;
+
+    for (uint32_t i = 0; i < zk->ledger.count; i++) {
+        const struct zk_txn *txn = &zk->ledger.txns[i];
+
+        pauses += txn->zxid > zxid && txn->session == 0;
+    }
+    return pauses * MINUTE_US / (uint64_t)zk->config.container_per_minute;
+}
+
+/* Should the container be gone, if the leader needs `least_us` and has been healthy for
+ * `healthy_us`? The ledger shows when it lost its last child. */
+static bool is_left_over(const struct zk_run *zk, const struct node *node, uint64_t least_us,
+                         uint64_t healthy_us)
 {
     struct zk_stat stat;
     const struct zk_txn *txn;
 
     node_stat(node, &stat);
     txn = zk_ledger_find(&zk->ledger, stat.pzxid);
-    return node_child_count(node) == 0 && node_cversion(node) > 0 && txn != NULL &&
-           txn->committed && txn->committed_us < until_us;
+    if (node_child_count(node) > 0 || node_cversion(node) == 0 || txn == NULL || !txn->committed) {
+        return false;
+    }
+    least_us += removal_pauses_us(zk, txn->zxid);
+    return healthy_us > least_us && sim_now(zk->run->sim) - txn->committed_us > least_us;
 }
 
 void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree)
@@ -131,16 +151,17 @@ void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct
     const struct zk_server *server = &zk->servers[process];
     uint64_t now_us = sim_now(zk->run->sim);
     uint64_t least_us = REMOVAL_US + 2 * config_us(zk->config.container_check_ms);
+    uint64_t healthy_us = commits_calm_us(zk, process);
     struct bytes path;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (now_us - server->serving_us <= least_us || commits_calm_us(zk, process) <= least_us) {
-        return;
+    if (now_us - server->serving_us < healthy_us) {
+        healthy_us = now_us - server->serving_us;
     }
     for (const struct node *node = tree_kind_first(tree, NODE_CONTAINER); node != NULL;
          node = tree_linked_next(tree, node)) {
-        if (is_empty_since(zk, node, now_us - least_us)) {
+        if (is_left_over(zk, node, least_us, healthy_us)) {
             bytes_init(&path, zk->run->mem);
             node_path(node, true, &path);
             text_init(&text, room, sizeof(room));

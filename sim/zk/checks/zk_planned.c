@@ -112,12 +112,14 @@ void zk_planned_on_answer(struct zk_run *zk, const struct sim_event *event)
         shutdown_exit(zk, event->process, "exits: the shutdown is complete");
     } else if (event->effect->b == TAG_SHED) {
         for (uint32_t i = 0; i < zk->client_count; i++) {
-            zk->clients[i].shed = zk->clients[i].shed || zk->clients[i].server == event->process;
+            /* Also for a client that is connecting: the server's reply may be on its way. */
+            zk->clients[i].shed_by |= UINT64_C(1) << event->process;
         }
     }
 }
 
 bool zk_planned_disconnects(const struct zk_run *zk, const struct zk_client *client)
 {
-    return client->shed || zk->servers[client->server].exit_by_us != 0;
+    return (client->shed_by >> client->server & 1) != 0 ||
+           zk->servers[client->server].exit_by_us != 0;
 }

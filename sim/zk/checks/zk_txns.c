@@ -73,6 +73,10 @@ static void txn_describe(struct zk_run *zk, struct zk_txn *txn, uint32_t process
     if (guest_lies(zk->run, client->process)) {
         return; /* a Byzantine client's requests differ from its reports */
     }
+    if (client->renumbers && zk_is_server(zk, client->served_by) &&
+        zk->servers[client->served_by].current > zxid_epoch(txn->zxid)) {
+        return; /* a deposed leader has a request of an old connection, whose xid is in use again */
+    }
     if (zk_xid_index(client, txn->cxid) < client->tag_room) {
         uint64_t tag = client->tags[zk_xid_index(client, txn->cxid)];
         struct zk_ask *op = zk_op_of(zk, tag);

@@ -487,6 +487,7 @@ static enum err add_client(struct guest_run *run, const char *name,
         (struct zk_client){.process = sim_add(run->sim, name, ops, span_make(room, text.len)),
                            .server = SIM_NONE,
                            .first_xid = (int32_t)xid,
+                           .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
                            .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
     return ERR_OK;
 }
