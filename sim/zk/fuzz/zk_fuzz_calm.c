@@ -293,6 +293,9 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {fuzz_write_lagging, 3, 5, 1},
         {fuzz_write_expiring, 1, 3, 1},
         {fuzz_write_stale_leader, 3, 5, 1},
+        {fuzz_write_relayed, 3, 3, 1},
+        {fuzz_write_joining, 3, 3, 1},
+        {fuzz_write_overtaken, 3, 3, 1},
     };
     uint64_t all = 0;
     uint64_t turn;

@@ -82,3 +82,63 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
     fuzz_put(fuzz, "at 6s\nwithin 9s expect converged all\nat +0s    crash leader for 500ms\n"
                    "at +600ms\nwithin 9s expect converged all\n" FUZZ_CALM_END);
 }
+
+/* A client moves between an observer master and its observers, which the leader cannot tell apart.
+ * Its last write on the old connection is delayed until it has written on the new one. */
+void fuzz_write_relayed(struct fuzz *fuzz)
+{
+    static const char *const places[] = {"M", "s4", "s5"};
+
+    fuzz_put(fuzz, "cluster   zookeeper voters=3 observers=2 config=\"observerMasterPort=2889");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nterrarium.keepClients=false\"\n" : "\"\n");
+    fuzz_put(fuzz, "client    c1 timeout=20s");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " renumber=yes\n" : "\n");
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES "on        s4 sends OBSERVERINFO to any as M\n"
+                                    "within 9s expect converged all\nat +0s    c1 create /x0\n");
+    for (uint64_t round = fuzz_between(fuzz, 1, 3); round > 0; round--) {
+        uint64_t from = fuzz_below(fuzz, ARRAY_COUNT(places));
+        uint64_t to = (from + fuzz_between(fuzz, 1, 2)) % ARRAY_COUNT(places);
+
+        fuzz_put(fuzz, "at +100ms c1 move ");
+        fuzz_put(fuzz, places[from]);
+        fuzz_put(fuzz, "\nat +500ms hold ");
+        fuzz_put(fuzz, from == 0 ? "c1 -> M" : from == 1 ? "s4 -> all" : "s5 -> all");
+        fuzz_fill(fuzz, " for [200..900]ms\n          c1 set /x0 \"old\" times=[1..3]\n"
+                        "at +[1..20]ms c1 move ");
+        fuzz_put(fuzz, places[to]);
+        fuzz_put(fuzz, "\nat +1ms   c1 set /x0 \"new\"\nat +1s\nwithin 3s expect connected c1\n");
+    }
+    fuzz_put(fuzz, "within 3s expect converged all\n" FUZZ_CALM_END);
+}
+
+/* Only the joining servers log a reconfiguration, and one of them restarts during the election. The
+ * other voter does not know of the change, and must not wait for them. */
+void fuzz_write_joining(struct fuzz *fuzz)
+{
+    fuzz_fill(fuzz, "cluster   zookeeper voters=2 joiners=2 tick=500ms "
+                    "config=\"reconfigEnabled=true\\nskipACL=yes\"\n"
+                    "client    c1 servers=s2 timeout=9s\n" FUZZ_CALM_TIMES
+                    "at 0s     start {s3, s4}\nwithin 9s expect converged all\n"
+                    "within 3s expect connected c1\nat +1s    hold s2 -> s1 for 100ms\n"
+                    "          c1 reconfig members=s1:observer,s2,s3,s4\n");
+    if (fuzz_one_in(fuzz, 2)) { /* the leader logs the change, but not the write after it */
+        fuzz_put(fuzz, "on        s2 syncs log.*\n          c1 create /x0\n");
+    }
+    fuzz_put(fuzz, "before    s2 appends log.*\n");
+    fuzz_fill(fuzz, "          eio s2 for [1..200]ms\n          crash s1 for [1..1500]ms\n"
+                    "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
+                    "within 30s expect leader ready\n" FUZZ_CALM_END);
+}
+
+/* A follower's snapshot fails at some step. Before its slow disk reports that, the follower
+ * rejoins, and receives the leader's snapshot of the same zxid. */
+void fuzz_write_overtaken(struct fuzz *fuzz)
+{
+    fuzz_fill(fuzz, "cluster   zookeeper voters=3 config=\"forceSnapshotSync=true\"\n"
+                    "client    c1 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
+                    "within 9s expect converged all\nat +0s    c1 create /k -s times=[1..9]\n"
+                    "at +1s    slow s1 [50..300]ms\n          s1 admin snapshot\n"
+                    "before    s1 synced\n          eio s1 for [1..900]us\n"
+                    "at +[1..40]ms break s1 <-> leader\n"
+                    "at +10ms\nwithin 20s expect converged all\n" FUZZ_CALM_END);
+}
