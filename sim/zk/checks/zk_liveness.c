@@ -52,6 +52,9 @@ static bool is_past(const struct zk_server *survivor, const struct zk_server *lo
  * that until the next epoch. */
 static bool would_show(const struct zk_run *zk)
 {
+    if (!zk->config.digest_enabled) {
+        return false;
+    }
     for (uint32_t i = 0; i < zk->session_count; i++) {
         const struct zk_session *session = &zk->sessions[i];
         const struct zk_txn *opened = zk_ledger_find(&zk->ledger, session->opened_zxid);
