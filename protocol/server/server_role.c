@@ -465,6 +465,7 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
     if (server->role != ROLE_LOADING) {
         server_leave(server, fx, in, why);
     } else { /* it may have ended in the step that the disk error cut short */
+        server_set_role(server, fx, ROLE_LOADING);
         fx_unlisten(fx, LISTENER_QUORUM);
         fx_unlisten(fx, LISTENER_OBSERVERS);
     }
