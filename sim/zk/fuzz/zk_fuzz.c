@@ -259,6 +259,16 @@ static void put_snapshots(struct fuzz *fuzz)
     }
 }
 
+/* Each client that reconnects after an epoch has ended uses a zxid of the next one. An epoch must
+ * have room for all of them and more, or the elections may never stop. Rare loads add clients. */
+static uint64_t draw_epoch_length(struct fuzz *fuzz)
+{
+    uint64_t length = fuzz_spread(fuzz, 5, 500);
+    uint64_t least = fuzz_has(fuzz, 1ull << KIND_RARE_LOAD) ? 22 : 10;
+
+    return fuzz->liar == 0 && length < least ? least : length;
+}
+
 static void put_config(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, " config=\"extendedTypesEnabled=true\\nznode.container.checkIntervalMs=1500");
@@ -266,7 +276,7 @@ static void put_config(struct fuzz *fuzz)
         fuzz_put(fuzz, "\\nreconfigEnabled=true\\nskipACL=yes");
     } else if (fuzz_one_in(fuzz, 8)) { /* epochs that end by zxid rollover */
         fuzz->short_epochs = true;
-        fuzz_print(fuzz, "\\nterrarium.maxZxidCounter=#", fuzz_spread(fuzz, 5, 500));
+        fuzz_print(fuzz, "\\nterrarium.maxZxidCounter=#", draw_epoch_length(fuzz));
     }
     fuzz_put(fuzz, fuzz->purges ? "\\nautopurge.purgeInterval=3s" : "");
     fuzz->read_only = fuzz->liar == 0 && fuzz_one_in(fuzz, 4);
