@@ -276,7 +276,10 @@ uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader)
 
         calm_us = 0;
         for (uint32_t p = 0; p < zk->server_count; p++) {
-            uint64_t one_us = (heard >> p & 1) != 0 ? 0 : zk_calm_us(zk, leader, p);
+            const struct zk_server *server = &zk->servers[p];
+            /* It may take a follower syncLimit to notice that its own leader is gone. */
+            bool elsewhere = server->serving && server->current < zk->servers[leader].current;
+            uint64_t one_us = (heard >> p & 1) != 0 || elsewhere ? 0 : zk_calm_us(zk, leader, p);
 
             best = one_us > calm_us ? p : best;
             calm_us = one_us > calm_us ? one_us : calm_us;
