@@ -111,6 +111,17 @@ void fuzz_write_relayed(struct fuzz *fuzz)
     fuzz_put(fuzz, "within 3s expect converged all\n" FUZZ_CALM_END);
 }
 
+/* The line is also generated with `--omit eio`, so that the rest of the world stays the same. */
+static void put_disk_error(struct fuzz *fuzz, const char *line)
+{
+    size_t before = fuzz->out->len;
+
+    fuzz_fill(fuzz, line);
+    if ((fuzz->ask->omit >> KIND_DISK_ERROR & 1) != 0) {
+        fuzz->out->len = before;
+    }
+}
+
 /* Only the joining servers log a reconfiguration, and one of them restarts during the election. The
  * other voter does not know of the change, and must not wait for them. */
 void fuzz_write_joining(struct fuzz *fuzz)
@@ -125,7 +136,8 @@ void fuzz_write_joining(struct fuzz *fuzz)
         fuzz_put(fuzz, "on        s2 syncs log.*\n          c1 create /x0\n");
     }
     fuzz_put(fuzz, "before    s2 appends log.*\n");
-    fuzz_fill(fuzz, "          eio s2 for [1..200]ms\n          crash s1 for [1..1500]ms\n"
+    put_disk_error(fuzz, "          eio s2 for [1..200]ms\n");
+    fuzz_fill(fuzz, "          crash s1 for [1..1500]ms\n"
                     "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
                     "within 30s expect leader ready\n" FUZZ_CALM_END);
 }
@@ -138,7 +150,8 @@ void fuzz_write_overtaken(struct fuzz *fuzz)
                     "client    c1 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
                     "within 9s expect converged all\nat +0s    c1 create /k -s times=[1..9]\n"
                     "at +1s    slow s1 [50..300]ms\n          s1 admin snapshot\n"
-                    "before    s1 synced\n          eio s1 for [1..900]us\n"
-                    "at +[1..40]ms break s1 <-> leader\n"
+                    "before    s1 synced\n");
+    put_disk_error(fuzz, "          eio s1 for [1..900]us\n");
+    fuzz_fill(fuzz, "at +[1..40]ms break s1 <-> leader\n"
                     "at +10ms\nwithin 20s expect converged all\n" FUZZ_CALM_END);
 }
