@@ -282,6 +282,10 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     if (!role.confirms) {
         connections_refute(server->connections, true, fx); /* they cannot get a new lease */
     }
+    if (!authority && !server->learner.keeps_clients) {
+        /* An observer master cannot tell whether the leader still has their earlier requests. */
+        connections_refute(server->connections, true, fx);
+    }
     if (epoch > server->kept_epoch + 1 && server->elected_epoch != server->kept_epoch) {
         /* A leader that does not log session moves may have led in between. That is impossible if
          * the new leader was elected with the epoch in which these clients were served: a quorum

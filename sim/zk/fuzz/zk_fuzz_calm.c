@@ -296,6 +296,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {fuzz_write_relayed, 3, 3, 1},
         {fuzz_write_joining, 3, 3, 1},
         {fuzz_write_overtaken, 3, 3, 1},
+        {fuzz_write_demoted, 3, 3, 1},
     };
     uint64_t all = 0;
     uint64_t turn;

@@ -111,6 +111,24 @@ void fuzz_write_relayed(struct fuzz *fuzz)
     fuzz_put(fuzz, "within 3s expect converged all\n" FUZZ_CALM_END);
 }
 
+/* A follower becomes an observer, and joins an observer master while its client's writes are on
+ * their way to the leader. Local sessions have no owner that would stop a second copy of a write. */
+void fuzz_write_demoted(struct fuzz *fuzz)
+{
+    fuzz_put(fuzz, "cluster   zookeeper voters=3 config=\"observerMasterPort=2889\\n"
+                   "reconfigEnabled=true\\nskipACL=yes");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\"\n" : "\\nlocalSessionsEnabled=true\"\n");
+    fuzz_fill(
+        fuzz,
+        "client    c1 timeout=20s servers=s1\nclient    c2 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
+        "within 9s expect converged all\n"
+        "at +1s    hold s1 -> s3 for [1..600]ms\n"
+        "          c1 create /k -s times=[1..9]\n"
+        "          c2 reconfig add=s1:observer\n"
+        "within 9s expect s1 is observing\n"
+        "at +1s\nwithin 9s expect converged all\n" FUZZ_CALM_END);
+}
+
 /* The line is also generated with `--omit eio`, so that the rest of the world stays the same. */
 static void put_disk_error(struct fuzz *fuzz, const char *line)
 {

@@ -222,6 +222,7 @@ void fuzz_write_stale_leader(struct fuzz *fuzz);
 void fuzz_write_relayed(struct fuzz *fuzz);
 void fuzz_write_joining(struct fuzz *fuzz);
 void fuzz_write_overtaken(struct fuzz *fuzz);
+void fuzz_write_demoted(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
 void fuzz_write_recoveries(struct fuzz *fuzz);
 /* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has
