@@ -232,6 +232,18 @@ static void server_measure_service(struct server *server)
     }
 }
 
+/* Can this server tell which writes of its kept clients it must send again? */
+static bool server_may_resume(const struct server *server, bool authority, int64_t epoch)
+{
+    if (!authority && !server->learner.keeps_clients) {
+        return false; /* an observer master does not know which of them the leader still has */
+    }
+    /* In an epoch in between, a leader may not have logged session moves. That is impossible if the
+     * new leader was elected with the epoch in which these clients were served: a quorum would have
+     * had a later epoch. */
+    return epoch <= server->kept_epoch + 1 || server->elected_epoch == server->kept_epoch;
+}
+
 static void server_serve(struct server *server, struct fx *fx, const struct input *in)
 {
     bool authority = server->role == ROLE_LEADING || server->role == ROLE_STANDALONE;
@@ -255,6 +267,11 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     ENSURE(server->tree != NULL);
     ENSURE(tree_zxid(server->tree) == history_commit_zxid(&server->history));
     ENSURE(authority || server->learner.phase == LEARNER_ACTIVE);
+    if (!authority && !server->learner.keeps_clients && server->kept_locals &&
+        epoch == server->kept_epoch) {
+        /* The leader may still receive old writes of local sessions, and cannot reject them. */
+        server_drop_clients(server, fx);
+    }
     session_ids_begin(&server->ids, tree_zxid(server->tree));
     while (tree_next_session(server->tree, &walk, &session, &timeout_ms)) {
         session_ids_seen(&server->ids, session);
@@ -279,17 +296,8 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     role.keeps = server->config.keep_clients && !server->config.standalone;
     role.confirms = (authority || server->learner.confirms) &&
                     (role.keeps || server->config.confirm_heartbeats);
-    if (!role.confirms) {
-        connections_refute(server->connections, true, fx); /* they cannot get a new lease */
-    }
-    if (!authority && !server->learner.keeps_clients) {
-        /* An observer master cannot tell whether the leader still has their earlier requests. */
-        connections_refute(server->connections, true, fx);
-    }
-    if (epoch > server->kept_epoch + 1 && server->elected_epoch != server->kept_epoch) {
-        /* A leader that does not log session moves may have led in between. That is impossible if
-         * the new leader was elected with the epoch in which these clients were served: a quorum
-         * would have had a later epoch. */
+    /* Without confirmations, kept clients cannot get a new lease. */
+    if (!role.confirms || !server_may_resume(server, authority, epoch)) {
         connections_refute(server->connections, true, fx);
     }
     if (connections_serve(server->connections, &role, fx) != ERR_OK) {

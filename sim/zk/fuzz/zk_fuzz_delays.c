@@ -125,7 +125,7 @@ void fuzz_write_demoted(struct fuzz *fuzz)
         "at +1s    hold s1 -> s3 for [1..600]ms\n"
         "          c1 create /k -s times=[1..9]\n"
         "          c2 reconfig add=s1:observer\n"
-        "within 9s expect s1 is observing\n"
+        "within 9s expect s1 is observing\nat +[1..200]ms c1 create /k -s\n"
         "at +1s\nwithin 9s expect converged all\n" FUZZ_CALM_END);
 }
 
