@@ -348,6 +348,7 @@ struct zk_client {
     int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
     uint32_t next_change;  /* the first change in the model that may still cause an event for it */
     bool restoring;        /* it has received no zxid on this connection yet */
+    bool watches_split;    /* it restores its watches with several SetWatches requests */
     int64_t wrote_zxid;    /* of the last reply to a write in this session that has a transaction */
     uint32_t digests;      /* the identities that it sends on each connection (zk_access.h) */
     uint32_t digests_ever; /* all that it has ever been given */

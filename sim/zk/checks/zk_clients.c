@@ -159,17 +159,24 @@ static uint64_t large_refused(const struct zk_run *zk, uint32_t process)
     return counts.large_refused;
 }
 
-/* On each new connection a client sends all its watches before it reports that it is connected. Did
- * the server reject that request? */
-static bool watches_refused(const struct zk_run *zk, const struct zk_client *client)
+static int64_t watch_bytes(const struct zk_client *client)
 {
-    uint64_t refused = large_refused(zk, client->server);
     int64_t bytes = 0;
 
     for (uint32_t i = 0; i < client->armed_count; i++) {
         bytes += (int64_t)(client->armed[i].path.len + sizeof(int32_t)) *
                  __builtin_popcount(client->armed[i].kinds);
     }
+    return bytes;
+}
+
+/* On each new connection a client sends all its watches before it reports that it is connected. Did
+ * the server reject that request? */
+static bool watches_refused(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t refused = large_refused(zk, client->server);
+    int64_t bytes = watch_bytes(client);
+
     return (refused > 0 && bytes > zk->config.large_request_bytes) ||
            (bytes > zk->config.frame_max && zk->config.frame_max < CLIENT_SET_WATCHES_BYTES);
 }
@@ -283,6 +290,7 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         client->wrote_zxid = session == client->session ? client->wrote_zxid : 0;
         zk_sessions_check_timeout(zk, client);
     }
+    client->watches_split = watch_bytes(client) >= CLIENT_SET_WATCHES_BYTES;
     zk_events_restart(zk, client);
     client->state = (enum client_state)effect->a;
     client->state_us = sim_now(zk->run->sim);

@@ -237,13 +237,15 @@ void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct z
 {
     struct zk_places *places = &zk->judge.oracle.model.places;
     uint32_t place = is_checked(zk) ? zk_places_number(places, event->path) : 0;
+    /* A watch of one SetWatches request can fire before the server has read the next one. */
+    bool ordered = event->zxid > 0 && !(client->restoring && client->watches_split);
     uint32_t index;
 
     if (place == 0 || !zk_places_covers(places, place) || event->zxid > zk->judge.oracle.zxid ||
         (event->zxid <= 0 && armed != NULL && (armed->stale || armed->doubtful != 0))) {
         return;
     }
-    if (event->zxid > 0) {
+    if (ordered) {
         pass_to(zk, client, change_after(zk, event->zxid - 1), event->zxid - 1);
         client->restoring = false;
     }
@@ -251,7 +253,7 @@ void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct z
     if (index == UINT32_MAX) {
         report(zk, ZK_CHECK_WATCH_ONCE, client, event, "receives",
                ", but no change that it has not seen yet causes that event");
-    } else if (event->zxid > 0 && !is_unordered(zk, event->zxid)) {
+    } else if (ordered && !is_unordered(zk, event->zxid)) {
         /* A multi can change a node twice, with an ACL in between. */
         while (index != UINT32_MAX && zk_permissions_hide(zk, client, change_at(zk, index).acl)) {
             pass_to(zk, client, index + 1, event->zxid);
