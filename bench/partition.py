@@ -7,6 +7,8 @@ to that server but knows all servers. The columns are medians, in seconds:
     margin   how long before the ephemeral node was deleted its holder was notified of the disconnection;
              a negative margin means that two clients could hold one lock for that long
 
+If Apache does not recover within 90 s, that time is recorded. If Terrarium does not, the benchmark fails.
+
 `idle` measures instead what confirmed heartbeats cost a client that is idle between its requests.
 """
 import argparse
@@ -40,8 +42,8 @@ def connect(hosts: str, timeout_s: float) -> Any:
     return client
 
 
-def retry_until(action: Callable[[], Any]) -> float:
-    """The time at which `action` first returns true."""
+def retry_until(action: Callable[[], Any], required: bool) -> float:
+    """The time at which `action` first returns true. If that never happens and is not `required`, the end of the wait."""
     end = time.monotonic() + PATIENCE_S
     while time.monotonic() < end:
         try:
@@ -50,7 +52,9 @@ def retry_until(action: Callable[[], Any]) -> float:
         except Exception:  # every kind of lost connection, and kazoo's own timeout
             pass
         time.sleep(POLL_S)
-    raise SystemExit(f'partition: a client saw no progress for {PATIENCE_S} s')
+    if required:
+        raise SystemExit(f'partition: a client saw no progress for {PATIENCE_S} s')
+    return end
 
 
 class Trial:
@@ -62,6 +66,7 @@ class Trial:
         self.writer = connect(f'{ensemble.host(victim)},{others}', timeout_s)
         self.rival = connect(others, 20 * timeout_s)
         self.lock = self.holder.create('/lock-', ephemeral=True, sequence=True)
+        self.must_recover = ensemble.command != APACHE  # with a deaf leader, Apache has stalled for longer
         self.told: list[float] = []
         self.holder.add_listener(lambda state: self.told.append(time.monotonic()))
 
@@ -70,9 +75,9 @@ class Trial:
 
     def measure(self, began: float) -> tuple[float, float]:
         with ThreadPoolExecutor() as pool:
-            wrote = pool.submit(retry_until, self.write)
-            deleted = retry_until(lambda: self.rival.exists_async(self.lock).get(timeout=1) is None)
-        retry_until(lambda: self.told)
+            wrote = pool.submit(retry_until, self.write, self.must_recover)
+            deleted = retry_until(lambda: self.rival.exists_async(self.lock).get(timeout=1) is None, self.must_recover)
+        retry_until(lambda: self.told, True)
         return wrote.result() - began, deleted - self.told[0]
 
     def close(self) -> None:
