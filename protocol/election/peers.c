@@ -153,6 +153,15 @@ bool peers_is_absent(struct peers *peers, struct fx *fx, uint64_t now_us, int64_
     return peer->absent;
 }
 
+void peers_forget_absence(struct peers *peers, int64_t sid)
+{
+    struct peer *peer = peers_find(peers, sid);
+
+    if (peer != NULL) {
+        peer->absent = false;
+    }
+}
+
 /* Give the newest message to an open connection. */
 static void peers_hand_over(struct peers *peers, struct fx *fx, uint64_t now_us, struct peer *peer)
 {

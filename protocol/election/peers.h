@@ -120,5 +120,7 @@ bool peers_is_connected(const struct peers *peers, int64_t sid);
  * 80 ms ..., since the port of a dying server still accepts connections for a moment. */
 #define PEERS_SEEK_US 20000u /* interval for polling peers_is_absent */
 bool peers_is_absent(struct peers *peers, struct fx *fx, uint64_t now_us, int64_t sid);
+/* There is other evidence that `sid` is running, so an earlier failed dial no longer counts. */
+void peers_forget_absence(struct peers *peers, int64_t sid);
 
 #endif

@@ -144,6 +144,7 @@ static void server_enter_assigned(struct server *server, struct fx *fx, const st
     server->look_at_us = WAKE_NEVER;
     fx_trace(fx, TRACE_ELECTED, (uint64_t)vote.leader, (uint64_t)server->election.round,
              (uint64_t)vote.zxid, reason_text(REASON_ELECTED_BY_RECONFIG));
+    peers_forget_absence(&server->peers, vote.leader); /* no election has dialled it again */
     election_set_state(&server->election, state, &vote);
     server_enter(server, fx, in, &vote);
 }
