@@ -116,8 +116,10 @@ bool zk_has_faulty_link(const struct zk_run *zk, uint32_t one, uint32_t other);
 /* Like guest_calm_us, but a fault of the link between the two processes lasts until all data sent
  * before its end has arrived, because later data cannot overtake it. */
 uint64_t zk_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other);
-/* The same between a leader and a quorum, which the leader needs to commit proposals in time. */
-uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader);
+/* The same between a leader and a quorum, which the leader needs to commit proposals in time.
+ * `joined`: a server counts only since it joined this leader. It can take a follower syncLimit to
+ * notice that its previous leader is gone. */
+uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined);
 
 /* zk_service.c */
 void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask *op);

@@ -266,7 +266,17 @@ uint64_t zk_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other)
     return calm_us < now_us - settled_us ? calm_us : now_us - settled_us;
 }
 
-uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader)
+/* For how long a server has been serving in the epoch of `leader`. */
+static uint64_t joined_us(const struct zk_run *zk, uint32_t process, uint32_t leader)
+{
+    const struct zk_server *server = &zk->servers[process];
+
+    return server->serving && server->current >= zk->servers[leader].current
+               ? sim_now(zk->run->sim) - server->serving_us
+               : 0;
+}
+
+uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined)
 {
     uint64_t heard = 1ull << leader;
     uint64_t calm_us = guest_calm_us(zk->run);
@@ -276,11 +286,10 @@ uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader)
 
         calm_us = 0;
         for (uint32_t p = 0; p < zk->server_count; p++) {
-            const struct zk_server *server = &zk->servers[p];
-            /* It may take a follower syncLimit to notice that its own leader is gone. */
-            bool elsewhere = server->serving && server->current < zk->servers[leader].current;
-            uint64_t one_us = (heard >> p & 1) != 0 || elsewhere ? 0 : zk_calm_us(zk, leader, p);
+            uint64_t one_us = (heard >> p & 1) != 0 ? 0 : zk_calm_us(zk, leader, p);
+            uint64_t most_us = joined ? joined_us(zk, p, leader) : UINT64_MAX;
 
+            one_us = one_us < most_us ? one_us : most_us;
             best = one_us > calm_us ? p : best;
             calm_us = one_us > calm_us ? one_us : calm_us;
         }

@@ -14,7 +14,7 @@ static uint64_t commits_calm_us(const struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
     uint32_t leader = server->follows <= 0 ? process : (uint32_t)server->follows - 1;
-    uint64_t calm_us = zk_quorum_calm_us(zk, leader);
+    uint64_t calm_us = zk_quorum_calm_us(zk, leader, true);
     uint64_t own_us = leader == process ? calm_us : zk_calm_us(zk, process, leader);
 
     return own_us < calm_us ? own_us : calm_us;

@@ -57,7 +57,7 @@ static uint64_t road_calm_us(const struct zk_run *zk, const struct zk_client *cl
     if (leader != client->server) {
         calm_us = sooner(calm_us, link_calm_us(zk, client->server, leader));
     }
-    return sooner(calm_us, zk_quorum_calm_us(zk, leader));
+    return sooner(calm_us, zk_quorum_calm_us(zk, leader, false));
 }
 
 /* The time since which the client's server has had no excuse for not responding: it and its leader
