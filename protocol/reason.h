@@ -41,6 +41,8 @@
     X(LEADER_CONNECT_TIMEOUT, "leader-connect-timeout", "the leader could not be reached in time") \
     X(LEADER_DOWN, "leader-down",                                                                  \
       "the elected leader is unreachable on its quorum and election ports")                        \
+    X(LEADER_CHANGED_VOTE, "leader-changed-vote",                                                  \
+      "the elected leader has voted for another server")                                           \
     X(LEADER_LOOKING, "leader-looking",                                                            \
       "the elected leader is still looking, so it probably does not receive the votes")            \
     X(LEADER_CLOSED, "leader-closed", "the leader closed the connection")                          \

@@ -399,8 +399,16 @@ void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t 
                           << (failed < REJOIN_SHIFT_MAX ? failed : REJOIN_SHIFT_MAX);
     bool connecting = server->learner.phase == LEARNER_CONNECT;
 
-    if (notice->state != VOTE_LOOKING || server->role != ROLE_FOLLOWING ||
-        now_us < server->role_us + transit_us) {
+    if (notice->state != VOTE_LOOKING || server->role != ROLE_FOLLOWING) {
+        return;
+    }
+    if (connecting && from == server->follows && notice->leader != from &&
+        notice->election_epoch == server->election.round) {
+        /* It has seen a better candidate at the last moment, and will not lead in this round. */
+        zab_learner_give_up(&server->learner, REASON_LEADER_CHANGED_VOTE);
+        return;
+    }
+    if (now_us < server->role_us + transit_us) {
         return;
     }
     if (from == server->follows && (connecting || server->learner.phase == LEARNER_REGISTER)) {

@@ -124,6 +124,7 @@ const ZH_CODES = {
     break: '连接中断', drop: '丢失消息', hold: '消息滞留', release: '放行消息', partition: '网络分区', heal: '网络恢复', cut: '链路断开', delay: '消息延迟',
     'elected-unopposed': '获得法定票数，且没有其他候选者', 'elected-in-round': '本轮已有法定人数选定了它', 'leader-closed': '领导者关闭了连接',
     'leader-timeout': '与领导者的连接超时', 'learner-timeout': '连接超时', 'quorum-lost': '跟随者不足法定人数', 'leader-down': '无法联系当选的领导者',
+    'leader-changed-vote': '当选的领导者已改投另一台服务器',
     'leader-refuses': '领导者不接受连接', 'leader-connect-timeout': '未能及时连上领导者', 'leader-looking': '当选的领导者仍在选举中',
     'discovery-timeout': '未能及时连上足够的跟随者', 'epoch-ack-timeout': '新纪元未能及时得到法定人数确认', 'sync-timeout': '未能及时与法定人数完成同步',
     'voter-left': '有投票者不再支持它', connecting: '正在连接', connected: '已连接到', expired: '得知会话已过期', closed: '关闭会话',
