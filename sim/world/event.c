@@ -241,7 +241,9 @@ void sim_scheduled_due(struct sim *sim, struct sim_scheduled *scheduled)
         scheduled->released = false;
         p->released_asks--;
     } else if (scheduled->kind == SCHEDULED_ASK && p->released_asks > 0) {
-        sim_scheduled_send(sim, scheduled, sim->now_us); /* older requests come first */
+        scheduled->released = true; /* older requests come first, and later ones wait for it */
+        p->released_asks++;
+        sim_scheduled_send(sim, scheduled, sim->now_us);
         return;
     }
     if (!p->up || (scheduled->kind != SCHEDULED_POST && scheduled->incarnation != p->incarnation)) {
