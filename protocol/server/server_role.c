@@ -403,8 +403,9 @@ void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t 
         return;
     }
     if (connecting && from == server->follows && notice->leader != from &&
-        notice->election_epoch == server->election.round) {
-        /* It has seen a better candidate at the last moment, and will not lead in this round. */
+        notice->election_epoch == server->election.current.round) {
+        /* It has seen a better candidate at the last moment, and will not lead in this round. A
+         * designated leader has no round, so its old votes do not match. */
         zab_learner_give_up(&server->learner, REASON_LEADER_CHANGED_VOTE);
         return;
     }
