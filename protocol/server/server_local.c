@@ -67,6 +67,9 @@ void server_try_read_only(struct server *server, struct fx *fx, const struct inp
                                     .tree = server->tree,
                                     .locals = &server->locals,
                                     .ids = &server->ids};
+    struct tree_sessions walk = {0};
+    int64_t session;
+    int32_t timeout_ms;
 
     ENSURE(server->role == ROLE_LOOKING);
     if (in->mono_us < server->read_only_at_us) {
@@ -75,6 +78,9 @@ void server_try_read_only(struct server *server, struct fx *fx, const struct inp
     server->read_only_at_us = WAKE_NEVER;
     if (server->tree == NULL || !store_is_trusted(server->store)) {
         return; /* this server may lack acknowledged writes */
+    }
+    while (tree_next_session(server->tree, &walk, &session, &timeout_ms)) {
+        session_ids_seen(&server->ids, session); /* the wall clock may have gone back */
     }
     if (connections_are_kept(server->connections)) {
         server_drop_clients(server, fx);
