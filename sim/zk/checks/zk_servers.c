@@ -378,6 +378,16 @@ static bool vote_has_rank(const struct zk_run *zk, uint32_t process, int64_t lea
            membership_is_voter(view.ensemble->committed, leader);
 }
 
+/* A view shows the end of the step, in which the server may have activated another membership.
+ * After a restart, no trace event has told the one before that. */
+static bool ranks_are_known(const struct zk_run *zk, uint32_t process)
+{
+    struct server_view view;
+
+    return !zk->config.reconfig_enabled || !zk_view(zk, process, &view) || view.ensemble == NULL ||
+           (int64_t)view.ensemble->committed->version == zk->servers[process].members;
+}
+
 /* By epoch, then zxid, then rank, then id: with any other order an election may never end. */
 static bool vote_is_better(const struct zk_run *zk, uint32_t process, int64_t leader, int64_t zxid,
                            int64_t epoch)
@@ -390,6 +400,9 @@ static bool vote_is_better(const struct zk_run *zk, uint32_t process, int64_t le
     }
     if (zxid != server->vote_zxid) {
         return zxid > server->vote_zxid;
+    }
+    if (!ranks_are_known(zk, process)) {
+        return leader != server->votes_for;
     }
     return has_rank != vote_has_rank(zk, process, server->votes_for) ? has_rank
                                                                      : leader > server->votes_for;
