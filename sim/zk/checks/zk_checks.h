@@ -118,7 +118,7 @@ bool zk_has_faulty_link(const struct zk_run *zk, uint32_t one, uint32_t other);
 uint64_t zk_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other);
 /* The same between a leader and a quorum, which the leader needs to commit proposals in time.
  * `joined`: a server counts only since it joined this leader. It can take a follower syncLimit to
- * notice that its previous leader is gone. */
+ * notice that its previous leader is gone. A proposed membership then needs a quorum, too. */
 uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined);
 
 /* zk_service.c */

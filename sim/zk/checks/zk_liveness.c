@@ -276,12 +276,18 @@ static uint64_t joined_us(const struct zk_run *zk, uint32_t process, uint32_t le
                : 0;
 }
 
+static bool can_commit(const struct zk_run *zk, uint32_t leader, uint64_t processes, bool joined)
+{
+    return zk_has_quorum(zk, processes) &&
+           (!joined || zk_has_quorum_for(zk, processes, zk->servers[leader].durable));
+}
+
 uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined)
 {
     uint64_t heard = 1ull << leader;
     uint64_t calm_us = guest_calm_us(zk->run);
 
-    while (!zk->standalone && !zk_has_quorum(zk, heard) && calm_us > 0) {
+    while (!zk->standalone && !can_commit(zk, leader, heard, joined) && calm_us > 0) {
         uint32_t best = leader;
 
         calm_us = 0;
