@@ -112,7 +112,7 @@ void fuzz_write_relayed(struct fuzz *fuzz)
 }
 
 /* A follower becomes an observer, and joins an observer master while its client's writes are on
- * their way to the leader. Local sessions have no owner that would stop a second copy of a write. */
+ * their way to the leader. Local sessions have no owner that would stop a second copy. */
 void fuzz_write_demoted(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, "cluster   zookeeper voters=3 config=\"observerMasterPort=2889\\n"
