@@ -484,8 +484,11 @@ static void election_take(struct election *election, struct fx *fx, uint64_t now
             !election_is_withdrawn(election, slot, ballot)) {
             uint64_t at_us = now_us + election->timing.settle_us;
 
-            election->settle_at_us =
-                at_us < election->settle_until_us ? at_us : election->settle_until_us;
+            /* A server in a later round will not bring a better vote to this one. */
+            if (ballot->vote.round <= election->round) {
+                election->settle_at_us =
+                    at_us < election->settle_until_us ? at_us : election->settle_until_us;
+            }
             if (ballot->state == VOTE_LOOKING && ballot->vote.round == election->round &&
                 ballot->vote.zxid != VOTE_ZXID_NONE) {
                 slot->current = *ballot; /* for election_try_early */
