@@ -251,18 +251,19 @@ struct zk_server {
     int64_t promised;       /* last zxid that it must still have after a restart */
     int64_t pledged;        /* last zxid that it has lost; it votes for no older history; 0: none */
     int64_t acked, acked_before;
-    int64_t applied;      /* last zxid in the tree; -1 unknown */
-    int64_t members;      /* version of the active membership, by its last trace event */
-    uint32_t log_place;   /* index of its newest log in its directory, when last looked up */
-    int64_t snap_from;    /* last zxid of its history when it wrote its last snapshot */
-    uint32_t unsnapped;   /* transactions logged since its last snapshot */
-    uint64_t snap_due_us; /* since when the next snapshot is due; 0: it is not */
-    uint64_t logged_us;   /* when `unsnapped` last grew */
-    bool snap_late;       /* the snapshot has already missed one deadline */
-    bool halted;          /* the process has halted */
-    bool forgiven;        /* the epochs found at its next start are not checked */
-    bool had_all;         /* it has loaded its files without finding a loss */
-    bool may_lose;        /* a fault may have corrupted or removed its durable data */
+    int64_t applied;         /* last zxid in the tree; -1 unknown */
+    int64_t members;         /* version of the active membership, by its last trace event */
+    int64_t members_at_look; /* the same when it began to look; a restart has no such event */
+    uint32_t log_place;      /* index of its newest log in its directory, when last looked up */
+    int64_t snap_from;       /* last zxid of its history when it wrote its last snapshot */
+    uint32_t unsnapped;      /* transactions logged since its last snapshot */
+    uint64_t snap_due_us;    /* since when the next snapshot is due; 0: it is not */
+    uint64_t logged_us;      /* when `unsnapped` last grew */
+    bool snap_late;          /* the snapshot has already missed one deadline */
+    bool halted;             /* the process has halted */
+    bool forgiven;           /* the epochs found at its next start are not checked */
+    bool had_all;            /* it has loaded its files without finding a loss */
+    bool may_lose;           /* a fault may have corrupted or removed its durable data */
 
     bool joins_as_observer; /* its last connection to a leader began with OBSERVERINFO */
     uint64_t exit_by_us;    /* deadline of its planned stop; 0 if none is in progress */

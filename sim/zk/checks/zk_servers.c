@@ -339,6 +339,15 @@ static bool vote_is_cast(const struct zk_run *zk, uint32_t process)
            membership_is_voter(view.ensemble->committed, zk_sid(zk, process));
 }
 
+static int64_t members_in_view(const struct zk_run *zk, uint32_t process)
+{
+    struct server_view view;
+
+    return zk_view(zk, process, &view) && view.ensemble != NULL
+               ? (int64_t)view.ensemble->committed->version
+               : 0;
+}
+
 static void on_looking(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     struct zk_server *server = &zk->servers[process];
@@ -351,6 +360,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     server->votes_for = zxid < 0 ? 0 : zk_sid(zk, process);
     server->vote_zxid = vote_is_cast(zk, process) ? zxid : -1;
     server->vote_epoch = epoch;
+    server->members_at_look = members_in_view(zk, process);
     server->follows = 0;
     zk_offers_add(zk, zk_sid(zk, process), zxid, epoch);
     if (zxid < 0 || (zxid == server->durable && epoch == server->current)) {
@@ -378,14 +388,14 @@ static bool vote_has_rank(const struct zk_run *zk, uint32_t process, int64_t lea
            membership_is_voter(view.ensemble->committed, leader);
 }
 
-/* A view shows the end of the step, in which the server may have activated another membership.
- * After a restart, no trace event has told the one before that. */
+/* A view shows the end of the step, in which the server may have activated another membership. */
 static bool ranks_are_known(const struct zk_run *zk, uint32_t process)
 {
-    struct server_view view;
+    const struct zk_server *server = &zk->servers[process];
 
-    return !zk->config.reconfig_enabled || !zk_view(zk, process, &view) || view.ensemble == NULL ||
-           (int64_t)view.ensemble->committed->version == zk->servers[process].members;
+    return !zk->config.reconfig_enabled ||
+           members_in_view(zk, process) ==
+               (server->members != 0 ? server->members : server->members_at_look);
 }
 
 /* By epoch, then zxid, then rank, then id: with any other order an election may never end. */
