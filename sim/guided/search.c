@@ -2,16 +2,20 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/guided/estimate.h"
 
 #include <stdlib.h>
 
 #define WARM_UP        64u    /* random worlds before the first mutation */
-#define RANDOM_PERCENT 15u    /* of the later worlds */
-#define PARENTS        16u    /* chosen at once, since that reads all features */
+#define RANDOM_PERCENT 50u    /* of the later candidates */
+#define PARENTS        64u    /* chosen at once, since that reads all features */
 #define SEEN_COUNT     65536u /* hashes of recent worlds, to avoid running one twice */
 #define EDGE_WEIGHT    1024u  /* of a probe, and of the first level of an edge; others have 1 */
 #define MUTATIONS_MAX  4u     /* of one world */
 #define RARITIES_MAX   2u     /* that are added to a random world */
+#define CANDIDATES_MAX 16u    /* that are generated for one world */
+#define CHEAP_ONE_IN   20     /* of the candidates have a lower estimate than search->cheap */
+#define CHEAP_STEP     (ESTIMATE_TWICE / 64)
 
 struct entry {
     struct genome genome;
@@ -25,7 +29,8 @@ struct entry {
 
 struct feature {
     struct entry *cheapest, *sampled;
-    uint32_t hits; /* the worlds that reached it */
+    uint64_t cost, lot; /* copies of cheapest->cost and sampled->lot, to avoid cache misses */
+    uint32_t hits;      /* the worlds that reached it */
     uint32_t weight;
 };
 
@@ -43,6 +48,8 @@ struct search {
     struct mem_heap heap;
     struct bytes text;
     struct mutator mutator;
+    struct estimate estimate;
+    int64_t cheap; /* the estimate of a cheap candidate */
     uint64_t seen[SEEN_COUNT];
 };
 
@@ -183,12 +190,30 @@ static const char *next_mutated(struct search *search)
     return mutation_name(last);
 }
 
+/* A candidate that is expected to cost n times as much as a cheap one runs with probability 1 / n.
+ * Otherwise a few expensive worlds would take most of the time. */
+static bool is_worth_its_cost(struct search *search)
+{
+    int64_t cost = estimate_of(&search->estimate, bytes_span(&search->text));
+    int64_t allowed = estimate_log(UINT64_MAX) - estimate_log(rand_next(&search->rand) | 1);
+
+    search->cheap += (int64_t)CHEAP_STEP * (cost < search->cheap ? 1 - CHEAP_ONE_IN : 1);
+    return cost - search->cheap <= allowed;
+}
+
 const char *search_next(struct search *search, struct genome *genome)
 {
-    bool random = search->taken < WARM_UP || search->feature_count == 0 ||
-                  rand_below(&search->rand, 100) < RANDOM_PERCENT;
-    const char *origin = random ? next_random(search) : next_mutated(search);
+    const char *origin = NULL;
 
+    for (uint32_t i = 0; i < CANDIDATES_MAX; i++) {
+        bool random = search->taken < WARM_UP || search->feature_count == 0 ||
+                      rand_below(&search->rand, 100) < RANDOM_PERCENT;
+
+        origin = random ? next_random(search) : next_mutated(search);
+        if (is_worth_its_cost(search)) {
+            break;
+        }
+    }
     *genome = search->mutator.genome;
     search->seen[search->mutator.hash % SEEN_COUNT] = search->mutator.hash;
     return origin;
@@ -225,10 +250,12 @@ static void feature_hit(struct search *search, uint32_t index, struct entry *ent
 
     feature->hits += feature->hits < UINT32_MAX ? 1 : 0;
     entry->features[index / 64] |= 1ull << index % 64;
-    if (feature->cheapest == NULL || entry->cost < feature->cheapest->cost) {
+    if (feature->cheapest == NULL || entry->cost < feature->cost) {
+        feature->cost = entry->cost;
         entry_put(&feature->cheapest, entry);
     }
-    if (feature->sampled == NULL || entry->lot < feature->sampled->lot) {
+    if (feature->sampled == NULL || entry->lot < feature->lot) {
+        feature->lot = entry->lot;
         entry_put(&feature->sampled, entry);
     }
 }
@@ -267,6 +294,7 @@ bool search_take(struct search *search, const struct search_result *result, uint
         }
     }
     entry_release(entry);
+    estimate_learn(&search->estimate, result->text, result->cost);
     search->seen[result->hash % SEEN_COUNT] = result->hash;
     search->history = hash_u64(result->hash, search->history);
     search->taken++;

@@ -2,8 +2,9 @@
  *
  * A *feature* is an edge that was taken at least so many times, an abstract state, or a probe. For
  * each feature, the search keeps the cheapest world that reached it and a random one. It mutates
- * worlds in proportion to the rarity of their features, divided by their cost. Nothing here reads a
- * clock: the same calls give the same worlds. See docs/guided.md.
+ * worlds in proportion to the rarity of their features, divided by their cost. It skips most of the
+ * new worlds that it expects to be expensive. Nothing here reads a clock: the same calls give the
+ * same worlds. See docs/guided.md.
  *
  * Source: AFL's favoured inputs and hit counts; the power schedule of AFLFast. */
 #ifndef SIM_GUIDED_SEARCH_H
@@ -25,8 +26,9 @@ struct search_places {
 
 struct search_result {
     const struct genome *genome;
-    uint64_t hash; /* of genome_write */
-    uint64_t cost; /* above 0 */
+    uint64_t hash;    /* of genome_write */
+    uint64_t cost;    /* above 0 */
+    struct span text; /* of the scenario */
     const uint32_t *marks;
     uint32_t mark_count;
 };
@@ -36,7 +38,7 @@ struct search;
 struct search *search_make(const struct random_ask *ask, struct search_places places);
 void search_drop(struct search *search); /* NULL is allowed */
 
-/* Begin to derive worlds. New random worlds get consecutive seeds from `seed`, which also decides
+/* Begin to derive worlds. New random worlds get rising seeds from `seed`, which also decides
  * all mutations. If the search already has worlds, they change the seed, so that a resumed search
  * does not repeat itself. */
 void search_seed(struct search *search, uint64_t seed);

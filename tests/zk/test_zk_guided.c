@@ -1,11 +1,14 @@
 /* Guided search: edited worlds, corpus files, the choice of parents, and abstract states. */
+#define _GNU_SOURCE /* memmem */
 #include "base/array.h"
+#include "sim/guided/estimate.h"
 #include "sim/guided/search.h"
 #include "sim/runner/runner.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 
 #include <check.h>
+#include <stdlib.h>
 
 static const struct guest *const guests[] = {&zookeeper_guest};
 static const struct random_ask ask = {.guest = &zookeeper_guest, .profile = ZK_FUZZ_ALL};
@@ -260,6 +263,63 @@ START_TEST(parents_have_rare_features_and_low_costs)
 }
 END_TEST
 
+START_TEST(an_estimate_learns_from_words_and_lengths_of_numbers)
+{
+    static struct estimate estimate;
+    int64_t small;
+
+    ck_assert_int_eq(estimate_log(1), 0);
+    ck_assert_int_eq(estimate_log(1024), 10ll * ESTIMATE_TWICE);
+    ck_assert_int_eq(estimate_log(UINT64_MAX), 64ll * ESTIMATE_TWICE - 1);
+    for (uint32_t i = 0; i < 100; i++) {
+        estimate_learn(&estimate, span_text("set /x bytes=10\n"), 1000);
+        estimate_learn(&estimate, span_text("set /x bytes=100000\n"), 8000);
+    }
+
+    small = estimate_of(&estimate, span_text("set /x bytes=99\n"));
+    ck_assert_int_lt(llabs(small), ESTIMATE_TWICE / 8);
+    ck_assert_int_lt(llabs(estimate_of(&estimate, span_text("set /x bytes=777777\n")) - small -
+                           3ll * ESTIMATE_TWICE),
+                     ESTIMATE_TWICE / 8);
+}
+END_TEST
+
+/* The worlds with five voters among the last 400 of 600, if these have the given cost and the
+ * others 1,000. No world has a feature, so none becomes a parent. */
+static uint32_t worlds_of_five(uint64_t cost)
+{
+    struct search *search = search_make(&ask, (struct search_places){.edges = 1});
+    uint32_t count = 0;
+
+    search_seed(search, 1);
+    for (uint32_t i = 0; i < 600; i++) {
+        struct genome genome;
+        struct search_result result = {.genome = &genome};
+        uint32_t fresh;
+        bool five;
+
+        (void)search_next(search, &genome);
+        result.hash = genome_write(&genome, &ask, &text, NULL);
+        result.text = bytes_span(&text);
+        five = memmem(text.at, text.len, "voters=5", 8) != NULL;
+        result.cost = five ? cost : 1000;
+        count += five && i >= 200 ? 1 : 0;
+        ck_assert(search_take(search, &result, &fresh));
+    }
+    search_drop(search);
+    return count;
+}
+
+START_TEST(expensive_worlds_run_less_often_but_still_run)
+{
+    uint32_t if_cheap = worlds_of_five(1000);
+    uint32_t if_expensive = worlds_of_five(16000);
+
+    ck_assert_uint_gt(if_expensive, 0);
+    ck_assert_uint_lt(3ull * if_expensive, if_cheap);
+}
+END_TEST
+
 /* ---- abstract states ---- */
 
 static uint64_t play(const char *lines, uint8_t *states)
@@ -311,6 +371,8 @@ Suite *suite_zk_guided(void)
     tcase_add_test(tcase, a_wrong_file_gets_its_line_and_cause);
     tcase_add_test(tcase, the_minimal_worlds_are_cheap_and_have_every_feature);
     tcase_add_test(tcase, parents_have_rare_features_and_low_costs);
+    tcase_add_test(tcase, an_estimate_learns_from_words_and_lengths_of_numbers);
+    tcase_add_test(tcase, expensive_worlds_run_less_often_but_still_run);
     tcase_add_test(tcase, abstract_states_depend_on_roles_and_not_on_names_or_times);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -39,12 +39,13 @@ static void take(struct guided *guided, const struct guided_slot *slot)
 {
     const struct fuzz_settings *settings = guided->settings;
     const struct fuzz_outcome *outcome = &slot->outcome;
-    const struct search_result result = {
-        .genome = &slot->genome,
-        .hash = genome_write(&slot->genome, &settings->ask, &guided->text, NULL),
-        .cost = outcome->cost,
-        .marks = slot->marks,
-        .mark_count = slot->mark_count};
+    const uint64_t hash = genome_write(&slot->genome, &settings->ask, &guided->text, NULL);
+    const struct search_result result = {.genome = &slot->genome,
+                                         .hash = hash,
+                                         .cost = outcome->cost,
+                                         .text = bytes_span(&guided->text),
+                                         .marks = slot->marks,
+                                         .mark_count = slot->mark_count};
     uint32_t fresh = 0;
 
     if (outcome->invalid) {

@@ -42,9 +42,11 @@ static void take_marks(struct worker *worker, struct search_places places, struc
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < places.edges; i++) {
-        if (counters[i] != 0) {
-            slot->marks[count++] = search_mark(i, counters[i]);
-        }
+        slot->marks[count] = i; /* without a branch, which the CPU could not predict */
+        count += counters[i] != 0 ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        slot->marks[i] = search_mark(slot->marks[i], counters[slot->marks[i]]);
     }
     for (uint32_t i = 0; i < places.states; i += sizeof(uint64_t)) {
         uint64_t flags; /* most are clear, and a small world takes less time than reading each */
