@@ -1,17 +1,12 @@
 #include "sim/guided/estimate.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 
 #include <stdbool.h>
-#include <string.h>
 
 #define WEIGHT_MAX (64 * (int64_t)ESTIMATE_TWICE)
-
-struct words {
-    uint32_t count;
-    uint16_t indexes[ESTIMATE_WORDS];
-    bool present[ESTIMATE_WORDS];
-};
+#define REVISITS   15u /* earlier worlds that are learned again with each new one */
 
 int64_t estimate_log(uint64_t number)
 {
@@ -22,74 +17,84 @@ int64_t estimate_log(uint64_t number)
     return (int64_t)(62 - zeros) * ESTIMATE_TWICE + (int64_t)(number << zeros >> 47);
 }
 
-static uint32_t mix(uint32_t hash, uint32_t value)
+static bool is_digit_at(struct span text, size_t at)
 {
-    return (hash ^ value) * 0x9e3779b1u + 1;
+    return at < text.len && text.at[at] >= '0' && text.at[at] <= '9';
 }
 
-static void add_word(struct words *words, uint32_t hash)
+/* Of a number with several digits, only the length counts: `bytes=1000` and `bytes=2000` are one
+ * word, but `voters=3` and `voters=5` are two. There is at least one word, which may be empty. */
+static void split(struct span text, struct estimate_sample *sample)
 {
-    uint32_t index = (hash >> 16) % ESTIMATE_WORDS;
-
-    if (!words->present[index]) {
-        words->present[index] = true;
-        words->indexes[words->count++] = (uint16_t)index;
-    }
-}
-
-/* Of a number, only its length counts: `bytes=1000` and `bytes=2000` are one word, and
- * `bytes=100000` is another. There is at least one word, the empty one. */
-static void split(struct span text, struct words *words)
-{
+    bool present[ESTIMATE_WEIGHTS] = {false};
     uint32_t hash = 0;
 
-    words->count = 0;
-    memset(words->present, 0, sizeof(words->present));
-    add_word(words, 0);
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t byte = text.at[i];
+    sample->word_count = 0;
+    for (size_t i = 0; i <= text.len && sample->word_count < ESTIMATE_WORDS; i++) {
+        uint32_t word = (hash >> 16) % ESTIMATE_WEIGHTS;
 
-        if (byte <= ' ') {
-            add_word(words, hash);
-            hash = 0;
-        } else {
-            hash = mix(hash, byte >= '0' && byte <= '9' ? '0' : byte);
+        if (i < text.len && text.at[i] > ' ') {
+            bool in_number = is_digit_at(text, i) &&
+                             (is_digit_at(text, i + 1) || (i > 0 && is_digit_at(text, i - 1)));
+
+            hash = (hash ^ (in_number ? '0' : text.at[i])) * 0x9e3779b1u + 1;
+            continue;
         }
+        if (!present[word]) {
+            present[word] = true;
+            sample->words[sample->word_count++] = (uint16_t)word;
+        }
+        hash = 0;
     }
-    add_word(words, hash);
 }
 
-static int64_t sum_of(const struct estimate *estimate, const struct words *words)
+static int64_t sum_of(const struct estimate *estimate, const struct estimate_sample *sample)
 {
     int64_t sum = 0;
 
-    for (uint32_t i = 0; i < words->count; i++) {
-        sum += estimate->weights[words->indexes[i]];
+    for (uint32_t i = 0; i < sample->word_count; i++) {
+        sum += estimate->weights[sample->words[i]];
     }
     return sum;
 }
 
 int64_t estimate_of(const struct estimate *estimate, struct span text)
 {
-    struct words words;
+    struct estimate_sample sample;
 
-    split(text, &words);
-    return sum_of(estimate, &words);
+    split(text, &sample);
+    return sum_of(estimate, &sample);
 }
 
 /* Only half of the error is corrected, because the cost also depends on chance. */
-void estimate_learn(struct estimate *estimate, struct span text, uint64_t cost)
+static void correct(struct estimate *estimate, const struct estimate_sample *sample)
 {
-    struct words words;
+    int64_t error = sample->log_cost - estimate->base - sum_of(estimate, sample);
     int64_t step;
 
-    estimate->base = estimate->base == 0 ? estimate_log(cost) : estimate->base;
-    split(text, &words);
-    step = (estimate_log(cost) - estimate->base - sum_of(estimate, &words)) / 2 / words.count;
-    for (uint32_t i = 0; i < words.count; i++) {
-        int32_t *weight = &estimate->weights[words.indexes[i]];
+    ENSURE(sample->word_count > 0);
+    step = error / 2 / sample->word_count;
+    for (uint32_t i = 0; i < sample->word_count; i++) {
+        int32_t *weight = &estimate->weights[sample->words[i]];
         int64_t next = *weight + step;
 
         *weight = next > WEIGHT_MAX || next < -WEIGHT_MAX ? *weight : (int32_t)next;
+    }
+}
+
+/* One correction blames all words of a world alike. The earlier worlds show which word it was. */
+void estimate_learn(struct estimate *estimate, struct span text, uint64_t cost)
+{
+    struct estimate_sample *sample = &estimate->samples[estimate->learned % ESTIMATE_SAMPLES];
+    uint64_t count;
+
+    sample->log_cost = estimate_log(cost);
+    split(text, sample);
+    estimate->base = estimate->learned == 0 ? sample->log_cost : estimate->base;
+    estimate->learned++;
+    correct(estimate, sample);
+    count = estimate->learned < ESTIMATE_SAMPLES ? estimate->learned : ESTIMATE_SAMPLES;
+    for (uint32_t i = 0; i < REVISITS; i++) {
+        correct(estimate, &estimate->samples[hash_u64(i, estimate->learned) % count]);
     }
 }

@@ -11,13 +11,23 @@
 
 #include <stdint.h>
 
-#define ESTIMATE_WORDS 8192u /* words are hashed to so many weights */
-#define ESTIMATE_TWICE 65536 /* added to a logarithm, this doubles the number */
+#define ESTIMATE_WEIGHTS 8192u /* words are hashed to so many weights */
+#define ESTIMATE_WORDS   512u  /* of one text; further distinct words are ignored */
+#define ESTIMATE_SAMPLES 1024u
+#define ESTIMATE_TWICE   65536 /* added to a logarithm, this doubles the number */
+
+struct estimate_sample {
+    int64_t log_cost;
+    uint32_t word_count;
+    uint16_t words[ESTIMATE_WORDS]; /* indexes of weights */
+};
 
 /* All zero at the start. */
 struct estimate {
     int64_t base; /* the logarithm of the first cost */
-    int32_t weights[ESTIMATE_WORDS];
+    uint64_t learned;
+    int32_t weights[ESTIMATE_WEIGHTS];
+    struct estimate_sample samples[ESTIMATE_SAMPLES]; /* the latest worlds */
 };
 
 /* The binary logarithm of a number above 0, times ESTIMATE_TWICE; linear between powers of two. */

@@ -164,9 +164,11 @@ static const char *next_random(struct search *search)
     return "random";
 }
 
+/* Random worlds supply the variety, so most mutated worlds stay close to their parent. */
 static const char *next_mutated(struct search *search)
 {
-    uint64_t count = 1 + rand_below(&search->rand, MUTATIONS_MAX);
+    uint64_t most = 1 + rand_below(&search->rand, MUTATIONS_MAX);
+    uint64_t count = 1 + rand_below(&search->rand, most);
     enum mutation last = MUTATION_TIMING;
     bool changed = false;
 

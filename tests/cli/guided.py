@@ -15,29 +15,29 @@ from pathlib import Path
 PROGRAM = os.path.realpath(sys.argv[1])
 COUNTED = os.path.join(os.path.dirname(PROGRAM), 'terrarium-guided')
 
-# A combination lock with five digits from 0 to 7. Each further correct digit reaches a probe, and the last one is the
-# bug, so one random world in 32,768 fails. With the argument `dies`, a first correct digit crashes the simulator.
+# A combination lock with six digits from 0 to 7. Each further correct digit reaches a probe, and the last one is the
+# bug, so one random world in 262,144 fails. With the argument `dies`, a first correct digit crashes the simulator.
 # With `slow`, each world takes at least 0.1 s.
 GUEST = r'''
 import json, os, sys, time
-CODE = [3, 1, 4, 6, 5]
+CODE = [3, 1, 4, 6, 5, 2]
 print(json.dumps({"version": 1, "guest": "lock", "processes": "n", "checks": {"shut": "the lock stays shut"},
-    "options": [{"name": f"d{i}", "kind": "number", "standard": "0"} for i in range(5)], "verbs": {"turn": {}},
-    "probes": [f"p{i}" for i in range(5)],
-    "worlds": ["cluster lock nodes=1 " + " ".join(f"d{i}=[0|1|2|3|4|5|6|7]" for i in range(5)), "at 1ms n1 turn", "run 10ms"]}),
+    "options": [{"name": f"d{i}", "kind": "number", "standard": "0"} for i in range(6)], "verbs": {"turn": {}},
+    "probes": [f"p{i}" for i in range(6)],
+    "worlds": ["cluster lock nodes=1 " + " ".join(f"d{i}=[0|1|2|3|4|5|6|7]" for i in range(6)), "at 1ms n1 turn", "run 10ms"]}),
     flush=True)
 for text in sys.stdin:
     line, answer = json.loads(text), {}
     if "world" in line:
         right = 0
         time.sleep(0.1 if sys.argv[1:] == ["slow"] else 0)
-        while right < 5 and line["options"][f"d{right}"] == CODE[right]:
+        while right < 6 and line["options"][f"d{right}"] == CODE[right]:
             right += 1
     elif line.get("in") == "ask":
         if right > 0 and sys.argv[1:] == ["dies"]:
             os.kill(os.getppid(), 11)
         answer = {"do": [{"do": "probe", "name": f"p{i}"} for i in range(right)] + [{"do": "answer", "tag": line["tag"]}]}
-    elif line.get("saw") == "end" and right == 5:
+    elif line.get("saw") == "end" and right == 6:
         answer = {"fail": "shut", "why": "the lock is open"}
     print(json.dumps(answer), flush=True)
 '''
@@ -76,7 +76,7 @@ def reached(done):
 
 
 def learns():
-    done = sim(f'fuzz --guided {LOCK} --profile quiet --seeds 1..3000 --findings 1 --jobs 1 --json --quiet --save saved')
+    done = sim(f'fuzz --guided {LOCK} --profile quiet --seeds 1..20000 --findings 1 --jobs 1 --json --quiet --save saved')
     check('guided search opens the lock', done.returncode == 1 and len(summary(done)['findings']) == 1, done)
     count = summary(done)['worlds']
     for name in ('file', 'shrunk'):
