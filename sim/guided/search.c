@@ -151,9 +151,11 @@ static void choose_parents(struct search *search)
     search->parents_left = PARENTS;
 }
 
-static const char *next_random(struct search *search)
+/* Only a world's first candidate takes a seed from the range, so that shards do not overlap. */
+static const char *next_random(struct search *search, bool first)
 {
-    uint64_t seed = (search->next_seed++ - 1) % GENOME_SEED_MAX + 1;
+    uint64_t number = first ? search->next_seed++ : rand_next(&search->rand);
+    uint64_t seed = (number - 1) % GENOME_SEED_MAX + 1;
     const struct genome genome = {.seed = seed, .base = seed};
     uint64_t count = rand_below(&search->rand, RARITIES_MAX + 1);
 
@@ -211,7 +213,7 @@ const char *search_next(struct search *search, struct genome *genome)
         bool random = search->taken < WARM_UP || search->feature_count == 0 ||
                       rand_below(&search->rand, 100) < RANDOM_PERCENT;
 
-        origin = random ? next_random(search) : next_mutated(search);
+        origin = random ? next_random(search, i == 0) : next_mutated(search);
         if (is_worth_its_cost(search)) {
             break;
         }

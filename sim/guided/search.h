@@ -38,8 +38,8 @@ struct search;
 struct search *search_make(const struct random_ask *ask, struct search_places places);
 void search_drop(struct search *search); /* NULL is allowed */
 
-/* Begin to derive worlds. New random worlds get rising seeds from `seed`, which also decides
- * all mutations. If the search already has worlds, they change the seed, so that a resumed search
+/* Begin to derive worlds. `seed` decides all new worlds, and is the seed of the first
+ * candidate. If the search already has worlds, they change the seed, so that a resumed search
  * does not repeat itself. */
 void search_seed(struct search *search, uint64_t seed);
 /* The next world. Returns its origin: "random", or the name of its last mutation. */
