@@ -202,7 +202,8 @@ static bool is_worth_its_cost(struct search *search)
     int64_t allowed = estimate_log(UINT64_MAX) - estimate_log(rand_next(&search->rand) | 1);
 
     search->cheap += (int64_t)CHEAP_STEP * (cost < search->cheap ? 1 - CHEAP_ONE_IN : 1);
-    return cost - search->cheap <= allowed;
+    /* The margin covers these steps, so that nothing is rejected if all worlds cost the same. */
+    return cost - search->cheap <= allowed + (int64_t)CHEAP_STEP * CHEAP_ONE_IN;
 }
 
 const char *search_next(struct search *search, struct genome *genome)
