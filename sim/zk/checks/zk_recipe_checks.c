@@ -70,6 +70,11 @@ static void fail_at(struct zk_run *zk, enum zk_check check, struct span path, co
     zk_fail(zk, check, &text);
 }
 
+static bool is_open_fate(const struct zk_ask *op)
+{
+    return !op->answered || op->code == ZK_CONNECTIONLOSS;
+}
+
 /* ---- locks and elections ---- */
 
 static bool session_lives(const struct zk_run *zk, int64_t id)
@@ -207,6 +212,30 @@ static bool is_gone_by(const struct zk_run *zk, const struct zk_ask *op, int64_t
            !is_renewed;
 }
 
+/* May the recipe have created the member's node in a session that was open at `zxid`? If it then
+ * fails, it reports the claim as lost before it has deleted that node. */
+static bool is_created_again(const struct zk_run *zk, const struct zk_ask *member, int64_t zxid)
+{
+    for (uint32_t i = 1; i < zk->op_room; i++) {
+        const struct zk_ask *op = zk_op_at(zk, i);
+        const struct zk_session *session;
+
+        if (!op->inner || op->op != OP_CREATE || op->client != member->client ||
+            (!is_open_fate(op) && (op->code != ZK_OK || op->zxid > zxid)) ||
+            op->path.len != member->path.len + 1 + member->element.len ||
+            !begins_with(op->path, member->path) ||
+            !span_equal(span_make(op->path.at + member->path.len + 1, member->element.len),
+                        member->element)) {
+            continue;
+        }
+        session = zk_session_find(zk, op->session);
+        if (session != NULL && (session->closed_zxid == 0 || session->closed_zxid > zxid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* May there have been a member with this name at that time? Also true if none is known. */
 static bool may_be_there(const struct zk_run *zk, const struct zk_ask *list, struct span name)
 {
@@ -217,7 +246,8 @@ static bool may_be_there(const struct zk_run *zk, const struct zk_ask *list, str
 
         if (op->op == RECIPE_OP_REGISTER && span_equal(op->path, list->path) &&
             span_equal(op->element, name)) {
-            if (!op->answered || !is_gone_by(zk, op, list->number)) {
+            if (!op->answered || !is_gone_by(zk, op, list->number) ||
+                is_created_again(zk, op, list->number)) {
                 return true;
             }
             known = true;
@@ -258,11 +288,6 @@ void zk_recipes_check_members(struct zk_run *zk, const struct zk_ask *list, stru
 }
 
 /* ---- queues and counters ---- */
-
-static bool is_open_fate(const struct zk_ask *op)
-{
-    return !op->answered || op->code == ZK_CONNECTIONLOSS;
-}
 
 /* Is there an earlier enqueue with the same path and the same element? */
 static bool is_repeated(const struct zk_run *zk, uint32_t index)
