@@ -201,15 +201,12 @@ static bool has_member(struct recipe_answer cursor, struct span wanted)
     return false;
 }
 
-/* Had the session of this member ended before the list was made? False also for a member that
- * registered again with a new session, and may not have been notified yet. */
+/* Had the session of this member ended before the list was made? */
 static bool is_gone_by(const struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
 {
     const struct zk_session *session = zk_session_find(zk, op->session);
-    bool is_renewed = is_told_held(op) && zk->clients[op->client].session != op->session;
 
-    return session != NULL && session->closed_zxid != 0 && session->closed_zxid <= zxid &&
-           !is_renewed;
+    return session != NULL && session->closed_zxid != 0 && session->closed_zxid <= zxid;
 }
 
 /* May the recipe have created the member's node in a session that was open at `zxid`? If it then
