@@ -162,6 +162,18 @@ void peers_forget_absence(struct peers *peers, int64_t sid)
     }
 }
 
+void peers_allow_time(struct peers *peers, uint64_t now_us, uint64_t allowed_us)
+{
+    uint64_t silence_us = peers->settings.silence_us;
+    uint64_t counted_us = silence_us > allowed_us ? silence_us - allowed_us : 0;
+
+    for (uint32_t i = 0; i < peers->count; i++) {
+        if (now_us - peers->peers[i].asked_us > counted_us) {
+            peers->peers[i].asked_us = now_us - counted_us;
+        }
+    }
+}
+
 /* Give the newest message to an open connection. */
 static void peers_hand_over(struct peers *peers, struct fx *fx, uint64_t now_us, struct peer *peer)
 {

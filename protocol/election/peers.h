@@ -122,5 +122,8 @@ bool peers_is_connected(const struct peers *peers, int64_t sid);
 bool peers_is_absent(struct peers *peers, struct fx *fx, uint64_t now_us, int64_t sid);
 /* There is other evidence that `sid` is running, so an earlier failed dial no longer counts. */
 void peers_forget_absence(struct peers *peers, int64_t sid);
+/* The last message of an election needs no response, so it is weak evidence of a dead connection.
+ * Gives every peer `allowed_us` from now on to respond, or `silence_us` if that is shorter. */
+void peers_allow_time(struct peers *peers, uint64_t now_us, uint64_t allowed_us);
 
 #endif

@@ -65,6 +65,14 @@ static void server_look(struct server *server, struct fx *fx, const struct input
     server->look_us = in->mono_us;
     metrics_count(&server->metrics, METRIC_LOOKINGS, 1);
     server_plan_read_only(server, in);
+    if (server->election.attempts == 0) {
+        /* A former leader may be unable to receive, and then cannot reconnect. Its followers need
+         * its repeated vote to notice that (server_on_vote_as_follower). */
+        bool led = server->election.state == VOTE_LEADING;
+
+        peers_allow_time(&server->peers, in->mono_us,
+                         led ? 2 * VOTE_TRANSIT_US : VOTE_TRANSIT_US / 2);
+    }
     server_look_again(server, fx, in);
     while (server->role == ROLE_LOOKING &&
            election_replay_early(&server->election, fx, in->mono_us)) {
