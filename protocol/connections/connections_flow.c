@@ -94,10 +94,22 @@ void conn_flow_queue_shrank(struct connections *connections, struct connection *
 
 /* ---- the load of the whole server ---- */
 
+/* The outstanding requests without those that wait for their own client to read. Such a client must
+ * not stop the server from reading from the others. */
+static uint64_t connections_load(const struct connections *connections)
+{
+    return connections->queues.outstanding - connections_unread_requests(connections);
+}
+
+static bool connections_load_exceeds(const struct connections *connections, uint64_t limit)
+{
+    return connections->queues.outstanding > limit && connections_load(connections) > limit;
+}
+
 static bool connections_are_throttled(const struct connections *connections)
 {
     return connections->options.throttle_max != 0 &&
-           connections->queues.outstanding >= connections->options.throttle_max;
+           connections_load_exceeds(connections, connections->options.throttle_max - 1u);
 }
 
 /* At the throttler's limit, connections take turns: one that was just answered must not take
@@ -155,7 +167,7 @@ bool conn_overloads(struct connections *connections, struct connection *connecti
     uint64_t bytes_max = connections->options.request_bytes_max * (idle ? 2u : 1u);
 
     if ((connections->options.throttle_max == 0 || !conn_must_queue(connections, connection)) &&
-        (idle || connections->queues.outstanding <= connections->options.outstanding_max) &&
+        (idle || !connections_load_exceeds(connections, connections->options.outstanding_max)) &&
         connections->queues.request_bytes + frame_bytes <= bytes_max) {
         return false;
     }
@@ -178,12 +190,12 @@ void connections_resume_load(struct connections *connections, struct fx *fx)
     uint64_t turns = UINT64_MAX;
 
     if (list_empty(&connections->flow.stalled) ||
-        connections->queues.outstanding > connections->options.outstanding_max ||
+        connections_load_exceeds(connections, connections->options.outstanding_max) ||
         connections_are_throttled(connections)) {
         return;
     }
     if (connections->options.throttle_max != 0) {
-        turns = connections->options.throttle_max - connections->queues.outstanding;
+        turns = connections->options.throttle_max - connections_load(connections);
     }
     for (; turns > 0 && !list_empty(&connections->flow.stalled); turns--) {
         struct connection *connection =

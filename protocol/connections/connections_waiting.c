@@ -74,8 +74,8 @@ static void conns_keep_alive(struct connections *connections, const struct list 
     for (struct list *link = conns->next; link != conns; link = link->next) {
         struct connection *connection = LIST_ITEM(link, struct connection, flow.link);
 
-        if (connection->phase == CONN_OPEN &&
-            !connection->unread.paused) { /* else it cannot read */
+        /* A client that does not read may be gone, and its requests may cause the load. */
+        if (connection->phase == CONN_OPEN && !conn_unread_is_stuck(connections, connection)) {
             conn_mark_active(connections, connection);
             (void)conn_touch(connections, connection);
         }
