@@ -1,6 +1,7 @@
 #include "protocol/request/session.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 #include "base/step.h"
 
 struct session {
@@ -391,8 +392,14 @@ void session_ids_init(struct session_ids *ids, uint64_t server_id, int64_t wall_
     uint64_t clock = ((uint64_t)wall_ms << 24) >> 8;
 
     ids->begun = false;
+    ids->offset = 0;
     ids->server_id = server_id & 0xffu;
     ids->next = (ids->server_id << SESSION_IDS_SERVER_SHIFT) | clock;
+}
+
+void session_ids_randomize(struct session_ids *ids, uint64_t seed)
+{
+    ids->offset = hash_u64(seed, ids->server_id);
 }
 
 /* Two starts may read the same time if the clock is stopped or was set back. But each session
@@ -404,7 +411,7 @@ void session_ids_begin(struct session_ids *ids, int64_t zxid)
 
     if (!ids->begun) {
         ids->begun = true;
-        ids->next += count & SESSION_IDS_IN_MS;
+        ids->next += (count + ids->offset) & SESSION_IDS_IN_MS;
     }
 }
 

@@ -164,11 +164,14 @@ static inline int32_t session_move_cxid(uint64_t seed, uint64_t serial)
 struct session_ids {
     uint64_t next;
     uint64_t server_id; /* 1 for a standalone server */
+    uint64_t offset;    /* see session_ids_randomize */
     bool begun;         /* see session_ids_begin */
 };
 
 /* The first id of this incarnation: server id in the highest byte, 40 bits of wall_ms, 16 zeros. */
 void session_ids_init(struct session_ids *ids, uint64_t server_id, int64_t wall_ms);
+/* Start at a random one of the ids of this millisecond. Call it before session_ids_begin. */
+void session_ids_randomize(struct session_ids *ids, uint64_t seed);
 /* The server begins to serve, with a history that ends at `zxid`. Only the first call counts. */
 void session_ids_begin(struct session_ids *ids, int64_t zxid);
 /* Never issue `session` or a lower id of this server. Call it for every session in the tree at boot

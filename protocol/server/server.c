@@ -204,6 +204,10 @@ static void server_boot(struct server *server, struct fx *fx, const struct input
     tree_result_init(&server->result, server->mem);
     session_ids_init(&server->ids, server->config.standalone ? 1 : (uint64_t)server->config.own_id,
                      in->wall_ms);
+    if (server->config.local_sessions && !server->config.standalone) {
+        /* Local sessions are not transactions, so the zxid does not tell two starts apart. */
+        session_ids_randomize(&server->ids, server->seed);
+    }
     if (!server_make_store(server) || !server_make_clients(server) ||
         !server_make_ensemble(server)) {
         server_halt(fx, 1, "out of memory", "");

@@ -147,7 +147,8 @@ enum zk_lane {
       "a client receives a watch event before any reply that shows the change (WA-1, WA-3)")       \
     X(WATCH_ONCE, "watch-once", "a one-shot watch fires at most once (WA-2)")                      \
     X(SESSION_END, "session-end",                                                                  \
-      "no transaction of a session is committed after the session is closed (SE-3)")               \
+      "no transaction of a session is committed after the session is closed (SE-3), and no two "   \
+      "clients use one session id (SE-1)")                                                         \
     X(EXPIRY, "expiry",                                                                            \
       "a session does not expire while its client is connected, unless there was a recent fault "  \
       "(SE-6, LV-5)")                                                                              \

@@ -295,6 +295,25 @@ START_TEST(test_ids_differ_when_the_clock_stands_still)
 }
 END_TEST
 
+START_TEST(test_random_ids_stay_within_their_millisecond)
+{
+    uint64_t before = 0;
+
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        struct session_ids ids;
+        uint64_t id;
+
+        session_ids_init(&ids, 1, 5000);
+        session_ids_randomize(&ids, seed);
+        session_ids_begin(&ids, 2);
+        id = (uint64_t)session_ids_next(&ids);
+        ck_assert_uint_eq(id >> 16, 0x010000001388u);
+        ck_assert_uint_ne(id, before);
+        before = id;
+    }
+}
+END_TEST
+
 START_TEST(test_ids_are_never_zero_nor_a_mark)
 {
     struct session_ids ids;
@@ -388,6 +407,7 @@ Suite *suite_session(void)
     tcase_add_test(tracking, test_touches_list_a_session_once_a_generation);
     suite_add_tcase(suite, tracking);
     tcase_add_test(ids, test_ids_hold_server_and_clock);
+    tcase_add_test(ids, test_random_ids_stay_within_their_millisecond);
     tcase_add_test(ids, test_ids_are_never_zero_nor_a_mark);
     tcase_add_test(ids, test_ids_differ_when_the_clock_stands_still);
     tcase_add_test(ids, test_ids_go_on_above_what_was_seen);

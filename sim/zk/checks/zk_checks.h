@@ -65,6 +65,9 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id);
 void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op);
 /* A server has granted the client this session timeout. */
 void zk_sessions_check_timeout(struct zk_run *zk, const struct zk_client *client);
+/* A server has opened `session` for `client`: no other client may still use that id. */
+void zk_sessions_check_new(struct zk_run *zk, const struct zk_client *client,
+                           const struct zk_session *session);
 /* Does a serving server know exactly the sessions that are open? */
 void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct server_view *view);
 /* At the end, at a leader: have all unused sessions expired? */

@@ -310,6 +310,7 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
     client->seen_zxid = 0;
     known = session_put(zk, session);
     if (known != NULL) {
+        zk_sessions_check_new(zk, client, known);
         known->client = client->process - zk->server_count;
     }
 }

@@ -97,6 +97,24 @@ void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op)
     }
 }
 
+/* The password depends only on the id, so two clients with one id take the session from each other.
+ * The client of a read-only session does not present its id again. */
+void zk_sessions_check_new(struct zk_run *zk, const struct zk_client *client,
+                           const struct zk_session *session)
+{
+    const struct zk_client *owner;
+
+    if (session->client == SIM_NONE || session->read_only || !zk_is_server(zk, client->server)) {
+        return;
+    }
+    owner = &zk->clients[session->client];
+    if (owner != client && owner->session == session->id && owner->state != CLIENT_EXPIRED &&
+        owner->state != CLIENT_CLOSED) {
+        fail_session(zk, ZK_CHECK_SESSION_END, client->server, " gives the id of session ", session,
+                     " to a second client");
+    }
+}
+
 static int64_t timeout_of(const struct zk_run *zk, const struct zk_client *client)
 {
     int64_t wanted_ms = client->asked_ms;
