@@ -42,6 +42,7 @@
 #define sim_crash              terrasim_sim_crash
 #define sim_crash_verdict_kind terrasim_sim_crash_verdict_kind
 #define sim_deafen             terrasim_sim_deafen
+#define sim_delivered_us       terrasim_sim_delivered_us
 #define sim_digest             terrasim_sim_digest
 #define sim_disk_default       terrasim_sim_disk_default
 #define sim_disk_vary          terrasim_sim_disk_vary

@@ -162,6 +162,8 @@ void sim_get_link(const struct sim *sim, uint32_t from, uint32_t to, struct sim_
 /* The time by which all stream data sent before the last change of the link has arrived. Data sent
  * later cannot arrive earlier, even if the link is better now. */
 uint64_t sim_settled_us(const struct sim *sim, uint32_t from, uint32_t to);
+/* Like sim_settled_us, but including the connections that the sender has closed. */
+uint64_t sim_delivered_us(const struct sim *sim, uint32_t from, uint32_t to);
 /* Like sim_settled_us, over all links and all connections with at least one open end: data still
  * arrives after its sender has closed the connection. */
 uint64_t sim_all_settled_us(const struct sim *sim);

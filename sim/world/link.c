@@ -64,33 +64,46 @@ static void link_outdate(struct sim *sim, uint32_t from, uint32_t to)
 
 void sim_link_forget(struct sim *sim, const struct sim_conn *conn)
 {
-    if (!conn->ends[0].open || !conn->ends[1].open) {
-        return;
-    }
     for (uint32_t side = 0; side < 2; side++) {
         struct sim_pair *pair =
             sim_pair_at(sim, conn->ends[side].process, conn->ends[1 - side].process);
         uint64_t stale_us = conn->flows[side].stale_us;
 
-        pair->settled_us =
-            link_later(pair->settled_us, stale_us < sim->now_us ? stale_us : sim->now_us);
+        stale_us = stale_us < sim->now_us ? stale_us : sim->now_us;
+        if (conn->ends[1 - side].open) {
+            pair->delivered_us = link_later(pair->delivered_us, stale_us);
+        }
+        if (conn->ends[0].open && conn->ends[1].open) {
+            pair->settled_us = link_later(pair->settled_us, stale_us);
+        }
     }
 }
 
-uint64_t sim_settled_us(const struct sim *sim, uint32_t from, uint32_t to)
+static uint64_t link_settled_us(const struct sim *sim, uint32_t from, uint32_t to, bool closed_too)
 {
-    uint64_t settled_us = sim_pair_at(sim, from, to)->settled_us;
+    const struct sim_pair *pair = sim_pair_at(sim, from, to);
+    uint64_t settled_us = closed_too ? pair->delivered_us : pair->settled_us;
     const struct list *ends = &sim->processes[to]->ends;
 
     for (struct list *at = ends->next; at != ends; at = at->next) {
         uint32_t side;
         const struct sim_conn *conn = sim_conn_of(LIST_ITEM(at, struct sim_end, link), &side);
 
-        if (conn->ends[1 - side].process == from && conn->ends[1 - side].open) {
+        if (conn->ends[1 - side].process == from && (closed_too || conn->ends[1 - side].open)) {
             settled_us = link_later(settled_us, conn->flows[1 - side].stale_us);
         }
     }
     return settled_us;
+}
+
+uint64_t sim_settled_us(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    return link_settled_us(sim, from, to, false);
+}
+
+uint64_t sim_delivered_us(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    return link_settled_us(sim, from, to, true);
 }
 
 uint64_t sim_all_settled_us(const struct sim *sim)

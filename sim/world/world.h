@@ -331,12 +331,13 @@ struct sim_pair {
     struct sim_link link;
     struct sim_stragglers stragglers[SIM_STRAGGLER_KINDS];
     struct sim_lookup lookup;
-    uint64_t post_due_us; /* when the last datagram arrives that was not reordered */
-    uint64_t busy_us;     /* a narrow link is busy until then */
-    uint64_t settled_us;  /* see sim_settled_us; for connections that one end has shut */
-    uint64_t broken_us;   /* sim_broken_us */
-    uint32_t rerouted;    /* 1 + the process that dials reach instead; 0: none */
-    uint32_t uses;        /* see sim_link_uses */
+    uint64_t post_due_us;  /* when the last datagram arrives that was not reordered */
+    uint64_t busy_us;      /* a narrow link is busy until then */
+    uint64_t settled_us;   /* see sim_settled_us; for connections that one end has shut */
+    uint64_t delivered_us; /* see sim_delivered_us; for connections that the receiver has shut */
+    uint64_t broken_us;    /* sim_broken_us */
+    uint32_t rerouted;     /* 1 + the process that dials reach instead; 0: none */
+    uint32_t uses;         /* see sim_link_uses */
 };
 struct sim_tap_entry {
     uint32_t mask;

@@ -89,6 +89,7 @@ START_TEST(test_what_a_closed_connection_carries_holds_nobody_up)
 
     ck_assert_uint_eq(sim_settled_us(sim, client, server), 20000);
     ck_assert_uint_eq(sim_all_settled_us(sim), 10000 + SLOW_US); /* but it arrives */
+    ck_assert_uint_eq(sim_delivered_us(sim, client, server), 10000 + SLOW_US);
     sim_run(sim, 10000 + SLOW_US);
     ck_assert_uint_eq(guest_at(sim, server)->bytes_in, 4);
     sim_close(sim);

@@ -94,6 +94,25 @@ START_TEST(worlds_with_a_snapshot_size_limit_purge)
 }
 END_TEST
 
+/* Such a client could never reconnect: scenarios/found/watches_exceed_the_request_limit.scn. */
+START_TEST(worlds_with_long_watches_keep_the_request_limit)
+{
+    struct worlds worlds;
+    uint32_t count = 0;
+
+    begin(&worlds);
+    for (uint64_t seed = 1; seed <= 20000; seed++) {
+        write_world(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
+        if (has(&worlds, "-long-name-long-name")) {
+            ck_assert_msg(!has(&worlds, "jute.maxbuffer"), "seed %u", (unsigned)seed);
+            count++;
+        }
+    }
+    ck_assert_uint_gt(count, 50);
+    end(&worlds);
+}
+END_TEST
+
 START_TEST(profiles_have_their_faults_and_no_others)
 {
     static const struct {
@@ -279,6 +298,7 @@ Suite *suite_zk_fuzz(void)
     tcase_set_timeout(tcase, 300);
     tcase_add_test(tcase, every_world_is_a_good_file);
     tcase_add_test(tcase, worlds_with_a_snapshot_size_limit_purge);
+    tcase_add_test(tcase, worlds_with_long_watches_keep_the_request_limit);
     tcase_add_test(tcase, profiles_have_their_faults_and_no_others);
     tcase_add_test(tcase, kinds_can_be_left_out);
     tcase_add_test(tcase, probes_have_names_and_are_reached);

@@ -101,7 +101,12 @@ static void check_waits(struct zk_run *zk, const struct zk_client *client)
         return;
     }
     since_us = well_since_us(zk, client);
-    since_us = since_us == UINT64_MAX ? since_us : later(since_us, client->waits_us);
+    if (since_us == UINT64_MAX) {
+        return;
+    }
+    since_us = later(since_us, client->waits_us);
+    /* The server may have closed the connection behind responses that a fault still delays. */
+    since_us = later(since_us, sim_delivered_us(zk->run->sim, client->server, client->process));
     if (client->leaves) { /* the server closes after the last response, which may be in flight */
         since_us = later(since_us, sim_all_settled_us(zk->run->sim));
     }

@@ -12,8 +12,7 @@
 #define NEEDS_FIVE     16u
 #define CUSTOM_QUORUMS 32u  /* not every majority is a quorum */
 #define FEW_AT_ONCE    64u  /* request limits: writes reach the disk one by one */
-#define COMPRESSES     128u /* compressed files, which cannot be searched for text */
-#define PURGES         256u /* so many snapshots that they exceed a world's memory unless purged */
+#define SMALL_FRAMES   128u /* the server may reject a full setWatches request */
 
 /* Lines of zoo.cfg, with placeholders as in fuzz_fill. */
 static const struct {
@@ -35,21 +34,21 @@ static const struct {
     {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\\nweight.[1..3]=0"},
     {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2\\ngroup.2=3:4\\ngroup.3=5"},
     {0, "txnLogSizeLimitInKb=[1..64]"},
-    {PURGES, "snapSizeLimitInKb=[1..200]\\nautopurge.purgeInterval=3s"},
+    {0, "snapSizeLimitInKb=[1..200]\\nautopurge.purgeInterval=3s"},
     {0, "preAllocSize=[1..64]"},
-    {COMPRESSES, "snapshot.compression.method=gz"},
+    {0, "snapshot.compression.method=gz"},
     {FEW_AT_ONCE, "globalOutstandingLimit=[1..30]"},
     {FEW_AT_ONCE, "request_throttle_max_requests=[1..30]"},
     {0, "throttled_op_wait_time=[1..3000]"},
     {0, "largeRequestThreshold=[100..4000]\\nlargeRequestMaxBytes=[4000..100000]"},
     {0, "maxClientCnxns=[1..3]"},
-    {0, "jute.maxbuffer=[70000..4000000]"},
+    {SMALL_FRAMES, "jute.maxbuffer=[70000..4000000]"},
     {0, "maxSessionTimeout=[4000..9000]"},
     {0, "terrarium.bufferBytes=[1000000..16000000]"},
     {0, "terrarium.historyBytes=[65536..1000000]"},
     {0, "terrarium.sendQueueBytes=[65536..300000]"},
     {FEW_AT_ONCE, "terrarium.maxSessionRequests=[1..60]"},
-    {0, "jute.maxbuffer=70000\\nterrarium.bufferBytes=1000000"},
+    {SMALL_FRAMES, "jute.maxbuffer=70000\\nterrarium.bufferBytes=1000000"},
     {0, "terrarium.maxWatches=[1..60]"},
     {0, "terrarium.maxNodes=[30..400]"},
     {NEEDS_ENSEMBLE, "leader.maxConcurrentSnapSyncs=1\\nleader.maxConcurrentDiffSyncs=[1..2]"},
@@ -79,19 +78,19 @@ static const struct {
 #define OBSERVER_SETTINGS 3u
 #define SETTINGS          (sizeof(settings) / sizeof(settings[0]))
 
-/* `chosen` has the flags of the settings that the world already has. */
-static bool setting_fits(const struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
-{
-    uint32_t all = flags | chosen;
+static bool sets_long_watches(struct fuzz *fuzz);
 
+/* `chosen` has the flags of the settings that the world already has. */
+static bool setting_fits(struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
+{
     return (flags & chosen & CUSTOM_QUORUMS) == 0 &&
            ((flags & NEEDS_ENSEMBLE) == 0 || fuzz->voters > 1) &&
            ((flags & NEEDS_OBSERVER) == 0 || fuzz->observers + fuzz->joiners > 0) &&
            ((flags & NEEDS_THREE) == 0 || fuzz->voters == 3) &&
            ((flags & NEEDS_FIVE) == 0 || fuzz->voters == 5) &&
            ((flags & NEEDS_MEMBERS) == 0 || fuzz->joiners == 0) &&
-           /* the data is searched for in the files, and only compressed ones may be left */
-           ((all & COMPRESSES) == 0 || (all & PURGES) == 0 || !fuzz_has(fuzz, 1ull << KIND_ALONE));
+           /* the client could never reconnect, as with Apache */
+           ((flags & SMALL_FRAMES) == 0 || !sets_long_watches(fuzz));
 }
 
 /* The offset of the first `part` at or after `from`, or the length of the text. */
@@ -126,7 +125,7 @@ void fuzz_put_settings(struct fuzz *fuzz)
     struct draws outer = fuzz->draws;
     uint64_t count;
     uint64_t before = SETTINGS;
-    uint32_t chosen = fuzz->purges ? PURGES : 0;
+    uint32_t chosen = 0;
 
     fuzz_stream(fuzz, 12);
     count = fuzz_between(fuzz, 1, 3);
@@ -237,6 +236,12 @@ static uint64_t workload_of(struct fuzz *fuzz)
         row = (row + 7) % WORKLOADS;
     }
     return row;
+}
+
+static bool sets_long_watches(struct fuzz *fuzz)
+{
+    return fuzz_has(fuzz, 1ull << KIND_RARE_LOAD) &&
+           strstr(workloads[workload_of(fuzz)].once, LONG_NAME) != NULL;
 }
 
 void fuzz_put_workload(struct fuzz *fuzz)

@@ -1,6 +1,10 @@
 #include "sim/zk/language/zk_stored.h"
 
+#include "base/ensure.h"
+#include "protocol/store/snapshot_reader.h"
 #include "sim/zk/zk_guest.h"
+
+#define STORED_PIECE_BYTES 16384u /* decompressed at once */
 
 const struct guest_param zk_stored_params[3] = {
     {.name = "TEXT", .kind = GUEST_WORD},
@@ -26,12 +30,46 @@ static bool stored_in(struct span bytes, struct span text)
     return false;
 }
 
-static bool stored_at(const struct sim *sim, uint32_t process, struct span text)
+/* Search a gzip file piece by piece. A damaged file counts up to the damage. */
+static bool stored_in_gzip(struct mem *mem, struct span packed, struct span text)
+{
+    size_t size = text.len + STORED_PIECE_BYTES;
+    uint8_t *room = mem_get(mem, size);
+    struct gunzip *gunzip = gunzip_make(mem);
+    size_t kept = 0;
+    bool found = false;
+    bool more = true;
+
+    ENSURE(room != NULL && gunzip != NULL);
+    while (more && !found) {
+        size_t len = 0;
+        size_t end;
+
+        more = gunzip_next(gunzip, &packed, room + kept, STORED_PIECE_BYTES, &len) == ERR_OK &&
+               len == STORED_PIECE_BYTES;
+        end = kept + len;
+        found = stored_in(span_make(room, end), text);
+        kept = end < text.len ? end : text.len; /* the text may span two pieces */
+        memmove(room, room + end - kept, kept);
+    }
+    gunzip_drop(gunzip);
+    mem_put(mem, room, size);
+    return found;
+}
+
+static bool stored_in_file(struct mem *mem, struct span bytes, struct span text)
+{
+    bool compressed = bytes.len > 0 && snapshot_form_of(bytes.at[0]) == SNAPSHOT_GZIP;
+
+    return stored_in(bytes, text) || (compressed && stored_in_gzip(mem, bytes, text));
+}
+
+static bool stored_at(const struct guest_run *run, uint32_t process, struct span text)
 {
     struct file_view view;
 
-    for (uint32_t i = 0; sim_file_at(sim, process, i, &view); i++) {
-        if (view.dir != DIR_CONF && stored_in(view.bytes, text)) {
+    for (uint32_t i = 0; sim_file_at(run->sim, process, i, &view); i++) {
+        if (view.dir != DIR_CONF && stored_in_file(run->mem, view.bytes, text)) {
             return true;
         }
     }
@@ -48,7 +86,7 @@ enum guest_truth zk_ask_stored(struct guest_run *run, const struct guest_value *
         return GUEST_NOT_YET;
     }
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        if (!stored_at(run->sim, p, values[0].text)) {
+        if (!stored_at(run, p, values[0].text)) {
             text_str(answer->why, "no file of ");
             text_str(answer->why, sim_name(run->sim, p));
             text_str(answer->why, " contains the text");
