@@ -20,12 +20,19 @@ scenarios/failover/before_reply.scn scenarios/operations/get_ephemerals.scn scen
 # The verdicts of a run without times: "held 12".
 verdicts() { sed -n 's/^  \([a-zA-Z ]\{11\}\) line \([0-9]*\) .*/\1 \2/p' "$1"; }
 
+first_leader() { awk '/becomes the leader/ { print $2; exit }' "$1"; }
+
 # Runs mostly wait, so they are all started at once.
-# shellcheck disable=SC2016,SC2086
-printf '%s\n' $files | xargs -P 8 -I '{}' sh -c '
-    out=$1/out/$(echo "$2" | tr / _)
-    timeout 60 "$0" sim run --live "$2" --view "$out.json" >"$out.live" 2>&1
-    echo $? >"$out.code"' "$program" "$work" '{}'
+run_live() {
+    # shellcheck disable=SC2016
+    printf '%s\n' "$@" | xargs -P 8 -I '{}' sh -c '
+        out=$1/out/$(echo "$2" | tr / _)
+        timeout 60 "$0" sim run --live "$2" --view "$out.json" >"$out.live" 2>&1
+        echo $? >"$out.code"' "$program" "$work" '{}'
+}
+
+# shellcheck disable=SC2086
+run_live $files
 
 for file in $files; do
     out=$work/out/$(echo "$file" | tr / _)
@@ -34,6 +41,13 @@ for file in $files; do
     fi
     "$program" sim run "$file" >"$out.glass" 2>&1
     code=$?
+    # The files name servers on the assumption that the highest id wins the first election. On a busy machine that server can
+    # miss the election, and then the faults hit other roles. Such a run is repeated once, alone.
+    leader=$(first_leader "$out.live")
+    if [ -n "$leader" ] && [ "$leader" != "$(first_leader "$out.glass")" ]; then
+        echo "$file: $leader won the first election on real processes, unlike in the simulator; running it again"
+        run_live "$file"
+    fi
     verdicts "$out.glass" >"$out.wanted"
     verdicts "$out.live" >"$out.found"
     if [ ! -s "$out.wanted" ] || [ "$code" != "$(cat "$out.code")" ] || ! diff "$out.wanted" "$out.found"; then
