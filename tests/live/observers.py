@@ -1,13 +1,14 @@
 """Tests an observer whose observer master (a follower) crashes. usage: observers.py PROGRAM WORK-DIRECTORY KINDS
 
 KINDS, such as ooo/a, selects three voters and an observer: Terrarium (o) or Apache (a). On failure, it prints the
-problem and raises an assertion.
+problem and the end of each server's log.
 """
 import os
 import socket
 import subprocess
 import sys
 import time
+import traceback
 
 from kazoo.client import KazooClient
 
@@ -17,6 +18,7 @@ from help_ports import free_ports
 PROGRAM, WORK, KINDS = sys.argv[1:4]
 KINDS = KINDS.replace('/', '')
 DEADLINE_S = 60
+LOG_LINES = 8
 APACHE = ['java', '-Dzookeeper.admin.enableServer=false', '-cp', class_path(),
           'org.apache.zookeeper.server.quorum.QuorumPeerMain']
 
@@ -136,10 +138,21 @@ def play(running):
     other.stop()
 
 
+def print_logs():
+    for server in SERVERS:
+        with open(os.path.join(directory(server), 'log'), errors='replace') as log:
+            for line in log.readlines()[-LOG_LINES:]:
+                print(f's{server}: {line.rstrip()}', file=sys.stderr)
+
+
 def main():
     running = {server: start(server) for server in SERVERS}
     try:
         play(running)
+    except Exception:
+        traceback.print_exc()
+        print_logs()  # last, because the test runner shows the end of the output
+        sys.exit(1)
     finally:
         for process in running.values():
             process.kill()
