@@ -189,6 +189,19 @@ static bool asked_too_much(const struct zk_run *zk, const struct zk_client *clie
            watches_refused(zk, client);
 }
 
+/* Until when a fault delays data of the client, also on connections that it has closed; or 0. */
+static uint64_t attempts_delivered_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t latest_us = 0;
+
+    for (uint32_t server = 0; server < zk->server_count; server++) {
+        uint64_t delivered_us = sim_delivered_us(zk->run->sim, client->process, server);
+
+        latest_us = delivered_us > latest_us ? delivered_us : latest_us;
+    }
+    return latest_us;
+}
+
 /* An earlier attempt of the client to connect elsewhere may have been held up by a fault that ended
  * before `settled_us`. That server then takes over the session. The client's own server notices at
  * the next ping; without move markers, only at the next write. */
@@ -218,6 +231,7 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
     uint64_t least_us = config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
     uint64_t calm_us = zk_calm_us(zk, client->process, client->server);
     uint64_t settled_us = sim_now(zk->run->sim) - calm_us + least_us;
+    uint64_t delayed_us = attempts_delivered_us(zk, client);
     char room[ZK_WORDS_MAX];
     struct text text;
 
@@ -225,9 +239,10 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
         client->state_us < server->started_us ||
         sim_now(zk->run->sim) - server->serving_us < least_us || calm_us < least_us ||
         zk_has_faulty_link(zk, client->process, client->server) ||
-        may_be_taken_over(zk, client, settled_us) || asked_too_much(zk, client) ||
-        zk_service_outgrown(zk, client) || zk_planned_disconnects(zk, client) ||
-        expired_by_fault(zk, client) ||
+        may_be_taken_over(zk, client, settled_us) ||
+        (delayed_us != 0 && may_be_taken_over(zk, client, delayed_us + least_us)) ||
+        asked_too_much(zk, client) || zk_service_outgrown(zk, client) ||
+        zk_planned_disconnects(zk, client) || expired_by_fault(zk, client) ||
         (zk->identity != NULL && zk_identity_is_refused(zk, client))) {
         return;
     }
