@@ -335,7 +335,8 @@ static void put_decay(struct fuzz *fuzz, uint64_t server)
 }
 
 /* The same minority repeatedly loses part of its acknowledged data, even if the other servers do
- * not have that data yet. An intact copy of each committed transaction always remains. */
+ * not have that data yet. An intact copy of each committed transaction always remains. A server
+ * that has not finished its first start is spared: without syncedZxid it refuses corrupt files. */
 void fuzz_write_decay(struct fuzz *fuzz)
 {
     uint64_t servers;
@@ -352,7 +353,8 @@ void fuzz_write_decay(struct fuzz *fuzz)
         uint64_t times = fuzz_between(fuzz, 1, 4);
 
         for (uint64_t t = 0; t < times; t++) {
-            fuzz_print(fuzz, "at #ms crash s#\n", fuzz_between(fuzz, 500, fuzz->faults_ms), server);
+            fuzz_print(fuzz, "at #ms\nwhen      has-file syncedZxid at s#\n          crash s#\n",
+                       fuzz_between(fuzz, 500, fuzz->faults_ms), server, server);
             put_decay(fuzz, server);
             if (fuzz_one_in(fuzz, 3)) {
                 put_decay(fuzz, server);

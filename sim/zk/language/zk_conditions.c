@@ -639,5 +639,6 @@ const struct guest_condition zk_conditions[] = {
     ZK_CLIENT_CONDITIONS,
     ZK_RECIPE_CONDITION,
     ZK_STORED_CONDITION,
+    ZK_HAS_FILE_CONDITION,
 };
 _Static_assert(ARRAY_COUNT(zk_conditions) == ZK_CONDITIONS, "zk_tables.h knows how many");

@@ -12,6 +12,12 @@ const struct guest_param zk_stored_params[3] = {
     {.name = "WHO", .kind = GUEST_ROLE},
 };
 
+const struct guest_param zk_has_file_params[3] = {
+    {.name = "NAME", .kind = GUEST_WORD},
+    {.name = "at", .kind = GUEST_CHOICE, .words = "at"},
+    {.name = "WHO", .kind = GUEST_ROLE},
+};
+
 static bool stored_in(struct span bytes, struct span text)
 {
     while (text.len > 0 && bytes.len >= text.len) {
@@ -57,27 +63,38 @@ static bool stored_in_gzip(struct mem *mem, struct span packed, struct span text
     return found;
 }
 
-static bool stored_in_file(struct mem *mem, struct span bytes, struct span text)
-{
-    bool compressed = bytes.len > 0 && snapshot_form_of(bytes.at[0]) == SNAPSHOT_GZIP;
+typedef bool file_test(struct mem *mem, const struct file_view *file, struct span word);
 
-    return stored_in(bytes, text) || (compressed && stored_in_gzip(mem, bytes, text));
+static bool file_contains(struct mem *mem, const struct file_view *file, struct span text)
+{
+    bool compressed = file->bytes.len > 0 && snapshot_form_of(file->bytes.at[0]) == SNAPSHOT_GZIP;
+
+    return stored_in(file->bytes, text) || (compressed && stored_in_gzip(mem, file->bytes, text));
 }
 
-static bool stored_at(const struct guest_run *run, uint32_t process, struct span text)
+static bool file_is_named(struct mem *mem, const struct file_view *file, struct span name)
+{
+    (void)mem;
+    return span_equal(file->name, name);
+}
+
+static bool any_file(const struct guest_run *run, uint32_t process, file_test *test,
+                     struct span word)
 {
     struct file_view view;
 
     for (uint32_t i = 0; sim_file_at(run->sim, process, i, &view); i++) {
-        if (view.dir != DIR_CONF && stored_in_file(run->mem, view.bytes, text)) {
+        if (view.dir != DIR_CONF && test(run->mem, &view, word)) {
             return true;
         }
     }
     return false;
 }
 
-enum guest_truth zk_ask_stored(struct guest_run *run, const struct guest_value *values,
-                               struct guest_answer *answer)
+/* Does each of the servers have a file that passes `test`? */
+static enum guest_truth ask_files(struct guest_run *run, const struct guest_value *values,
+                                  file_test *test, const char *predicate,
+                                  struct guest_answer *answer)
 {
     const struct guest_set *who = &values[2].set;
 
@@ -86,13 +103,25 @@ enum guest_truth zk_ask_stored(struct guest_run *run, const struct guest_value *
         return GUEST_NOT_YET;
     }
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        if (!stored_at(run, p, values[0].text)) {
+        if (!any_file(run, p, test, values[0].text)) {
             text_str(answer->why, "no file of ");
             text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, " contains the text");
+            text_str(answer->why, predicate);
             return GUEST_NOT_YET;
         }
         answer->process = p;
     }
     return GUEST_HOLDS;
+}
+
+enum guest_truth zk_ask_stored(struct guest_run *run, const struct guest_value *values,
+                               struct guest_answer *answer)
+{
+    return ask_files(run, values, file_contains, " contains the text", answer);
+}
+
+enum guest_truth zk_ask_has_file(struct guest_run *run, const struct guest_value *values,
+                                 struct guest_answer *answer)
+{
+    return ask_files(run, values, file_is_named, " has that name", answer);
 }
