@@ -98,7 +98,16 @@ void conn_flow_queue_shrank(struct connections *connections, struct connection *
  * not stop the server from reading from the others. */
 static uint64_t connections_load(const struct connections *connections)
 {
-    return connections->queues.outstanding - connections_unread_requests(connections);
+    const struct list *undrained = &connections->unread.undrained;
+    uint64_t load = connections->queues.outstanding;
+
+    for (struct list *link = undrained->next; link != undrained; link = link->next) {
+        const struct connection *connection =
+            LIST_ITEM(link, struct connection, unread.undrained_link);
+
+        load -= conn_queue_count(connection) - connection->queue.sent_writes;
+    }
+    return load;
 }
 
 static bool connections_load_exceeds(const struct connections *connections, uint64_t limit)

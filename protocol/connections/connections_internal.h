@@ -203,8 +203,6 @@ void conn_unread_held_sent(struct connections *connections, struct connection *c
 void conn_unread_drained(struct connections *connections, struct connection *connection);
 /* Is more unread than unread_bytes_max? */
 bool connections_unread_over_budget(const struct connections *connections);
-/* The number of queued requests, other than submitted writes, of clients with undrained output. */
-uint64_t connections_unread_requests(const struct connections *connections);
 /* Has the client stopped reading? */
 bool conn_unread_is_stuck(const struct connections *connections,
                           const struct connection *connection);

@@ -122,20 +122,6 @@ bool connections_unread_over_budget(const struct connections *connections)
     return connections->unread.bytes > connections->options.unread_bytes_max;
 }
 
-uint64_t connections_unread_requests(const struct connections *connections)
-{
-    const struct list *undrained = &connections->unread.undrained;
-    uint64_t count = 0;
-
-    for (struct list *link = undrained->next; link != undrained; link = link->next) {
-        const struct connection *connection =
-            LIST_ITEM(link, struct connection, unread.undrained_link);
-
-        count += conn_queue_count(connection) - connection->queue.sent_writes;
-    }
-    return count;
-}
-
 bool conn_unread_is_stuck(const struct connections *connections,
                           const struct connection *connection)
 {
