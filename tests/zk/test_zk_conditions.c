@@ -43,14 +43,14 @@ static const struct forge_conditions cases[] = {
                  "at +10ms c1 exists /a as r2\n"
                  "at +10ms c1 exists /a/e as r3\n"
                  "at +10ms c1 ls /a as r4\n" END,
-        "has-file syncedZxid; has-file snapshot.0 at s1;"
+        "has-file syncedZxid at all; has-file snapshot.0 at s1;"
         "value /a \"black\"; present /a; absent /b; stored white at all; ephemerals c1 1;"
         "fired c2 /a 1; fired c2 /a 1 type=changed; returned r1 \"white\"; returned r4 \"f e\";"
         "answered w1 OK; answered w5 NODEEXISTS; w1 is acknowledged; w5 is failed; w5 is over;"
         "stat r2 version=1 cversion=2 aversion=0 children=2 length=5 czxid=w1 mzxid=w2 pzxid=w4;"
         "stat r3 owner=c1",
         "value /a \"white\"; value /a \"blac\"; value /b \"\"; present /b; absent /a;"
-        "has-file snapshot; has-file zoo.cfg at s1;"
+        "has-file snapshot at s1; has-file zoo.cfg at s1;"
         "stored whites at all; ephemerals c1 0; ephemerals c1 2; ephemerals c2 1; fired c2 /a 0;"
         "fired c2 /a 2; fired c1 /a 1; fired c2 /a/e 1; fired c2 /a 1 type=deleted;"
         "returned r1 \"black\"; returned w5 \"\"; returned r4 \"e\"; returned r4 \"e g\";"
