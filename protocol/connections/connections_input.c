@@ -314,6 +314,16 @@ static size_t conn_take(struct connections *connections, struct connection *conn
     return taken;
 }
 
+/* Input after the last request is discarded, but it shows that the client is alive. The responses
+ * that are still due need a lease, and only a heartbeat renews that. */
+static void conn_touch_leaving(struct connections *connections, struct connection *connection)
+{
+    if (connections->serving && connection->session.id != 0 &&
+        connections_find_session(connections, connection->session.id) == connection) {
+        (void)conn_touch(connections, connection);
+    }
+}
+
 void connections_on_bytes(struct connections *connections, const struct input *in, struct fx *fx)
 {
     struct connection *connection = map_find(&connections->table.by_conn, in->bytes.conn);
@@ -334,6 +344,8 @@ void connections_on_bytes(struct connections *connections, const struct input *i
     fx->taken = conn_take(connections, connection, in->bytes.span, fx);
     if (fx->taken == in->bytes.span.len) {
         conn_shed_answered(connections, connection, fx);
+    } else if (connection->phase == CONN_LEAVING) {
+        conn_touch_leaving(connections, connection);
     }
     if (connection->phase == CONN_DEAD || connection->phase == CONN_LEAVING) {
         fx->taken = in->bytes.span.len; /* discard the rest */
