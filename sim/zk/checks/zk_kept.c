@@ -164,11 +164,23 @@ static void kept_on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid)
     }
 }
 
-static bool kept_is_lost(const struct zk_run *zk, uint32_t process, int64_t zxid)
+static bool kept_is_lost(const struct zk_run *zk, int64_t committed, int64_t zxid)
 {
-    int64_t committed = zk->servers[process].kept.committed_zxid;
-
     return committed > 0 && (zxid < committed || !zk_ledger_contains(&zk->ledger, zxid, committed));
+}
+
+/* A server without epoch files takes its whole log for committed. It need not keep the transactions
+ * at the end that were never committed and hold no data. */
+static int64_t kept_needed_zxid(const struct zk_run *zk, int64_t committed)
+{
+    const struct zk_txn *txn;
+
+    while ((txn = zk_ledger_find(&zk->ledger, committed)) != NULL && !txn->committed &&
+           (txn->type == OP_CREATE_SESSION || txn->type == OP_CLOSE_SESSION ||
+            txn->type == OP_ERROR)) {
+        committed = zk_ledger_before(&zk->ledger, committed);
+    }
+    return committed;
 }
 
 /* May a server lack the proof that the leader's tree contains its history? A lineage with a missing
@@ -204,14 +216,14 @@ void zk_kept_trace(struct zk_run *zk, const struct sim_event *event)
                   ", which deletes the committed zxid ");
     } else if (effect->id == TRACE_OVERWRITES && zxid == zk_sid(zk, process)) {
         kept->keeps = true;
-        if (!kept_is_lost(zk, process, (int64_t)effect->c) &&
+        if (!kept_is_lost(zk, kept->committed_zxid, (int64_t)effect->c) &&
             !kept_may_lack_proof(zk, kept->committed_zxid)) {
             kept_fail(zk, process,
                       " needlessly keeps its old files when it receives a snapshot at zxid ",
                       (int64_t)effect->c, ", which contains its last committed zxid ");
         }
     } else if (effect->id == TRACE_SNAPSHOT && effect->c != 0) {
-        if (!kept->keeps && kept_is_lost(zk, process, zxid)) {
+        if (!kept->keeps && kept_is_lost(zk, kept_needed_zxid(zk, kept->committed_zxid), zxid)) {
             kept_fail(zk, process, " deletes its old files when it receives a snapshot at zxid ",
                       zxid, ", which does not contain the committed zxid ");
         }
