@@ -342,10 +342,14 @@ static bool value_expected(struct scn_parse *parse, const struct guest_param *pa
         return scn_wrong(parse, token[-1].column, "expected a space instead of ", token[-1].text);
     }
     text_init(&text, what, sizeof(what));
-    if (!scn_put_limits(param, &text)) {
-        text_str(&text, param->kind == GUEST_CHOICE ? param->words : kind_words(param->kind));
+    if (param->kind == GUEST_CHOICE && span_is(span_text(param->words), param->name)) {
+        text_format(&text, "the word \"%s\"", param->name);
+    } else {
+        if (!scn_put_limits(param, &text)) {
+            text_str(&text, param->kind == GUEST_CHOICE ? param->words : kind_words(param->kind));
+        }
+        text_format(&text, " for %s", param->name);
     }
-    text_format(&text, " for %s", param->name);
     scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
     if (param->kind == GUEST_CHOICE) {
         scn_near_try_words(&near, param->words);
