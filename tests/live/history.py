@@ -1,11 +1,15 @@
-"""Checks the responses that clients get while servers are killed with kill -9. usage: history.py [KINDS [SECONDS]]
+"""Checks the responses that clients get while servers are killed with kill -9.
+
+usage: history.py [KINDS [SECONDS [KEY=VALUE...]]]
 
 KINDS, such as ooo, selects three servers: Terrarium (o), Apache (a), or the earlier release that TERRARIUM_RELEASE
 names (r). Clients contend for a few znodes (bench --history). Each server is killed and restarted in turn, and then
 all at once. `sim check` must find no violation, either in the history alone or together with each server's log.
-TERRARIUM names the program (default: build/terrarium). Exit code 77 means that a dependency is missing.
+Each KEY=VALUE is added to zoo.cfg. TERRARIUM names the program (default: build/terrarium).
+Exit code 77 means that a dependency is missing.
 """
 import bisect
+import functools
 import itertools
 import json
 import os
@@ -22,6 +26,7 @@ from help_ports import free_ports
 PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium"))
 KINDS = sys.argv[1] if len(sys.argv) > 1 else "ooo"
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 15
+SETTINGS = sys.argv[3:]
 SERVERS = range(3)
 PORTS = free_ports(9)
 OURS = "a" not in KINDS
@@ -29,7 +34,7 @@ HOSTS = ["127.0.0.1:%d" % PORTS[server] for server in SERVERS]
 NAMES = {"o": "Terrarium", "a": "Apache", "r": "the earlier release"}
 WRITES = ("setData", "multi", "create", "delete", "closeSession")
 leaders = {}  # the server that was seen to lead each epoch
-earlier_logs = []  # log_of each server before each restart
+saved_directories = []  # the files of each server before each restart
 
 
 def configure(work, server):
@@ -40,14 +45,26 @@ def configure(work, server):
     with open(directory + "/zoo.cfg", "w", encoding="ascii") as file:
         file.write("tickTime=500\ninitLimit=20\nsyncLimit=10\ndataDir=%s\nclientPort=%d\nadmin.enableServer=false\n"
                    "4lw.commands.whitelist=*\nmaxClientCnxns=0\n" % (directory, PORTS[server]))
+        file.writelines(setting + "\n" for setting in SETTINGS)
         for other in SERVERS:
             file.write("server.%d=127.0.0.1:%d:%d\n" % (other + 1, PORTS[3 + other], PORTS[6 + other]))
 
 
+def data_directory(work, server):
+    return "%s/s%d/version-2/" % (work, server)
+
+
+def save_files(work, server):
+    """A SNAP removes a server's logs, and every server may receive one. Hard links keep them without delaying the restart."""
+    saved = "%s/saved-%d-s%d/" % (work, len(saved_directories), server)
+    shutil.copytree(data_directory(work, server), saved, copy_function=os.link)
+    saved_directories.append(saved)
+
+
 def start(work, server):
     directory = "%s/s%d" % (work, server)
-    if not OURS and os.path.exists(directory + "/version-2"):
-        earlier_logs.append(log_of(work, server))
+    if os.path.exists(data_directory(work, server)):
+        save_files(work, server)
     command = [os.environ["TERRARIUM_RELEASE"] if KINDS[server] == "r" else PROGRAM, "server"]
     if KINDS[server] == "a":
         command = ["java", "-Dzookeeper.admin.enableServer=false", "-cp", class_path(),
@@ -90,13 +107,12 @@ def kill_all_at_once(work, processes):
     wait_until("server %d to serve again" % leader, lambda: serves(leader))
 
 
-def log_of(work, server):
+def log_of(directory):
     """The transactions in a server's log, as (zxid, line of JSON), and the zxid of the last tree that a leader sent it, or 0.
 
     A leader that died with a transaction which no other server has is sent the whole tree when it comes back. Its learner writes
     that as a snapshot; what it stands for never comes into this log, and Apache's server keeps the old end of its log.
     Source: Apache LearnerHandler.queueCommittedProposals, Learner.syncWithLeader."""
-    directory = "%s/s%d/version-2/" % (work, server)
     files = os.listdir(directory)
     logs = [directory + name for name in files if name.startswith("log.")]
     # A log that was cut short by the last kill is no fault: exit code 1.
@@ -105,6 +121,11 @@ def log_of(work, server):
     known = {zxid for zxid, _ in log}
     snapshots = {int(name.split(".")[1], 16) for name in files if name.startswith("snapshot.")}
     return log, max(snapshots - known, default=0)
+
+
+@functools.cache
+def saved_logs():
+    return [log_of(directory) for directory in saved_directories]
 
 
 def read_history(history):
@@ -174,12 +195,16 @@ def check(history, logs=None):
     fail(history, int(first.group(1)) if first else None, " ".join(command[1:]))
 
 
+def logs_reaching(zxid, logs):
+    return [(log, sent) for log, sent in logs
+            if sent < zxid and any(other >= zxid and other >> 32 == zxid >> 32 for other, _ in log)]
+
+
 def committed_until(history, zxid, logs):
     """The transactions up to a committed zxid. A log that reaches it in its epoch is right from its last tree on."""
     if zxid <= 0x100000000: # Apache's first leader writes a snapshot of that
         return []
-    reaching = [(log, sent) for log, sent in logs
-                if sent < zxid and any(other >= zxid and other >> 32 == zxid >> 32 for other, _ in log)]
+    reaching = logs_reaching(zxid, logs) or logs_reaching(zxid, saved_logs())
     if not reaching:
         fail(history, None, "no log has the transactions up to 0x%x" % zxid)
     log, sent = min(reaching, key=lambda pair: pair[1])
@@ -189,7 +214,7 @@ def committed_until(history, zxid, logs):
 def whole_log(work, server, zxid):
     """The result of log_of, as soon as it reaches the zxid. A server outside the fastest quorum logs it later."""
     def reached():
-        log, sent = log_of(work, server)
+        log, sent = log_of(data_directory(work, server))
         return (log, sent) if max(sent, *(other for other, _ in log), 0) >= zxid else None
     return wait_until("server %d to log 0x%x" % (server, zxid), reached)
 
@@ -200,7 +225,7 @@ def check_logs(work, history):
     for server, (log, sent) in enumerate(logs):
         if sent != 0:
             print("server %d was sent the tree of 0x%x: judged by its log from there on" % (server, sent))
-            log = committed_until(history, sent, logs + earlier_logs) + [entry for entry in log if entry[0] > sent]
+            log = committed_until(history, sent, logs) + [entry for entry in log if entry[0] > sent]
         check(history, b"".join(line + b"\n" for _, line in log))
 
 
