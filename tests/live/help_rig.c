@@ -301,18 +301,16 @@ int rig_stop(struct rig *rig, uint32_t server, int signal)
 /* The last line about its role counts. */
 static bool rig_leads(const struct rig_server *server)
 {
-    const char *at = server->log;
-    bool leads = false;
+    const char *since = server->log;
+    const char *change;
 
-    while (server->pid != 0 && server->log_len > 0 && (at = strchr(at, '\n')) != NULL) {
-        at++;
-        leads = strncmp(at + 30, "serving clients as leading", 26) == 0 ||
-                (leads && strncmp(at + 30, "now ", 4) != 0);
-        if (strlen(at) < 40) {
-            break;
-        }
+    if (server->pid == 0 || server->log_len == 0) {
+        return false;
     }
-    return leads;
+    while ((change = strstr(since, "server state is now ")) != NULL) {
+        since = change + 1;
+    }
+    return strstr(since, "serving clients as leading") != NULL;
 }
 
 uint32_t rig_leader(struct rig *rig)

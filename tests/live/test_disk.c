@@ -127,13 +127,13 @@ START_TEST(test_long_and_short_appends)
 }
 END_TEST
 
-static int files_of(int server)
+static int files_of(uint32_t server)
 {
     char path[200];
     DIR *directory;
     int count = 0;
 
-    snprintf(path, sizeof path, "%s/%d/version-2", rig.directory, server + 1);
+    snprintf(path, sizeof path, "%s/%u/version-2", rig.directory, server + 1);
     directory = opendir(path);
     ck_assert_ptr_nonnull(directory);
     while (readdir(directory) != NULL) {
@@ -148,27 +148,30 @@ static int files_of(int server)
 START_TEST(test_many_files_are_removed)
 {
     struct probe probe;
+    uint32_t follower;
     int before;
 
     rig_make(&rig, 3, "snapCount=2\nforceSnapshotSync=true\n");
     rig_start_all(&rig);
+    /* A leader that restarts quickly can be elected again, and then receives no SNAP. */
+    follower = (rig_leader(&rig) + 1) % 3;
     probe_init(&probe);
-    probe_open_sure(&probe, rig.servers[2].client);
+    probe_open_sure(&probe, rig.servers[follower].client);
     ck_assert_int_eq(probe_create(&probe, "/a", span_text("v"), 0), 0);
     for (int i = 0; i < 500; i++) {
         ck_assert_int_eq(probe_set(&probe, "/a", span_text("w")), 0);
     }
     probe_drop(&probe);
-    before = files_of(2);
+    before = files_of(follower);
     ck_assert_int_gt(before, 250);
 
-    ck_assert_int_eq(rig_stop(&rig, 2, SIGKILL), 137);
+    ck_assert_int_eq(rig_stop(&rig, follower, SIGKILL), 137);
     rig_start_all(&rig);
 
     probe_init(&probe);
-    probe_open_sure(&probe, rig.servers[2].client);
+    probe_open_sure(&probe, rig.servers[follower].client);
     ck_assert_int_eq(probe_set(&probe, "/a", span_text("x")), 0);
-    ck_assert_int_lt(files_of(2), 20);
+    ck_assert_int_lt(files_of(follower), 20);
     probe_drop(&probe);
 }
 END_TEST
