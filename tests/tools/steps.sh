@@ -20,3 +20,7 @@ expect 0 '3 passed, 0 failed' 'step one true; step two true'
 expect 1 '2 passed, 1 failed' 'step one false; step two true'
 grep -q '^  one (build/test/one.log)$' out || { echo 'the summary does not name the failed step'; exit 1; }
 expect 1 '1 passed, 1 failed' 'step one true; exit'
+
+rm build/test/failures.out
+expect 1 '2 passed, 1 failed' 'step one sh -c "echo the cause; false"; step two echo fine'
+printf 'FAILED: one\n    the cause\n' | diff - build/test/failures.out
