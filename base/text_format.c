@@ -12,7 +12,6 @@ enum width {
     WIDTH_SIZE
 };
 
-/* NOLINTBEGIN(clang-analyzer-valist.Uninitialized): clang-tidy 14 misses va_start here */
 static int64_t take_signed(va_list *args, enum width width)
 {
     if (width == WIDTH_INT) {
@@ -77,7 +76,6 @@ static const char *put_conversion(struct text *text, const char *at, va_list *ar
     }
     return at + 1;
 }
-/* NOLINTEND(clang-analyzer-valist.Uninitialized) */
 
 void text_format(struct text *text, const char *format, ...)
 {

@@ -52,7 +52,6 @@ void check_error(struct check *check, uint32_t line, const char *format, ...)
     char text[FINDING_MAX];
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 misses va_start here */
     if (vsnprintf(text, sizeof text, format, arguments) > 0) {
         check_emit(check, line, "error", text);
     }
@@ -66,7 +65,6 @@ void check_warning(struct check *check, uint32_t line, const char *format, ...)
     char text[FINDING_MAX];
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang-tidy 14 misses va_start here */
     if (vsnprintf(text, sizeof text, format, arguments) > 0) {
         check_emit(check, line, "warning", text);
     }
