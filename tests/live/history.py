@@ -1,12 +1,12 @@
 """Checks the responses that clients get while servers are killed with kill -9.
 
-usage: history.py [KINDS [SECONDS [KEY=VALUE...]]]
+usage: history.py [KINDS [SECONDS [snap]]]
 
 KINDS, such as ooo, selects three servers: Terrarium (o), Apache (a), or the earlier release that TERRARIUM_RELEASE
 names (r). Clients contend for a few znodes (bench --history). Each server is killed and restarted in turn, and then
 all at once. `sim check` must find no violation, either in the history alone or together with each server's log.
-Each KEY=VALUE is added to zoo.cfg. TERRARIUM names the program (default: build/terrarium).
-Exit code 77 means that a dependency is missing.
+With `snap`, the leader must synchronise every learner with SNAP.
+TERRARIUM names the program (default: build/terrarium). Exit code 77 means that a dependency is missing.
 """
 import bisect
 import functools
@@ -26,7 +26,7 @@ from help_ports import free_ports
 PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium"))
 KINDS = sys.argv[1] if len(sys.argv) > 1 else "ooo"
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 15
-SETTINGS = sys.argv[3:]
+FORCE_SNAP = sys.argv[3:] == ["snap"]
 SERVERS = range(3)
 PORTS = free_ports(9)
 OURS = "a" not in KINDS
@@ -45,7 +45,8 @@ def configure(work, server):
     with open(directory + "/zoo.cfg", "w", encoding="ascii") as file:
         file.write("tickTime=500\ninitLimit=20\nsyncLimit=10\ndataDir=%s\nclientPort=%d\nadmin.enableServer=false\n"
                    "4lw.commands.whitelist=*\nmaxClientCnxns=0\n" % (directory, PORTS[server]))
-        file.writelines(setting + "\n" for setting in SETTINGS)
+        if FORCE_SNAP:
+            file.write("forceSnapshotSync=true\n")
         for other in SERVERS:
             file.write("server.%d=127.0.0.1:%d:%d\n" % (other + 1, PORTS[3 + other], PORTS[6 + other]))
 
@@ -229,6 +230,15 @@ def check_logs(work, history):
         check(history, b"".join(line + b"\n" for _, line in log))
 
 
+def check_only_snaps(work, history):
+    modes = set()
+    for server in SERVERS:
+        with open("%s/s%d/out" % (work, server), encoding="utf-8") as file:
+            modes.update(re.findall(r"synchronising server \d+ with (\w+)", file.read()))
+    if modes != {"SNAP"}:
+        fail(history, None, "expected only SNAP, but the leaders logged %s" % sorted(modes))
+
+
 def clients_work(history):
     """Has bench created its znodes? It gives up if a server is killed before that."""
     if not os.path.exists(history):
@@ -273,9 +283,13 @@ def run(work, processes):
     check(history)
     check_syncs(history)
     check_logs(work, history)
+    if FORCE_SNAP:
+        check_only_snaps(work, history)
 
 
 def main():
+    if sys.argv[3:] and not FORCE_SNAP:
+        sys.exit("history: expected `snap` after SECONDS, found: " + " ".join(sys.argv[3:]))
     if not OURS and class_path() is None:
         cannot_run("Apache ZooKeeper", "zookeeper default-jre-headless")
     processes = [None] * 3
