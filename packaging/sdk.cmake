@@ -5,7 +5,10 @@ install(DIRECTORY ${sdk} DESTINATION share/terrarium ${build_output})
 
 # A Go module proxy in a directory, for GOPROXY=file://... The layout is defined in https://go.dev/ref/mod#goproxy-protocol.
 set(go_module terrarium.invalid/sdk)
-set(go_version v${PROJECT_VERSION})
+# The SDKs have their own version, because users' projects name it exactly.
+file(STRINGS ${sdk}/python/pyproject.toml sdk_version REGEX "^version = ")
+string(REGEX MATCH "[0-9.]+" sdk_version "${sdk_version}")
+set(go_version v${sdk_version})
 set(go_proxy ${CMAKE_BINARY_DIR}/sdk/goproxy)
 set(go_versions ${go_proxy}/${go_module}/@v)
 set(go_staging ${CMAKE_BINARY_DIR}/sdk/staging)

@@ -20,7 +20,7 @@ git -C "$source" archive "$release:examples" lease/python testing/python | tar -
 ln -s /usr/bin/python3 bin/python3
 export PATH="$work/prefix/bin:$work/bin:$PATH" TERRARIUM="$work/prefix/bin/terrarium"
 unset PYTHONPATH
-version=$(sed -n 's/^project(terrarium VERSION \([0-9.]*\).*/\1/p' "$source/CMakeLists.txt")
+version=$(sed -n 's/^version = "\(.*\)"/\1/p' "$source/sdk/python/pyproject.toml")
 
 # Go and Maven must not find the SDK in the user's caches, or leave it there. Maven shares all other artifacts with the user.
 export GOMODCACHE="$work/modules" GOFLAGS='-modcacherw -buildvcs=false' GOTOOLCHAIN=local
