@@ -8,26 +8,14 @@ trap 'rm -rf "$work"' EXIT
 failed=0
 mkdir "$work/data"
 
-# Three free ports in a row, and one that is in use as long as descriptor 3 is open. They are below the range from which
-# the kernel chooses ports, so that no other test gets them in the meantime.
+# Three free ports in a row, and one that is in use as long as descriptor 3 is open.
 mkfifo "$work/hold"
 /usr/bin/python3 -c '
-import random, socket, sys
-def listen(port):
-    one = socket.socket()
-    one.bind(("127.0.0.1", port)); one.listen()
-    return one
-while True:
-    first = random.randrange(10000, 32000)
-    try:
-        row = [listen(first + i) for i in range(4)]
-        break
-    except OSError:
-        pass
-print(first, first + 3); sys.stdout.flush()
-for one in row[:3]:
-    one.close()
-open(sys.argv[1]).read()' "$work/hold" >"$work/ports" &
+import socket, sys
+first = int(sys.argv[2])
+with socket.create_server(("127.0.0.1", first + 3)):
+    print(first, first + 3, flush=True)
+    open(sys.argv[1]).read()' "$work/hold" "$(/usr/bin/python3 "$(dirname "$0")/../live/help_ports.py" --in-a-row 4)" >"$work/ports" &
 holder=$!
 exec 3>"$work/hold"
 trap 'exec 3>&-; wait $holder; rm -rf "$work"' EXIT

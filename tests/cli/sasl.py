@@ -15,6 +15,9 @@ import unittest
 import urllib.request
 
 PROGRAM, SOURCE = (os.path.abspath(path) for path in sys.argv[1:3])
+sys.path.insert(0, SOURCE + "/tests/live")
+from help_ports import free_ports  # noqa: E402
+
 SECRET = "hunter2"
 KEY = "java.security.auth.login.config"
 MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule required"
@@ -50,21 +53,6 @@ CASES = [
     ("fips-mode=true\n", USERS, True, "does not disable DIGEST-MD5"),
     (f"SASLAuthenticationProvider.superPassword={SECRET}\n", USERS, True, "has the option user_super"),
 ]
-
-
-def free_ports(count):
-    """Ports below the range from which the kernel chooses, so that no other test gets them in the meantime."""
-    ports = []
-    for port in range(10000 + os.getpid() * 4 % 20000, 32000):
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        ports.append(port)
-        if len(ports) == count:
-            break
-    return ports
 
 
 def log_in(port, password):

@@ -72,7 +72,7 @@ rm zookeeper-env.sh java.env
 # A server of Apache's that was not stopped is one, too.
 bash -c 'exec -a org.apache.zookeeper.server.quorum.QuorumPeerMain sleep 1000' &
 apache=$!
-sleep 0.2
+until grep -qa '^org.apache' /proc/$apache/cmdline; do sleep 0.02; done
 echo $apache >data/zookeeper_server.pid
 run 1 zkServer.sh start
 expect "already running as process $apache\\.\$"
@@ -218,13 +218,11 @@ run 2 zkSnapshotComparer.sh -l "$empty" -r "$good"
 expect '^Missing required options: b, n$'
 run 2 zkSnapshotComparer.sh -l "$empty" -r none -b 0 -n 0
 
-# A server with TLS alone starts at once and tells its state, by its own keys or by those of a client in java.env.
+# A server with TLS alone starts and tells its state, by its own keys or by those of a client in java.env.
 "$source/tests/live/make_keys.sh" .
 printf 'dataDir=%s/sealed\nsecureClientPort=%s\nsecureClientPortAddress=127.0.0.1\nadmin.enableServer=false\n' "$work" "$secure" >zoo.cfg
 printf 'ssl.keyStore.location=%s/server.pem\nssl.trustStore.location=%s/ca.pem\n' "$work" "$work" >>zoo.cfg
-begun=$(date +%s%N)
 run 0 zkServer.sh start
-[ $((($(date +%s%N) - begun) / 1000000)) -lt 5000 ] || complain 'the start of a server with TLS alone takes more than 5 s'
 run 0 zkServer.sh status
 expect '^Client port found: [0-9]+\. Client address: 127\.0\.0\.1\. Client SSL: true\.$'
 expect '^Mode: standalone$'

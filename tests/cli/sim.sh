@@ -132,6 +132,14 @@ expect 2 'No such file' run --history kept missing.scn
 [ "$(cat kept)" = kept ] || complain 'sim run --history empties the file before it has read the scenario'
 
 # --- Ctrl-C and SIGTERM: a summary of what was done, 130 and 143, and no process is left ---
+# Waits until the process and its workers have computed for half a second, however busy the machine is.
+wait_for_work() { # PID
+    while [ -e "/proc/$1" ] && (cd /proc && for id in "$1" $(pgrep -P "$1"); do cat "$id/stat" 2>/dev/null; done) |
+        awk '$3 == "Z" && NR == 1 { ticks = 50 } { ticks += $14 + $15 + $16 + $17 } END { exit ticks >= 50 }'; do
+        sleep 0.05
+    done
+}
+
 # stopped SIGNAL CODE PATTERN ARGUMENTS...
 stopped() {
     signal=$1
@@ -139,14 +147,14 @@ stopped() {
     pattern=$3
     shift 3
     "$program" sim "$@" >out 2>&1 </dev/null &
-    sleep 1
+    wait_for_work $!
     kill -s "$signal" $!
     wait $! 2>/dev/null
     got=$?
     if [ $got -ne "$code" ] || ! grep -q -e "$pattern" out; then
         complain "sim $* after SIG$signal: exit $got, not $code, or no line like: $pattern"
     fi
-    if pgrep -f "^$program sim $*" >/dev/null; then
+    if pgrep -f "^$program sim $*" | while read -r id; do [ "$(readlink "/proc/$id/cwd")" != "$(pwd -P)" ] || echo "$id"; done | grep -q .; then
         complain "sim $* has left processes behind"
     fi
 }
@@ -174,18 +182,21 @@ stopped INT 130 '^interrupted in file 1 of 2$' run --quiet long.scn long.scn
 # `timeout` sends its signal twice in a row; more of them find the moment for certain.
 "$program" sim fuzz --seeds 1..90000000 >out 2>&1 &
 pid=$!
-sleep 1
+wait_for_work $pid
 for _ in 1 2 3 4 5 6 7 8 9; do kill -s INT $pid 2>/dev/null; done
 wait $pid 2>/dev/null
 grep -q '^go on: terrarium sim fuzz --profile all --seeds [1-9][0-9]*..90000000$' out || complain 'sim fuzz under timeout prints no summary'
 # Shrinking waits for the run that it is at; a second signal does not.
 "$program" sim shrink long.scn >out 2>&1 &
 pid=$!
-sleep 1
+wait_for_work $pid
 kill -s INT $pid
 sleep 0.2
 kill -s INT $pid
-sleep 0.5
+for _ in $(seq 1200); do # the run would take hours
+    kill -0 $pid 2>/dev/null || break
+    sleep 0.1
+done
 if kill -s KILL $pid 2>/dev/null; then complain 'sim shrink goes on after a second SIGINT'; fi
 wait $pid 2>/dev/null
 # It fails only after many writes, so that each attempt to make it smaller takes a while.

@@ -14,9 +14,9 @@ import time
 PROGRAM, SOURCE = os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2])
 SCRIPTS = SOURCE + "/bin"
 sys.path.insert(0, SOURCE + "/tests/live")
+from help_live import PATIENCE_S  # noqa: E402
 from help_ports import free_ports  # noqa: E402
 
-PATIENCE_S = 60
 NOBODY = 65534
 FAILED = []
 
@@ -118,6 +118,7 @@ def check_plain(port):
 def check_owner(port):
     """Files of another user; the test needs one to run as."""
     if os.getuid() != 0:
+        print("skipped: the tests with files of another user, which need root")
         return
     os.chmod(".", 0o755)
     os.makedirs("data/version-2", exist_ok=True)
@@ -129,6 +130,7 @@ def check_owner(port):
 def check_given(port):
     """What root makes in a directory of the server's user is that user's, who goes on with it."""
     if os.getuid() != 0:
+        print("skipped: the tests with files of another user, which need root")
         return
     config(port, "audit.enable=true", "terrarium.auditFile=%s/given/audit.log" % os.getcwd(), "dataDir=%s/given" % os.getcwd())
     os.makedirs("given/version-2")
@@ -381,7 +383,7 @@ def check_systemd(port):
     for _ in range(3):
         told("WATCHDOG=1")
     server.process.send_signal(signal.SIGSTOP)  # a server that hangs does not beat
-    time.sleep(0.3)
+    os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)
     listener.setblocking(False)
     try:
         while listener.recv(4096):

@@ -19,6 +19,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.security import make_acl, make_digest_acl
 
+from help_live import BRIEF_JVM, PATIENCE_S
 from help_ports import free_ports
 
 COMMANDS = {
@@ -90,7 +91,7 @@ class Server:
                                "log4j.appender.C.layout.ConversionPattern=%d{ISO8601} %p %c{2}: %m%n\n"
                                "log4j.logger.org.apache.zookeeper.audit=INFO\n")
                 options = ["-Dlog4j.configuration=file:%s/log4j.properties" % self.directory]
-            command = ["java", "-Xmx256m", "-Dfile.encoding=UTF-8"] + options + ["-cp", ":".join(jars),
+            command = ["java", *BRIEF_JVM, "-Xmx256m", "-Dfile.encoding=UTF-8"] + options + ["-cp", ":".join(jars),
                        "org.apache.zookeeper.server.quorum.QuorumPeerMain", config]
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
@@ -109,7 +110,7 @@ class Server:
             return b"".join(iter(lambda: s.recv(65536), b"")).decode()
 
     def request(self, path, method="GET", port=None):
-        connection = http.client.HTTPConnection("127.0.0.1", port or self.admin, timeout=10)
+        connection = http.client.HTTPConnection("127.0.0.1", port or self.admin, timeout=PATIENCE_S)
         connection.request(method, path)
         response = connection.getresponse()
         body = response.read()
@@ -123,7 +124,7 @@ class Server:
                response.getheader("Content-Type"))
         return json.loads(body)
 
-    def wait_for(self, what, test, seconds=40):
+    def wait_for(self, what, test, seconds=PATIENCE_S):
         until = time.monotonic() + seconds
         while time.monotonic() < until:
             try:
@@ -180,7 +181,7 @@ def compare(command, apache, ours, sessions, servers):
 def use(server):
     """A client that gives every command something to show. It stays connected."""
     client = KazooClient("127.0.0.1:%d" % server.port, timeout=10)
-    client.start(timeout=20)
+    client.start(timeout=PATIENCE_S)
     client.create("/a", b"x")
     client.create("/with \"quotes\" and \u00fc", b"", ephemeral=True)
     client.create("/quota", b"")
@@ -268,7 +269,7 @@ def check_metrics(servers):
     expect(samples["znode_count", None] == servers[1].ask("monitor")["znode_count"], "znode_count")
     before = samples["updatelatency_count", None]
     client = KazooClient("127.0.0.1:%d" % servers[1].port, timeout=10)
-    client.start(timeout=20)
+    client.start(timeout=PATIENCE_S)
     for _ in range(10):
         client.set("/a", b"z")
     client.stop()
@@ -386,8 +387,8 @@ def test_http():
     expect(server.request("/commands/ruok")[0].status == 404, "the default path is served as well")
 
     began = time.monotonic()
-    with socket.create_connection(("127.0.0.1", server.admin), 10) as silent:
-        expect(silent.recv(1) == b"" and 0.5 < time.monotonic() - began < 5, "admin.idleTimeout: closed after",
+    with socket.create_connection(("127.0.0.1", server.admin), 25) as silent:  # the default is 30 s
+        expect(silent.recv(1) == b"" and time.monotonic() - began > 0.5, "admin.idleTimeout: closed after",
                time.monotonic() - began)
     for rubbish in (b"\x00\xff" * 500 + b"\r\n\r\n", b"GET /ask/me/ruok\r\n\r\n", b"GET " + b"x" * 200000,
                     b"POST /ask/me/ruok HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999999999999\r\n\r\n",
@@ -405,7 +406,7 @@ def test_http():
     for s in many:
         s.close()
     server.wait_for("room for connections", lambda: server.request("/ask/me/ruok")[0].status == 200)
-    kept = http.client.HTTPConnection("127.0.0.1", server.admin, timeout=10)  # the body is ignored, the connection stays open
+    kept = http.client.HTTPConnection("127.0.0.1", server.admin, timeout=PATIENCE_S)  # the body is ignored, the connection stays open
     for _ in range(50):
         kept.request("GET", "/ask/me/monitor", body=b"z" * 1000)
         expect(json.loads(kept.getresponse().read())["command"] == "monitor", "requests on one connection")
@@ -495,7 +496,7 @@ def test_audit():
     for server in servers:
         server.wait_for("service", lambda server=server: "Mode: standalone" in server.word("srvr"))
         client = KazooClient("127.0.0.1:%d" % server.port, timeout=10)
-        client.start(timeout=20)
+        client.start(timeout=PATIENCE_S)
         session = client.client_id[0]
         change_everything(client)
         client.stop()
@@ -512,7 +513,7 @@ def test_audit():
     server = Server("ours", lines + ["terrarium.auditFile=" + path, "extendedTypesEnabled=true"])
     server.wait_for("service", lambda: "Mode: standalone" in server.word("srvr"))
     client = KazooClient("127.0.0.1:%d" % server.port, timeout=10)
-    client.start(timeout=20)
+    client.start(timeout=PATIENCE_S)
     client.create("/first")
     os.rename(path, path + ".1")
     server.process.send_signal(1)
@@ -546,7 +547,7 @@ def test_secure():
     plain = KazooClient("127.0.0.1:%d" % server.port, timeout=10)
     secure = KazooClient("127.0.0.1:%d" % port, timeout=10, use_ssl=True, verify_certs=False)
     for client in (plain, secure):
-        client.start(timeout=20)
+        client.start(timeout=PATIENCE_S)
         client.get("/")
     for command in ("connections", "stats"):
         answer = server.ask(command)

@@ -205,9 +205,12 @@ def main(program, directory):
     checks = [check_callers_are_logged, check_web_pages_are_refused, check_control_port_refuses_web_pages]
     if ISOLATED in os.environ:
         checks += [check_other_machines_need_a_named_identity, check_test_server_addresses]
-        checks += [check_ipv6] if has_ipv6() else []
+        if has_ipv6():
+            checks.append(check_ipv6)
+        else:
+            print("skipped: IPv6, which this machine lacks")
     else:
-        print("skipped for lack of a network namespace: requests from other machines, IPv6")
+        print("skipped: requests from other machines and IPv6, because no network namespace can be created")
     failed = []
     for check in checks:
         try:

@@ -11,15 +11,14 @@ import socket
 import struct
 import time
 
-from help_ensemble import Ensemble
-from help_live import Failure, cannot_run, class_path, compat, run, wait_until
+from help_ensemble import Ensemble, apache_command
+from help_live import PATIENCE_S, Failure, cannot_run, class_path, compat, run, wait_until
 
 LEADER, OBSERVER = 3, 4
 APACHE = (1, 2, OBSERVER)
 CLIENTS_PER_SERVER = 4
 ROUNDS_MIN = 12
 LOAD_S = 4
-REPLY_S = 30
 NO_NODE, BAD_VERSION, NODE_EXISTS, RECONFIG_DISABLED = -101, -103, -110, -123
 EVENT_XID, PING_XID, AUTH_XID, SET_WATCHES_XID = -1, -2, -4, -8
 
@@ -90,7 +89,7 @@ class Session:
 
     def connect(self, port):
         self.port = port
-        self.socket = socket.create_connection(('127.0.0.1', port), REPLY_S)
+        self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
         self.send(struct.pack('>iqiqi16s?', 0, 0, 40000, self.id, 16, self.password, False))
@@ -173,12 +172,12 @@ def start(ensemble):
             lines = [line + ':observer' if line.startswith(f'server.{OBSERVER}=') else line for line in file.read().splitlines()]
             file.seek(0)
             file.write('\n'.join(lines + ['peerType=observer'] * (server == OBSERVER)) + '\n')
-    ensemble.start(LEADER)  # it has the largest id of the voters and is up first, so it wins the election
-    for server in APACHE:
-        ensemble.start(server, command=['java', '-Xmx256m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', class_path(),
-                                        'org.apache.zookeeper.server.quorum.QuorumPeerMain', ensemble.config(server)])
-    for server, wanted in ((LEADER, 'leader'), (1, 'follower'), (2, 'follower'), (OBSERVER, 'observer')):
-        wait_until(f'server {server} to be {wanted}', lambda server=server, wanted=wanted: mode(ensemble, server) == wanted)
+    ensemble.start(LEADER)
+    # It has the larger id of the first two voters, so it wins the election.
+    for wanted in ({1: 'follower', LEADER: 'leader'}, {2: 'follower', OBSERVER: 'observer'}):
+        for server in set(wanted) & set(APACHE):
+            ensemble.start(server, command=apache_command() + [ensemble.config(server)])
+        wait_until(f'the modes {wanted}', lambda modes=wanted: all(mode(ensemble, server) == modes[server] for server in modes))
 
 
 def main(program, directory):

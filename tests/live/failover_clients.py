@@ -330,7 +330,7 @@ class Test:
         leader = self.leader()
         others = [server for server in self.ensemble.servers if server != leader]
         self.place(*([leader, others[0]] if self.admins else others))
-        time.sleep(random.uniform(*WORKS_S))
+        time.sleep(random.Random(len(self.changes)).uniform(*WORKS_S))
         start = now_us()
         if self.admins:
             self.admins.hand_over(leader)

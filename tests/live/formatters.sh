@@ -84,7 +84,7 @@ END
     if [ "$1" = ours ]; then
         "$program" server "$work/zoo.cfg" >"$work/server.log" 2>&1 &
     else
-        java -Dfile.encoding=UTF-8 -Dzookeeper.snapCount=150 -Dzookeeper.preAllocSize=64 \
+        java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dfile.encoding=UTF-8 -Dzookeeper.snapCount=150 -Dzookeeper.preAllocSize=64 \
             -Dzookeeper.snapshot.compression.method="$method" -cp "$classes" \
             org.apache.zookeeper.server.quorum.QuorumPeerMain "$work/zoo.cfg" >"$work/server.log" 2>&1 &
     fi

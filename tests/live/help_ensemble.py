@@ -2,7 +2,7 @@
 import os
 import subprocess
 
-from help_live import class_path
+from help_live import BRIEF_JVM, PATIENCE_S, class_path
 from help_ports import free_ports
 
 QUICK = 'tickTime=500\ninitLimit=20\nsyncLimit=10\n'
@@ -10,7 +10,7 @@ QUICK = 'tickTime=500\ninitLimit=20\nsyncLimit=10\n'
 
 def apache_command():
     """The command for Apache's server; the caller appends the path of a configuration."""
-    return ['java', '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
+    return ['java', *BRIEF_JVM, '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
 
 
 class Ensemble:
@@ -79,7 +79,7 @@ class Ensemble:
 
     def forget(self, *servers):
         """Wait until they have ended; returns the exit code of the last one."""
-        codes = [self.running.pop(server).wait(timeout=60) for server in servers]
+        codes = [self.running.pop(server).wait(timeout=PATIENCE_S) for server in servers]
         return codes[-1] if codes else None
 
     def log(self, server):
@@ -88,6 +88,6 @@ class Ensemble:
 
     def ask(self, *arguments, code=None):
         """Run our program, which must end with `code`; returns its output."""
-        done = subprocess.run([self.program, *arguments], capture_output=True, text=True, timeout=60, check=False)
+        done = subprocess.run([self.program, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         assert code is None or done.returncode == code, f'{arguments}: exit {done.returncode}: {done.stdout}{done.stderr}'
         return done.stdout

@@ -13,7 +13,8 @@ from help_ports import free_ports
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 JARS = "/usr/share/java"
-PATIENCE_S = 60
+BRIEF_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # less CPU time for a JVM that runs only for seconds
+PATIENCE_S = 120  # the deadline for everything that must happen; a correct server needs far less
 
 
 class Failure(Exception):
@@ -23,13 +24,15 @@ class Failure(Exception):
 def wait_until(what, condition, seconds=PATIENCE_S):
     """Wait until `condition` returns something true, and return that."""
     end = time.monotonic() + seconds
+    pause = 0.02
     while True:
         result = condition()
         if result:
             return result
         if time.monotonic() > end:
             raise Failure("waited %d s in vain: %s" % (seconds, what))
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(pause * 1.2, 0.25)  # many conditions start a process, which must not starve the servers
 
 
 def class_path():
@@ -101,7 +104,7 @@ class Apache:
             file.writelines(line + "\n" for line in lines)
         with open(directory + "/server.out", "w", encoding="ascii") as out:
             self.process = subprocess.Popen(
-                ["java", *options, "-cp", class_path(), "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                ["java", *BRIEF_JVM, *options, "-cp", class_path(), "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                  directory + "/zoo.cfg"], stdout=out, stderr=out, stdin=subprocess.DEVNULL)
 
     def stop(self):

@@ -1,13 +1,15 @@
-"""help_ports.py - allocates ports for test servers. As a program, prints N ports. usage: help_ports.py [N]
+"""help_ports.py - allocates ports for test servers. usage: help_ports.py [N | --in-a-row N]
 
-The ports are below the kernel's ephemeral range (used for outgoing connections and for binding port 0), so no other
-program takes one before its server starts.
+As a program, it prints N ports, or the first of N consecutive ones. Under ctest, the ports come from the range that only
+this test has (tests/runner/supervise.py). They are below the kernel's ephemeral range (used for outgoing connections and for
+binding port 0), so no other program takes one before its server starts.
 """
+import os
 import random
 import socket
 import sys
 
-FIRST, LAST = 10000, 32000
+FIRST, LAST = map(int, os.environ.get("TERRARIUM_TEST_PORTS", "10000..31999").split(".."))
 given = set()  # by this program, whose servers may not listen yet
 
 
@@ -28,16 +30,23 @@ def listens(port):
         return False
 
 
+def free_row(count):
+    """The first of so many consecutive ports that nobody listens on, at any address."""
+    starts = range(FIRST, LAST + 2 - count)
+    for first in random.sample(starts, len(starts)):  # other processes of the same test choose ports too
+        row = range(first, first + count)
+        if given.isdisjoint(row) and all(map(is_free, row)):
+            given.update(row)
+            return first
+    raise RuntimeError("the ports %d..%d are used up" % (FIRST, LAST))
+
+
 def free_ports(count):
-    """Different ports that nobody listens on, at any address."""
-    ports = []
-    while len(ports) < count:
-        port = random.randrange(FIRST, LAST)
-        if port not in given and is_free(port):
-            given.add(port)
-            ports.append(port)
-    return ports
+    return [free_row(1) for _ in range(count)]
 
 
 if __name__ == "__main__":
-    print("\n".join(str(port) for port in free_ports(int(sys.argv[1]) if len(sys.argv) > 1 else 1)))
+    if sys.argv[1:2] == ["--in-a-row"]:
+        print(free_row(int(sys.argv[2])))
+    else:
+        print(*free_ports(int(sys.argv[1]) if len(sys.argv) > 1 else 1), sep="\n")

@@ -9,7 +9,7 @@
 #include <sys/types.h>
 
 #define RIG_SERVERS_MAX 5u
-#define RIG_WAIT_MS     20000 /* time limit for things that must happen */
+#define RIG_WAIT_MS     60000 /* the deadline for everything that must happen */
 
 struct rig_server {
     pid_t pid;  /* 0: not running */
@@ -68,7 +68,7 @@ uint64_t rig_now_us(void);
 /* A factor for limits of time and memory, since sanitizers make a program slow and large. */
 uint64_t rig_slowness(void);
 
-/* Is kazoo installed? In CI the test fails without it. */
+/* Is kazoo installed? If not, reports the test as skipped. */
 bool rig_has_kazoo(void);
 /* Run tests/live/kazoo_smoke.py with these arguments; its exit code must be 0. */
 void rig_run_kazoo(const char *arguments);

@@ -20,7 +20,7 @@ import sys
 import tempfile
 import time
 
-from help_live import ROOT, cannot_run, class_path, wait_until
+from help_live import BRIEF_JVM, ROOT, cannot_run, class_path, wait_until
 from help_ports import free_ports
 
 PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium"))
@@ -68,7 +68,7 @@ def start(work, server):
         save_files(work, server)
     command = [os.environ["TERRARIUM_RELEASE"] if KINDS[server] == "r" else PROGRAM, "server"]
     if KINDS[server] == "a":
-        command = ["java", "-Dzookeeper.admin.enableServer=false", "-cp", class_path(),
+        command = ["java", *BRIEF_JVM, "-Dzookeeper.admin.enableServer=false", "-cp", class_path(),
                    "org.apache.zookeeper.server.quorum.QuorumPeerMain"]
     with open(directory + "/out", "a", encoding="ascii") as out:
         return subprocess.Popen(command + [directory + "/zoo.cfg"], stdout=out, stderr=out, stdin=subprocess.DEVNULL)

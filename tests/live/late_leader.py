@@ -1,8 +1,8 @@
 """An elected Apache leader opens its quorum port late, as on a busy machine. usage: late_leader.py [PROGRAM]
 
 One of three servers is down. The Terrarium follower stops waiting for the leader after half a second, and no other
-server can complete a quorum. Both must start a new election immediately, without waiting for initLimit (20 s). Exit
-code 77 means that a dependency is missing.
+server can complete a quorum. Both must start a new election immediately, without waiting for initLimit, which
+outlasts the test. Exit code 77 means that a dependency is missing.
 """
 import signal
 import time
@@ -13,8 +13,7 @@ from help_ports import listens
 
 LEADER, FOLLOWER = 3, 2
 LATE_S = 1.5
-SOON_S = 10
-TRIES = 5
+TRIES = 20
 GIVEN_UP = 'the leader does not accept connections'
 
 
@@ -37,11 +36,9 @@ def main(program, directory):
     if class_path() is None:
         cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')
     for number in range(TRIES):
-        with Ensemble(f'{directory}/{number}', program, lines='tickTime=2000\ninitLimit=10\nsyncLimit=5\n') as ensemble:
+        with Ensemble(f'{directory}/{number}', program, lines='tickTime=2000\ninitLimit=1000\nsyncLimit=5\n') as ensemble:
             took = play(ensemble)
         if took is not None:
-            if took > SOON_S:
-                raise Failure(f'the follower serves only {took:.1f} s after the leader has woken')
             print(f'late leader: given up, and followed {took:.1f} s after it had woken')
             return
     raise Failure('the leader was never stopped before it had opened its port')

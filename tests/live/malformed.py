@@ -7,11 +7,10 @@ import socket
 import struct
 
 from help_ensemble import Ensemble, apache_command
-from help_live import Failure, cannot_run, class_path, run, wait_until
+from help_live import PATIENCE_S, Failure, cannot_run, class_path, run, wait_until
 
 LEADER, FOLLOWER = 3, 2
 MARSHALLING_ERROR = -5
-PATIENCE_S = 20
 CREATE, DELETE, SET_DATA, SET_ACL, MULTI, RECONFIG = 1, 2, 5, 7, 14, 16
 
 

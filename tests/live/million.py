@@ -15,6 +15,8 @@ import sys
 import tempfile
 import time
 
+from help_ports import free_ports
+
 PROGRAM, ZNODES = sys.argv[1], int(sys.argv[2])
 BATCH = 500  # creates in a multi
 WINDOW = 8  # multis in flight
@@ -39,8 +41,7 @@ def java():
 
 class Server:
     def __init__(self, kind, directory):
-        with socket.create_server(("127.0.0.1", 0)) as s:
-            self.port = s.getsockname()[1]
+        self.port, = free_ports(1)
         self.kind = kind
         self.directory = directory
         self.log = os.path.join(work, kind + ".log")

@@ -2,8 +2,8 @@
 
 usage: names.py [PROGRAM [CASE...]]
 
-resolver.c resolves the names. It is preloaded into Terrarium's servers, and into Apache's if they are installed.
-Only 127.0.0.1 and ::1 are used.
+resolver.c resolves the names. It is preloaded into the servers. The case `mixed` has Apache's servers too, and runs
+only if it is named. Only 127.0.0.1 and ::1 are used.
 """
 import os
 import subprocess
@@ -11,11 +11,12 @@ import sys
 import time
 
 from help_ensemble import Ensemble, apache_command
-from help_live import ROOT, Failure, class_path, run
+from help_live import PATIENCE_S, ROOT, cannot_run, class_path, run, wait_until
 
 BOTH = '::1 127.0.0.1'
 SLOW_S = 5  # a resolver asks the second name server after so long
-APACHE_S = 60, 150  # mixed, and Apache's servers alone
+NEVER_MS = 3600000
+LONG_LIMIT = 'initLimit=1000\n'  # a server that waits for initLimit fails the test
 
 
 class Named(Ensemble):
@@ -42,86 +43,95 @@ class Named(Ensemble):
             file.writelines(f'{name} {how}\n' for name, how in names.items())
         os.rename(self.names + '.new', self.names)
 
-    def begin(self, *servers):
+    def begin(self, *servers, variables=()):
         for server in servers:
             command = apache_command() if self.kinds[server - 1] == 'a' else [self.program, 'server']
-            self.start(server, command=['env', f'LD_PRELOAD={self.library}', f'TEST_NAMES={self.names}', *command, self.config(server)])
+            self.start(server, command=['env', f'LD_PRELOAD={self.library}', f'TEST_NAMES={self.names}', *variables, *command, self.config(server)])
 
     def mode(self, server):
         done = subprocess.run([self.program, 'word', 'srvr', self.host(server)], capture_output=True, text=True, timeout=60, check=False)
         return next((line[6:] for line in done.stdout.splitlines() if line.startswith('Mode: ')), None)
 
-    def wait(self, what, seconds, servers):
-        """Wait until all of them serve, one as the leader; returns the seconds that it took."""
-        began = time.monotonic()
-        while True:
+    def wait(self, what, servers):
+        """Wait until all of them serve, one as the leader."""
+        def serve():
             modes = [self.mode(server) for server in servers]
-            if modes.count('leader') == 1 and modes.count('follower') == len(modes) - 1:
-                return time.monotonic() - began
-            if time.monotonic() - began > seconds:
-                raise Failure(f'{what} ({self.kinds}): {modes} after {seconds} s')
-            time.sleep(0.05)
+            return modes.count('leader') == 1 and modes.count('follower') == len(modes) - 1
+        began = time.monotonic()
+        wait_until(f'{what} ({self.kinds}): all servers to serve', serve, PATIENCE_S * (3 if 'a' in self.kinds else 1))
+        print(f'names: {what}, {self.kinds}: all serve after {time.monotonic() - began:.1f} s', flush=True)
 
 
 def every(count, how):
     return {f'zk{server}': how for server in range(1, count + 1)}
 
 
-def play(program, directory, what, kinds, names, seconds, serving=None, lines=''):
+def play(program, directory, what, kinds, names, serving=None, lines=''):
     with Named(f'{directory}/{what}-{kinds}'.replace(' ', '-'), program, kinds, lines) as servers:
         servers.answer(**names)
         servers.begin(*(serving or servers.servers))
-        took = servers.wait(what, seconds, serving or servers.servers)
-        print(f'names: {what}, {kinds}: all serve after {took:.1f} s', flush=True)
+        servers.wait(what, serving or servers.servers)
 
 
-def two_addresses(program, directory, kinds):
-    play(program, directory, 'two addresses', kinds, every(3, f'0 {BOTH}'), 10 if kinds == 'ooo' else APACHE_S[kinds == 'aaa'])
+def two_addresses(program, directory):
+    play(program, directory, 'two addresses', 'ooo', every(3, f'0 {BOTH}'), lines=LONG_LIMIT)
 
 
-def slow(program, directory, kinds):
-    """Apache looks the names up one after the other, and again for each election: it needs 15 s and more."""
-    play(program, directory, 'slow names', kinds, every(3, f'{SLOW_S * 1000} {BOTH}'), SLOW_S + 3 if kinds == 'ooo' else APACHE_S[kinds == 'aaa'])
+def one_round(program, directory, what, addresses, seconds, lines=''):
+    """The servers must look up all names at once, and serve without waiting for another lookup."""
+    with Named(directory + '/' + what.replace(' ', '-'), program, 'ooo', LONG_LIMIT + lines) as servers:
+        gate = servers.work + '/gate'
+        servers.answer(**every(3, '0 ' + addresses))
+        servers.begin(*servers.servers, variables=['TEST_NAMES_GATE=' + gate])
+        wait_until('each server to look up all names', lambda: all(
+            os.path.exists(f'{gate}.{process.pid}.zk{other}') for process in servers.running.values() for other in servers.servers))
+        time.sleep(seconds)
+        os.mknod(gate)
+        servers.wait(what, servers.servers)
+
+
+def slow(program, directory):
+    one_round(program, directory, 'slow names', BOTH, SLOW_S)
 
 
 def dead(program, directory):
     """Two of five servers are gone, with their names."""
-    names = every(5, f'0 {BOTH}') | {'zk4': '20000', 'zk5': '20000'}
-    play(program, directory, 'two names without an answer', 'ooooo', names, 5, serving=(1, 2, 3))
+    names = every(5, f'0 {BOTH}') | {'zk4': NEVER_MS, 'zk5': NEVER_MS}
+    play(program, directory, 'two names without an answer', 'ooooo', names, serving=(1, 2, 3), lines=LONG_LIMIT)
 
 
 def longer_than_a_dial(program, directory):
     """A look-up takes longer than a connection may (cnxTimeout)."""
-    play(program, directory, 'names slower than cnxTimeout', 'ooo', every(3, '6000 127.0.0.1'), 8, lines='cnxTimeout=1000\n')
+    one_round(program, directory, 'names slower than cnxTimeout', '127.0.0.1', 6, 'cnxTimeout=1000\n')
 
 
 def moved(program, directory):
     """A server comes back at another address, while look-ups are slow."""
-    with Named(directory + '/moved', program, 'ooo') as servers:
+    with Named(directory + '/moved', program, 'ooo', LONG_LIMIT) as servers:
         servers.answer(**every(3, f'{SLOW_S * 1000} ::1'))
         servers.begin(*servers.servers)
-        servers.wait('slow names', SLOW_S + 5, servers.servers)
+        servers.wait('slow names', servers.servers)
         servers.kill(1)
         servers.answer(**every(3, f'{SLOW_S * 1000} ::1') | {'zk1': f'{SLOW_S * 1000} 127.0.0.1'})
         servers.begin(1)
-        took = servers.wait('a server with another address', 3 * SLOW_S, servers.servers)
-        print(f'names: another address: all serve after {took:.1f} s', flush=True)
+        servers.wait('another address', servers.servers)
 
 
-CASES = {'two': two_addresses, 'slow': slow, 'dead': dead, 'dial': longer_than_a_dial, 'moved': moved}
+def mixed(program, directory):
+    """Apache looks the names up one after the other, and again for each election: it needs 15 s and more."""
+    if class_path() is None:
+        cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')
+    for what, wait_ms in (('two addresses', 0), ('slow names', SLOW_S * 1000)):
+        for kinds in ['ooa', 'aoo', 'aao', 'oaa'] + ['aaa'] * ('APACHE_JARS' in os.environ):  # for comparison
+            play(program, directory, what, kinds, every(3, f'{wait_ms} {BOTH}'))
+
+
+CASES = {'two': two_addresses, 'slow': slow, 'dead': dead, 'dial': longer_than_a_dial, 'moved': moved, 'mixed': mixed}
 
 
 def main(program, directory):
-    kinds = ['ooo'] + (['ooa', 'aoo', 'aao', 'oaa'] if class_path() else [])
-    if 'APACHE_JARS' in os.environ:
-        kinds.append('aaa')  # for comparison
-    for name in sys.argv[2:] or CASES:
-        case = CASES[name]
-        if case in (two_addresses, slow):
-            for kind in kinds:
-                case(program, directory, kind)
-        else:
-            case(program, directory)
+    for name in sys.argv[2:] or [name for name in CASES if name != 'mixed']:
+        CASES[name](program, directory)
 
 
 run(main)

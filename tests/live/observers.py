@@ -12,14 +12,13 @@ import traceback
 
 from kazoo.client import KazooClient
 
-from help_live import class_path
+from help_live import BRIEF_JVM, PATIENCE_S, class_path
 from help_ports import free_ports
 
 PROGRAM, WORK, KINDS = sys.argv[1:4]
 KINDS = KINDS.replace('/', '')
-DEADLINE_S = 60
 LOG_LINES = 8
-APACHE = ['java', '-Dzookeeper.admin.enableServer=false', '-cp', class_path(),
+APACHE = ['java', *BRIEF_JVM, '-Dzookeeper.admin.enableServer=false', '-cp', class_path(),
           'org.apache.zookeeper.server.quorum.QuorumPeerMain']
 
 
@@ -77,15 +76,15 @@ def metric(server, name):
 
 
 def wait_for(what, condition):
-    end = time.monotonic() + DEADLINE_S
+    end = time.monotonic() + PATIENCE_S
     while not condition():
-        assert time.monotonic() < end, f'{KINDS}: {what}: not in {DEADLINE_S} s'
+        assert time.monotonic() < end, f'{KINDS}: {what}: not in {PATIENCE_S} s'
         time.sleep(0.1)
 
 
 def client_of(server):
     client = KazooClient(hosts=f'{host(server)}:{port(server, 2)}', timeout=20)
-    client.start(timeout=DEADLINE_S)
+    client.start(timeout=PATIENCE_S)
     return client
 
 

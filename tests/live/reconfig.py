@@ -15,11 +15,11 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import (BadArgumentsError, BadVersionError, MarshallingError, NewConfigNoQuorumError,
                               NoAuthError)
 
+from help_live import PATIENCE_S
 from help_ports import free_ports
 
 PROGRAM, WORK = sys.argv[1:3]
 SECRET = 'super:test'
-DEADLINE_S = 60
 
 
 PORTS = {i: free_ports(3) for i in range(1, 5)}
@@ -57,7 +57,7 @@ def start(server):
 
 def stop(server):
     running[server].terminate()
-    assert running.pop(server).wait(DEADLINE_S) == 0, f'server {server} does not stop in order'
+    assert running.pop(server).wait(PATIENCE_S) == 0, f'server {server} does not stop in order'
 
 
 def ask(server, word):
@@ -80,7 +80,7 @@ def mode(server):
 
 
 def until(what, test):
-    end = time.monotonic() + DEADLINE_S
+    end = time.monotonic() + PATIENCE_S
     while not test():
         assert time.monotonic() < end, f'never: {what}'
         assert all(one.poll() is None for one in running.values()), 'a server has ended by itself'
@@ -120,7 +120,7 @@ def run():
         start(server)
     until('a leader', lambda: sorted(filter(None, map(mode, (1, 2, 3)))) == ['follower', 'follower', 'leader'])
     zk = KazooClient(','.join(f'127.0.0.1:{PORTS[i][2]}' for i in (1, 2, 3)), timeout=20)
-    zk.start(DEADLINE_S)
+    zk.start(PATIENCE_S)
     zk.create('/before', b'1')
     seen = []
     zk.get('/zookeeper/config', watch=lambda event: seen.append(event.type))

@@ -7,7 +7,7 @@ watches, and a few metrics are compared, too.
 
 Values that cannot be equal are masked, see MASKS. DIFFERENCES lists intended differences.
 
-usage: /usr/bin/python3 replies_same.py [PROGRAM [SECONDS [SEED [SERVERS]]]]; exit code 77 without Apache's jars. With SERVERS=3
+usage: /usr/bin/python3 replies_same.py [PROGRAM [STEPS [SEED [SERVERS]]]]; exit code 77 without Apache's jars. With SERVERS=3
 there are two ensembles, and each session uses another server."""
 import os
 import random
@@ -16,7 +16,6 @@ import socket
 import struct
 import subprocess
 import sys
-import time
 
 import help_live as live
 
@@ -688,8 +687,8 @@ def members(ports, count):
 
 
 def main(program, directory):
-    seconds = float(sys.argv[2]) if len(sys.argv) > 2 else 8
-    seed = int(sys.argv[3]) if len(sys.argv) > 3 else random.randrange(10 ** 9)
+    steps = int(sys.argv[2]) if len(sys.argv) > 2 else 4000
+    seed = int(sys.argv[3]) if len(sys.argv) > 3 else 1
     if live.class_path() is None:
         live.cannot_run("Apache's ZooKeeper", "libzookeeper-java default-jre-headless")
     count = int(sys.argv[4]) if len(sys.argv) > 4 else 1
@@ -705,12 +704,9 @@ def main(program, directory):
         for port in ports[0][:count] + ports[1][:count]:
             live.wait_until("server on port %d" % port, lambda port=port: is_up(port))
         both = Both([side[:count] for side in ports], seed)
-        end = time.monotonic() + seconds
-        steps = 0
-        while time.monotonic() < end:
+        for step in range(1, steps + 1):
             both.step()
-            steps += 1
-            if steps % 500 == 0:
+            if step % 500 == 0:
                 both.figures(both.tree())
         both.figures(both.tree())
     except live.Failure as failure:

@@ -2,7 +2,10 @@
  *
  * The file $TEST_NAMES has one line per name: NAME MILLISECONDS ADDRESS... A line without an
  * address simulates a name server that does not respond. The file is read at each lookup, so it
- * may change. The system resolves all other names. */
+ * may change. The system resolves all other names.
+ *
+ * With $TEST_NAMES_GATE, each lookup first creates the file GATE.PID.NAME, and waits until the file
+ * GATE exists. A lookup that begins after that never ends. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <netdb.h>
@@ -33,6 +36,20 @@ static int answer(char *addresses, find *system, const char *service, const stru
     return *found == NULL ? EAI_AGAIN : 0;
 }
 
+static void pass_gate(const char *gate, const char *host)
+{
+    char path[512];
+
+    while (access(gate, F_OK) == 0) {
+        pause();
+    }
+    snprintf(path, sizeof path, "%s.%d.%s", gate, (int)getpid(), host);
+    fclose(fopen(path, "we"));
+    while (access(gate, F_OK) != 0) {
+        usleep(10000);
+    }
+}
+
 int getaddrinfo(const char *restrict host, const char *restrict service,
                 const struct addrinfo *restrict hints, struct addrinfo **restrict found)
 {
@@ -48,6 +65,9 @@ int getaddrinfo(const char *restrict host, const char *restrict service,
 
         if (sscanf(line, "%127s %u%n", name, &wait_ms, &used) == 2 && strcmp(name, host) == 0) {
             fclose(file);
+            if (getenv("TEST_NAMES_GATE") != NULL) {
+                pass_gate(getenv("TEST_NAMES_GATE"), host);
+            }
             usleep(wait_ms * 1000);
             return answer(line + used, system, service, hints, found);
         }

@@ -13,7 +13,7 @@ import tempfile
 import threading
 import time
 
-from help_live import ROOT, cannot_run, class_path
+from help_live import BRIEF_JVM, PATIENCE_S, ROOT, cannot_run, class_path
 from help_ports import free_ports
 
 try:
@@ -26,8 +26,7 @@ except ImportError:
 if class_path() is None:
     cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')
 
-DEADLINE_S = 60
-APACHE = ['java', '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
+APACHE = ['java', *BRIEF_JVM, '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
 OURS = [os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else ROOT + '/build/terrarium'), 'server']
 WORK = tempfile.mkdtemp()
 SERVERS = (1, 2, 3)
@@ -66,12 +65,12 @@ def start(server, command):
 
 def stop(server):
     running[server].send_signal(signal.SIGTERM)
-    running[server].wait(DEADLINE_S)
+    running[server].wait(PATIENCE_S)
 
 
 def wait_for(server):
     """Wait until it serves a client that knows only this server."""
-    end = time.monotonic() + DEADLINE_S
+    end = time.monotonic() + PATIENCE_S
     while True:
         one = client(server)
         try:
@@ -79,7 +78,7 @@ def wait_for(server):
             one.get('/')
             return
         except (KazooTimeoutError, ConnectionLoss, SessionExpiredError):
-            assert time.monotonic() < end, f'server {server} does not serve after {DEADLINE_S} s'
+            assert time.monotonic() < end, f'server {server} does not serve after {PATIENCE_S} s'
         finally:
             one.stop()
             one.close()
@@ -95,7 +94,7 @@ class Writer(threading.Thread):
         self.zk = client(*SERVERS)
         self.zk.add_listener(lambda state: lost_sessions.append('writer') if state == KazooState.LOST and
                              not self.ending.is_set() else None)
-        self.zk.start(timeout=DEADLINE_S)
+        self.zk.start(timeout=PATIENCE_S)
         self.zk.ensure_path('/writes')
         self.zk.create('/alive', b'', ephemeral=True)
 
@@ -119,7 +118,7 @@ def replace_all(command, what, writer):
         stop(server)
         start(server, command)
         wait_for(server)
-        before, end = len(writer.kept), time.monotonic() + DEADLINE_S
+        before, end = len(writer.kept), time.monotonic() + PATIENCE_S
         while len(writer.kept) < before + 20:
             assert time.monotonic() < end, f'no writes with server {server} {what}'
             time.sleep(0.02)
@@ -131,7 +130,7 @@ def compare_trees(writer):
     trees = []
     for server in SERVERS:
         one = client(server)
-        one.start(timeout=DEADLINE_S)
+        one.start(timeout=PATIENCE_S)
         one.sync('/')
         names = set(one.get_children('/writes'))
         assert one.exists('/alive'), f'server {server} has lost the ephemeral node of a living session'
@@ -158,7 +157,7 @@ def main():
     replace_all(APACHE, "Apache's again", writer)
     replace_all(OURS, 'ours for good', writer)
     writer.ending.set()
-    writer.join(DEADLINE_S)
+    writer.join(PATIENCE_S)
     compare_trees(writer)
     writer.zk.stop()
     assert not lost_sessions, 'a session was lost'

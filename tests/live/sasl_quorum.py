@@ -91,10 +91,10 @@ class Servers(Ensemble):
         return found and found.group(1).decode()
 
     def await_mode(self, server, *modes):
-        wait_until(f'server {server} to be {" or ".join(modes)}', lambda: self.mode(server) in modes, 90)
+        wait_until(f'server {server} to be {" or ".join(modes)}', lambda: self.mode(server) in modes)
 
     def await_log(self, server, pattern):
-        wait_until(f'server {server} to log {pattern}', lambda: re.search(pattern, self.log(server)), 90)
+        wait_until(f'server {server} to log {pattern}', lambda: re.search(pattern, self.log(server)))
 
     def replicate(self, path, source, target):
         self.ask('cli', '-server', self.host(source), 'create', path, 'x', code=0)
@@ -130,7 +130,7 @@ def refuse(servers, kind, jaas, cause):
     seen = len(servers.log(1))
     servers.run(kind, 3, jaas)
     if cause is not None:
-        wait_until(f'server 1 to refuse {kind}', lambda: re.search(f'closed the connection from .*{cause}', servers.log(1)[seen:]), 90)
+        wait_until(f'server 1 to refuse {kind}', lambda: re.search(f'closed the connection from .*{cause}', servers.log(1)[seen:]))
     if kind == 'Terrarium':
         for other in (1, 2):
             servers.await_log(3, f'election port of server {other} .*login-rejected')

@@ -27,7 +27,7 @@ run_live() {
     # shellcheck disable=SC2016
     printf '%s\n' "$@" | xargs -P 8 -I '{}' sh -c '
         out=$1/out/$(echo "$2" | tr / _)
-        timeout 60 "$0" sim run --live "$2" --view "$out.json" >"$out.live" 2>&1
+        timeout 120 "$0" sim run --live "$2" --view "$out.json" >"$out.live" 2>&1
         echo $? >"$out.code"' "$program" "$work" '{}'
 }
 
@@ -42,12 +42,13 @@ for file in $files; do
     "$program" sim run "$file" >"$out.glass" 2>&1
     code=$?
     # The files name servers on the assumption that the highest id wins the first election. On a busy machine that server can
-    # miss the election, and then the faults hit other roles. Such a run is repeated once, alone.
-    leader=$(first_leader "$out.live")
-    if [ -n "$leader" ] && [ "$leader" != "$(first_leader "$out.glass")" ]; then
+    # miss the election, and then the faults hit other roles. Such a run is repeated.
+    for _ in 1 2 3 4 5 6 7 8 9 10; do
+        leader=$(first_leader "$out.live")
+        if [ -z "$leader" ] || [ "$leader" = "$(first_leader "$out.glass")" ]; then break; fi
         echo "$file: $leader won the first election on real processes, unlike in the simulator; running it again"
         run_live "$file"
-    fi
+    done
     verdicts "$out.glass" >"$out.wanted"
     verdicts "$out.live" >"$out.found"
     if [ ! -s "$out.wanted" ] || [ "$code" != "$(cat "$out.code")" ] || ! diff "$out.wanted" "$out.found"; then
@@ -89,11 +90,11 @@ printf 'cluster zookeeper\nclient c1\nwhen connected c1\nat +1h crash c1\n' >"$w
 "$program" sim run --live "$work/long.scn" >"$work/long" 2>&1 &
 running=$!
 waited=0
-until grep -q 'c1 .*is connected' "$work/long" || [ $waited = 200 ]; do
+until grep -q 'c1 .*is connected' "$work/long" || [ $waited = 1200 ]; do
     sleep 0.1
     waited=$((waited + 1))
 done
-[ $waited -lt 200 ] || fail 'nobody connects'
+[ $waited -lt 1200 ] || fail 'nobody connects'
 kill -TERM $running
 wait $running
 [ $? = 143 ] || fail 'SIGTERM does not end it'

@@ -111,7 +111,8 @@ START_TEST(test_killed_leaders_lose_nothing)
 }
 END_TEST
 
-/* A follower that hangs must not use up the leader's memory or delay others. */
+/* A follower that hangs must not use up the leader's memory or delay others. syncLimit outlasts the
+ * test, so a leader that waits for this follower never finishes the writes. */
 START_TEST(test_stopped_follower_holds_up_nobody)
 {
     struct load load;
@@ -119,7 +120,7 @@ START_TEST(test_stopped_follower_holds_up_nobody)
     uint32_t follower;
     uint64_t before_kib;
 
-    rig_make(&rig, 3, "");
+    rig_make(&rig, 3, "syncLimit=1000\n");
     rig_start_all(&rig);
     leader = rig_leader(&rig);
     follower = (leader + 1) % 3;
@@ -127,11 +128,9 @@ START_TEST(test_stopped_follower_holds_up_nobody)
     load_run(&load, 500);
     before_kib = rig_memory_kib(&rig, leader);
     kill(rig.servers[follower].pid, SIGSTOP);
-    load_watch_gap(&load);
 
     load_run(&load, 20000);
 
-    ck_assert_uint_lt(load.gap_us, 4000000); /* syncLimit would be 10 s */
     ck_assert_uint_lt(rig_memory_kib(&rig, leader) - before_kib, 65536 * rig_slowness());
     kill(rig.servers[follower].pid, SIGCONT);
     load_run_each(&load, 20);

@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 
-from help_live import ROOT, Failure, cannot_run, run, wait_until
+from help_live import PATIENCE_S, ROOT, Failure, cannot_run, run, wait_until
 from help_ports import free_ports
 
 sys.path.insert(0, ROOT + "/sdk/python/src")
@@ -43,6 +43,12 @@ def raises(kind, call, *arguments, **options):
     raise Failure("%s expected, nothing raised" % kind.__name__)
 
 
+def seconds_of(call, *arguments):
+    begin = time.monotonic()
+    call(*arguments)
+    return time.monotonic() - begin
+
+
 def port(zk, server):
     return int(zk.hosts.split(",")[int(server[1:]) - 1].split(":")[1])
 
@@ -51,7 +57,7 @@ def host(zk, server):
     return "127.0.0.1:%d" % port(zk, server)
 
 
-def word(zk, server, letters="ruok", seconds=5):
+def word(zk, server, letters="ruok", seconds=PATIENCE_S):
     """What a server says to a four-letter word; "refused" as by a port that nobody has, "closed" or "silent" without an answer."""
     with socket.socket() as link:
         link.settimeout(seconds)
@@ -68,7 +74,7 @@ def word(zk, server, letters="ruok", seconds=5):
 
 
 def shell(zk, *words):
-    done = subprocess.run([os.environ["TERRARIUM"], "cli", "-server", zk.hosts, *words], capture_output=True, text=True, timeout=30,
+    done = subprocess.run([os.environ["TERRARIUM"], "cli", "-server", zk.hosts, *words], capture_output=True, text=True, timeout=PATIENCE_S,
                           check=False)
     expect("terrarium cli " + " ".join(words) + done.stderr, done.returncode, 0)
 
@@ -122,11 +128,11 @@ def check_next(zk):
     client.create("/lock/c")
     expect("the first was carried out, the second was not", sorted(client.get_children("/lock")), ["a", "c"])
 
-    zk.next("set of /lock", "delay 400ms", "normal")
-    for least, most in ((0.4, 10), (0, 0.4)):
-        begin = time.monotonic()
-        client.set("/lock", b"")
-        expect("a set within %g to %g s" % (least, most), least <= time.monotonic() - begin < most)
+    def only_the_first_is_delayed():
+        zk.next("set of /lock", "delay 400ms", "normal")
+        expect("the first set is delayed", seconds_of(client.set, "/lock", b"") >= 0.4)
+        return seconds_of(client.set, "/lock", b"") < 0.4  # a busy machine can delay it too
+    wait_until("a second set without the delay", only_the_first_is_delayed)
 
     zk.next("2 getData", "connection loss")
     for _ in range(2):
@@ -146,7 +152,7 @@ def check_next(zk):
 
 
 def check_advance(zk):
-    stays, away = zk.client(timeout=4), zk.client(timeout=4)
+    stays, away = zk.client(timeout=40), zk.client(timeout=40)  # kazoo must not give up while the hour is simulated
     session = stays.client_id[0]
     stays.create("/stays", ephemeral=True)
     away.create("/away", ephemeral=True)
@@ -165,9 +171,10 @@ def check_advance(zk):
 
 def check_refuse(zk):
     client = zk.client()
-    zk.do("refuse s1 for 300ms")
+    zk.do("refuse s1 for 5m")
     expect("s1 refuses, s2 does not", (word(zk, "s1"), word(zk, "s2")), ("refused", "imok"))
-    wait_until("s1 to accept again", lambda: word(zk, "s1") == "imok", 5)
+    zk.do("advance 5m")
+    wait_until("s1 to accept again", lambda: word(zk, "s1") == "imok")
     zk.do("refuse all")
     expect("all refuse", {word(zk, server) for server in ("s1", "s2", "s3")}, {"refused"})
     client.create("/still-connected")
@@ -180,33 +187,35 @@ def check_crash(zk):
     client = zk.client(hosts=host(zk, old))
     states = []
     client.add_listener(states.append)
-    zk.do("crash leader for 1s")
+    zk.do("crash leader for 5m")
     expect("it refuses", word(zk, old), "refused")
     with socket.socket() as taker:
         code = taker.connect_ex(("127.0.0.1", port(zk, old)))
         expect("its port is bound", code in (0, errno.ECONNRESET, errno.ECONNREFUSED))
     with socket.socket() as taker:
         raises(OSError, taker.bind, ("127.0.0.1", port(zk, old)))
-    new = wait_until("another leader", zk.leader, 5)
+    new = wait_until("another leader", zk.leader)
     expect("the leader is another", new != old)
     zk.client(hosts=host(zk, new)).create("/without-it")
-    wait_until("its client to come back", lambda: KazooState.SUSPENDED in states and client.connected, 10)
+    zk.do("advance 5m")
+    wait_until("its client to come back", lambda: KazooState.SUSPENDED in states and client.connected)
     settle(client)
     expect("it has what it missed", client.exists("/without-it") is not None)
     zk.do("crash " + old)
     expect("it refuses again", word(zk, old), "refused")
     zk.do("start " + old)
-    wait_until("it to serve", lambda: "Mode: " in word(zk, old, "srvr"), 5)
+    wait_until("it to serve", lambda: "Mode: " in word(zk, old, "srvr"))
 
 
 def check_pause(zk):
     leader = zk.leader()
-    client = zk.client(hosts=host(zk, min({"s1", "s2", "s3"} - {leader})))
-    zk.do("pause leader for 500ms")
-    expect("a paused server does not answer", word(zk, leader, seconds=0.1), "silent")
-    begin = time.monotonic()
-    client.create("/waits")
-    expect("a write waits for it", time.monotonic() - begin > 0.2)
+    client = zk.client(timeout=40, hosts=host(zk, min({"s1", "s2", "s3"} - {leader})))
+    zk.do("pause leader for 4s")  # syncLimit is 5 s
+    write = client.create_async("/waits")
+    expect("a paused server does not answer", word(zk, leader, seconds=0.2), "silent")
+    expect("a write waits for it", write.ready(), False)
+    zk.do("advance 4s")
+    write.get(timeout=PATIENCE_S)
     expect("it leads again", "Mode: leader" in word(zk, leader, "srvr"))
 
 
@@ -333,7 +342,7 @@ def check_scenario(zk, directory):
         expect("there is " + words + ":\n" + scenario, words in scenario)
     with open(path, "w", encoding="utf-8") as file:
         file.write(scenario)
-    done = subprocess.run([os.environ["TERRARIUM"], "sim", "run", path], capture_output=True, text=True, timeout=30, check=False)
+    done = subprocess.run([os.environ["TERRARIUM"], "sim", "run", path], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
     expect("sim run: " + done.stdout[-2000:] + done.stderr, done.returncode, 0)
     for request in ('c1 create "/told": OK', 'c1 setData "/told": OK', "c1 multi: OK", 'c1 setACL "/mine": OK'):
         expect("it plays %s:\n%s" % (request, done.stdout), request in done.stdout)
@@ -350,7 +359,7 @@ def check_parent(_, directory):
     parent.wait()
     parent.stdout.close()
     try:
-        wait_until("the server to end after its parent", lambda: has_ended(pid), 5)
+        wait_until("the server to end after its parent", lambda: has_ended(pid))
     finally:
         if not has_ended(pid):
             os.kill(pid, signal.SIGKILL)
@@ -383,7 +392,7 @@ def check_options(_, directory):
         expect("two servers of the scenario", len(zk.hosts.split(",")), 2)
         time.sleep(0.5)
         expect("its time has not begun", "Mode: " in word(zk, "s1", "srvr"))
-        wait_until("its fault", lambda: word(zk, "s1") == "refused", 5)
+        wait_until("its fault", lambda: word(zk, "s1") == "refused")
 
 
 # ---- figures ----

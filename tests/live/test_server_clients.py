@@ -71,11 +71,11 @@ def check_lock(program, directory):
         rival.add_listener(rival_states.append)
         owner = "session of /lock/" + holder.get_children("/lock")[0]
         zk.do("isolate " + owner)
-        wait_until("the holder to notice", lambda: states, 60)
+        wait_until("the holder to notice", lambda: states)
         expect("the rival gets the lock", rival.Lock("/lock").acquire(timeout=60))
         expect("the holder cannot learn that it has expired", states, [KazooState.SUSPENDED])
         zk.do("heal " + owner)
-        wait_until("the holder to learn it", lambda: KazooState.LOST in states and holder.connected, 60)
+        wait_until("the holder to learn it", lambda: KazooState.LOST in states and holder.connected)
         expect("the rival was left alone", rival_states, [])
         expect("the report", (zk.faults()["faults"][0]["state"], zk.faults()["unfired"]), ("healed", []))
 
@@ -97,7 +97,7 @@ def check_isolate(program, directory):
 
         zk.do("cut all -> session %#x" % client.id)
         client.send(1, create("/one-way"))
-        wait_until("the request to arrive", lambda: other.has("/one-way"), 30)
+        wait_until("the request to arrive", lambda: other.has("/one-way"))
         expect("only the response is held", is_silent(client.link, other))
         zk.do("heal c1")
         expect("the held response arrives", client.reply()[1], 0)
@@ -129,7 +129,7 @@ def check_unfired(program, directory):
         zk.do("expire all")
         idle = Session(zk.ports[0])  # it stays open, because a close could meet the fault
         zk.do("isolate session %#x for 1ms" % idle.id)
-        wait_until("the fault to end", lambda: zk.faults()["faults"][-1]["state"] == "expired", 30)
+        wait_until("the fault to end", lambda: zk.faults()["faults"][-1]["state"] == "expired")
         expect("neither has fired", zk.faults()["unfired"], ["expire all", "isolate session %#x for 1ms" % idle.id])
 
 
@@ -233,7 +233,7 @@ def check_refusals(program, _):
                                                                       ("POST", "/do", "heal\n" * 1000000))], [405, 405, 404, 413])
     with TestServer(program, "--servers", "1") as zk:
         zk.do("crash s1 for 10ms")
-        wait_until("a fault before the first client to end", lambda: json.loads(zk.ask("GET", "/")[1])["leader"], 30)
+        wait_until("a fault before the first client to end", lambda: json.loads(zk.ask("GET", "/")[1])["leader"])
 
 
 def check_mutated_commands(program, directory):

@@ -74,7 +74,7 @@ def session_at(port):
             pass
         return bool(made)
 
-    wait_until("a session", attempt, 60)
+    wait_until("a session", attempt)
     return made[0]
 
 

@@ -12,10 +12,9 @@ import tempfile
 import time
 
 from help_ensemble import QUICK, Ensemble, apache_command
-from help_live import cannot_run, class_path
+from help_live import PATIENCE_S, cannot_run, class_path
 
 PROGRAM = os.path.abspath(sys.argv[1])
-LIMIT_S = 90
 # Apache 3.8 checks the names of hosts unless it is told not to, 3.9 does not.
 KEYS = '''sslQuorum=true
 ssl.quorum.keyStore.location=KEYS/server.jks
@@ -57,11 +56,11 @@ def run(directory, keys, apache):
         for server in ensemble.servers:
             ensemble.start(server, command=apache_command() + [ensemble.config(server)] if server in apache else None)
         while sorted(modes(ensemble)) != ['follower', 'follower', 'leader']:
-            if time.monotonic() - began > LIMIT_S:
+            if time.monotonic() - began > PATIENCE_S:
                 if len(apache) == 3:
                     return None
                 print(modes(ensemble), *(ensemble.log(server)[-3000:] for server in ensemble.servers), sep='\n')
-                sys.exit(f'no leader after {LIMIT_S} s')
+                sys.exit(f'no leader after {PATIENCE_S} s')
             time.sleep(0.05)
         took = time.monotonic() - began
         for server in ensemble.servers:
@@ -83,4 +82,4 @@ with tempfile.TemporaryDirectory() as work:
             continue
         seconds = run(f'{work}/{index}', work, apaches)
         alone = alone and seconds is not None
-        print(f'{name}: ' + (f'all serve after {seconds:.1f} s' if seconds is not None else f'no leader after {LIMIT_S} s'), flush=True)
+        print(f'{name}: ' + (f'all serve after {seconds:.1f} s' if seconds is not None else f'no leader after {PATIENCE_S} s'), flush=True)

@@ -110,22 +110,7 @@ wait $pid
 pid=
 
 # An ensemble for tests in a container, as docs/test-server.md starts it.
-base=$(/usr/bin/python3 - <<'END_OF_PYTHON'
-import socket
-for base in range(21810, 32000, 10):
-    links = [socket.socket() for _ in range(4)]
-    try:
-        for offset, link in enumerate(links):
-            link.bind(("", base + offset))
-        print(base)
-        break
-    except OSError:
-        continue
-    finally:
-        for link in links:
-            link.close()
-END_OF_PYTHON
-)
+base=$(/usr/bin/python3 "$source/tests/live/help_ports.py" --in-a-row 4)
 enter -- "$TERRARIUM" test-server --host localhost --control "$base" --port-base $((base + 1)) >out 2>err &
 pid=$!
 for _ in $(seq 100); do
