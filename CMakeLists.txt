@@ -25,6 +25,9 @@ set(TERRARIUM_PROFILE "" CACHE PATH "where it is recorded how the program runs (
 option(TERRARIUM_RECORD "record that" OFF)
 option(TERRARIUM_JEMALLOC "link the program with jemalloc if it is installed" ON)
 option(TERRARIUM_WERROR "treat warnings as errors, as the presets do" OFF)
+option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module and terrarium-guided" OFF)
+# With the sanitizers, optimisation takes three quarters of the compile time, and pays only for the hottest code.
+set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders that an unoptimised build compiles with -O1")
 option(TERRARIUM_TESTS "build the tests (requires libcheck) and benchmarks" ON)
 
 # Use ccache, with one cache for all build directories and checkouts.
@@ -68,15 +71,24 @@ function(terrarium_ban)
 endfunction()
 
 terrarium_ban(base base/* tree protocol protocol/*)
-# This file refers to a variable of another library. Without position-independent code, the client library could not be linked
-# into a shared library.
-set_property(SOURCE base/ensure.c APPEND PROPERTY COMPILE_OPTIONS -fPIC)
+foreach(folder ${TERRARIUM_OPTIMISED})
+  file(GLOB sources ${folder}/*.c)
+  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O1)
+endforeach()
 terrarium_library(base base base/*)
 target_link_libraries(base PUBLIC terrarium_libs_base)
 terrarium_library(tree tree)
 terrarium_library(protocol protocol protocol/*)
 terrarium_library(sim sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe
                   sim/history sim/service sim/explore sim/guided)
+file(GLOB sources CONFIGURE_DEPENDS sim/cmd/*.c sim/cmd/fuzz/*.c)
+add_library(sim_commands OBJECT ${sources})
+target_link_libraries(sim_commands PRIVATE sim terrarium_flags)
+terrarium_whole(sim_commands)
+# These objects are part of the program and of the installed libraries, which users may link into shared libraries.
+foreach(target base sim sim_commands)
+  target_compile_options(${target} PRIVATE -fPIC -fno-semantic-interposition)
+endforeach()
 terrarium_library(simzk sim/zk sim/zk/*)
 terrarium_library(live live live/disk live/http live/loop live/net live/os live/tls)
 terrarium_library(kerberos ${kerberos_folders})
@@ -106,11 +118,8 @@ add_subdirectory(cli)
 include(guided)
 add_subdirectory(client)
 include(simulator)
-if(CMAKE_GENERATOR MATCHES "Makefiles") # there two targets would make the files of the page at once
-  add_dependencies(terrarium_sim_parts sim)
-  if(TARGET browser)
-    add_dependencies(view_module browser)
-  endif()
+if(CMAKE_GENERATOR MATCHES "Makefiles" AND TARGET browser) # there two targets would make the module at once
+  add_dependencies(view_module browser)
 endif()
 if(TERRARIUM_TESTS)
   add_subdirectory(bench)

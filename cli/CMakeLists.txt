@@ -1,25 +1,31 @@
 # The executable `terrarium`, in the root of the build directory.
 find_package(Git QUIET)
-file(GLOB sources CONFIGURE_DEPENDS *.c */*.c ../sim/cmd/*.c ../sim/cmd/fuzz/*.c ../harness/*/*.c)
-add_executable(terrarium ${sources})
+
+# Everything except the list of guests. The tests link these objects with another list.
+file(GLOB sources CONFIGURE_DEPENDS *.c */*.c ../harness/*/*.c)
+list(FILTER sources EXCLUDE REGEX "/cli/guests_built\\.c$")
+add_library(commands OBJECT ${sources})
+target_include_directories(commands PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/include)
+target_link_libraries(commands PUBLIC simzk live view_module terrarium_libs_cli terrarium_flags)
+terrarium_whole(commands)
+
+add_executable(terrarium guests_built.c)
 set_target_properties(terrarium PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-target_include_directories(terrarium PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/include)
-target_link_libraries(terrarium PRIVATE simzk live view_module terrarium_libs_cli terrarium_flags)
+target_link_libraries(terrarium PRIVATE commands sim_commands)
 target_link_options(terrarium PRIVATE LINKER:--dynamic-list=${CMAKE_CURRENT_SOURCE_DIR}/exported.list
                     LINKER:-u,terrasim_sim_save LINKER:-u,terrasim_sim_digest) # which the program does not use itself
 terrarium_whole(terrarium)
-target_compile_definitions(terrarium PRIVATE HAVE_GUEST_ZOOKEEPER=1)
 # A real server allocates a few short-lived blocks per request, in a few sizes, which suits jemalloc. Sanitizers have their
 # own allocator.
 if(JEMALLOC_FOUND AND TERRARIUM_JEMALLOC AND NOT TERRARIUM_ASAN AND NOT TERRARIUM_UBSAN)
   # Prefer the static library. The shared one loads the C++ runtime, which adds 2 MB of resident memory to each server.
   find_library(TERRARIUM_JEMALLOC_ARCHIVE libjemalloc_pic.a)
   if(TERRARIUM_JEMALLOC_ARCHIVE)
-    target_link_libraries(terrarium PRIVATE ${TERRARIUM_JEMALLOC_ARCHIVE} m pthread dl)
+    target_link_libraries(commands PUBLIC ${TERRARIUM_JEMALLOC_ARCHIVE} m pthread dl)
   else()
-    target_link_libraries(terrarium PRIVATE PkgConfig::JEMALLOC)
+    target_link_libraries(commands PUBLIC PkgConfig::JEMALLOC)
   endif()
-  target_compile_definitions(terrarium PRIVATE HAVE_JEMALLOC=1)
+  target_compile_definitions(commands PRIVATE HAVE_JEMALLOC=1)
 endif()
 
 # The list of the guests that were built, for guests.c.
@@ -30,7 +36,6 @@ foreach(target ${TERRARIUM_GUESTS})
   string(APPEND map " X(${name})")
 endforeach()
 file(CONFIGURE OUTPUT include/cli/guests_built.h CONTENT "#define GUESTS_MAP(X)${map}\n")
-target_compile_definitions(terrarium PRIVATE HAVE_GUESTS_BUILT=1)
 
 set(type ${CMAKE_BUILD_TYPE})
 if(TERRARIUM_PROFILE)
@@ -43,7 +48,7 @@ add_custom_target(built_header
           "-DCOMPILER=${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}" -DDEFLATE=${DEFLATE_VERSION}
           -P ${CMAKE_CURRENT_SOURCE_DIR}/built.cmake
   BYPRODUCTS ${CMAKE_CURRENT_BINARY_DIR}/include/cli/built.h)
-add_dependencies(terrarium built_header)
+add_dependencies(commands built_header)
 
 # The training workload for profile-guided optimisation: writes under load, failovers, and a little of everything else.
 if(TERRARIUM_RECORD)

@@ -5,7 +5,10 @@ terrarium_add_archive(${CMAKE_BINARY_DIR}/libterrarium.a client kerberos protoco
 
 configure_file(terrarium.pc.in ${CMAKE_CURRENT_BINARY_DIR}/terrarium.pc @ONLY)
 install(FILES ${CMAKE_BINARY_DIR}/libterrarium.a DESTINATION lib)
-install(FILES terrarium.h terrarium_recipes.h DESTINATION include)
+set(headers terrarium.h terrarium_recipes.h)
+install(FILES ${headers} DESTINATION include)
+list(TRANSFORM headers PREPEND client/)
+set_property(GLOBAL APPEND PROPERTY TERRARIUM_INSTALLED_HEADERS ${headers})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/terrarium.pc DESTINATION lib/pkgconfig)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/terrarium-config-version.cmake COMPATIBILITY SameMajorVersion)

@@ -3,7 +3,8 @@
 # release builds if the tools are installed), ON (fail if the tools are missing) or OFF.
 set(TERRARIUM_BROWSER AUTO CACHE STRING "the simulator as a module for web pages: AUTO, ON or OFF")
 set_property(CACHE TERRARIUM_BROWSER PROPERTY STRINGS AUTO ON OFF)
-if(NOT TERRARIUM_BROWSER OR (TERRARIUM_BROWSER STREQUAL "AUTO" AND (TERRARIUM_RECORD OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")))
+if(NOT TERRARIUM_BROWSER OR (TERRARIUM_BROWSER STREQUAL "AUTO" AND
+                             (TERRARIUM_RECORD OR TERRARIUM_LEAN OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")))
   return()
 endif()
 set(parts ${CMAKE_BINARY_DIR}/browser)

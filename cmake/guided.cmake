@@ -1,6 +1,6 @@
 # Builds terrarium-guided, which `terrarium sim fuzz --guided` runs. It is the same program, but its tree/ and protocol/ count
 # the edges of their control flow (sim/guided/edges.h). All other objects are those of `terrarium`. Only release builds have it.
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR TERRARIUM_RECORD)
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR TERRARIUM_RECORD OR TERRARIUM_LEAN)
   return()
 endif()
 

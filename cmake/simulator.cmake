@@ -3,36 +3,37 @@
 # global variables are in one section, so that sim/world/isolate.c can distinguish them from those of the user's program.
 set(root ${PROJECT_SOURCE_DIR})
 set(made ${PROJECT_BINARY_DIR})
-set(patterns base sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe sim/cmd
-    sim/cmd/fuzz sim/history sim/service sim/explore sim/guided)
-list(TRANSFORM patterns REPLACE "(.+)" "${root}/\\1/*.c")
-file(GLOB sources CONFIGURE_DEPENDS ${patterns})
-if(NOT view_files_source)
-  include(${root}/cmake/page.cmake)
-endif()
-add_library(terrarium_sim_parts STATIC EXCLUDE_FROM_ALL ${sources} ${view_files_source})
-target_include_directories(terrarium_sim_parts PRIVATE ${root})
-target_compile_options(terrarium_sim_parts PRIVATE -O2 -fno-strict-aliasing -fno-lto -fvisibility=default)
 if(PROJECT_IS_TOP_LEVEL)
-  target_link_libraries(terrarium_sim_parts PRIVATE terrarium_flags)
-else() # the enclosing project's warnings, which may be errors, are meant for its own code
-  target_compile_options(terrarium_sim_parts PRIVATE -w)
+  # The library has the objects of the program, except those that need the compression and cryptography libraries.
+  set(parts base sim sim_commands)
+  set(objects "$<FILTER:$<TARGET_OBJECTS:base>,EXCLUDE,/base/codec/[^/]*$>" $<TARGET_OBJECTS:sim> $<TARGET_OBJECTS:sim_commands>)
+else()
+  set(patterns base sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe sim/cmd
+      sim/cmd/fuzz sim/history sim/service sim/explore sim/guided)
+  list(TRANSFORM patterns REPLACE "(.+)" "${root}/\\1/*.c")
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+  include(${root}/cmake/page.cmake)
+  set(parts terrarium_sim_parts)
+  set(objects $<TARGET_OBJECTS:terrarium_sim_parts>)
+  add_library(terrarium_sim_parts STATIC EXCLUDE_FROM_ALL ${sources} ${view_files_source})
+  target_include_directories(terrarium_sim_parts PRIVATE ${root})
+  # The enclosing project's warnings, which may be errors, are meant for its own code.
+  target_compile_options(terrarium_sim_parts PRIVATE -O2 -fno-strict-aliasing -fno-lto -fvisibility=default -w)
+  set_target_properties(terrarium_sim_parts PROPERTIES C_STANDARD 11 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
+                        POSITION_INDEPENDENT_CODE ON INTERPROCEDURAL_OPTIMIZATION OFF C_CLANG_TIDY "" C_CPPCHECK "")
 endif()
-set_target_properties(terrarium_sim_parts PROPERTIES C_STANDARD 11 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
-                      POSITION_INDEPENDENT_CODE ON INTERPROCEDURAL_OPTIMIZATION OFF C_CLANG_TIDY "" C_CPPCHECK "")
 
 set(object ${made}/terrarium-sim.o)
 file(WRITE ${made}/terrarium-sim.ld
      "SECTIONS { terrasim_data : { *(.data .data.rel .data.rel.local .data.rel.local.* .bss .bss.* COMMON) } }\n")
 add_custom_command(OUTPUT ${made}/libterrarium-sim.a ${made}/libterrarium-sim.so.1
-  COMMAND ${CMAKE_C_COMPILER} -r -nostdlib -fno-lto -o ${object} -Wl,-T,${made}/terrarium-sim.ld
-          -Wl,--whole-archive $<TARGET_FILE:terrarium_sim_parts> -Wl,--no-whole-archive
-  COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=terrasim_* ${object}
+  COMMAND ${CMAKE_C_COMPILER} -r -nostdlib -fno-lto -o ${object} -Wl,-T,${made}/terrarium-sim.ld ${objects}
+  COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=terrasim_* --remove-section=.gnu.*lto_* ${object}
   COMMAND ${CMAKE_COMMAND} -E rm -f ${made}/libterrarium-sim.a
   COMMAND ${CMAKE_AR} rcs ${made}/libterrarium-sim.a ${object}
   COMMAND ${CMAKE_C_COMPILER} -shared -fno-lto -o ${made}/libterrarium-sim.so.1 ${object} -Wl,-soname,libterrarium-sim.so.1
           -Wl,-Bsymbolic -ldl
-  DEPENDS terrarium_sim_parts VERBATIM)
+  DEPENDS ${parts} ${objects} COMMENT "Linking the simulator library" COMMAND_EXPAND_LISTS VERBATIM)
 add_custom_target(terrarium_simulator DEPENDS ${made}/libterrarium-sim.a)
 
 set(headers base/bits.h base/bytes.h base/digest.h base/ensure.h base/err.h base/hash.h base/heap.h base/list.h base/map.h
@@ -48,6 +49,8 @@ if(NOT PROJECT_IS_TOP_LEVEL)
                         INTERFACE_INCLUDE_DIRECTORIES ${made}/include/terrarium-sim INTERFACE_LINK_LIBRARIES "${CMAKE_DL_LIBS}")
   return()
 endif()
+
+set_property(GLOBAL APPEND PROPERTY TERRARIUM_INSTALLED_HEADERS ${headers})
 
 # This is a separate component because it is a separate package.
 configure_file(${root}/packaging/terrarium-sim.pc.in ${made}/terrarium-sim.pc @ONLY)

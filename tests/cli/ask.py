@@ -128,6 +128,8 @@ def words(asker, port):
     if prefix is not None:
         asker.expect(2, "", "^terrarium: 2181: expected HOST or HOST:PORT", "word", "srvr", "2181", prefix=prefix)
         asker.expect(2, "", "^terrarium: -server: expected HOST:PORT", "cli", "-server", "2181", "ls", "/", prefix=prefix)
+    else:
+        print("skipped: addresses that are bare numbers, because no network namespace can be created")
     asker.expect(1, "", "no response within 5 s; if this port requires TLS, use --tls FILE", "word", "srvr", mock(None))
     asker.expect(1, "", "if this port requires TLS, use --tls FILE", "word", "srvr", mock(b"\x15\x03\x03\x00\x02\x02\x16"))
     asker.expect(1, "", "if this port requires TLS, use --tls FILE", "word", "srvr", mock(b""))

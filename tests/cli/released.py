@@ -1,8 +1,10 @@
-"""Everything that programs, scripts and configurations for an earlier release can use still exists. released.txt lists it.
-usage: /usr/bin/python3 released.py PROGRAM SOURCE-DIRECTORY [--list]
+"""Compares the program with released.txt, the list of everything that users' programs, scripts and configurations can use.
 
---list prints what PROGRAM has, in the form of that file. Its `word` lines are checked by tests/zk/test_released.c."""
-import glob
+usage: /usr/bin/python3 released.py BUILD-DIRECTORY [--names | --update]
+
+Each entry must still exist, and each command, option, configuration key, scenario word, metric and installed header must
+have an entry. --names also requires an entry for each name in the installed headers, and needs clang. --update adds the
+missing entries; it never removes one."""
 import http.client
 import json
 import os
@@ -12,12 +14,16 @@ import sys
 import tempfile
 import time
 
-PROGRAM, SOURCE = os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2])
+SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--names"], ["--update"]):
+    sys.exit(__doc__)
+BUILD = os.path.abspath(sys.argv[1])
+PROGRAM = BUILD + "/terrarium"
+LIST = SOURCE + "/tests/cli/released.txt"
 sys.path.insert(0, SOURCE + "/tests/live")
+from help_live import PATIENCE_S  # noqa: E402
 from help_ports import free_ports  # noqa: E402
-
-PATIENCE_S = 60
-HEADERS = ["sim/sim.h", "sim/guest.h", "sim/main.h", "client/terrarium.h", "client/terrarium_recipes.h"]
+from released_names import C_KINDS, broken_names, declared_names  # noqa: E402
 
 
 def run(*arguments):
@@ -94,45 +100,48 @@ def unknown_keys(keys):
     return unknown[:-1]
 
 
-def broken_names(names):
-    """Which names of the headers for C programs are gone, or have another type."""
-    checks = {"function": "_Static_assert(__builtin_types_compatible_p(__typeof__({0}), {1}), \"\");",
-              "type": "_Static_assert(sizeof({0} {1}) > 0, \"\");",
-              "member": "_Static_assert(sizeof((({0} {1} *)0)->{2}) > 0, \"\");",
-              "constant": "_Static_assert(sizeof({0}) > 0, \"\");",
-              "macro": "\n#ifndef {0}\n#error\n#endif\n"}
-    base = sorted(set(glob.glob("base/**/*.h", root_dir=SOURCE, recursive=True)) - {"base/banned.h"})
-    text = "".join('#include "%s"\n' % header for header in base + HEADERS)
-    for number, line in enumerate(names, 1):
-        kind, rest = line.split(" ", 1)
-        words = rest.split(" ", 1 if kind == "function" else -1) + [""]
-        text += '#line %d "names"\n%s\n' % (number * 10, checks[kind].format(*words))
-    result = subprocess.run(["cc", "-std=gnu11", "-fsyntax-only", "-fmax-errors=0", "-I" + SOURCE, "-I" + SOURCE + "/client",
-                             "-x", "c", "-"], input=text, stderr=subprocess.PIPE, text=True, check=False)
-    broken = {names[int(line) // 10 - 1] for line in re.findall(r"^names:(\d+):\d+: error", result.stderr, re.M)}
-    assert broken or result.returncode == 0, result.stderr
-    return sorted(broken)
+def words_and_keys():
+    return subprocess.check_output([BUILD + "/tests/list_words"], text=True).splitlines()
 
 
-def main():
-    have = set(commands()) | set(metrics())
-    if sys.argv[3:] == ["--list"]:
-        print("\n".join(sorted(have)))
-        return
-    with open(SOURCE + "/tests/cli/released.txt", encoding="ascii") as file:
-        released = file.read().splitlines()
+def gone_entries(released, have, headers):
     of = {}
     for line in released:
         of.setdefault(line.split()[0], []).append(line)
-    gone = [line for kind in ("command", "option", "shell", "mntr", "metric", "json") for line in of[kind] if line not in have]
+    gone = [line for kind in ("command", "option", "shell", "mntr", "metric", "json", "word", "header")
+            for line in of.get(kind, []) if line not in have]
+    if not any(line.startswith("word libraft:") for line in have):
+        print("skipped: the scenario words of libraft, which this build lacks")
+        gone = [line for line in gone if not line.startswith("word libraft:")]
     gone += unknown_keys([line.split()[1] for line in of["key"]])
-    gone += broken_names(sum((of[kind] for kind in ("function", "type", "member", "constant", "macro")), []))
+    gone += broken_names(SOURCE, headers, [line for kind in C_KINDS for line in of[kind]])
     for line in of["exit"]:
         code, arguments = line.split()[1], line.split()[2:]
         got = run(*(argument.replace("SOURCE", SOURCE) for argument in arguments))[0]
         gone += [] if got == int(code) else ["%s (now %d)" % (line, got)]
-    if gone:
-        sys.exit("released, but gone or changed:\n  " + "\n  ".join(gone))
+    return gone
+
+
+def main():
+    with open(BUILD + "/tests/installed_headers.txt", encoding="ascii") as file:
+        headers = file.read().split()
+    have = {*commands(), *metrics(), *words_and_keys(), *("header " + header for header in headers)}
+    if sys.argv[2:]:
+        have.update(declared_names(SOURCE, headers))
+    with open(LIST, encoding="ascii") as file:
+        released = file.read().splitlines()
+    missing = sorted(have.difference(released))
+    if sys.argv[2:] == ["--update"]:
+        released, added, missing = sorted(released + missing), missing, []
+        with open(LIST, "w", encoding="ascii") as file:
+            file.writelines(line + "\n" for line in released)
+        print("added %d entries to tests/cli/released.txt" % len(added))
+    gone = gone_entries(released, have, headers)
+    for heading, lines in (("released, but gone or changed:", gone),
+                           ("not in tests/cli/released.txt; `./dev released` adds them:", missing)):
+        if lines:
+            print(heading, *lines, sep="\n  ")
+    sys.exit(1 if gone or missing else 0)
 
 
 main()

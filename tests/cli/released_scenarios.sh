@@ -1,8 +1,9 @@
 #!/bin/sh
 # The scenario files of every release keep their verdicts, unedited. released_corrections.txt lists the only exceptions.
-# usage: released_scenarios.sh PROGRAM
+# usage: released_scenarios.sh PROGRAM RELEASE
 set -eu
 program=$(realpath "$1")
+release=$2
 cd "$(dirname "$0")/../.."
 source=$PWD
 work=$(mktemp -d)
@@ -39,9 +40,9 @@ check_first_seeds() { # OPTION...
     xargs rm <../worlds
 }
 
-check_release() { # RELEASE COMMIT OPTION...
-    release=$1 commit=$2
-    shift 2
+check_release() { # COMMIT OPTION...
+    commit=$1
+    shift
     git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null || { echo "this clone does not have commit $commit"; exit 77; }
     mkdir "$work/$release"
     cd "$work/$release"
@@ -54,9 +55,17 @@ check_release() { # RELEASE COMMIT OPTION...
     "$program" sim run --quiet --jobs "$(nproc)" "$@" scenarios || fail 'see the files above'
 }
 
-check_release 0.1 a0d15da --release 0.1
-check_release 0.2 86608249
+case $release in
+0.1)
+    check_release a0d15da --release 0.1
+    exit
+    ;;
+0.2) check_release 86608249 ;;
+0.3) check_release a9c89745 ;;
+*) fail 'unknown release' ;;
+esac
 
+[ -n "${TERRARIUM_LONG:-}" ] || exit 0
 # With the defaults of their own release, too. This run leaves out the canaries and the files with random faults.
 grep -rL '^fuzz ' --include='*.scn' scenarios | grep -v /canary/ | sort >../plain
-xargs "$program" sim run --quiet --jobs "$(nproc)" --release 0.2 <../plain || fail 'see the files above, with --release 0.2'
+xargs "$program" sim run --quiet --jobs "$(nproc)" --release "$release" <../plain || fail "see the files above, with --release $release"

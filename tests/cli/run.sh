@@ -304,5 +304,7 @@ if command -v gnuplot >/dev/null 2>&1; then
     for words in 'Expectation failed at 10.000 s' '>violation<' '7.000 s to 10.375 s of 20.000 s'; do
         grep -q "$words" "$work/x.svg" || { echo "--plot of a run that fails has no words like $words"; failed=1; }
     done
+else
+    echo 'skipped: --plot, because gnuplot is not installed (Debian: gnuplot-nox)'
 fi
 exit $failed

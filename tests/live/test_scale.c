@@ -14,22 +14,6 @@ static void teardown(void)
     rig_drop(&rig);
 }
 
-/* Run `terrarium bench` on the server; its result is a JSON object. */
-static void load(const char *workload, char *figures, size_t room)
-{
-    char command[512];
-    FILE *pipe;
-
-    snprintf(command, sizeof command,
-             BINARY_DIR "/terrarium bench %s --hosts 127.0.0.1:%d --pids %d --json", workload,
-             rig.servers[0].client, (int)rig.servers[0].pid);
-    pipe = popen(command, "r");
-    ck_assert_ptr_nonnull(pipe);
-    ck_assert_ptr_nonnull(fgets(figures, (int)room, pipe));
-    ck_assert_int_eq(pclose(pipe), 0); /* no error, no session lost */
-    printf("%s", figures);
-}
-
 static uint64_t figure(const char *figures, const char *name)
 {
     char key[64];
@@ -39,6 +23,30 @@ static uint64_t figure(const char *figures, const char *name)
     at = strstr(figures, key);
     ck_assert_ptr_nonnull(at);
     return strtoull(at + strlen(key), NULL, 10);
+}
+
+/* Run `terrarium bench` on the server; its result is a JSON object. On a slow machine it runs again
+ * for longer, until it has measured more than 1,000 operations. */
+static void load(const char *workload, char *figures, size_t room)
+{
+    for (int seconds = 2;; seconds *= 2) {
+        char command[512];
+        FILE *pipe;
+
+        snprintf(command, sizeof command,
+                 BINARY_DIR
+                 "/terrarium bench %s --seconds %d --hosts 127.0.0.1:%d --pids %d --json",
+                 workload, seconds, rig.servers[0].client, (int)rig.servers[0].pid);
+        pipe = popen(command, "r");
+        ck_assert_ptr_nonnull(pipe);
+        ck_assert_ptr_nonnull(fgets(figures, (int)room, pipe));
+        ck_assert_int_eq(pclose(pipe), 0); /* no error, no session lost */
+        printf("%s", figures);
+        if (figure(figures, "operations") > 1000) {
+            return;
+        }
+        ck_assert_int_lt(seconds * 1000, RIG_WAIT_MS / 2);
+    }
 }
 
 /* The limits are for memory and CPU time, which hardly depend on other load of the machine;
@@ -53,9 +61,8 @@ START_TEST(test_idle_sessions_cost_little)
     rig_start_all(&rig);
     before_kib = rig_memory_kib(&rig, 0);
 
-    load("idle --sessions 2000 --rate 1000 --seconds 2 --warm 0", figures, sizeof figures);
+    load("idle --sessions 2000 --rate 1000 --warm 0", figures, sizeof figures);
 
-    ck_assert_uint_ge(figure(figures, "operations"), 1000);
     ck_assert_uint_lt(figure(figures, "servers_kib"),
                       before_kib + (1024 + 4 * sessions) * rig_slowness());
     ck_assert_uint_lt(figure(figures, "servers_cpu_us") / figure(figures, "operations"),
@@ -70,14 +77,13 @@ START_TEST(test_a_thousand_busy_sessions)
     rig_make(&rig, 1, "maxClientCnxns=0\n");
     rig_start_all(&rig);
 
-    load("mixed --sessions 1000 --outstanding 2 --size 100 --seconds 2", figures, sizeof figures);
+    load("mixed --sessions 1000 --outstanding 2 --size 100", figures, sizeof figures);
 
-    ck_assert_uint_gt(figure(figures, "operations"), 1000);
     ck_assert_uint_lt(figure(figures, "servers_kib"), 65536 * rig_slowness());
 }
 END_TEST
 
-#ifdef __OPTIMIZE__ /* only for the program as it is shipped */
+#ifdef TERRARIUM_RELEASE_BUILD
 START_TEST(test_executable_is_small)
 {
     char path[128];
@@ -104,7 +110,7 @@ Suite *suite_scale(void)
     tcase_add_checked_fixture(tcase, NULL, teardown);
     tcase_add_test(tcase, test_idle_sessions_cost_little);
     tcase_add_test(tcase, test_a_thousand_busy_sessions);
-#ifdef __OPTIMIZE__
+#ifdef TERRARIUM_RELEASE_BUILD
     tcase_add_test(tcase, test_executable_is_small);
 #endif
     suite_add_tcase(suite, tcase);

@@ -1,10 +1,18 @@
 #!/bin/sh
-# Install, upgrade, remove and purge a package in a temporary copy of this system's root. Called by package.sh
-# in a mount namespace of its own, as root. usage: installed.sh PACKAGE DIRECTORY
+# Install, upgrade, remove and purge a package in a temporary copy of this system's root.
+# usage: installed.sh PACKAGE (as root; exit code 77: it cannot run here)
 # Everything that the program needs is installed, so the other dependencies of the package are ignored.
 set -eu
-package=$1
+package=$(realpath "$1")
+if [ $# = 1 ]; then
+    [ "$(id -u)" = 0 ] || { echo 'installed: cannot run here: it needs root'; exit 77; }
+    space=$(mktemp -d "${TMPDIR:-/var/tmp}/installed.XXXXXX")
+    trap 'rmdir "$space"' EXIT
+    unshare --mount "$0" "$package" "$space"
+    exit
+fi
 space=$2
+cd "$(dirname "$0")/../.."
 mount --make-rprivate /
 mount -t tmpfs tmpfs "$space" || exit 77
 mkdir "$space/upper" "$space/work" "$space/system"

@@ -1,11 +1,13 @@
 #!/bin/sh
 # Tests the simulator library as users' projects use it: the how-to's commands, the `sim new` project built from a git URL, a
 # guest built as a library without a program, operations that guests must not use, and sources written for the first release.
-# usage: library.sh [BUILD-DIRECTORY]
+# usage: library.sh [BUILD-DIRECTORY [--whole]]
+# --whole adds the project from a git URL, which compiles the simulator again, and the WebAssembly library.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
 source=$(pwd)
 build=$(cd "${1:-build}" && pwd) || exit 70
+whole=${2:-}
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/library.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
@@ -28,19 +30,21 @@ env -u CMAKE_PREFIX_PATH -u PKG_CONFIG_PATH PATH="${PATH#*:}" TERRARIUM="$prefix
     complain "TERRARIUM as a program: $(tail -n 20 elsewhere.log)"
 grep -q "^terrarium-sim_DIR:PATH=$prefix/" elsewhere/build/CMakeCache.txt || complain 'the project does not use the library of TERRARIUM'
 
-# --- in a web page, where this build could make a module ---
-if [ -e "$prefix/lib/wasm32-wasi/libterrarium-browser.a" ]; then
+# --- in a web page ---
+if [ -n "$whole" ]; then
     (mkdir page && cd page && /usr/bin/python3 "$source/tests/packaging/play_page.py" "$source/docs/how-to/run-in-a-browser.md" &&
         grep -A 1 'id="simulator"' lock/lock.html | tail -n 1 | base64 -d | gunzip | cmp - lock/lock.wasm) ||
         complain 'the page about browsers shows something else'
 fi
 
 # --- nothing installed but the program: the simulator is built from the sources ---
-git clone -q "$source" repository 2>/dev/null || { git init -q -b main repository && cp -r "$source/." repository/; }
-git -C repository checkout -q -B main
-terrarium sim new fetched >/dev/null
-(cd fetched && env -u CMAKE_PREFIX_PATH -u PKG_CONFIG_PATH make test TERRARIUM="$work/repository") >fetched.log 2>&1 || complain "FetchContent: $(tail -n 20 fetched.log)"
-if find fetched/build -name '*.o' | grep -E '/(tree|protocol|live|client|server|shell)/'; then complain 'FetchContent builds what is not needed'; fi
+if [ -n "$whole" ]; then
+    git clone -q "$source" repository 2>/dev/null || { git init -q -b main repository && cp -r "$source/." repository/; }
+    git -C repository checkout -q -B main
+    terrarium sim new fetched >/dev/null
+    (cd fetched && env -u CMAKE_PREFIX_PATH -u PKG_CONFIG_PATH make test TERRARIUM="$work/repository") >fetched.log 2>&1 || complain "FetchContent: $(tail -n 20 fetched.log)"
+    if find fetched/build -name '*.o' | grep -E '/(tree|protocol|live|client|server|shell)/'; then complain 'FetchContent builds what is not needed'; fi
+fi
 
 # --- a library without a program gives the same run ---
 library() { # NAME OPTION... FILE...

@@ -1,19 +1,16 @@
 #!/bin/sh
-# Tests the Debian package: its files, running the server from it, and the container's entry point. As root, it also installs
-# the package in a temporary copy of this system's root (an overlay in a mount namespace). usage: package.sh
+# Tests the files of the Debian package, and runs the server and the container's entry point from them.
+# usage: package.sh PACKAGE
 set -u
+[ -f "$1" ] || { echo "package: cannot run here: $1 was not built"; exit 77; }
+package=$(realpath "$1")
 cd "$(dirname "$0")/../.." || exit 70
-for tool in dpkg-deb dpkg-shlibdeps cpack; do
-    command -v $tool >/dev/null || { echo "package: cannot run here: $tool is missing (Debian: apt-get install dpkg-dev cmake)"; exit 77; }
-done
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/package.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 failed=0
 complain() { echo "package: $*"; failed=1; }
 
-(cd build && cpack -G DEB -B "$work") >"$work/cpack.log" 2>&1 || { cat "$work/cpack.log"; exit 1; }
-package=$(echo "$work"/terrarium_*.deb)
 dpkg-deb -f "$package" Depends | grep -q 'adduser, libc6 .*libssl3 .*libuv1 ' || complain "dependencies: $(dpkg-deb -f "$package" Depends)"
 dpkg-deb -x "$package" "$work/unpacked"
 dpkg-deb -e "$package" "$work/control"
@@ -43,28 +40,10 @@ if command -v systemd-analyze >/dev/null; then
         systemd-analyze verify --man=no "$work/$unit.service" >"$work/verify" 2>&1 || complain "the unit: $(cat "$work/verify")"
         [ ! -s "$work/verify" ] || complain "the unit: $(cat "$work/verify")"
     done
+else
+    echo 'skipped: the unit files, because systemd-analyze is not installed (Debian: systemd)'
 fi
 
 tests/packaging/container.sh "$work/unpacked/usr/bin/terrarium" . || complain 'the container'
-
-# The maintainer scripts, on a copy of this system.
-if [ "$(id -u)" = 0 ]; then
-    mkdir "$work/space"
-    unshare --mount tests/packaging/installed.sh "$package" "$work/space" >"$work/install.log" 2>&1
-    code=$?
-    if [ $code = 77 ]; then
-        echo 'package: no overlay can be mounted here: the maintainer scripts were not run'
-    elif [ $code != 0 ]; then
-        complain 'it cannot be installed, upgraded and removed:'
-        tail -n 20 "$work/install.log"
-    fi
-    tests/packaging/root_first.sh "$work/unpacked/usr/bin/terrarium" . || complain 'after root nobody else can go on'
-    tests/packaging/from_apache.sh "$package"
-    code=$?
-    [ $code = 0 ] || [ $code = 77 ] || complain 'there is no way from Apache and back'
-    tests/packaging/three_hosts.sh "$package"
-    code=$?
-    [ $code = 0 ] || [ $code = 77 ] || complain 'three hosts are no ensemble as the page says'
-fi
 [ $failed = 0 ] && echo "package: $(basename "$package") is good"
 exit $failed

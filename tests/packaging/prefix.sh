@@ -1,11 +1,13 @@
 #!/bin/sh
 # Tests what `cmake --install` puts under a prefix: the manual, man pages, completion, examples, and the client library
 # through pkg-config, find_package and FetchContent. uninstall.sh must remove all of it and nothing else.
-# usage: prefix.sh [BUILD-DIRECTORY]
+# usage: prefix.sh [BUILD-DIRECTORY [--whole]]
+# --whole adds FetchContent, which compiles the library again, and the parts that a lean build lacks.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
 source=$(pwd)
 build=$(cd "${1:-build}" && pwd) || exit 70
+whole=${2:-}
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/prefix.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
@@ -32,11 +34,15 @@ for page in README.md $(find docs -name '*.md'); do
     done <"$work/links"
 done
 
-# --- web pages: those of the installed program and the installed tour ---
-tests/packaging/pages.sh "$prefix" || complain 'the web pages'
+# --- the web pages of the installed program and the tour; guided search finds its instrumented program ---
+if [ -n "$whole" ]; then
+    tests/packaging/pages.sh "$prefix" || complain 'the web pages'
+    "$prefix/bin/terrarium" sim fuzz --guided --strict --profile quiet --seeds 1..2 | grep -q '^reached [0-9]* edges' || complain 'guided search has no edges'
+fi
 
-# --- guided search finds its instrumented program ---
-"$prefix/bin/terrarium" sim fuzz --guided --strict --profile quiet --seeds 1..2 | grep -q '^reached [0-9]* edges' || complain 'guided search has no edges'
+for tool in man mandoc zsh; do
+    command -v $tool >/dev/null || echo "skipped: the checks with $tool, which is not installed"
+done
 
 # --- man pages: one a command and one a script, with every option, and no word from those who check them ---
 "$prefix/bin/terrarium" --help | sed -n 's/^  \([a-z][a-z -]*[a-z]\)  .*/\1/p' >"$work/commands"
@@ -123,8 +129,10 @@ consume() { # NAME OPTION...: tests/packaging/consumer, built in a directory of 
     "$directory/greet" 127.0.0.1:x 2>&1 | grep -q 'greet: ' || complain "$*: greet does not run"
 }
 consume found -DCMAKE_PREFIX_PATH="$prefix"
-consume fetched -DFETCH="$source" -DCMAKE_BUILD_TYPE=Debug
-if find "$work/fetched" -name '*.o' ! -path '*/live/kerberos/*' | grep -E '/(sim|cli|live|tests|bench|server|zab)/'; then complain 'FetchContent builds what is not needed'; fi
+if [ -n "$whole" ]; then
+    consume fetched -DFETCH="$source" -DCMAKE_BUILD_TYPE=Debug
+    if find "$work/fetched" -name '*.o' ! -path '*/live/kerberos/*' | grep -E '/(sim|cli|live|tests|bench|server|zab)/'; then complain 'FetchContent builds what is not needed'; fi
+fi
 
 # --- and away with it ---
 (cd "$work" && cmake --install "$build" --prefix prefix) >"$work/again.log" 2>&1 || complain "$(tail -n 5 "$work/again.log")" # the list stays whole

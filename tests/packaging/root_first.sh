@@ -2,6 +2,7 @@
 # Root runs the scripts in another user's clone, and that user then continues without root. No file except root's own log may
 # remain owned by root. usage: root_first.sh PROGRAM SOURCE_DIR (as root)
 set -u
+[ "$(id -u)" = 0 ] || { echo 'root_first: cannot run here: it needs root'; exit 77; }
 source=$(readlink -f "$2")
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/root_first.XXXXXX")
 TERRARIUM=$work/terrarium

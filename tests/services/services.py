@@ -320,17 +320,6 @@ class RandomWorlds(Case):
         for guest in GUESTS + ["no-template"]:
             self.assertIn(" 0 findings, 0 cut short", self.sim(HOLDS, "fuzz", "--seeds", seeds, "--jobs", "1", guest=guest))
 
-    @unittest.skipUnless(shutil.which("node") and PROGRAM.with_name("terrarium.wasm").exists(), "needs node and the module")
-    def test_webassembly_gives_the_same_runs(self):
-        subprocess.run(["clang", "--target=wasm32-wasi", "-mexec-model=reactor", "-I", SOURCE, "-Wl,-u,terrarium_play", "-o",
-                        "ledger.wasm", SOURCE / "tests/services/ledger.c", "-L", PROGRAM.parent, "-l", "terrarium-browser"],
-                       check=True, cwd=WORK.name)
-        for guest in ["kv", "log-dedup", "lock"]:
-            native = self.play(HOLDS, f"cluster {guest}\nworkload clients=6\nat 1s crash n1 for 1s\nrun 4s", "--quiet")
-            played = subprocess.check_output(["node", SOURCE / "tests/browser/play.mjs", "ledger.wasm", "case.scn"],
-                                             cwd=WORK.name, text=True)
-            self.assertEqual(played.split()[-1], native.split()[-1])
-
     def test_every_planted_bug_is_found(self):
         for guest in GUESTS:
             found = {row["fault"]: row["check"] for row in records(self.sim(HOLDS, "mutants", "--json", guest=guest))}
@@ -347,5 +336,23 @@ class RandomWorlds(Case):
             self.sim(VIOLATED, "run", file, guest=kind)
 
 
+class WebAssembly(Case):
+    """A lean build has no module, so this class runs only if the command line names it."""
+
+    def test_webassembly_gives_the_same_runs(self):
+        subprocess.run(["clang", "--target=wasm32-wasi", "-mexec-model=reactor", "-I", SOURCE, "-Wl,-u,terrarium_play", "-o",
+                        "ledger.wasm", SOURCE / "tests/services/ledger.c", "-L", PROGRAM.parent, "-l", "terrarium-browser"],
+                       check=True, cwd=WORK.name)
+        for guest in ["kv", "log-dedup", "lock"]:
+            native = self.play(HOLDS, f"cluster {guest}\nworkload clients=6\nat 1s crash n1 for 1s\nrun 4s", "--quiet")
+            played = subprocess.check_output(["node", SOURCE / "tests/browser/play.mjs", "ledger.wasm", "case.scn"],
+                                             cwd=WORK.name, text=True)
+            self.assertEqual(played.split()[-1], native.split()[-1])
+
+
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    classes = sys.argv[3:] or [case.__name__ for case in Case.__subclasses__() if case is not WebAssembly]
+    outcome = unittest.main(argv=sys.argv[:1] + classes, exit=False).result
+    for test, reason in outcome.skipped:
+        print(f"skipped: {test.id()}: {reason}")
+    sys.exit(not outcome.wasSuccessful())

@@ -6,9 +6,10 @@ set -u
 source=$(cd "$1" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work/clone/tools" "$work/bin" || exit 70
+mkdir -p "$work/clone/tools" "$work/clone/tests/runner" "$work/bin" || exit 70
 cp "$source/dev" "$work/clone/"
 cp "$source/tools/progress" "$work/clone/tools/"
+cp "$source/tests/runner/groups.txt" "$work/clone/tests/runner/"
 cp -r "$source/mutants" "$work/clone/"
 cd "$work/clone" || exit 70
 for tool in sh awk cat date dirname env find fold getconf grep id mkdir paste realpath rm sed sort stat tail; do
@@ -61,9 +62,13 @@ expect 2 'coverage: nowhere: no such folder' - coverage nowhere
 expect 2 'fuzz needs a number of seconds' - fuzz long
 expect 2 'soak needs a number of minutes' - soak
 expect 2 'install needs a directory' - install
-expect 2 'test: unexpected argument: --wide' - test --full --wide
+expect 2 'test --group: apche: unknown; did you mean apache?' - test --gate --group apche
+expect 2 'test --without: x: unknown; expected one of: fast lint ' - test --without=x
+expect 2 'test --group needs one of these groups: fast lint ' - test --group
+expect 2 'test --changed needs a commit' - test --changed
+expect 2 'test --changed: nowhere: not a commit' - test --changed nowhere
 expect 2 'ensemble: unexpected argument: now' - ensemble up now
-for command in demo lint format packages package bare clean; do expect 2 "$command: unexpected argument: please" - $command please; done
+for command in demo lint released format packages package bare clean; do expect 2 "$command: unexpected argument: please" - $command please; done
 expect 0 '^  ensemble up|status|down' - ensemble --help
 grep -q "expected one of: $(sed -n "s/^benchmarks='\(.*\)'/\1/p" dev)\"" "$source/bench/run" || { echo 'dev and bench/run know different benchmarks'; failed=1; }
 
@@ -79,16 +84,15 @@ stand_in apt-get 'echo "E: no network"; exit 100'
 expect 1 '^E: no network' '^sudo apt-get update' demo
 grep -q '^  apt-get update && apt-get install' "$work/out" || { echo 'it does not say what root can do'; failed=1; }
 
-# With all packages nothing needs root, and only the program is built; at first without optimising it as a whole.
+# With all packages nothing needs root, and only the program is built.
 stand_in dpkg-query 'echo installed'
 stand_in cmake 'case "$*" in --preset*) : >build/CMakeCache.txt ;; *) echo "[7/9] Building" ;; esac'
 printf '#!/bin/sh\necho a story\n' >tools/demo
 chmod +x tools/demo
-expect 0 '^a story$' '^cmake --preset release -DTERRARIUM_LTO=OFF$' demo
+expect 0 '^a story$' '^cmake --preset release$' demo
 grep -q '^cmake --build --preset release -j [0-9]* --target terrarium$' "$work/called" || { echo 'the demo builds more than the program'; failed=1; }
 ! grep -q '^sudo\|^apt-get' "$work/called" || { echo 'root is needed for nothing'; failed=1; }
 expect 0 '^built build/terrarium$' '^cmake --preset release$' build
-expect 0 '^a story$' '^cmake --preset release$' demo
 
 # The commands that lead to web pages install the tools for the WebAssembly simulator, and report a build without it.
 cp tools/demo tools/tour

@@ -1,11 +1,9 @@
 #!/bin/sh
-# Downloads the newest release in an Apache ZooKeeper series from Maven Central, with all jars that its server and shell need.
-# usage: fetch_apache.sh OLDEST DIRECTORY
-# OLDEST is the minimum version: 3.9.5 means the newest 3.9.x, at least 3.9.5. Mirrors and proxies come from Maven's settings.
+# Downloads a release of Apache ZooKeeper from Maven Central, with all jars that its server and shell need. Mirrors and proxies
+# come from Maven's settings. usage: fetch_apache.sh VERSION DIRECTORY
 set -u
-oldest=$1 directory=$2
-line=${oldest%.*}
-newest=$line.9999]
+version=$1 directory=$2
+[ "$(cat "$directory/version" 2>/dev/null)" != "$version" ] || exit 0
 mkdir -p "$directory" && cd "$directory" || exit 1
 cat >wide.xml <<'END_OF_POM'
 <project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -38,18 +36,10 @@ copy() { # FOLDER OPTION...
     maven dependency:copy-dependencies "-DoutputDirectory=$folder" "$@"
 }
 
-# A release can be in the list without being whole: then the one before it.
 rm -rf release jars version
-until copy release -f wide.xml -DincludeArtifactIds=zookeeper -Dmdep.copyPom=true "-Dwanted=[$oldest,$newest"; do
-    broken=$(grep -E "$absent" maven.log | grep -o "org.apache.zookeeper:zookeeper:jar:$line\.[0-9]*" | head -n 1 | sed 's/.*://')
-    if [ -z "$broken" ] || [ "$newest" = "$broken)" ]; then give_up "ZooKeeper $line"; fi
-    echo "fetch_apache: $broken is in the list, but parts of it are missing; looking for an older one"
-    newest="$broken)"
-done
+copy release -f wide.xml -DincludeArtifactIds=zookeeper -Dmdep.copyPom=true "-Dwanted=$version" || give_up "ZooKeeper $version"
 # What the server needs beside its dependencies (metrics, the shell's options) is "provided" in its own description.
-pom=$(echo release/zookeeper-*.pom)
-version=${pom#release/zookeeper-}
-version=${version%.pom}
+pom=release/zookeeper-$version.pom
 copy jars -f "$pom" -DincludeScope=compile \
     -DexcludeArtifactIds=netty-tcnative-boringssl-static,spotbugs-annotations,jline,logback-classic,logback-core ||
     give_up "what ZooKeeper $version runs with"

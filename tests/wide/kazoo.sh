@@ -10,30 +10,14 @@ place=$PWD/build/wide/kazoo-$version
 release=$(basename "$jars"/zookeeper-[0-9]*.jar .jar)
 mkdir -p "$place/bin"
 ln -sf "$PWD/tests/wide/java_ours.sh" "$place/bin/java"
-/usr/bin/python3 -m venv "$place/venv" || exit 1
-# The suite makes certificates by calls that later releases of pyOpenSSL do not have.
-if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout pure-sasl==0.6.2 'pyopenssl<24'; then
-    echo "kazoo: pip cannot install kazoo $version and what its tests need: does it reach PyPI, or the index of its settings?"
-    exit 1
-fi
-
-# The harness takes ports from this one on.
-first_port() {
-    /usr/bin/python3 -c 'import random, sys
-sys.path.insert(0, "tests/live")
-from help_ports import FIRST, LAST, is_free
-port = FIRST
-while not all(is_free(port + more) for more in range(30)):
-    port = random.randrange(FIRST, LAST - 30)
-print(port)'
-}
+tests/wide/fetch_kazoo.sh "$version" || exit 1
 
 # suite NAME PATH TEST...: the names of those that fail in NAME.failed. With CI set, kazoo would also look for the version of
 # its own test environment.
 suite() {
     name=$place/$1 path=$2
     shift 2
-    port=$(first_port)
+    port=$(/usr/bin/python3 tests/live/help_ports.py --in-a-row 30) # the harness takes ports from this one on
     (cd "$place" && CI="" PATH=$path ZOOKEEPER_CLASSPATH="$jars/*" ZOOKEEPER_VERSION=${release#zookeeper-} ZOOKEEPER_PORT_OFFSET=$port \
         venv/bin/python -m pytest -q -p no:cacheprovider --timeout 120 --rootdir . "$@") >"$name.out" 2>&1
     grep -aE '^[0-9]+ (passed|failed|skipped).* in ' "$name.out" || { tail -n 20 "$name.out"; exit 1; }

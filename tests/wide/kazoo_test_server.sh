@@ -10,13 +10,7 @@ TERRARIUM=$(realpath "${TERRARIUM:-build/terrarium}")
 jars=$(realpath -m "${2:-build/wide/3.9/jars}")
 export TERRARIUM
 place=$root/build/wide/kazoo-$version
-mkdir -p "$place"
-/usr/bin/python3 -m venv "$place/venv" || exit 1
-# The suite makes certificates by calls that later releases of pyOpenSSL do not have.
-if ! "$place/venv/bin/pip" install -q "kazoo[test]==$version" pytest-timeout pure-sasl==0.6.2 'pyopenssl<24'; then
-    echo "kazoo: pip cannot install kazoo $version and what its tests need: does it reach PyPI, or the index of its settings?"
-    exit 1
-fi
+tests/wide/fetch_kazoo.sh "$version" || exit 1
 
 # suite NAME OPTION_OR_TEST...: figures and whatever was skipped; the names of those that fail in NAME.failed.
 suite() {

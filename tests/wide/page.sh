@@ -12,10 +12,7 @@ if [ -z "$CHROMIUM" ]; then
     echo 'page: no Chromium on the PATH: apt-get install chromium, or name one in CHROMIUM'
     exit 1
 fi
-if ! (cd "$place" && npm install --no-save --no-package-lock --no-audit --no-fund playwright-core@1 typescript@5 axe-core@4) >"$place/npm.log" 2>&1; then
-    echo "page: npm cannot install playwright-core, typescript and axe-core: does it reach its registry? $place/npm.log"
-    exit 1
-fi
+tests/wide/fetch_playwright.sh || exit 1
 cp tests/wide/page.mjs tests/wide/page_cluster.mjs "$place/"
 
 echo 'types:'

@@ -1,23 +1,30 @@
-/* Every scenario word of an earlier release is still known (tests/cli/released.txt). */
+/* Prints every scenario word and configuration key, as lines of tests/cli/released.txt. */
+#include "cli/guests_built.h"
+#include "protocol/config/config_keys.h"
 #include "sim/scenario/verbs.h"
+#include "sim/service/service_in.h"
 #include "sim/zk/zookeeper.h"
 
-#include <check.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#define WORD_MAX 200u
+#define WORD_MAX 1000u
 
-/* Every word as a line "word OWNER NAME"; the owner is the verb or kind of line that it belongs
- * to. */
-static char *words;
-static size_t words_len;
-static FILE *out;
+#define X(name) extern const struct guest name##_guest;
+GUESTS_MAP(X)
+#undef X
 
+/* The protocol that the words belong to. Common words and ZooKeeper's have none. */
+static const char *protocol;
+
+/* The owner is the verb or the kind of line that the word belongs to. */
 static void put(const char *owner, const char *name)
 {
-    fprintf(out, "\nword %s %s", owner, name);
+    if (protocol == NULL) {
+        printf("word %s %s\n", owner, name);
+    } else {
+        printf("word %s:%s %s\n", protocol, owner, name);
+    }
 }
 
 static void put_params(const char *owner, const struct guest_param *params, uint32_t count)
@@ -71,6 +78,8 @@ static void put_scenario_words(void)
     put_params("clock", scn_clock_params, SCN_CLOCK_PARAMS);
     put_params("file", scn_file_params, SCN_FILE_PARAMS);
     put_params("fuzz", scn_fuzz_params, SCN_FUZZ_PARAMS);
+    put_params("buggify", scn_buggify_params, 1);
+    put_params("operation", scn_operation_params, SCN_OPERATION_PARAMS);
 }
 
 static void put_guest_words(const struct guest *guest)
@@ -104,43 +113,39 @@ static void put_guest_words(const struct guest *guest)
     }
 }
 
-static void collect(void)
+static void put_service_words(void)
 {
-    out = open_memstream(&words, &words_len);
+    for (enum service_kind kind = SERVICE_KV; kind <= SERVICE_LOCK; kind++) {
+        struct guest_verb verbs[SERVICE_OPS_MAX + 1];
+        struct guest words;
+
+        service_words(kind, verbs, &words);
+        protocol = "service";
+        put("kind", service_kind_name(kind));
+        put_guest_words(&words);
+    }
+}
+
+static void put_keys(void)
+{
+    for (uint32_t i = 0; config_key_name(i) != NULL; i++) {
+        printf("key %s\n", config_key_name(i));
+    }
+    for (uint32_t i = 0; config_tls_key_name(i) != NULL; i++) {
+        printf("key ssl.%s\nkey ssl.quorum.%s\n", config_tls_key_name(i), config_tls_key_name(i));
+    }
+}
+
+int main(void)
+{
     put_scenario_words();
     put_guest_words(&zookeeper_guest);
-    fputc('\n', out);
-    fclose(out);
-}
-
-START_TEST(test_every_released_word_is_known)
-{
-    FILE *file = fopen(SOURCE_DIR "/tests/cli/released.txt", "r");
-    uint32_t count = 0;
-    char line[WORD_MAX] = "\n"; /* a line with its ends, as in `words` */
-
-    collect();
-
-    ck_assert_ptr_nonnull(file);
-    while (fgets(line + 1, sizeof(line) - 1, file) != NULL) {
-        if (strncmp(line + 1, "word ", 5) == 0) {
-            ck_assert_msg(strstr(words, line) != NULL, "unknown now: %s", line + 1);
-            count++;
-        }
-    }
-    ck_assert_uint_gt(count, 400);
-    fclose(file);
-    free(words);
-}
-END_TEST
-
-Suite *suite_released(void);
-Suite *suite_released(void)
-{
-    Suite *suite = suite_create("released");
-    TCase *tests = tcase_create("words");
-
-    tcase_add_test(tests, test_every_released_word_is_known);
-    suite_add_tcase(suite, tests);
-    return suite;
+#define X(name)       \
+    protocol = #name; \
+    put_guest_words(&name##_guest);
+    GUESTS_MAP(X)
+#undef X
+    put_service_words();
+    put_keys();
+    return fflush(stdout) == 0 ? 0 : 1;
 }

@@ -1,8 +1,8 @@
-// How fast the module for web pages is beside the program: speed.mjs PROGRAM MODULE. Both play the same world in turns, and
+// How fast the module for web pages is beside the program: browser_speed.mjs PROGRAM MODULE. Both play the same world in turns, and
 // the median of the ratios must be a sixth or better.
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
-import { load } from './simulator.mjs'
+import { load } from '../tests/browser/simulator.mjs'
 
 const [program, module] = process.argv.slice(2)
 const file = 'bench/ensemble_failover.scn'

@@ -1,0 +1,25 @@
+# Tests of what users install.
+terrarium_test(install.prefix install 30 COMMAND tests/packaging/prefix.sh build)
+terrarium_test(install.library install 20 COMMAND tests/packaging/library.sh build)
+terrarium_test(install.released_guests install 20 COMMAND tests/packaging/released_guests.sh build c python)
+terrarium_test(sdk.released_guests libraries 60 COMMAND tests/packaging/released_guests.sh build go java)
+terrarium_test(install.container install 5 SERVERS COMMAND tests/packaging/container.sh build/terrarium .)
+terrarium_test(install.root_first install 5 SERVERS COMMAND tests/packaging/root_first.sh build/terrarium .)
+
+terrarium_test(shipped.prefix shipped 90 NEEDS build.shipped COMMAND tests/packaging/prefix.sh build-shipped --whole)
+terrarium_test(shipped.library shipped 120 NEEDS build.shipped COMMAND tests/packaging/library.sh build-shipped --whole)
+
+set(package build-shipped/test-package/terrarium.deb)
+terrarium_test(build.package setup 20 NEEDS build.shipped COMMAND tests/packaging/build_package.sh build-shipped ${package})
+terrarium_test(package.files shipped 15 SERVERS NEEDS build.package COMMAND tests/packaging/package.sh ${package})
+terrarium_test(package.installed shipped 20 SERVERS NEEDS build.package COMMAND tests/packaging/installed.sh ${package})
+terrarium_test(package.from_apache shipped 40 SERVERS NEEDS build.package COMMAND tests/packaging/from_apache.sh ${package})
+terrarium_test(package.three_hosts shipped 30 SERVERS NEEDS build.package COMMAND tests/packaging/three_hosts.sh ${package})
+
+terrarium_test(systems.debian12 systems 300 NEEDS build.package COMMAND tests/packaging/guests_bare.sh build-shipped)
+terrarium_test(systems.debian13 systems 800 COMMAND tests/packaging/debian13.sh)
+
+# Installing and packaging write files in the build directory, such as the systemd units for the prefix.
+set_property(TEST install.prefix install.library install.released_guests sdk.released_guests sdk.packages
+             APPEND PROPERTY RESOURCE_LOCK build)
+set_property(TEST shipped.prefix shipped.library build.package systems.debian12 APPEND PROPERTY RESOURCE_LOCK build-shipped)

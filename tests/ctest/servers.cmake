@@ -1,0 +1,139 @@
+# Tests with real servers: Terrarium's, its earlier releases' and Apache's.
+
+# server_test(NAME GROUP SECONDS SCRIPT ARGUMENT...) runs a script of tests/live/. It needs the setups in the variable `needs`,
+# and runs with the environment in `variables`.
+function(server_test name group seconds script)
+  set(interpreter "")
+  if(script MATCHES "\\.py$")
+    set(interpreter ${python})
+  endif()
+  terrarium_test(${name} ${group} ${seconds} SERVERS NEEDS ${needs} COMMAND env ${variables} ${interpreter} tests/live/${script} ${ARGN})
+endfunction()
+set(program build/terrarium)
+set(needs "")
+set(variables "")
+
+# --- crashes, disks and networks ---
+server_test(live.history fast 16 history.py)
+server_test(live.history_snap servers 12 history.py ooo 10 snap)
+server_test(live.history_kept servers 15 history_kept.py)
+server_test(live.damaged servers 15 damaged.py)
+server_test(live.replaced servers 15 replaced.py)
+server_test(live.stalled_disks servers 20 stalled_disks.py)
+server_test(live.read_only_conf servers 5 read_only_conf.py)
+server_test(live.names servers 25 names.py)
+server_test(live.reconfig servers 10 reconfig.sh)
+server_test(live.hand_over servers 10 hand_over.py ${program})
+server_test(live.scenarios servers 30 scenarios.sh)
+terrarium_test(long.unit.ensemble long 60 SERVERS COMMAND env TERRARIUM_LONG=1 CK_RUN_SUITE=ensemble build/tests/test_live)
+terrarium_test(timing.partition timing 30 ALONE
+               COMMAND ${python} bench/partition.py ${program} --alone --rounds 1 --tick 500 --sync-limit 12 --timeouts 3 6)
+
+# --- security and the shell ---
+server_test(live.tls_settings servers 15 tls_settings.py ${program})
+server_test(live.tls_matrix servers 15 tls_matrix.py ${program})
+server_test(live.kerberos servers 60 sasl_kerberos.py ${program})
+server_test(live.admin_access servers 5 admin_access.py ${program})
+server_test(live.terminal servers 5 terminal.py)
+terrarium_test(cli.awkward servers 10 SERVERS COMMAND ${python} tests/cli/awkward.py ${program})
+
+# --- third-party clients ---
+server_test(live.clients apache 40 clients.sh)
+server_test(live.failover_clients servers 20 failover_clients.py 2)
+server_test(live.failover_clients.long apache 30 failover_clients.py 5)
+server_test(live.first_steps apache 20 notes.py)
+
+# --- test-server ---
+server_test(test_server.faults servers 15 test_server.py ${program})
+server_test(test_server.setup servers 10 test_server_setup.py ${program})
+server_test(test_server.fixtures servers 10 test_server_fixtures.py ${program})
+server_test(test_server.clients servers 10 test_server_clients.py ${program})
+server_test(test_server.ports servers 10 test_server_ports.py ${program})
+server_test(test_server.replay servers 10 test_server_replay.py ${program})
+server_test(test_server.python servers 15 replayed.sh ${program} 5
+            env -C examples/testing/python ${python} -m pytest -q -p no:cacheprovider test_client_bugs.py)
+terrarium_test(test_server.java libraries 40 SERVERS LOCK maven COMMAND tests/live/replayed.sh ${program} 5 make -C examples/testing/java test)
+terrarium_test(test_server.go libraries 20 SERVERS COMMAND env -C examples/testing/go TERRARIUM=${CMAKE_BINARY_DIR}/terrarium go test ./...)
+
+# --- with Debian's Apache ZooKeeper 3.8.0 ---
+server_test(apache.rolling servers 40 rolling.py)
+server_test(apache.files apache 30 formatters.sh)
+server_test(apache.large_tree apache 20 million.sh ${program} 50000)
+server_test(long.apache.large_tree long 120 million.sh ${program} 1000000)
+server_test(apache.admin apache 30 admin.sh)
+server_test(apache.observers apache 40 observers.sh)
+server_test(apache.followers servers 15 apache_followers.py)
+server_test(apache.late_leader servers 10 late_leader.py)
+server_test(apache.malformed servers 5 malformed.py)
+server_test(apache.replies servers 10 replies_same.py ${program} 1000)
+server_test(apache.replies.long apache 30 replies_same.py ${program} 8000)
+server_test(apache.shell apache 20 shell_same.py)
+server_test(apache.names apache 150 names.py ${program} mixed)
+
+# --- under the sanitizers ---
+set(needs build.sanitize-quick)
+set(variables TERRARIUM=build-sanitize-quick/terrarium)
+server_test(sanitize.live.clients sanitizers 40 sanitized.sh clients.sh)
+server_test(sanitize.live.reconfig sanitizers 10 sanitized.sh reconfig.sh)
+set(needs build.sanitize)
+set(variables "")
+foreach(script observers.sh admin.sh formatters.sh million.sh notes.py replies_same.py shell_same.py terminal.py)
+  cmake_path(GET script STEM name)
+  server_test(long.sanitize.live.${name} long 60 sanitized.sh ${script})
+endforeach()
+
+# --- with the profile-guided program, and with earlier releases ---
+set(needs build.shipped)
+set(variables TERRARIUM=build-shipped/terrarium)
+server_test(shipped.history shipped 16 history.py)
+set(variables "")
+list(GET releases -1 previous)
+foreach(commit ${releases})
+  set(needs build.release.${commit})
+  if(commit STREQUAL previous)
+    server_test(release.${commit} servers 40 releases.sh ${commit})
+  else()
+    server_test(release.${commit} shipped 40 releases.sh ${commit})
+  endif()
+endforeach()
+
+# --- with Apache ZooKeeper from Maven Central ---
+foreach(line 3.8 3.9)
+  set(needs fetch.apache.${line})
+  set(variables APACHE_JARS=${CMAKE_BINARY_DIR}/wide/${line}/jars)
+  server_test(apache.${line}.tls_matrix apache 60 tls_matrix.py ${program} apache)
+  server_test(apache.${line}.rolling apache 40 rolling.py)
+  set(group apache)
+  if(line STREQUAL "3.8") # the gate has similar tests with 3.8.0
+    set(group long)
+  endif()
+  server_test(apache.${line}.history_two ${group} 25 history.py aoa)
+  server_test(apache.${line}.history_one ${group} 25 history.py oao)
+  server_test(apache.${line}.observers ${group} 40 observers.sh)
+  server_test(apache.${line}.tls_mixed ${group} 40 tls_mixed.py ${program})
+  server_test(apache.${line}.tls_formats ${group} 40 tls_formats.py ${program})
+  server_test(apache.${line}.files ${group} 30 formatters.sh)
+  server_test(apache.${line}.shell ${group} 20 shell_same.py)
+endforeach()
+server_test(apache.3.9.malformed apache 5 malformed.py)
+server_test(apache.3.9.sasl_clients apache 90 sasl_clients.py ${program})
+server_test(apache.3.9.sasl_quorum apache 120 sasl_quorum.py ${program})
+server_test(apache.3.9.names long 200 names.py ${program} mixed)
+
+# --- the test suites of kazoo and Curator ---
+set(jars build/wide/3.9/jars)
+terrarium_test(kazoo.2.11.0 apache 200 SERVERS NEEDS fetch.apache.3.9 fetch.kazoo.2.11.0 COMMAND tests/wide/kazoo.sh 2.11.0 ${jars})
+terrarium_test(kazoo.2.8.0 long 200 SERVERS NEEDS fetch.apache.3.9 fetch.kazoo.2.8.0 COMMAND tests/wide/kazoo.sh 2.8.0 ${jars})
+terrarium_test(kazoo.test_server apache 60 SERVERS NEEDS fetch.apache.3.9 fetch.kazoo.2.11.0
+               COMMAND tests/live/replayed.sh ${program} 20 tests/wide/kazoo_test_server.sh 2.11.0 ${jars})
+terrarium_test(curator.5.9.0 apache 200 SERVERS LOCK maven COMMAND tests/wide/curator.sh 5.9.0 locks counters)
+
+# --- products that use ZooKeeper (docs/products.md) ---
+foreach(product kafka kafka-tls kafka-sasl kafka-migration bookkeeper hadoop)
+  set(needs "")
+  if(product STREQUAL "kafka-migration")
+    set(needs fetch.apache.3.9)
+  endif()
+  terrarium_test(products.${product} products 90 SERVERS LOCK maven NEEDS ${needs}
+                 COMMAND env ${variables} ${python} tests/products/run.py ${program} ${product})
+endforeach()

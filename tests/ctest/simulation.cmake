@@ -1,0 +1,76 @@
+# Tests of the simulator with many runs, with other builds, and with third-party protocols.
+set(sim build/terrarium sim)
+set(long env TERRARIUM_LONG=1)
+
+# --- random worlds ---
+terrarium_test(worlds.first fast 8 COMMAND ${sim} fuzz --seeds 1..300)
+terrarium_test(worlds.more simulation 35 COMMAND ${sim} fuzz --seeds 301..1500)
+terrarium_test(long.worlds long 300 COMMAND ${sim} fuzz --seeds 1501..20000)
+# No honest process may exit.
+terrarium_test(worlds.byzantine simulation 20 COMMAND ${sim} fuzz --profile byzantine --table 0 --seeds 1..500)
+terrarium_test(long.worlds.byzantine long 300 COMMAND ${sim} fuzz --profile byzantine --table 0 --seeds 501..20000)
+terrarium_test(worlds.libraft_bug simulation 10 COMMAND tests/scenarios/libraft_bug.sh build)
+terrarium_test(long.fuzz_coverage long 300 COMMAND tools/fuzz_coverage --check)
+
+# --- scenarios and mutants ---
+foreach(release 0.1 0.2 0.3)
+  terrarium_test(scenarios.released.${release} simulation 20 COMMAND tests/cli/released_scenarios.sh build/terrarium ${release})
+  terrarium_test(scenarios.released.${release}.long seeds 150 COMMAND ${long} tests/cli/released_scenarios.sh build/terrarium ${release})
+endforeach()
+terrarium_test(scenarios.perturbed simulation 70 COMMAND tests/scenarios/perturb.sh build)
+terrarium_test(scenarios.plot simulation 1 COMMAND tests/scenarios/plot.sh build)
+terrarium_test(mutants.apply simulation 40 COMMAND tools/mutants_apply)
+terrarium_test(mutants.witnesses simulation 40 COMMAND tools/mutant_witnesses)
+
+# --- determinism ---
+terrarium_test(twice.scenarios simulation 20 COMMAND tests/scenarios/twice.sh build)
+terrarium_test(twice.failover simulation 8 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 1..30)
+terrarium_test(twice.failover.long seeds 250 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 31..1000)
+terrarium_test(twice.paxos simulation 5 COMMAND ${sim} twice scenarios/guests/paxos_world.scn --seeds 1..1000)
+set(quick NEEDS build.sanitize-quick COMMAND)
+terrarium_test(sanitize.scenarios sanitizers 100 ${quick} tests/scenarios/same_runs.sh build-sanitize-quick 1 --small)
+terrarium_test(sanitize.worlds sanitizers 10 ${quick} tests/scenarios/same_worlds.sh build-sanitize-quick 10)
+terrarium_test(sanitize.scenarios.all memory 300 NEEDS build.sanitize COMMAND tests/scenarios/same_runs.sh build-sanitize 40)
+terrarium_test(long.sanitize.scenarios long 2000 NEEDS build.sanitize COMMAND tests/scenarios/same_runs.sh build-sanitize 300)
+terrarium_test(long.sanitize.worlds long 60 NEEDS build.sanitize COMMAND tests/scenarios/same_worlds.sh build-sanitize 300)
+terrarium_test(long.clang.scenarios long 1500 NEEDS build.clang COMMAND tests/scenarios/same_runs.sh build-clang 300)
+terrarium_test(shipped.scenarios shipped 100 NEEDS build.shipped COMMAND tests/scenarios/same_runs.sh build-shipped 40)
+terrarium_test(long.shipped.scenarios long 700 NEEDS build.shipped COMMAND tests/scenarios/same_runs.sh build-shipped 300)
+terrarium_test(shipped.guided shipped 20 NEEDS build.shipped COMMAND ${python} tests/cli/guided.py build-shipped/terrarium counted)
+
+# --- the long forms of unit and command-line tests ---
+terrarium_test(long.unit.history long 60 COMMAND ${long} CK_RUN_SUITE=history build/tests/test_sim)
+terrarium_test(long.unit.explore long 60 COMMAND ${long} CK_RUN_SUITE=zk_explore build/tests/test_zk)
+terrarium_test(long.cli.mistakes long 60 COMMAND ${long} ${python} tests/cli/mistakes.py build/terrarium .)
+terrarium_test(long.cli.services long 60 COMMAND ${long} ${python} tests/services/services.py build/terrarium . RandomWorlds)
+
+# --- valgrind and libFuzzer ---
+terrarium_test(valgrind.unit valgrind 300 NEEDS build.valgrind COMMAND tests/valgrind/run.sh unit)
+terrarium_test(valgrind.scenarios valgrind 200 NEEDS build.valgrind COMMAND tests/valgrind/run.sh sample)
+terrarium_test(long.valgrind.scenarios long 600 NEEDS build.valgrind COMMAND tests/valgrind/run.sh rest)
+foreach(name ${fuzz_targets})
+  terrarium_test(libfuzzer.${name} libfuzzer 10 NEEDS build.fuzz COMMAND tools/fuzz_all --runs 20000 ${name})
+endforeach()
+
+# --- in a browser ---
+terrarium_test(browser.runs browser 90 COMMAND tests/browser/run.sh build 5)
+terrarium_test(browser.services browser 10 COMMAND ${python} tests/services/services.py build/terrarium . WebAssembly)
+terrarium_test(browser.page browser 90 NEEDS fetch.playwright COMMAND tests/wide/page.sh)
+terrarium_test(browser.tour browser 90 NEEDS fetch.playwright COMMAND tests/wide/tour.sh)
+terrarium_test(timing.browser timing 10 ALONE COMMAND node bench/browser_speed.mjs build/terrarium build/terrarium.wasm)
+
+# --- SDKs and third-party protocols ---
+set(cargo LOCK cargo COMMAND env CARGO_TARGET_DIR=${CMAKE_BINARY_DIR}/cargo) # the packages share their compiled dependencies
+terrarium_test(sdk.conformance install 35 COMMAND tests/conformance/run.py build/terrarium python c)
+terrarium_test(sdk.conformance.others libraries 90 ${cargo} tests/conformance/run.py build/terrarium go java rust)
+terrarium_test(sdk.mistakes install 10 ${cargo} tests/conformance/libraries.py build/terrarium)
+terrarium_test(sdk.go libraries 10 COMMAND env -C sdk/go go test ./terrasim)
+terrarium_test(sdk.new_projects libraries 30 COMMAND tests/wide/languages.sh build/terrarium go java)
+terrarium_test(sdk.rust libraries 90 ${cargo} tests/wide/rust.sh build/terrarium)
+terrarium_test(sdk.packages libraries 150 LOCK maven ${cargo} GO=${CMAKE_SOURCE_DIR}/tools/recent_go tests/wide/sdk.sh build)
+terrarium_test(guests.porcupine libraries 30 COMMAND tests/wide/porcupine/run.sh build/terrarium)
+terrarium_test(guests.etcd_raft libraries 60 COMMAND tests/wide/etcd_raft.sh build/terrarium)
+terrarium_test(guests.dbft libraries 60 COMMAND tests/wide/dbft.sh build/terrarium)
+terrarium_test(guests.malachite libraries 120 ${cargo} tests/wide/malachite.sh build/terrarium)
+terrarium_test(guests.pbft libraries 30 COMMAND tests/wide/pbft.sh build/terrarium .)
+terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/terrarium)

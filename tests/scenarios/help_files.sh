@@ -1,0 +1,22 @@
+#!/bin/sh
+# Lists the scenario files that the build in the directory $1 can run: plain ones, worlds (files with a fuzz line) and
+# canaries (files that must fail). The other scripts in this folder source it.
+build=$(realpath "$1")
+cd "$(dirname "$0")/../.." || exit 70
+jobs=$(nproc)
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+large_scenarios='larger_than_usual|same_children_elsewhere|many_observers|large_node_read_often'
+export jobs large_scenarios
+
+has_libraft() { grep -q '^RAFT_FOUND:INTERNAL=1' "$build/CMakeCache.txt"; }
+has_libraft || echo "skipped: the scenarios of libraft, which this build lacks (Debian: libraft-dev)"
+
+scenario_files() {
+    if has_libraft; then find scenarios -name '*.scn'; else find scenarios -name '*.scn' ! -name 'libraft_*'; fi |
+        sort | grep "$@" /canary/
+}
+plain() { scenario_files -v | xargs grep -L '^fuzz '; }
+worlds() { scenario_files -v | xargs grep -l '^fuzz '; }
+canaries() { scenario_files -e; }
