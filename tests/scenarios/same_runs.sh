@@ -1,18 +1,23 @@
 #!/bin/sh
 # Another build must give the verdicts and fingerprints of build/, for every scenario and for the first seeds of every world.
-# usage: same_runs.sh BUILD SEEDS [--small]; --small leaves out the largest scenarios, which take most of the time
+# usage: same_runs.sh BUILD SEEDS [--sample]; --sample takes every second file, and leaves out the largest
 set -eu
 # shellcheck source=tests/scenarios/help_files.sh
 . "$(dirname "$0")/help_files.sh"
 
 seeds=$2
-left_out='^$'
-[ "${3:-}" != --small ] || left_out="/($large_scenarios|zk3144_.*|zk1573_.*|log_sent_in_one_go)\.scn"
+sample=${3:-}
+
+chosen() {
+    if [ -z "$sample" ]; then cat; else grep -vE "/($large_scenarios|zk3144_.*|zk1573_.*|log_sent_in_one_go)\.scn" | sed -n '1~2p'; fi
+}
+{ plain; canaries | xargs grep -L '^fuzz '; } | chosen >"$work/plain"
+worlds | chosen >"$work/worlds"
 
 fingerprints() { # PROGRAM; canaries fail, so the exit codes are ignored
     {
-        { plain; canaries | xargs grep -L '^fuzz '; } | grep -vE "$left_out" | xargs "$1" sim run --quiet || true
-        worlds | xargs "$1" sim run --quiet --jobs "$jobs" --seeds "1..$seeds" || true
+        xargs "$1" sim run --quiet <"$work/plain" || true
+        xargs "$1" sim run --quiet --jobs "$jobs" --seeds "1..$seeds" <"$work/worlds" || true
     } | awk '/fingerprint [0-9a-f]*$/ { print $1, $2, $NF }'
 }
 
@@ -21,5 +26,5 @@ fingerprints "$build/terrarium" >"$work/found" 2>"$work/errors"
 if grep -A 30 -E 'Sanitizer|runtime error' "$work/errors"; then exit 1; fi
 count=$(wc -l <"$work/expected")
 echo "$count fingerprints"
-[ "$count" -ge "$(scenario_files -v | grep -cvE "$left_out")" ]
+[ "$count" -ge "$(cat "$work/plain" "$work/worlds" | wc -l)" ]
 diff "$work/expected" "$work/found"
