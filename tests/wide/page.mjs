@@ -55,7 +55,8 @@ async function walk () {
   check('with shift it goes to a line of the timeline', (await moment()).endsWith(line.replace(/^[▾✓] /, '')), `${await moment()} / ${line}`)
   await page.keyboard.press('Home')
   check('home goes to the beginning', (await moment()).startsWith('0 ms'), await moment())
-  await page.locator('#time').fill(await page.locator('#time').getAttribute('max'))
+  // The browser rounds a value with 17 digits, and Playwright then rejects it.
+  await page.locator('#time').fill(String(Math.floor(await page.locator('#time').getAttribute('max'))))
   check('the slider goes to the end', Number.parseFloat((await moment()).replace(',', '')) > 1000, await moment())
 
   await page.keyboard.press('v')
