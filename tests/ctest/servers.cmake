@@ -33,6 +33,7 @@ terrarium_test(timing.partition timing 30 ALONE
 server_test(live.tls_settings servers 15 tls_settings.py ${program})
 server_test(live.tls_matrix servers 15 tls_matrix.py ${program})
 server_test(live.kerberos servers 60 sasl_kerberos.py ${program})
+server_test(live.admin_http servers 8 admin.py ${program} http secure)
 server_test(live.admin_access servers 5 admin_access.py ${program})
 server_test(live.terminal servers 5 terminal.py)
 terrarium_test(cli.awkward servers 10 SERVERS COMMAND ${python} tests/cli/awkward.py ${program})

@@ -1,4 +1,4 @@
-"""Compares the responses of Terrarium and Apache to admin commands. usage: admin.py PROGRAM
+"""Compares the responses of Terrarium and Apache to admin commands. usage: admin.py PROGRAM [TEST...]
 
 Both must return the same keys and types for every command, and the same values unless those depend on the time or
 the environment. EXCEPT lists the intended differences, with reasons."""
@@ -569,13 +569,14 @@ def test_secure():
     forced.stop()
 
 
-TESTS = [test_http, test_secure, test_audit, test_whitelist, test_standalone, test_ensemble]
+TESTS = {"http": test_http, "secure": test_secure, "audit": test_audit, "whitelist": test_whitelist,
+         "standalone": test_standalone, "ensemble": test_ensemble}
 
 
 def main():
     os.environ["ASAN_OPTIONS"] = "detect_leaks=0"  # the server's memory is only freed when it ends
     try:
-        for test in TESTS:
+        for test in [TESTS[name] for name in sys.argv[2:] or TESTS]:
             began = time.monotonic()
             test()
             print("admin: %s, %.1f s" % (test.__name__, time.monotonic() - began), flush=True)

@@ -148,13 +148,13 @@ def main() -> int:
     if options.list:
         print_list(chosen)
         return 0
-    groups = list(dict.fromkeys(test.group for test in chosen))
+    groups = list(dict.fromkeys(test.group for test in chosen if test.group != SETUP))
     if options.print_groups:
         print(*groups)
         return 0
     if analyzed:
         os.environ["TERRARIUM_ANALYZED"] = "\n".join(analyzed)
-    print(f"{len(chosen)} {'test' if len(chosen) == 1 else 'tests'} from:", *(name for name in groups if name != SETUP))
+    print(f"{len(chosen)} {'test' if len(chosen) == 1 else 'tests'} from:", *groups)
     return run(options.build, with_fixtures(chosen, tests), failed)
 
 

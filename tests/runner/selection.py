@@ -96,7 +96,8 @@ def choose(options: argparse.Namespace, tests: list[Test], failed: set[str]) -> 
     if options.changed is not None:
         changed = changed_files(options.changed)
         wanted |= {name for name, group in groups.items() if any(file.startswith(group.paths) for file in changed)}
-        names |= {test.name for test in tests if test.group != SETUP and set(test.command) & set(changed)}
+        eligible = {name for name, group in groups.items() if group.in_gate or group.paths}
+        names |= {test.name for test in tests if test.group in eligible and set(test.command) & set(changed)}
         if "analyzer" not in wanted:
             analyzed = analyzed_files(changed)
         wanted |= {"fast", "analyzer"} if analyzed else {"fast"}

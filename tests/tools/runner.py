@@ -27,7 +27,8 @@ terrarium_test(d.orphan apache 1 COMMAND sh -c "setsid sleep 1000 & echo $! >orp
 terrarium_test(build.broken setup 1 COMMAND false)
 terrarium_test(d.unbuilt shipped 1 NEEDS build.broken COMMAND true)
 terrarium_test(d.analyzed analyzer 1 COMMAND sh -c "echo $TERRARIUM_ANALYZED")
-terrarium_test(d.script long 1 COMMAND sh tests/ports.sh one one)
+terrarium_test(d.script valgrind 1 COMMAND sh tests/ports.sh one one)
+terrarium_test(d.hours long 1 COMMAND sh tests/ports.sh one one)
 terrarium_test(ports.one timing 1 SERVERS COMMAND sh tests/ports.sh one two)
 terrarium_test(ports.two timing 1 SERVERS COMMAND sh tests/ports.sh two one)
 """
@@ -129,7 +130,7 @@ class Runner(Project):
         self.run_tests(0, "--changed", "HEAD")
         self.assertEqual((self.folder / "build/test/d.analyzed.log").read_text(), "tree/new file.c\n")
         self.write("tests/ports.sh", PORTS + "\n")
-        self.assertIn("d.script", self.listed("--changed", "HEAD"))
+        self.assertEqual(self.listed("--changed", "HEAD") & {"d.script", "d.hours"}, {"d.script"})
 
 
 class UnusedScripts(Project):
