@@ -14,7 +14,7 @@ endforeach()
 
 # The gate uses Debian's Apache ZooKeeper 3.8.0 instead.
 set(apache_3.8 3.8.6)
-set(apache_3.9 3.9.6)
+set(apache_3.9 3.9.7)
 foreach(line 3.8 3.9)
   terrarium_test(fetch.apache.${line} setup 30 SERVERS LOCK maven COMMAND tests/wide/fetch_apache.sh ${apache_${line}} build/wide/${line})
 endforeach()
