@@ -179,13 +179,13 @@ def run(main):
     try:
         main(program, directory)
     except Failure as failure:
-        print("FAILED: %s" % failure)
         code = 1
         for base, _, names in os.walk(directory):
             for name in names:
                 if name.endswith(".out"):
                     with open(os.path.join(base, name), encoding="utf-8", errors="replace") as file:
                         print("== %s\n%s" % (name, "".join(file.readlines()[-20:])))
+        print("FAILED: %s" % failure)  # last, because the runner shows only the end of the output
     finally:
         shutil.rmtree(directory, ignore_errors=True)
     sys.exit(code)

@@ -62,9 +62,18 @@ def log_end(records: Path, name: str, count: int) -> str:
     return "".join(f"    {line[:400]}\n" for line in lines[-count:])
 
 
-def run_ctest(build: Path, tests: list[Test], outcomes: list[Outcome]) -> int:
+def record(records: Path, outcomes: list[Outcome], pending: set[str]) -> None:
+    """A test of `pending` stays in the list of --failed until it passes, so a run that was killed can be continued."""
+    results = json.dumps([asdict(one) for one in outcomes], indent=1)
+    (records / "results.json").write_text(results + "\n", encoding="ascii")
+    left = pending - {one.name for one in outcomes if not one.failed}
+    (records / "failed").write_text("".join(name + "\n" for name in sorted(left)), encoding="ascii")
+
+
+def run_ctest(build: Path, tests: list[Test], outcomes: list[Outcome], pending: set[str]) -> int:
     """Prints a line for each test that ends, and appends it to `outcomes`. Returns ctest's exit code."""
     records = build / "test"
+    record(records, outcomes, pending)
     groups = {test.name: test.group for test in tests}
     for name in groups:
         for suffix in (".log", ".time"):
@@ -88,6 +97,7 @@ def run_ctest(build: Path, tests: list[Test], outcomes: list[Outcome]) -> int:
                 cpu = float(times.read_text(encoding="ascii").split()[1]) if times.exists() else 0
                 one = Outcome(name, groups[name], RESULTS.get(ended[2], "FAILED"), float(ended[3]), cpu)
                 outcomes.append(one)
+                record(records, outcomes, pending)
                 running = [other for other in running if other != name]
                 print(f"{name:35} {one.group:12}{one.result:8}{one.wall_seconds:7.1f} s{cpu:7.1f} s", flush=True)
             if sys.stdout.isatty() and running:
@@ -121,14 +131,11 @@ def run(build: Path, tests: list[Test], failed_before: set[str]) -> int:
     outcomes: list[Outcome] = []
     began = time.monotonic()
     signal.signal(signal.SIGINT, lambda *_: None)  # Ctrl-C ends ctest, and the finished tests are still reported
-    code = run_ctest(build, tests, outcomes)
-    results = json.dumps([asdict(one) for one in outcomes], indent=1)
-    (records / "results.json").write_text(results + "\n", encoding="ascii")
-    failed = failed_before - {one.name for one in outcomes} | {one.name for one in outcomes if one.failed}
-    (records / "failed").write_text("".join(name + "\n" for name in sorted(failed)), encoding="ascii")
+    code = run_ctest(build, tests, outcomes, failed_before | {test.name for test in tests})
     print_summary(records, outcomes, time.monotonic() - began)
     if len(outcomes) < len(tests):
         print(f"{len(tests) - len(outcomes)} tests did not finish; the output of ctest is in {records}/ctest.out")
+        print("To continue, run: ./dev test --failed")
         return 130 if code == -signal.SIGINT else 1
     return 1 if code != 0 or any(one.failed for one in outcomes) else 0
 
@@ -136,8 +143,8 @@ def run(build: Path, tests: list[Test], failed_before: set[str]) -> int:
 def main() -> int:
     options = parse_options()
     tests = read_tests(options.build)
-    record = options.build / "test/failed"
-    failed = set(record.read_text(encoding="ascii").split()) if record.exists() else set()
+    listed = options.build / "test/failed"
+    failed = set(listed.read_text(encoding="ascii").split()) if listed.exists() else set()
     try:
         chosen, analyzed = choose(options, tests, failed)
         if not chosen:

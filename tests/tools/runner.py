@@ -29,11 +29,16 @@ terrarium_test(d.unbuilt shipped 1 NEEDS build.broken COMMAND true)
 terrarium_test(d.analyzed analyzer 1 COMMAND sh -c "echo $TERRARIUM_ANALYZED")
 terrarium_test(d.script valgrind 1 COMMAND sh tests/ports.sh one one)
 terrarium_test(d.hours long 1 COMMAND sh tests/ports.sh one one)
+terrarium_test(e.kills_the_runner long 9 COMMAND sh tests/kill.sh)
 terrarium_test(ports.one timing 1 SERVERS COMMAND sh tests/ports.sh one two)
 terrarium_test(ports.two timing 1 SERVERS COMMAND sh tests/ports.sh two one)
 """
 # Each of the two tests waits until the other has its ports.
 PORTS = 'echo "$TERRARIUM_TEST_PORTS" >"$1.ports"\nuntil [ -s "$2.ports" ]; do sleep 0.02; done\n'
+# The ancestors of a test are its supervisor, ctest and the runner.
+KILL = """until grep -q a.cheap build/test/results.json && ! grep -q a.cheap build/test/failed; do sleep 0.02; done
+kill -9 $(ps -o ppid= -p $(ps -o ppid= -p $PPID))
+"""
 
 
 class Project(unittest.TestCase):
@@ -60,6 +65,7 @@ class Runner(Project):
         self.write("CMakeLists.txt", PROJECT[0])
         self.write("tests/CMakeLists.txt", PROJECT[1])
         self.write("tests/ports.sh", PORTS)
+        self.write("tests/kill.sh", KILL)
         self.write(".gitignore", "build\n")
         self.call(0, "cmake", "-B", "build", "-G", "Ninja")
 
@@ -85,6 +91,10 @@ class Runner(Project):
         self.run_tests(1, "--failed")
         self.assertEqual(self.results(), {"b.fails": "ok", "b.killed": "FAILED"})
         self.assertEqual(self.listed("--failed"), {"b.killed"})
+
+    def test_a_killed_run_can_be_continued(self):
+        self.run_tests(-9, "a.cheap", "e.kills_the_runner")
+        self.assertEqual(self.listed("--failed"), {"e.kills_the_runner"})
 
     def test_skips_are_named_and_fail_in_ci(self):
         output = self.run_tests(0, "c.skips", "c.partly")
