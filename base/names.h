@@ -42,6 +42,7 @@
 #define fx_send_lent        terrasim_fx_send_lent
 #define fx_sync             terrasim_fx_sync
 #define fx_tell_drained     terrasim_fx_tell_drained
+#define fx_tell_queued      terrasim_fx_tell_queued
 #define fx_throttle         terrasim_fx_throttle
 #define fx_trace            terrasim_fx_trace
 #define fx_truncate         terrasim_fx_truncate

@@ -252,6 +252,11 @@ void fx_tell_drained(struct fx *fx, uint32_t conn)
     fx_store(fx, (struct effect){.kind = FX_SEND, .conn = conn, .tell_drained = 1});
 }
 
+void fx_tell_queued(struct fx *fx, uint32_t conn)
+{
+    fx_store(fx, (struct effect){.kind = FX_SEND, .conn = conn, .tell_drained = 2});
+}
+
 void fx_close(struct fx *fx, uint32_t conn, bool abort)
 {
     fx_store(fx, (struct effect){.kind = FX_CLOSE, .conn = conn, .abort = abort ? 1 : 0});

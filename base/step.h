@@ -40,8 +40,9 @@ struct file_view {
     struct span bytes; /* empty unless whole */
 };
 #define BOOT_FILE_MAX 65536u
-/* See FX_SEND. For flow control, a process counts the bytes that it has sent, and requests an
- * IN_DRAINED when the count is too high. */
+/* What the sockets of a connection are assumed to hold. Further output is queued in the driver. For
+ * flow control, a process counts the bytes that it has sent, and requests an IN_DRAINED when the
+ * count is too high. */
 #define SEND_LOW_MARK 262144u
 
 /* Connection numbers. A process numbers the connections that it dials (any unused number below
@@ -55,7 +56,7 @@ enum in_kind {
     IN_WAKE,      /* the time requested in fx->wake_us has been reached */
     IN_LISTENING, /* a listener is bound, or binding failed */
     IN_OPENED,    /* a dialed or accepted connection is usable (TLS done) */
-    IN_DRAINED,   /* response to fx_tell_drained: most of the connection's output has been sent */
+    IN_DRAINED,   /* response to fx_tell_drained or fx_tell_queued */
     IN_BYTES,     /* the next bytes of a connection, in order */
     IN_CLOSED,    /* a connection is gone: refused, reset, timed out or ended by the peer */
     IN_POST,      /* a datagram; may be lost, duplicated or reordered */
@@ -87,6 +88,7 @@ struct input {
         } opened;
         struct {
             uint32_t conn;
+            uint64_t queued; /* bytes of output that the driver holds now */
         } drained;
         struct {
             uint32_t conn;
@@ -103,6 +105,7 @@ struct input {
         struct {
             uint64_t tag;
             enum err err;
+            uint64_t took_us; /* time that the disk needed; 0: unknown */
         } done;
         struct {
             uint64_t tag;
@@ -151,8 +154,8 @@ struct effect {
     };
     union {
         uint64_t a;
-        /* 1: IN_DRAINED follows as soon as the driver has at most SEND_LOW_MARK bytes queued for
-         * the connection. */
+        /* 1: IN_DRAINED follows as soon as the driver has nothing queued for the connection.
+         * 2: it follows at once. */
         uint64_t tell_drained;
         uint64_t abort;    /* 0: send queued data, then close; 1: reset the connection */
         uint64_t stop;     /* 1: stop reading; 0: resume */
@@ -228,6 +231,8 @@ void fx_send(struct fx *fx, uint32_t conn, struct span bytes);
 void fx_send_lent(struct fx *fx, uint32_t conn, struct span lent);
 /* Request one IN_DRAINED on `conn` (an empty FX_SEND with a = 1). */
 void fx_tell_drained(struct fx *fx, uint32_t conn);
+/* The same without waiting for the output to drain (a = 2), to learn how much is queued. */
+void fx_tell_queued(struct fx *fx, uint32_t conn);
 void fx_close(struct fx *fx, uint32_t conn, bool abort);
 void fx_throttle(struct fx *fx, uint32_t conn, bool stop);
 void fx_post(struct fx *fx, uint32_t process, struct span bytes);

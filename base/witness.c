@@ -88,6 +88,7 @@ static void write_input(struct bytes *out, const struct input *in)
         return;
     case IN_DRAINED:
         bytes_u32(out, in->drained.conn);
+        bytes_u64(out, in->drained.queued);
         return;
     case IN_BYTES:
         bytes_u32(out, in->bytes.conn);
@@ -104,6 +105,7 @@ static void write_input(struct bytes *out, const struct input *in)
     case IN_DONE:
         bytes_u64(out, in->done.tag);
         bytes_u8(out, (uint8_t)in->done.err);
+        bytes_u64(out, in->done.took_us);
         return;
     case IN_DATA:
         bytes_u64(out, in->data.tag);
@@ -234,6 +236,7 @@ static void read_rest(struct reader *reader, struct input *in)
         return;
     case IN_DRAINED:
         in->drained.conn = reader_u32(reader);
+        in->drained.queued = reader_u64(reader);
         return;
     case IN_BYTES:
         in->bytes.conn = reader_u32(reader);
@@ -250,6 +253,7 @@ static void read_rest(struct reader *reader, struct input *in)
     case IN_DONE:
         in->done.tag = reader_u64(reader);
         in->done.err = read_err(reader);
+        in->done.took_us = reader_u64(reader);
         return;
     case IN_DATA:
         in->data.tag = reader_u64(reader);

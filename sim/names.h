@@ -76,6 +76,7 @@
 #define sim_link_default       terrasim_sim_link_default
 #define sim_link_vary          terrasim_sim_link_vary
 #define sim_load               terrasim_sim_load
+#define sim_mono_us            terrasim_sim_mono_us
 #define sim_move               terrasim_sim_move
 #define sim_name               terrasim_sim_name
 #define sim_next               terrasim_sim_next

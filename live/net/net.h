@@ -25,9 +25,10 @@ struct live_conn {
     bool sniffing;          /* the first byte will decide about TLS */
     bool open;              /* the process has received IN_OPENED */
     bool closing;           /* the process has closed it, or has received IN_CLOSED */
-    bool reading, throttled, tell_drained, offering, shut;
-    uint64_t deadline_ms; /* of the loop's clock, while in `slow` */
-    uint8_t *in;          /* input that the process has not consumed */
+    bool reading, throttled, offering, shut;
+    uint64_t tell_drained; /* as in FX_SEND; 0: no IN_DRAINED is requested */
+    uint64_t deadline_ms;  /* of the loop's clock, while in `slow` */
+    uint8_t *in;           /* input that the process has not consumed */
     size_t in_len, in_room;
     struct bytes out;    /* to be sent in this turn */
     struct bytes sealed; /* with TLS: the same, encrypted */

@@ -13,15 +13,23 @@ struct net_write {
     size_t left;
 };
 
+/* libuv counts a partly written buffer by its remainder. */
+static uint64_t net_unsent(const struct live_conn *conn)
+{
+    return uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp);
+}
+
 void net_check_drained(struct live_conn *conn)
 {
     struct input in = {.kind = IN_DRAINED};
 
-    if (!conn->tell_drained || conn->closing || conn->queued + conn->out.len > SEND_LOW_MARK) {
+    if (conn->tell_drained == 0 || conn->closing ||
+        (conn->tell_drained == 1 && conn->queued + conn->out.len > 0)) {
         return;
     }
-    conn->tell_drained = false;
+    conn->tell_drained = 0;
     in.drained.conn = conn->number;
+    in.drained.queued = net_unsent(conn);
     live_later(conn->live, &in);
 }
 
@@ -158,7 +166,7 @@ static void net_refuse_more(struct live_conn *conn, const char *why)
     struct span peer = net_peer(conn, room);
 
     live_log(conn->live, "WARN", "closed the connection to %.*s: %llu bytes %s", (int)peer.len,
-             (const char *)peer.at, (unsigned long long)conn->queued, why);
+             (const char *)peer.at, (unsigned long long)net_unsent(conn), why);
     net_give_up(conn);
 }
 
@@ -236,11 +244,11 @@ void net_send(struct live *live, const struct effect *effect)
         net_refuse_more(conn, "are waiting to be sent, and there is no memory for more");
         return;
     }
-    conn->tell_drained = conn->tell_drained || effect->tell_drained == 1;
+    conn->tell_drained = effect->tell_drained != 0 ? effect->tell_drained : conn->tell_drained;
     if (list_empty(&conn->dirty)) {
         list_push(&live->dirty, &conn->dirty);
     }
-    if (conn->queued > live->options->send_limit_bytes) {
+    if (net_unsent(conn) > live->options->send_limit_bytes) {
         net_refuse_more(conn, "are waiting to be sent, and the peer is not reading them");
     }
 }

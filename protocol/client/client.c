@@ -112,6 +112,26 @@ static void client_handle(struct client *client, const struct input *in, struct 
     }
 }
 
+/* Source: Apache ClientCnxn.SendThread and zookeeper_interest; ConnectionHandler._connect_attempt
+ * of kazoo 2.8; ZkIo of the Rust crate `zookeeper`. */
+static uint64_t client_ping_due_us(const struct client *client)
+{
+    uint64_t sent_us = client->last_sent_us;
+
+    switch (client->config.pings) {
+    case CLIENT_PINGS_JAVA:
+        break;
+    case CLIENT_PINGS_C: /* none while a request is outstanding */
+        return client->sent_count > 0 ? WAKE_NEVER : sent_us + client->ping_us;
+    case CLIENT_PINGS_KAZOO: /* input postpones the ping */
+        return (sent_us > client->last_heard_us ? sent_us : client->last_heard_us) +
+               client->ping_us;
+    case CLIENT_PINGS_RUST: /* every 2/3 of the session timeout */
+        return sent_us + 2u * client->ping_us;
+    }
+    return sent_us + client->ping_us;
+}
+
 /* Run the timers that are due. */
 static void client_run_timers(struct client *client, struct fx *fx)
 {
@@ -138,7 +158,7 @@ static void client_run_timers(struct client *client, struct fx *fx)
     case CLIENT_PHASE_CONNECTED:
         if (now_us >= client->last_heard_us + client->read_us) {
             client_lost(client, fx, true);
-        } else if (now_us >= client->last_sent_us + client->ping_us) {
+        } else if (now_us >= client_ping_due_us(client)) {
             client_send_ping(client, fx);
         }
         if (client->phase == CLIENT_PHASE_CONNECTED) {
@@ -162,7 +182,7 @@ static void client_set_wake(const struct client *client, struct fx *fx)
     case CLIENT_PHASE_CONNECTED:
         fx_wake(fx, client->login.exchange != NULL ? client->deadline_us : WAKE_NEVER);
         fx_wake(fx, client->last_heard_us + client->read_us);
-        fx_wake(fx, client->last_sent_us + client->ping_us);
+        fx_wake(fx, client_ping_due_us(client));
         fx_wake(fx, client->seek_at_us);
         return;
     }

@@ -26,6 +26,7 @@
  *   start=boot | ask            open the session by itself, or by CLIENT_OP_OPEN
  *   reopen=no | yes             open a new session by itself when one has expired
  *   readonly=no | yes           accept read-only servers
+ *   pings=java | c | kazoo | rust   whose ping timer to imitate
  *   xid=1                       first xid, unsigned; from any other, xids wrap to negative
  *   queue=10000                 ops that may wait or be in flight
  *   login=...                   SASL credentials, as client_login_word writes them

@@ -166,6 +166,19 @@ static enum err client_config_choice(struct span value, const char *no, const ch
     return ERR_OK;
 }
 
+static enum err client_config_pings(struct span value, enum client_pings *pings)
+{
+    static const char *const names[] = {"java", "c", "kazoo", "rust"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (span_is(value, names[i])) {
+            *pings = (enum client_pings)i;
+            return ERR_OK;
+        }
+    }
+    return ERR_UNKNOWN;
+}
+
 static enum err client_config_word(struct client_config *config, struct mem *mem, struct span word)
 {
     struct span value = word;
@@ -198,6 +211,9 @@ static enum err client_config_word(struct client_config *config, struct mem *mem
     }
     if (span_is(key, "readonly")) {
         return client_config_choice(value, "no", "yes", &config->read_only);
+    }
+    if (span_is(key, "pings")) {
+        return client_config_pings(value, &config->pings);
     }
     if (span_is(key, "renumber")) {
         return client_config_choice(value, "no", "yes", &config->renumber);

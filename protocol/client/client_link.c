@@ -177,6 +177,9 @@ void client_connected(struct client *client, struct fx *fx, struct span frame)
     client->read_us = timeout_us * 2 / 3;
     client->ping_us = client->read_us / 2 < PING_MAX_US ? client->read_us / 2 : PING_MAX_US;
     client->ping_us = client->ping_us > PING_MIN_US ? client->ping_us : PING_MIN_US;
+    if (client->config.pings == CLIENT_PINGS_RUST) {
+        client->read_us = timeout_us; /* the reply to its ping comes after 2/3 of the timeout */
+    }
     if (client_login_is_wanted(client)) {
         client->phase = CLIENT_PHASE_LOGGING_IN;
         client_login_begin(client, fx);

@@ -34,6 +34,14 @@ struct client_credentials {
     size_t len;
 };
 
+/* When the client sends a ping (client_ping_due_us). */
+enum client_pings {
+    CLIENT_PINGS_JAVA,
+    CLIENT_PINGS_C,
+    CLIENT_PINGS_KAZOO,
+    CLIENT_PINGS_RUST
+};
+
 struct client_config {
     struct client_credentials credentials;
     struct client_host *hosts;
@@ -43,6 +51,7 @@ struct client_config {
     uint32_t timeout_ms;
     uint32_t queue_max;
     uint32_t first_xid; /* 0 or 1: count from 1 and stay positive */
+    enum client_pings pings;
     bool fixed_order, start_by_ask, reopen, read_only, renumber;
 };
 

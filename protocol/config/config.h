@@ -76,7 +76,7 @@
     X(response_cache, "maxResponseCacheSize", 400, 0, INT32_MAX)                                 \
     X(children_cache, "maxGetChildrenResponseCacheSize", 400, 0, INT32_MAX)                      \
     X(throttle_shutdown_ms, "request_throttler.shutdownTimeout", 10000, 0, INT32_MAX)            \
-    X(handshakes_max, "netty.server.outstandingHandshake.limit", -1, -1, INT32_MAX) /* off */    \
+    X(handshakes_max, "netty.server.outstandingHandshake.limit", -1, -1, INT32_MAX)              \
     X(ack_log_count, "leader.ackLoggingFrequency", 1000, 1, INT32_MAX)                           \
     /* administration */                                                                         \
     X(admin_port, "admin.serverPort", 8080, 0, 65535)                                            \
@@ -102,6 +102,7 @@
     X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */      \
     X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX)     /* resolved: see budget.h */   \
     X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000) /* idle */                     \
+    X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                               \
     X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                  \
     X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */ \
@@ -174,6 +175,7 @@
     X(admin_enabled, "admin.enableServer", true)                                             \
     X(audit_enabled, "audit.enable", false)                                                  \
     X(confirm_heartbeats, "terrarium.confirmHeartbeats", true)                               \
+    X(strict_leases, "terrarium.strictLeases", false)                                        \
     X(keep_clients, "terrarium.keepClients", true)
 
 /* X(field, "key", "default") */

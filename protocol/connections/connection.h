@@ -137,6 +137,8 @@ struct conn_lease {
     uint64_t confirmed_us; /* the last confirmed heartbeat; 0: none */
     uint64_t sent_us;      /* the last output */
     uint64_t close_us;     /* the connection is closed if it has no new lease by then; 0: not set */
+    bool needed;           /* its client may believe that it holds a lock */
+    bool given_up;         /* its client has sent closeSession */
     bool waits;            /* output is held, and reads are queued, until it has a new lease */
     bool kept;             /* kept through a failover, and not confirmed since */
 };

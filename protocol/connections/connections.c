@@ -70,6 +70,7 @@ struct connections_options connections_options_of(const struct config *config)
     options.watches_max = (uint64_t)config->watches_max;
     options.locals_max = (uint64_t)config->sessions_max;
     options.enforce_leases = config->confirm_heartbeats;
+    options.strict_leases = config->strict_leases;
     options.local_upgrade = config->local_sessions_upgrade;
     options.eager_acl = config->eager_acl && !config->standalone; /* standalone: no gain */
     options.enforce_auth = config->enforce_auth || config->require_client_sasl;
@@ -176,6 +177,11 @@ void connections_drop_all(struct connections *connections, struct fx *fx)
     connections->serving = false;
 }
 
+void connections_begin_step(struct connections *connections, uint64_t now_us)
+{
+    connections->now_us = now_us;
+}
+
 void connections_on_time(struct connections *connections, const struct input *in, struct fx *fx)
 {
     bool wanted = connections_want_confirmation(connections);
@@ -241,6 +247,7 @@ void connections_on_applied(struct connections *connections,
                             const struct connections_applied *applied, struct fx *fx)
 {
     const struct txn_header *header = &applied->txn->header;
+    struct connection *own;
 
     ENSURE(connections->serving || connections->failover.active);
     if (connections->failover.active) {
@@ -252,6 +259,10 @@ void connections_on_applied(struct connections *connections,
     connections_reap(connections);
     connections->now_us = applied->now_us;
     connections->zxid = header->zxid;
+    own = connections_find_session(connections, header->client_id);
+    if (own != NULL) {
+        conn_lease_applied(connections, own, header->type);
+    }
     connections_fire(connections, applied, fx);
     if (fx->failed) {
         return;

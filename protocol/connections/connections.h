@@ -86,6 +86,7 @@ struct connections_options {
     uint64_t watches_max;         /* terrarium.maxWatches; 0: no limit */
     uint64_t locals_max;          /* sessions that only this server knows */
     bool enforce_leases;          /* terrarium.confirmHeartbeats */
+    bool strict_leases;           /* terrarium.strictLeases */
     bool local_upgrade;           /* localSessionsUpgradingEnabled */
     bool eager_acl;               /* enableEagerACLCheck: refuse before the leader is asked */
     bool enforce_auth;            /* only authenticated clients are served */
@@ -175,6 +176,8 @@ bool connections_wait(const struct connections *connections);
  * its client moves to another server without loss. Returns the number of connections selected. */
 uint64_t connections_shed(struct connections *connections, uint32_t percentage, struct fx *fx);
 
+/* Call it at the start of every step: the functions without a time argument need it for leases. */
+void connections_begin_step(struct connections *connections, uint64_t now_us);
 /* IN_OPENED of a client listener. */
 void connections_on_opened(struct connections *connections, const struct input *in, struct fx *fx);
 /* IN_BYTES; sets fx->taken. */
@@ -220,6 +223,8 @@ bool connections_want_confirmation(const struct connections *connections);
  * of a CONFIRM packet in `out`. A server with a tracker extends the sessions there instead. */
 void connections_request_confirmation(struct connections *connections, uint64_t now_us,
                                       struct bytes *out);
+/* The leader does not confirm this session, because it has ended. */
+void connections_on_unconfirmed(struct connections *connections, int64_t session, struct fx *fx);
 /* The batch is confirmed. Whatever was committed before must have been applied. */
 void connections_on_confirmed(struct connections *connections, uint64_t now_us, struct fx *fx);
 /* A session of role.locals has expired (session_tracker_expire): forget it, and close its

@@ -213,7 +213,7 @@ static enum connections_word conn_word(struct connections *connections,
     }
     /* Not conn_send and conn_close, which would hold the response until a failover has ended. */
     conn_stats_sent(connections, connection);
-    fx_send(fx, connection->conn, bytes_span(out));
+    conn_lease_send(connections, connection, fx_copy(fx, bytes_span(out)), fx);
     conn_close_now(connections, connection, true, fx);
     return WORD_ANSWERED;
 }

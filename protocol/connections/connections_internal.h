@@ -119,10 +119,22 @@ void conn_lease_begin(struct connections *connections, struct connection *connec
 void conn_lease_open(struct connections *connections, struct connection *connection);
 /* The client has shown that it is alive. */
 void conn_lease_heard(struct connections *connections, struct connection *connection);
+/* A transaction of its session is applied. Call it before the transaction causes any output. */
+void conn_lease_applied(struct connections *connections, struct connection *connection,
+                        int32_t type);
+/* Its client has sent closeSession, and so has given up its locks. Returns true if output has
+ * waited for a lease. */
+bool conn_lease_give_up(struct connection *connection);
+/* The leader does not confirm its session. Returns true if the caller must close it. */
+bool conn_lease_refused(const struct connections *connections, struct connection *connection);
+/* May it be sent bytes now? Unlike conn_lease_forbids, this requests no lease. */
+bool conn_lease_allows(const struct connections *connections, const struct connection *connection);
 /* Must output be held now? If so, it is sent when the connection has a new lease. */
 bool conn_lease_forbids(struct connections *connections, struct connection *connection);
-/* Output was sent to the client. */
-void conn_lease_sent(struct connections *connections, struct connection *connection);
+/* The only function that sends to a client. The lease must allow it. `lent` must stay valid until
+ * the next step. */
+void conn_lease_send(struct connections *connections, struct connection *connection,
+                     struct span lent, struct fx *fx);
 /* The server has lost its leader. False: keeping this connection would be unsafe. */
 bool conn_lease_keep(struct connections *connections, struct connection *connection);
 /* The server serves again. */
@@ -261,7 +273,8 @@ void conn_set_phase(struct connection *connection, enum conn_phase phase);
 enum err conn_index_session(struct connections *connections, struct connection *connection);
 /* The connection is not idle at this moment. */
 void conn_mark_active(const struct connections *connections, struct connection *connection);
-/* Close the connection and forget it. With `flush`, pending output is still delivered. */
+/* Close the connection and forget it. With `flush`, pending output is still delivered, except for
+ * held output without a lease. */
 void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
                     struct fx *fx);
 /* The same, but during a failover a close with `flush` waits until the output is confirmed. */

@@ -11,7 +11,10 @@
  *
  * After the lease, output is held until a newer heartbeat is confirmed. The owner confirms
  * heartbeats in batches, one batch at a time (server_confirm.c). A busy client never waits, because
- * its lease is renewed when half of it is over. */
+ * its lease is renewed when half of it is over.
+ *
+ * Only a client with an ephemeral node can hold a lock, so only it *needs* a lease. The heartbeats
+ * of the others are confirmed too, so that they have one when they create such a node. */
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
@@ -75,7 +78,15 @@ static bool lease_applies(const struct connections *connections,
 static bool lease_is_enforced(const struct connections *connections,
                               const struct connection *connection)
 {
-    return connections->options.enforce_leases || connection->lease.kept;
+    return connection->lease.needed &&
+           (connections->options.enforce_leases || connection->lease.kept);
+}
+
+static bool lease_is_needed(const struct connections *connections,
+                            const struct connection *connection)
+{
+    return connections->options.strict_leases ||
+           tree_ephemeral_first(connections->role.tree, connection->session.id) != NULL;
 }
 
 static void lease_plan_close(struct connections *connections, struct connection *connection,
@@ -87,14 +98,17 @@ static void lease_plan_close(struct connections *connections, struct connection 
     }
 }
 
-/* The time for which the next confirmation is requested. An idle client pings only every T/3, so a
- * watch event can be due after its lease. The server then extends the session by up to T/8 on the
- * client's behalf, which lasts until the next ping. */
+/* The time for which the next confirmation is requested. Output can be due long after the client's
+ * last packet: an idle client pings only every T/3 to 2/3 T, and Apache's C client not at all while
+ * it waits for a reply. The server then extends the session by up to T/2 on the client's behalf.
+ * Sending without that would be unsafe, because every byte restarts the client's timer. */
 static uint64_t lease_next_us(const struct connections *connections,
                               const struct connection *connection)
 {
     const struct conn_lease *lease = &connection->lease;
-    uint64_t latest_us = lease->heard_us + (lease->waits ? lease_timeout_us(connection) / 8u : 0);
+    uint64_t most_us =
+        lease_timeout_us(connection) / (connections->options.strict_leases ? 8u : 2u);
+    uint64_t latest_us = lease->heard_us + (lease->waits ? most_us : 0);
 
     return latest_us < connections->now_us ? latest_us : connections->now_us;
 }
@@ -133,6 +147,7 @@ void conn_lease_open(struct connections *connections, struct connection *connect
         lease->confirmed_us = lease->heard_us;
     }
     lease->heard_us = connections->now_us;
+    lease->needed = lease_is_needed(connections, connection);
 }
 
 void conn_lease_heard(struct connections *connections, struct connection *connection)
@@ -146,21 +161,70 @@ void conn_lease_heard(struct connections *connections, struct connection *connec
     }
 }
 
+/* A closeSession changes nothing here: when an expiry deletes the nodes, their owner does not know
+ * it yet. */
+void conn_lease_applied(struct connections *connections, struct connection *connection,
+                        int32_t type)
+{
+    struct conn_lease *lease = &connection->lease;
+    uint64_t least_us = connections->now_us + lease_length_us(connection);
+
+    if (lease->needed) {
+        /* Held output may still show a node, and a deletion in a failover may be rolled back. */
+        if ((type == OP_DELETE || type == OP_MULTI) && !lease->waits &&
+            connection->unread.held.len == 0 && !connections->failover.active) {
+            lease->needed = lease_is_needed(connections, connection);
+        }
+        return;
+    }
+    if ((type == OP_CREATE || type == OP_CREATE2 || type == OP_MULTI) && !lease->given_up &&
+        connection->phase != CONN_JOINING && lease_is_needed(connections, connection)) {
+        lease->needed = true;
+        if (!lease->kept && !list_empty(&lease->link)) { /* its close_us did not count so far */
+            lease_plan_close(connections, connection,
+                             lease->close_us > least_us ? lease->close_us : least_us);
+        }
+    }
+}
+
+bool conn_lease_give_up(struct connection *connection)
+{
+    bool waited = connection->lease.waits;
+
+    connection->lease.given_up = true;
+    connection->lease.needed = false;
+    connection->lease.waits = false;
+    return waited;
+}
+
+bool conn_lease_refused(const struct connections *connections, struct connection *connection)
+{
+    list_take(&connection->lease.link);
+    return lease_is_enforced(connections, connection);
+}
+
+bool conn_lease_allows(const struct connections *connections, const struct connection *connection)
+{
+    return !lease_is_enforced(connections, connection) || !lease_applies(connections, connection) ||
+           (!connection->lease.waits && connections->now_us <= lease_end_us(connection));
+}
+
 bool conn_lease_forbids(struct connections *connections, struct connection *connection)
 {
     struct conn_lease *lease = &connection->lease;
 
-    if (!lease->waits && connections->now_us > lease_end_us(connection) &&
-        lease_applies(connections, connection) && lease_is_enforced(connections, connection)) {
+    if (!lease->waits && !conn_lease_allows(connections, connection)) {
         lease->waits = true;
         lease_request(connections, connection);
     }
     return lease->waits;
 }
 
-void conn_lease_sent(struct connections *connections, struct connection *connection)
+void conn_lease_send(struct connections *connections, struct connection *connection,
+                     struct span lent, struct fx *fx)
 {
-    ENSURE(!connection->lease.waits);
+    ENSURE(conn_lease_allows(connections, connection));
+    fx_send_lent(fx, connection->conn, lent);
     connection->lease.sent_us = connections->now_us;
 }
 
@@ -173,7 +237,8 @@ bool conn_lease_keep(struct connections *connections, struct connection *connect
 
     if (connection->session.local || connection->phase == CONN_JOINING) {
         since_us = connections->now_us; /* its client cannot believe that it holds a lock */
-    } else if (lease->sent_us > lease_end_us(connection)) {
+    } else if (lease->needed && !connections->options.enforce_leases &&
+               lease->sent_us > lease_end_us(connection)) {
         return false; /* sent while leases were not enforced */
     }
     lease->kept = true;
@@ -279,7 +344,7 @@ static void leases_check(struct connections *connections, struct list *list, str
         struct connection *connection = LIST_ITEM(link, struct connection, lease.link);
 
         link = link->next;
-        if (!lease_is_enforced(connections, connection)) {
+        if (!connection->lease.kept && !lease_is_enforced(connections, connection)) {
             continue;
         }
         if (connection->lease.close_us <= connections->now_us) {

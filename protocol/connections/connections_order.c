@@ -178,7 +178,10 @@ void conn_flush(struct connections *connections, struct connection *connection, 
            (item = conn_item_at(connection, 0)) != NULL) {
         bool last = item->last;
 
-        if (!conn_answer(connections, connection, item, fx)) {
+        /* The close after a last reply, such as AUTHFAILED, would discard it if it were held. */
+        if ((last && !connections->failover.active &&
+             conn_lease_forbids(connections, connection)) ||
+            !conn_answer(connections, connection, item, fx)) {
             break;
         }
         if (connection->phase == CONN_DEAD) {
@@ -214,6 +217,10 @@ void conn_write(struct connections *connections, struct connection *connection,
     copy = now && !item.for_resend && !connections->options.audit ? wire_empty() : record;
     if (conn_enqueue(connections, connection, &item, copy, fx) && now) {
         conn_submit_write(connections, connection, &item.header, record, fx);
+    }
+    if (item.last && connection->phase != CONN_DEAD && conn_lease_give_up(connection)) {
+        conn_send_held(connections, connection, fx);
+        conn_flush(connections, connection, fx);
     }
 }
 

@@ -34,12 +34,12 @@ static bool conn_hold(struct connections *connections, struct connection *connec
     return true;
 }
 
-static void conn_count_sent(struct connections *connections, struct connection *connection,
-                            size_t len, struct fx *fx)
+static void conn_send_now(struct connections *connections, struct connection *connection,
+                          struct span lent, struct fx *fx)
 {
     ENSURE(connection->unread.held.len == 0); /* a frame never overtakes held output */
-    conn_unread_sent(connections, connection, len, fx);
-    conn_lease_sent(connections, connection);
+    conn_lease_send(connections, connection, lent, fx);
+    conn_unread_sent(connections, connection, lent.len, fx);
     conn_mark_active(connections, connection);
 }
 
@@ -49,8 +49,7 @@ void conn_send(struct connections *connections, struct connection *connection, s
     ENSURE(connection->phase != CONN_DEAD);
     conn_stats_sent(connections, connection);
     if (!conn_hold(connections, connection, frame, fx)) {
-        fx_send(fx, connection->conn, frame);
-        conn_count_sent(connections, connection, frame.len, fx);
+        conn_send_now(connections, connection, fx_copy(fx, frame), fx);
     }
 }
 
@@ -61,8 +60,7 @@ static void conn_send_lent(struct connections *connections, struct connection *c
     ENSURE(connection->phase != CONN_DEAD);
     conn_stats_sent(connections, connection);
     if (!conn_hold(connections, connection, frame, fx)) {
-        fx_send_lent(fx, connection->conn, frame);
-        conn_count_sent(connections, connection, frame.len, fx);
+        conn_send_now(connections, connection, frame, fx);
     }
 }
 
@@ -81,9 +79,8 @@ void conn_send_held(struct connections *connections, struct connection *connecti
         conn_lease_forbids(connections, connection)) {
         return;
     }
-    fx_send(fx, connection->conn, bytes_span(&connection->unread.held));
+    conn_lease_send(connections, connection, fx_copy(fx, bytes_span(&connection->unread.held)), fx);
     conn_unread_held_sent(connections, connection, fx);
-    conn_lease_sent(connections, connection);
     conn_mark_active(connections, connection);
 }
 

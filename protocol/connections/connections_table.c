@@ -178,8 +178,10 @@ static void conn_unlink(struct connections *connections, struct connection *conn
 void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
                     struct fx *fx)
 {
-    if (flush && connection->unread.held.len > 0) {
-        fx_send(fx, connection->conn, bytes_span(&connection->unread.held));
+    struct span held = bytes_span(&connection->unread.held);
+
+    if (flush && held.len > 0 && conn_lease_allows(connections, connection)) {
+        conn_lease_send(connections, connection, fx_copy(fx, held), fx);
     }
     fx_close(fx, connection->conn, !flush);
     conn_unlink(connections, connection);
@@ -277,11 +279,16 @@ void connections_check_idle(struct connections *connections, struct fx *fx)
  * closed right after the response to that request, and the client reads both together. */
 #define SHED_QUIET_US 50000u
 
+static bool conn_is_answered(const struct connection *connection)
+{
+    return conn_queue_count(connection) == 0 && !connection->lease.waits;
+}
+
 void conn_shed_answered(struct connections *connections, struct connection *connection,
                         struct fx *fx)
 {
     if (connection->shed && connection->phase == CONN_OPEN && connection->flow.stall == 0 &&
-        conn_queue_count(connection) == 0) {
+        conn_is_answered(connection)) {
         conn_close(connections, connection, true, fx);
     }
 }
@@ -302,7 +309,7 @@ uint64_t connections_shed(struct connections *connections, uint32_t percentage, 
         }
         share -= 100;
         count++;
-        if (conn_queue_count(connection) == 0 &&
+        if (conn_is_answered(connection) &&
             connection->active_us + SHED_QUIET_US <= connections->now_us) {
             conn_close(connections, connection, true, fx);
         } else {

@@ -18,11 +18,11 @@ void connections_on_drained(struct connections *connections, const struct input 
         conn_resume(connection, STALL_OUTPUT, fx);
         return; /* the held output may still be rolled back */
     }
-    conn_lease_heard(connections, connection); /* its pings may be unread */
-    if (!was_paused) {
+    if (!was_paused) { /* no heartbeat: the sockets take megabytes for a client that is frozen */
         conn_flush(connections, connection, fx); /* a large response may have waited for this */
         return;
     }
+    conn_lease_heard(connections, connection); /* its pings are unread */
     conn_send_held(connections, connection, fx);
     conn_flush(connections, connection, fx);
     if (connection->phase != CONN_DEAD && !connection->unread.paused) {
@@ -42,8 +42,19 @@ void connections_on_confirmed(struct connections *connections, uint64_t now_us, 
     while ((connection = connections_leases_confirm_next(connections)) != NULL) {
         conn_send_held(connections, connection, fx);
         conn_flush(connections, connection, fx);
+        conn_shed_answered(connections, connection, fx);
     }
     connections_resume_load(connections, fx);
+}
+
+void connections_on_unconfirmed(struct connections *connections, int64_t session, struct fx *fx)
+{
+    struct connection *connection = connections_find_session(connections, session);
+
+    ENSURE(connections->serving);
+    if (connection != NULL && conn_lease_refused(connections, connection)) {
+        conn_close(connections, connection, true, fx);
+    }
 }
 
 /* Some clients, such as kazoo, do not time out while they keep sending requests. */

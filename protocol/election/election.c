@@ -247,6 +247,7 @@ static void election_finish(struct election *election, struct fx *fx, uint64_t n
     election->grace_until_us = WAKE_NEVER;
     election->resend_at_us = WAKE_NEVER;
     election->decided = true;
+    election->found_established = false;
     election->duration_us = now_us - election->started_us;
     election_withdraw_vote(election);
     fx_trace(fx, TRACE_ELECTED, (uint64_t)vote->leader, (uint64_t)election->round,
@@ -404,6 +405,7 @@ static void election_on_established(struct election *election, struct fx *fx, ui
     if (election_is_established(election, true, ballot)) {
         election->round = vote->round;
         election_finish(election, fx, now_us, vote, reason_text(REASON_ELECTED_ESTABLISHED));
+        election->found_established = true;
     } else if (election->settle_at_us == WAKE_NEVER &&
                election_is_waited_for(election, ballot, now_us)) {
         election->round = vote->round;
@@ -795,6 +797,7 @@ void election_set_state(struct election *election, enum vote_state state,
     election->current = *current;
     election->has_current = true;
     election->decided = false;
+    election->found_established = false;
     election->resting = false;
     election->settle_at_us = WAKE_NEVER;
     election->grace_until_us = WAKE_NEVER;

@@ -97,7 +97,8 @@ struct election {
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
     bool decided;
-    bool resting; /* between a role and the next election: sends no replies */
+    bool found_established; /* a quorum already followed the leader of `current` */
+    bool resting;           /* between a role and the next election: sends no replies */
 
     uint32_t slot_count;
     struct election_slot *slots; /* union of the voters, by sid */

@@ -310,9 +310,9 @@ static void server_on_drained(struct server *server, struct fx *fx, const struct
     uint32_t conn = in->drained.conn;
 
     if (zab_leader_owns(&server->leader, conn)) {
-        zab_leader_on_drained(&server->leader, fx, conn, in->mono_us);
+        zab_leader_on_drained(&server->leader, fx, in);
     } else if (zab_leader_owns(&server->observer_master.leader, conn)) {
-        zab_leader_on_drained(&server->observer_master.leader, fx, conn, in->mono_us);
+        zab_leader_on_drained(&server->observer_master.leader, fx, in);
     } else if (!server->config.standalone && peers_owns_conn(&server->peers, conn)) {
         peers_on_drained(&server->peers, in);
     } else if (!zab_learner_owns(&server->learner, conn)) {
@@ -562,6 +562,7 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
     server->metrics.wall_ms = in->wall_ms;
     if (server->booted) {
         history_begin_step(&server->history);
+        connections_begin_step(server->connections, in->mono_us);
         members_forget(&server->members);
         server_check_freeze(server, in);
     }

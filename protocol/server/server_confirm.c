@@ -43,7 +43,8 @@ static void confirm_at_learner(struct server *server, struct fx *fx, const struc
         return;
     }
     out = fx_out(fx);
-    mark = wire_packet_begin(out, PACKET_CONFIRM, -1);
+    mark = wire_packet_begin(out, PACKET_CONFIRM, confirm->relays_old ? -1 : WIRE_CONFIRM_REFUSALS);
+    confirm->relays_old = false;
     bytes_raw(out, confirm->relayed.at, confirm->relayed.len);
     bytes_clear(&confirm->relayed);
     connections_request_confirmation(server->connections, in->mono_us, out);
@@ -73,16 +74,23 @@ void server_confirm_for_learner(struct server *server, struct fx *fx, const stru
 {
     struct span rest = event->bytes;
     struct wire_touch touch;
-    bool closing = false;
+    struct bytes *closing = fx_out(fx);
+    bool waits;
 
     while (wire_touch_next(&rest, &touch)) {
         uint64_t left_us = touch.timeout_ms > 0 ? config_us(touch.timeout_ms) : 0;
 
         if (!session_tracker_extend(&server->tracker, touch.session, in->mono_us + left_us)) {
-            closing = true;
+            wire_touch_encode(closing, &touch);
         }
     }
-    zab_leader_confirm(&server->leader, fx, event->conn, closing);
+    fx->failed = fx->failed || closing->failed;
+    waits = closing->len > 0 && !event->takes_refusals;
+    if (closing->len > 0 && event->takes_refusals) {
+        zab_leader_refuse_sessions(&server->leader, fx, event->conn,
+                                   fx_copy(fx, bytes_span(closing)));
+    }
+    zab_leader_confirm(&server->leader, fx, event->conn, waits);
 }
 
 void server_confirm_for_observer(struct server *server, struct fx *fx,
@@ -95,12 +103,28 @@ void server_confirm_for_observer(struct server *server, struct fx *fx,
         zab_leader_refuse(master, fx, event->conn, REASON_CONFIRM_UNAVAILABLE);
         return;
     }
+    server->confirm.relays_old = server->confirm.relays_old || !event->takes_refusals;
     bytes_raw(relayed, event->bytes.at, event->bytes.len);
     if (relayed->failed) {
         server_halt_out_of_memory(fx);
         return;
     }
     zab_leader_confirm(master, fx, event->conn, false);
+}
+
+void server_on_refused(struct server *server, struct fx *fx, const struct input *in,
+                       struct span sessions)
+{
+    struct wire_touch touch;
+
+    if (!server->confirm.requested) {
+        return;
+    }
+    server_apply(server, fx, in); /* a client gets the replies that were committed before */
+    zab_leader_refuse_sessions(&server->observer_master.leader, fx, 0, sessions);
+    while (wire_touch_next(&sessions, &touch)) {
+        connections_on_unconfirmed(server->connections, touch.session, fx);
+    }
 }
 
 void server_on_confirmed(struct server *server, struct fx *fx, const struct input *in)

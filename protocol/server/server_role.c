@@ -80,13 +80,27 @@ static void server_look(struct server *server, struct fx *fx, const struct input
     }
 }
 
+/* The first epoch from which every leader up to this new one logs move markers; 0 if it does not.
+ * No leader has served after the epoch of its history: the quorum that promises it the new epoch
+ * would include a server with a later one. */
+static int64_t server_marks_to_offer(const struct server *server)
+{
+    int64_t epoch = store_current_epoch(server->store);
+    const struct zab_marks *known =
+        server->leader.marks.epoch == epoch ? &server->leader.marks : &server->learner.marks;
+
+    if (!server->config.keep_clients) {
+        return 0;
+    }
+    return known->epoch == epoch && known->from > 0 ? known->from : epoch + 1;
+}
+
 static void server_enter(struct server *server, struct fx *fx, const struct input *in,
                          const struct vote *vote)
 {
     ENSURE(server->role == ROLE_LOOKING || server->role == ROLE_LOADING);
     ENSURE((vote->leader == server->config.own_id) == (server->election.state == VOTE_LEADING));
     server->follows = vote->leader;
-    server->elected_epoch = vote->epoch;
     if (vote->leader != server->kept_leader) {
         server->kept_leader = vote->leader;
         server->kept_until_us = in->mono_us + config_us(server->config.tick_ms);
@@ -100,6 +114,7 @@ static void server_enter(struct server *server, struct fx *fx, const struct inpu
     switch (server->election.state) {
     case VOTE_LEADING:
         server_set_role(server, fx, ROLE_LEADING);
+        server->leader.marks_offered = server_marks_to_offer(server);
         zab_leader_start(&server->leader, fx, in->mono_us, LISTENER_QUORUM);
         return;
     case VOTE_FOLLOWING:
@@ -242,15 +257,14 @@ static void server_measure_service(struct server *server)
 }
 
 /* Can this server tell which writes of its kept clients it must send again? */
-static bool server_may_resume(const struct server *server, bool authority, int64_t epoch)
+static bool server_may_resume(const struct server *server, bool authority)
 {
     if (!authority && !server->learner.keeps_clients) {
         return false; /* an observer master does not know which of them the leader still has */
     }
-    /* In an epoch in between, a leader may not have logged session moves. That is impossible if the
-     * new leader was elected with the epoch in which these clients were served: a quorum would have
-     * had a later epoch. */
-    return epoch <= server->kept_epoch + 1 || server->elected_epoch == server->kept_epoch;
+    /* A client may have moved without a marker in an epoch in between. */
+    return (authority ? server->leader.marks : server->learner.marks).from <=
+           server->kept_epoch + 1;
 }
 
 static void server_serve(struct server *server, struct fx *fx, const struct input *in)
@@ -306,7 +320,7 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     role.confirms = (authority || server->learner.confirms) &&
                     (role.keeps || server->config.confirm_heartbeats);
     /* Without confirmations, kept clients cannot get a new lease. */
-    if (!role.confirms || !server_may_resume(server, authority, epoch)) {
+    if (!role.confirms || !server_may_resume(server, authority)) {
         connections_refute(server->connections, true, fx);
     }
     if (connections_serve(server->connections, &role, fx) != ERR_OK) {
@@ -351,11 +365,13 @@ static void server_unserve(struct server *server, struct fx *fx, const struct in
         server->kept_locals = server_has_locals(server);
         server->kept_epoch = store_current_epoch(server->store);
         server->kept_leader = -1;
+        server->lost_leader = server->follows;
         server->kept_until_us = in->mono_us + config_us(server->config.tick_ms);
         connections_keep(server->connections, in->mono_us, fx);
     }
     server->confirm.requested = false;
     bytes_clear(&server->confirm.relayed);
+    server->confirm.relays_old = false;
     ring_clear(&server->renewals);
     ring_clear(&server->syncs);
     if (server->prep != NULL) {
@@ -597,12 +613,24 @@ static void server_check_learner(struct server *server, struct fx *fx, const str
     }
 }
 
+/* Has an attempt failed to rejoin the lost leader, which the other servers still follow? */
+static bool server_is_cut_off(const struct server *server)
+{
+    const struct zab_learner *learner = &server->learner;
+
+    return server->follows == server->lost_leader && server->election.found_established &&
+           (learner->phase == LEARNER_LEFT ||
+            (learner->phase == LEARNER_CONNECT && learner->tries > 0));
+}
+
 /* Clients stay connected while a quorum is electing a leader. In any other state, other servers may
  * be serving without this one, so clients are kept for at most one tick: while waiting for the
  * disk, looking without contact to a quorum, and joining the elected leader (including retries). */
 static void server_release_clients(struct server *server, struct fx *fx, const struct input *in)
 {
-    if (in->mono_us < server->kept_until_us) {
+    if (server_is_cut_off(server)) {
+        server_drop_clients(server, fx);
+    } else if (in->mono_us < server->kept_until_us) {
         fx_wake(fx, server->kept_until_us);
     } else if (server->role != ROLE_LOOKING || server->kept_leader != -1 ||
                !election_hears_quorum(&server->election)) {

@@ -74,6 +74,7 @@ struct server_confirm {
     bool requested;       /* a batch of heartbeats is being confirmed */
     uint64_t round;       /* leader: the quorum round that confirms it */
     struct bytes relayed; /* observer master: heartbeats of observers for the next batch */
+    bool relays_old;      /* one of those observers takes no refusals */
 };
 
 struct server {
@@ -154,10 +155,8 @@ struct server {
     int64_t kept_leader;    /* leader elected while clients are kept; -1 if none yet */
     uint64_t kept_until_us; /* kept clients are dropped unless this server serves by then */
     int64_t kept_epoch;     /* the epoch in which the kept clients were served */
-    /* epoch of the leader's history at its election, or a later one if it was already leading; -1
-     * if unknown */
-    int64_t elected_epoch;
-    bool kept_locals; /* local sessions are kept too: `locals` stays valid */
+    int64_t lost_leader;    /* the leader of that epoch */
+    bool kept_locals;       /* local sessions are kept too: `locals` stays valid */
 
     struct server_backup backup;
 
@@ -309,7 +308,9 @@ void server_confirm_for_learner(struct server *server, struct fx *fx, const stru
                                 const struct zab_event *event);
 void server_confirm_for_observer(struct server *server, struct fx *fx,
                                  const struct zab_event *event);
-/* ZAB_CONFIRMED at a learner. */
+/* ZAB_REFUSED and ZAB_CONFIRMED at a learner. */
+void server_on_refused(struct server *server, struct fx *fx, const struct input *in,
+                       struct span sessions);
 void server_on_confirmed(struct server *server, struct fx *fx, const struct input *in);
 
 /* -- server_observer_master.c: a follower that serves observers -- */

@@ -227,6 +227,7 @@ static void server_on_leader_event(struct server *server, struct fx *fx, const s
         return;
     case ZAB_NOTHING:
     case ZAB_CONFIRMED:
+    case ZAB_REFUSED:
     case ZAB_PING:
     case ZAB_VALIDITY:
     case ZAB_SYNCED:
@@ -274,6 +275,9 @@ static void server_on_learner_event(struct server *server, struct fx *fx, const 
         return;
     case ZAB_CONFIRMED:
         server_on_confirmed(server, fx, in);
+        return;
+    case ZAB_REFUSED:
+        server_on_refused(server, fx, in, event->bytes);
         return;
     case ZAB_VALIDITY:
         server_apply(server, fx, in); /* earlier commits include this session's move */

@@ -312,6 +312,22 @@ void wire_revalidated_put(struct bytes *bytes, const struct wire_revalidate *rep
     wire_packet_end(bytes, mark);
 }
 
+void wire_leaderinfo_put(struct bytes *bytes, int64_t epoch, int64_t marks_from)
+{
+    size_t mark = wire_packet_begin(bytes, PACKET_LEADERINFO, (int64_t)((uint64_t)epoch << 32));
+
+    bytes_i32(bytes, WIRE_LEARNER_VERSION);
+    if (marks_from != 0) {
+        bytes_u32(bytes, (uint32_t)marks_from);
+    }
+    wire_packet_end(bytes, mark);
+}
+
+int64_t wire_leaderinfo_marks(struct span data)
+{
+    return data.len >= 8 ? peek_u32(data.at + 4) : 0;
+}
+
 enum err wire_int_decode(struct span data, int32_t *value)
 {
     if (data.len < 4) {

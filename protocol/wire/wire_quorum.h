@@ -46,6 +46,10 @@ const char *wire_packet_name(int32_t type);
 #define WIRE_UPTODATE_MARKS    1u /* the log has a move marker for each client that reconnects */
 #define WIRE_UPTODATE_CONFIRMS 2u /* CONFIRM is answered */
 
+/* The zxid of a CONFIRM, which is otherwise -1. From a learner: it understands refusals. To a
+ * learner: this packet is a refusal. It lists sessions that the next reply does not confirm. */
+#define WIRE_CONFIRM_REFUSALS (-2)
+
 /* Protocol version that LearnerInfo and LEADERINFO carry. */
 #define WIRE_LEARNER_VERSION 0x10000
 /* ustring that ends the snapshot stream after SNAP. */
@@ -138,6 +142,10 @@ void wire_revalidated_put(struct bytes *bytes, const struct wire_revalidate *rep
  * acknowledgement). */
 enum err wire_int_decode(struct span data, int32_t *value);
 void wire_int_put(struct bytes *bytes, enum packet_type type, int64_t zxid, int32_t value);
+/* LEADERINFO. Unless it is 0, the epoch `marks_from` (struct zab_marks) follows the protocol
+ * version. Apache and earlier releases ignore it (Learner.registerWithLeader). */
+void wire_leaderinfo_put(struct bytes *bytes, int64_t epoch, int64_t marks_from);
+int64_t wire_leaderinfo_marks(struct span data);
 
 /* COMMITANDACTIVATE {leader sid}, INFORMANDACTIVATE {leader sid, txn bytes}: the part after the
  * sid goes to *txn (empty for the first). */

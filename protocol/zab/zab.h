@@ -18,6 +18,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Which epochs have move markers in the log (docs/session.md): every leader that has served in an
+ * epoch from `from` to `epoch` has logged them. A leader passes this knowledge on in LEADERINFO,
+ * so it outlives a leader that fails while it synchronises its followers. */
+struct zab_marks {
+    int64_t from, epoch;
+};
+
+/* `offered` is the leader's `from`; 0 if it logs no markers, or does not say so. */
+static inline struct zab_marks zab_marks_of(int64_t epoch, int64_t offered)
+{
+    return (struct zab_marks){.from = offered > 0 ? offered : epoch + 1, .epoch = epoch};
+}
+
 /* The action that a packet requires from the owner. Spans point into the packet. */
 enum zab_event_kind {
     ZAB_NOTHING,
@@ -30,6 +43,7 @@ enum zab_event_kind {
     ZAB_SYNCED,     /* learner: the oldest sync that was forwarded may be answered */
     ZAB_CONFIRM,    /* leader: heartbeats to confirm; bytes = {int64 id, int32 ms to live}* */
     ZAB_CONFIRMED,  /* learner: the reply to its CONFIRM */
+    ZAB_REFUSED,    /* learner: the next reply does not confirm the sessions in `bytes` */
     ZAB_ACTIVATED, /* learner: the reconfiguration `zxid` is committed; `leads` is the leader now */
 };
 
@@ -46,8 +60,9 @@ struct zab_event {
             int64_t leads; /* ACTIVATED */
         };
         struct {
-            struct span bytes;       /* REQUEST, TOUCHES, CONFIRM */
+            struct span bytes;       /* REQUEST, TOUCHES, CONFIRM, REFUSED */
             struct wire_vector auth; /* REQUEST: Ids of the client */
+            bool takes_refusals;     /* CONFIRM: see WIRE_CONFIRM_REFUSALS */
         };
     };
 };

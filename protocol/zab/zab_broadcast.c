@@ -147,25 +147,20 @@ static void broadcast_send(struct zab_leader *leader, struct fx *fx, const struc
     }
 }
 
-/* An observer acknowledges nothing, so only IN_DRAINED shows whether it keeps up. IN_DRAINED is
- * requested only occasionally, since each one costs a step. Source: the size limit of Apache's
- * ObserverMaster queue. */
+/* An observer acknowledges nothing, so only the driver knows whether it keeps up. The driver is
+ * asked only occasionally, since each answer costs a step (zab_leader_on_drained). */
 static void broadcast_send_observer(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                                     struct span packets)
 {
     uint64_t limit = (uint64_t)leader->deps.config->observer_master_bytes;
 
     ENSURE(peer->observer);
-    if (peer->unsent > limit) {
-        zab_peer_drop(leader, fx, peer, REASON_OBSERVER_TOO_SLOW);
-        return;
-    }
     peer->unsent += packets.len;
     fx_send_lent(fx, peer->conn, packets);
     if (!peer->draining &&
         peer->unsent >= (limit / 2 < UNSENT_ASK_BYTES ? limit / 2 : UNSENT_ASK_BYTES)) {
         peer->draining = true;
-        fx_tell_drained(fx, peer->conn);
+        fx_tell_queued(fx, peer->conn);
     }
 }
 
@@ -212,7 +207,6 @@ void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t fir
 {
     struct bytes *out;
     struct span packets;
-    struct list *next;
     uint64_t count;
 
     if (!broadcast_has(leader, true)) {
@@ -221,9 +215,8 @@ void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t fir
     out = fx_out(fx);
     count = broadcast_put_commits(leader, out, first, true, leads);
     packets = fx_copy(fx, bytes_span(out));
-    for (struct list *link = leader->peers.next; link != &leader->peers; link = next) {
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
         struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
-        next = link->next; /* the peer may be dropped */
         if (peer->phase >= ZAB_PEER_NEWLEADER && peer->observer) {
             peer->figures.sent += count;
             peer->figures.last_zxid = leader->committed;
@@ -465,6 +458,13 @@ static void barrier_begin_round(struct zab_leader *leader, struct fx *fx)
         if (peer->phase == ZAB_PEER_ACTIVE && !peer->observer) {
             broadcast_send_ping(peer, fx, ping);
         }
+    }
+}
+
+void zab_broadcast_join_round(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer)
+{
+    if (leader->round_done != leader->round && !peer->observer) {
+        broadcast_send_ping(peer, fx, broadcast_ping_packet(leader, fx));
     }
 }
 

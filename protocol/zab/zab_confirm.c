@@ -2,7 +2,11 @@
  *
  * A learner sends CONFIRM with the heartbeats of its clients, and waits for the reply before it
  * sends another one. The reply means that no later leader was established before the request was
- * sent. An observer master replies when the leader has confirmed its own next request. */
+ * sent. An observer master replies when the leader has confirmed its own next request.
+ *
+ * The reply never waits for a disk. A session whose closeSession is not committed yet must not get
+ * a lease, so a refusal names it before the reply. Release 0.3 knows no refusals, and the reply to
+ * such a learner waits for that commit instead. */
 #include "base/ensure.h"
 #include "protocol/zab/zab_peer.h"
 
@@ -32,6 +36,22 @@ void zab_leader_confirm(struct zab_leader *leader, struct fx *fx, uint32_t conn,
         peer->confirm.round = leader->round_wanted;
     } else if (!confirm_has_quorum(leader, peer)) {
         peer->confirm.round = zab_leader_request_round(leader, fx);
+    }
+}
+
+void zab_leader_refuse_sessions(struct zab_leader *leader, struct fx *fx, uint32_t conn,
+                                struct span sessions)
+{
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+
+        if (conn != 0 ? peer->conn == conn
+                      : peer->confirm.waits && peer->confirm.round <= leader->round) {
+            struct bytes *out = fx_out(fx);
+
+            wire_packet_put(out, PACKET_CONFIRM, WIRE_CONFIRM_REFUSALS, sessions);
+            zab_peer_send(peer, fx, out);
+        }
     }
 }
 

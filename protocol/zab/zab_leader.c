@@ -248,15 +248,21 @@ void zab_leader_on_closed(struct zab_leader *leader, uint32_t conn, uint64_t now
     zab_reconfig_check(leader, now_us);
 }
 
-void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, uint32_t conn, uint64_t now_us)
+void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in)
 {
-    struct zab_peer *peer = zab_peer_find(leader, conn);
+    struct zab_peer *peer = zab_peer_find(leader, in->drained.conn);
 
-    if (peer != NULL && peer->draining) {
-        peer->draining = false;
-        peer->unsent = 0;
-        peer->scan_us = now_us; /* the scan was paused meanwhile */
-        zab_sync_continue(leader, fx, peer, now_us);
+    if (peer == NULL || !peer->draining) {
+        return;
+    }
+    peer->draining = false;
+    peer->unsent = in->drained.queued;
+    peer->scan_us = in->mono_us; /* the scan was paused meanwhile */
+    if (peer->phase < ZAB_PEER_NEWLEADER) {
+        zab_sync_continue(leader, fx, peer, in->mono_us);
+    } else if (peer->unsent > (uint64_t)leader->deps.config->observer_master_bytes) {
+        /* Source: the size limit of Apache's ObserverMaster queue. */
+        zab_peer_drop(leader, fx, peer, REASON_OBSERVER_TOO_SLOW);
     }
 }
 
@@ -290,7 +296,7 @@ static void leader_send_leaderinfo(struct zab_leader *leader, struct fx *fx, str
 
     ENSURE(leader->phase > LEADER_DISCOVERY); /* the epoch is fixed */
     ENSURE(peer->phase == ZAB_PEER_INFO);
-    wire_int_put(out, PACKET_LEADERINFO, zxid_make(leader->epoch, 0), WIRE_LEARNER_VERSION);
+    wire_leaderinfo_put(out, leader->epoch, leader->marks_offered);
     zab_peer_send(peer, fx, out);
     peer->phase = ZAB_PEER_EPOCH;
 }
@@ -306,7 +312,6 @@ static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t 
     }
     ENSURE(leader->epoch > store_accepted_epoch(leader->deps.store)); /* no epoch is led twice */
     ENSURE(leader->epoch <= EPOCH_MAX);
-    store_set_accepted_epoch(leader->deps.store, fx, leader->epoch);
     leader->proposed = zxid_make(leader->epoch, 0);
     leader->committed = leader->proposed;
     if (zab_reconfig_begin(leader, fx) != ERR_OK) {
@@ -323,6 +328,9 @@ static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t 
             leader_send_leaderinfo(leader, fx, peer);
         }
     }
+    /* After the sends, so that all servers wait for their disks at the same time. This is a
+     * barrier, so the leader's own promise is durable before the leader counts it. */
+    store_set_accepted_epoch(leader->deps.store, fx, leader->epoch);
 }
 
 bool zab_peer_has_promised(const struct zab_peer *peer)
@@ -357,7 +365,6 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
         return;
     }
     ENSURE(leader->proposed == zxid_make(leader->epoch, 0));
-    store_set_current_epoch(leader->deps.store, fx, leader->epoch);
     leader->phase = LEADER_SYNC;
     leader->phase_deadline_us = now_us + leader_init_us(leader);
     leader->logged = leader->proposed;
@@ -368,6 +375,9 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
             zab_sync_begin(leader, fx, peer, now_us);
         }
     }
+    /* After the sends, like acceptedEpoch. It is durable before any ACK of NEWLEADER counts. */
+    store_set_current_epoch(leader->deps.store, fx, leader->epoch);
+    leader->marks = zab_marks_of(leader->epoch, leader->marks_offered);
 }
 
 /* Can these voters still give the epoch its quorum of promises? A voter promises an epoch only
@@ -603,6 +613,7 @@ static void leader_on_newleader_ack(struct zab_leader *leader, struct fx *fx, st
         leader_put_uptodate(leader, out);
         zab_peer_send(peer, fx, out);
         peer->phase = ZAB_PEER_ACTIVE;
+        zab_broadcast_join_round(leader, fx, peer);
         if (peer->early != 0) {
             zab_broadcast_on_ack(leader, fx, peer, peer->early, now_us);
         }
@@ -646,6 +657,7 @@ static void leader_on_traffic(struct zab_leader *leader, struct fx *fx, struct z
             return;
         }
         event->kind = ZAB_CONFIRM;
+        event->takes_refusals = packet->zxid == WIRE_CONFIRM_REFUSALS;
         event->bytes = packet->data;
         return;
     default:

@@ -96,10 +96,12 @@ struct zab_leader {
     /* own currentEpoch at the start; followers are compared with this and state_zxid */
     int64_t state_epoch;
     int64_t state_zxid;
-    int64_t proposed;   /* last zxid proposed, or (epoch, 0) */
-    int64_t committed;  /* last zxid committed, or (epoch, 0) */
-    int64_t logged;     /* own durable zxid: the leader's own ACK */
-    struct zab_lag lag; /* of the leader's disk */
+    int64_t marks_offered;  /* set by the owner before zab_leader_start; see zab_marks_of */
+    struct zab_marks marks; /* of the last epoch that it began to synchronise */
+    int64_t proposed;       /* last zxid proposed, or (epoch, 0) */
+    int64_t committed;      /* last zxid committed, or (epoch, 0) */
+    int64_t logged;         /* own durable zxid: the leader's own ACK */
+    struct zab_lag lag;     /* of the leader's disk */
     struct zab_backlog backlog;
     struct zab_backlog_place commit_place; /* of `committed` */
     struct zab_backlog_place log_place;    /* of `logged` */
@@ -182,9 +184,8 @@ void zab_leader_on_listening(struct zab_leader *leader, enum err err);
 void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct input *in);
 bool zab_leader_owns(const struct zab_leader *leader, uint32_t conn);
 void zab_leader_on_closed(struct zab_leader *leader, uint32_t conn, uint64_t now_us);
-/* IN_DRAINED: most of the queued output has been sent, so a stream can continue. */
-void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, uint32_t conn,
-                           uint64_t now_us);
+/* IN_DRAINED: a stream continues, or an observer is dropped if too much is queued for it. */
+void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in);
 /* Process one packet from the front of `input`. Returns the bytes consumed; 0 if the packet is
  * incomplete or the connection was dropped. *event is the action that the owner must take. */
 size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const struct input *in,
@@ -229,8 +230,13 @@ uint32_t zab_leader_release_syncs(struct zab_leader *leader, struct fx *fx);
 /* The number of a quorum round that begins now or later; see round_done. */
 uint64_t zab_leader_request_round(struct zab_leader *leader, struct fx *fx);
 /* Reply to a ZAB_CONFIRM when a quorum has acknowledged this leader. `closing`: one of its sessions
- * has ended, so the reply also waits for the commit of everything that is proposed. */
+ * has ended, and the learner takes no refusals. The reply then also waits for the commit of
+ * everything that is proposed. */
 void zab_leader_confirm(struct zab_leader *leader, struct fx *fx, uint32_t conn, bool closing);
+/* Tell a learner which sessions the reply to its CONFIRM does not confirm. conn 0: tell all
+ * observers whose reply depends on this observer master's own CONFIRM in progress. */
+void zab_leader_refuse_sessions(struct zab_leader *leader, struct fx *fx, uint32_t conn,
+                                struct span sessions);
 /* Send the replies that are due. */
 void zab_leader_release_confirms(struct zab_leader *leader, struct fx *fx);
 /* The lowest history sequence number that is still needed, for history_trim; UINT64_MAX if none. */

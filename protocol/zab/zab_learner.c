@@ -261,6 +261,7 @@ static void learner_on_leaderinfo(struct zab_learner *learner, struct fx *fx,
         store_set_accepted_epoch(store, fx, epoch); /* durable before the ACKEPOCH below leaves */
     }
     learner->epoch = epoch;
+    learner->marks_offered = wire_leaderinfo_marks(packet->data);
     out = fx_out(fx);
     wire_int_put(out, PACKET_ACKEPOCH, learner_last_zxid(learner), current);
     zab_learner_send(learner, fx, out);
@@ -389,14 +390,14 @@ static size_t learner_on_stream(struct zab_learner *learner, struct fx *fx, stru
 
 /* ---- broadcast ---- */
 
-/* A proposal does not follow the history. Before NEWLEADER, Apache may repeat transactions that its
- * snapshot contains. Its followers also tolerate gaps, and its observers repetitions. */
+/* A proposal does not follow the history. Apache's followers tolerate gaps, and its observers
+ * repetitions. */
 static void learner_on_disorder(struct zab_learner *learner, int64_t zxid)
 {
     int64_t last = history_last_zxid(learner->deps.history);
     bool synced = learner->phase > LEARNER_SYNC;
 
-    if (last == learner->snap_zxid && (synced || zxid > last)) {
+    if (last == learner->snap_zxid) {
         /* The snapshot may have a wrong zxid. Once the ensemble has reached that zxid, a leader
          * would send DIFF, and this server would keep a different tree forever. */
         learner->wants_all = true;
@@ -545,6 +546,7 @@ static void learner_try_flushed(struct zab_learner *learner, struct fx *fx, uint
     if (!learner->memory_only) {
         store_set_current_epoch(store, fx, learner->epoch);
     }
+    learner->marks = zab_marks_of(learner->epoch, learner->marks_offered);
     fx_trace(fx, TRACE_SYNC_DONE, (uint64_t)learner->leader, (uint64_t)learner->flush_zxid,
              (uint64_t)learner->epoch, span_make(NULL, 0));
     out = fx_out(fx);
@@ -596,6 +598,9 @@ static void learner_on_uptodate(struct zab_learner *learner, struct fx *fx,
     learner->confirms = (flags & WIRE_UPTODATE_CONFIRMS) != 0;
     learner->keeps_clients = learner->confirms && (flags & WIRE_UPTODATE_MARKS) != 0;
     learner->asked_zxid = learner->keeps_clients ? (int64_t)peek_u64(packet->data.at) : 0;
+    if (learner->keeps_clients && learner->marks.from > learner->epoch) {
+        learner->marks.from = learner->epoch; /* release 0.3 says it only here */
+    }
     if (zxid_counter(learner->asked_zxid) == 0) {
         learner->asked_zxid = 0; /* nothing was proposed in this epoch yet */
     }
@@ -631,12 +636,24 @@ static bool learner_on_service(struct zab_learner *learner, const struct wire_pa
         return true;
     case PACKET_CONFIRM:
         if (learner->phase == LEARNER_ACTIVE) {
-            event->kind = ZAB_CONFIRMED;
+            event->kind = packet->zxid == WIRE_CONFIRM_REFUSALS ? ZAB_REFUSED : ZAB_CONFIRMED;
+            event->bytes = packet->data;
         }
         return true;
     default:
         return false;
     }
+}
+
+/* Apache's leader begins to queue transactions before it reads the zxid for SNAP, so it may repeat
+ * some that the snapshot contains. Source: LearnerHandler.run. */
+static bool learner_has_in_snapshot(const struct zab_learner *learner,
+                                    const struct wire_packet *packet)
+{
+    return learner->phase == LEARNER_SYNC && packet->zxid <= learner->snap_zxid &&
+           (packet->type == PACKET_PROPOSAL || packet->type == PACKET_COMMIT ||
+            packet->type == PACKET_INFORM || packet->type == PACKET_COMMITANDACTIVATE ||
+            packet->type == PACKET_INFORMANDACTIVATE);
 }
 
 static void learner_on_traffic(struct zab_learner *learner, struct fx *fx,
@@ -645,7 +662,7 @@ static void learner_on_traffic(struct zab_learner *learner, struct fx *fx,
 {
     ENSURE(learner->phase == LEARNER_SYNC || learner->phase == LEARNER_UPTODATE ||
            learner->phase == LEARNER_ACTIVE);
-    if (learner_on_service(learner, packet, event)) {
+    if (learner_on_service(learner, packet, event) || learner_has_in_snapshot(learner, packet)) {
         return;
     }
     switch (packet->type) {

@@ -87,6 +87,8 @@ struct zab_learner {
     /* with keeps_clients: the leader's last proposal at UPTODATE; requests from earlier connections
      * end there */
     int64_t asked_zxid;
+    int64_t marks_offered;  /* from LEADERINFO; see zab_marks_of */
+    struct zab_marks marks; /* of the last epoch whose NEWLEADER it has acknowledged */
 
     struct bytes config; /* the membership from NEWLEADER, until UPTODATE */
     bool displaced;      /* the current configuration requires another role or leader */

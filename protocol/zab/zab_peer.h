@@ -49,7 +49,7 @@ struct zab_peer {
 
     struct image_writer *image; /* ZAB_PEER_SNAP */
     bool draining;              /* waits for IN_DRAINED: a stream, or an observer's backlog */
-    uint64_t unsent;            /* of an observer: bytes sent since the last IN_DRAINED */
+    uint64_t unsent;            /* of an observer: queued at the last IN_DRAINED, or sent since */
     enum sync_mode mode;        /* how it is, or was, synchronised */
     uint64_t next;              /* ZAB_PEER_SNAP, ZAB_PEER_SCAN: where to resume in the history */
     struct store_scan *scan;    /* ZAB_PEER_SCAN */
@@ -145,6 +145,9 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
 void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t first,
                           const int64_t *leads);
 void zab_broadcast_ping(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
+/* A follower has become active. The quorum round in progress may need its answer, if a follower that
+ * was pinged has left. */
+void zab_broadcast_join_round(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer);
 void zab_broadcast_on_pong(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer);
 
 #endif

@@ -312,21 +312,26 @@ void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
     }
 }
 
-/* Send a requested IN_DRAINED once little of the sender's data is still in flight. */
-static void arrive_check_drained(struct sim *sim, struct sim_conn *conn, uint32_t side)
+void sim_flow_tell_queued(struct sim *sim, struct sim_conn *conn, uint32_t side)
 {
-    struct sim_flow *flow = &conn->flows[side];
     const struct sim_end *sender = &conn->ends[side];
     struct sim_scheduled *scheduled;
 
-    if (!flow->tell_drained || !sender->usable || flow->sent - flow->taken > SEND_LOW_MARK) {
-        return;
-    }
-    flow->tell_drained = false;
     if (sender->open) {
         scheduled = sim_scheduled_make(sim, SCHEDULED_DRAINED, sender->process, span_make(NULL, 0));
         scheduled->id = sender->number;
         sim_scheduled_send(sim, scheduled, sim->now_us);
+    }
+}
+
+/* Send a requested IN_DRAINED once little of the sender's data is still in flight. */
+static void arrive_check_drained(struct sim *sim, struct sim_conn *conn, uint32_t side)
+{
+    struct sim_flow *flow = &conn->flows[side];
+
+    if (flow->tell_drained && conn->ends[side].usable && sim_flow_queued(flow) == 0) {
+        flow->tell_drained = false;
+        sim_flow_tell_queued(sim, conn, side);
     }
 }
 

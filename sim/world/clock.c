@@ -108,3 +108,9 @@ void sim_get_timing(const struct sim *sim, uint32_t process, struct sim_timing *
                                   .input_delay_us = p->input_delay_us,
                                   .suspended = !sim_takes_input(p) || p->finishing};
 }
+
+uint64_t sim_mono_us(const struct sim *sim, uint32_t process)
+{
+    ENSURE(process < sim->process_count);
+    return sim_clock_mono(sim->processes[process], sim->now_us);
+}

@@ -32,9 +32,8 @@ static bool effect_drowns(const struct sim *sim, struct sim_process *p)
     for (struct list *at = p->ends.next; at != &p->ends; at = at->next) {
         uint32_t side;
         const struct sim_conn *conn = sim_conn_of(LIST_ITEM(at, struct sim_end, link), &side);
-        uint64_t unsent = conn->flows[side].sent - conn->flows[side].taken;
 
-        bytes += unsent > SEND_LOW_MARK ? unsent - SEND_LOW_MARK : 0;
+        bytes += sim_flow_queued(&conn->flows[side]);
     }
     return bytes > sim->options.process_bytes || bytes > p->mem->limit_bytes;
 }
@@ -52,9 +51,11 @@ static void effect_send(struct sim *sim, struct sim_process *p, const struct eff
     }
     if (effect->tell_drained == 1) {
         sim_flow_tell_drained(sim, conn, side);
+    } else if (effect->tell_drained == 2) {
+        sim_flow_tell_queued(sim, conn, side);
     }
-    if (__builtin_expect(conn->flows[side].sent - conn->flows[side].taken > SEND_LOW_MARK, 0) &&
-        !p->sends_elsewhere && effect_drowns(sim, p)) {
+    if (__builtin_expect(sim_flow_queued(&conn->flows[side]) > 0, 0) && !p->sends_elsewhere &&
+        effect_drowns(sim, p)) {
         struct fx fx;
 
         fx_init(&fx, sim->mem);

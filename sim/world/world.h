@@ -649,6 +649,14 @@ void sim_flow_arm(struct sim *sim, struct sim_conn *conn, uint32_t side);
 void sim_flow_send(struct sim *sim, struct sim_conn *conn, uint32_t side, struct span bytes);
 /* FX_SEND with a = 1. */
 void sim_flow_tell_drained(struct sim *sim, struct sim_conn *conn, uint32_t side);
+void sim_flow_tell_queued(struct sim *sim, struct sim_conn *conn, uint32_t side);
+/* The data in flight that the sockets do not hold, and a real driver would queue. */
+static inline uint64_t sim_flow_queued(const struct sim_flow *flow)
+{
+    uint64_t unread = flow->sent - flow->taken;
+
+    return unread > SEND_LOW_MARK ? unread - SEND_LOW_MARK : 0;
+}
 void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side);
 /* Offer bytes that arrived and were not taken. */
 void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side);

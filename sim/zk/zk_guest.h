@@ -8,7 +8,7 @@
  *   zk_txns.c         proposals, commits, applies; checks of agreement and durability
  *   zk_clients.c      sessions and operations; checks of the state that clients observe
  *   zk_sessions.c     session expiry and the servers' session tables
- *   zk_leases.c       how long clients stay connected
+ *   zk_leases.c       how long servers send to clients, and clients stay connected
  *   zk_faulty.c       losses and risks in runs with Byzantine servers; blame and rejoins
  *   zk_budgets.c      the memory budgets of servers
  *   zk_watches.c      watches and their events
@@ -86,6 +86,7 @@ enum zk_client_option {
     ZK_CLIENT_VERIFY,
     ZK_CLIENT_CHECKS,
     ZK_CLIENT_LOGIN,
+    ZK_CLIENT_PINGS,
     ZK_CLIENT_OPTIONS
 };
 
@@ -150,8 +151,8 @@ enum zk_lane {
       "no transaction of a session is committed after the session is closed (SE-3), and no two "   \
       "clients use one session id (SE-1)")                                                         \
     X(EXPIRY, "expiry",                                                                            \
-      "a session does not expire while its client is connected, unless there was a recent fault "  \
-      "(SE-6, LV-5)")                                                                              \
+      "unless there was a recent fault, a session expires neither while its client sends "         \
+      "heartbeats nor long after the last one (SE-6, LV-5)")                                       \
     X(IN_TURN, "in-turn",                                                                          \
       "responses come in the order of the requests, and a healthy server does not disconnect its " \
       "clients (CL-2, CL-9)")                                                                      \
@@ -163,7 +164,8 @@ enum zk_lane {
       "a server never returns to an older one (LV-8)")                                             \
     X(EPHEMERALS, "ephemerals", "an ephemeral node exists exactly as long as its session (SE-4)")  \
     X(QUOTA, "quota", "a server's quota usage matches its tree")                                   \
-    X(ANSWERED, "answered", "a healthy server responds promptly to each request (CL-9)")           \
+    X(ANSWERED, "answered",                                                                        \
+      "a healthy server sends each response and watch event promptly (CL-9)")                      \
     X(UNBLOCKED, "unblocked", "a server that serves clients never blocks on a data or log file")   \
     X(SYNC, "sync",                                                                                \
       "a server does not answer a sync if its leader had already been replaced when the client "   \
@@ -185,7 +187,8 @@ enum zk_lane {
     X(PACKET_ORDER, "packet-order",                                                                \
       "a leader sends its packets in an order that Apache's followers and observers can handle")   \
     X(CLIENT_NOTIFIED, "client-notified",                                                          \
-      "when a session expires, its client no longer considers itself connected (SE-9)")            \
+      "a client with an ephemeral node notices a lost connection before its session can expire: "  \
+      "servers send to it only within its lease (SE-9)")                                           \
     X(CLIENTS_RELEASED, "clients-released",                                                        \
       "a server that cannot join the elected leader releases its clients within a tick (LV-7)")    \
     X(BUDGETS, "budgets",                                                                          \
@@ -287,6 +290,8 @@ struct zk_fire {
     int64_t session, zxid;
     struct span path;
     int32_t type;
+    uint64_t fired_us;
+    bool may_wait; /* for the next heartbeat of its client */
 };
 /* Watches of a client: one-shot ones, and two persistent kinds. */
 enum zk_watch {
@@ -346,6 +351,7 @@ struct zk_client {
     uint32_t heard_count, heard_room;
     uint64_t shed_by;      /* a bit for each server that may have shed its present connection */
     bool renumbers;        /* it restarts its xids on each connection */
+    bool times_out;        /* it disconnects after 2/3 of its session timeout without input */
     uint32_t asked_ms;     /* the session timeout that it requests */
     int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
     uint32_t next_change;  /* the first change in the model that may still cause an event for it */
@@ -369,7 +375,10 @@ struct zk_session {
     int64_t opened_zxid; /* zxid of the createSession; 0 before that */
     int64_t closed_zxid; /* zxid of the closeSession; 0 while open */
     bool expired;        /* by a leader */
-    bool unheard;        /* it expired when a fault may have kept its heartbeats from the leader */
+    bool unheard;        /* it expired when a fault or its client may have withheld heartbeats */
+    bool closing;        /* its client has sent closeSession */
+    uint64_t sent_us;    /* of the last packet of its client */
+    uint64_t lapsed_us;  /* when its client last ended a silence that can expire it */
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
     uint64_t last_tag;   /* of its last committed write, apart from those of recipes */
 };
@@ -459,6 +468,7 @@ struct zk_run {
     struct zk_identity *identity; /* zk_identity.h; NULL without users= */
     bool peers_log_in;            /* a server has, or has had, quorum SASL settings */
     struct map peer_logins;       /* zk_peer_login.c */
+    struct map leases;            /* zk_leases.c: connection of a server -> its session id */
     struct zk_access access;      /* zk_permissions.c */
 };
 

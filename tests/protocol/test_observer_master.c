@@ -286,6 +286,15 @@ START_TEST(test_the_verdict_on_a_session_finds_who_asked)
 }
 END_TEST
 
+static void report_queued(uint64_t bytes)
+{
+    struct input in = {
+        .kind = IN_DRAINED, .mono_us = bench.now_us, .drained = {.conn = C1, .queued = bytes}};
+
+    zab_leader_on_drained(&master->leader, &bench.fx, &in);
+    bench_take(&bench);
+}
+
 START_TEST(test_an_observer_that_reads_nothing_is_sent_away)
 {
     open_master(3);
@@ -296,6 +305,7 @@ START_TEST(test_an_observer_that_reads_nothing_is_sent_away)
         log_txn(counter, true);
         observer_master_commit(master, &bench.fx);
         bench_take(&bench);
+        report_queued(bench.sent[C1 % BENCH_CONNS].len);
     }
 
     ck_assert(bench.closed[C1 % BENCH_CONNS]);
@@ -314,7 +324,7 @@ START_TEST(test_an_observer_that_reads_is_kept)
         log_txn(counter, true);
         observer_master_commit(master, &bench.fx);
         bench_take(&bench);
-        zab_leader_on_drained(&master->leader, &bench.fx, C1, bench.now_us);
+        report_queued(200); /* it never catches up, but stays within the limit */
     }
 
     ck_assert(!bench.closed[C1 % BENCH_CONNS]);

@@ -406,7 +406,9 @@ const struct forge_case forged_cases[] = {
     {"expiry", "abandoned",
      ENSEMBLE "at +0s c1 client-forge client 1 0x99 4000 text=\"s1:2181\"\nat +20s end\n", NULL},
     {"client-notified", "has expired",
-     ENSEMBLE "at +0s c1 client-hide client\nat +0s isolate c1\nat +10s end\n", NULL},
+     ENSEMBLE
+     "at +0s c1 create /lock -e\nat +100ms c1 client-hide client\nat +0s isolate c1\nat +10s end\n",
+     NULL},
     {"clients-released", "unable to join",
      ENSEMBLE "at +0s s1 forge elected 2\nat +300ms crash {s2, s3}\nwhen s1 is looking\n"
               "at +10ms s1 forge elected 2\n",

@@ -109,7 +109,7 @@ static const struct {
     {"currentEpoch goes back", "epochs",
      ENSEMBLE "at +0s s3 say accepted-epoch 3\nat +0s s1 say accepted-epoch 3\n"
               "at +0s s1 say current-epoch 3\nat +0s s1 say current-epoch 2\n"},
-    {"an epoch that its leader tells before it promises it", "epochs",
+    {"an epoch that a follower promises before its leader", "",
      ENSEMBLE "at +0s s1 say accepted-epoch 2\nat +0s s3 say accepted-epoch 2\n"},
     {"an epoch that its leader promises before it tells it", "",
      ENSEMBLE "at +0s s3 say accepted-epoch 2\nat +0s s1 say accepted-epoch 2\n"},

@@ -59,6 +59,8 @@ void zk_recipes_check_tree(struct zk_run *zk, uint32_t process, const struct tre
 /* zk_sessions.c */
 /* A server has expired a session: check its next trace event. */
 void zk_sessions_follow(struct zk_run *zk, const struct sim_event *event);
+/* A record is sent on a connection to the client port. */
+void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event);
 /* A leader expires a session. */
 void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id);
 /* An operation was rejected. Check the reason if it is a closed or local session. */
@@ -74,6 +76,13 @@ void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct s
 void zk_sessions_check_end(struct zk_run *zk, uint32_t process, const struct server_view *view);
 
 /* zk_leases.c */
+/* A record is sent on a connection to the client port. */
+void zk_leases_on_send(struct zk_run *zk, const struct sim_event *event);
+/* For how long after its client's last packet a healthy server must send to this session without
+ * waiting for another one. */
+uint64_t zk_leases_prompt_us(const struct zk_run *zk, const struct zk_session *session);
+/* By how much a server may extend the session on its client's behalf. */
+uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session *session);
 /* The closeSession by which a leader expired a session is committed. */
 void zk_leases_expired(struct zk_run *zk, const struct zk_session *session);
 void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader);
@@ -129,6 +138,10 @@ void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask 
 /* `done`: the request was not rejected. */
 void zk_service_answered(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
                          bool done);
+/* The delay of links and disks for one response. */
+uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server);
+/* Has the oldest watch event that the client has not received been under way for too long? */
+void zk_service_check_event(struct zk_run *zk, const struct zk_client *client);
 /* A client leaves its server. */
 void zk_service_lost(struct zk_run *zk, const struct zk_client *client);
 /* Did the responses to the client's reads become too large for its server's memory, because other

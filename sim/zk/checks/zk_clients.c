@@ -24,7 +24,7 @@ static struct zk_session *session_put(struct zk_run *zk, int64_t id)
         return NULL;
     }
     session = &zk->sessions[zk->session_count++];
-    *session = (struct zk_session){.id = id, .client = SIM_NONE};
+    *session = (struct zk_session){.id = id, .client = SIM_NONE, .sent_us = sim_now(zk->run->sim)};
     return session;
 }
 

@@ -1,6 +1,7 @@
-/* zk_leases.c - checks how long clients stay connected: never beyond their session, and not to a
- * server that cannot join its leader. */
+/* zk_leases.c - checks that servers send only within leases, and how long clients stay connected:
+ * never beyond their session, and not to a server that cannot join its leader. */
 #include "protocol/connections/connection.h"
+#include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 
 /* The bounds within which the guarantee holds (docs/session.md, "One lock holder"). */
@@ -19,23 +20,136 @@ static bool keeps_time(const struct zk_run *zk, uint32_t process, uint64_t span_
            (timing.rate_set_us == 0 || sim_now(zk->run->sim) - timing.rate_set_us > span_us);
 }
 
+static bool servers_keep_time(const struct zk_run *zk, uint64_t span_us)
+{
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        if (!keeps_time(zk, p, span_us)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool is_within_bounds(const struct zk_run *zk, const struct zk_client *client)
 {
     uint64_t timeout_us = config_us(client->timeout_ms);
     struct sim_timing timing;
 
     sim_get_timing(zk->run->sim, client->process, &timing);
-    if (timing.suspended || timing.input_delay_us > timeout_us / DELAY_SHARE ||
-        timing.input_delay_us > DELAY_MAX_US || !keeps_time(zk, client->process, 2u * timeout_us)) {
-        return false;
+    return !timing.suspended && timing.input_delay_us <= timeout_us / DELAY_SHARE &&
+           timing.input_delay_us <= DELAY_MAX_US &&
+           keeps_time(zk, client->process, 2u * timeout_us) &&
+           servers_keep_time(zk, 2u * timeout_us);
+}
+
+/* ---- leases ---- */
+
+/* Does the session have an ephemeral node at `zxid`, or had one when it expired? */
+static bool is_owner(const struct zk_run *zk, const struct zk_session *session, int64_t zxid)
+{
+    struct zk_moment moment = {.zxid = zxid, .time_ms = -1, .session = session->id};
+    uint64_t names;
+
+    if (session->closed_zxid != 0 && session->closed_zxid <= zxid) {
+        moment.zxid = session->closed_zxid - 1;
     }
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (!keeps_time(zk, p, 2u * timeout_us)) {
-            return false;
+    return zk_model_ephemerals(&zk->judge.oracle.model, &moment, span_make(NULL, 0), &names) > 0;
+}
+
+uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session *session)
+{
+    uint64_t timeout_us = config_us(zk->clients[session->client].timeout_ms);
+    bool has_owned = map_find(&zk->judge.oracle.model.sessions, (uint64_t)session->id) != NULL;
+
+    if (zk->config.strict_leases) {
+        return timeout_us / 8u;
+    }
+    return has_owned || !zk_is_modelled(zk) ? timeout_us / 2u : 0;
+}
+
+uint64_t zk_leases_prompt_us(const struct zk_run *zk, const struct zk_session *session)
+{
+    uint64_t extension_us = zk_leases_extension_us(zk, session);
+
+    return extension_us == 0 || !zk->config.confirm_heartbeats
+               ? UINT64_MAX
+               : extension_us + config_us(zk->clients[session->client].timeout_ms) / 4u;
+}
+
+/* The time until the newest leader expires the session; UINT64_MAX if there is no leader. The next
+ * leader gives it a whole timeout. */
+static uint64_t time_left_us(const struct zk_run *zk, int64_t session)
+{
+    uint32_t leader = zk->standalone ? 0 : zk->leader;
+    const struct server *server = leader == SIM_NONE ? NULL : sim_self(zk->run->sim, leader);
+    struct session_view view;
+    uint64_t now_us;
+
+    if (server == NULL || !server->booted || !server->connections->serving ||
+        server->connections->role.tracker == NULL) {
+        return UINT64_MAX;
+    }
+    now_us = sim_mono_us(zk->run->sim, leader);
+    return session_tracker_view(&server->tracker, session, &view) && !view.closing &&
+                   view.due_us > now_us
+               ? view.due_us - now_us
+               : 0;
+}
+
+/* Every byte restarts the client's timer, which runs for 2/3 of the session timeout. */
+static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_session *session,
+                       const struct zk_client *client, const char *record)
+{
+    uint64_t timeout_us = config_us(client->timeout_ms);
+    uint64_t left_us = time_left_us(zk, session->id);
+    struct sim_timing timing;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (left_us >= timeout_us * 2u / 3u || session->closing || !zk->config.confirm_heartbeats ||
+        !zk_is_modelled(zk) || guest_set_count(&zk->run->liars) > 0 ||
+        !is_owner(zk, session, zk->servers[process].applied)) {
+        return;
+    }
+    sim_get_timing(zk->run->sim, process, &timing);
+    if (timing.suspended || !servers_keep_time(zk, 2u * timeout_us)) {
+        return; /* suspended: it waited for its disk after the step, which is a delivery delay */
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s sends %s to session ", sim_name(zk->run->sim, process), record);
+    zk_text_session(zk, &text, session->id);
+    text_format(&text,
+                " without a lease: the leader can expire the session in %llu ms, and the client "
+                "times out only after %llu ms",
+                (unsigned long long)(left_us / 1000u),
+                (unsigned long long)(timeout_us * 2u / 3000u));
+    zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
+}
+
+void zk_leases_on_send(struct zk_run *zk, const struct sim_event *event)
+{
+    const struct zk_client *client = event->dialer ? NULL : zk_client_of(zk, event->peer);
+    uint64_t key = (uint64_t)event->process << 32 | event->conn;
+    const struct zk_session *session;
+    int64_t id;
+
+    if (client == NULL || !zk_is_server(zk, event->process)) {
+        return;
+    }
+    if (strcmp(event->record->name, "CONNECTED") == 0) {
+        id = event->record->field_count > 0 ? event->record->fields[0].value : 0;
+        (void)map_take(&zk->leases, key);
+        if (id != 0 && map_put(&zk->leases, key, (void *)(uintptr_t)id) != ERR_OK) {
+            zk->ledger.failed = true;
         }
     }
-    return true;
+    session = zk_session_find(zk, (int64_t)(uintptr_t)map_find(&zk->leases, key));
+    if (session != NULL) {
+        check_sent(zk, event->process, session, client, event->record->name);
+    }
 }
+
+/* ---- clients that stay connected ---- */
 
 /* Is the server running, and keeping clients although it does not serve? */
 static bool keeps_clients(const struct zk_run *zk, uint32_t process)
@@ -80,9 +194,12 @@ void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
     }
     client = &zk->clients[session->client];
     if (!sim_is_up(zk->run->sim, client->process) || client->state != CLIENT_CONNECTED ||
-        client->session != session->id || !zk_is_server(zk, client->server) ||
+        client->session != session->id || !zk_is_server(zk, client->server) || !client->times_out ||
         !is_within_bounds(zk, client)) {
         return;
+    }
+    if (!zk->config.strict_leases && !is_owner(zk, session, session->closed_zxid)) {
+        return; /* it cannot believe that it holds a lock */
     }
     if (zk->config.local_sessions && client->seen_zxid < session->opened_zxid) {
         return; /* as far as its client knows, the session is still local */

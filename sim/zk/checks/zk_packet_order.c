@@ -129,11 +129,11 @@ static const char *stream_on_sync(struct zk_stream *stream)
 }
 
 /* Apache's learner does not know this packet, and never requests it. */
-static const char *stream_on_confirm(struct zk_stream *stream)
+static const char *stream_on_confirm(struct zk_stream *stream, const struct wire_packet *packet)
 {
     bool wanted = stream->wants_confirm;
 
-    stream->wants_confirm = false;
+    stream->wants_confirm = wanted && packet->zxid == WIRE_CONFIRM_REFUSALS; /* the reply follows */
     return wanted ? NULL : "the learner has not requested it";
 }
 
@@ -192,7 +192,7 @@ const char *zk_stream_from_leader(struct zk_stream *stream, const struct wire_pa
     case PACKET_REVALIDATE:
         return stream_on_revalidate(stream, packet);
     case PACKET_CONFIRM:
-        return stream_on_confirm(stream);
+        return stream_on_confirm(stream, packet);
     case PACKET_PING:
         return NULL;
     default:

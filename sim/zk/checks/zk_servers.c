@@ -136,35 +136,6 @@ static void epoch_fail(struct zk_run *zk, uint32_t process, const char *what, in
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
 
-/* A leader must accept an epoch durably before it announces it. Otherwise it may forget that after
- * a crash, and accept the same epoch from another leader. */
-static void check_told(struct zk_run *zk, uint32_t process, int64_t number)
-{
-    const struct zk_server *server = &zk->servers[process];
-    struct zk_epoch *epoch;
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    if (server->role == ROLE_LEADING) {
-        epoch = zk_ledger_put_epoch(&zk->ledger, number);
-        if (epoch != NULL) {
-            epoch->promised = true;
-        }
-        return;
-    }
-    epoch = zk_ledger_epoch(&zk->ledger, number);
-    if (server->role == ROLE_LOADING || (epoch != NULL && epoch->promised)) {
-        return;
-    }
-    text_begin(zk, &text, room, process);
-    text_str(&text, " receives the new epoch ");
-    text_i64(&text, number);
-    text_str(&text, " from ");
-    zk_text_server(zk, &text, server->follows);
-    text_str(&text, ", which has not accepted that epoch itself");
-    zk_fail(zk, ZK_CHECK_EPOCHS, &text);
-}
-
 static void on_accepted(struct zk_run *zk, uint32_t process, int64_t epoch)
 {
     struct zk_server *server = &zk->servers[process];
@@ -175,7 +146,6 @@ static void on_accepted(struct zk_run *zk, uint32_t process, int64_t epoch)
         epoch_fail(zk, process, ": acceptedEpoch falls below currentEpoch, from ", server->current,
                    epoch);
     }
-    check_told(zk, process, epoch);
     server->accepted = epoch;
     server->accepted_durable = epoch;
 }

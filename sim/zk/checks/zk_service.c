@@ -31,8 +31,7 @@ static uint32_t leader_of(const struct zk_run *zk, uint32_t process)
     return server->follows <= 0 ? SIM_NONE : zk_process(zk, server->follows);
 }
 
-/* The delay of links and disks for one response. */
-static uint64_t slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
+uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
 {
     struct sim_link link;
     struct sim_disk disk;
@@ -88,30 +87,35 @@ static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *c
                  later(zk->servers[client->server].serving_us, zk->servers[leader].serving_us));
 }
 
-/* Requests are answered in order, so a client with many pending requests must keep receiving
- * responses. */
-static void check_waits(struct zk_run *zk, const struct zk_client *client)
+/* Has the client waited longer since `waits_us` than a healthy server needs? */
+static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us)
 {
     uint64_t now_us = sim_now(zk->run->sim);
-    uint64_t since_us;
-    char room[ZK_WORDS_MAX];
-    struct text text;
+    uint64_t since_us = now_us - waits_us <= ANSWER_US ? UINT64_MAX : well_since_us(zk, client);
 
-    if (client->waits == 0 || now_us - client->waits_us <= ANSWER_US) {
-        return;
-    }
-    since_us = well_since_us(zk, client);
     if (since_us == UINT64_MAX) {
-        return;
+        return false;
     }
-    since_us = later(since_us, client->waits_us);
+    since_us = later(since_us, waits_us);
     /* The server may have closed the connection behind responses that a fault still delays. */
     since_us = later(since_us, sim_delivered_us(zk->run->sim, client->server, client->process));
     if (client->leaves) { /* the server closes after the last response, which may be in flight */
         since_us = later(since_us, sim_all_settled_us(zk->run->sim));
     }
-    if (since_us >= now_us || now_us - since_us <= ANSWER_US ||
-        now_us - since_us <= ANSWER_US + slowness_us(zk, client->process, client->server)) {
+    return since_us < now_us &&
+           now_us - since_us >
+               ANSWER_US + zk_service_slowness_us(zk, client->process, client->server);
+}
+
+/* Requests are answered in order, so a client with many pending requests must keep receiving
+ * responses. */
+static void check_waits(struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t now_us = sim_now(zk->run->sim);
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (client->waits == 0 || !is_late(zk, client, client->waits_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -122,6 +126,25 @@ static void check_waits(struct zk_run *zk, const struct zk_client *client)
     text_str(&text, sim_name(zk->run->sim, client->server));
     text_str(&text, ", although that server is healthy; pending requests: ");
     text_u64(&text, client->waits);
+    zk_fail(zk, ZK_CHECK_ANSWERED, &text);
+}
+
+void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
+{
+    const struct zk_fire *fire = client->fires;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (client->fire_count == 0 || fire->may_wait || !is_late(zk, client, fire->fired_us)) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s has waited %llu ms for the watch event of ",
+                sim_name(zk->run->sim, client->process),
+                (unsigned long long)((sim_now(zk->run->sim) - fire->fired_us) / 1000u));
+    text_quoted(&text, fire->path);
+    text_format(&text, " from %s, although that server is healthy",
+                sim_name(zk->run->sim, client->server));
     zk_fail(zk, ZK_CHECK_ANSWERED, &text);
 }
 
@@ -178,6 +201,7 @@ void zk_service_lost(struct zk_run *zk, const struct zk_client *client)
     zk_leases_check_released(zk, client->server);
     if (!client->leaves) {
         check_waits(zk, client);
+        zk_service_check_event(zk, client);
     }
 }
 
@@ -191,6 +215,7 @@ void zk_service_end(struct zk_run *zk)
 
         if (client->state == CLIENT_CONNECTED && sim_is_up(zk->run->sim, client->process)) {
             check_waits(zk, client);
+            zk_service_check_event(zk, client);
         }
     }
 }

@@ -1,6 +1,8 @@
 /* zk_sessions.c - checks when sessions end, and which servers know of them. */
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/codec/zk_words.h"
 #include "sim/zk/report/zk_probes.h"
+#include <string.h>
 
 static void fail_session(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
                          const struct zk_session *session, const char *what)
@@ -28,6 +30,54 @@ static uint64_t timers_began_us(const struct zk_run *zk, uint32_t process)
     return !zk->standalone && epoch != NULL && epoch->established && epoch->leader == process
                ? epoch->established_us
                : server->serving_us;
+}
+
+/* Is the client so late with its next packet that the session may expire? A follower forwards it
+ * only with its next ping. Java's timer is never late, but those of other clients can be. */
+static bool is_lapsing(const struct zk_run *zk, const struct zk_session *session)
+{
+    uint64_t timeout_us = config_us(zk->clients[session->client].timeout_ms);
+    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
+
+    return silent_us > timeout_us / 2u && silent_us + config_us(zk->config.tick_ms) > timeout_us;
+}
+
+void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
+{
+    const struct zk_client *client = zk_client_of(zk, event->process);
+    struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
+
+    if (session == NULL) {
+        return;
+    }
+    if (is_lapsing(zk, session)) {
+        session->lapsed_us = sim_now(zk->run->sim);
+    }
+    session->sent_us = sim_now(zk->run->sim);
+    session->closing =
+        session->closing || strcmp(event->record->name, zk_request_name(OP_CLOSE_SESSION)) == 0;
+}
+
+/* A session must not outlive its client's last packet by more than its timeout, the extension of a
+ * lease, and the ticks to which the leader and a follower round it. */
+static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_session *session)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+    uint64_t now_us = sim_now(zk->run->sim);
+    uint64_t since_us = session->sent_us;
+    uint64_t most_us = config_us(client->timeout_ms) + zk_leases_extension_us(zk, session) +
+                       2u * config_us(zk->config.tick_ms) +
+                       zk_service_slowness_us(zk, client->process, leader);
+
+    most_us += most_us / 8u; /* clocks may be 10 % off */
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        since_us = zk->servers[p].serving_us > since_us ? zk->servers[p].serving_us : since_us;
+    }
+    if (client->timeout_ms != 0 && now_us - since_us > most_us &&
+        guest_calm_us(zk->run) > most_us && now_us > sim_all_settled_us(zk->run->sim) + most_us) {
+        fail_session(zk, ZK_CHECK_EXPIRY, leader, " expires session ", session,
+                     " too long after the last packet of its client");
+    }
 }
 
 /* A leader expires a session. The client sends something three times per timeout, and its server
@@ -59,6 +109,7 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
         return;
     }
     zk->servers[process].expires = id;
+    check_late(zk, process, session);
     client = &zk->clients[session->client];
     if (client->state == CLIENT_CONNECTED && client->session == id) {
         zk_probe_milestone(zk, ZK_MILESTONE_EXPIRED_CONNECTED);
@@ -66,7 +117,9 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
     least_us = 1000u * (uint64_t)timeout_ms;
     calm_us = least_us + config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 1);
     session->unheard =
-        zk_is_server(zk, client->server) && zk_calm_us(zk, client->server, process) < calm_us;
+        is_lapsing(zk, session) ||
+        (session->lapsed_us != 0 && sim_now(zk->run->sim) - session->lapsed_us < least_us) ||
+        (zk_is_server(zk, client->server) && zk_calm_us(zk, client->server, process) < calm_us);
     if (timeout_ms < (int32_t)EXPIRY_LEAST_MS || client->state != CLIENT_CONNECTED ||
         client->session != id || sim_now(zk->run->sim) - client->state_us < least_us ||
         zk_calm_us(zk, client->process, client->server) < calm_us || session->unheard) {

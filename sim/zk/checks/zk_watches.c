@@ -39,6 +39,7 @@ void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, i
 void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct zk_session *session = zk_session_find(zk, (int64_t)effect->a);
+    uint64_t now_us = sim_now(zk->run->sim);
     struct zk_client *client;
 
     if (session == NULL || session->client == SIM_NONE) {
@@ -53,10 +54,15 @@ void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *
                     sizeof(*client->fires))) {
         return;
     }
-    client->fires[client->fire_count++] = (struct zk_fire){.session = session->id,
-                                                           .zxid = (int64_t)effect->c,
-                                                           .type = (int32_t)(int64_t)effect->b,
-                                                           .path = zk_copy(zk, effect->bytes)};
+    client->fires[client->fire_count++] =
+        (struct zk_fire){.session = session->id,
+                         .zxid = (int64_t)effect->c,
+                         .type = (int32_t)(int64_t)effect->b,
+                         .path = zk_copy(zk, effect->bytes),
+                         .fired_us = now_us,
+                         .may_wait = now_us - session->sent_us +
+                                         zk_service_slowness_us(zk, client->process, process) >
+                                     zk_leases_prompt_us(zk, session)};
 }
 
 static struct zk_armed *armed_find(const struct zk_client *client, struct span path)
@@ -276,6 +282,7 @@ void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct 
     struct span path = zk_copy(zk, effect->bytes);
     const struct zk_heard event = {.path = path, .type = type, .zxid = zxid};
 
+    zk_service_check_event(zk, client);
     for (uint32_t i = 0; i < client->fire_count; i++) {
         const struct zk_fire *fire = &client->fires[i];
 

@@ -369,6 +369,14 @@ static void put_first_xid(struct fuzz *fuzz, uint64_t client)
     }
 }
 
+void fuzz_put_pings(struct fuzz *fuzz, uint64_t client)
+{
+    static const char *const timers[] = {"", "", " pings=c", " pings=kazoo", " pings=rust"};
+    uint64_t draw = rand_keyed(fuzz->ask->seed, FUZZ_KIND, 19, UINT64_MAX - client);
+
+    fuzz_put(fuzz, fuzz_is_byzantine_world(fuzz) ? "" : timers[draw % ARRAY_COUNT(timers)]);
+}
+
 /* Behaviours that need clients at the Byzantine server. */
 #define KINDS_WITH_CLIENTS \
     (1ull << KIND_LIE_REPLY | 1ull << KIND_FALSE_SESSION | 1ull << KIND_EQUIVOCATE)
@@ -388,6 +396,7 @@ static void write_clients(struct fuzz *fuzz)
         fuzz_put(fuzz, fuzz->read_only && fuzz_one_in(fuzz, 2) ? " readonly=yes" : "");
         fuzz_put(fuzz, i % 2 == 0 ? " renumber=yes" : "");
         put_first_xid(fuzz, i);
+        fuzz_put_pings(fuzz, i);
         fuzz_put_sasl_login(fuzz, i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? "\n" : " order=shuffle\n");
     }

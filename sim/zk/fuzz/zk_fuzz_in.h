@@ -170,6 +170,8 @@ static inline bool fuzz_is_faulty(const struct fuzz *fuzz, uint64_t id)
 {
     return (fuzz->faulty >> id & 1) != 0;
 }
+/* Print the option of a client line that selects the ping timer of some client library. */
+void fuzz_put_pings(struct fuzz *fuzz, uint64_t client);
 /* Print the servers that are not Byzantine, separated by `between`. */
 void fuzz_put_honest(struct fuzz *fuzz, const char *between);
 
@@ -195,7 +197,8 @@ void fuzz_write_calm_stall(struct fuzz *fuzz);
  * scaled to one and back to three: zk_fuzz_fork.c. */
 void fuzz_write_wiped(struct fuzz *fuzz);
 void fuzz_write_scaled(struct fuzz *fuzz);
-/* A calm world with idle lock holders at servers that are cut off: zk_fuzz_stranded.c. */
+/* Calm worlds with idle lock holders, at servers that are cut off or healthy: zk_fuzz_stranded.c. */
+void fuzz_write_holder(struct fuzz *fuzz);
 void fuzz_write_stranded(struct fuzz *fuzz);
 /* Calm worlds with strict expectations: zk_fuzz_promises.c, zk_fuzz_return.c. */
 void fuzz_write_contention(struct fuzz *fuzz);

@@ -138,6 +138,21 @@ static void put_orders(struct fuzz *fuzz, uint64_t client)
     }
 }
 
+/* Only a client with an ephemeral node needs a lease, so most get one in each of their sessions. */
+static void put_owners(struct fuzz *fuzz)
+{
+    struct draws outer = fuzz->draws;
+
+    fuzz_stream(fuzz, 19);
+    for (uint64_t client = 1; client <= fuzz->clients; client++) {
+        if (!fuzz_one_in(fuzz, 3)) {
+            fuzz_print(fuzz, "every #ms until #ms c# create /own# -e\n",
+                       fuzz_between(fuzz, 1000, 4000), fuzz->faults_ms, client, client);
+        }
+    }
+    fuzz->draws = outer;
+}
+
 void fuzz_write_load(struct fuzz *fuzz)
 {
     uint64_t big;
@@ -156,6 +171,9 @@ void fuzz_write_load(struct fuzz *fuzz)
     fuzz->busy = !fuzz_is_byzantine_world(fuzz) && fuzz_one_in(fuzz, 40);
     for (uint64_t client = 1; client <= fuzz->clients && !fuzz->idle; client++) {
         put_orders(fuzz, client);
+    }
+    if (!fuzz->idle && !fuzz_is_byzantine_world(fuzz)) {
+        put_owners(fuzz);
     }
     /* After all `every` lines, since each of these lines waits for the one above it. */
     for (uint64_t i = 0; i < 3; i++) {

@@ -57,6 +57,7 @@ static const struct {
     {NEEDS_ENSEMBLE, "leaderServes=no"},
     {NEEDS_ENSEMBLE, "fastleader.maxNotificationInterval=[200..5000]"},
     {0, "terrarium.confirmHeartbeats=false"},
+    {0, "terrarium.strictLeases=true"},
     {NEEDS_ENSEMBLE, "terrarium.keepClients=false"},
     {0, "enforceQuota=true"},
     {0, "skipACL=yes"},

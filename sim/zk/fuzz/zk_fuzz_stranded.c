@@ -1,4 +1,4 @@
-/* zk_fuzz_stranded.c - calm worlds in which idle lock holders stay at servers that are cut off.
+/* zk_fuzz_stranded.c - calm worlds with idle lock holders, whose servers are cut off or healthy.
  *
  * In other worlds most clients write. A write that gets no reply makes its client leave in time
  * anyway, so those worlds hardly test the check `client-notified`. */
@@ -10,7 +10,9 @@
 static void put_holders(struct fuzz *fuzz, uint64_t timeout_ms)
 {
     for (uint64_t i = 1; i <= fuzz->voters + fuzz->observers; i++) {
-        fuzz_print(fuzz, "client    c# timeout=#ms servers=s#\n", i, timeout_ms, i);
+        fuzz_print(fuzz, "client    c# timeout=#ms servers=s#", i, timeout_ms, i);
+        fuzz_put_pings(fuzz, i);
+        fuzz_put(fuzz, "\n");
     }
     fuzz_fill(fuzz, "client    c99 timeout=40s order=shuffle\n"
                     "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
@@ -70,9 +72,45 @@ void fuzz_write_stranded(struct fuzz *fuzz)
     put_holders(fuzz, timeout_ms);
     fuzz_print(fuzz, "at #ms ", 3000 + fuzz_below(fuzz, timeout_ms));
     put_cut_off(fuzz);
+    if (fuzz_one_in(fuzz, 3)) { /* an expiry then takes long to commit, and heartbeats come late */
+        fuzz_print(fuzz, "          slow all #ms for #ms\nat +#ms heal\n",
+                   fuzz_between(fuzz, fuzz->tick_ms, 4 * fuzz->tick_ms), 3 * timeout_ms,
+                   fuzz_between(fuzz, timeout_ms / 2, timeout_ms + 2 * fuzz->tick_ms));
+    }
     if (confirms && fuzz_one_in(fuzz, 2)) { /* then no client hears of a close either */
         fuzz_print(fuzz, "at +#ms cut everyone -> clients\n", fuzz_below(fuzz, timeout_ms));
     }
     fuzz_print(fuzz, "at +#ms heal\nwithin 90s expect converged all\nat +0s    end\nrun 400s\n",
                2 * timeout_ms + 2 * fuzz->tick_ms);
+}
+
+/* A holder at a healthy server gets its events and the replies to slow writes, whatever its ping
+ * timer is. When it freezes, it loses its lock in time, although its socket accepts events. */
+void fuzz_write_holder(struct fuzz *fuzz)
+{
+    uint64_t timeout_ms;
+
+    fuzz->tick_ms = fuzz->tick_ms < 500 ? 500 : fuzz->tick_ms;
+    timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 4, 8);
+    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms", (uint64_t)fuzz->voters,
+               fuzz->tick_ms);
+    fuzz_print(fuzz, " config=\"terrarium.sendQueueBytes=65536\"\nclient    c1 timeout=#ms",
+               timeout_ms);
+    fuzz_put_pings(fuzz, 1);
+    fuzz_fill(fuzz, " order=shuffle\nclient    c2 timeout=40s order=shuffle\n" FUZZ_CALM_TIMES
+                    "at 1s     c1 create /lock -e\nat 1s     c1 addwatch / -r\n");
+    fuzz_print(fuzz, "at #ms\n", 8 * fuzz->tick_ms);
+    for (uint64_t left = fuzz_between(fuzz, 2, 8); left > 0; left--) {
+        fuzz_print(fuzz, "at +0ms   c1 exists /lock\nat +#ms c2 create /q- -s\nat +#ms\n",
+                   fuzz_below(fuzz, timeout_ms * 2 / 3), timeout_ms / 4);
+    }
+    fuzz_print(fuzz, "at +0ms   c1 exists /lock\n          slow all #ms for #ms\n",
+               fuzz_between(fuzz, timeout_ms / 8, timeout_ms / 2), timeout_ms / 8);
+    fuzz_print(fuzz, "          c1 set /lock A as w1\nwithin #ms expect w1 is acknowledged\n",
+               timeout_ms * 2 / 3);
+    fuzz_print(fuzz, "at +#ms pause c1\n", fuzz_below(fuzz, timeout_ms));
+    fuzz_print(fuzz, "every #ms c2 create /q- -s times=#\n", timeout_ms / 8,
+               fuzz_spread(fuzz, 1, 100));
+    fuzz_print(fuzz, "within #ms expect absent /lock at all\n" FUZZ_CALM_END,
+               timeout_ms * 3 / 2 + 2 * fuzz->tick_ms);
 }

@@ -126,6 +126,12 @@ static const struct guest_param client_options[] = {
          .words = "no|yes",
          .standard = "no",
          .help = "whether the client restarts its xids on each connection, as kazoo does"},
+    [ZK_CLIENT_PINGS] = {.name = "pings",
+                         .kind = GUEST_CHOICE,
+                         .flags = GUEST_KEYED,
+                         .words = "java|c|kazoo|rust",
+                         .standard = "java",
+                         .help = "the client library whose ping timer the client imitates"},
     [ZK_CLIENT_DOOR] = {.name = "door",
                         .kind = GUEST_CHOICE,
                         .flags = GUEST_KEYED,
@@ -461,6 +467,8 @@ static enum err add_client(struct guest_run *run, const char *name,
     text_span(&text, values[ZK_CLIENT_READONLY].text);
     text_str(&text, "\nrenumber=");
     text_span(&text, values[ZK_CLIENT_RENUMBER].text);
+    text_str(&text, "\npings=");
+    text_span(&text, values[ZK_CLIENT_PINGS].text);
     text_str(&text, "\nxid=");
     text_u64(&text, (uint32_t)xid);
     text_str(&text, "\nhosts=");
@@ -488,6 +496,7 @@ static enum err add_client(struct guest_run *run, const char *name,
                            .server = SIM_NONE,
                            .first_xid = (int32_t)xid,
                            .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
+                           .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
                            .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
     return ERR_OK;
 }

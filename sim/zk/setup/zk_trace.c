@@ -20,6 +20,7 @@ bool zk_run_init(struct zk_run *zk)
     bytes_init(&zk->result_text, zk->run->mem);
     map_init(&zk->results, zk->run->mem, 0);
     map_init(&zk->peer_logins, zk->run->mem, 0);
+    map_init(&zk->leases, zk->run->mem, 0);
     zk->peers_log_in = zk->config.sasl_enabled;
     zk_judge_init(zk);
     zk_record_begin(zk);
@@ -108,6 +109,10 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
         zk_faulty_on_send(zk, event);
         zk_packet_order_on_send(zk, event);
         zk_offers_on_send(zk, event);
+        if (event->port == ZK_PORT_CLIENT && !zk->has_door) {
+            zk_sessions_on_send(zk, event);
+            zk_leases_on_send(zk, event);
+        }
         if (zk->peers_log_in) {
             zk_peer_login_on_send(zk, event);
         }
