@@ -58,6 +58,11 @@ class Ensemble:
                 f'tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={data}\nclientPort={port}\nmaxClientCnxns=0\n'
                 f'admin.enableServer=false\n{members if count > 1 else ""}', encoding='ascii')
 
+    def configure(self, i: int, lines: str) -> None:
+        """Adds lines to a server's zoo.cfg."""
+        with open(self.work / str(i + 1) / 'zoo.cfg', 'a', encoding='ascii') as file:
+            file.write(lines)
+
     def start(self, i: int) -> None:
         data = self.work / str(i + 1)
         with open(data / 'log', 'ab') as log:

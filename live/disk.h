@@ -26,6 +26,7 @@ struct disk_job {
     bool quick; /* see disk_quick.c */
     char path[DISK_PATH_MAX], to[DISK_PATH_MAX];
     uint64_t offset, tag, size;
+    uint64_t began_ns, ended_ns;
     uint8_t *bytes; /* the data to append, or the buffer for a read */
     size_t len;
     enum err err;

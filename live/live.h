@@ -37,7 +37,8 @@ struct live_port {
     const char *advice; /* advice if the port is in use: "change clientPort" */
     const char *address_advice; /* advice if the address is not local */
 };
-#define LIVE_PORTS_MAX 8u
+#define LIVE_PORTS_MAX      8u
+#define LIVE_HANDSHAKES_MAX 10000u
 
 /* Connects to a simulator that replays the process's steps and decides what happens to their
  * effects (base/witness.h). */
@@ -68,6 +69,7 @@ struct live_options {
     bool dial_tls;                                   /* with LIVE_KEYS_QUORUM */
     const struct tls_settings *tls[LIVE_KEYS_COUNT]; /* NULL: none; borrowed during live_run */
     uint64_t handshake_ms[LIVE_KEYS_COUNT];          /* time-out of TLS handshakes */
+    uint32_t handshakes_max; /* that may wait for a worker thread; 0: LIVE_HANDSHAKES_MAX */
     struct live_port ports[LIVE_PORTS_MAX];
     uint32_t port_count;
     void (*trace)(void *context, const struct effect *trace); /* FX_TRACE; may be NULL */

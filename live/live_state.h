@@ -24,11 +24,19 @@
 struct kerberos;
 struct net_tls;
 
+/* net_tls_handshake.c */
+struct live_handshakes {
+    struct list waiting[3]; /* by priority */
+    uint32_t waiting_count[3];
+    uint32_t running, workers;
+};
+
 struct live {
     const struct live_options *options;
     uv_loop_t loop;
     uv_timer_t wake;
     uint64_t wake_us; /* when `wake` fires; WAKE_NEVER if it is stopped */
+    bool wake_due;    /* `idle` stands in for `wake` */
     uv_timer_t slow;  /* checks deadlines while there are any */
     uv_timer_t stop;
     uv_timer_t beat; /* the watchdog heartbeat */
@@ -51,7 +59,12 @@ struct live {
     struct http *http;    /* may be NULL */
     struct names names;
     struct map conns; /* by number */
-    struct list all, dirty, slow_conns, listeners;
+    struct list all, slow_conns, listeners;
+    struct list dirty[2];    /* connections with output: of servers, of clients */
+    struct list turns[2];    /* net_turn.c: clients with little input, and with much */
+    struct list drained;     /* clients whose IN_DRAINED is due */
+    uint64_t reads_until_ns; /* clients are read until then in this turn; 0: none has been */
+    struct live_handshakes handshakes;
     struct list binds;             /* listeners whose names are looked up */
     struct list unreachable;       /* servers that cannot be reached */
     struct list hidden;            /* ports for servers that only this host reaches */
@@ -60,7 +73,7 @@ struct live {
     /* The IN_DONE of this step's barrier, if that has failed; otherwise done.err is ERR_OK. */
     struct input failed_barrier;
     struct ring later; /* inputs caused by effects, for after the step */
-    uv_idle_t idle;    /* active while `later` is not empty */
+    uv_idle_t idle;    /* active while anything waits for the next turn */
     uint32_t next_accepted;
     uint32_t accepted_count; /* open now, those that linger included */
     uint32_t accepted_max;
@@ -93,6 +106,8 @@ void live_give(struct live *live, struct input *in);
 void live_later(struct live *live, const struct input *in);
 /* Likewise, offer a connection's unconsumed bytes after the step. */
 void live_offer_later(struct live *live, uint32_t number);
+/* Something waits for the next turn of the loop, which must not block. */
+void live_keep_turning(struct live *live);
 void live_log(struct live *live, const char *level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* The driver itself is out of memory: it exits at once, as in a crash. */

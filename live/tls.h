@@ -69,6 +69,8 @@ enum tls_state {
 };
 /* Pass in bytes received from the peer. Returns false if out of memory. */
 bool tls_feed(struct tls *tls, struct span bytes);
+/* Continue a handshake that has neither completed nor failed. Any thread may call this. */
+enum tls_state tls_shake(struct tls *tls);
 /* Continue the handshake; once it is done, append the decrypted bytes to `plain`. */
 enum tls_state tls_go_on(struct tls *tls, struct bytes *plain);
 /* Has the handshake completed? Remains true after the session ends or fails, which the same input

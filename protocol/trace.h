@@ -67,7 +67,7 @@
     /* the audit log and later additions: last, so that earlier numbers stay stable */             \
     X(AUDIT, "audit", "failed", "", "",                                                            \
       "line") /* audit.enable: a client's change, as Apache's audit log has it */                  \
-    X(SLOW_SYNC, "slow-sync", "ms", "zxid", "", "file") /* longer than fsync.warningthresholdms */ \
+    X(SLOW_SYNC, "slow-sync", "ms", "zxid", "loop-ms", "file") /* fsync.warningthresholdms */      \
     /* client recipes; their own requests use tags from RECIPE_INNER on */                         \
     X(RECIPE_ASKS, "recipe-asks", "tag", "", "", "ask")     /* a recipe begins an operation */     \
     X(RECIPE_HEARS, "recipe-hears", "tag", "", "", "reply") /* its response */                     \

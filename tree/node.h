@@ -35,11 +35,13 @@ enum node_kind {
 #define NODE_TTL_MAX         0xffffffffffll /* ms, 40 bits */
 
 enum node_flag {
-    NODE_KIND_MASK = 3,  /* enum node_kind */
-    NODE_DATA_NULL = 4,  /* data is null, not empty */
-    NODE_UNDIGESTED = 8, /* below /zookeeper/ */
-    NODE_LINKED = 16,    /* not NODE_PERSISTENT: a struct node_lead precedes the node */
-    NODE_DATA_APART = 32 /* data is in a separate block, and a pointer to it follows the name */
+    NODE_KIND_MASK = 3,   /* enum node_kind */
+    NODE_DATA_NULL = 4,   /* data is null, not empty */
+    NODE_UNDIGESTED = 8,  /* below /zookeeper/ */
+    NODE_LINKED = 16,     /* not NODE_PERSISTENT: a struct node_lead precedes the node */
+    NODE_DATA_APART = 32, /* data is in a separate block, and a pointer to it follows the name */
+    NODE_LISTED = 64,     /* equals its parent's NODE_LISTS unless a listing still needs its name */
+    NODE_LISTS = 128      /* flipped by each listing of its children (listing.c) */
 };
 
 struct node_lead {
@@ -50,6 +52,9 @@ struct node_lead {
 struct node_more {
     struct node *first_child; /* oldest */
     int64_t pzxid;
+    uint64_t name_bytes;  /* of its children */
+    uint64_t below_bytes; /* data of all its descendants */
+    uint32_t below_count; /* of its descendants */
     uint32_t child_count;
     int32_t cversion; /* as stored */
     int32_t aversion;
@@ -119,6 +124,17 @@ static inline uint32_t node_child_count(const struct node *node)
 {
     return node->more == NULL ? 0 : node->more->child_count;
 }
+/* The total length of its children's names. */
+static inline uint64_t node_name_bytes(const struct node *node)
+{
+    return node->more == NULL ? 0 : node->more->name_bytes;
+}
+
+static inline uint32_t node_below_count(const struct node *node)
+{
+    return node->more == NULL ? 0 : node->more->below_count;
+}
+
 static inline int64_t node_pzxid(const struct node *node)
 {
     return node->more == NULL ? node->czxid : node->more->pzxid;

@@ -227,14 +227,13 @@ enum err quota_account(struct tree *tree, struct span path, struct quota_change 
     return err == ERR_OK && tree->scratch.failed ? ERR_MEMORY : err;
 }
 
-/* Count the nodes and bytes at and below `top`, which may be NULL. O(result). */
+/* Count the nodes and bytes at and below `top`, which may be NULL. */
 static void quota_measure(const struct node *top, struct quota *quota)
 {
-    quota->count = 0;
-    quota->bytes = 0;
-    for (const struct node *at = top; at != NULL; at = tree_next(top, at)) {
-        quota->count++;
-        quota->bytes += at->data_len;
+    quota->count = top == NULL ? 0 : 1 + (int64_t)node_below_count(top);
+    quota->bytes = top == NULL ? 0 : top->data_len;
+    if (top != NULL && top->more != NULL) {
+        quota->bytes += (int64_t)top->more->below_bytes;
     }
 }
 

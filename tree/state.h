@@ -24,6 +24,13 @@ struct tree_session {
     struct list ephemerals; /* by age */
 };
 
+struct tree_listing {
+    struct node *parent; /* NULL: there is none */
+    struct node *next;
+    uint32_t left;     /* names that it still needs */
+    struct bytes *out; /* NULL: abandoned */
+};
+
 struct tree {
     struct mem *mem;
     struct tree_options options;
@@ -47,6 +54,7 @@ struct tree {
     uint8_t walk_early;    /* walks that have not yet written the ACLs */
     uint8_t walk_given_up; /* walks that were abandoned before their end */
     uint8_t walk_polarity;
+    struct tree_listing listing;
     struct node *dropping; /* cursor of tree_drop_some */
 };
 
@@ -140,6 +148,13 @@ enum err quota_created(struct tree *tree, struct node *node, struct span path);
 enum err quota_written(struct tree *tree, struct node *node, struct span path);
 /* After loading: recompute every usage node. Errors: ERR_MEMORY. */
 enum err quota_recompute(struct tree *tree);
+
+/* -- listing.c -- */
+
+/* `node` has become a child: a listing in progress must not show it. */
+void listing_add_node(struct node *node);
+/* `node`, a child of listing.parent, is about to be removed. */
+void listing_remove_node(struct tree *tree, struct node *node);
 
 /* -- walk.c -- */
 

@@ -10,6 +10,15 @@
 
 /* -- nodes -- */
 
+/* Keep the totals of all ancestors, so that quotas and getAllChildrenNumber need no traversal. */
+static void tree_count_above(const struct node *node, int32_t count, int64_t bytes)
+{
+    for (struct node *above = node->parent; above != NULL; above = above->parent) {
+        above->more->below_count += (uint32_t)count;
+        above->more->below_bytes += (uint64_t)bytes;
+    }
+}
+
 static void tree_link_child(struct node *parent, struct node *node)
 {
     struct node_more *more = parent->more;
@@ -22,7 +31,10 @@ static void tree_link_child(struct node *parent, struct node *node)
     }
     more->first_child->prev = node; /* the oldest child links to the youngest */
     more->child_count++;
+    more->name_bytes += node_name(node).len;
     node->parent = parent;
+    tree_count_above(node, 1, node->data_len);
+    listing_add_node(node);
 }
 
 static void tree_unlink_child(struct node *parent, struct node *node)
@@ -40,6 +52,8 @@ static void tree_unlink_child(struct node *parent, struct node *node)
         more->first_child->prev = node->prev;
     }
     more->child_count--;
+    more->name_bytes -= node_name(node).len;
+    tree_count_above(node, -1, -(int64_t)node->data_len);
 }
 
 static bool tree_is_digested(const struct tree *tree, const struct node *node)
@@ -161,6 +175,9 @@ static void tree_remove_leaf(struct tree *tree, struct node *node)
     tree->data_bytes -= node_path_len(node) + node->data_len;
     index_take(&tree->index, node->hash, node);
     if (node->parent != NULL) {
+        if (node->parent == tree->listing.parent) {
+            listing_remove_node(tree, node);
+        }
         tree_unlink_child(node->parent, node);
     } else {
         tree->root = NULL;
@@ -217,6 +234,9 @@ enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data
     node_set_data(tree->mem, node, data, fresh);
     tree->data_bytes += data.span.len;
     tree->data_bytes -= len_before;
+    if (data.span.len != len_before) {
+        tree_count_above(node, 0, (int64_t)data.span.len - (int64_t)len_before);
+    }
     return ERR_OK;
 }
 
@@ -456,20 +476,6 @@ const struct node *tree_next(const struct node *top, const struct node *node)
         node = node->parent;
     }
     return node == top ? NULL : node->next;
-}
-
-uint64_t tree_count_below(const struct tree *tree, const struct node *node)
-{
-    uint64_t count = 0;
-    const struct node *at;
-
-    if (node->parent == NULL) {
-        return tree->index.count - 1;
-    }
-    for (at = tree_next(node, node); at != NULL; at = tree_next(node, at)) {
-        count++;
-    }
-    return count;
 }
 
 /* -- the configuration node -- */

@@ -97,14 +97,25 @@ int64_t tree_zxid(const struct tree *tree);
 void tree_set_zxid(struct tree *tree, int64_t zxid);
 /* AdHash of version 2; 0 with digest_off. */
 uint64_t tree_digest(const struct tree *tree);
-/* Number of nodes below `node`. O(result). */
-uint64_t tree_count_below(const struct tree *tree, const struct node *node);
+
 /* The node after `node` in a pre-order traversal of the subtree at `top`, with siblings oldest
  * first; NULL at the end. Start with node = top. */
 const struct node *tree_next(const struct node *top, const struct node *node);
 
 /* The number of nodes whose ACL has an entry of `scheme`. It visits every distinct ACL. */
 uint64_t tree_count_acl_scheme(const struct tree *tree, const char *scheme);
+
+/* -- listing many children in slices --
+ *
+ * A listing appends to `out` the names that `parent` has at its start, each as a ustring, whatever
+ * is applied between its slices. `out` must have room for them. A tree has one listing at a time. */
+
+bool tree_is_listing(const struct tree *tree);
+void tree_listing_begin(const struct tree *tree, const struct node *parent, struct bytes *out);
+/* Visit up to `most` children. Returns how many it has visited. */
+uint64_t tree_listing_continue(const struct tree *tree, uint64_t most);
+/* `out` is no longer valid. The listing must still be continued before another one can begin. */
+void tree_listing_abandon(const struct tree *tree);
 
 /* -- sessions: the table that all servers share -- */
 

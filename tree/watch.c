@@ -13,6 +13,7 @@
 
 /* All watches of one path. */
 struct watch_place {
+    struct list link;    /* in watch_table.paths */
     struct list watches; /* struct watch.of_place, by age */
     uint32_t hash;       /* of the path */
     uint32_t path_len;
@@ -24,7 +25,8 @@ struct watch_place {
 struct watch_owner {
     struct list watches; /* struct watch.of_owner, by age */
     uint64_t fired;      /* the last firing that notified this connection */
-    uint32_t conn;
+    struct list link;    /* in watch_table.retired */
+    uint32_t conn;       /* 0: retired */
     uint32_t count;
     uint32_t data_count; /* watches in the data table */
 };
@@ -43,6 +45,9 @@ struct watch_table {
     struct index places;  /* struct watch_place by path */
     struct index watches; /* struct watch by path and connection */
     struct sorted owners; /* connection -> struct watch_owner */
+    struct list retired;  /* struct watch_owner of closed connections */
+    struct list paths;    /* struct watch_place by age */
+    struct list cursors;
     uint64_t firing;
     uint64_t bit_count;                            /* as struct watch_counts.watches */
     uint64_t recursive_count;                      /* watches with a WATCH_ABOVE mode */
@@ -59,6 +64,9 @@ struct watch_table *watch_make(struct mem *mem, uint64_t hash_seed)
     }
     table->mem = mem;
     sorted_init(&table->owners, mem);
+    list_init(&table->retired);
+    list_init(&table->paths);
+    list_init(&table->cursors);
     if (index_init(&table->places, mem, hash_seed) != ERR_OK) {
         mem_put(mem, table, sizeof(*table));
         return NULL;
@@ -87,6 +95,7 @@ void watch_drop(struct watch_table *table)
     while (sorted_seek(&table->owners, 0, &key, &value)) {
         watch_remove_conn(table, (uint32_t)key);
     }
+    (void)watch_reap(table, UINT64_MAX);
     sorted_drop(&table->owners);
     index_drop(&table->watches);
     index_drop(&table->places);
@@ -184,12 +193,14 @@ static void watch_free_place(struct watch_table *table, struct watch_place *plac
 {
     ENSURE(place->count == 0);
     index_take(&table->places, place->hash, place);
+    list_take_past(&place->link, &table->cursors);
     mem_put(table->mem, place, watch_place_size(place->path_len));
 }
 
 static void watch_free_owner(struct watch_table *table, struct watch_owner *owner)
 {
     (void)sorted_take(&table->owners, owner->conn);
+    list_take(&owner->link);
     mem_put(table->mem, owner, sizeof(*owner));
 }
 
@@ -201,7 +212,7 @@ static void watch_free(struct watch_table *table, struct watch *watch)
     watch_set_modes(table, watch, 0);
     index_take(&table->watches, watch->hash, watch);
     list_take(&watch->of_place);
-    list_take(&watch->of_owner);
+    list_take_past(&watch->of_owner, &table->cursors);
     mem_put(table->mem, watch, sizeof(*watch));
     place->count--;
     owner->count--;
@@ -236,6 +247,7 @@ static struct watch_place *watch_make_place(struct watch_table *table, struct sp
         mem_put(table->mem, place, watch_place_size(path.len));
         return NULL;
     }
+    list_push(&table->paths, &place->link);
     return place;
 }
 
@@ -248,6 +260,7 @@ static struct watch_owner *watch_make_owner(struct watch_table *table, uint32_t 
     }
     *owner = (struct watch_owner){.conn = conn};
     list_init(&owner->watches);
+    list_init(&owner->link);
     if (sorted_put(&table->owners, conn, owner) != ERR_OK) {
         mem_put(table->mem, owner, sizeof(*owner));
         return NULL;
@@ -343,7 +356,7 @@ static void watch_hit(struct watch_table *table, struct watch *watch, struct wat
 {
     struct watch_owner *owner = watch->owner;
 
-    if (owner->fired != table->firing) {
+    if (owner->fired != table->firing && owner->conn != 0) {
         owner->fired = table->firing;
         ENSURE(hits->count < hits->room);
         hits->conns[hits->count++] = owner->conn;
@@ -489,6 +502,33 @@ void watch_remove_conn(struct watch_table *table, uint32_t conn)
     }
 }
 
+void watch_retire_conn(struct watch_table *table, uint32_t conn)
+{
+    struct watch_owner *owner = sorted_take(&table->owners, conn);
+
+    if (owner != NULL) {
+        owner->conn = 0;
+        list_push(&table->retired, &owner->link);
+    }
+}
+
+uint64_t watch_reap(struct watch_table *table, uint64_t most)
+{
+    uint64_t count = 0;
+
+    for (; count < most && watch_has_retired(table); count++) {
+        const struct watch_owner *owner = LIST_ITEM(table->retired.next, struct watch_owner, link);
+
+        watch_free(table, LIST_ITEM(owner->watches.next, struct watch, of_owner));
+    }
+    return count;
+}
+
+bool watch_has_retired(const struct watch_table *table)
+{
+    return !list_empty(&table->retired);
+}
+
 /* -- queries -- */
 
 void watch_count(const struct watch_table *table, struct watch_counts *counts)
@@ -556,4 +596,33 @@ const struct watch *watch_next_of_path(const struct watch *watch)
     struct list *link = watch->of_place.next;
 
     return link == &watch->place->watches ? NULL : LIST_ITEM(link, struct watch, of_place);
+}
+
+void watch_conn_begin(struct watch_table *table, uint32_t conn, struct list_cursor *cursor)
+{
+    const struct watch_owner *owner = sorted_find(&table->owners, conn);
+
+    ENSURE(owner != NULL);
+    list_cursor_begin(cursor, &table->cursors, &owner->watches);
+}
+
+const struct watch *watch_conn_next(struct list_cursor *cursor)
+{
+    struct list *link = list_cursor_next(cursor);
+
+    return link == NULL ? NULL : LIST_ITEM(link, struct watch, of_owner);
+}
+
+void watch_paths_begin(struct watch_table *table, struct list_cursor *cursor)
+{
+    list_cursor_begin(cursor, &table->cursors, &table->paths);
+}
+
+const struct watch *watch_paths_next(struct list_cursor *cursor)
+{
+    struct list *link = list_cursor_next(cursor);
+
+    return link == NULL ? NULL
+                        : LIST_ITEM(LIST_ITEM(link, struct watch_place, link)->watches.next,
+                                    struct watch, of_place);
 }

@@ -10,6 +10,7 @@
 #define TREE_WATCH_H
 
 #include "base/err.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "base/span.h"
 #include "tree/code.h"
@@ -74,6 +75,11 @@ bool watch_check(const struct watch_table *table, uint32_t conn, struct span pat
                  enum watch_type type);
 /* Remove all watches of a closed connection. */
 void watch_remove_conn(struct watch_table *table, uint32_t conn);
+/* The same in constant time: they no longer fire, but are counted until watch_reap frees them. */
+void watch_retire_conn(struct watch_table *table, uint32_t conn);
+/* Free up to `most` retired watches. Returns how many. */
+uint64_t watch_reap(struct watch_table *table, uint64_t most);
+bool watch_has_retired(const struct watch_table *table);
 
 /* Handle one path of setWatches(2); `node` is the current node at `path`, or NULL. Either *event is
  * the event that the client has missed since relative_zxid (send it immediately), or *event =
@@ -104,11 +110,18 @@ const struct watch *watch_next_of_conn(const struct watch_table *table, uint32_t
                                        const struct watch *previous);
 struct span watch_path(const struct watch *watch);
 uint32_t watch_modes(const struct watch *watch);
+/* 0: it is retired. */
 uint32_t watch_conn(const struct watch *watch);
 /* Is it in Apache's data table? Watches for children alone are not. */
 bool watch_in_data(const struct watch *watch);
 /* The oldest watch of the same path, and the next younger one: NULL at the end. */
 const struct watch *watch_first_of_path(const struct watch *watch);
 const struct watch *watch_next_of_path(const struct watch *watch);
+/* Iterations that may be interrupted: over the watches of a connection by age, and over the watched
+ * paths by age, each by its oldest watch. The next is NULL at the end. */
+void watch_conn_begin(struct watch_table *table, uint32_t conn, struct list_cursor *cursor);
+const struct watch *watch_conn_next(struct list_cursor *cursor);
+void watch_paths_begin(struct watch_table *table, struct list_cursor *cursor);
+const struct watch *watch_paths_next(struct list_cursor *cursor);
 
 #endif

@@ -540,6 +540,16 @@ static const char *server_fault_text(struct server_log *log, const struct effect
     case TRACE_TURNED_AWAY:
         return server_away_text(trace, room, SERVER_TRACE_MAX);
     case TRACE_SLOW_SYNC:
+        if (trace->c > trace->a / 2) {
+            snprintf(room, SERVER_TRACE_MAX,
+                     "server: a write to %.*s waited %" PRIu64
+                     " ms for this process, and only %" PRIu64
+                     " ms for the disk. The process was busy, suspended or swapped out: check the "
+                     "machine's CPU load and memory, and the CPU limit of its container",
+                     (int)trace->bytes.len, (const char *)trace->bytes.at, trace->c,
+                     trace->a - trace->c);
+            return "WARN";
+        }
         snprintf(room, SERVER_TRACE_MAX,
                  "disk: writing and syncing %.*s took %" PRIu64
                  " ms. All writes wait for this fsync, and sessions may expire meanwhile. Put "

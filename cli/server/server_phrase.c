@@ -52,8 +52,11 @@ void server_phrase_append(const struct effect *trace, char *line, size_t size)
         phrase_turned_away(trace, end, size);
         return;
     case TRACE_SLOW_SYNC:
-        snprintf(end, size, " [fsync-ing the write ahead log in SyncThread:0 took %" PRIu64 "ms]",
-                 trace->a);
+        if (trace->c <= trace->a / 2) { /* otherwise the disk is not the cause */
+            snprintf(end, size,
+                     " [fsync-ing the write ahead log in SyncThread:0 took %" PRIu64 "ms]",
+                     trace->a);
+        }
         return;
     case TRACE_SESSION_EXPIRED:
         snprintf(end, size, " [Expiring session 0x%" PRIx64 "]", trace->a);

@@ -155,6 +155,7 @@ void server_tls_set(struct server_tls *tls, struct live_options *options,
         options->handshake_ms[i] =
             from[i]->detection_ms > 0 ? (uint64_t)from[i]->detection_ms : SERVER_HANDSHAKE_MS;
     }
+    options->handshakes_max = config->handshakes_max > 0 ? (uint32_t)config->handshakes_max : 0;
     options->dial_tls = quorum && config->ssl_quorum;
     if (quorum) {
         server_tls_port(options, LISTENER_QUORUM, LIVE_KEYS_QUORUM, security);

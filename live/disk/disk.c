@@ -22,6 +22,7 @@ void disk_hand_back(struct disk *disk, struct disk_job *job, bool wake)
         disk_free(job); /* it has no tag, so there is no answer */
         return;
     }
+    job->ended_ns = uv_hrtime();
     list_push(&disk->done, &job->link);
     if (wake) {
         uv_async_send(&disk->finished);
@@ -158,6 +159,7 @@ bool disk_next_answer(struct disk *disk, struct input *in)
         *in = (struct input){.kind = IN_DONE};
         in->done.tag = job->tag;
         in->done.err = job->err;
+        in->done.took_us = (job->ended_ns - job->began_ns) / 1000 + 1;
     }
     if (job->err != ERR_OK && job->err != ERR_MISSING) {
         disk_tell(disk->live, job);
@@ -259,6 +261,7 @@ void disk_release(struct disk *disk, uint32_t dir, const char *path)
 {
     struct disk_job *job = live_need(disk->live, calloc(1, sizeof *job));
 
+    job->began_ns = uv_hrtime();
     job->kind = FX_REPLACE;
     job->dir = dir;
     snprintf(job->path, sizeof job->path, "%s", path);
@@ -321,6 +324,7 @@ static struct disk_job *disk_make_job(const struct disk *disk, const struct effe
 {
     struct disk_job *job = live_need(disk->live, malloc(sizeof *job));
 
+    job->began_ns = uv_hrtime();
     list_init(&job->link);
     job->kind = effect->kind;
     job->dir = effect->dir;

@@ -45,12 +45,9 @@ void http_on_answer(struct http *http, const struct effect *effect)
 #define HTTP_ALLOWED "GET, HEAD, OPTIONS"
 
 /* `allow` is the Allow header, for OPTIONS and for status 405; NULL omits it. */
-static enum MHD_Result http_respond(struct MHD_Connection *connection, unsigned int status,
-                                    struct span body, const char *type, const char *allow)
+static enum MHD_Result http_send(struct MHD_Connection *connection, unsigned int status,
+                                 struct MHD_Response *response, const char *type, const char *allow)
 {
-    /* The library copies the body, but its parameter is not const. */
-    struct MHD_Response *response = MHD_create_response_from_buffer(
-        body.len, (void *)(uintptr_t)body.at, MHD_RESPMEM_MUST_COPY);
     enum MHD_Result result;
 
     if (response == NULL) {
@@ -63,6 +60,16 @@ static enum MHD_Result http_respond(struct MHD_Connection *connection, unsigned 
     result = MHD_queue_response(connection, status, response);
     MHD_destroy_response(response);
     return result;
+}
+
+static enum MHD_Result http_respond(struct MHD_Connection *connection, unsigned int status,
+                                    struct span body, const char *type, const char *allow)
+{
+    /* The library copies the body, but its parameter is not const. */
+    return http_send(connection, status,
+                     MHD_create_response_from_buffer(body.len, (void *)(uintptr_t)body.at,
+                                                     MHD_RESPMEM_MUST_COPY),
+                     type, allow);
 }
 
 enum MHD_Result http_refuse(struct MHD_Connection *connection, unsigned int status, const char *why)
@@ -115,6 +122,7 @@ static enum MHD_Result http_command(struct http_site *site, struct MHD_Connectio
                                     const char *name)
 {
     struct http_words words = {.len = 0};
+    struct MHD_Response *response;
 
     if (name[0] == '\0') {
         if (!http_ask(site->http, span_text("index"))) {
@@ -131,12 +139,12 @@ static enum MHD_Result http_command(struct http_site *site, struct MHD_Connectio
         return http_refuse(connection, MHD_HTTP_BAD_REQUEST,
                            "the command or its arguments are too long\n");
     }
-    if (!http_ask(site->http, span_make(words.text, words.len))) {
+    response = pieces_respond(site->http, span_make(words.text, words.len));
+    if (response == NULL) {
         return http_refuse(connection, MHD_HTTP_SERVICE_UNAVAILABLE,
                            "the server is not ready yet\n");
     }
-    return http_respond(connection, MHD_HTTP_OK, bytes_span(&site->http->answer),
-                        "application/json", NULL);
+    return http_send(connection, MHD_HTTP_OK, response, "application/json", NULL);
 }
 
 static enum MHD_Result http_metrics(struct http_site *site, struct MHD_Connection *connection)
@@ -318,7 +326,8 @@ static void site_run(struct http_site *site)
     watches = call_watch_bodies(site);
     if (MHD_get_timeout(site->daemon, &wait_ms) == MHD_YES) {
         wait_ms = watches && wait_ms > HTTP_WATCH_MS ? HTTP_WATCH_MS : wait_ms;
-        uv_timer_start(&site->timer, site_on_timer, wait_ms, 0);
+        /* With 0 ms, libuv would not poll until a long response is finished. */
+        uv_timer_start(&site->timer, site_on_timer, wait_ms > 0 ? wait_ms : 1, 0);
     } else {
         uv_timer_stop(&site->timer);
     }

@@ -77,6 +77,11 @@ void http_run_soon(struct http_site *site);
 /* The part of `url` after the endpoint's path; NULL if the path does not match. */
 const char *http_rest(const struct http_endpoint *endpoint, const char *url);
 
+/* ---- http_pieces.c ---- */
+
+/* The response to a command, without headers; NULL if the process does not answer. */
+struct MHD_Response *pieces_respond(struct http *http, struct span ask);
+
 /* ---- http_access.c: access control of HTTP_COMMANDS ---- */
 /* Identify the caller of the command `name` from the headers. Returns call->refusal. */
 const char *access_judge(struct http_call *call, const char *name);

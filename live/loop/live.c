@@ -112,7 +112,7 @@ static void live_halt(struct live *live, int code)
     }
 }
 
-void live_flush(struct live *live)
+static void live_flush_log(struct live *live)
 {
     uint64_t dropped = log_queue_take_dropped();
 
@@ -121,6 +121,11 @@ void live_flush(struct live *live)
                  (unsigned long long)dropped);
     }
     log_queue_settle();
+}
+
+void live_flush(struct live *live)
+{
+    live_flush_log(live);
     net_flush(live);
 }
 
@@ -183,30 +188,42 @@ static bool live_do(struct live *live, const struct effect *effect)
     UNREACHABLE();
 }
 
-static void live_on_wake(uv_timer_t *timer)
+static void live_wake(struct live *live)
 {
-    struct live *live = timer->data;
     struct input in = {.kind = IN_WAKE};
 
     live->wake_us = WAKE_NEVER;
+    live->wake_due = false;
     live_give(live, &in);
 }
 
-static void live_set_wake(struct live *live, uint64_t now_us)
+static void live_on_wake(uv_timer_t *timer)
+{
+    live_wake(timer->data);
+}
+
+/* A time that has passed is left to `idle`: libuv runs a timer of 0 ms that its own callback has
+ * started before it polls for input again. */
+static void live_set_wake(struct live *live)
 {
     uint64_t wake_us = live->fx.wake_us;
+    uint64_t now_us;
 
-    if (wake_us == live->wake_us && wake_us > now_us) {
+    if (wake_us == live->wake_us && wake_us > live->step_us) {
         return;
     }
+    now_us = live_mono_us(live);
     live->wake_us = wake_us;
-    if (wake_us == WAKE_NEVER) {
+    live->wake_due = wake_us <= now_us;
+    if (wake_us == WAKE_NEVER || live->wake_due) {
         uv_timer_stop(&live->wake);
-        return;
+    } else {
+        uv_update_time(&live->loop);
+        uv_timer_start(&live->wake, live_on_wake, (wake_us - now_us + 999) / 1000, 0);
     }
-    uv_update_time(&live->loop);
-    uv_timer_start(&live->wake, live_on_wake,
-                   wake_us <= now_us ? 0 : (wake_us - now_us + 999) / 1000, 0);
+    if (live->wake_due) {
+        live_keep_turning(live);
+    }
 }
 
 bool live_carry_out(struct live *live, uint32_t count)
@@ -224,7 +241,7 @@ static void live_end_step(struct live *live)
     if (!live->suspended) {
         live->stepping = false;
         live->may_suspend = false;
-        live_set_wake(live, live->step_us);
+        live_set_wake(live);
     }
 }
 
@@ -293,6 +310,9 @@ static void live_on_idle(uv_idle_t *idle)
 {
     struct live *live = idle->data;
 
+    if (live->wake_due) {
+        live_wake(live);
+    }
     for (uint64_t count = ring_count(&live->later); count > 0 && !live->halted; count--) {
         struct live_waiting waiting = *(struct live_waiting *)ring_at(&live->later, 0);
         ring_pop(&live->later);
@@ -302,9 +322,15 @@ static void live_on_idle(uv_idle_t *idle)
             live_give(live, &waiting.in);
         }
     }
-    if (ring_count(&live->later) == 0) {
+    net_take_turns(live);
+    if (ring_count(&live->later) == 0 && !live->wake_due && !net_turns_wait(live)) {
         uv_idle_stop(idle);
     }
+}
+
+void live_keep_turning(struct live *live)
+{
+    uv_idle_start(&live->idle, live_on_idle);
 }
 
 static void live_queue(struct live *live, const struct live_waiting *waiting)
@@ -315,7 +341,7 @@ static void live_queue(struct live *live, const struct live_waiting *waiting)
         live_no_memory(live);
     }
     *place = *waiting;
-    uv_idle_start(&live->idle, live_on_idle);
+    live_keep_turning(live);
 }
 
 void live_later(struct live *live, const struct input *in)
@@ -333,7 +359,9 @@ static void live_on_turn(uv_prepare_t *prepare)
     struct live *live = prepare->data;
 
     net_accept_waiting(live);
-    live_flush(live);
+    live_flush_log(live);
+    net_flush_some(live);
+    live->reads_until_ns = 0;
     if (live->options->buffer_bytes != 0 && live->kept > live->options->buffer_bytes) {
         net_make_room(live);
     }
@@ -452,7 +480,12 @@ static void live_open(struct live *live)
     map_init(&live->conns, &live->own.mem, 0);
     ring_init(&live->later, &live->own.mem, sizeof(struct live_waiting));
     list_init(&live->all);
-    list_init(&live->dirty);
+    for (int i = 0; i < 2; i++) {
+        list_init(&live->dirty[i]);
+        list_init(&live->turns[i]);
+    }
+    list_init(&live->drained);
+    net_handshakes_init(live);
     list_init(&live->slow_conns);
     list_init(&live->listeners);
     list_init(&live->binds);

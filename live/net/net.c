@@ -2,8 +2,10 @@
 #include "live/net/net.h"
 #include "base/ensure.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define NET_SLOW_CHECK_MS 250u
 #define NET_TLS_FIRST     0x16  /* a handshake's first byte; no ZooKeeper protocol starts with it */
@@ -29,6 +31,8 @@ struct live_conn *net_make(struct live *live, uint32_t number)
     bytes_init(&conn->sealed, &live->own.mem);
     list_init(&conn->dirty);
     list_init(&conn->slow);
+    list_init(&conn->turn);
+    list_init(&conn->drained);
     list_push(&live->all, &conn->link);
     uv_tcp_init(&live->loop, &conn->tcp);
     return conn;
@@ -61,6 +65,11 @@ static void net_forget(struct live_conn *conn)
     ENSURE(!conn->closing);
     conn->closing = true;
     net_dial_drop(conn);
+    net_handshake_cancel(conn);
+    conn->parked = false;
+    conn->offering = false;
+    list_take(&conn->turn);
+    list_take(&conn->drained);
     list_take(&conn->dirty);
     list_take(&conn->slow);
     map_take(&conn->live->conns, conn->number);
@@ -204,7 +213,9 @@ static void net_offer(struct live_conn *conn, const uint8_t *at, size_t len)
 
     in.bytes.conn = number;
     in.bytes.span = span_make(at, len);
+    conn->offered = true;
     live_give(live, &in);
+    conn->offered = false;
     if (net_find(live, number) != conn) {
         return;
     }
@@ -223,12 +234,10 @@ void net_take(struct live_conn *conn, const uint8_t *at, size_t len)
 
 /* Choose the read buffer. A small remainder is copied to the start of the shared buffer; a large
  * one (a long frame that arrives in many reads) stays in place and is appended to. */
-static void net_on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+static void net_choose_room(struct live_conn *conn, uv_buf_t *buffer)
 {
-    struct live_conn *conn = handle->data;
     struct live *live = conn->live;
 
-    (void)suggested;
     if (conn->closing || conn->tls != NULL || conn->in_len <= LIVE_REST_SMALL) {
         size_t rest = conn->closing || conn->tls != NULL ? 0 : conn->in_len;
 
@@ -252,10 +261,26 @@ static void net_on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
         uv_buf_init((char *)conn->in + conn->in_len, (unsigned)(conn->in_room - conn->in_len));
 }
 
+static void net_on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+    struct live_conn *conn = handle->data;
+
+    (void)suggested;
+    if (conn->client && !conn->closing && net_turn_parks(conn)) {
+        *buffer = uv_buf_init(NULL, 0);
+    } else {
+        net_choose_room(conn, buffer);
+    }
+}
+
 static void net_on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buffer)
 {
     struct live_conn *conn = stream->data;
 
+    if (conn->parked) {
+        net_read(conn, false);
+        return;
+    }
     if (conn->closing) {
         if (got < 0) { /* flushed, and the peer has seen the end */
             net_end(conn, false);
@@ -288,8 +313,25 @@ static void net_on_read(uv_stream_t *stream, ssize_t got, const uv_buf_t *buffer
     }
 }
 
+void net_read_parked(struct live_conn *conn)
+{
+    uv_buf_t buffer;
+    ssize_t got = UV_ENOBUFS;
+    int file = -1;
+
+    net_choose_room(conn, &buffer);
+    if (buffer.base != NULL && uv_fileno((const uv_handle_t *)&conn->tcp, &file) == 0) {
+        got = read(file, buffer.base, buffer.len);
+        if (got <= 0) {
+            got = got == 0 ? UV_EOF : errno == EAGAIN || errno == EINTR ? 0 : -errno;
+        }
+    }
+    net_on_read((uv_stream_t *)&conn->tcp, got, &buffer);
+}
+
 void net_read(struct live_conn *conn, bool start)
 {
+    start = start && list_empty(&conn->turn) && conn->handshake == NULL;
     if (!conn->wired || start == conn->reading || (start && conn->live->stopping)) {
         return;
     }
@@ -309,6 +351,7 @@ void net_begin(struct live_conn *conn)
     enum live_keys keys = port != NULL ? port->keys : LIVE_KEYS_QUORUM;
 
     conn->wired = true;
+    conn->client = port != NULL && port->for_clients;
     uv_tcp_nodelay(&conn->tcp, 1);
     if (conn->listener == 0) {
         security = live->options->dial_tls ? LIVE_TLS : LIVE_PLAIN;
@@ -363,11 +406,15 @@ void net_throttle(struct live *live, uint32_t number, bool stop)
     if (conn == NULL) {
         return;
     }
-    net_read(conn, !stop);
     if (!stop && conn->throttled && !conn->offering) {
-        conn->offering = true;
-        live_offer_later(live, number);
+        if (!conn->client) {
+            conn->offering = true;
+            live_offer_later(live, number);
+        } else if (conn->in_len > 0 || conn->offered) {
+            net_turn_offer(conn);
+        }
     }
+    net_read(conn, !stop);
     conn->throttled = stop;
 }
 

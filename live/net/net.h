@@ -12,19 +12,25 @@
  * It lingers when the process has closed it and its last bytes are still being sent. The process
  * knows a connection as long as it is in the map `conns`. */
 struct live_conn {
-    struct list link;  /* in live->all */
-    struct list dirty; /* in the list of connections with output in this turn */
-    struct list slow;  /* in the list of connections with a deadline */
+    struct list link;    /* in live->all */
+    struct list dirty;   /* in the list of connections with output in this turn */
+    struct list slow;    /* in the list of connections with a deadline */
+    struct list turn;    /* net_turn.c: in live->turns, while `parked` or `offering` */
+    struct list drained; /* in live->drained, until the process gets its IN_DRAINED */
     struct live *live;
     uint32_t number;
     uint32_t listener; /* the listener that accepted it; 0 if dialed */
     uv_tcp_t tcp;
-    struct live_dial *dial; /* NULL unless dialing */
-    struct tls *tls;        /* NULL: plain */
-    bool wired;             /* the socket is connected */
-    bool sniffing;          /* the first byte will decide about TLS */
-    bool open;              /* the process has received IN_OPENED */
-    bool closing;           /* the process has closed it, or has received IN_CLOSED */
+    struct live_dial *dial;          /* NULL unless dialing */
+    struct tls *tls;                 /* NULL: plain */
+    struct net_handshake *handshake; /* not NULL: that owns `tls` at the moment */
+    bool client;                     /* accepted at a client port */
+    bool parked;                     /* it is readable, and waits for its turn */
+    bool offered;  /* the present step has its input, of which `in` will keep the rest */
+    bool wired;    /* the socket is connected */
+    bool sniffing; /* the first byte will decide about TLS */
+    bool open;     /* the process has received IN_OPENED */
+    bool closing;  /* the process has closed it, or has received IN_CLOSED */
     bool reading, throttled, offering, shut;
     uint64_t tell_drained; /* as in FX_SEND; 0: no IN_DRAINED is requested */
     uint64_t deadline_ms;  /* of the loop's clock, while in `slow` */
@@ -32,6 +38,7 @@ struct live_conn {
     size_t in_len, in_room;
     struct bytes out;    /* to be sent in this turn */
     struct bytes sealed; /* with TLS: the same, encrypted */
+    bool responded;      /* it has been sent something */
     uint64_t queued;     /* given to libuv and not written yet */
     uint64_t kept;       /* memory of `in` and queued output, as counted in live->kept */
 };
@@ -102,6 +109,8 @@ void net_limit(struct live_conn *conn, uint64_t ms);
 /* Give received bytes to the process, or buffer them while the connection is throttled. */
 void net_take(struct live_conn *conn, const uint8_t *at, size_t len);
 void net_read(struct live_conn *conn, bool start);
+/* Read once from a parked connection. */
+void net_read_parked(struct live_conn *conn);
 void net_close(struct live *live, uint32_t number, bool abort);
 void net_throttle(struct live *live, uint32_t number, bool stop);
 /* Offer the process a connection's unconsumed bytes again. */
@@ -116,6 +125,28 @@ void net_make_room(struct live *live);
 uint64_t net_unwritten(const struct live *live);
 void net_stop(struct live *live);
 
+/* ---- net_turn.c: clients take turns ---- */
+
+/* A client's socket is readable. Returns true if it is parked instead of being read now. */
+bool net_turn_parks(struct live_conn *conn);
+/* Offer a client's unconsumed bytes when its turn comes. */
+void net_turn_offer(struct live_conn *conn);
+/* Give the process IN_DRAINED for a client when its turn comes. */
+void net_turn_drained(struct live_conn *conn);
+/* Serve some of the clients that wait. */
+void net_take_turns(struct live *live);
+bool net_turns_wait(const struct live *live);
+
+/* ---- net_tls_handshake.c ---- */
+
+/* Set the number of worker threads. Call it before any other thread starts. */
+void net_handshakes_init(struct live *live);
+/* Let a worker thread continue the handshake with the bytes that conn->tls has been fed. The
+ * connection is not read until net_tls_continue is called for it. */
+void net_handshake_queue(struct live_conn *conn);
+/* The connection is gone. */
+void net_handshake_cancel(struct live_conn *conn);
+
 /* ---- net_tls.c ---- */
 /* Make both contexts from their files; false: an error was logged, and the old ones stay. */
 bool net_tls_load(struct live *live);
@@ -124,6 +155,8 @@ void net_tls_drop(struct live *live);
 void net_tls_begin(struct live_conn *conn, const char *host);
 /* Handle bytes received from the peer. */
 void net_tls_read(struct live_conn *conn, struct span bytes);
+/* Send, decrypt and report whatever the bytes that were fed have led to. */
+void net_tls_continue(struct live_conn *conn);
 /* Called when TLS has failed: close the connection, and notify the process if it knows of it. */
 void net_tls_fail(struct live_conn *conn, const char *why);
 /* Called when the peer has disconnected; logs it if that happened during a handshake. */
@@ -165,6 +198,10 @@ void net_hidden_dialed(struct live *live, int file, const struct sockaddr_storag
 void net_send(struct live *live, const struct effect *effect);
 /* Write what was sent in this turn. */
 void net_flush(struct live *live);
+/* The same for all servers, but only for as many clients as fit into a slice of time. */
+void net_flush_some(struct live *live);
+/* The bytes that wait to be written to the socket. */
+uint64_t net_unsent(const struct live_conn *conn);
 void net_flush_conn(struct live_conn *conn);
 void net_check_drained(struct live_conn *conn);
 

@@ -150,13 +150,25 @@ void net_tls_begin(struct live_conn *conn, const char *host)
 
 void net_tls_read(struct live_conn *conn, struct span bytes)
 {
+    if (!tls_feed(conn->tls, bytes)) {
+        live_no_memory(conn->live);
+    }
+    if (tls_was_open(conn->tls)) {
+        net_tls_continue(conn);
+    } else {
+        net_handshake_queue(conn);
+    }
+}
+
+void net_tls_continue(struct live_conn *conn)
+{
     struct live *live = conn->live;
     uint32_t number = conn->number;
     enum tls_state state;
 
     bytes_clear(&live->plain);
     bytes_raw(&live->plain, conn->in, conn->in_len);
-    if (!tls_feed(conn->tls, bytes) || live->plain.failed) {
+    if (live->plain.failed) {
         live_no_memory(live);
     }
     state = tls_go_on(conn->tls, &live->plain);

@@ -5,6 +5,9 @@
 #include <stdlib.h>
 
 #define NET_LOG_EVERY_MS 10000u
+#define NET_FLUSH_NS     4000000u /* for writing to clients in one turn */
+#define NET_FEW_CLIENTS  256u
+#define NET_KEPT_BYTES   4096u
 
 struct net_write {
     uv_write_t request;
@@ -14,7 +17,7 @@ struct net_write {
 };
 
 /* libuv counts a partly written buffer by its remainder. */
-static uint64_t net_unsent(const struct live_conn *conn)
+uint64_t net_unsent(const struct live_conn *conn)
 {
     return uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp);
 }
@@ -28,6 +31,10 @@ void net_check_drained(struct live_conn *conn)
         return;
     }
     conn->tell_drained = 0;
+    if (conn->client) {
+        net_turn_drained(conn);
+        return;
+    }
     in.drained.conn = conn->number;
     in.drained.queued = net_unsent(conn);
     live_later(conn->live, &in);
@@ -92,6 +99,20 @@ static void net_queue(struct live_conn *conn, struct bytes *wire, size_t written
     }
 }
 
+/* Empty a buffer, and give the memory of a large one back. Clients can be many, so they keep less
+ * when there are. */
+static void net_clear(struct live_conn *conn, struct bytes *buffer)
+{
+    bool many = conn->client && conn->live->accepted_count > NET_FEW_CLIENTS;
+
+    if (buffer->room > (many ? NET_KEPT_BYTES : LIVE_READ_BYTES / 4)) {
+        bytes_drop(buffer);
+        bytes_init(buffer, &conn->live->own.mem);
+    } else {
+        bytes_clear(buffer);
+    }
+}
+
 /* Encrypt the output. When TLS is broken there is none; the next read reports the error. */
 static struct bytes *net_seal(struct live_conn *conn)
 {
@@ -103,7 +124,7 @@ static struct bytes *net_seal(struct live_conn *conn)
     if (conn->sealed.failed) {
         live_no_memory(conn->live);
     }
-    bytes_clear(&conn->out);
+    net_clear(conn, &conn->out);
     return &conn->sealed;
 }
 
@@ -112,6 +133,7 @@ void net_flush_conn(struct live_conn *conn)
     struct bytes *wire = net_seal(conn);
     int written = 0;
 
+    conn->responded = conn->responded || wire->len > 0;
     if (wire->len > 0 && conn->queued == 0) {
         uv_buf_t buffer = uv_buf_init((char *)wire->at, (unsigned)wire->len);
 
@@ -120,22 +142,43 @@ void net_flush_conn(struct live_conn *conn)
     }
     if ((size_t)written < wire->len) {
         net_queue(conn, wire, (size_t)written);
-    } else if (wire->room > LIVE_READ_BYTES / 4) { /* a large reply: give the memory back */
-        bytes_drop(wire);
-        bytes_init(wire, &conn->live->own.mem);
     } else {
-        bytes_clear(wire);
+        net_clear(conn, wire);
     }
     net_check_drained(conn);
 }
 
+static bool net_flush_first(struct list *dirty)
+{
+    struct live_conn *conn;
+
+    if (list_empty(dirty)) {
+        return false;
+    }
+    conn = LIST_ITEM(dirty->next, struct live_conn, dirty);
+    list_take(&conn->dirty);
+    net_flush_conn(conn);
+    return true;
+}
+
 void net_flush(struct live *live)
 {
-    while (!list_empty(&live->dirty)) {
-        struct live_conn *conn = LIST_ITEM(live->dirty.next, struct live_conn, dirty);
+    while (net_flush_first(&live->dirty[0]) || net_flush_first(&live->dirty[1])) {
+    }
+}
 
-        list_take(&conn->dirty);
-        net_flush_conn(conn);
+void net_flush_some(struct live *live)
+{
+    uint64_t until_ns;
+
+    while (net_flush_first(&live->dirty[0])) {
+    }
+    until_ns = list_empty(&live->dirty[1]) ? 0 : uv_hrtime() + NET_FLUSH_NS;
+    while (net_flush_first(&live->dirty[1]) && !list_empty(&live->dirty[1])) {
+        if (uv_hrtime() >= until_ns) {
+            live_keep_turning(live);
+            return;
+        }
     }
 }
 
@@ -246,7 +289,7 @@ void net_send(struct live *live, const struct effect *effect)
     }
     conn->tell_drained = effect->tell_drained != 0 ? effect->tell_drained : conn->tell_drained;
     if (list_empty(&conn->dirty)) {
-        list_push(&live->dirty, &conn->dirty);
+        list_push(&live->dirty[conn->client], &conn->dirty);
     }
     if (net_unsent(conn) > live->options->send_limit_bytes) {
         net_refuse_more(conn, "are waiting to be sent, and the peer is not reading them");

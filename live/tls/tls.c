@@ -113,7 +113,7 @@ static enum tls_state tls_fail(struct tls *tls)
     return TLS_FAILED;
 }
 
-static enum tls_state tls_shake(struct tls *tls)
+enum tls_state tls_shake(struct tls *tls)
 {
     int result;
 

@@ -140,17 +140,19 @@ static void word_srvr(const struct admin *admin, struct bytes *out)
 
 static void word_stat(const struct admin *admin, struct bytes *out)
 {
-    put_version(admin, out);
-    admin_put(out, "Clients:\n");
-    admin_put_conns(admin, true, out);
-    admin_put(out, "\n");
-    put_stats(admin, out);
+    if (!admin->report->begun) {
+        put_version(admin, out);
+        admin_put(out, "Clients:\n");
+    }
+    if (admin_put_conns(admin, true, out)) {
+        admin_put(out, "\n");
+        put_stats(admin, out);
+    }
 }
 
 static void word_cons(const struct admin *admin, struct bytes *out)
 {
-    admin_put_conns(admin, false, out);
-    admin_put(out, "\n");
+    admin_put(out, admin_put_conns(admin, false, out) ? "\n" : "");
 }
 
 /* All pairs of a topic. */
@@ -236,14 +238,12 @@ static void word_wchs(const struct admin *admin, struct bytes *out)
 
 static void word_wchc(const struct admin *admin, struct bytes *out)
 {
-    admin_put_watches_by_conn(admin, out);
-    admin_put(out, "\n");
+    admin_put(out, admin_put_watches_by_conn(admin, out, NULL) ? "\n" : "");
 }
 
 static void word_wchp(const struct admin *admin, struct bytes *out)
 {
-    admin_put_watches_by_path(admin, out);
-    admin_put(out, "\n");
+    admin_put(out, admin_put_watches_by_path(admin, out, NULL) ? "\n" : "");
 }
 
 static void word_dirs(const struct admin *admin, struct bytes *out)
@@ -290,10 +290,12 @@ static const struct admin_word *word_find(struct span name)
 bool admin_write_word(const struct admin *admin, struct span name, struct bytes *out)
 {
     const struct admin_word *word = word_find(name);
+    struct admin_whole whole;
 
     if (word == NULL) {
         return false;
     }
+    admin = admin_with_report(admin, &whole);
     if (word->served && !admin->serving && !admin->read_only) {
         admin_put(out, "This ZooKeeper instance is not currently serving requests\n");
     } else {

@@ -10,8 +10,8 @@
  *   - structs for the rest: admin_stats here; connections are walked by connections_next, sessions
  *     by tree_next_session and session_tracker_bucket_seek, watches by connections_watches.
  *
- * Everything is computed when it is asked for, within one step: an answer that lists a million
- * connections, sessions or watches delays the server accordingly.
+ * Everything is computed when it is asked for. With `report`, the answers that list connections,
+ * ephemerals or watches come in pieces (report.h).
  *
  * Source: Apache FourLetterCommands, CommandExecutor, ZooKeeperServer.dumpMonitorValues;
  * docs/admin.md. */
@@ -39,6 +39,7 @@ struct admin {
     const struct ring *digests;            /* of struct admin_digest, oldest first */
     const struct mem *mem;                 /* of the server */
     int64_t *trace_mask;                   /* set by stmk; has no effect */
+    struct report *report;                 /* NULL: the answer is written whole */
     enum server_role role;
     bool serving, read_only;
     int64_t follows;   /* the leader's id; -1: none */
@@ -75,7 +76,11 @@ bool admin_write_word(const struct admin *admin, struct span word, struct bytes 
  *   index       links to all commands: HTML
  *   metrics     all metrics in the text format of Prometheus
  *
- * False: none of these. */
+ * False: none of these.
+ *
+ * A server also accepts a line "piece NUMBER" before any of them. Its answer then begins with '+'
+ * if the same request must be repeated for the next piece, or else with '.'. That line alone
+ * abandons the answer. The caller chooses a new number for each answer. */
 bool admin_write_answer(const struct admin *admin, struct span ask, struct bytes *out);
 
 /* The first value of `key` among lines KEY=VALUE; false when there is none. */

@@ -205,24 +205,34 @@ static void write_json(const struct admin *admin, struct span line, struct span 
     bool failed = false;
     const struct admin_ask ask = {.admin = admin, .arguments = arguments, .failed = &failed};
     const struct command *command = command_find(line);
-    struct json json;
+    struct json *json = &admin->report->json;
+    bool begun = admin->report->begun;
 
-    json_init(&json, out);
-    json_map_begin(&json);
+    json->out = out;
+    if (!begun) {
+        json_init(json, out);
+        json_map_begin(json);
+    }
     if (command == NULL) {
-        put_unknown(&json, line);
+        put_unknown(json, line);
     } else if (command->served && !admin->serving && !admin->read_only) {
-        json_put_text(&json, "command", line);
-        json_put_text(&json, "error", span_text(not_serving));
+        if (begun) {
+            return; /* the JSON stays incomplete, so that nobody takes it for the whole list */
+        }
+        json_put_text(json, "command", line);
+        json_put_text(json, "error", span_text(not_serving));
     } else {
-        command->write(&ask, &json);
-        json_put_text(&json, "command", span_text(command->names[0]));
+        command->write(&ask, json);
+        if (admin->report->more) {
+            return;
+        }
+        json_put_text(json, "command", span_text(command->names[0]));
         if (!failed) {
-            json_key(&json, "error");
-            json_null(&json);
+            json_key(json, "error");
+            json_null(json);
         }
     }
-    json_map_end(&json);
+    json_map_end(json);
 }
 
 /* Percent-encode the path, so that it means nothing to HTML and is only a path to a browser. */
@@ -272,7 +282,9 @@ bool admin_write_answer(const struct admin *admin, struct span ask, struct bytes
     size_t behind = end != NULL ? len + 1 : len;
 
     if (len >= prefix && memcmp(ask.at, json, prefix) == 0) {
-        write_json(admin, span_make(ask.at + prefix, len - prefix),
+        struct admin_whole whole;
+
+        write_json(admin_with_report(admin, &whole), span_make(ask.at + prefix, len - prefix),
                    span_make(ask.at + behind, ask.len - behind), out);
         return true;
     }

@@ -1,7 +1,7 @@
-/* admin_dump.c - answers that list connections, sessions, ephemerals, watches or digests.
+/* admin_dump.c - answers that list connections, sessions or digests.
  *
  * Source: Apache ServerCnxn.dumpConnectionInfo, ExpiryQueue.dump, SessionTrackerImpl,
- * LearnerSessionTracker, DataTree.dumpEphemerals, WatchManager.dumpWatches. */
+ * LearnerSessionTracker. */
 #include "protocol/admin/admin_print.h"
 
 /* ---- connections ---- */
@@ -88,11 +88,11 @@ static void put_session_figures(const struct connections_view *view, struct byte
     put_figure(out, ",maxlat=", latency->max);
 }
 
-void admin_put_conns(const struct admin *admin, bool brief, struct bytes *out)
+bool admin_put_conns(const struct admin *admin, bool brief, struct bytes *out)
 {
-    const struct connection *connection = NULL;
+    const struct connection *connection;
 
-    while ((connection = connections_next(admin->connections, connection)) != NULL) {
+    while ((connection = admin_next_connection(admin)) != NULL) {
         struct connections_view view;
 
         connections_get_view(admin->connections, connection, &view);
@@ -108,6 +108,7 @@ void admin_put_conns(const struct admin *admin, bool brief, struct bytes *out)
         }
         admin_put(out, ")\n");
     }
+    return !admin->report->more;
 }
 
 /* ---- expiry times ---- */
@@ -200,7 +201,7 @@ static void put_sessions(const struct admin *admin, struct bytes *out)
     }
 }
 
-static void put_ephemerals(const struct admin *admin, struct bytes *out)
+static void put_owner_count(const struct admin *admin, struct bytes *out)
 {
     struct tree_sessions walk = {0};
     uint64_t owners = 0;
@@ -212,17 +213,6 @@ static void put_ephemerals(const struct admin *admin, struct bytes *out)
     admin_put(out, "ephemeral nodes dump:\n");
     put_figure(out, "Sessions with Ephemerals (", owners);
     admin_put(out, "):\n");
-    walk = (struct tree_sessions){0};
-    while (tree_next_owner(admin->tree, &walk, &session)) {
-        admin_put_hex(out, session);
-        admin_put(out, ":\n");
-        for (const struct node *node = tree_ephemeral_first(admin->tree, session); node != NULL;
-             node = tree_linked_next(admin->tree, node)) {
-            admin_put(out, "\t");
-            node_path(node, true, out);
-            admin_put(out, "\n");
-        }
-    }
 }
 
 /* The earliest time after `after_us` at which a connection is due, and how many are. False at the
@@ -289,75 +279,12 @@ static void put_conn_times(const struct admin *admin, struct bytes *out)
 
 void admin_put_dump(const struct admin *admin, struct bytes *out)
 {
-    put_sessions(admin, out);
-    put_ephemerals(admin, out);
-    put_conn_times(admin, out);
-}
-
-/* ---- watches of the data table ---- */
-
-void admin_put_watches_by_conn(const struct admin *admin, struct bytes *out)
-{
-    const struct watch_table *table = connections_watches(admin->connections);
-
-    for (uint32_t conn = 0; watch_conn_seek(table, conn, &conn); conn++) {
-        const struct watch *watch = NULL;
-        bool named = false;
-
-        while ((watch = watch_next_of_conn(table, conn, watch)) != NULL) {
-            if (!watch_in_data(watch)) {
-                continue;
-            }
-            if (!named) {
-                admin_put_hex(out, connections_session_of(admin->connections, conn));
-                admin_put(out, "\n");
-                named = true;
-            }
-            admin_put(out, "\t");
-            admin_put_span(out, watch_path(watch));
-            admin_put(out, "\n");
-        }
-        if (conn == UINT32_MAX) {
-            break;
-        }
+    if (!admin->report->begun) {
+        put_sessions(admin, out);
+        put_owner_count(admin, out);
     }
-}
-
-static void put_watchers(const struct admin *admin, const struct watch *first, struct bytes *out)
-{
-    bool named = false;
-
-    for (const struct watch *watch = first; watch != NULL; watch = watch_next_of_path(watch)) {
-        if (!watch_in_data(watch)) {
-            continue;
-        }
-        if (!named) {
-            admin_put_span(out, watch_path(watch));
-            admin_put(out, "\n");
-            named = true;
-        }
-        admin_put(out, "\t");
-        admin_put_hex(out, connections_session_of(admin->connections, watch_conn(watch)));
-        admin_put(out, "\n");
-    }
-}
-
-/* Print each path once, at the position of its oldest watch. */
-void admin_put_watches_by_path(const struct admin *admin, struct bytes *out)
-{
-    const struct watch_table *table = connections_watches(admin->connections);
-
-    for (uint32_t conn = 0; watch_conn_seek(table, conn, &conn); conn++) {
-        const struct watch *watch = NULL;
-
-        while ((watch = watch_next_of_conn(table, conn, watch)) != NULL) {
-            if (watch_first_of_path(watch) == watch) {
-                put_watchers(admin, watch, out);
-            }
-        }
-        if (conn == UINT32_MAX) {
-            break;
-        }
+    if (admin_put_ephemerals(admin, out, NULL)) {
+        put_conn_times(admin, out);
     }
 }
 

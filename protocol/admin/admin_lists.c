@@ -42,13 +42,16 @@ static void put_session_figures(struct json *json, const struct connections_view
     json_put_i64(json, "max_latency", (int64_t)latency->max);
 }
 
-static void put_connections(const struct admin *admin, bool secure, bool brief, struct json *json)
+/* Returns true at the end of the list. */
+static bool put_list(const struct admin *admin, bool secure, bool brief, struct json *json)
 {
-    const struct connection *connection = NULL;
+    const struct connection *connection;
 
-    json_key(json, secure ? "secure_connections" : "connections");
-    json_list_begin(json);
-    while ((connection = connections_next(admin->connections, connection)) != NULL) {
+    if (!admin->report->walking) {
+        json_key(json, secure ? "secure_connections" : "connections");
+        json_list_begin(json);
+    }
+    while ((connection = admin_next_connection(admin)) != NULL) {
         struct connections_view view;
 
         connections_get_view(admin->connections, connection, &view);
@@ -67,20 +70,28 @@ static void put_connections(const struct admin *admin, bool secure, bool brief, 
         }
         json_map_end(json);
     }
-    json_list_end(json);
+    return !admin->report->more;
+}
+
+static void put_connections(const struct admin *admin, bool brief, struct json *json)
+{
+    for (uint32_t *stage = &admin->report->stage;
+         *stage < 2 && put_list(admin, *stage == 1, brief, json); ++*stage) {
+        json_list_end(json);
+    }
 }
 
 void admin_json_connections(const struct admin_ask *ask, struct json *json)
 {
-    put_connections(ask->admin, false, false, json);
-    put_connections(ask->admin, true, false, json);
+    put_connections(ask->admin, false, json);
 }
 
 void admin_json_stats(const struct admin_ask *ask, struct json *json)
 {
-    admin_json_server_stats(ask, json);
-    put_connections(ask->admin, false, true, json);
-    put_connections(ask->admin, true, true, json);
+    if (!ask->admin->report->begun) {
+        admin_json_server_stats(ask, json);
+    }
+    put_connections(ask->admin, true, json);
 }
 
 /* ---- sessions and ephemerals ---- */
@@ -130,37 +141,25 @@ static void put_expiries(const struct admin *admin, struct json *json)
     json_map_end(json);
 }
 
-static void put_owner(const struct admin *admin, int64_t session, struct bytes *path,
-                      struct json *json)
+static void put_groups(const struct admin *admin, const char *key,
+                       bool (*put)(const struct admin *, struct bytes *, struct json *),
+                       struct json *json)
 {
-    json_key_i64(json, session);
-    json_list_begin(json);
-    for (const struct node *node = tree_ephemeral_first(admin->tree, session); node != NULL;
-         node = tree_linked_next(admin->tree, node)) {
-        bytes_clear(path);
-        node_path(node, true, path);
-        json_item(json);
-        json_text(json, bytes_span(path));
+    if (!admin->report->begun) {
+        json_key(json, key);
+        json_map_begin(json);
     }
-    json_list_end(json);
+    if (put(admin, json->out, json)) {
+        json_map_end(json);
+    }
 }
 
 void admin_json_dump(const struct admin_ask *ask, struct json *json)
 {
-    const struct admin *admin = ask->admin;
-    struct bytes path;
-    struct tree_sessions walk = {0};
-    int64_t session;
-
-    put_expiries(admin, json);
-    bytes_init(&path, json->out->mem);
-    json_key(json, "session_id_to_ephemeral_paths");
-    json_map_begin(json);
-    while (tree_next_owner(admin->tree, &walk, &session)) {
-        put_owner(admin, session, &path, json);
+    if (!ask->admin->report->begun) {
+        put_expiries(ask->admin, json);
     }
-    json_map_end(json);
-    bytes_drop(&path);
+    put_groups(ask->admin, "session_id_to_ephemeral_paths", admin_put_ephemerals, json);
 }
 
 /* ---- learners ---- */
@@ -210,85 +209,14 @@ void admin_json_watch_summary(const struct admin_ask *ask, struct json *json)
     json_put_i64(json, "num_total_watches", (int64_t)counts.data_watches);
 }
 
-static void put_paths_of(const struct admin *admin, uint32_t conn, struct json *json)
-{
-    const struct watch *watch = NULL;
-    bool named = false;
-
-    while ((watch = watch_next_of_conn(connections_watches(admin->connections), conn, watch)) !=
-           NULL) {
-        if (!watch_in_data(watch)) {
-            continue;
-        }
-        if (!named) {
-            json_key_i64(json, connections_session_of(admin->connections, conn));
-            json_list_begin(json);
-            named = true;
-        }
-        json_item(json);
-        json_text(json, watch_path(watch));
-    }
-    if (named) {
-        json_list_end(json);
-    }
-}
-
 void admin_json_watches(const struct admin_ask *ask, struct json *json)
 {
-    const struct watch_table *table = connections_watches(ask->admin->connections);
-
-    json_key(json, "session_id_to_watched_paths");
-    json_map_begin(json);
-    for (uint32_t conn = 0; watch_conn_seek(table, conn, &conn); conn++) {
-        put_paths_of(ask->admin, conn, json);
-        if (conn == UINT32_MAX) {
-            break;
-        }
-    }
-    json_map_end(json);
+    put_groups(ask->admin, "session_id_to_watched_paths", admin_put_watches_by_conn, json);
 }
 
-static void put_watchers(const struct admin *admin, const struct watch *first, struct json *json)
-{
-    bool named = false;
-
-    for (const struct watch *watch = first; watch != NULL; watch = watch_next_of_path(watch)) {
-        if (!watch_in_data(watch)) {
-            continue;
-        }
-        if (!named) {
-            json_key_span(json, watch_path(watch));
-            json_list_begin(json);
-            named = true;
-        }
-        json_item(json);
-        json_i64(json, connections_session_of(admin->connections, watch_conn(watch)));
-    }
-    if (named) {
-        json_list_end(json);
-    }
-}
-
-/* Print each path once, at the position of its oldest watch. */
 void admin_json_watches_by_path(const struct admin_ask *ask, struct json *json)
 {
-    const struct watch_table *table = connections_watches(ask->admin->connections);
-
-    json_key(json, "path_to_session_ids");
-    json_map_begin(json);
-    for (uint32_t conn = 0; watch_conn_seek(table, conn, &conn); conn++) {
-        const struct watch *watch = NULL;
-
-        while ((watch = watch_next_of_conn(table, conn, watch)) != NULL) {
-            if (watch_first_of_path(watch) == watch) {
-                put_watchers(ask->admin, watch, json);
-            }
-        }
-        if (conn == UINT32_MAX) {
-            break;
-        }
-    }
-    json_map_end(json);
+    put_groups(ask->admin, "path_to_session_ids", admin_put_watches_by_path, json);
 }
 
 /* ---- digests ---- */

@@ -100,7 +100,6 @@ static const struct config_idle config_idle[] = {
     {"metricsProvider.workerShutdownTimeoutMs", IDLE_JAVA},
     {"netty.advancedFlowControl.enabled", IDLE_JAVA},
     {"netty.server.earlyDropSecureConnectionHandshakes", IDLE_JAVA},
-    {"netty.server.outstandingHandshake.limit", IDLE_RATE},
     {"nio.directBufferBytes", IDLE_JAVA},
     {"nio.numSelectorThreads", IDLE_JAVA},
     {"nio.numWorkerThreads", IDLE_JAVA},

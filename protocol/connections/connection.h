@@ -79,11 +79,13 @@ struct conn_item {
     bool last;       /* the connection is closed after its reply */
     bool for_resend; /* `bytes` are kept for a resend, and do not count as waiting */
     bool no_zxid;    /* CODE: the header has zxid 0 */
+    bool is_long;    /* READ: it may need several steps, so later writes wait for it */
     int32_t code;    /* CODE; WRITE: the error to send if it is refused (0: the leader's) */
     uint64_t received_us;
     uint32_t large_bytes;    /* bytes that count as a large request */
     uint32_t frame_bytes;    /* size of the request as received */
     uint32_t response_bytes; /* READ: estimated size of the response */
+    uint32_t paths_done;     /* READ: of a setWatches, in earlier steps */
     uint8_t *bytes;
     uint32_t len;
 };
@@ -92,8 +94,9 @@ struct conn_item {
 struct conn_queue {
     struct ring items; /* struct conn_item */
     uint32_t sent_writes;
-    uint32_t held_writes;         /* writes that are not sent yet */
-    uint32_t open_syncs;          /* syncs that are not done yet */
+    uint32_t held_writes; /* writes that are not sent yet */
+    uint32_t open_syncs;  /* syncs that are not done yet */
+    uint32_t long_reads;
     uint32_t largest_write_bytes; /* upper bound on the size of the writes */
     uint64_t copied_bytes;        /* copies of the requests that wait */
     uint64_t response_bytes;      /* estimated size of the responses to the reads */
@@ -117,12 +120,25 @@ struct conn_flow {
     uint64_t next_frame_bytes; /* what the next frame counts against the memory budget */
 };
 
+/* connections_values.c: the data or the children of a node, which several replies may share. */
+struct shared_value {
+    uint64_t key; /* in values.by_key; 0: not there */
+    uint32_t refs;
+    uint64_t len; /* `bytes` are shorter until a listing has finished */
+    struct bytes bytes;
+    struct bytes name; /* identifies the node and its version */
+};
+
 /* connections_unread.c: output that the client has not read yet. */
 struct conn_unread {
-    struct bytes held;          /* not sent: the connection is paused, kept, or without a lease */
-    uint64_t sent_bytes;        /* sent since the last IN_DRAINED */
+    struct bytes held; /* not sent: the connection is paused, kept, or without a lease */
+    struct shared_value
+        *value; /* belongs into `held` at value_at, and is sent in pieces; or NULL */
+    size_t value_at;
+    uint64_t value_sent;
+    uint64_t sent_bytes;        /* queued at the last IN_DRAINED, or sent since */
     uint64_t requested_us;      /* when drain_requested was set */
-    struct list undrained_link; /* in unread.undrained while drain_requested */
+    struct list undrained_link; /* in unread.undrained or unread.unasked */
     struct list wait_link;      /* in unread.waiting_readers or unread.waiting_others */
     bool drain_requested;       /* the driver will send IN_DRAINED */
     bool has_drained;           /* it has drained before */
@@ -173,6 +189,9 @@ struct connection {
 
     struct conn_host *host; /* connections_hosts.c; NULL: not counted */
     uint64_t touch_mark;    /* connections_tracker.c, for session_touches_put */
+    struct list turn_link;  /* connections_work.c: in work.turns or work.listers */
+    struct report *report;  /* connections_words.c; NULL unless it has sent a four-letter word */
+    uint8_t word[4];
     struct conn_session session;
     struct conn_auth auth;
     struct conn_login login;
@@ -192,9 +211,10 @@ struct connections_table {
     struct map by_session; /* JOINING and later */
     struct list all;
     struct list dead;
-    uint64_t count;   /* of `all` */
-    uint64_t refused; /* connections closed by a limit or a bad frame */
-    uint64_t serial;  /* of the newest connection */
+    struct list cursors; /* of `all` */
+    uint64_t count;      /* of `all` */
+    uint64_t refused;    /* connections closed by a limit or a bad frame */
+    uint64_t serial;     /* of the newest connection */
     uint64_t idle_check_us;
 };
 
@@ -225,14 +245,31 @@ struct connections_flow {
 
 /* connections_unread.c */
 struct connections_unread {
-    uint64_t bytes;              /* all held output, and the output sent to `undrained` */
-    struct list undrained;       /* connections with undrained output, oldest first */
+    uint64_t bytes;         /* all held output, shared values and sent_bytes */
+    uint64_t unasked_bytes; /* the part of `unasked` */
+    struct list undrained;  /* connections that wait for IN_DRAINED, oldest first */
+    struct list unasked;    /* other connections with sent_bytes, which have probably drained */
     struct list waiting_readers; /* wait for memory for a large response; have drained before */
     struct list waiting_others;  /* the same, but have never drained; served second */
     uint64_t drained_us;         /* when a connection last drained */
     uint64_t trace_us;           /* the next trace event about closed connections is not earlier */
     uint64_t closed;             /* connections closed for not reading */
     uint64_t closed_traced;      /* value of `closed` at the last trace event */
+};
+
+/* connections_values.c */
+struct connections_values {
+    struct map by_key;
+    struct shared_value *listed; /* the one that the tree's listing fills; or NULL */
+};
+
+/* connections_work.c */
+struct connections_work {
+    uint64_t spent;      /* in this step */
+    uint64_t most;       /* in any step so far */
+    uint64_t next_us;    /* the next slice of waiting work does not begin earlier */
+    struct list turns;   /* connections whose next read waits for its turn */
+    struct list listers; /* those that wait for the end of the tree's listing */
 };
 
 /* connections_lease.c */
@@ -266,7 +303,7 @@ struct connections {
     void *answer_context;
     uint64_t seed;
     int64_t zxid;                /* last applied */
-    struct watch_table *watches; /* NULL while nothing is served */
+    struct watch_table *watches; /* NULL until the server first serves */
 
     uint64_t now_us;        /* set by each public function that is given the time */
     struct watch_hits hits; /* connections_output.c: the watchers of the current event */
@@ -278,6 +315,8 @@ struct connections {
     struct connections_queues queues;
     struct connections_flow flow;
     struct connections_unread unread;
+    struct connections_values values;
+    struct connections_work work;
     struct connections_leases leases;
     struct connections_failover failover;
     struct connections_stats stats;

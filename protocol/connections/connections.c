@@ -23,6 +23,7 @@ struct connections_options connections_options_default(uint32_t tick_ms)
         .unread_bytes_max = 256u << 20,
         .large_total_bytes = 100u << 20,
         .locals_max = 1000000,
+        .step_work = 16384,
     };
 }
 
@@ -71,6 +72,7 @@ struct connections_options connections_options_of(const struct config *config)
     options.locals_max = (uint64_t)config->sessions_max;
     options.enforce_leases = config->confirm_heartbeats;
     options.strict_leases = config->strict_leases;
+    options.step_work = (uint64_t)config->step_work;
     options.local_upgrade = config->local_sessions_upgrade;
     options.eager_acl = config->eager_acl && !config->standalone; /* standalone: no gain */
     options.enforce_auth = config->enforce_auth || config->require_client_sasl;
@@ -98,6 +100,8 @@ struct connections *connections_make(struct mem *mem, const struct connections_o
     connections_submitted_init(connections);
     connections_flow_init(connections);
     connections_unread_init(connections);
+    connections_work_init(connections);
+    connections_values_init(connections);
     connections_leases_init(connections);
     watch_hits_init(&connections->hits, mem);
     return connections;
@@ -110,6 +114,7 @@ void connections_drop(struct connections *connections)
     }
     connections_submitted_clear(connections);
     connections_table_drop(connections);
+    connections_values_drop(connections);
     connections_submitted_drop(connections);
     connections_hosts_drop(connections);
     watch_hits_drop(&connections->hits);
@@ -132,8 +137,7 @@ enum err connections_serve(struct connections *connections, const struct connect
     ENSURE(role->tree != NULL && role->ids != NULL);
     ENSURE(role->read_only ? role->tracker == NULL && role->touches == NULL && role->locals != NULL
                            : (role->tracker == NULL) != (role->touches == NULL));
-    ENSURE((connections->watches != NULL) == connections->failover.active);
-    if (!connections->failover.active) {
+    if (connections->watches == NULL) {
         connections->watches = watch_make(connections->mem, connections->seed);
     }
     if (connections->watches == NULL) {
@@ -171,15 +175,15 @@ void connections_drop_all(struct connections *connections, struct fx *fx)
     }
     ENSURE(connections->table.count == 0);
     connections_submitted_clear(connections);
+    connections_listing_abandon(connections);
     connections_reap(connections);
-    watch_drop(connections->watches);
-    connections->watches = NULL;
     connections->serving = false;
 }
 
 void connections_begin_step(struct connections *connections, uint64_t now_us)
 {
     connections->now_us = now_us;
+    connections->work.spent = 0;
 }
 
 void connections_on_time(struct connections *connections, const struct input *in, struct fx *fx)
@@ -190,9 +194,12 @@ void connections_on_time(struct connections *connections, const struct input *in
     if (connections->leases.check_us != WAKE_NEVER) {
         connections_check_leases(connections, fx);
     }
+    connections_take_turns(connections, in, fx);
     if (connections->failover.active) {
+        connections_work_set_wake(connections, fx);
         return;
     }
+    connections_unread_ask_oldest(connections, fx);
     if (!list_empty(&connections->flow.stalled)) {
         connections_resume_load(connections, fx);
     }
@@ -209,6 +216,7 @@ void connections_on_time(struct connections *connections, const struct input *in
         fx_wake(fx, in->mono_us); /* the owner has finished its work for this step */
     }
     connections_check_idle(connections, fx);
+    connections_work_set_wake(connections, fx);
 }
 
 static uint64_t connections_count_deleted(const struct tree_result *result)

@@ -38,6 +38,9 @@
  * clients together leave too much unread, large answers wait, and clients that do not read are
  * disconnected (connections_unread.c).
  *
+ * A step does a limited amount of work for clients, and the rest waits for its turn
+ * (connections_work.c).
+ *
  * Local sessions (role.locals) are opened, renewed and closed here, without a transaction. Their
  * writes are passed on as those of others; before the first ephemeral a createSession is sent
  * (upgrade), and the session is global once that is applied. A read-only server has local sessions
@@ -55,6 +58,7 @@
 #include "base/codec/sums.h"
 #include "base/step.h"
 #include "protocol/config/config.h"
+#include "protocol/connections/report.h"
 #include "protocol/metrics.h"
 #include "protocol/request/request.h"
 #include "protocol/request/session.h"
@@ -85,6 +89,7 @@ struct connections_options {
     uint32_t large_total_bytes;   /* largeRequestMaxBytes: of all large ones in flight */
     uint64_t watches_max;         /* terrarium.maxWatches; 0: no limit */
     uint64_t locals_max;          /* sessions that only this server knows */
+    uint64_t step_work;           /* terrarium.stepWork */
     bool enforce_leases;          /* terrarium.confirmHeartbeats */
     bool strict_leases;           /* terrarium.strictLeases */
     bool local_upgrade;           /* localSessionsUpgradingEnabled */
@@ -115,7 +120,8 @@ struct connections *connections_make(struct mem *mem, const struct connections_o
 void connections_drop(struct connections *connections);
 
 /* The function that answers four-letter words. `input` are the first bytes of the connection, 4 at
- * least. WORD_ANSWERED: the whole answer was appended to `out`, the connection is closed after it.
+ * least. WORD_ANSWERED: the answer was appended to `out`, and the connection is closed after it. If
+ * report->more is set, that was only a piece, and the function is called again for the next one.
  * WORD_SHORT: the word needs more bytes. WORD_NONE: not a word, so the bytes are a frame length. */
 enum connections_word {
     WORD_NONE,
@@ -123,7 +129,7 @@ enum connections_word {
     WORD_ANSWERED
 };
 typedef enum connections_word connections_answer_word(void *context, struct span input,
-                                                      struct bytes *out);
+                                                      struct report *report, struct bytes *out);
 void connections_set_words(struct connections *connections, connections_answer_word *answer,
                            void *context);
 
@@ -263,6 +269,9 @@ struct connection;
 /* Connections by age: begin with NULL; NULL at the end. Valid until clients change. */
 const struct connection *connections_next(const struct connections *connections,
                                           const struct connection *previous);
+/* The same in an iteration that may be interrupted. */
+void connections_cursor_begin(struct connections *connections, struct list_cursor *cursor);
+const struct connection *connections_cursor_next(struct list_cursor *cursor);
 struct connections_view {
     uint32_t conn;
     struct span host; /* borrowed */
@@ -284,7 +293,7 @@ void connections_get_view(const struct connections *connections,
 /* The session of a connection number; 0 when there is none. */
 int64_t connections_session_of(const struct connections *connections, uint32_t conn);
 /* NULL while nothing is served. */
-const struct watch_table *connections_watches(const struct connections *connections);
+struct watch_table *connections_watches(const struct connections *connections);
 /* crst: reset the statistics of every connection. */
 void connections_reset_views(struct connections *connections);
 

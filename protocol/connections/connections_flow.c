@@ -40,6 +40,13 @@ void conn_resume(struct connection *connection, enum conn_stall why, struct fx *
     }
 }
 
+void conn_offer_again(const struct connection *connection, struct fx *fx)
+{
+    ENSURE(connection->flow.stall == 0);
+    fx_throttle(fx, connection->conn, true);
+    fx_throttle(fx, connection->conn, false);
+}
+
 void conn_throttle(struct connections *connections, struct connection *connection,
                    enum conn_stall why, struct fx *fx)
 {

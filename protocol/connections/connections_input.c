@@ -131,6 +131,8 @@ static bool conn_is_refused(struct connections *connections, struct connection *
     return true;
 }
 
+#define MULTI_WORK_BYTES 8u /* a multi costs much more per byte than data */
+
 static void conn_request(struct connections *connections, struct connection *connection,
                          struct span frame, struct fx *fx)
 {
@@ -158,6 +160,9 @@ static void conn_request(struct connections *connections, struct connection *con
         return;
     case CLASS_WRITE:
     case CLASS_SYNC:
+        connections_work_add_whole(
+            connections,
+            WORK_FRAME + frame.len / (header.type == OP_MULTI ? MULTI_WORK_BYTES : WORK_BYTES));
         if (connection->session.local || connections->role.read_only) {
             conn_local_write(connections, connection, &header, frame, fx);
         } else {
@@ -187,36 +192,6 @@ static void conn_request(struct connections *connections, struct connection *con
 #define REQUEST_HEADER_BYTES 8u
 #define CONN_AHEAD           16u  /* requests whose znodes are fetched together */
 #define CONN_AHEAD_PATH_MAX  255u /* longer paths are not worth it */
-
-/* Are the first bytes of a connection a four-letter word? These are letters, while a valid frame
- * length begins with a zero. WORD_ANSWERED: the connection can be closed. */
-static enum connections_word conn_word(struct connections *connections,
-                                       struct connection *connection, struct span input,
-                                       struct fx *fx)
-{
-    struct bytes *out;
-    enum connections_word word;
-
-    if (input.at[0] == 0 || connections->answer_word == NULL) {
-        return WORD_NONE;
-    }
-    if (connection->stats.received == 0) {
-        /* its response includes it in the count */
-        conn_stats_received(connections, connection, CONN_WORD_SIZE);
-    }
-    conn_set_phase(connection, CONN_LEAVING);
-    out = fx_out(fx);
-    word = connections->answer_word(connections->answer_context, input, out);
-    if (word != WORD_ANSWERED) {
-        conn_set_phase(connection, CONN_FRESH);
-        return word;
-    }
-    /* Not conn_send and conn_close, which would hold the response until a failover has ended. */
-    conn_stats_sent(connections, connection);
-    conn_lease_send(connections, connection, fx_copy(fx, bytes_span(out)), fx);
-    conn_close_now(connections, connection, true, fx);
-    return WORD_ANSWERED;
-}
 
 /* Requests about a znode begin with its path. For others the look-up finds nothing, which is
  * harmless. */
@@ -270,6 +245,10 @@ static size_t conn_take(struct connections *connections, struct connection *conn
         enum err err;
 
         if (rest.len < CONN_WORD_SIZE || conn_overloads(connections, connection, rest, fx)) {
+            break;
+        }
+        if (taken > 0 && connections_work_is_spent(connections)) {
+            conn_offer_again(connection, fx);
             break;
         }
         if (connection->phase == CONN_FRESH &&

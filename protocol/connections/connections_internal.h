@@ -10,6 +10,7 @@
 #define PROTOCOL_CONNECTIONS_CONNECTIONS_INTERNAL_H
 
 #include "protocol/connections/connection.h"
+#include "protocol/connections/reply.h"
 
 /* ---- connections_hosts.c ---- */
 void connections_hosts_init(struct connections *connections);
@@ -83,14 +84,52 @@ void conn_stats_sent(struct connections *connections, struct connection *connect
 /* Record the latency of a request that has just been answered. */
 void conn_stats_answered(struct connections *connections, struct connection *connection,
                          const struct wire_request_header *header, uint64_t received_us);
-/* The same for the request `item`, and record the size of its response `frame`. */
+/* The same for the request `item`, and record the size of its response. */
 void conn_stats_replied(struct connections *connections, struct connection *connection,
-                        const struct conn_item *item, struct span frame);
+                        const struct conn_item *item, uint64_t frame_len);
 /* The write that was answered last had been refused. */
 void conn_stats_write_refused(struct connection *connection);
 /* Count the event `frame`, which is sent to all of connections->hits. */
 void connections_count_event(struct connections *connections, enum zk_event event,
                              struct span frame);
+
+/* ---- connections_work.c ---- */
+
+void connections_work_init(struct connections *connections);
+void connections_work_add(struct connections *connections, uint64_t work);
+/* The same for work that cannot be split, and so may exceed the limit of a step. */
+void connections_work_add_whole(struct connections *connections, uint64_t work);
+bool connections_work_is_spent(const struct connections *connections);
+/* How many items of this cost make up the given share of a step; at least one. */
+uint64_t connections_work_slice(const struct connections *connections, uint64_t cost);
+/* conn_flush is called for it in a later step; `listing`: when the tree's listing has ended. */
+void conn_work_wait(struct connections *connections, struct connection *connection, bool listing);
+/* The connection is closed: free its watches, now or in later steps. */
+void conn_work_forget(struct connections *connections, struct connection *connection);
+/* Call at the end of a step. Returns true if this step is to continue work that waits, which the
+ * caller must then do with conn_work_take_turn. */
+bool connections_work_is_due(struct connections *connections, const struct input *in);
+/* The next connection whose turn it is; NULL if there is none, or if the step has done enough. */
+struct connection *conn_work_take_turn(struct connections *connections);
+/* Free a slice of retired watches. */
+void connections_work_reap(struct connections *connections);
+void connections_work_set_wake(const struct connections *connections, struct fx *fx);
+
+/* ---- connections_values.c ---- */
+
+void connections_values_init(struct connections *connections);
+void connections_values_drop(struct connections *connections);
+/* These two return a reference, or NULL: there is no such value, or no memory. With `sliced`, the
+ * value is filled by a listing of the tree, which must not have another one. */
+struct shared_value *connections_value_find(struct connections *connections,
+                                            const struct reply_value *wanted, struct fx *fx);
+struct shared_value *connections_value_make(struct connections *connections,
+                                            const struct reply_value *wanted, bool sliced);
+void connections_value_release(struct connections *connections, struct shared_value *value);
+/* Do a slice of the tree's listing, if it has one. */
+void connections_listing_continue(struct connections *connections);
+/* The tree may be replaced. The connections with values.listed must be closed first. */
+void connections_listing_abandon(struct connections *connections);
 
 /* ---- connections_queue.c ---- */
 void conn_queue_init(struct connections *connections, struct connection *connection);
@@ -107,6 +146,8 @@ void conn_queue_pop(struct connections *connections, struct connection *connecti
 void conn_queue_release_write(struct connection *connection, uint64_t index);
 /* Mark the oldest open sync as done. */
 void conn_queue_finish_sync(struct connection *connection);
+/* The setWatches at the front has restored this many paths. */
+void conn_queue_set_progress(struct connection *connection, uint32_t paths_done);
 
 /* ---- connections_lease.c ---- */
 void connections_leases_init(struct connections *connections);
@@ -166,6 +207,8 @@ void conn_flow_forget(struct connection *connection);
 /* Add or remove a reason for not reading from the connection. */
 void conn_stall(struct connection *connection, enum conn_stall why, struct fx *fx);
 void conn_resume(struct connection *connection, enum conn_stall why, struct fx *fx);
+/* Make the driver offer the bytes that were not taken in a later step. */
+void conn_offer_again(const struct connection *connection, struct fx *fx);
 /* conn_stall because of a limit, which is counted. */
 void conn_throttle(struct connections *connections, struct connection *connection,
                    enum conn_stall why, struct fx *fx);
@@ -196,11 +239,14 @@ void connections_flow_end_frames(struct connections *connections);
 void connections_flow_count_throttled_op(struct connections *connections);
 
 /* ---- connections_unread.c ---- */
+
+#define UNREAD_LARGE_BYTES   4096u  /* smaller responses never wait, and are not shared */
+#define UNREAD_UNKNOWN_BYTES 65536u /* assumed for multiRead and getEphemerals */
 void connections_unread_init(struct connections *connections);
 void conn_unread_init(struct connections *connections, struct connection *connection);
 /* The connection is closed, so its output no longer counts against the budget. */
 void conn_unread_forget(struct connections *connections, struct connection *connection);
-void conn_unread_drop(struct connection *connection);
+void conn_unread_drop(struct connections *connections, struct connection *connection);
 /* Count bytes that were sent. Requests IN_DRAINED, and pauses the connection when too much is
  * undrained. */
 void conn_unread_sent(struct connections *connections, struct connection *connection, size_t len,
@@ -208,28 +254,39 @@ void conn_unread_sent(struct connections *connections, struct connection *connec
 /* Append `frame` to the held output. Errors: ERR_MEMORY. */
 enum err conn_unread_hold(struct connections *connections, struct connection *connection,
                           struct span frame);
-/* The held output was sent: free it, and count it as conn_unread_sent does. */
+/* Take over a reference to a value, which belongs at the offset `at` of the held output. */
+void conn_unread_hold_value(struct connection *connection, struct shared_value *value, size_t at);
+/* The held output to send next, in up to three parts; all empty if it has to wait. */
+void conn_unread_next(const struct connections *connections, const struct connection *connection,
+                      struct span parts[3]);
+/* Those parts were sent: free them, and count them as conn_unread_sent does. */
 void conn_unread_held_sent(struct connections *connections, struct connection *connection,
-                           struct fx *fx);
+                           const struct span parts[3], struct fx *fx);
+/* Request IN_DRAINED, unless that has been done. */
+void conn_unread_ask(struct connections *connections, struct connection *connection, struct fx *fx);
+/* Request it for output that has probably drained, so that this takes little of the budget. */
+void connections_unread_ask_oldest(struct connections *connections, struct fx *fx);
 /* IN_DRAINED. This ends a pause, but the caller resumes reading. */
-void conn_unread_drained(struct connections *connections, struct connection *connection);
+void conn_unread_drained(struct connections *connections, struct connection *connection,
+                         uint64_t queued);
+/* Is so much unread that a value of this length should be shared instead of copied? */
+bool connections_unread_is_tight(const struct connections *connections, uint64_t len);
 /* Is more unread than unread_bytes_max? */
 bool connections_unread_over_budget(const struct connections *connections);
 /* Has the client stopped reading? */
 bool conn_unread_is_stuck(const struct connections *connections,
                           const struct connection *connection);
-/* Estimate the size of this read's response, allowing for the client's pending writes. */
-uint32_t conn_estimate_response(const struct connections *connections,
-                                const struct connection *connection,
-                                const struct wire_request_header *header, struct span record);
+/* Set response_bytes and is_long of a read, allowing for the client's pending writes. */
+void conn_estimate_response(const struct connections *connections,
+                            const struct connection *connection, struct conn_item *item,
+                            struct span record);
 /* Would this many more response bytes exceed what a client may leave unread? Then the write after
  * those reads waits until their responses are read, because the reads must not see the write. */
 bool conn_is_too_much(const struct connections *connections, const struct connection *connection,
                       uint64_t response_bytes);
-/* Must this read wait, because its response is large and too much output is unread? If so,
- * conn_flush retries it later. */
-bool conn_must_wait(struct connections *connections, struct connection *connection,
-                    const struct wire_request_header *header, struct span record);
+/* Must a large response of `len` bytes wait, because too much output is unread? If so, conn_flush
+ * retries it later. */
+bool conn_must_wait(struct connections *connections, struct connection *connection, uint64_t len);
 /* Take the first connection off a list of those that wait for memory; NULL if there is none. */
 struct connection *conn_unread_take_waiting(struct list *waiting);
 /* Has the connection had to wait again? If so, it returns to the front of `waiting`. */
@@ -274,7 +331,7 @@ enum err conn_index_session(struct connections *connections, struct connection *
 /* The connection is not idle at this moment. */
 void conn_mark_active(const struct connections *connections, struct connection *connection);
 /* Close the connection and forget it. With `flush`, pending output is still delivered, except for
- * held output without a lease. */
+ * held output without a lease or with a shared value. */
 void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
                     struct fx *fx);
 /* The same, but during a failover a close with `flush` waits until the output is confirmed. */
@@ -318,6 +375,10 @@ void conn_send(struct connections *connections, struct connection *connection, s
 /* conn_send for the response to the request `item`. */
 void conn_send_reply(struct connections *connections, struct connection *connection,
                      const struct conn_item *item, struct span frame, struct fx *fx);
+/* The same for a frame that lacks `value` at the offset `at`. This takes over the reference. */
+void conn_send_shared(struct connections *connections, struct connection *connection,
+                      const struct conn_item *item, struct span frame, struct shared_value *value,
+                      size_t at, struct fx *fx);
 /* Send what was held, unless the connection is paused or has no lease. */
 void conn_send_held(struct connections *connections, struct connection *connection, struct fx *fx);
 /* Close a client that does not read. */
@@ -326,6 +387,22 @@ void conn_close_unread(struct connections *connections, struct connection *conne
 /* Send the watch events of a transaction. */
 void connections_fire(struct connections *connections, const struct connections_applied *applied,
                       struct fx *fx);
+
+/* ---- connections_read.c ---- */
+
+/* Evaluate a read and send its response. Returns false if it has to wait, or is not finished;
+ * conn_flush is then called again in time. `item` is updated. */
+bool conn_try_read(struct connections *connections, struct connection *connection,
+                   struct conn_item *item, struct span record, struct fx *fx);
+
+/* ---- connections_words.c ---- */
+
+/* Are the first bytes of a connection a four-letter word? If so, answer it. */
+enum connections_word conn_word(struct connections *connections, struct connection *connection,
+                                struct span input, struct fx *fx);
+/* The last piece of its report has drained. */
+void conn_word_continue(struct connections *connections, struct connection *connection,
+                        struct fx *fx);
 
 /* ---- connections_order.c ---- */
 /* Answer a read now, or when its turn comes. */
@@ -403,5 +480,7 @@ void connections_check_leases(struct connections *connections, struct fx *fx);
 void connections_keep_alive(struct connections *connections, struct fx *fx);
 /* Once a step: send large responses that wait, and close clients that do not read. */
 void connections_free_memory(struct connections *connections, struct fx *fx);
+/* Once a step: continue the work that earlier steps have left. */
+void connections_take_turns(struct connections *connections, const struct input *in, struct fx *fx);
 
 #endif

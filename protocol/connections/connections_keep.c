@@ -20,6 +20,14 @@ void conn_keep_lose(struct connections *connections, struct connection *connecti
     conn_close(connections, connection, false, fx);
 }
 
+/* The rest of its response would have to come from a tree that may be replaced. */
+static bool keep_is_listing(const struct connections *connections,
+                            const struct connection *connection)
+{
+    return connection->unread.value != NULL &&
+           connection->unread.value == connections->values.listed;
+}
+
 void connections_keep(struct connections *connections, uint64_t now_us, struct fx *fx)
 {
     struct list *link = connections->table.all.next;
@@ -35,13 +43,15 @@ void connections_keep(struct connections *connections, uint64_t now_us, struct f
         if (connection->phase == CONN_FRESH) {
             continue;
         }
-        if (connection->session.superseded || !conn_lease_keep(connections, connection)) {
+        if (connection->session.superseded || keep_is_listing(connections, connection) ||
+            !conn_lease_keep(connections, connection)) {
             conn_close(connections, connection, !connection->lease.waits, fx);
             lost++;
         } else {
             kept++;
         }
     }
+    connections_listing_abandon(connections);
     connections_submitted_clear(connections);
     connections->serving = false;
     connections_failover_begin(connections, kept, lost);
@@ -141,8 +151,7 @@ static void keep_release(struct connections *connections, struct connection *con
         conn_flush(connections, connection, fx);
     }
     if (connection->phase != CONN_DEAD && failover.input_pending && connection->flow.stall == 0) {
-        fx_throttle(fx, connection->conn, true); /* makes the driver offer the unread bytes again */
-        fx_throttle(fx, connection->conn, false);
+        conn_offer_again(connection, fx);
     }
     conn_login_resume(connections, connection, fx);
 }

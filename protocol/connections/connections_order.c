@@ -19,29 +19,7 @@ static bool conn_enqueue(struct connections *connections, struct connection *con
 /* Answers would be held, so reads wait in the queue, where they take less memory. */
 static bool conn_is_blocked(const struct connection *connection)
 {
-    return connection->unread.paused || connection->lease.waits;
-}
-
-static void conn_read_now(struct connections *connections, struct connection *connection,
-                          const struct conn_item *item, struct span record, struct fx *fx)
-{
-    struct reply_context context = {.tree = connections->role.tree,
-                                    .watches = connections->watches,
-                                    .watches_max = connections->options.watches_max,
-                                    .zxid = connections->zxid,
-                                    .conn = connection->conn,
-                                    .session = connection->session.id,
-                                    .who = &connection->auth.who,
-                                    .metrics = connections->options.metrics,
-                                    .compat_38 = connections->options.compat_38};
-    struct bytes *out = fx_out(fx);
-
-    (void)reply_read(&context, &item->header, record, out);
-    if (out->failed) {
-        fx->failed = true;
-        return;
-    }
-    conn_send_reply(connections, connection, item, bytes_span(out), fx);
+    return connection->unread.paused || connection->lease.waits || connection->unread.value != NULL;
 }
 
 void conn_read(struct connections *connections, struct connection *connection,
@@ -50,11 +28,10 @@ void conn_read(struct connections *connections, struct connection *connection,
     struct conn_item item = {
         .kind = ITEM_READ, .header = *header, .received_us = connections->now_us};
 
-    if (conn_queue_count(connection) == 0 && !conn_is_blocked(connection) &&
-        !conn_must_wait(connections, connection, header, record)) {
-        conn_read_now(connections, connection, &item, record, fx);
-    } else {
-        item.response_bytes = conn_estimate_response(connections, connection, header, record);
+    if ((conn_queue_count(connection) > 0 || conn_is_blocked(connection) ||
+         !conn_try_read(connections, connection, &item, record, fx)) &&
+        connection->phase != CONN_DEAD) {
+        conn_estimate_response(connections, connection, &item, record);
         (void)conn_enqueue(connections, connection, &item, record, fx);
     }
 }
@@ -107,6 +84,16 @@ static void conn_answer_code(struct connections *connections, struct connection 
     conn_send_reply(connections, connection, item, bytes_span(out), fx);
 }
 
+static bool conn_answer_read(struct connections *connections, struct connection *connection,
+                             struct conn_item item, struct fx *fx)
+{
+    if (conn_try_read(connections, connection, &item, span_make(item.bytes, item.len), fx)) {
+        return true;
+    }
+    conn_queue_set_progress(connection, item.paths_done);
+    return false;
+}
+
 /* Answer the item at the front; false when it is not ready. */
 static bool conn_answer(struct connections *connections, struct connection *connection,
                         const struct conn_item *item, struct fx *fx)
@@ -115,11 +102,7 @@ static bool conn_answer(struct connections *connections, struct connection *conn
 
     switch (item->kind) {
     case ITEM_READ:
-        if (conn_must_wait(connections, connection, &item->header, bytes)) {
-            return false;
-        }
-        conn_read_now(connections, connection, item, bytes, fx);
-        return true;
+        return conn_answer_read(connections, connection, *item, fx);
     case ITEM_SYNC:
         if (item->ready) {
             conn_answer_sync(connections, connection, item, fx);
@@ -146,12 +129,13 @@ static void conn_release(struct connections *connections, struct connection *con
     uint64_t response_bytes = 0;
 
     if (connection->queue.held_writes == 0 || item == NULL || item->kind != ITEM_WRITE ||
-        connections->failover.active) {
+        connections->failover.active || connection->unread.value != NULL ||
+        connection->phase == CONN_DEAD) {
         return;
     }
     for (uint64_t i = 0; (item = conn_item_at(connection, i)) != NULL; i++) {
         response_bytes += item->response_bytes;
-        if ((item->kind == ITEM_SYNC && !item->ready) ||
+        if ((item->kind == ITEM_SYNC && !item->ready) || item->is_long ||
             conn_is_too_much(connections, connection, response_bytes)) {
             return;
         }
@@ -202,6 +186,7 @@ void conn_write(struct connections *connections, struct connection *connection,
 {
     const struct conn_item *front = conn_item_at(connection, 0);
     bool now = connection->queue.open_syncs == 0 && connection->queue.held_writes == 0 &&
+               connection->queue.long_reads == 0 && connection->unread.value == NULL &&
                (front == NULL || front->kind == ITEM_WRITE) &&
                !conn_is_too_much(connections, connection, connection->queue.response_bytes);
     struct conn_item item = *wanted;

@@ -1,5 +1,5 @@
 /* connections_output.c - sends responses and watch events. They are held while the connection is
- * paused, has no lease, or is kept through a failover. */
+ * paused, has no lease, is kept through a failover, or is being sent a shared value. */
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
@@ -15,7 +15,7 @@ static bool conn_hold(struct connections *connections, struct connection *connec
                       struct span frame, struct fx *fx)
 {
     if (!connection->unread.paused && !connections->failover.active &&
-        !conn_lease_forbids(connections, connection)) {
+        connection->unread.value == NULL && !conn_lease_forbids(connections, connection)) {
         return false;
     }
     conn_failover_mark_uncommitted(connections, connection);
@@ -23,7 +23,7 @@ static bool conn_hold(struct connections *connections, struct connection *connec
         conn_refuse(connections, connection, fx);
         return true;
     }
-    if (connection->unread.held.len > 0 &&
+    if (connection->unread.held.len >= UNREAD_LARGE_BYTES &&
         connections->unread.bytes + frame.len > 2u * connections->options.unread_bytes_max) {
         conn_close_unread(connections, connection, fx); /* no other client can be closed now */
         return true;
@@ -68,20 +68,51 @@ void conn_send_reply(struct connections *connections, struct connection *connect
                      const struct conn_item *item, struct span frame, struct fx *fx)
 {
     conn_send(connections, connection, frame, fx);
-    conn_stats_replied(connections, connection, item, frame);
+    conn_stats_replied(connections, connection, item, frame.len);
 }
 
 void conn_send_held(struct connections *connections, struct connection *connection, struct fx *fx)
 {
+    struct conn_unread *unread = &connection->unread;
+    struct span parts[3];
+
     ENSURE(!connections->failover.active);
     ENSURE(connection->phase != CONN_DEAD);
-    if (connection->unread.held.len == 0 || connection->unread.paused ||
-        conn_lease_forbids(connections, connection)) {
+    if (unread->value != NULL && unread->value == connections->values.listed) {
+        conn_work_wait(connections, connection, true);
         return;
     }
-    conn_lease_send(connections, connection, fx_copy(fx, bytes_span(&connection->unread.held)), fx);
-    conn_unread_held_sent(connections, connection, fx);
+    conn_unread_next(connections, connection, parts);
+    if (parts[0].len + parts[1].len == 0 || conn_lease_forbids(connections, connection)) {
+        return;
+    }
+    if (unread->value != NULL && connections_work_is_spent(connections)) {
+        conn_work_wait(connections, connection, false);
+        return;
+    }
+    for (uint32_t i = 0; i < 3; i++) {
+        if (parts[i].len > 0) {
+            conn_lease_send(connections, connection, fx_copy(fx, parts[i]), fx);
+        }
+    }
+    connections_work_add_whole(connections, parts[1].len / WORK_BYTES);
+    conn_unread_held_sent(connections, connection, parts, fx);
     conn_mark_active(connections, connection);
+}
+
+void conn_send_shared(struct connections *connections, struct connection *connection,
+                      const struct conn_item *item, struct span frame, struct shared_value *value,
+                      size_t at, struct fx *fx)
+{
+    ENSURE(connection->unread.held.len == 0);
+    conn_stats_sent(connections, connection);
+    conn_stats_replied(connections, connection, item, frame.len + value->len);
+    conn_unread_hold_value(connection, value, at);
+    if (conn_unread_hold(connections, connection, frame) != ERR_OK) {
+        conn_refuse(connections, connection, fx);
+        return;
+    }
+    conn_send_held(connections, connection, fx);
 }
 
 /* ---- watch events ---- */

@@ -30,6 +30,7 @@ static void queue_remove(struct connections *connections, struct conn_queue *que
     ENSURE(totals->large_bytes >= item->large_bytes);
     ENSURE(totals->request_bytes >= item->frame_bytes);
     queue->response_bytes -= item->response_bytes;
+    queue->long_reads -= item->is_long ? 1u : 0u;
     totals->large_bytes -= item->large_bytes;
     totals->request_bytes -= item->frame_bytes;
     mem_put(connections->mem, item->bytes, item->len);
@@ -104,6 +105,7 @@ enum err conn_queue_push(struct connections *connections, struct connection *con
     connections->queues.request_bytes += place->frame_bytes;
     connections->queues.outstanding++;
     queue->response_bytes += place->response_bytes;
+    queue->long_reads += place->is_long ? 1u : 0u;
     if (place->kind == ITEM_WRITE) {
         queue_count_write(queue, place);
     } else if (place->kind == ITEM_SYNC) {
@@ -162,4 +164,12 @@ void conn_queue_finish_sync(struct connection *connection)
         }
     }
     ENSURE(queue->open_syncs == 0);
+}
+
+void conn_queue_set_progress(struct connection *connection, uint32_t paths_done)
+{
+    struct conn_item *item = ring_at(&connection->queue.items, 0);
+
+    ENSURE(item->kind == ITEM_READ);
+    item->paths_done = paths_done;
 }

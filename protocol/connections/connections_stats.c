@@ -53,19 +53,19 @@ void conn_stats_answered(struct connections *connections, struct connection *con
     }
 }
 
-static uint64_t frame_payload(struct span frame)
+static uint64_t frame_payload(uint64_t frame_len)
 {
-    return frame.len > FRAME_LENGTH_BYTES ? frame.len - FRAME_LENGTH_BYTES : 0;
+    return frame_len > FRAME_LENGTH_BYTES ? frame_len - FRAME_LENGTH_BYTES : 0;
 }
 
 void conn_stats_replied(struct connections *connections, struct connection *connection,
-                        const struct conn_item *item, struct span frame)
+                        const struct conn_item *item, uint64_t frame_len)
 {
     struct metrics *metrics = connections->options.metrics;
 
     conn_stats_answered(connections, connection, &item->header, item->received_us);
     if (metrics != NULL) {
-        uint64_t len = frame_payload(frame);
+        uint64_t len = frame_payload(frame_len);
 
         metric_sizes_add(&metrics->responses, (int64_t)len);
         metrics_count(metrics, METRIC_RESPONSE_BYTES, len);
@@ -81,7 +81,7 @@ void connections_count_event(struct connections *connections, enum zk_event even
                              struct span frame)
 {
     struct metrics *metrics = connections->options.metrics;
-    uint64_t len = frame_payload(frame);
+    uint64_t len = frame_payload(frame.len);
 
     if (metrics != NULL) {
         metric_sizes_add(&metrics->responses, (int64_t)len);

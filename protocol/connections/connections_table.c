@@ -13,6 +13,7 @@ void connections_table_init(struct connections *connections)
     map_init(&connections->table.by_session, connections->mem, connections->seed);
     list_init(&connections->table.all);
     list_init(&connections->table.dead);
+    list_init(&connections->table.cursors);
 }
 
 static void conn_free(struct connections *connections, struct connection *connection)
@@ -20,7 +21,9 @@ static void conn_free(struct connections *connections, struct connection *connec
     list_take(&connection->link);
     conn_queue_drop(connections, connection);
     conn_host_end(connections, connection);
-    conn_unread_drop(connection);
+    conn_unread_drop(connections, connection);
+    list_take(&connection->turn_link);
+    report_drop(connections->mem, connection->report);
     sasl_drop(connection->login.steps);
     conn_auth_drop(connections, connection);
     mem_put(connections->mem, connection, sizeof(*connection));
@@ -52,7 +55,7 @@ void connections_reap(struct connections *connections)
         ENSURE(connections->queues.outstanding == 0);
         ENSURE(connections->queues.request_bytes == 0);
         ENSURE(connections->queues.large_bytes == 0);
-        ENSURE(connections->unread.bytes == 0);
+        ENSURE(connections->unread.bytes == 0 || connections->values.listed != NULL);
     }
 }
 
@@ -103,6 +106,7 @@ static enum err conn_make(struct connections *connections, const struct input *i
         return ERR_MEMORY;
     }
     list_init(&connection->link);
+    list_init(&connection->turn_link);
     conn_queue_init(connections, connection);
     conn_flow_init(connection);
     conn_unread_init(connections, connection);
@@ -161,15 +165,13 @@ static void conn_unlink(struct connections *connections, struct connection *conn
     if (connections_find_session(connections, connection->session.id) == connection) {
         (void)map_take(&connections->table.by_session, (uint64_t)connection->session.id);
     }
-    if (connections->watches != NULL) {
-        watch_remove_conn(connections->watches, connection->conn);
-    }
+    conn_work_forget(connections, connection);
     conn_queue_abandon(connections, connection);
     conn_unread_forget(connections, connection);
     conn_lease_forget(connection);
     conn_flow_forget(connection);
     conn_host_end(connections, connection);
-    list_take(&connection->link);
+    list_take_past(&connection->link, &connections->table.cursors);
     list_push(&connections->table.dead, &connection->link);
     connection->phase = CONN_DEAD;
     connections->table.count--;
@@ -180,7 +182,8 @@ void conn_close_now(struct connections *connections, struct connection *connecti
 {
     struct span held = bytes_span(&connection->unread.held);
 
-    if (flush && held.len > 0 && conn_lease_allows(connections, connection)) {
+    if (flush && held.len > 0 && connection->unread.value == NULL &&
+        conn_lease_allows(connections, connection)) {
         conn_lease_send(connections, connection, fx_copy(fx, held), fx);
     }
     fx_close(fx, connection->conn, !flush);
@@ -281,7 +284,8 @@ void connections_check_idle(struct connections *connections, struct fx *fx)
 
 static bool conn_is_answered(const struct connection *connection)
 {
-    return conn_queue_count(connection) == 0 && !connection->lease.waits;
+    return conn_queue_count(connection) == 0 && !connection->lease.waits &&
+           connection->unread.value == NULL;
 }
 
 void conn_shed_answered(struct connections *connections, struct connection *connection,

@@ -30,6 +30,18 @@ const struct connection *connections_next(const struct connections *connections,
     return link == &connections->table.all ? NULL : LIST_ITEM(link, struct connection, link);
 }
 
+void connections_cursor_begin(struct connections *connections, struct list_cursor *cursor)
+{
+    list_cursor_begin(cursor, &connections->table.cursors, &connections->table.all);
+}
+
+const struct connection *connections_cursor_next(struct list_cursor *cursor)
+{
+    struct list *link = list_cursor_next(cursor);
+
+    return link == NULL ? NULL : LIST_ITEM(link, struct connection, link);
+}
+
 void connections_get_view(const struct connections *connections,
                           const struct connection *connection, struct connections_view *view)
 {
@@ -66,9 +78,9 @@ int64_t connections_session_of(const struct connections *connections, uint32_t c
     return connection != NULL ? connection->session.id : 0;
 }
 
-const struct watch_table *connections_watches(const struct connections *connections)
+struct watch_table *connections_watches(const struct connections *connections)
 {
-    return connections->watches;
+    return connections->serving || connections->failover.active ? connections->watches : NULL;
 }
 
 void connections_reset_views(struct connections *connections)

@@ -1,7 +1,15 @@
 /* connections_waiting.c - resumes or closes the connections that wait: for their output to drain,
- * for a lease, for lower load, or for memory. */
+ * for a lease, for lower load, for memory, or for their turn. */
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
+
+static void conn_continue(struct connections *connections, struct connection *connection,
+                          struct fx *fx)
+{
+    conn_send_held(connections, connection, fx);
+    conn_flush(connections, connection, fx);
+    conn_shed_answered(connections, connection, fx);
+}
 
 void connections_on_drained(struct connections *connections, const struct input *in, struct fx *fx)
 {
@@ -13,18 +21,21 @@ void connections_on_drained(struct connections *connections, const struct input 
         return;
     }
     was_paused = connection->unread.paused;
-    conn_unread_drained(connections, connection);
+    conn_unread_drained(connections, connection, in->drained.queued);
+    if (connection->report != NULL) {
+        conn_word_continue(connections, connection, fx);
+        return;
+    }
     if (connections->failover.active) {
         conn_resume(connection, STALL_OUTPUT, fx);
         return; /* the held output may still be rolled back */
     }
-    if (!was_paused) { /* no heartbeat: the sockets take megabytes for a client that is frozen */
-        conn_flush(connections, connection, fx); /* a large response may have waited for this */
-        return;
+    /* Its pings are unread. Otherwise this is no heartbeat: the sockets take megabytes for a client
+     * that is frozen. */
+    if (was_paused) {
+        conn_lease_heard(connections, connection);
     }
-    conn_lease_heard(connections, connection); /* its pings are unread */
-    conn_send_held(connections, connection, fx);
-    conn_flush(connections, connection, fx);
+    conn_continue(connections, connection, fx);
     if (connection->phase != CONN_DEAD && !connection->unread.paused) {
         conn_resume(connection, STALL_OUTPUT, fx);
     }
@@ -40,9 +51,7 @@ void connections_on_confirmed(struct connections *connections, uint64_t now_us, 
     ENSURE(connections->serving);
     connections->now_us = now_us;
     while ((connection = connections_leases_confirm_next(connections)) != NULL) {
-        conn_send_held(connections, connection, fx);
-        conn_flush(connections, connection, fx);
-        conn_shed_answered(connections, connection, fx);
+        conn_continue(connections, connection, fx);
     }
     connections_resume_load(connections, fx);
 }
@@ -131,4 +140,23 @@ void connections_free_memory(struct connections *connections, struct fx *fx)
         }
         conn_close_unread(connections, connection, fx);
     }
+}
+
+/* ---- turns ---- */
+
+void connections_take_turns(struct connections *connections, const struct input *in, struct fx *fx)
+{
+    struct connection *connection;
+
+    if (!connections_work_is_due(connections, in)) {
+        return;
+    }
+    while (connections->serving && !fx->failed &&
+           (connection = conn_work_take_turn(connections)) != NULL) {
+        conn_continue(connections, connection, fx);
+    }
+    if (connections->serving) {
+        connections_listing_continue(connections);
+    }
+    connections_work_reap(connections);
 }

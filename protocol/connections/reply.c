@@ -93,63 +93,62 @@ static int32_t reply_exists(const struct reply_context *context, const struct wi
     return ZK_OK;
 }
 
-static void reply_data(struct bytes *out, const struct node *node)
+void reply_put_value(const struct reply_value *value, struct bytes *out)
 {
-    if (node_data_null(node)) {
-        bytes_buffer_null(out);
-    } else {
-        bytes_buffer(out, node_data(node));
+    if (!value->names) {
+        bytes_raw(out, node_data(value->node).at, value->len);
+        return;
     }
-}
-
-static int32_t reply_get_data(const struct reply_context *context, const struct wire_request *op,
-                              struct bytes *out)
-{
-    const struct node *node;
-    int32_t code = reply_find(context, op->path, &node);
-
-    if (code != ZK_OK) {
-        return code;
-    }
-    if (op->watch && !reply_watch(context, op->path, WATCH_DATA, out)) {
-        return ZK_QUOTAEXCEEDED;
-    }
-    reply_data(out, node);
-    reply_stat(out, node);
-    namespace_read(context->metrics, op->path, node->data_len);
-    return ZK_OK;
-}
-
-/* Append the names; returns their total length in bytes. */
-static uint64_t reply_names(struct bytes *out, const struct node *node)
-{
-    size_t mark = wire_vector_begin(out);
-    uint64_t len = 0;
-
-    for (const struct node *child = node_first_child(node); child != NULL; child = child->next) {
+    for (const struct node *child = node_first_child(value->node); child != NULL;
+         child = child->next) {
         bytes_ustring(out, node_name(child));
-        len += node_name(child).len;
     }
-    wire_vector_end(out, mark, node_child_count(node));
-    return len;
 }
 
-static int32_t reply_get_children(const struct reply_context *context,
-                                  const struct wire_request *op, struct bytes *out)
+struct reply_value reply_value_of(const struct node *node, const struct wire_request *op)
+{
+    struct reply_value value = {.node = node, .path = op->path, .names = op->type != OP_GET_DATA};
+
+    value.len =
+        value.names ? node_name_bytes(node) + UINT64_C(4) * node_child_count(node) : node->data_len;
+    return value;
+}
+
+/* getData and getChildren. */
+static int32_t reply_get(struct reply_context *context, const struct wire_request *op,
+                         struct bytes *out)
 {
     const struct node *node;
     int32_t code = reply_find(context, op->path, &node);
+    struct reply_value value;
+    uint32_t count;
+    bool large;
 
     if (code != ZK_OK) {
         return code;
     }
-    if (op->watch && !reply_watch(context, op->path, WATCH_CHILD, out)) {
+    value = reply_value_of(node, op);
+    count = value.names ? node_child_count(node) : 0;
+    large = context->large != REPLY_COPY &&
+            (value.len >= context->large_bytes || count > context->names_max);
+    if (large && context->large == REPLY_ASK) {
+        context->value = value;
+        return REPLY_IS_LARGE;
+    }
+    if (op->watch && !reply_watch(context, op->path, value.names ? WATCH_CHILD : WATCH_DATA, out)) {
         return ZK_QUOTAEXCEEDED;
     }
-    namespace_read(context->metrics, op->path, reply_names(out, node));
-    if (op->type == OP_GET_CHILDREN2) {
+    bytes_u32(out, value.names ? count : node_data_null(node) ? UINT32_MAX : node->data_len);
+    if (large) {
+        context->omitted_at = out->len;
+    } else {
+        reply_put_value(&value, out);
+        context->work += count * WORK_NAME;
+    }
+    if (op->type != OP_GET_CHILDREN) {
         reply_stat(out, node);
     }
+    namespace_read(context->metrics, op->path, value.names ? node_name_bytes(node) : value.len);
     return ZK_OK;
 }
 
@@ -180,7 +179,7 @@ static int32_t reply_count_below(const struct reply_context *context, const stru
     int32_t code = reply_find(context, op->path, &node);
 
     if (code == ZK_OK) {
-        bytes_u32(out, (uint32_t)tree_count_below(context->tree, node));
+        bytes_u32(out, node_below_count(node));
     }
     return code;
 }
@@ -198,7 +197,7 @@ static struct span reply_trim(struct span text)
 }
 
 /* The ephemerals of the session whose path starts with the prefix, as text (not by component). */
-static int32_t reply_ephemerals(const struct reply_context *context, const struct wire_request *op,
+static int32_t reply_ephemerals(struct reply_context *context, const struct wire_request *op,
                                 struct bytes *out)
 {
     bool all = path_canonical(reply_trim(op->path)).len == 0;
@@ -211,6 +210,7 @@ static int32_t reply_ephemerals(const struct reply_context *context, const struc
         size_t start = out->len;
         struct span path;
 
+        context->work += WORK_NAME;
         bytes_u32(out, (uint32_t)node_path_len(node));
         node_path(node, true, out);
         if (out->failed) {
@@ -278,8 +278,7 @@ static int32_t reply_find_watch(const struct reply_context *context, const struc
 }
 
 /* One op of a multiRead: its watch flag counts as false. */
-static void reply_result(const struct reply_context *context, struct wire_request *op,
-                         struct bytes *out)
+static void reply_result(struct reply_context *context, struct wire_request *op, struct bytes *out)
 {
     struct wire_multi_header header = {.type = op->type, .done = false, .err = ZK_OK};
     size_t start = out->len;
@@ -287,8 +286,7 @@ static void reply_result(const struct reply_context *context, struct wire_reques
 
     op->watch = false;
     wire_put_multi_header(out, &header);
-    code = op->type == OP_GET_DATA ? reply_get_data(context, op, out)
-                                   : reply_get_children(context, op, out);
+    code = reply_get(context, op, out);
     if (code != ZK_OK) {
         out->len = start;
         header.type = OP_ERROR;
@@ -298,13 +296,41 @@ static void reply_result(const struct reply_context *context, struct wire_reques
     }
 }
 
-static int32_t reply_multi_read(const struct reply_context *context,
-                                const struct wire_request *request, struct bytes *out)
+#define MULTI_READ_NAME_BYTES 64u /* a name takes as long as copying far more than its bytes */
+
+/* A multiRead shows one state of the tree, so it cannot be split. One request can name a large node
+ * many thousands of times, so its size is limited. */
+static bool reply_multi_read_fits(const struct reply_context *context, struct wire_multi cursor)
+{
+    struct wire_request op;
+    uint64_t bytes = 0;
+
+    while (context->multi_read_max != 0 && wire_multi_next(&cursor, &op)) {
+        const struct node *node;
+
+        if (reply_find(context, op.path, &node) == ZK_OK) {
+            struct reply_value value = reply_value_of(node, &op);
+            uint64_t least =
+                value.names ? (uint64_t)node_child_count(node) * MULTI_READ_NAME_BYTES : 0;
+
+            bytes += value.len > least ? value.len : least;
+        }
+    }
+    return bytes <= context->multi_read_max;
+}
+
+static int32_t reply_multi_read(struct reply_context *context, const struct wire_request *request,
+                                struct bytes *out)
 {
     struct wire_multi cursor = request->multi;
     struct wire_request op;
 
+    if (!reply_multi_read_fits(context, cursor)) {
+        return ZK_MARSHALLINGERROR;
+    }
+    context->large = REPLY_COPY;
     while (wire_multi_next(&cursor, &op)) {
+        context->work += WORK_WATCH;
         reply_result(context, &op, out);
     }
     wire_multi_end(out);
@@ -331,7 +357,7 @@ static bool reply_needs_path(int32_t op)
 
 /* Append the reply's record after its header. The appended bytes are used only if the code is
  * OK. */
-static int32_t reply_record(const struct reply_context *context, const struct wire_request *op,
+static int32_t reply_record(struct reply_context *context, const struct wire_request *op,
                             struct bytes *out)
 {
     if (reply_needs_path(op->type) && wire_is_null(op->path)) {
@@ -340,13 +366,12 @@ static int32_t reply_record(const struct reply_context *context, const struct wi
     switch (op->type) {
     case OP_EXISTS:
         return reply_exists(context, op, out);
-    case OP_GET_DATA:
-        return reply_get_data(context, op, out);
     case OP_GET_ACL:
         return reply_get_acl(context, op, out);
+    case OP_GET_DATA:
     case OP_GET_CHILDREN:
     case OP_GET_CHILDREN2:
-        return reply_get_children(context, op, out);
+        return reply_get(context, op, out);
     case OP_GET_EPHEMERALS:
         return reply_ephemerals(context, op, out);
     case OP_GET_ALL_CHILDREN_NUMBER:
@@ -367,9 +392,12 @@ static int32_t reply_record(const struct reply_context *context, const struct wi
 
 /* DataTree.setWatches: send missed events at once and set the other watches. A null list stops
  * processing with an error; the earlier lists keep their effect. */
-static int32_t reply_set_watches(const struct reply_context *context, const struct wire_request *op,
+static int32_t reply_set_watches(struct reply_context *context, const struct wire_request *op,
                                  struct bytes *out)
 {
+    uint32_t first = context->paths_done;
+    uint32_t index = 0;
+
     for (uint32_t i = 0; i < WIRE_WATCH_LISTS; i++) {
         struct wire_vector cursor = op->watches.list[i];
         struct watch_again again = {.list = (enum watch_list)i,
@@ -381,9 +409,18 @@ static int32_t reply_set_watches(const struct reply_context *context, const stru
             return ZK_MARSHALLINGERROR;
         }
         while (wire_next_string(&cursor, &path)) {
-            const struct node *node = tree_find(context->tree, path);
+            const struct node *node;
             enum zk_event event;
 
+            if (index++ < first) {
+                continue;
+            }
+            if (context->paths_max != 0 && context->paths_done - first == context->paths_max) {
+                return REPLY_UNFINISHED;
+            }
+            context->paths_done++;
+            context->work += WORK_WATCH;
+            node = tree_find(context->tree, path);
             if (wire_is_null(path)) {
                 return ZK_MARSHALLINGERROR;
             }
@@ -399,7 +436,7 @@ static int32_t reply_set_watches(const struct reply_context *context, const stru
     return ZK_OK;
 }
 
-int32_t reply_read(const struct reply_context *context, const struct wire_request_header *header,
+int32_t reply_read(struct reply_context *context, const struct wire_request_header *header,
                    struct span record, struct bytes *out)
 {
     struct wire_request op;
@@ -413,6 +450,9 @@ int32_t reply_read(const struct reply_context *context, const struct wire_reques
     } else if (op.type == OP_SET_WATCHES || op.type == OP_SET_WATCHES2) {
         code = reply_set_watches(context, &op, out);
     }
+    if (code == REPLY_UNFINISHED) {
+        return code;
+    }
     frame = wire_frame_begin(out);
     wire_reply_header_encode(
         out, &(struct wire_reply_header){.xid = header->xid, .zxid = context->zxid, .err = ZK_OK});
@@ -425,6 +465,9 @@ int32_t reply_read(const struct reply_context *context, const struct wire_reques
         bytes_patch_u32(out, body - 4u, (uint32_t)code);
     }
     wire_frame_end(out, frame);
+    if (code == ZK_OK && context->large == REPLY_OMIT && !out->failed) {
+        bytes_patch_u32(out, frame, peek_u32(out->at + frame) + (uint32_t)context->value.len);
+    }
     return code;
 }
 

@@ -17,6 +17,33 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The cost of work, in units of terrarium.stepWork. A unit takes about a quarter of a microsecond in
+ * a large tree. */
+#define WORK_NAME  1u   /* of a child in a list, or of an item in a report */
+#define WORK_WATCH 4u   /* setting or freeing it */
+#define WORK_FRAME 16u  /* a request or a read, apart from its bytes */
+#define WORK_BYTES 256u /* this many bytes cost one unit */
+
+/* The data of a node, or the names of its children, as a part of a reply. */
+struct reply_value {
+    const struct node *node;
+    struct span path;
+    bool names;
+    uint64_t len;
+};
+
+/* What reply_read does with the value of a getData or getChildren that has at least large_bytes, or
+ * more than names_max names. */
+enum reply_large {
+    REPLY_COPY,
+    REPLY_ASK, /* nothing: it returns REPLY_IS_LARGE */
+    REPLY_OMIT /* it leaves the value out, but counts it in the length of the frame */
+};
+
+/* Results of reply_read that are no enum zk_code. */
+#define REPLY_IS_LARGE   1
+#define REPLY_UNFINISHED 2 /* a setWatches has more paths; only events were appended */
+
 /* The inputs for building a reply. */
 struct reply_context {
     const struct tree *tree;
@@ -28,6 +55,16 @@ struct reply_context {
     const struct acl_who *who; /* of the connection */
     struct metrics *metrics;   /* counts reads; may be NULL */
     bool compat_38;
+    enum reply_large large;
+    uint64_t large_bytes, names_max;
+    uint32_t paths_max;      /* of a setWatches in one call; 0: no limit */
+    uint64_t multi_read_max; /* bytes of a multiRead's reply, see reply_multi_read; 0: no limit */
+
+    /* reply_read sets these. */
+    uint32_t paths_done;      /* of a setWatches; the next call continues there */
+    struct reply_value value; /* the large one */
+    size_t omitted_at;        /* its offset in `out` */
+    uint64_t work;            /* added to, for names and watches */
 };
 
 /* Is this an op that is answered from this server's tree (ping, reads, setWatches)? */
@@ -36,8 +73,13 @@ bool reply_is_read(int32_t op);
 /* Evaluate a read and append its reply: events first for setWatches. A record that cannot be
  * decoded is answered MARSHALLINGERROR. Returns the code (enum zk_code). Errors: out->failed when
  * memory ran out. */
-int32_t reply_read(const struct reply_context *context, const struct wire_request_header *header,
+int32_t reply_read(struct reply_context *context, const struct wire_request_header *header,
                    struct span record, struct bytes *out);
+
+/* The value that a getData or getChildren of `node` returns. */
+struct reply_value reply_value_of(const struct node *node, const struct wire_request *op);
+/* Append a value as a reply has it. */
+void reply_put_value(const struct reply_value *value, struct bytes *out);
 
 /* The reply to a write of op code header->type, from the result of applying its transaction.
  * Returns the code in the header. */

@@ -27,6 +27,7 @@ static void *server_make(struct mem *mem, struct span config)
     ring_init(&server->digests, mem, (uint32_t)sizeof(struct admin_digest));
     ring_init(&server->syncs, mem, (uint32_t)sizeof(int64_t));
     server_turns_init(server);
+    map_init(&server->reports, server->mem, 0);
     server_renewals_init(server);
     server->config_bad =
         config_parse(&server->config, mem, config, &server->config_error) != ERR_OK;
@@ -498,7 +499,7 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
         fx_wake(fx, zab_leader_wake_us(&server->observer_master.leader));
         fx_wake(fx, zab_learner_wake_us(&server->learner));
     }
-    if (server_is_in_charge(server)) {
+    if (server_is_in_charge(server) && tree_zxid(server->tree) >= server->expire_after_zxid) {
         uint64_t due_us = session_tracker_due_us(&server->tracker);
         fx_wake(fx, due_us > server->expire_at_us ? due_us : server->expire_at_us);
     }

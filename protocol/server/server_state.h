@@ -121,8 +121,10 @@ struct server {
     int64_t follows;       /* leader's id, -1 for none */
     uint64_t wake_us;      /* wake-up time requested by the last step */
     uint64_t expire_at_us; /* no session expires earlier: this server was suspended for a while */
-    uint64_t timers_us;    /* when the last step restarted all session timers; 0: it did not */
-    uint64_t purge_at_us;  /* with autopurge.purgeInterval */
+    int64_t expire_after_zxid; /* no more sessions expire until this zxid is applied; 0: none */
+    struct map reports;        /* of IN_ASK that are answered in pieces, by their number */
+    uint64_t timers_us;        /* when the last step restarted all session timers; 0: it did not */
+    uint64_t purge_at_us;      /* with autopurge.purgeInterval */
 
     struct metrics metrics;
     uint64_t role_us;    /* when the present role began */
@@ -227,7 +229,8 @@ void server_end_read_only(struct server *server, struct fx *fx);
 
 /* -- server_admin.c: requests of operators -- */
 /* connections_answer_word. */
-enum connections_word server_answer_word(void *context, struct span input, struct bytes *out);
+enum connections_word server_answer_word(void *context, struct span input, struct report *report,
+                                         struct bytes *out);
 /* IN_ASK: see admin_write_answer; empty for anything else. */
 void server_on_ask(struct server *server, struct fx *fx, const struct input *in);
 
@@ -312,6 +315,13 @@ void server_confirm_for_observer(struct server *server, struct fx *fx,
 void server_on_refused(struct server *server, struct fx *fx, const struct input *in,
                        struct span sessions);
 void server_on_confirmed(struct server *server, struct fx *fx, const struct input *in);
+
+/* How many changes of nodes may be committed together. Every server applies them in one step, and
+ * each takes about four units of terrarium.stepWork. */
+static inline uint64_t server_changes_max(const struct server *server)
+{
+    return (uint64_t)server->config.step_work / 4u;
+}
 
 /* -- server_observer_master.c: a follower that serves observers -- */
 void server_start_observer_master(struct server *server, struct fx *fx, const struct input *in);

@@ -1,7 +1,8 @@
 /* server_turn.c - flow control at the leader and at learners.
  *
  * Clients may send requests faster than disks and followers accept proposals. A leader proposes
- * only while fewer than budget_flight bytes are in flight. Other requests wait here in order of
+ * only while fewer than budget_flight bytes, and fewer changes of nodes than one step should apply,
+ * are in flight. Other requests wait here in order of
  * arrival, regardless of their sender: that is fair, and a request uses much less memory than a
  * proposal. The queue is bounded, since servers stop reading from clients that have many bytes
  * outstanding (connections_flow.c). A leader never stops reading from a learner, because its
@@ -34,6 +35,17 @@ static void turn_pop(struct server *server)
     server->waiting_bytes -= turn_size(waiting->request);
     request_drop(server->mem, waiting->request);
     ring_pop(&server->waiting);
+}
+
+#define TURN_CHANGES_LEAST 1024u /* fewer would leave the disks idle */
+
+static bool turn_must_wait(const struct server *server)
+{
+    uint64_t changes = prep_pending(server->prep);
+
+    return server->successor_sid != -1 ||
+           zab_leader_flight(&server->leader) > budget_flight(&server->config) ||
+           (changes > TURN_CHANGES_LEAST && changes > server_changes_max(server));
 }
 
 /* Execute a request whose turn has come. */
@@ -85,8 +97,7 @@ static void turn_wait(struct server *server, struct fx *fx, const struct request
 void server_lead_request(struct server *server, struct fx *fx, const struct input *in,
                          const struct request *request, uint32_t conn)
 {
-    if (server->waiting_bytes == 0 && server->successor_sid == -1 &&
-        zab_leader_flight(&server->leader) <= budget_flight(&server->config)) {
+    if (server->waiting_bytes == 0 && !turn_must_wait(server)) {
         turn_take(server, fx, in, request, conn);
     } else {
         turn_wait(server, fx, request, conn);
@@ -103,8 +114,7 @@ void server_take_turns(struct server *server, struct fx *fx, const struct input 
             turn_pop(server); /* its connection is gone; the request may be resent */
             continue;
         }
-        if (zab_leader_flight(&server->leader) > budget_flight(&server->config) ||
-            server->successor_sid != -1) {
+        if (turn_must_wait(server)) {
             return; /* an acknowledgement is on its way */
         }
         turn_take(server, fx, in, waiting->request, waiting->conn);

@@ -469,23 +469,32 @@ void server_apply_tail(struct server *server, struct fx *fx, const struct input 
 
 /* ---- the work of a step ---- */
 
+#define SESSION_CHANGES 4u /* closing a session costs as much as this many changes of nodes */
+
+/* Every server applies the transactions of one commit in one step. So when the sessions that are due
+ * have more ephemerals than a step should delete, the others wait until these are applied. */
 static void server_expire(struct server *server, struct fx *fx, const struct input *in)
 {
+    uint64_t most = prep_pending(server->prep) + server_changes_max(server) / 2u;
     int64_t session;
 
+    if (tree_zxid(server->tree) >= server->expire_after_zxid) {
+        server->expire_after_zxid = 0;
+    }
     if (in->mono_us < server->expire_at_us) {
         return;
     }
-    /* Any remaining sessions are still due, so another step follows at once, after the inputs that
-     * arrived meanwhile. */
-    for (uint32_t i = 0;
-         i < SERVER_EXPIRE_MAX && session_tracker_expire(&server->tracker, in->mono_us, &session);
-         i++) {
+    for (uint64_t count = 1; server->expire_after_zxid == 0 &&
+                             session_tracker_expire(&server->tracker, in->mono_us, &session);
+         count++) {
         struct request request = request_close_session(session);
 
         fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0, span_make(NULL, 0));
         metrics_count(&server->metrics, METRIC_SESSIONS_EXPIRED, 1);
         server_execute(server, fx, in, &request);
+        if (prep_pending(server->prep) + count * SESSION_CHANGES > most) {
+            server->expire_after_zxid = history_last_zxid(&server->history);
+        }
     }
 }
 

@@ -445,7 +445,7 @@ void store_flush(struct store *store, struct fx *fx)
 }
 
 /* Both the write and the sync have succeeded. */
-static void store_log_is_durable(struct store *store, struct fx *fx)
+static void store_log_is_durable(struct store *store, struct fx *fx, uint64_t took_us)
 {
     uint64_t ms = metrics_ms_since(store->config.metrics, store->write_us);
 
@@ -456,8 +456,10 @@ static void store_log_is_durable(struct store *store, struct fx *fx)
     store->events |= STORE_SYNCED;
     metrics_add(store->config.metrics, METRIC_FSYNC_MS, ms);
     if (store->config.metrics != NULL && ms > store->config.sync_warning_ms) {
+        uint64_t loop_ms = took_us != 0 && took_us / 1000u < ms ? ms - took_us / 1000u : 0;
+
         store->config.metrics->slow_syncs += 1;
-        fx_trace(fx, TRACE_SLOW_SYNC, ms, (uint64_t)store->durable_zxid, 0,
+        fx_trace(fx, TRACE_SLOW_SYNC, ms, (uint64_t)store->durable_zxid, loop_ms,
                  store_file_name(store->log));
     }
     metrics_spread(store->config.metrics, METRIC_LOG_FLUSH_MS, ms);
@@ -480,7 +482,7 @@ static void store_log_answer(struct store *store, const struct input *in, struct
         store->sync_tag = 0;
     }
     if (!store_is_writing(store)) {
-        store_log_is_durable(store, fx);
+        store_log_is_durable(store, fx, in->done.took_us);
     }
 }
 

@@ -348,6 +348,7 @@ void sim_flow_took(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64
     uint64_t offered = flow->arrived - flow->taken;
 
     flow->taken += taken < offered ? taken : offered;
+    flow->offered = flow->arrived;
     if (taken > 0 && taken < offered && !receiver->offering &&
         sim->processes[receiver->process]->wake_due_us <= sim->now_us) {
         /* The receiver consumed only a part, and wants to continue at once. */

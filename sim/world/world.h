@@ -109,6 +109,7 @@ struct sim_flow {
     uint64_t room;
     uint64_t start;   /* position of at[0] */
     uint64_t taken;   /* consumed by the receiver */
+    uint64_t offered; /* the receiver has read up to here, but may wait for the rest of a frame */
     uint64_t arrived; /* offered to the receiver */
     uint64_t sent;
     uint64_t cut;      /* start of the next record for the codec */
@@ -653,7 +654,7 @@ void sim_flow_tell_queued(struct sim *sim, struct sim_conn *conn, uint32_t side)
 /* The data in flight that the sockets do not hold, and a real driver would queue. */
 static inline uint64_t sim_flow_queued(const struct sim_flow *flow)
 {
-    uint64_t unread = flow->sent - flow->taken;
+    uint64_t unread = flow->sent - flow->offered;
 
     return unread > SEND_LOW_MARK ? unread - SEND_LOW_MARK : 0;
 }

@@ -192,7 +192,8 @@ enum zk_lane {
     X(CLIENTS_RELEASED, "clients-released",                                                        \
       "a server that cannot join the elected leader releases its clients within a tick (LV-7)")    \
     X(BUDGETS, "budgets",                                                                          \
-      "each memory budget counter equals the memory that the server really holds")                 \
+      "each memory budget counter equals the memory that the server really holds, and the work "   \
+      "of one step is bounded")                                                                    \
     X(HISTORY_KEPT, "history-kept",                                                                \
       "a server keeps its old files when a leader replaces committed transactions, but not when "  \
       "it was only lagging")                                                                       \
@@ -356,7 +357,7 @@ struct zk_client {
     int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
     uint32_t next_change;  /* the first change in the model that may still cause an event for it */
     bool restoring;        /* it has received no zxid on this connection yet */
-    bool watches_split;    /* it restores its watches with several SetWatches requests */
+    bool watches_split;    /* its watches are restored in several requests or steps */
     int64_t wrote_zxid;    /* of the last reply to a write in this session that has a transaction */
     uint32_t digests;      /* the identities that it sends on each connection (zk_access.h) */
     uint32_t digests_ever; /* all that it has ever been given */

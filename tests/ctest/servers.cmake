@@ -28,6 +28,9 @@ server_test(live.scenarios servers 30 scenarios.sh)
 terrarium_test(long.unit.ensemble long 60 SERVERS COMMAND env TERRARIUM_LONG=1 CK_RUN_SUITE=ensemble build/tests/test_live)
 terrarium_test(timing.partition timing 30 ALONE
                COMMAND ${python} bench/partition.py ${program} --alone --rounds 1 --tick 500 --sync-limit 12 --timeouts 3 6)
+terrarium_test(timing.stalls timing 100 ALONE COMMAND ${python} bench/stalls.py ${program})
+terrarium_test(timing.delays timing 150 ALONE COMMAND ${python} bench/delays.py ${program})
+server_test(live.slices servers 4 slices.py ${program})
 
 # --- security and the shell ---
 server_test(live.tls_settings servers 15 tls_settings.py ${program})

@@ -219,8 +219,8 @@ START_TEST(test_requests_that_do_not_end)
 }
 END_TEST
 
-/* Many clients request a large node again and again and read nothing: clients that read must still
- * get it. */
+/* Many clients request different versions of a large node again and again and read nothing: clients
+ * that read must still get it. */
 START_TEST(test_a_crowd_that_does_not_read)
 {
     struct probe witness;
@@ -229,7 +229,7 @@ START_TEST(test_a_crowd_that_does_not_read)
     struct span data;
     uint64_t before_kib;
 
-    start_with_witness(1, "terrarium.bufferBytes=16000000\n", &witness);
+    start_with_witness(1, "terrarium.bufferBytes=16000000\nmaxClientCnxns=0\n", &witness);
     ck_assert_int_eq(probe_create(&witness, "/large", span_make(value, sizeof value), 0), 0);
     ck_assert_int_eq(probe_get(&witness, "/large", &data), 0); /* known to read from now on */
     before_kib = rig_memory_kib(&rig, 0);
@@ -245,6 +245,9 @@ START_TEST(test_a_crowd_that_does_not_read)
             bytes_bool(&deaf[i].out, false);
             bytes_patch_u32(&deaf[i].out, 0, (uint32_t)deaf[i].out.len - 4);
             (void)send(deaf[i].fd, deaf[i].out.at, deaf[i].out.len, MSG_DONTWAIT | MSG_NOSIGNAL);
+        }
+        if (i % 6 == 0) {
+            ck_assert_int_eq(probe_set(&witness, "/large", span_make(value, sizeof value)), 0);
         }
         ck_assert_uint_lt(rig_memory_kib(&rig, 0), before_kib + 32000 * rig_slowness());
     }

@@ -16,6 +16,12 @@ struct pipe_options pipe_options_default(void)
                                  .seed = 99};
 }
 
+static void pipe_begin_step(struct pipe *pipe)
+{
+    fx_clear(&pipe->fx);
+    connections_begin_step(pipe->connections, pipe->now_us);
+}
+
 static void pipe_effect(struct pipe *pipe, const struct effect *effect);
 
 /* Only servers of the first membership are up. */
@@ -126,7 +132,7 @@ void pipe_go_read_only(struct pipe *pipe)
                                     .ids = &pipe->ids,
                                     .zxid = tree_zxid(pipe->tree)};
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_drop_all(pipe->connections, &pipe->fx);
     pipe_forget(pipe, &pipe->tracker);
     pipe_forget(pipe, &pipe->locals);
@@ -309,7 +315,7 @@ static bool pipe_offer(struct pipe *pipe, uint32_t number)
     }
     in.bytes.conn = CONN_ACCEPTED + number;
     in.bytes.span = bytes_span(&conn->in);
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_bytes(pipe->connections, &in, &pipe->fx);
     ck_assert_uint_le(pipe->fx.taken, conn->in.len);
     pipe_end_step(pipe, &in);
@@ -323,7 +329,7 @@ static void pipe_apply_one(struct pipe *pipe, const struct txn *txn)
         .txn = txn, .result = &pipe->result, .now_us = pipe->now_us, .tree = pipe->tree};
     struct input in = pipe_input(pipe, IN_DONE);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     ck_assert_int_eq(tree_apply(pipe->tree, txn, &pipe->result), ERR_OK);
     if (txn->has_digest && txn->digest != tree_digest(pipe->tree)) {
         pipe->digest_failures++;
@@ -373,7 +379,7 @@ static void pipe_run(struct pipe *pipe)
 
 void pipe_lose_lead(struct pipe *pipe)
 {
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_keep(pipe->connections, pipe->now_us, &pipe->fx);
     for (uint32_t i = 0; i < pipe->fx.count; i++) {
         pipe_effect(pipe, &pipe->fx.list[i]);
@@ -392,7 +398,7 @@ void pipe_lead_again(struct pipe *pipe)
                                     .zxid = tree_zxid(pipe->tree)};
     struct input in = pipe_input(pipe, IN_WAKE);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     ck_assert_int_eq(connections_serve(pipe->connections, &role, &pipe->fx), ERR_OK);
     pipe_end_step(pipe, &in);
     pipe_run(pipe);
@@ -400,7 +406,7 @@ void pipe_lead_again(struct pipe *pipe)
 
 void pipe_refute(struct pipe *pipe, bool all)
 {
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_refute(pipe->connections, all, &pipe->fx);
     for (uint32_t i = 0; i < pipe->fx.count; i++) {
         pipe_effect(pipe, &pipe->fx.list[i]);
@@ -427,7 +433,7 @@ void pipe_open_from(struct pipe *pipe, uint32_t number, const char *peer)
     in.opened.conn = CONN_ACCEPTED + number;
     in.opened.listener = 1;
     in.opened.peer = span_text(peer);
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_opened(pipe->connections, &in, &pipe->fx);
     pipe_end_step(pipe, &in);
 }
@@ -442,7 +448,7 @@ void pipe_hang_up(struct pipe *pipe, uint32_t number)
 {
     struct input in = pipe_input(pipe, IN_CLOSED);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     pipe->conns[number].closed = true;
     connections_on_closed(pipe->connections, CONN_ACCEPTED + number);
     pipe_end_step(pipe, &in);
@@ -454,7 +460,7 @@ void pipe_post(struct pipe *pipe, uint32_t from, struct span datagram)
 
     in.post.from = from;
     in.post.span = datagram;
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_login_step(pipe->connections, &in, &pipe->fx);
     pipe_end_step(pipe, &in);
     pipe_run(pipe);
@@ -467,7 +473,7 @@ void pipe_drain(struct pipe *pipe, uint32_t number)
     ck_assert(pipe->conns[number].drain_asked);
     pipe->conns[number].drain_asked = false;
     in.drained.conn = CONN_ACCEPTED + number;
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_drained(pipe->connections, &in, &pipe->fx);
     pipe_end_step(pipe, &in);
     pipe_run(pipe);
@@ -484,7 +490,7 @@ void pipe_synced(struct pipe *pipe)
 {
     struct input in = pipe_input(pipe, IN_BYTES);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_synced(pipe->connections, pipe->now_us, &pipe->fx);
     pipe_end_step(pipe, &in);
     pipe_run(pipe);
@@ -494,7 +500,7 @@ void pipe_confirm(struct pipe *pipe)
 {
     struct input in = pipe_input(pipe, IN_BYTES);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     pipe_confirm_batch(pipe);
     pipe_end_step(pipe, &in);
     pipe_run(pipe);
@@ -504,7 +510,7 @@ void pipe_verdict(struct pipe *pipe, int64_t session, bool valid)
 {
     struct input in = pipe_input(pipe, IN_BYTES);
 
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     connections_on_verdict(pipe->connections,
                            &(struct wire_revalidate){.session = session, .valid = valid},
                            pipe->now_us, &pipe->fx);
@@ -540,7 +546,7 @@ void pipe_advance(struct pipe *pipe, uint64_t us)
         pipe_log(pipe, &request);
     }
     in = pipe_input(pipe, IN_WAKE);
-    fx_clear(&pipe->fx);
+    pipe_begin_step(pipe);
     while (pipe->has_locals && session_tracker_expire(&pipe->locals, pipe->now_us, &session)) {
         connections_end_local(pipe->connections, session, &pipe->fx);
     }

@@ -105,7 +105,7 @@ static void end_server(void)
 
 static void expect_answer(const char *word, const char *want)
 {
-    ck_assert_int_eq(server_answer_word(server, span_text(word), &out),
+    ck_assert_int_eq(server_answer_word(server, span_text(word), NULL, &out),
                      want != NULL ? WORD_ANSWERED : WORD_NONE);
     expect_out(want != NULL ? want : "");
 }
@@ -161,15 +161,16 @@ START_TEST(test_trace_mask_needs_eight_bytes)
 {
     begin_server();
     server->config.four_letter_words = span_text("stmk,gtmk");
-    ck_assert_int_eq(server_answer_word(server, span_make("stmk\0\0\0\0\0\0\1", 11), &out),
+    ck_assert_int_eq(server_answer_word(server, span_make("stmk\0\0\0\0\0\0\1", 11), NULL, &out),
                      WORD_SHORT);
     expect_out("");
-    ck_assert_int_eq(server_answer_word(server, span_make("stmk\0\0\0\0\0\0\1\2rest", 16), &out),
-                     WORD_ANSWERED);
-    expect_out("258");
     ck_assert_int_eq(
-        server_answer_word(server, span_make("stmk\xff\xff\xff\xff\xff\xff\xff\xfe", 12), &out),
+        server_answer_word(server, span_make("stmk\0\0\0\0\0\0\1\2rest", 16), NULL, &out),
         WORD_ANSWERED);
+    expect_out("258");
+    ck_assert_int_eq(server_answer_word(
+                         server, span_make("stmk\xff\xff\xff\xff\xff\xff\xff\xfe", 12), NULL, &out),
+                     WORD_ANSWERED);
     expect_out("-2");
     expect_answer("gtmk", "-2");
     end_server();

@@ -199,10 +199,12 @@ START_TEST(test_frames_out_of_bounds_end_the_connection)
 END_TEST
 
 /* Knows ruok, and "mask" followed by two bytes. */
-static enum connections_word answer_word(void *context, struct span input, struct bytes *out)
+static enum connections_word answer_word(void *context, struct span input, struct report *report,
+                                         struct bytes *out)
 {
     uint32_t *asked = context;
 
+    (void)report;
     (*asked)++;
     if (span_is(span_make(input.at, 4), "mask")) {
         bytes_raw(out, input.at, input.len < 6 ? 0 : 6);

@@ -94,8 +94,10 @@ START_TEST(test_a_client_goes_after_two_thirds_of_its_timeout)
 }
 END_TEST
 
-static enum connections_word answer_imok(void *context, struct span input, struct bytes *out)
+static enum connections_word answer_imok(void *context, struct span input, struct report *report,
+                                         struct bytes *out)
 {
+    (void)report;
     (void)context;
     (void)input;
     bytes_raw(out, "imok", 4);

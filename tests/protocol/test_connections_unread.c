@@ -32,11 +32,52 @@ static struct pipe *pipe_with_large_node(uint32_t pause_bytes, uint64_t unread_b
     return pipe;
 }
 
-/* ... with room for two answers. */
+/* ... with room for two answers and their pieces. */
 static struct pipe *pipe_for_two(void)
 {
-    return pipe_with_large_node(200000, 250000);
+    return pipe_with_large_node(200000, 300000);
 }
+
+/* Give /a a new version, so that the next reader cannot share the last one's. */
+static void change_large_node(struct pipe *pipe)
+{
+    struct wire_request set = large_set();
+
+    ck_assert_int_eq(pipe_call(pipe, 5, &set, NULL), ZK_OK);
+}
+
+/* The client reads until the server has nothing more for it. */
+static void read_all(struct pipe *pipe, uint32_t conn)
+{
+    while (pipe->conns[conn].drain_asked) {
+        pipe_drain(pipe, conn);
+    }
+}
+
+/* Five clients want the node, and there is room for two copies. They get it in pieces. */
+START_TEST(test_readers_share_a_large_value)
+{
+    struct pipe *pipe = pipe_for_two();
+    struct wire_request get = pipe_read(OP_GET_DATA, "/a", true);
+    struct wire_request set = pipe_set("/a", "short");
+    struct wire_reply reply;
+
+    for (uint32_t i = 0; i < 5; i++) {
+        pipe_send(pipe, i, 1, &get);
+        ck_assert_uint_gt(pipe->conns[i].out.len, 0);
+        ck_assert_uint_lt(pipe->conns[i].out.len, LARGE / 2);
+    }
+    ck_assert_int_eq(pipe_call(pipe, 5, &set, NULL), ZK_OK);
+    pipe_advance(pipe, 5000000);
+    for (uint32_t i = 0; i < 5; i++) {
+        read_all(pipe, i);
+        ck_assert_int_eq(pipe_expect(pipe, i, 1, &reply, OP_GET_DATA), ZK_OK);
+        ck_assert_uint_eq(reply.data.len, LARGE);
+        pipe_expect_event(pipe, i, EVENT_DATA_CHANGED, "/a");
+    }
+    pipe_drop(pipe);
+}
+END_TEST
 
 static uint32_t count_cuts(const struct pipe *pipe, uint64_t *told)
 {
@@ -52,7 +93,7 @@ static uint32_t count_cuts(const struct pipe *pipe, uint64_t *told)
     return count;
 }
 
-/* Four clients want the node, and there is room for two answers. Small answers and writes continue.
+/* Four clients want different versions, and there is room for two. Small answers and writes continue.
  * A client that reads makes room. */
 START_TEST(test_large_answers_wait_for_room)
 {
@@ -64,28 +105,27 @@ START_TEST(test_large_answers_wait_for_room)
 
     for (uint32_t i = 0; i < 4; i++) {
         pipe_send(pipe, i, 1, &get);
+        change_large_node(pipe);
     }
-    ck_assert_uint_gt(pipe->conns[1].out.len, LARGE);
+    ck_assert_uint_gt(pipe->conns[1].out.len, 0);
     ck_assert_uint_eq(pipe->conns[2].out.len, 0);
     pipe_send(pipe, 2, 2, &set); /* after the read that waits, which must not see it */
     ck_assert_int_eq(pipe_call(pipe, 4, &exists, NULL), ZK_OK);
     ck_assert_int_eq(pipe_call(pipe, 4, &set, NULL), ZK_OK);
 
-    pipe_drain(pipe, 1);
+    read_all(pipe, 1);
+    read_all(pipe, 2);
     ck_assert_int_eq(pipe_expect(pipe, 2, 1, NULL, OP_GET_DATA), ZK_OK);
-    ck_assert_uint_eq(pipe->fx.wake_us, pipe->now_us); /* the deadline for the write */
-    pipe_advance(pipe, 0);
     ck_assert_int_eq(pipe_expect(pipe, 2, 2, NULL, OP_SET_DATA), ZK_OK);
-    ck_assert_uint_eq(pipe->conns[3].out.len, 0);
-    pipe_drain(pipe, 0);
+    read_all(pipe, 3);
     ck_assert_int_eq(pipe_expect(pipe, 3, 1, NULL, OP_GET_DATA), ZK_OK);
     ck_assert_uint_eq(count_cuts(pipe, &told), 0);
     pipe_drop(pipe);
 }
 END_TEST
 
-/* No client reads: after a while, for each one that waits the oldest connection is closed, and one
- * log line written. */
+/* No client reads: after a while, the oldest connection is closed for those that wait, and one log
+ * line is written. */
 START_TEST(test_who_does_not_read_goes_first)
 {
     struct pipe *pipe = pipe_for_two();
@@ -94,14 +134,16 @@ START_TEST(test_who_does_not_read_goes_first)
 
     for (uint32_t i = 0; i < 4; i++) {
         pipe_send(pipe, i, 1, &get);
+        change_large_node(pipe);
         pipe_advance(pipe, 10000);
     }
     pipe_advance(pipe, 400000);
     ck_assert(!pipe->conns[0].closed);
     pipe_advance(pipe, 100000);
     ck_assert(pipe->conns[0].closed && pipe->conns[0].aborted);
-    ck_assert(pipe->conns[1].closed);
-    ck_assert(!pipe->conns[2].closed && !pipe->conns[3].closed);
+    ck_assert(!pipe->conns[1].closed && !pipe->conns[2].closed && !pipe->conns[3].closed);
+    read_all(pipe, 2);
+    read_all(pipe, 3);
     ck_assert_int_eq(pipe_expect(pipe, 2, 1, NULL, OP_GET_DATA), ZK_OK);
     ck_assert_int_eq(pipe_expect(pipe, 3, 1, NULL, OP_GET_DATA), ZK_OK);
     ck_assert_uint_eq(count_cuts(pipe, &told), 1);
@@ -145,10 +187,8 @@ START_TEST(test_a_write_waits_behind_large_reads)
     for (int32_t i = 0; i < 5; i++) {
         pipe_commit(pipe, 1);
         ck_assert_int_eq(pipe_expect(pipe, 0, 2 * i + 1, NULL, OP_SET_DATA), ZK_OK);
+        read_all(pipe, 0);
         ck_assert_int_eq(pipe_expect(pipe, 0, 2 * i + 2, NULL, OP_GET_DATA), ZK_OK);
-        if (pipe->conns[0].drain_asked) {
-            pipe_drain(pipe, 0);
-        }
     }
     ck_assert(!pipe->conns[0].closed);
     pipe_drop(pipe);
@@ -163,10 +203,10 @@ START_TEST(test_a_write_waits_for_its_reader)
     struct wire_request set = pipe_set("/", "1");
 
     pipe_send(pipe, 0, 1, &get);
-    ck_assert_int_eq(pipe_expect(pipe, 0, 1, NULL, OP_GET_DATA), ZK_OK);
     pipe_send(pipe, 0, 2, &set);
-    ck_assert_uint_eq(pipe->conns[0].out.len, 0);
-    pipe_drain(pipe, 0);
+    ck_assert_int_eq(tree_find(pipe->tree, span_text("/"))->version, 0);
+    read_all(pipe, 0);
+    ck_assert_int_eq(pipe_expect(pipe, 0, 1, NULL, OP_GET_DATA), ZK_OK);
     ck_assert_int_eq(pipe_expect(pipe, 0, 2, NULL, OP_SET_DATA), ZK_OK);
     pipe_drop(pipe);
 }
@@ -203,6 +243,7 @@ Suite *suite_connections_unread(void)
     Suite *suite = suite_create("connections_unread");
     TCase *all = tcase_create("unread");
 
+    tcase_add_test(all, test_readers_share_a_large_value);
     tcase_add_test(all, test_large_answers_wait_for_room);
     tcase_add_test(all, test_who_does_not_read_goes_first);
     tcase_add_test(all, test_nobody_is_closed_for_nothing);

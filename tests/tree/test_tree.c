@@ -446,8 +446,8 @@ START_TEST(test_children_come_by_age)
         ck_assert(span_is(node_name(node), want[i++]));
     }
     ck_assert_int_eq(i, 3);
-    ck_assert_uint_eq(tree_count_below(tree, tree_find(tree, span_text("/p"))), 3);
-    ck_assert_uint_eq(tree_count_below(tree, tree_find(tree, span_text("/"))), 7);
+    ck_assert_uint_eq(node_below_count(tree_find(tree, span_text("/p"))), 3);
+    ck_assert_uint_eq(node_below_count(tree_find(tree, span_text("/"))), 7);
 }
 END_TEST
 

@@ -3,11 +3,15 @@
  * A leak would show only after weeks, as a server that throttles its clients for no reason. So each
  * counter is compared with what the server really holds; with nothing in progress, that is zero. */
 #include "protocol/connections/connection.h"
+#include "protocol/connections/reply.h"
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#define STEP_PIECES 5u
+
 struct holdings {
     uint64_t requests, request_bytes, large_bytes, unread_bytes;
+    double shared_bytes; /* each reference counts for its share of a value */
 };
 
 static void compare(struct zk_run *zk, uint32_t process, const char *what, uint64_t counted,
@@ -32,6 +36,7 @@ static void compare(struct zk_run *zk, uint32_t process, const char *what, uint6
 static void add_connection(struct zk_run *zk, uint32_t process, const struct connection *connection,
                            struct holdings *sum)
 {
+    const struct shared_value *value = connection->unread.value;
     const struct conn_item *item;
     uint64_t copied_bytes = 0;
     uint64_t response_bytes = 0;
@@ -46,8 +51,10 @@ static void add_connection(struct zk_run *zk, uint32_t process, const struct con
         return; /* its queue is freed in the next step */
     }
     sum->requests += conn_queue_count(connection);
-    sum->unread_bytes += connection->unread.held.len +
-                         (connection->unread.drain_requested ? connection->unread.sent_bytes : 0);
+    sum->unread_bytes += connection->unread.held.len + connection->unread.sent_bytes;
+    if (value != NULL) {
+        sum->shared_bytes += (double)value->len / value->refs;
+    }
     compare(zk, process, " bytes of queued requests", connection->queue.copied_bytes, copied_bytes);
     compare(zk, process, " bytes of expected responses", connection->queue.response_bytes,
             response_bytes);
@@ -57,6 +64,7 @@ static void check_connections(struct zk_run *zk, uint32_t process,
                               const struct connections *connections)
 {
     const struct list *lists[] = {&connections->table.all, &connections->table.dead};
+    const struct shared_value *listed = connections->values.listed;
     struct holdings sum = {0};
 
     for (uint32_t i = 0; i < 2; i++) {
@@ -69,7 +77,29 @@ static void check_connections(struct zk_run *zk, uint32_t process,
             sum.request_bytes);
     compare(zk, process, " bytes of large requests", connections->queues.large_bytes,
             sum.large_bytes);
-    compare(zk, process, " bytes of unread responses", connections->unread.bytes, sum.unread_bytes);
+    if (listed != NULL) {
+        sum.shared_bytes += (double)listed->len / listed->refs;
+    }
+    compare(zk, process, " bytes of unread responses", connections->unread.bytes,
+            sum.unread_bytes + (uint64_t)(sum.shared_bytes + 0.5));
+}
+
+/* A step begins no further piece of work once it has spent terrarium.stepWork. The last piece is
+ * a read with its copies, and the slices of background work follow it. */
+static void check_work(struct zk_run *zk, uint32_t process, const struct connections *connections)
+{
+    uint64_t limit = connections->options.step_work;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (connections->work.most <= STEP_PIECES * (limit + WORK_WATCH)) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s has done %llu units of work in one step, with terrarium.stepWork=%llu",
+                sim_name(zk->run->sim, process), (unsigned long long)connections->work.most,
+                (unsigned long long)limit);
+    zk_fail(zk, ZK_CHECK_BUDGETS, &text);
 }
 
 void zk_budgets_check(struct zk_run *zk, uint32_t process)
@@ -82,6 +112,7 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process)
     }
     leader = &server->leader;
     check_connections(zk, process, server->connections);
+    check_work(zk, process, server->connections);
     if (ring_count(&server->waiting) == 0) {
         compare(zk, process, " bytes of requests that wait to be proposed", server->waiting_bytes,
                 0);

@@ -2,6 +2,7 @@
 #include "protocol/admin/admin.h"
 #include "protocol/client/client.h"
 #include "protocol/connections/connections.h"
+#include "protocol/connections/reply.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_planned.h"
@@ -170,6 +171,16 @@ static int64_t watch_bytes(const struct zk_client *client)
     return bytes;
 }
 
+static int64_t watch_count_of(const struct zk_client *client)
+{
+    int64_t count = 0;
+
+    for (uint32_t i = 0; i < client->armed_count; i++) {
+        count += __builtin_popcount(client->armed[i].kinds);
+    }
+    return count;
+}
+
 /* On each new connection a client sends all its watches before it reports that it is connected. Did
  * the server reject that request? */
 static bool watches_refused(const struct zk_run *zk, const struct zk_client *client)
@@ -316,7 +327,8 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         client->wrote_zxid = session == client->session ? client->wrote_zxid : 0;
         zk_sessions_check_timeout(zk, client);
     }
-    client->watches_split = watch_bytes(client) >= CLIENT_SET_WATCHES_BYTES;
+    client->watches_split = watch_bytes(client) >= CLIENT_SET_WATCHES_BYTES ||
+                            watch_count_of(client) * WORK_WATCH > zk->config.step_work;
     zk_events_restart(zk, client);
     client->state = (enum client_state)effect->a;
     client->state_us = sim_now(zk->run->sim);

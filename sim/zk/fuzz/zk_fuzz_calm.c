@@ -266,6 +266,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {write_chains, 1, 5, 1},
         {fuzz_write_burst, 1, 5, 3},
         {fuzz_write_crowd, 1, 5, 1},
+        {fuzz_write_slices, 1, 3, 3},
         {write_maintenance, 1, 5, 2},
         {fuzz_write_votes, 3, 5, 2},
         {write_twins, 3, 3, 1},

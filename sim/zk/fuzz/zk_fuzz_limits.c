@@ -55,6 +55,42 @@ void fuzz_write_crowd(struct fuzz *fuzz)
                     "never     expect halted\n");
 }
 
+/* Clients list, watch and read more than a step may handle, while others change those nodes. */
+void fuzz_write_slices(struct fuzz *fuzz)
+{
+    static const char *const orders[] = {
+        "ls /x0",
+        "ls /x0 -w",
+        "ls /x0 times=[1..5]",
+        "get /x0 times=[1..20]",
+        "get /x0 -w",
+        "exists /x0/k$n -w times=[1..20]",
+        "create /x0/k$n times=[1..4]",
+        "create /x0/e$n -e times=[1..10]",
+        "delete /x0/k$n times=[1..4]",
+        "set /x0 \"$n,\" bytes=[1..60000]",
+        "move @",
+        "sync /",
+    };
+
+    fuzz->clients = (uint32_t)fuzz_between(fuzz, 2, 4);
+    fuzz_put_calm_world(fuzz, " config=\"" SMALL_BUDGET "\\nterrarium.stepWork=[1..60]\"");
+    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[1..60000]\n"
+                    "at 1s     c1 create /x0/k$n times=[20..200]\n"
+                    "every [3..30]ms until 2s c1 delete /x0/k$n\n"
+                    "every [3..100]ms until 2s c2 ls /x0\n");
+    for (uint64_t left = fuzz_between(fuzz, 3, 9); left > 0; left--) {
+        fuzz_fill(fuzz, "every [10..400]ms until 2s c");
+        fuzz_print(fuzz, "# ", fuzz_between(fuzz, 1, fuzz->clients));
+        fuzz_fill(fuzz, FUZZ_PICK(fuzz, orders));
+        fuzz_put(fuzz, "\n");
+    }
+    if (fuzz_one_in(fuzz, 2)) {
+        fuzz_fill(fuzz, "at +[100..900]ms crash @ for [1..500]ms\n");
+    }
+    fuzz_put(fuzz, "at 20s\nwithin 60s expect converged all\n" FUZZ_CALM_END);
+}
+
 /* A client's reads of a large znode, with writes between them, pile up and arrive at once. The
  * responses exceed the budget, so the server must pace them instead of closing the connection. */
 void fuzz_write_pipeline(struct fuzz *fuzz)

@@ -58,6 +58,9 @@ static const struct {
     {NEEDS_ENSEMBLE, "fastleader.maxNotificationInterval=[200..5000]"},
     {0, "terrarium.confirmHeartbeats=false"},
     {0, "terrarium.strictLeases=true"},
+    /* listed twice, too */
+    {0, "terrarium.stepWork=[1..400]"},
+    {0, "terrarium.stepWork=[1..400]"},
     {NEEDS_ENSEMBLE, "terrarium.keepClients=false"},
     {0, "enforceQuota=true"},
     {0, "skipACL=yes"},
