@@ -278,6 +278,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {write_planned, 3, 5, 2},
         {fuzz_write_stranded, 1, 5, 3},
         {fuzz_write_holder, 1, 5, 3},
+        {fuzz_write_late_locks, 3, 5, 1},
         {write_deaf_leader, 3, 5, 1},
         {fuzz_write_contention, 1, 5, 12},
         {fuzz_write_sessions, 1, 5, 3},

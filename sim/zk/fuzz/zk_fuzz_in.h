@@ -199,6 +199,7 @@ void fuzz_write_wiped(struct fuzz *fuzz);
 void fuzz_write_scaled(struct fuzz *fuzz);
 /* Calm worlds with idle lock holders, at servers that are cut off or healthy: zk_fuzz_stranded.c. */
 void fuzz_write_holder(struct fuzz *fuzz);
+void fuzz_write_late_locks(struct fuzz *fuzz);
 void fuzz_write_stranded(struct fuzz *fuzz);
 /* Calm worlds with strict expectations: zk_fuzz_promises.c, zk_fuzz_return.c. */
 void fuzz_write_contention(struct fuzz *fuzz);

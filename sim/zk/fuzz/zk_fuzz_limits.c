@@ -42,6 +42,7 @@ void fuzz_write_burst(struct fuzz *fuzz)
 void fuzz_write_crowd(struct fuzz *fuzz)
 {
     uint64_t times = fuzz_between(fuzz, 2, 8);
+    bool changes = fuzz_one_in(fuzz, 2); /* then they cannot share one copy */
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 5, CROWD);
     fuzz_put_calm_world(fuzz, " memory=[8..16] config=\"terrarium.bufferBytes=4000000\"");
@@ -49,6 +50,7 @@ void fuzz_write_crowd(struct fuzz *fuzz)
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "          c2 move s1\n");
     for (uint64_t i = 3; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
+        fuzz_put(fuzz, changes ? "at +20ms  c1 set /x0 \"0\" bytes=400000\nat +30ms\n" : "");
     }
     fuzz_fill(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
                     "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END

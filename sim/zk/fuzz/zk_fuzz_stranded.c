@@ -72,16 +72,35 @@ void fuzz_write_stranded(struct fuzz *fuzz)
     put_holders(fuzz, timeout_ms);
     fuzz_print(fuzz, "at #ms ", 3000 + fuzz_below(fuzz, timeout_ms));
     put_cut_off(fuzz);
-    if (fuzz_one_in(fuzz, 3)) { /* an expiry then takes long to commit, and heartbeats come late */
-        fuzz_print(fuzz, "          slow all #ms for #ms\nat +#ms heal\n",
-                   fuzz_between(fuzz, fuzz->tick_ms, 4 * fuzz->tick_ms), 3 * timeout_ms,
-                   fuzz_between(fuzz, timeout_ms / 2, timeout_ms + 2 * fuzz->tick_ms));
-    }
+
     if (confirms && fuzz_one_in(fuzz, 2)) { /* then no client hears of a close either */
         fuzz_print(fuzz, "at +#ms cut everyone -> clients\n", fuzz_below(fuzz, timeout_ms));
     }
     fuzz_print(fuzz, "at +#ms heal\nwithin 90s expect converged all\nat +0s    end\nrun 400s\n",
                2 * timeout_ms + 2 * fuzz->tick_ms);
+}
+
+/* Clients take their first lock while their follower hears nothing from the leader, for about as long
+ * as their sessions last. The disks are slow, so an expiry takes long to commit. */
+void fuzz_write_late_locks(struct fuzz *fuzz)
+{
+    uint64_t timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 2, 4);
+    uint64_t held_ms = timeout_ms + fuzz_below(fuzz, 2 * fuzz->tick_ms);
+
+    fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, 4);
+    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms sync=10\n", (uint64_t)fuzz->voters,
+               fuzz->tick_ms);
+    for (uint64_t i = 1; i <= fuzz->clients; i++) {
+        fuzz_print(fuzz, "client    c# timeout=#ms servers=s1\n", i, timeout_ms);
+    }
+    fuzz_fill(fuzz, FUZZ_CALM_TIMES "at [2000..4000]ms");
+    fuzz_print(fuzz, " hold leader -> s1 for #ms\n", held_ms);
+    for (uint64_t i = 1; i <= fuzz->clients; i++) {
+        fuzz_print(fuzz, "at +#ms c# create /lock# -e\n", timeout_ms / (fuzz->clients + 1), i, i);
+    }
+    fuzz_print(fuzz, "at +#ms slow all #ms for #ms\n", fuzz_below(fuzz, timeout_ms / 4),
+               fuzz_between(fuzz, fuzz->tick_ms, 3 * fuzz->tick_ms), 2 * timeout_ms);
+    fuzz_print(fuzz, "at +#ms\nwithin 90s expect converged all\n" FUZZ_CALM_END, 3 * timeout_ms);
 }
 
 /* A holder at a healthy server gets its events and the replies to slow writes, whatever its ping
