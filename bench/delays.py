@@ -3,10 +3,12 @@
 Each client is a process with a session timeout T of 6 s at a follower, with or without an ephemeral node.
     reply    the slowest of its writes, each after 3/4 T without a request
     event    the slowest of the watch events that are due up to 3/4 T after those writes
-    stream   the slowest event when four come per second for 3 T and the client sends no request; `lost` if one never comes
+    stream   the slowest event when four come per second for 3 T and the client sends no request;
+             `lost` if one never comes
 The last row gives the time from the death of the leader to the next write, when every fsync takes 0.5 s.
 
-The exit code is 1 if a reply or event is over 50 ms later than with Apache, or the failover takes over 1.5 times as long.
+The exit code is 1 if a reply or event is over 50 ms later than with Apache, or if the failover takes over
+1.5 times as long.
 """
 import argparse
 import ctypes
@@ -76,8 +78,10 @@ class Client:
         host = f'127.0.0.1:{port}'
         command = [sys.executable, __file__, '--serve', library, host]
         if library == 'java':
-            command = [*APACHE[:-1], 'org.apache.zookeeper.ZooKeeperMain', '-server', host, '-timeout', str(TIMEOUT_S * 1000)]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            command = [*APACHE[:-1], 'org.apache.zookeeper.ZooKeeperMain', '-server', host,
+                       '-timeout', str(TIMEOUT_S * 1000)]
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                        stderr=subprocess.STDOUT, text=True)
         self.prefix = f'/{library}-{int(owner)}-'
         self.lines: queue.Queue[tuple[float, str]] = queue.Queue()
         self.heard: dict[str, float] = {}
@@ -144,7 +148,7 @@ def measure_clients(command: list[str]) -> dict[tuple[str, bool], list[float]]:
 
 
 def write_somewhere(ports: list[int], client: Any) -> None:
-    """Retries as a client library does: on its connection while that lasts, and else with its session on another one."""
+    """Like a client library, it keeps its connection while that lasts, and then moves its session."""
     for attempt in range(6000):
         try:
             if attempt > 0:
@@ -159,7 +163,8 @@ def write_somewhere(ports: list[int], client: Any) -> None:
 def measure_failover(command: list[str], kills: int) -> float:
     ensemble = Ensemble(command, 3, default_place())
     slow = Path(ensemble.work / 'slow')
-    subprocess.run(['cc', '-shared', '-fPIC', '-o', f'{slow}.so', '-x', 'c', '-'], input=SLOW_FSYNC, text=True, check=True)
+    subprocess.run(['cc', '-shared', '-fPIC', '-o', f'{slow}.so',
+                   '-x', 'c', '-'], input=SLOW_FSYNC.encode(), check=True)
     ensemble.command = ['env', f'LD_PRELOAD={slow}.so', f'SLOW_WHILE={slow}', *command]
     times = []
     try:
@@ -192,7 +197,7 @@ def main() -> int:
         return 0
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('program', help='the terrarium program')
-    parser.add_argument('--kills', type=int, default=3, help='failovers of each ensemble; the median counts (default: 3)')
+    parser.add_argument('--kills', type=int, default=3, help='failovers; the median counts (default: 3)')
     options = parser.parse_args()
     commands = [[options.program, 'server'], APACHE]
     good = True

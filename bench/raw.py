@@ -24,7 +24,8 @@ def create(path: bytes, data: bytes = b'', flags: int = 0) -> bytes:
 
 
 def multi(op: int, records: list[bytes]) -> bytes:
-    return b''.join(struct.pack('>i?i', op, False, -1) + record for record in records) + struct.pack('>i?i', -1, True, -1)
+    end = struct.pack('>i?i', -1, True, -1)
+    return b''.join(struct.pack('>i?i', op, False, -1) + record for record in records) + end
 
 
 def set_watches(paths: list[bytes]) -> bytes:

@@ -1,8 +1,8 @@
 """Measures how long one client's writes stall while other clients put the heaviest loads on the leader.
 
-Three servers run with default settings, apart from the ports and commands that the loads need. All znodes are children of
-one parent. The measuring client writes to the leader every 5 ms. The last row is the memory that a standalone server with
-a budget of 64 MiB adds while many clients read one znode of 200 KB.
+Three servers run with default settings, apart from the ports and commands that the loads need. All znodes are
+children of one parent. The measuring client writes to the leader every 5 ms. The last row is the memory that a
+standalone server with a budget of 64 MiB adds while many clients read one znode of 200 KB.
 
 The exit code is 1 if the leader changes, a write takes longer than --limit, or that memory exceeds twice the budget.
 """
@@ -66,8 +66,9 @@ class Loads:
                         work / 'key.pem', '-out', work / 'cert.pem'], check=True, capture_output=True)
         (work / 'both.pem').write_bytes((work / 'key.pem').read_bytes() + (work / 'cert.pem').read_bytes())
         for i in range(3):
-            self.ensemble.configure(i, f'4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverAddress=127.0.0.1\n'
-                                       f'admin.serverPort={self.admin_ports[i]}\nsecureClientPort={self.secure_ports[i]}\n'
+            self.ensemble.configure(i, f'4lw.commands.whitelist=*\nadmin.enableServer=true\n'
+                                       f'admin.serverAddress=127.0.0.1\nadmin.serverPort={self.admin_ports[i]}\n'
+                                       f'secureClientPort={self.secure_ports[i]}\n'
                                        f'ssl.keyStore.location={work}/both.pem\nssl.clientAuth=none\n')
         self.ensemble.start_all()
         self.leader = self.ensemble.leader()
@@ -98,7 +99,7 @@ class Loads:
             client.greeted().frame()
 
     def admin(self) -> None:
-        for word, command in ('wchp', 'watches_by_path'), ('wchc', 'watches'), ('dump', 'dump'), ('cons', 'cons'), ('mntr', 'mntr'):
+        for word in 'wchp', 'wchc', 'dump', 'cons', 'mntr':
             ping(self.watchers)
             with socket.create_connection(('127.0.0.1', self.port()), raw.PATIENCE_S) as conn:
                 conn.sendall(word.encode())
@@ -106,9 +107,9 @@ class Loads:
                 lines = sum(part.count(b'\n') for part in iter(lambda: conn.recv(1 << 20), b''))
             if word.startswith('wch') and lines < 200 * len(self.watchers):
                 raise SystemExit(f'{word} has only {lines} lines')
-            with urllib.request.urlopen(f'http://127.0.0.1:{self.admin_ports[self.leader]}/commands/{command}') as answer:
+            with urllib.request.urlopen(f'http://127.0.0.1:{self.admin_ports[self.leader]}/commands/{word}') as answer:
                 if b'"error" : null' not in answer.read()[-100:]:
-                    raise SystemExit(f'the answer to {command} is incomplete')
+                    raise SystemExit(f'the answer to {word} is incomplete')
 
     def leave(self) -> None:
         for client in self.watchers:
@@ -135,7 +136,8 @@ class Loads:
         observer = raw.connect(self.port())
         clients = raw.connect_many(self.port(), self.options.sessions // 5, 10)
         for i, client in enumerate(clients):
-            client.call(raw.MULTI, raw.multi(raw.CREATE, [raw.create(b'/big/e%d-%d' % (i, k), flags=1) for k in range(100)]))
+            creates = [raw.create(b'/big/e%d-%d' % (i, k), flags=1) for k in range(100)]
+            client.call(raw.MULTI, raw.multi(raw.CREATE, creates))
             if i % 500 == 0:
                 ping(clients)
         ping(clients)
@@ -148,7 +150,8 @@ class Loads:
     def handshakes(self) -> None:
         context = ssl.create_default_context(cafile=self.ensemble.work / 'cert.pem')
         address = ('127.0.0.1', self.secure_ports[self.leader])
-        sockets = [context.wrap_socket(socket.create_connection(address), server_hostname='localhost', do_handshake_on_connect=False)
+        sockets = [context.wrap_socket(socket.create_connection(address), server_hostname='localhost',
+                                       do_handshake_on_connect=False)
                    for _ in range(self.options.sessions * 15 // 100)]
         for conn in sockets:
             conn.setblocking(False)
@@ -167,7 +170,8 @@ def run_loads(options: argparse.Namespace) -> bool:
     sessions = options.sessions
     rows: list[tuple[str, Callable[[], None]]] = [
         ('no load', loads.idle), (f'{sessions} sessions move, with 200 watches each', loads.move),
-        ('wchp, wchc, dump, cons and mntr, as words and by HTTP', loads.admin), ('those clients disconnect', loads.leave),
+        ('wchp, wchc, dump, cons and mntr, as words and by HTTP', loads.admin),
+        ('those clients disconnect', loads.leave),
         ('the largest getChildren, setWatches, multiRead and getData; a new quota', loads.reads),
         (f'{sessions // 5} sessions expire, with 100 ephemeral nodes each', loads.expiry),
         (f'{sessions * 15 // 100} TLS handshakes with RSA 2048', loads.handshakes)]
@@ -224,7 +228,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('program', help='the terrarium program')
     parser.add_argument('--nodes', type=int, default=2000000, help='znodes in the tree (default: 2000000)')
-    parser.add_argument('--sessions', type=int, default=10000, help='sessions that move; the other loads are in proportion (default: 10000)')
+    parser.add_argument('--sessions', type=int, default=10000,
+                        help='sessions that move; the other loads are in proportion (default: 10000)')
     parser.add_argument('--limit', type=float, default=200, help='the slowest acceptable write in ms (default: 200)')
     options = parser.parse_args()
     raw.allow_many_sockets()

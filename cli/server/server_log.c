@@ -543,9 +543,9 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         if (trace->c > trace->a / 2) {
             snprintf(room, SERVER_TRACE_MAX,
                      "server: a write to %.*s waited %" PRIu64
-                     " ms for this process, and only %" PRIu64
-                     " ms for the disk. The process was busy, suspended or swapped out: check the "
-                     "machine's CPU load and memory, and the CPU limit of its container",
+                     " ms for the event loop, and only %" PRIu64
+                     " ms for the disk. The event loop was busy or got no CPU time: check the "
+                     "machine's load, and the CPU limit of the server's container",
                      (int)trace->bytes.len, (const char *)trace->bytes.at, trace->c,
                      trace->a - trace->c);
             return "WARN";

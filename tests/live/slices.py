@@ -36,7 +36,8 @@ def answers(step_work):
         server.start_all()
         clients = [raw.connect(port) for _ in range(CLIENTS)]
         paths = [b'/n%d' % k for k in range(WATCHES)]
-        clients[0].call(raw.MULTI, raw.multi(raw.CREATE, [raw.create(path, bytes(1000000 * (path == b'/n0'))) for path in paths]))
+        for path in paths:
+            clients[0].call(raw.CREATE, raw.create(path, bytes(1000000 if path == b'/n0' else 0)))
         for i, client in enumerate(clients):
             client.call(raw.CREATE, raw.create(b'/e%d' % i, flags=1))
             client.call(raw.SET_WATCHES, raw.set_watches(paths))

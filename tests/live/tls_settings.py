@@ -3,11 +3,15 @@
 
 usage: tls_settings.py PROGRAM. The tests look for exit codes, levels and the names of keys, not for sentences.
 """
+import contextlib
 import os
 import re
+import signal
+import socket
+import ssl
 import subprocess
 
-from help_live import Failure, run, wait_until
+from help_live import PATIENCE_S, Failure, run, wait_until
 from help_tls import AUTHORITY, LOOPBACK, Client, Node, certify, command, read, stores, write
 
 ERROR, WARNING, SILENT = 'error', 'warning', None
@@ -174,6 +178,36 @@ def check_reload(program):
         expect(one.process.wait() == 0, 'a server that watches files does not stop cleanly')
 
 
+def check_handshake_queue(program):
+    """Handshakes that arrive together wait in a bounded queue. Those of clients that have left are not computed."""
+    hello = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), hello, server_hostname='localhost').do_handshake()
+    first_flight = hello.read()
+
+    def count_answers(node, leave):
+        node.process.send_signal(signal.SIGSTOP)
+        links = [socket.create_connection(('127.0.0.1', node.secure), PATIENCE_S) for _ in range(40)]
+        for link in links:
+            link.sendall(first_flight)
+            if leave:
+                link.shutdown(socket.SHUT_WR)
+        node.process.send_signal(signal.SIGCONT)
+        count = 0
+        for link in links:
+            with link, contextlib.suppress(ConnectionResetError):
+                count += link.recv(1) == b'\x16'
+        return count
+
+    lines = 'secureClientPort=SECURE\n' + stores('ssl.', 'rsa.pem')
+    with Node(program, lines) as node, Node(program, lines + 'netty.server.outstandingHandshake.limit=2') as small:
+        expect(node.starts() and small.starts(), 'the servers do not start')
+        expect(count_answers(node, leave=False) == 40, 'a waiting handshake was not answered')
+        expect(count_answers(node, leave=True) == 0, 'the handshake of a client that had left was answered')
+        expect(2 <= count_answers(small, leave=False) < 40, 'the queue is not limited')
+        wait_until('the limit in the log', lambda: 'netty.server.outstandingHandshake.limit' in small.log())
+
+
 def main(program, directory):
     os.chdir(directory)
     for name in ('ca', 'other_ca'):
@@ -182,7 +216,8 @@ def main(program, directory):
         certify(name, issuer)
     certify('rsa', 'ca', key='rsa:2048')
     certify('sha1', 'ca', options='-days 90 -sha1')
-    for check in (check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload):
+    for check in (check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload,
+                  check_handshake_queue):
         check(program)
         print(check.__name__, 'ok', flush=True)
 

@@ -334,8 +334,7 @@ START_TEST(test_a_proposal_is_of_its_leader)
 }
 END_TEST
 
-/* The tree as a leader sends it, with another word behind it. */
-START_TEST(test_a_tree_without_its_mark_is_refused)
+static void hear_snapshot(const char *signature)
 {
     struct image_options options = {.form = IMAGE_STREAM};
     struct image_writer *writer;
@@ -353,11 +352,31 @@ START_TEST(test_a_tree_without_its_mark_is_refused)
     image_writer_drop(writer);
     wire_packet_put(&out, PACKET_SNAP, zxid_make(1, 2), wire_null());
     bytes_raw(&out, tree.at, tree.len);
-    bytes_ustring(&out, span_text("BenWasNotHere"));
+    bytes_ustring(&out, span_text(signature));
     bench_say(&bench, bench.dialed, &out, NULL);
     bytes_drop(&tree);
     bytes_drop(&out);
+}
+
+/* The tree as a leader sends it, with another word behind it. */
+START_TEST(test_a_tree_without_its_mark_is_refused)
+{
+    hear_snapshot("BenWasNotHere");
     expect_left(REASON_SNAP_BAD_SIGNATURE);
+}
+END_TEST
+
+/* Apache's leader queues transactions before it takes the snapshot. */
+START_TEST(test_transactions_that_the_snapshot_has_are_not_refused)
+{
+    hear_snapshot("BenWasHere");
+    for (uint32_t counter = 1; counter <= 2; counter++) {
+        hear(PACKET_PROPOSAL, zxid_make(1, counter), wire_null());
+        hear(PACKET_COMMIT, zxid_make(1, counter), wire_null());
+    }
+    ck_assert_int_eq(bench.learner.phase, LEARNER_SYNC);
+    hear(PACKET_COMMIT, zxid_make(1, 3), wire_null());
+    expect_left(REASON_COMMIT_OUT_OF_ORDER);
 }
 END_TEST
 
@@ -421,6 +440,7 @@ Suite *suite_zab_refuse(void)
     tcase_add_test(tcase, test_malformed_traffic_of_a_leader_is_refused);
     tcase_add_test(tcase, test_a_proposal_is_of_its_leader);
     tcase_add_test(tcase, test_a_tree_without_its_mark_is_refused);
+    tcase_add_test(tcase, test_transactions_that_the_snapshot_has_are_not_refused);
     tcase_add_test(tcase, test_a_leader_needs_a_place_and_an_epoch);
     tcase_add_test(tcase, test_a_leader_needs_its_port);
     tcase_add_test(tcase, test_syncs_wait_for_a_leader_and_are_bounded);

@@ -198,8 +198,9 @@ void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
         !is_within_bounds(zk, client)) {
         return;
     }
-    if (!zk->config.strict_leases && !is_owner(zk, session, session->closed_zxid)) {
-        return; /* it cannot believe that it holds a lock */
+    if (!zk->config.strict_leases && !is_owner(zk, session, client->seen_zxid) &&
+        !is_owner(zk, session, zk->servers[client->server].applied)) {
+        return; /* its server cannot have told it that it holds a lock */
     }
     if (zk->config.local_sessions && client->seen_zxid < session->opened_zxid) {
         return; /* as far as its client knows, the session is still local */
