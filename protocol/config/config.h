@@ -176,6 +176,7 @@
     X(audit_enabled, "audit.enable", false)                                                  \
     X(confirm_heartbeats, "terrarium.confirmHeartbeats", true)                               \
     X(strict_leases, "terrarium.strictLeases", false)                                        \
+    X(overlap_epochs, "terrarium.overlapEpochWrites", true)                                  \
     X(keep_clients, "terrarium.keepClients", true)
 
 /* X(field, "key", "default") */

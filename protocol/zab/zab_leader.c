@@ -305,6 +305,7 @@ static void leader_send_leaderinfo(struct zab_leader *leader, struct fx *fx, str
  * Leader.getEpochToPropose. */
 static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t now_us)
 {
+    bool overlap = leader->deps.config->overlap_epochs;
     if (leader->phase != LEADER_DISCOVERY ||
         !ensemble_has_quorum(leader->deps.ensemble,
                              zab_leader_bits(leader, ZAB_PEER_INFO, false))) {
@@ -312,6 +313,9 @@ static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t 
     }
     ENSURE(leader->epoch > store_accepted_epoch(leader->deps.store)); /* no epoch is led twice */
     ENSURE(leader->epoch <= EPOCH_MAX);
+    if (!overlap) {
+        store_set_accepted_epoch(leader->deps.store, fx, leader->epoch);
+    }
     leader->proposed = zxid_make(leader->epoch, 0);
     leader->committed = leader->proposed;
     if (zab_reconfig_begin(leader, fx) != ERR_OK) {
@@ -330,7 +334,9 @@ static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t 
     }
     /* After the sends, so that all servers wait for their disks at the same time. This is a
      * barrier, so the leader's own promise is durable before the leader counts it. */
-    store_set_accepted_epoch(leader->deps.store, fx, leader->epoch);
+    if (overlap) {
+        store_set_accepted_epoch(leader->deps.store, fx, leader->epoch);
+    }
 }
 
 bool zab_peer_has_promised(const struct zab_peer *peer)
@@ -356,6 +362,7 @@ static struct acks leader_epoch_acks(const struct zab_leader *leader)
  * Leader.waitForEpochAck. */
 static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint64_t now_us)
 {
+    bool overlap = leader->deps.config->overlap_epochs;
     struct list *link;
     struct list *next;
 
@@ -365,6 +372,9 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
         return;
     }
     ENSURE(leader->proposed == zxid_make(leader->epoch, 0));
+    if (!overlap) {
+        store_set_current_epoch(leader->deps.store, fx, leader->epoch);
+    }
     leader->phase = LEADER_SYNC;
     leader->phase_deadline_us = now_us + leader_init_us(leader);
     leader->logged = leader->proposed;
@@ -376,7 +386,9 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
         }
     }
     /* After the sends, like acceptedEpoch. It is durable before any ACK of NEWLEADER counts. */
-    store_set_current_epoch(leader->deps.store, fx, leader->epoch);
+    if (overlap) {
+        store_set_current_epoch(leader->deps.store, fx, leader->epoch);
+    }
     leader->marks = zab_marks_of(leader->epoch, leader->marks_offered);
 }
 

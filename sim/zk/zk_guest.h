@@ -353,6 +353,7 @@ struct zk_client {
     uint64_t shed_by;      /* a bit for each server that may have shed its present connection */
     bool renumbers;        /* it restarts its xids on each connection */
     bool times_out;        /* it disconnects after 2/3 of its session timeout without input */
+    bool pings_late;       /* its ping timer is not that of Java */
     uint32_t asked_ms;     /* the session timeout that it requests */
     int64_t watched_zxid;  /* of its last reply in this session, for zk_events.c */
     uint32_t next_change;  /* the first change in the model that may still cause an event for it */

@@ -21,10 +21,13 @@ check_corrections() { # OPTION...
         file=scenarios/$name.scn
         [ -f "$file" ] || fail "$file is listed as corrected, but does not exist"
         [ -n "$reason" ] || fail "$file is listed as corrected without a reason"
+        rm -rf ../one
+        mkdir -p "../one/$(dirname "$name")" # only in a folder does a canary pass by failing
+        cp "$file" "../one/$name.scn"
         code=0
-        "$program" sim run --quiet "$@" "$file" >/dev/null || code=$?
+        "$program" sim run --quiet "$@" ../one >/dev/null || code=$?
         [ $code = 1 ] || [ $code = 3 ] || fail "$file is listed as corrected, but exits with $code"
-        [ "$option" = - ] || "$program" sim run --quiet "$option" "$file" || fail "$file does not hold with $option"
+        [ "$option" = - ] || "$program" sim run --quiet "$option" ../one || fail "$file does not hold with $option"
         rm "$file"
     done <../corrections
 }

@@ -370,6 +370,9 @@ END_TEST
 START_TEST(test_transactions_that_the_snapshot_has_are_not_refused)
 {
     hear_snapshot("BenWasHere");
+    for (int i = 0; i < 20 && bench.learner.phase == LEARNER_INSTALL; i++) {
+        bench_sync(&bench);
+    }
     for (uint32_t counter = 1; counter <= 2; counter++) {
         hear(PACKET_PROPOSAL, zxid_make(1, counter), wire_null());
         hear(PACKET_COMMIT, zxid_make(1, counter), wire_null());

@@ -58,6 +58,7 @@ static const struct {
     {NEEDS_ENSEMBLE, "fastleader.maxNotificationInterval=[200..5000]"},
     {0, "terrarium.confirmHeartbeats=false"},
     {0, "terrarium.strictLeases=true"},
+    {NEEDS_ENSEMBLE, "terrarium.overlapEpochWrites=false"},
     /* listed twice, too */
     {0, "terrarium.stepWork=[1..400]"},
     {0, "terrarium.stepWork=[1..400]"},

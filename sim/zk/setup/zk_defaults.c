@@ -13,10 +13,9 @@ static const struct {
     const char *until; /* the last release that behaved like this */
     const char *key, *value;
 } changes[] = {
-    {"0.1", "leader.maxTimeToWaitForEpoch", "-1"},
-    {"0.1", "terrarium.keepClients", "false"},
-    {"0.2", "terrarium.confirmHeartbeats", "false"},
-    {"0.3", "terrarium.strictLeases", "true"},
+    {"0.1", "leader.maxTimeToWaitForEpoch", "-1"},    {"0.1", "terrarium.keepClients", "false"},
+    {"0.2", "terrarium.confirmHeartbeats", "false"},  {"0.3", "terrarium.strictLeases", "true"},
+    {"0.3", "terrarium.overlapEpochWrites", "false"},
 };
 
 /* Does the text of config= set `key`, with or without Apache's prefix? */

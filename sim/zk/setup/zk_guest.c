@@ -497,6 +497,7 @@ static enum err add_client(struct guest_run *run, const char *name,
                            .first_xid = (int32_t)xid,
                            .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
                            .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
+                           .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
                            .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
     return ERR_OK;
 }
