@@ -55,7 +55,7 @@ def serve_kazoo(host: str) -> None:
         if words[0] == 'create':
             say('Created ' + client.create(words[-1], ephemeral='-e' in words))
         else:
-            client.exists(words[-1], lambda event: event.path and say(f'path:{event.path}'))
+            client.exists(words[-1], lambda event: say(f'path:{event.path}'))
 
 
 def serve_c(host: str) -> None:

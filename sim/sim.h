@@ -131,7 +131,7 @@ struct sim_timing {
     bool suspended;          /* it takes no input now: it is down, paused, or waits for its disk */
 };
 void sim_get_timing(const struct sim *sim, uint32_t process, struct sim_timing *timing);
-/* The time that the monotonic clock of a running process shows now. */
+/* The time that the monotonic clock of a running process shows now; 0 for a real process. */
 uint64_t sim_mono_us(const struct sim *sim, uint32_t process);
 
 /* ---- network: each direction of a link has its own settings ---- */

@@ -108,7 +108,8 @@ uint64_t tree_count_acl_scheme(const struct tree *tree, const char *scheme);
 /* -- listing many children in slices --
  *
  * A listing appends to `out` the names that `parent` has at its start, each as a ustring, whatever
- * is applied between its slices. `out` must have room for them. A tree has one listing at a time. */
+ * is applied between its slices. `out` must have room for them. A tree has one listing at a
+ * time. */
 
 bool tree_is_listing(const struct tree *tree);
 void tree_listing_begin(const struct tree *tree, const struct node *parent, struct bytes *out);

@@ -1,5 +1,5 @@
-/* net_tls_handshake.c - runs TLS handshakes on worker threads. One takes milliseconds, and thousands
- * of clients may begin one at the same moment.
+/* net_tls_handshake.c - runs TLS handshakes on worker threads. One takes milliseconds, and
+ * thousands of clients may begin one at the same moment.
  *
  * Other servers go first. Then come the clients whose handshake has already cost most of its work,
  * and last those that begin one. */

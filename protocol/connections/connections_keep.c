@@ -87,7 +87,7 @@ void connections_discard_held(struct connections *connections, struct fx *fx)
         struct connection *connection = LIST_ITEM(link, struct connection, link);
 
         link = link->next;
-        if (connection->unread.held.len > 0) {
+        if (connection->unread.held.len > 0 || connection->unread.value != NULL) {
             conn_close(connections, connection, false, fx);
         }
     }

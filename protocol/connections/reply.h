@@ -17,12 +17,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The cost of work, in units of terrarium.stepWork. A unit takes about a quarter of a microsecond in
- * a large tree. */
-#define WORK_NAME  1u   /* of a child in a list, or of an item in a report */
-#define WORK_WATCH 4u   /* setting or freeing it */
-#define WORK_FRAME 16u  /* a request or a read, apart from its bytes */
-#define WORK_BYTES 256u /* this many bytes cost one unit */
+/* The cost of work, in units of terrarium.stepWork. A unit takes about a quarter of a microsecond
+ * in a large tree. */
+#define WORK_NAME  UINT64_C(1)   /* of a child in a list, or of an item in a report */
+#define WORK_WATCH UINT64_C(4)   /* setting or freeing it */
+#define WORK_FRAME UINT64_C(16)  /* a request or a read, apart from its bytes */
+#define WORK_BYTES UINT64_C(256) /* this many bytes cost one unit */
 
 /* The data of a node, or the names of its children, as a part of a reply. */
 struct reply_value {

@@ -471,8 +471,8 @@ void server_apply_tail(struct server *server, struct fx *fx, const struct input 
 
 #define SESSION_CHANGES 4u /* closing a session costs as much as this many changes of nodes */
 
-/* Every server applies the transactions of one commit in one step. So when the sessions that are due
- * have more ephemerals than a step should delete, the others wait until these are applied. */
+/* Every server applies the transactions of one commit in one step. So when the sessions that are
+ * due have more ephemerals than a step should delete, the others wait until these are applied. */
 static void server_expire(struct server *server, struct fx *fx, const struct input *in)
 {
     uint64_t most = prep_pending(server->prep) + server_changes_max(server) / 2u;

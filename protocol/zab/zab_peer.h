@@ -145,8 +145,8 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
 void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t first,
                           const int64_t *leads);
 void zab_broadcast_ping(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
-/* A follower has become active. The quorum round in progress may need its answer, if a follower that
- * was pinged has left. */
+/* A follower has become active. The quorum round in progress may need its answer, if a follower
+ * that was pinged has left. */
 void zab_broadcast_join_round(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer);
 void zab_broadcast_on_pong(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer);
 

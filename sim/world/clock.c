@@ -112,5 +112,5 @@ void sim_get_timing(const struct sim *sim, uint32_t process, struct sim_timing *
 uint64_t sim_mono_us(const struct sim *sim, uint32_t process)
 {
     ENSURE(process < sim->process_count);
-    return sim_clock_mono(sim->processes[process], sim->now_us);
+    return sim->options.outside != NULL ? 0 : sim_clock_mono(sim->processes[process], sim->now_us);
 }

@@ -93,8 +93,8 @@ static uint32_t count_cuts(const struct pipe *pipe, uint64_t *told)
     return count;
 }
 
-/* Four clients want different versions, and there is room for two. Small answers and writes continue.
- * A client that reads makes room. */
+/* Four clients want different versions, and there is room for two. Small answers and writes
+ * continue. A client that reads makes room. */
 START_TEST(test_large_answers_wait_for_room)
 {
     struct pipe *pipe = pipe_for_two();

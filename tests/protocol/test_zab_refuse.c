@@ -378,8 +378,8 @@ START_TEST(test_transactions_that_the_snapshot_has_are_not_refused)
         hear(PACKET_COMMIT, zxid_make(1, counter), wire_null());
     }
     ck_assert_int_eq(bench.learner.phase, LEARNER_SYNC);
-    hear(PACKET_COMMIT, zxid_make(1, 3), wire_null());
-    expect_left(REASON_COMMIT_OUT_OF_ORDER);
+    hear(PACKET_PROPOSAL, zxid_make(1, 3), wire_null());
+    expect_left(REASON_PROPOSAL_MALFORMED);
 }
 END_TEST
 

@@ -328,7 +328,7 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         zk_sessions_check_timeout(zk, client);
     }
     client->watches_split = watch_bytes(client) >= CLIENT_SET_WATCHES_BYTES ||
-                            watch_count_of(client) * WORK_WATCH > zk->config.step_work;
+                            watch_count_of(client) * (int64_t)WORK_WATCH > zk->config.step_work;
     zk_events_restart(zk, client);
     client->state = (enum client_state)effect->a;
     client->state_us = sim_now(zk->run->sim);

@@ -90,6 +90,9 @@ static uint64_t time_left_us(const struct zk_run *zk, int64_t session)
         return UINT64_MAX;
     }
     now_us = sim_mono_us(zk->run->sim, leader);
+    if (now_us == 0) {
+        return UINT64_MAX;
+    }
     return session_tracker_view(&server->tracker, session, &view) && !view.closing &&
                    view.due_us > now_us
                ? view.due_us - now_us

@@ -1,6 +1,5 @@
 /* zk_sessions.c - checks when sessions end, and which servers know of them. */
 #include "sim/zk/checks/zk_checks.h"
-#include "sim/zk/codec/zk_words.h"
 #include "sim/zk/report/zk_probes.h"
 #include <string.h>
 
@@ -55,8 +54,7 @@ void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
         session->lapsed_us = sim_now(zk->run->sim);
     }
     session->sent_us = sim_now(zk->run->sim);
-    session->closing =
-        session->closing || strcmp(event->record->name, zk_request_name(OP_CLOSE_SESSION)) == 0;
+    session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
 }
 
 /* A session must not outlive its client's last packet by more than its timeout, the extension of a

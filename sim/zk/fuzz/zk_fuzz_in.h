@@ -197,7 +197,8 @@ void fuzz_write_calm_stall(struct fuzz *fuzz);
  * scaled to one and back to three: zk_fuzz_fork.c. */
 void fuzz_write_wiped(struct fuzz *fuzz);
 void fuzz_write_scaled(struct fuzz *fuzz);
-/* Calm worlds with idle lock holders, at servers that are cut off or healthy: zk_fuzz_stranded.c. */
+/* Calm worlds with idle lock holders, at servers that are cut off or healthy:
+ * zk_fuzz_stranded.c. */
 void fuzz_write_holder(struct fuzz *fuzz);
 void fuzz_write_late_locks(struct fuzz *fuzz);
 void fuzz_write_stranded(struct fuzz *fuzz);

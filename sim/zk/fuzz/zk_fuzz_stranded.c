@@ -80,8 +80,8 @@ void fuzz_write_stranded(struct fuzz *fuzz)
                2 * timeout_ms + 2 * fuzz->tick_ms);
 }
 
-/* Clients take their first lock while their follower hears nothing from the leader, for about as long
- * as their sessions last. The disks are slow, so an expiry takes long to commit. */
+/* Clients take their first lock while their follower hears nothing from the leader, for about as
+ * long as their sessions last. The disks are slow, so an expiry takes long to commit. */
 void fuzz_write_late_locks(struct fuzz *fuzz)
 {
     uint64_t timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 2, 4);
