@@ -2,7 +2,7 @@
 import resource
 import socket
 import struct
-from typing import BinaryIO
+from typing import BinaryIO, cast
 
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, PING, MULTI = 1, 2, 3, 4, 5, 8, 11, 14
 MULTI_READ, SET_WATCHES, GET_ALL_CHILDREN_NUMBER = 22, 101, 104
@@ -38,7 +38,7 @@ class Client:
     def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.input: BinaryIO = self.socket.makefile('rb', 512)
+        self.input = cast(BinaryIO, self.socket.makefile('rb', 512))
         self.session = NEW_SESSION
         self.xid = 0
 

@@ -513,6 +513,7 @@ static void disk_tell(struct sim *sim, struct sim_process *p, const struct sim_j
     in.kind = IN_DONE;
     in.done.tag = job->tag;
     in.done.err = job->err;
+    in.done.took_us = 0;
     sim_give(sim, p, &in, job->kind == FX_SYNC && job->err == ERR_OK);
 }
 

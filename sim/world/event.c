@@ -197,6 +197,7 @@ static void scheduled_give(struct sim *sim, struct sim_process *p, struct sim_sc
         in.kind = IN_DONE;
         in.done.tag = scheduled->tag;
         in.done.err = scheduled->err;
+        in.done.took_us = 0;
     }
     sim_give(sim, p, &in, scheduled->of_sync);
 }
