@@ -81,7 +81,7 @@ terrarium_library(tree tree)
 terrarium_library(protocol protocol protocol/*)
 terrarium_library(sim sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe
                   sim/history sim/service sim/explore sim/guided)
-file(GLOB sources CONFIGURE_DEPENDS sim/cmd/*.c sim/cmd/fuzz/*.c)
+file(GLOB sources CONFIGURE_DEPENDS sim/search/*.c sim/cmd/*.c sim/cmd/fuzz/*.c)
 add_library(sim_commands OBJECT ${sources})
 target_link_libraries(sim_commands PRIVATE sim terrarium_flags)
 terrarium_whole(sim_commands)

@@ -9,7 +9,7 @@ if(PROJECT_IS_TOP_LEVEL)
   set(objects "$<FILTER:$<TARGET_OBJECTS:base>,EXCLUDE,/base/codec/[^/]*$>" $<TARGET_OBJECTS:sim> $<TARGET_OBJECTS:sim_commands>)
 else()
   set(patterns base sim sim/world sim/scenario sim/runner sim/random sim/shrink sim/likely sim/plot sim/view sim/pipe sim/cmd
-      sim/cmd/fuzz sim/history sim/service sim/explore sim/guided)
+      sim/cmd/fuzz sim/history sim/service sim/explore sim/guided sim/search)
   list(TRANSFORM patterns REPLACE "(.+)" "${root}/\\1/*.c")
   file(GLOB sources CONFIGURE_DEPENDS ${patterns})
   include(${root}/cmake/page.cmake)

@@ -472,6 +472,8 @@ struct guest {
     uint32_t stepped_condition_count;
     /* What the protocol declares about Byzantine faults: see sim/byzantine.h. May be NULL. */
     const struct guest_byzantine *byzantine;
+    /* The conditions describe the servers that are running, so none is true while none runs. */
+    bool running_conditions;
 };
 
 #endif

@@ -252,6 +252,7 @@ struct connections_unread {
     struct list waiting_readers; /* wait for memory for a large response; have drained before */
     struct list waiting_others;  /* the same, but have never drained; served second */
     uint64_t drained_us;         /* when a connection last drained */
+    uint64_t waits;              /* responses that have had to wait for memory */
     uint64_t trace_us;           /* the next trace event about closed connections is not earlier */
     uint64_t closed;             /* connections closed for not reading */
     uint64_t closed_traced;      /* value of `closed` at the last trace event */

@@ -305,6 +305,7 @@ bool conn_must_wait(struct connections *connections, struct connection *connecti
                                      0)) { /* a response above the limit gets in, too */
         return false;
     }
+    connections->unread.waits++;
     list_take(&connection->unread.wait_link);
     if (!connection->unread.drain_requested) { /* else it resumes when its output has drained */
         list_push(connection->unread.has_drained ? &connections->unread.waiting_readers

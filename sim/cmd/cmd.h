@@ -5,22 +5,13 @@
 #ifndef SIM_CMD_CMD_H
 #define SIM_CMD_CMD_H
 
+#include "base/json.h"
 #include "sim/runner/runner.h"
+#include "sim/search/verdict.h"
+#include "sim/search/workers.h"
 
 #include <stdbool.h>
 #include <stdio.h>
-
-enum cli_exit {
-    CLI_OK = 0,
-    CLI_VIOLATED = 1,
-    CLI_USAGE = 2,
-    CLI_NO_PROGRESS = 3,
-    CLI_NOT_DETERMINISTIC = 4,
-    CLI_UNDECIDED = 5,
-    CLI_DEFECT = 70,
-};
-/* The worse of two exit codes. */
-int cli_worse(int a, int b);
 
 /* Text before and after a progress line on a terminal: the line replaces the one before. A narrow
  * terminal must cut it off, since a wrapped line could not be replaced. */
@@ -156,6 +147,23 @@ void cli_scenarios_drop(struct scenario **scenarios, uint32_t count);
 
 /* clock.c: real time (CLOCK_MONOTONIC), not simulated time. */
 uint64_t cli_wall_us(void);
+/* The CPU time of this thread and of the guest programs, which the machine's load does not change. */
+uint64_t cli_cpu_us(void);
+
+/* ---- verdicts: evidence.c ---- */
+/* Decide, and print the warnings and the reasons that the command has not printed. `subject` is a
+ * file name, or NULL. */
+void cli_conclude(const struct verdict_facts *facts, const char *subject, struct verdict *verdict);
+/* Print what the runs did, and how much each check judged. */
+void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence);
+/* Print the member "evidence" of a JSON object, after a comma; and read its value. It lacks the
+ * counts of runs, which a summary has as members of its own. */
+void cli_evidence_json(FILE *out, const struct guest *guest, const struct evidence *evidence);
+void cli_evidence_read(const struct json_value *object, const struct guest *guest,
+                       struct evidence *evidence);
+/* A member of a JSON object: empty, or 0, if there is none. */
+struct json_value cli_json_member(const struct json_value *object, const char *name);
+uint64_t cli_json_count(const struct json_value *object, const char *name);
 
 /* ---- results of shrinking: sim_shrink.c ---- */
 struct shrink_report;
@@ -219,8 +227,8 @@ const char *cli_colour(FILE *out, enum cli_colour colour);
 void cli_report_warnings(FILE *out, const struct run_report *report);
 /* Print the members "no_effect" and "warnings" of a JSON object, each after a comma. */
 void cli_json_warnings(FILE *out, const struct run_report *report);
-/* Print them to standard error. Returns CLI_USAGE if there are any and `strict` is set. */
-int cli_complain(const char *file, const struct run_report *report, bool strict);
+/* Print them to standard error, as errors if `strict` is set. Returns true if there are any. */
+bool cli_complain(const char *file, const struct run_report *report, bool strict);
 /* The warnings of a range of seeds. Random faults may leave a line without effect in some runs, so
  * a line counts only if it never had an effect, with any seed. One other warning is enough. */
 struct cli_idle {
@@ -232,7 +240,7 @@ struct cli_idle {
 void cli_idle_add(struct cli_idle *sum, uint64_t seed, const struct run_report *report);
 void cli_idle_join(struct cli_idle *sum, const struct cli_idle *more);
 /* Like cli_complain, for a range of seeds. */
-int cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict);
+bool cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict);
 
 /* ---- seeds: seeds.c ---- */
 struct cli_seeds {
@@ -242,7 +250,7 @@ struct cli_seeds {
     bool progress;    /* show a progress line on a terminal */
     bool keep_going;  /* do not stop at the first failure */
     bool must_fail;   /* the scenario has a `must fail` line */
-    uint32_t jobs;    /* processes that share the seeds; 0 or 1: only this one */
+    uint32_t jobs;    /* processes that share the seeds; 0: one */
     const char *name; /* shown in the progress line */
 };
 struct cli_seeds_result {
@@ -256,30 +264,15 @@ struct cli_seeds_result {
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */
     struct cli_idle idle;
+    struct evidence evidence;
+    char death[64];     /* how the first failed seed ended its worker process; "" if it did not */
+    const char *broken; /* why the seeds could not be run; else NULL */
 };
 /* Run the seeds first..last; `each` (may be NULL) receives every report. */
 void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
                     void (*each)(void *context, const struct run_report *report), void *context,
                     struct cli_seeds_result *result);
-#define CLI_JOBS_MAX 256u
-/* Running totals of a loop over seeds. */
-struct cli_tally {
-    uint64_t played, failed, first_failed, sim_us, fingerprint;
-    enum run_result worst;
-    struct sim_counts counts;
-    uint32_t sometimes_lines[SCN_SOMETIMES_MAX]; /* by number in the file */
-    bool sometimes_seen[SCN_SOMETIMES_MAX];
-    uint32_t sometimes_count;
-    struct cli_idle idle;
-};
-void cli_tally_add(struct cli_tally *tally, uint64_t seed, const struct run_report *report);
-void cli_tally_join(struct cli_tally *sum, const struct cli_tally *more);
-void cli_tally_result(const struct cli_tally *tally, uint64_t wall_us,
-                      struct cli_seeds_result *result);
-void cli_tally_show(const struct cli_seeds *seeds, const struct cli_tally *tally,
-                    uint64_t start_us);
-/* jobs.c: the same loop in several processes. The result does not depend on their number. */
-void cli_jobs_play(struct run *run, const struct cli_seeds *seeds, struct cli_tally *tally);
+#define CLI_JOBS_MAX WORKERS_MAX
 /* On a terminal, remind the user that --seeds 5 is one seed, not five. */
 void cli_seeds_hint(const char *value);
 /* The seeds for a file: from the option if given, else from its fuzz line. False if neither. */
@@ -300,7 +293,8 @@ void cli_report_seeds(FILE *out, const char *name, const struct cli_seeds *seeds
                       const struct cli_seeds_result *result);
 /* A JSON string. Text that is not UTF-8 is written as if it were Latin-1: no byte is lost. */
 void print_json(FILE *out, struct span text);
-void cli_json_run(FILE *out, const char *name, const struct run_report *report, uint64_t wall_us);
+void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_report *report,
+                  uint64_t wall_us);
 struct cli_json_sum {
     uint64_t seeds, events, messages, sim_us, wall_us;
     struct bytes findings; /* comma-separated JSON objects */

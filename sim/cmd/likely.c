@@ -1,117 +1,49 @@
 #include "sim/cmd/likely.h"
 
 #include "sim/cmd/guests.h"
-#include "sim/cmd/stop.h"
 #include "sim/likely/likely.h"
+#include "sim/search/stop.h"
 
-#include <errno.h>
-#include <signal.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-/* likely.c - runs the copies of a failed run in several processes. For each moment that it reads
- * from its pipe, job i of n runs every n-th copy and replies with a count, so the result does not
- * depend on the number of jobs. */
+/* likely.c - runs the copies of a failed run in several processes. For each moment, task i of n
+ * runs every n-th copy, so the result does not depend on the number of jobs. */
 
 #define SHOWN_US   200000u
 #define CPU_US_MAX 30000000u /* total for all jobs; matters only if events are unusually slow */
 
-struct job {
-    pid_t pid;
-    int moments, counts; /* our ends of its pipes */
-};
-
 struct answer {
     struct likely_count count;
-    uint64_t cpu_us; /* since the job began */
+    uint64_t cpu_us;
 };
 
-static uint64_t cpu_us(void)
-{
-    struct timespec now;
+struct moment {
+    struct likely *likely;
+    uint32_t index, jobs;
+    struct answer sum; /* its cpu_us includes the earlier moments */
+};
 
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
+static bool play_copies(void *context, uint64_t task, void *slot)
+{
+    const struct moment *moment = context;
+    struct answer *answer = slot;
+    uint64_t start_us = cli_cpu_us();
+
+    answer->count = likely_play(moment->likely, moment->index, (uint32_t)task, moment->jobs);
+    answer->cpu_us = cli_cpu_us() - start_us;
+    return true;
 }
 
-static bool transfer_all(int file, void *at, size_t size, bool writes)
+static bool take_copies(void *context, uint64_t task, void *slot, const char *death)
 {
-    ssize_t done;
+    struct answer *sum = &((struct moment *)context)->sum;
+    const struct answer *answer = slot;
 
-    do {
-        done = stop_asked() ? -1 : (writes ? write(file, at, size) : read(file, at, size));
-    } while (done < 0 && errno == EINTR && !stop_asked());
-    return done == (ssize_t)size;
-}
-
-static void job_work(struct likely *likely, uint32_t nth, uint32_t jobs, const int files[2])
-{
-    uint32_t moment;
-
-    stop_child(false);
-    signal(SIGPIPE, SIG_IGN);
-    while (read(files[0], &moment, sizeof(moment)) == (ssize_t)sizeof(moment)) {
-        struct answer answer = {.count = likely_play(likely, moment, nth, jobs),
-                                .cpu_us = cpu_us()};
-
-        if (write(files[1], &answer, sizeof(answer)) != (ssize_t)sizeof(answer)) {
-            return;
-        }
-    }
-}
-
-static bool job_start(struct likely *likely, struct job *jobs, uint32_t nth, uint32_t count)
-{
-    int to[2];
-    int from[2];
-
-    if (pipe(to) != 0) {
-        return false;
-    }
-    if (pipe(from) != 0) {
-        close(to[0]);
-        close(to[1]);
-        return false;
-    }
-    jobs[nth] = (struct job){.pid = fork(), .moments = to[1], .counts = from[0]};
-    if (jobs[nth].pid == 0) {
-        for (uint32_t i = 0; i <= nth; i++) { /* or earlier jobs would never read EOF */
-            close(jobs[i].moments);
-            close(jobs[i].counts);
-        }
-        job_work(likely, nth, count, (const int[2]){to[0], from[1]});
-        _exit(0);
-    }
-    close(to[0]);
-    close(from[1]);
-    if (jobs[nth].pid < 0) {
-        close(to[1]);
-        close(from[0]);
-    }
-    return jobs[nth].pid > 0;
-}
-
-/* Run all copies of one moment. Returns false if a job died or a stop signal arrived. */
-static bool play_moment(const struct job *jobs, uint32_t count, uint32_t moment, struct answer *sum)
-{
-    bool good = true;
-
-    *sum = (struct answer){0};
-    for (uint32_t i = 0; good && i < count; i++) {
-        good = transfer_all(jobs[i].moments, &moment, sizeof(moment), true);
-    }
-    for (uint32_t i = 0; good && i < count; i++) {
-        struct answer part;
-
-        good = transfer_all(jobs[i].counts, &part, sizeof(part), false) && !part.count.broken;
-        if (good) {
-            sum->count.failed += part.count.failed;
-            sum->count.cost += part.count.cost;
-            sum->cpu_us += part.cpu_us;
-        }
-    }
-    return good;
+    (void)task;
+    sum->count.failed += answer->count.failed;
+    sum->count.cost += answer->count.cost;
+    sum->cpu_us += answer->cpu_us;
+    return death == NULL && !answer->count.broken;
 }
 
 enum end {
@@ -120,17 +52,22 @@ enum end {
     BROKEN
 };
 
-static enum end play_moments(struct likely *likely, const struct job *jobs, uint32_t count,
-                             uint64_t cpu_us_max)
+static enum end play_moments(struct likely *likely, uint32_t jobs, uint64_t cpu_us_max)
 {
+    struct moment moment = {.likely = likely, .jobs = jobs};
+    const struct workers_plan plan = {.count = jobs,
+                                      .jobs = jobs,
+                                      .slot_bytes = sizeof(struct answer),
+                                      .context = &moment,
+                                      .work = play_copies,
+                                      .take = take_copies};
     bool show = isatty(STDERR_FILENO) != 0;
     uint64_t shown_us = 0;
     enum end end = KNOWN;
-    uint32_t moment;
+    const char *why;
 
-    while (end == KNOWN && likely_next(likely, &moment)) {
-        struct answer sum;
-
+    while (end == KNOWN && likely_next(likely, &moment.index)) {
+        moment.sum.count = (struct likely_count){0};
         if (show && cli_wall_us() - shown_us > SHOWN_US) {
             shown_us = cli_wall_us();
             fprintf(stderr,
@@ -138,43 +75,16 @@ static enum end play_moments(struct likely *likely, const struct job *jobs, uint
                                        "%u points in time" CLI_PROGRESS_END,
                     likely_done(likely), LIKELY_MOMENTS_MAX);
         }
-        if (!play_moment(jobs, count, moment, &sum)) {
+        if (workers_run(&plan, &why) != WORKERS_COMPLETE) {
             end = BROKEN;
-        } else if (sum.cpu_us > cpu_us_max) {
+        } else if (moment.sum.cpu_us > cpu_us_max) {
             end = TOO_LONG;
         } else {
-            likely_put(likely, moment, sum.count);
+            likely_put(likely, moment.index, moment.sum.count);
         }
     }
     if (show) {
         fprintf(stderr, "\r\033[K");
-    }
-    return end;
-}
-
-static enum end play_shared(struct likely *likely, uint32_t count, uint64_t cpu_us_max)
-{
-    struct job jobs[CLI_JOBS_MAX];
-    uint32_t started = 0;
-    enum end end = BROKEN;
-
-    fflush(NULL);
-    while (started < count && job_start(likely, jobs, started, count)) {
-        started++;
-    }
-    if (started == count) {
-        end = play_moments(likely, jobs, count, cpu_us_max);
-    }
-    for (uint32_t i = 0; i < started; i++) {
-        close(jobs[i].moments);
-        close(jobs[i].counts);
-        if (end != KNOWN) {
-            kill(jobs[i].pid, SIGKILL);
-        }
-    }
-    for (uint32_t i = 0; i < started; i++) {
-        while (waitpid(jobs[i].pid, NULL, 0) < 0 && errno == EINTR) {
-        }
     }
     return end;
 }
@@ -208,8 +118,8 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     }
     likely = likely_make(scenario, report->seed, page->copies);
     if (likely != NULL) {
-        end = play_shared(likely, jobs > CLI_JOBS_MAX ? CLI_JOBS_MAX : jobs,
-                          page->copies == 0 ? CPU_US_MAX : UINT64_MAX);
+        end = play_moments(likely, jobs > CLI_JOBS_MAX ? CLI_JOBS_MAX : jobs,
+                           page->copies == 0 ? CPU_US_MAX : UINT64_MAX);
     }
     if (end == KNOWN && !likely_is_certain(likely)) {
         likely_write(likely, members);

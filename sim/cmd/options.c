@@ -8,19 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-int cli_worse(int a, int b)
-{
-    static const int order[] = {CLI_DEFECT,   CLI_USAGE,       CLI_NOT_DETERMINISTIC,
-                                CLI_VIOLATED, CLI_NO_PROGRESS, CLI_UNDECIDED};
-
-    for (uint32_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
-        if (a == order[i] || b == order[i]) {
-            return order[i];
-        }
-    }
-    return CLI_OK;
-}
-
 void cli_error(const char *what, const char *why)
 {
     fprintf(cli_message(), "%s: %s\n", what, why);

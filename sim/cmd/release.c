@@ -1,7 +1,7 @@
 #include "sim/cmd/release.h"
 
-#include "sim/cmd/stop.h"
 #include "sim/release.h"
+#include "sim/search/stop.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -104,8 +104,8 @@ static bool holds(const struct scenario *scenario, const char *release,
     }
     cli_seeds_play(run, seeds, NULL, NULL, &result);
     run_drop(run);
-    return result.failed == 0 && (seeds->first == seeds->last || result.unseen == 0) &&
-           !stop_asked();
+    return result.failed == 0 && result.broken == NULL &&
+           (seeds->first == seeds->last || result.unseen == 0) && !stop_asked();
 }
 
 /* Does a check or an assertion fail with this seed, as opposed to an expectation of the file? */

@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/json.h"
+#include "sim/abandon.h"
 #include "sim/cmd/report_workload.h"
 
 #include <stdlib.h>
@@ -181,6 +182,12 @@ static void print_claim(FILE *out, const struct run_report *report)
     }
 }
 
+static bool is_crash(const struct run_report *report)
+{
+    return report->finding.assertion && report->finding.check != NULL &&
+           strcmp(report->finding.check, SIM_CHECK_CRASH) == 0;
+}
+
 void cli_report_verdicts(FILE *out, const struct scenario *scenario,
                          const struct run_report *report)
 {
@@ -201,6 +208,7 @@ void cli_report_verdicts(FILE *out, const struct scenario *scenario,
     if (report->found) {
         fprintf(out, "  %s%s%s %s at %llu.%06llu: %s\n", cli_colour(out, CLI_RED),
                 report->result == RUN_INVALID ? "INVALID"
+                : is_crash(report)            ? "DEFECT"
                 : report->finding.assertion   ? "ASSERTION"
                                               : "VIOLATED",
                 cli_colour(out, CLI_PLAIN),
@@ -397,8 +405,11 @@ static void json_claim(FILE *out, const struct run_report *report)
     fputs("]}", out);
 }
 
-void cli_json_run(FILE *out, const char *name, const struct run_report *report, uint64_t wall_us)
+void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_report *report,
+                  uint64_t wall_us)
 {
+    const char *name = scenario->file;
+
     fprintf(out, "{\"file\":");
     print_json(out, span_text(name));
     fprintf(out, ",\"verdict\":\"%s\",\"exit\":%d,\"seed\":%llu,\"events\":%llu,\"messages\":%llu",
@@ -415,6 +426,8 @@ void cli_json_run(FILE *out, const char *name, const struct run_report *report, 
                 verdict->line->number, mark_word(verdict->mark));
         print_json(out, verdict->line->condition.words);
         json_seconds(out, "at", verdict->at_us);
+        fprintf(out, ",\"evaluations\":{\"all\":%llu,\"late\":%llu}", (llu)verdict->evaluations.all,
+                (llu)verdict->evaluations.late);
         if (verdict->why[0] != 0) {
             fprintf(out, ",\"why\":");
             print_json(out, span_text(verdict->why));
@@ -430,6 +443,7 @@ void cli_json_run(FILE *out, const char *name, const struct run_report *report, 
     fprintf(out, "]");
     json_claim(out, report);
     cli_json_workload(out, &report->workload);
+    cli_evidence_json(out, scenario->guest, &report->evidence);
     fprintf(out, "}\n");
 }
 

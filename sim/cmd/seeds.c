@@ -1,8 +1,9 @@
 #include "sim/cmd/cmd.h"
 
 #include "base/hash.h"
-#include "sim/cmd/stop.h"
+#include "sim/cmd/guests.h"
 #include "sim/scenario/verbs.h"
+#include "sim/search/stop.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -31,164 +32,178 @@ bool cli_seeds_of(const struct scenario *scenario, uint64_t *first, uint64_t *la
     return true;
 }
 
-static void sum_counts(struct sim_counts *sum, const struct sim_counts *more)
-{
-    sum->events += more->events;
-    sum->inputs += more->inputs;
-    sum->messages += more->messages;
-    sum->message_bytes += more->message_bytes;
-    sum->syncs += more->syncs;
-    sum->crashes += more->crashes;
-}
+/* ---- a range of seeds ---- */
 
-static void sometimes_add(struct cli_tally *tally, const struct run_report *report)
-{
-    uint32_t count = 0;
+/* What one seed, or all seeds so far, have shown about the `sometimes` lines, in file order. */
+struct sometimes {
+    uint32_t lines[SCN_SOMETIMES_MAX];
+    bool seen[SCN_SOMETIMES_MAX];
+    uint32_t count;
+};
 
-    for (uint32_t i = 0; i < report->verdict_count && count < SCN_SOMETIMES_MAX; i++) {
-        const struct run_verdict *verdict = &report->verdicts[i];
+struct slot {
+    enum run_result result;
+    uint64_t sim_us, fingerprint;
+    struct sim_counts counts;
+    struct sometimes sometimes;
+    struct cli_idle idle;
+    struct evidence evidence;
+};
+
+struct loop {
+    struct run *run;
+    const struct cli_seeds *seeds;
+    void (*each)(void *context, const struct run_report *report);
+    void *context;
+    struct cli_seeds_result *result;
+    struct sometimes sometimes;
+    uint64_t start_us, shown_us;
+    bool show;
+};
+
+static bool play_seed(void *context, uint64_t task, void *room)
+{
+    const struct loop *loop = context;
+    const struct run_options options = {.seed = loop->seeds->first + task,
+                                        .stop_at_failure = true,
+                                        .elsewhere = loop->seeds->elsewhere,
+                                        .fill = loop->seeds->fill};
+    struct slot *slot = room;
+    struct sometimes *sometimes = &slot->sometimes;
+    struct run_report report;
+
+    stop_play(loop->run, &options, &report);
+    if (report.interrupted && report.result == RUN_GOOD) {
+        return false;
+    }
+    *slot = (struct slot){.result = report.result,
+                          .sim_us = report.sim_us,
+                          .fingerprint = hash_u64(report.fingerprint, options.seed),
+                          .counts = report.counts,
+                          .evidence = report.evidence};
+    cli_idle_add(&slot->idle, options.seed, &report);
+    for (uint32_t i = 0; i < report.verdict_count && sometimes->count < SCN_SOMETIMES_MAX; i++) {
+        const struct run_verdict *verdict = &report.verdicts[i];
 
         if (verdict->mark == RUN_SEEN || verdict->mark == RUN_UNSEEN) {
-            tally->sometimes_lines[count] = verdict->line->number;
-            tally->sometimes_seen[count] =
-                tally->sometimes_seen[count] || verdict->mark == RUN_SEEN;
-            count++;
+            sometimes->lines[sometimes->count] = verdict->line->number;
+            sometimes->seen[sometimes->count++] = verdict->mark == RUN_SEEN;
         }
     }
-    tally->sometimes_count = count > tally->sometimes_count ? count : tally->sometimes_count;
+    if (loop->each != NULL) {
+        loop->each(loop->context, &report);
+    }
+    return true;
 }
 
-static void tally_fail(struct cli_tally *tally, uint64_t seed, enum run_result result)
+static void add_slot(struct loop *loop, const struct slot *slot)
 {
-    if (tally->failed == 0 || seed < tally->first_failed) {
-        tally->first_failed = seed;
-    }
-    tally->failed++;
-    tally->worst = (enum run_result)cli_worse((int)tally->worst, (int)result);
-}
+    struct cli_seeds_result *result = loop->result;
+    struct sometimes *sometimes = &loop->sometimes;
 
-void cli_tally_add(struct cli_tally *tally, uint64_t seed, const struct run_report *report)
-{
-    tally->played++;
-    tally->sim_us += report->sim_us;
-    /* A sum, so that it does not depend on the order of the seeds. */
-    tally->fingerprint += hash_u64(report->fingerprint, seed);
-    sum_counts(&tally->counts, &report->counts);
-    sometimes_add(tally, report);
-    cli_idle_add(&tally->idle, seed, report);
-    if (report->result != RUN_GOOD) {
-        tally_fail(tally, seed, report->result);
-    }
-}
-
-void cli_tally_join(struct cli_tally *sum, const struct cli_tally *more)
-{
-    if (more->failed > 0) {
-        tally_fail(sum, more->first_failed, more->worst);
-        sum->failed += more->failed - 1;
-    }
-    sum->played += more->played;
-    sum->sim_us += more->sim_us;
-    sum->fingerprint += more->fingerprint;
-    sum_counts(&sum->counts, &more->counts);
-    cli_idle_join(&sum->idle, &more->idle);
-    for (uint32_t i = 0; i < more->sometimes_count; i++) {
-        sum->sometimes_lines[i] = more->sometimes_lines[i];
-        sum->sometimes_seen[i] = sum->sometimes_seen[i] || more->sometimes_seen[i];
-    }
-    sum->sometimes_count =
-        more->sometimes_count > sum->sometimes_count ? more->sometimes_count : sum->sometimes_count;
-}
-
-void cli_tally_result(const struct cli_tally *tally, uint64_t wall_us,
-                      struct cli_seeds_result *result)
-{
-    *result = (struct cli_seeds_result){
-        .played = tally->played,
-        .failed = tally->failed,
-        .first_failed = tally->first_failed,
-        .worst = tally->worst,
-        .counts = tally->counts,
-        .sim_us = tally->sim_us,
-        .wall_us = wall_us,
-        .fingerprint = tally->fingerprint,
-        .idle = tally->idle,
-    };
-    for (uint32_t i = tally->sometimes_count; i-- > 0;) {
-        if (!tally->sometimes_seen[i]) {
-            result->unseen++;
-            result->unseen_line = tally->sometimes_lines[i];
-        }
+    result->sim_us += slot->sim_us;
+    result->fingerprint += slot->fingerprint;
+    result->counts.events += slot->counts.events;
+    result->counts.inputs += slot->counts.inputs;
+    result->counts.messages += slot->counts.messages;
+    result->counts.message_bytes += slot->counts.message_bytes;
+    result->counts.syncs += slot->counts.syncs;
+    result->counts.crashes += slot->counts.crashes;
+    cli_idle_join(&result->idle, &slot->idle);
+    evidence_join(&result->evidence, &slot->evidence);
+    for (uint32_t i = 0; i < slot->sometimes.count; i++) {
+        sometimes->lines[i] = slot->sometimes.lines[i];
+        sometimes->seen[i] = sometimes->seen[i] || slot->sometimes.seen[i];
+        sometimes->count = i < sometimes->count ? sometimes->count : i + 1;
     }
 }
 
-void cli_tally_show(const struct cli_seeds *seeds, const struct cli_tally *tally, uint64_t start_us)
+static void show_progress(struct loop *loop)
 {
-    uint64_t wall_ms = (cli_wall_us() - start_us) / 1000 + 1;
+    const struct cli_seeds_result *result = loop->result;
+    uint64_t now_us = cli_wall_us();
+    uint64_t wall_ms = (now_us - loop->start_us) / 1000 + 1;
 
+    if (now_us - loop->shown_us < 200000) {
+        return;
+    }
+    loop->shown_us = now_us;
     fprintf(stderr,
             CLI_PROGRESS_BEGIN "%llu of %llu seeds, %llu seeds/s, %llu events/s, %llu failed: "
                                "%s" CLI_PROGRESS_END,
-            (unsigned long long)tally->played,
-            (unsigned long long)seeds->last - (unsigned long long)seeds->first + 1,
-            (unsigned long long)tally->played * 1000 / wall_ms,
-            (unsigned long long)tally->counts.events * 1000 / wall_ms,
-            (unsigned long long)tally->failed, seeds->name);
-    fflush(stderr);
+            (unsigned long long)result->played,
+            (unsigned long long)loop->seeds->last - (unsigned long long)loop->seeds->first + 1,
+            (unsigned long long)result->played * 1000 / wall_ms,
+            (unsigned long long)result->counts.events * 1000 / wall_ms,
+            (unsigned long long)result->failed, loop->seeds->name);
 }
 
-static void play_alone(struct run *run, const struct cli_seeds *seeds,
-                       void (*each)(void *context, const struct run_report *report), void *context,
-                       struct cli_tally *tally)
+static bool take_seed(void *context, uint64_t task, void *room, const char *death)
 {
-    uint64_t start_us = cli_wall_us();
-    uint64_t shown_us = start_us;
+    struct loop *loop = context;
+    struct cli_seeds_result *result = loop->result;
+    const struct slot *slot = room;
+    enum run_result outcome = death != NULL ? RUN_DEFECT : slot->result;
 
-    for (uint64_t seed = seeds->first;; seed++) {
-        const struct run_options options = {.seed = seed,
-                                            .stop_at_failure = true,
-                                            .elsewhere = seeds->elsewhere,
-                                            .fill = seeds->fill};
-        struct run_report report;
-
-        stop_play(run, &options, &report);
-        if (report.interrupted && report.result == RUN_GOOD) {
-            break;
-        }
-        cli_tally_add(tally, seed, &report);
-        if (each != NULL) {
-            each(context, &report);
-        }
-        if ((report.result != RUN_GOOD && !seeds->keep_going) || seed == seeds->last ||
-            stop_asked() || ferror(stdout) != 0) {
-            break;
-        }
-        if (seeds->progress && (seed & 15) == 0 && cli_wall_us() - shown_us > 200000) {
-            shown_us = cli_wall_us();
-            cli_tally_show(seeds, tally, start_us);
-        }
+    result->played++;
+    if (death == NULL) {
+        add_slot(loop, slot);
     }
+    if (outcome != RUN_GOOD && result->failed++ == 0) {
+        result->first_failed = loop->seeds->first + task;
+        snprintf(result->death, sizeof(result->death), "%s", death == NULL ? "" : death);
+    }
+    result->worst = (enum run_result)cli_worse((int)result->worst, (int)outcome);
+    if (loop->show) {
+        show_progress(loop);
+    }
+    return (outcome == RUN_GOOD || loop->seeds->keep_going) && ferror(stdout) == 0;
+}
+
+/* A user's C code can end this process, so even a single job gets a worker for it. */
+static uint32_t jobs_for(const struct loop *loop)
+{
+    const struct guest *guest = run_scenario(loop->run)->guest;
+    bool foreign = guest->maker == NULL && !guests_in_pipe(guest) &&
+                   (cli_program.own || guests_given_count() > 0);
+
+    return loop->each != NULL ? 0 : loop->seeds->jobs > 1 ? loop->seeds->jobs : foreign ? 1 : 0;
 }
 
 void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
                     void (*each)(void *context, const struct run_report *report), void *context,
                     struct cli_seeds_result *result)
 {
-    struct cli_seeds asked = *seeds;
-    struct cli_tally tally = {.worst = RUN_GOOD};
-    uint64_t start_us = cli_wall_us();
+    struct loop loop = {.run = run,
+                        .seeds = seeds,
+                        .each = each,
+                        .context = context,
+                        .result = result,
+                        .start_us = cli_wall_us(),
+                        .shown_us = cli_wall_us(),
+                        .show = seeds->progress && isatty(STDERR_FILENO) != 0};
+    const struct workers_plan plan = {.count = seeds->last - seeds->first + 1,
+                                      .jobs = jobs_for(&loop),
+                                      .slot_bytes = sizeof(struct slot),
+                                      .context = &loop,
+                                      .work = play_seed,
+                                      .take = take_seed};
+    const char *why;
 
-    asked.progress = seeds->progress && isatty(fileno(stderr)) != 0;
-    if (seeds->jobs > 1 && each == NULL) {
-        cli_jobs_play(run, &asked, &tally);
-    } else {
-        play_alone(run, &asked, each, context, &tally);
+    *result = (struct cli_seeds_result){.worst = RUN_GOOD};
+    if (workers_run(&plan, &why) == WORKERS_BROKEN) {
+        result->broken = why;
     }
-    if (asked.progress) {
+    if (loop.show) {
         fprintf(stderr, "\r\033[K");
     }
-    cli_tally_result(&tally, cli_wall_us() - start_us, result);
-    result->interrupted =
-        stop_asked() && result->failed == 0 && result->played < seeds->last - seeds->first + 1;
-    result->unseen = result->interrupted ? 0 : result->unseen; /* a later seed might have seen it */
+    result->wall_us = cli_wall_us() - loop.start_us;
+    result->interrupted = stop_asked() && result->failed == 0 && result->played < plan.count;
+    /* After an interruption, a later seed might have seen it. */
+    for (uint32_t i = loop.sometimes.count; !result->interrupted && i-- > 0;) {
+        if (!loop.sometimes.seen[i]) {
+            result->unseen++;
+            result->unseen_line = loop.sometimes.lines[i];
+        }
+    }
 }

@@ -2,8 +2,10 @@
 
 #include "base/mem.h"
 #include "sim/cmd/guests.h"
-#include "sim/cmd/stop.h"
+#include "sim/cmd/junit.h"
 #include "sim/random/random.h"
+#include "sim/search/crashes.h"
+#include "sim/search/stop.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -26,6 +28,8 @@ enum explore_option {
     OPTION_BRUTE_FORCE,
     OPTION_PRINT,
     OPTION_JSON,
+    OPTION_STRICT,
+    OPTION_JUNIT,
 };
 static const struct cli_option options_table[] = {
     [OPTION_PAIRS] = {"pairs", 0, NULL, "after the single faults, also inject every pair"},
@@ -53,6 +57,9 @@ static const struct cli_option options_table[] = {
     [OPTION_PRINT] = {"print", 0, NULL,
                       "only print the scenario to which the extra faults are added"},
     [OPTION_JSON] = {"json", 0, NULL, "print the result as one JSON object"},
+    [OPTION_STRICT] = {"strict", 0, NULL,
+                       "exit with 2 after a warning, or if a line of the file has no effect"},
+    [OPTION_JUNIT] = JUNIT_OPTION,
 };
 
 /* ---- options ---- */
@@ -171,6 +178,12 @@ static bool take_option(struct explore_settings *settings, enum explore_option o
     case OPTION_JSON:
         settings->json = true;
         break;
+    case OPTION_STRICT:
+        settings->strict = true;
+        break;
+    case OPTION_JUNIT:
+        settings->junit = value;
+        break;
     }
     return true;
 }
@@ -215,6 +228,7 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     uint64_t last;
 
     settings->file = scenario->file;
+    settings->warned = scenario->problem_count > 0;
     options->copies = !options->every_point && !guests_in_pipe(scenario->guest);
     if (options->seed == 0) {
         (void)cli_seeds_of(scenario, &options->seed, &last);
@@ -265,6 +279,7 @@ static int explore_file(const struct explore_settings *settings, const struct sc
     const struct explore_plan *plan;
     int result;
 
+    crashes_catch();
     search.explore = explore_make(scenario, &settings->options);
     if (search.explore == NULL) {
         cli_error(settings->file, "out of memory");
@@ -304,6 +319,10 @@ static int sim_explore_main(const struct cli_command *command, int argc, char **
     if (result != CLI_OK) {
         return result == CLI_HELP ? CLI_OK : result;
     }
+    if (settings.junit != NULL && (!cli_spares_input(settings.junit, settings.file) ||
+                                   !junit_begin(settings.junit, command->name))) {
+        return CLI_USAGE;
+    }
     scenario = cli_scenario(settings.file, true);
     if (scenario == NULL || !cli_can_be_built(scenario) ||
         !complete_settings(&settings, scenario) ||
@@ -313,7 +332,7 @@ static int sim_explore_main(const struct cli_command *command, int argc, char **
         result = explore_file(&settings, scenario);
     }
     scenario_drop(scenario);
-    return stop_exit(result);
+    return stop_exit(junit_end(result));
 }
 
 const struct cli_command cli_sim_explore = {
@@ -324,7 +343,7 @@ const struct cli_command cli_sim_explore = {
         "Each run then heals all faults. No check may be violated, and the cluster must recover.\n"
         "The file's own expectations are not tested in these runs, since a fault may break them.\n"
         "Exit code: 0 holds, 1 violated, 2 invalid input or the file fails by itself,\n"
-        "3 incomplete or nothing was tested, 5 undecided, 70 a worker process died.",
+        "3 incomplete or nothing was tested, 5 undecided, 70 the search itself failed.",
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",
     CLI_OPTIONS(options_table),
     .page = "docs/explore.md",

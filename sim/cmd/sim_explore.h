@@ -8,13 +8,14 @@
 extern const struct cli_command cli_sim_explore;
 
 struct explore_settings {
-    const char *file, *save;
+    const char *file, *save, *junit;
     struct explore_options options;
     uint32_t excepted; /* kinds that are left out because of the guest's template */
     uint32_t depth;
     uint64_t jobs;
     uint64_t budget_us, findings; /* 0: no limit */
-    bool json, print;
+    bool json, print, strict;
+    bool warned; /* the parser has printed a warning */
 };
 
 /* Why a search has ended. */
@@ -23,7 +24,7 @@ enum explore_end {
     EXPLORE_INTERRUPTED,
     EXPLORE_TIMED_OUT,
     EXPLORE_FOUND_ENOUGH,
-    EXPLORE_BROKEN, /* a worker process died or could not be started, or memory ran out */
+    EXPLORE_BROKEN, /* a worker process could not be started, or memory ran out */
 };
 
 /* The single faults, or the pairs. */

@@ -1,64 +1,20 @@
 #include "sim/cmd/sim_explore.h"
 
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
-#include <errno.h>
-#include <limits.h>
-#include <poll.h>
-#include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-/* sim_explore_jobs.c - job i of n runs every n-th unit, and writes each tally to a pipe. The
- * tallies are added in the order of the units. */
+/* sim_explore_jobs.c - runs the units of a stage in worker processes, and adds up their tallies. */
 
-#define SHOWN_MS 200
+#define SHOWN_US 200000u
 
-struct job {
-    pid_t pid;
-    int results; /* the read end of its pipe */
+struct loop {
+    struct explore_search *search;
+    struct explore_stage *stage;
+    uint32_t depth;
+    uint64_t start_us, shown_us;
+    bool show;
 };
-
-/* Each result is one atomic write, so a partial result is never read. */
-_Static_assert(sizeof(struct explore_tally) <= PIPE_BUF, "a result fits into one write to a pipe");
-
-static void job_play(const struct explore_search *search, uint32_t depth, uint32_t nth, int results)
-{
-    for (uint64_t unit = nth; unit < search->stages[depth - 1].units;
-         unit += search->settings->jobs) {
-        struct explore_tally tally = {0};
-
-        explore_play(search->explore, depth, unit, &tally);
-        if (write(results, &tally, sizeof(tally)) != (ssize_t)sizeof(tally)) {
-            return;
-        }
-    }
-}
-
-static bool job_start(const struct explore_search *search, uint32_t depth, struct job *jobs,
-                      uint32_t nth)
-{
-    int ends[2];
-
-    if (pipe(ends) != 0) {
-        return false;
-    }
-    jobs[nth] = (struct job){.pid = fork(), .results = ends[0]};
-    if (jobs[nth].pid == 0) {
-        for (uint32_t i = 0; i <= nth; i++) {
-            close(jobs[i].results);
-        }
-        stop_child(false);
-        signal(SIGPIPE, SIG_IGN);
-        job_play(search, depth, nth, ends[1]);
-        _exit(0);
-    }
-    close(ends[1]);
-    if (jobs[nth].pid < 0) {
-        close(ends[0]);
-    }
-    return jobs[nth].pid > 0;
-}
 
 /* ---- progress ---- */
 
@@ -112,84 +68,76 @@ static enum explore_end reason_to_stop(const struct explore_search *search)
                : EXPLORE_COMPLETE;
 }
 
-/* Add the next unit, if its result arrives soon. False if it never will. */
-static bool take_result(struct explore_stage *stage, int results)
+static bool play_unit(void *context, uint64_t unit, void *slot)
 {
-    struct pollfd wait = {.fd = results, .events = POLLIN};
-    struct explore_tally tally;
+    const struct loop *loop = context;
+    struct explore_tally *tally = slot;
 
-    if (poll(&wait, 1, SHOWN_MS) <= 0) {
-        return true;
-    }
-    if (read(results, &tally, sizeof(tally)) != (ssize_t)sizeof(tally)) {
-        cli_error("sim explore",
-                  "a worker process died, so its runs have no verdict; if the protocol crashed it, "
-                  "repeat the search with a smaller --window and fewer --faults to find the fault");
-        return false;
-    }
-    if (tally.out_of_memory) {
-        cli_error("sim explore", "out of memory; use a smaller --window or --gap");
-        return false;
-    }
-    explore_tally_join(&stage->tally, &tally);
-    stage->done++;
+    *tally = (struct explore_tally){0};
+    explore_play(loop->search->explore, loop->depth, unit, tally);
     return true;
 }
 
-static void add_up(struct explore_search *search, uint32_t depth, const struct job *jobs)
+static bool continues(void *context)
 {
-    struct explore_stage *stage = &search->stages[depth - 1];
-    bool shows = isatty(STDERR_FILENO) != 0;
-    uint64_t start_us = cli_wall_us();
-    uint64_t shown_us = start_us;
-    uint64_t job = 0;
+    struct loop *loop = context;
+    uint64_t now_us = cli_wall_us();
 
-    while (stage->done < stage->units &&
-           (search->end = reason_to_stop(search)) == EXPLORE_COMPLETE) {
-        uint64_t before = stage->done;
+    loop->stage->wall_us = now_us - loop->start_us;
+    if (loop->show && now_us - loop->shown_us >= SHOWN_US) {
+        loop->shown_us = now_us;
+        show(loop->stage, loop->depth);
+    }
+    if (loop->stage->done < loop->stage->units) {
+        loop->search->end = reason_to_stop(loop->search);
+    }
+    return loop->search->end == EXPLORE_COMPLETE;
+}
 
-        if (!take_result(stage, jobs[job].results)) {
-            search->end = EXPLORE_BROKEN;
-            break;
-        }
-        job += stage->done - before;
-        job = job == search->settings->jobs ? 0 : job;
-        stage->wall_us = cli_wall_us() - start_us;
-        if (shows && cli_wall_us() - shown_us >= SHOWN_MS * 1000ull) {
-            shown_us = cli_wall_us();
-            show(stage, depth);
-        }
+static bool take_unit(void *context, uint64_t unit, void *slot, const char *death)
+{
+    struct loop *loop = context;
+    struct explore_tally *tally = slot;
+
+    (void)unit;
+    if (tally->out_of_memory) {
+        cli_error("sim explore", "out of memory; use a smaller --window or --gap");
+        loop->search->end = EXPLORE_BROKEN;
+        return false;
     }
-    if (shows) {
-        fputs("\r\033[K", stderr);
+    if (death != NULL) {
+        explore_tally_died(tally, death);
     }
+    explore_tally_join(&loop->stage->tally, tally);
+    loop->stage->done++;
+    return continues(loop);
 }
 
 void explore_jobs_play(struct explore_search *search, uint32_t depth)
 {
-    uint64_t units = search->stages[depth - 1].units;
-    uint64_t count = search->settings->jobs < units ? search->settings->jobs : units;
-    struct job jobs[CLI_JOBS_MAX] = {0};
-    uint32_t started = 0;
+    struct loop loop = {.search = search,
+                        .stage = &search->stages[depth - 1],
+                        .depth = depth,
+                        .start_us = cli_wall_us(),
+                        .shown_us = cli_wall_us(),
+                        .show = isatty(STDERR_FILENO) != 0};
+    const struct workers_plan plan = {.count = loop.stage->units,
+                                      .jobs = (uint32_t)search->settings->jobs,
+                                      .slot_bytes = sizeof(struct explore_tally),
+                                      .context = &loop,
+                                      .work = play_unit,
+                                      .take = take_unit,
+                                      .wait = continues};
+    const char *why;
+    enum workers_end end = continues(&loop) ? workers_run(&plan, &why) : WORKERS_STOPPED;
 
-    fflush(stdout);
-    while (started < count && job_start(search, depth, jobs, started)) {
-        started++;
+    if (loop.show) {
+        fputs("\r\033[K", stderr);
     }
-    if (started < count) {
-        cli_error("--jobs", "cannot start that many processes; use a smaller number");
+    if (end == WORKERS_BROKEN) {
+        cli_error("sim explore", why);
         search->end = EXPLORE_BROKEN;
-    } else {
-        add_up(search, depth, jobs);
-    }
-    for (uint32_t i = 0; i < started; i++) {
-        close(jobs[i].results);
-        if (search->end != EXPLORE_COMPLETE) {
-            kill(jobs[i].pid, SIGKILL);
-        }
-    }
-    for (uint32_t i = 0; i < started; i++) {
-        while (waitpid(jobs[i].pid, NULL, 0) < 0 && errno == EINTR) {
-        }
+    } else if (end == WORKERS_INTERRUPTED) {
+        search->end = EXPLORE_INTERRUPTED;
     }
 }

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "sim/cmd/folders.h"
+#include "sim/cmd/junit.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -14,9 +15,8 @@
 #define ULL(number)    ((unsigned long long)(number))
 #define SAVED_NAME_MAX 200u /* leaves room for the rest of a file name */
 
-struct verdict {
-    const char *word;
-    int exit_code;
+struct conclusion {
+    struct verdict verdict;
     char why[EXPLORE_WHY_MAX + 200];
 };
 
@@ -107,45 +107,63 @@ static bool put_doubt(const struct explore_search *search, const struct explore_
     return why->len > 0;
 }
 
-static void decide(const struct explore_search *search, const struct explore_tally *sum,
-                   struct verdict *verdict)
+/* Only the search knows some of the reasons. It writes the first one that applies to `why`. */
+static void gather(const struct explore_search *search, const struct explore_tally *sum,
+                   struct verdict_facts *facts, struct text *why)
 {
     const struct explore_plan *plan = explore_get_plan(search->explore);
-    struct text why;
+    uint64_t violated = sum->outcomes[EXPLORE_VIOLATED];
 
-    *verdict = (struct verdict){.word = "NOTHING-TESTED", .exit_code = CLI_NO_PROGRESS};
-    text_init(&why, verdict->why, sizeof(verdict->why));
     if (plan->state != EXPLORE_READY) {
-        *verdict = (struct verdict){.word = "INVALID", .exit_code = CLI_USAGE};
+        facts->worst = CLI_USAGE;
         if (plan->state == EXPLORE_FAILS_ALONE) {
-            verdict->word = "FAILS-ALONE";
-            text_str(&why, "the file does not pass `sim run`, so no fault was injected: ");
+            text_str(why, "the file does not pass `sim run`, so no fault was injected: ");
         }
-        text_str(&why, plan->why);
-    } else if (sum->outcomes[EXPLORE_VIOLATED] > 0) {
-        *verdict = (struct verdict){.word = "VIOLATED", .exit_code = CLI_VIOLATED};
-        text_u64(&why, sum->outcomes[EXPLORE_VIOLATED]);
-        text_str(&why, sum->outcomes[EXPLORE_VIOLATED] == 1 ? " run failed" : " runs failed");
+        text_str(why, plan->why);
+    } else if (violated > 0) {
+        facts->worst = CLI_VIOLATED;
+        text_format(why, "%llu %s failed", ULL(violated), violated == 1 ? "run" : "runs");
         if (search->end != EXPLORE_COMPLETE) {
-            text_str(&why, "; ");
-            put_incomplete(search, &why);
+            text_str(why, "; ");
+            put_incomplete(search, why);
         }
     } else if (search->end != EXPLORE_COMPLETE) {
-        verdict->word = "INCOMPLETE";
-        verdict->exit_code = search->end == EXPLORE_BROKEN ? CLI_DEFECT : CLI_NO_PROGRESS;
-        put_incomplete(search, &why);
+        *(search->end == EXPLORE_BROKEN ? &facts->broken : &facts->incomplete) = why->at;
+        put_incomplete(search, why);
     } else if (sum->finding_count == 0 && search->stages[0].tally.runs == 0) {
-        text_str(&why, "no event in the window allows one of the faults; the file's run ends at ");
-        scenario_print_time(&why, (int64_t)plan->length_us);
+        facts->untested = why->at;
+        text_str(why, "no event in the window allows one of the faults; the file's run ends at ");
+        scenario_print_time(why, (int64_t)plan->length_us);
     } else if (sum->finding_count == 0 && sum->no_effect + 1 == sum->runs) {
-        text_str(&why, "none of the faults had an effect; use other --faults or a wider --window");
-    } else if (put_doubt(search, sum, &why)) {
-        verdict->word = "UNDECIDED";
-        verdict->exit_code = CLI_UNDECIDED;
+        facts->untested = why->at;
+        text_str(why, "none of the faults had an effect; use other --faults or a wider --window");
+    } else if (put_doubt(search, sum, why)) {
+        facts->undecided = why->at;
     } else {
-        *verdict = (struct verdict){.word = "holds", .exit_code = CLI_OK};
-        text_str(&why, "no check was violated, and every run recovered");
+        text_str(why, "no check was violated, and every run recovered");
     }
+}
+
+static void decide(const struct explore_search *search, const struct explore_tally *sum,
+                   struct conclusion *conclusion)
+{
+    const struct explore_settings *settings = search->settings;
+    const struct explore_plan *plan = explore_get_plan(search->explore);
+    struct verdict_facts facts = {.guest = search->guest,
+                                  .evidence = &sum->evidence,
+                                  .strict = settings->strict,
+                                  .warned = settings->warned || plan->warning[0] != 0};
+    struct verdict *verdict = &conclusion->verdict;
+    struct text why;
+
+    if (plan->state == EXPLORE_READY && plan->warning[0] != 0) {
+        fprintf(cli_message(), "%s: warning: %s\n", settings->file, plan->warning);
+    }
+    text_init(&why, conclusion->why, sizeof(conclusion->why));
+    gather(search, sum, &facts, &why);
+    cli_conclude(&facts, settings->file, verdict);
+    verdict->why = verdict->refused ? "--strict treats warnings as errors" : conclusion->why;
+    verdict->word = plan->state == EXPLORE_FAILS_ALONE ? "FAILS-ALONE" : verdict->word;
 }
 
 /* ---- findings ---- */
@@ -241,33 +259,33 @@ static bool save(const struct explore_search *search, struct shown *shown)
     return good;
 }
 
-static void print_finding(const struct explore_search *search, const struct shown *shown)
+static void print_finding(FILE *out, const struct explore_search *search, const struct shown *shown)
 {
     const struct explore_finding *finding = shown->finding;
     char room[PATH_MAX + 64];
     struct text text;
 
-    printf("  %s, in %llu %s: ", outcome_words[finding->outcome], ULL(finding->runs),
-           finding->runs == 1 ? "run" : "runs");
+    fprintf(out, "  %s, in %llu %s: ", outcome_words[finding->outcome], ULL(finding->runs),
+            finding->runs == 1 ? "run" : "runs");
     if (!shown->reproduced) {
-        printf("the run ended differently when it was repeated; use `sim twice` on it\n");
+        fprintf(out, "the run ended differently when it was repeated; use `sim twice` on it\n");
     } else if (finding->outcome == EXPLORE_UNDECIDED) {
-        printf("%s\n", shown->found.why);
+        fprintf(out, "%s\n", shown->found.why);
     } else {
-        printf("%s: %s\n", shown->found.check, shown->found.why);
+        fprintf(out, "%s: %s\n", shown->found.check, shown->found.why);
     }
     for (uint32_t i = 0; i < finding->depth; i++) {
         text_init(&text, room, sizeof(room));
         explore_describe(search->explore, &finding->faults[i], &text);
-        printf("    %s %s\n", i == 0 ? "with" : " and", room);
+        fprintf(out, "    %s %s\n", i == 0 ? "with" : " and", room);
     }
     if (finding->depth == 0) {
-        printf("    with the ending alone, without an extra fault\n");
+        fprintf(out, "    with the ending alone, without an extra fault\n");
     }
     if (shown->path[0] != 0) {
         text_init(&text, room, sizeof(room));
         cli_shell_word(&text, shown->path);
-        printf("    again: %s %s\n", cli_again("run"), room);
+        fprintf(out, "    again: %s %s\n", cli_again("run"), room);
     }
 }
 
@@ -317,7 +335,10 @@ static bool report_findings(const struct explore_search *search, const struct ex
             fputs(i == 0 ? "" : ",", stdout);
             json_finding(search, &shown);
         } else {
-            print_finding(search, &shown);
+            print_finding(stdout, search, &shown);
+        }
+        if (junit_details() != NULL) {
+            print_finding(junit_details(), search, &shown);
         }
     }
     return good;
@@ -380,6 +401,12 @@ static void print_scope(const struct explore_search *search)
         fputs("\n  omitted: ", stdout);
         print_kinds(settings->excepted, "", ", ");
         fputs(" (the protocol's `except` line)", stdout);
+    }
+    if (explore_get_plan(search->explore)->relaxed > 0) {
+        printf(
+            "\n  dropped: %u of the file's expectations, since a fault may break them; lines below "
+            "`at end` are kept",
+            explore_get_plan(search->explore)->relaxed);
     }
     fputs("\n", stdout);
 }
@@ -468,13 +495,15 @@ int explore_report(const struct explore_search *search)
     const struct explore_plan *plan = explore_get_plan(search->explore);
     bool searched = plan->state == EXPLORE_READY && plan->control.finding_count == 0;
     struct explore_tally sum = plan->control;
+    struct conclusion conclusion;
     struct verdict verdict;
     bool saved;
 
     for (uint32_t i = 0; i < EXPLORE_DEPTH_MAX; i++) {
         explore_tally_join(&sum, &search->stages[i].tally);
     }
-    decide(search, &sum, &verdict);
+    decide(search, &sum, &conclusion);
+    verdict = conclusion.verdict;
     if (settings->json) {
         json_scope(search, &verdict);
     } else if (searched) {
@@ -485,6 +514,10 @@ int explore_report(const struct explore_search *search)
     }
     if (searched) {
         report_checks_off(search, &sum);
+    }
+    if (searched && settings->json) {
+        printf(",\"expectations_not_tested\":%u", plan->relaxed);
+        cli_evidence_json(stdout, search->guest, &sum.evidence);
     }
     fputs(settings->json ? ",\"findings\":[" : "", stdout);
     saved = report_findings(search, &sum);
@@ -498,5 +531,6 @@ int explore_report(const struct explore_search *search)
                cli_colour(stdout, verdict.exit_code == CLI_OK ? CLI_GREEN : CLI_RED), verdict.word,
                cli_colour(stdout, CLI_PLAIN), verdict.why);
     }
+    junit_case(settings->file, verdict.exit_code, verdict.why, cli_wall_us() - search->start_us);
     return saved ? verdict.exit_code : cli_worse(verdict.exit_code, CLI_USAGE);
 }

@@ -1,8 +1,9 @@
 #include "sim/cmd/sim_run.h"
 
+#include "sim/cmd/junit.h"
 #include "sim/cmd/release.h"
 #include "sim/cmd/report_workload.h"
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 #include "sim/view/view.h"
 
 #include <errno.h>
@@ -95,6 +96,35 @@ static bool may_compare(const struct sim_run *settings, const struct scenario *s
     return !settings->live && (all_seeds || !cli_seeds_of(scenario, &first, &last));
 }
 
+/* The exit code of a single run. */
+static int conclude_one(const struct sim_run *settings, const struct scenario *scenario,
+                        const struct run_report *report)
+{
+    struct verdict_facts facts = {.guest = scenario->guest,
+                                  .evidence = &report->evidence,
+                                  .worst = (int)report->result,
+                                  .strict = settings->strict,
+                                  .warned = report->noop_count > 0,
+                                  .inverted = report->inverted,
+                                  .interrupted = report->interrupted,
+                                  .shortened = settings->shortened};
+    struct verdict verdict;
+
+    if (report->result != RUN_GOOD && junit_details() != NULL) {
+        cli_report_verdicts(junit_details(), scenario, report);
+        cli_report_closing(junit_details(), scenario->file, report, 0);
+    }
+    if (facts.worst == CLI_OK && settings->canary) {
+        return CLI_OK;
+    }
+    if (facts.worst == CLI_OK && !facts.interrupted &&
+        (settings->strict || (settings->quiet && !settings->json))) {
+        facts.warned = cli_complain(scenario->file, report, settings->strict);
+    }
+    cli_conclude(&facts, scenario->file, &verdict);
+    return verdict.exit_code;
+}
+
 /* Run one seed and print the result. `sum` is NULL if the run repeats one of a range of seeds. */
 static int play_one(const struct sim_run *settings, struct run *run, uint64_t seed,
                     struct cli_json_sum *sum)
@@ -137,7 +167,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     wall_us = cli_wall_us() - start_us;
     result = (int)report.result;
     if (settings->json) {
-        cli_json_run(stdout, scenario->file, &report, wall_us);
+        cli_json_run(stdout, scenario, &report, wall_us);
         cli_json_add(sum, scenario->file, &report, wall_us);
     } else if (!settings->quiet || report.result != RUN_GOOD) {
         cli_report_verdicts(stdout, scenario, &report);
@@ -152,18 +182,13 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     if (!settings->json) {
         cli_report_closing(stdout, scenario->file, &report, wall_us);
     }
+    result = conclude_one(settings, scenario, &report);
     if (view != NULL && !cli_view(&settings->view, view, run, &report)) {
         result = cli_worse(result, CLI_USAGE);
     }
     view_drop(view);
-    if (report.interrupted) { /* the run is incomplete: skip --strict and the plot */
-        return result;
-    }
-    if (result == CLI_OK && !settings->canary &&
-        (settings->strict || (settings->quiet && !settings->json))) {
-        result = cli_complain(scenario->file, &report, settings->strict);
-    }
-    if (settings->plot != NULL && !cli_plot(settings->plot, settings->window_us, run, &report)) {
+    if (settings->plot != NULL && !report.interrupted &&
+        !cli_plot(settings->plot, settings->window_us, run, &report)) {
         result = cli_worse(result, CLI_USAGE);
     }
     return result;
@@ -180,7 +205,7 @@ static void seed_done(void *context, const struct run_report *report)
     struct seeds_context *seeds = context;
     uint64_t now_us = cli_wall_us();
 
-    cli_json_run(stdout, seeds->scenario->file, report, now_us - seeds->last_us);
+    cli_json_run(stdout, seeds->scenario, report, now_us - seeds->last_us);
     cli_json_add(&seeds->settings->sum, seeds->scenario->file, report, now_us - seeds->last_us);
     seeds->last_us = now_us;
 }
@@ -210,6 +235,72 @@ static int view_failed(const struct sim_run *settings, struct run *run,
     return good ? CLI_OK : CLI_USAGE;
 }
 
+/* Show the first seed that has failed, and its page. Returns an exit code for the page. */
+static int show_failed(const struct sim_run *settings, struct run *run,
+                       const struct cli_seeds_result *result)
+{
+    const char *file = run_scenario(run)->file;
+
+    if (result->death[0] != 0) { /* that seed would end this process, too */
+        printf("  DEFECT with seed %llu: %s\n", (unsigned long long)result->first_failed,
+               result->death);
+        return CLI_OK;
+    }
+    if (result->failed == 0 || settings->json || settings->quiet) {
+        return settings->view.path == NULL ? CLI_OK : view_failed(settings, run, result);
+    }
+    if (play_one(settings, run, result->first_failed, NULL) == CLI_OK && !stop_asked()) {
+        fprintf(cli_message(),
+                "%s: seed %llu failed, but passed when it was run again; the guest is not "
+                "deterministic, or is a program that handles batches incorrectly; --json shows the "
+                "first failure\n",
+                file, (unsigned long long)result->first_failed);
+    }
+    return CLI_OK;
+}
+
+static int conclude_seeds(const struct sim_run *settings, struct run *run,
+                          const struct cli_seeds *seeds, const struct cli_seeds_result *result)
+{
+    struct verdict_facts facts = {
+        .guest = run_scenario(run)->guest,
+        .evidence = &result->evidence,
+        .worst = cli_worse((int)result->worst, result->unseen > 0 ? CLI_VIOLATED : CLI_OK),
+        .inverted = seeds->must_fail,
+        .strict = settings->strict,
+        .interrupted = result->interrupted,
+        .broken = result->broken};
+    struct verdict verdict;
+
+    if (result->broken != NULL) {
+        cli_error(seeds->name, result->broken);
+    } else if (facts.worst == CLI_OK && !facts.interrupted &&
+               (settings->strict || !settings->json)) {
+        facts.warned = cli_complain_seeds(run, &result->idle, settings->strict);
+    }
+    cli_conclude(&facts, seeds->name, &verdict);
+    return verdict.exit_code;
+}
+
+static void print_seeds(FILE *out, const struct cli_seeds *seeds,
+                        const struct cli_seeds_result *result)
+{
+    char file[4 * PATH_MAX];
+    struct text quoted;
+
+    text_init(&quoted, file, sizeof(file));
+    cli_shell_word(&quoted, seeds->name);
+    if (result->failed > 0) {
+        fprintf(out, "again: %s %s --seed %llu\n", cli_again("run"), file,
+                (unsigned long long)result->first_failed);
+    }
+    cli_report_seeds(out, seeds->name, seeds, result);
+    if (result->interrupted) {
+        fprintf(out, "go on: %s %s --seeds %llu..%llu\n", cli_again("run"), file,
+                (unsigned long long)seeds->first + result->played, (unsigned long long)seeds->last);
+    }
+}
+
 static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first, uint64_t last)
 {
     const struct scenario *scenario = run_scenario(run);
@@ -222,48 +313,22 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     struct seeds_context context = {
         .settings = settings, .scenario = scenario, .last_us = cli_wall_us()};
     struct cli_seeds_result result;
-    int viewed = CLI_OK;
-    char file[4 * PATH_MAX];
-    struct text quoted;
+    int code;
 
-    text_init(&quoted, file, sizeof(file));
-    cli_shell_word(&quoted, scenario->file);
     cli_seeds_play(run, &seeds, settings->json ? seed_done : NULL, &context, &result);
-    if (settings->view.path != NULL &&
-        (settings->json || settings->quiet || result.failed == 0)) { /* else play_one does it */
-        viewed = view_failed(settings, run, &result);
-    }
-    viewed = cli_worse(viewed, result.unseen > 0 ? CLI_VIOLATED : CLI_OK);
-    if (result.failed == 0 && result.unseen == 0 && !result.interrupted &&
-        (settings->strict || !settings->json)) {
-        viewed = cli_worse(viewed, cli_complain_seeds(run, &result.idle, settings->strict));
-    }
-    if (result.failed > 0 && !settings->json && !settings->quiet &&
-        play_one(settings, run, result.first_failed, NULL) == CLI_OK && !stop_asked()) {
-        fprintf(cli_message(),
-                "%s: seed %llu failed, but passed when it was run again; the guest is not "
-                "deterministic, or is a program that handles batches incorrectly; --json shows the "
-                "first failure\n",
-                scenario->file, (unsigned long long)result.first_failed);
-    }
-    if (result.failed + result.unseen > 0 &&
+    code = conclude_seeds(settings, run, &seeds, &result);
+    code = cli_worse(code, show_failed(settings, run, &result));
+    if (result.failed + result.unseen > 0 && result.death[0] == 0 &&
         may_compare(settings, scenario, !settings->seeds_given)) {
         compare_releases(settings, scenario, result.failed > 0 ? result.first_failed : first);
     }
-    if (settings->json) {
-        return cli_worse((int)result.worst, viewed);
+    if (!settings->json && result.broken == NULL) {
+        print_seeds(stdout, &seeds, &result);
     }
-    if (result.failed > 0) {
-        printf("again: %s %s --seed %llu\n", cli_again("run"), file,
-               (unsigned long long)result.first_failed);
+    if (junit_details() != NULL && result.broken == NULL) {
+        print_seeds(junit_details(), &seeds, &result);
     }
-    cli_report_seeds(stdout, scenario->file, &seeds, &result);
-    first += result.played;
-    if (result.interrupted) {
-        printf("go on: %s %s --seeds %llu..%llu\n", cli_again("run"), file,
-               (unsigned long long)first, (unsigned long long)last);
-    }
-    return cli_worse((int)result.worst, viewed);
+    return code;
 }
 
 static int play_file(struct sim_run *settings, const struct scenario *scenario)
@@ -285,10 +350,10 @@ static int play_file(struct sim_run *settings, const struct scenario *scenario)
     if (has_seeds && !single) {
         result = play_seeds(settings, run, first, last);
     } else {
-        if (has_seeds && first < last) {
-            cli_error(scenario->file, "note: --plot, --view and --history run only the first of "
-                                      "the file's seeds; omit them to test all seeds");
-        }
+        settings->shortened = has_seeds && first < last
+                                  ? "--plot, --view and --history run only the first of the "
+                                    "file's seeds; omit them to test all seeds, or use --seed"
+                                  : NULL;
         result = play_one(settings, run, has_seeds ? first : settings->seed, &settings->sum);
     }
     run_drop(run);
@@ -468,6 +533,7 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
 
     for (; i < files->count && !stop_asked() && ferror(stdout) == 0; i++) {
         bool canary = files->in_folder[i] && canary_check(scenarios[i]).len > 0;
+        uint64_t start_us = cli_wall_us();
         int code;
 
         if (!settings->json && !settings->quiet && files->count > 1) {
@@ -476,6 +542,7 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
         code = canary ? play_canary(settings, scenarios[i]) : play_file(settings, scenarios[i]);
         result = cli_worse(result, code);
         if (code != CLI_OK || !stop_asked()) { /* an interrupted file has not passed */
+            junit_case(scenarios[i]->file, code, NULL, cli_wall_us() - start_us);
             outcomes->codes[outcomes->count++] = code;
             outcomes->failed += code != CLI_OK ? 1 : 0;
         }

@@ -15,7 +15,8 @@ struct sim_run {
     const char *plot;
     uint64_t window_us[2]; /* of the plot; {0, 0}: all */
     struct cli_page view;  /* view.path is NULL if no view was requested */
-    const char *history;
+    const char *history, *junit;
+    const char *shortened; /* see struct verdict_facts */
     FILE *history_file;
     bool json, quiet, strict, live, check;
     bool canary;         /* one is running; as after any failed run, its warnings are not errors */

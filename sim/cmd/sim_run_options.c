@@ -1,8 +1,9 @@
 #include "sim/cmd/sim_run.h"
 
-#include "sim/cmd/stop.h"
+#include "sim/cmd/junit.h"
 #include "sim/likely/likely.h"
 #include "sim/pipe/pipe.h"
+#include "sim/search/stop.h"
 
 #include <errno.h>
 #include <string.h>
@@ -24,7 +25,8 @@ enum run_option {
     RUN_QUIET,
     RUN_STRICT,
     RUN_LIVE,
-    RUN_CHECK
+    RUN_CHECK,
+    RUN_JUNIT
 };
 static const struct cli_option run_options[] = {
     [RUN_SEED] = {"seed", 0, "N", "random seed for delays and for the faults of a `fuzz` line"},
@@ -56,6 +58,7 @@ static const struct cli_option run_options[] = {
                     "(for example because of a misspelt name)"},
     [RUN_LIVE] = {"live", 0, NULL, "run in real time on real processes, networks and files"},
     [RUN_CHECK] = {"check", 0, NULL, "with --live: only report which files can run live"},
+    [RUN_JUNIT] = JUNIT_OPTION,
 };
 
 static int level_parse(const char *word, enum sim_trace *trace)
@@ -130,6 +133,9 @@ static int option_set(struct sim_run *settings, int option, const char *value)
     case RUN_CHECK:
         settings->check = true;
         return CLI_OK;
+    case RUN_JUNIT:
+        settings->junit = value;
+        return CLI_OK;
     }
     return CLI_USAGE;
 }
@@ -148,7 +154,9 @@ static bool outputs_are_ready(const struct sim_run *settings)
     return cli_spares_input(settings->history, input) && cli_spares_input(settings->plot, input) &&
            cli_spares_input(settings->view.path, input) &&
            (settings->plot == NULL || cli_plot_ready(settings->plot)) &&
-           (settings->history == NULL || cli_can_write(settings->history));
+           (settings->history == NULL || cli_can_write(settings->history)) &&
+           cli_spares_input(settings->junit, input) &&
+           (settings->junit == NULL || junit_begin(settings->junit, "sim run"));
 }
 
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
@@ -286,7 +294,7 @@ static int sim_run_main(const struct cli_command *command, int argc, char **argv
     if (result == CLI_HELP) {
         return CLI_OK;
     }
-    return stop_exit(result);
+    return stop_exit(junit_end(result));
 }
 
 const struct cli_command cli_sim_run = {

@@ -1,8 +1,8 @@
 #include "sim/cmd/cmd.h"
 
 #include "base/mem.h"
-#include "sim/cmd/stop.h"
 #include "sim/random/random.h"
+#include "sim/search/stop.h"
 #include "sim/shrink/shrink.h"
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static const struct cli_option shrink_options_table[] = {
                      "the failing seed (default: the first seed of the `fuzz` line that fails)"},
     [SHRINK_OUT] = {"out", 'o', "OUT",
                     "write the shrunk scenario to OUT (default: standard output)"},
-    [SHRINK_BUDGET] = {"budget", 0, "TIME", "time limit, such as 60s or 5m (default: 60s)"},
+    [SHRINK_BUDGET] = {"budget", 0, "TIME", "limit of CPU time, such as 60s or 5m (default: 60s)"},
     [SHRINK_VIEW] = {"view", 0, "OUT",
                      "write an interactive page that replays the shrunk scenario (OUT.html),\n"
                      "or only its data (OUT.json)"},
@@ -41,7 +41,8 @@ struct settings {
 };
 
 struct watch {
-    uint64_t start_us, shown_us, budget_us;
+    uint64_t start_us, shown_us;
+    uint64_t end_cpu_us; /* see cli_cpu_us */
     bool show;
 };
 
@@ -56,7 +57,7 @@ static bool go_on(void *context, const struct shrink_state *state)
                 (unsigned long long)state->runs, state->lines,
                 (unsigned long long)((now_us - watch->start_us) / 1000000));
     }
-    return now_us - watch->start_us < watch->budget_us && !stop_asked();
+    return cli_cpu_us() < watch->end_cpu_us && !stop_asked();
 }
 
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
@@ -133,7 +134,7 @@ static uint64_t failing_seed(const struct scenario *scenario, uint64_t first, ui
         } else if (seed == last) {
             cli_error(scenario->file,
                       "no seed of the `fuzz` line fails, so there is nothing to shrink");
-        } else if (cli_wall_us() - watch->start_us >= watch->budget_us) {
+        } else if (cli_cpu_us() >= watch->end_cpu_us) {
             fprintf(cli_message(),
                     "%s: time limit reached; seeds %llu..%llu do not fail, and the others were not "
                     "run; use a larger --budget, or --seed\n",
@@ -184,6 +185,11 @@ bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_repor
         run_put_claim(&report->claim, &claim);
         fprintf(memory, "# This is %s: %s.\n", report->lost ? "an expected loss" : "a finding",
                 room);
+    }
+    if (report->frozen) {
+        fputs("# No fault is needed, so the workload was kept: without it, any protocol would "
+              "fail.\n",
+              memory);
     }
     if (report->needs_seed) {
         fprintf(memory,
@@ -256,7 +262,7 @@ static void print_summary(const struct settings *settings, const struct shrink_r
 static int shrink_file(struct settings *settings, const struct scenario *scenario)
 {
     struct watch watch = {.start_us = cli_wall_us(),
-                          .budget_us = settings->budget_us,
+                          .end_cpu_us = cli_cpu_us() + settings->budget_us,
                           .show = isatty(STDERR_FILENO) != 0};
     const struct random_maker *maker = random_maker_of(scenario->guest);
     struct shrink_options options = {.guards = maker == NULL ? NULL : maker->guards,
@@ -280,6 +286,10 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
         if (settings->seed == 0) {
             return CLI_VIOLATED;
         }
+    }
+    if (scenario->must != NULL) {
+        fprintf(cli_message(), "%s: note: the result does not have the line `must fail`\n",
+                settings->file);
     }
     options.seed = settings->seed;
     options.guests = cli_guests(&options.guest_count);

@@ -1,7 +1,9 @@
 #include "sim/cmd/cmd.h"
 
 #include "sim/cmd/folders.h"
-#include "sim/cmd/stop.h"
+#include "sim/cmd/guests.h"
+#include "sim/pipe/pipe.h"
+#include "sim/search/stop.h"
 #include "sim/world/twice.h"
 
 #include <stdio.h>
@@ -93,6 +95,27 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     return CLI_NOT_DETERMINISTIC;
 }
 
+/* Both programs of a pair have run the same worlds before, so a pair cannot show state that outlives
+ * a world. Compare the used program with a new one. */
+static int play_alone(struct run *run, uint64_t seed, FILE *out)
+{
+    struct run_report used;
+    struct run_report fresh;
+
+    stop_play(run, &(struct run_options){.seed = seed}, &used);
+    pipe_guest_renew();
+    stop_play(run, &(struct run_options){.seed = seed, .elsewhere = true}, &fresh);
+    if (stop_asked() || (used.fingerprint == fresh.fingerprint && used.result == fresh.result)) {
+        return CLI_OK;
+    }
+    fprintf(out,
+            "%s NOT DETERMINISTIC seed %llu: this world runs differently in a new instance of the "
+            "guest program than after other worlds, so the program keeps state between them; move "
+            "global variables, such as counters and caches, into the node\n",
+            run_scenario(run)->file, (unsigned long long)seed);
+    return CLI_NOT_DETERMINISTIC;
+}
+
 static int twice_file(const struct scenario *scenario, uint64_t first, uint64_t last, bool json)
 {
     struct run *run = run_make(scenario);
@@ -110,6 +133,11 @@ static int twice_file(const struct scenario *scenario, uint64_t first, uint64_t 
     }
     for (uint64_t seed = first; result == CLI_OK && !stop_asked(); seed++) {
         result = play_pair(run, seed, &sum, json ? stderr : stdout);
+        /* Starting a program can take a second, so most seeds go without. */
+        if (result == CLI_OK && guests_in_pipe(scenario->guest) &&
+            (seed == last || (sum.seeds > 4 && (sum.seeds & (sum.seeds - 1)) == 0))) {
+            result = play_alone(run, seed, json ? stderr : stdout);
+        }
         if (seed == last) {
             break;
         }

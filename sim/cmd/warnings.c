@@ -1,6 +1,7 @@
 #include "sim/cmd/cmd.h"
 
-#include "sim/cmd/stop.h"
+#include "sim/cmd/junit.h"
+#include "sim/search/stop.h"
 
 /* warnings.c - prints the warnings of a run: lines that had no effect, and reports of the guest. */
 
@@ -61,19 +62,22 @@ static void complain(const char *file, const struct run_noop *noop, bool strict,
                 noop->warning ? "" : " and every other seed");
     }
     fputc('\n', out);
+    if (junit_details() != NULL) {
+        fprintf(junit_details(), "warning: line %u: %s\n", noop->line, noop->why);
+    }
 }
 
-int cli_complain(const char *file, const struct run_report *report, bool strict)
+bool cli_complain(const char *file, const struct run_report *report, bool strict)
 {
-    int result = CLI_OK;
+    bool any = false;
 
     for (uint32_t i = 0; i < report->noop_count; i++) {
         if (!report->noops[i].optional) {
             complain(file, &report->noops[i], strict, 0);
-            result = strict ? CLI_USAGE : CLI_OK;
+            any = true;
         }
     }
-    return result;
+    return any;
 }
 
 /* ---- a range of seeds ---- */
@@ -123,13 +127,13 @@ void cli_idle_add(struct cli_idle *sum, uint64_t seed, const struct run_report *
 }
 
 /* The workers send only line numbers, so one seed runs again to supply the reasons. */
-int cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict)
+bool cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict)
 {
     const struct run_options options = {.seed = idle->seed};
     struct run_report report;
 
     if (!idle->warned && idle->line_count == 0) {
-        return CLI_OK;
+        return false;
     }
     stop_play(run, &options, &report);
     for (uint32_t i = 0; i < report.noop_count; i++) {
@@ -137,5 +141,5 @@ int cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict
             complain(run_scenario(run)->file, &report.noops[i], strict, idle->seed);
         }
     }
-    return strict ? CLI_USAGE : CLI_OK;
+    return true;
 }

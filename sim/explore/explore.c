@@ -58,6 +58,10 @@ static void read_lines(struct explore *explore)
             loses_data(line->action, random_maker_of(scenario->guest))) {
             plan->loss_line = line->number;
         }
+        if (i < explore->own_ending && line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES &&
+            line->condition.kind != SCN_IF_CHECKS) {
+            plan->relaxed++;
+        }
         if (line->ending) {
             explore->own_ending = i;
         } else if (i > explore->own_ending && line->kind == SCN_AT && !line->relative) {
@@ -95,6 +99,13 @@ static void run_alone(struct explore *explore)
     if (report.ending.begun &&
         explore->scenario->lines[explore->own_ending].time_us > explore->patience_us) {
         explore->patience_us = explore->scenario->lines[explore->own_ending].time_us;
+    }
+    for (uint32_t i = 0; i < report.noop_count && plan->warning[0] == 0; i++) {
+        text_init(&why, plan->warning, sizeof(plan->warning));
+        if (!report.noops[i].optional) {
+            text_format(&why, report.noops[i].line == 0 ? "" : "line %u: ", report.noops[i].line);
+            text_str(&why, report.noops[i].why);
+        }
     }
     if (report.result == RUN_GOOD) {
         return;

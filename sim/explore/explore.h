@@ -18,6 +18,7 @@
 
 #define EXPLORE_DEPTH_MAX     2u
 #define EXPLORE_DURATIONS_MAX 4u
+#define EXPLORE_DEATH_BYTES   64u
 #define EXPLORE_FINDINGS_MAX  16u /* kinds of findings that a tally keeps */
 
 /* X(NAME, "name, as in `sim fuzz`") */
@@ -83,6 +84,7 @@ struct explore_finding {
     uint64_t runs;
     uint32_t depth; /* the number of extra faults */
     struct explore_fault faults[EXPLORE_DEPTH_MAX];
+    char death[EXPLORE_DEATH_BYTES]; /* how the run ended its process; "" if it did not */
 };
 
 struct explore_tally {
@@ -100,9 +102,13 @@ struct explore_tally {
     bool out_of_memory;
     uint32_t finding_count;
     struct explore_finding findings[EXPLORE_FINDINGS_MAX];
+    struct explore_finding running; /* the faults of the run in progress */
+    struct evidence evidence;
 };
 /* Add `more`, which comes later in the order of units. */
 void explore_tally_join(struct explore_tally *sum, const struct explore_tally *more);
+/* The run in progress has ended its process: make that a finding. */
+void explore_tally_died(struct explore_tally *tally, const char *death);
 
 enum explore_state {
     EXPLORE_READY,
@@ -116,10 +122,12 @@ struct explore_plan {
     char unjudged[EXPLORE_WHY_MAX]; /* why a recovery cannot be judged; empty if it can */
     bool has_checks;                /* the guest has checks, or the file's ending has invariants */
     uint32_t loss_line;             /* the first line that destroys synced data; 0: none */
-    uint64_t length_us;             /* of the file's own run */
-    uint64_t events;                /* in the window */
-    struct explore_tally control;   /* of the run with the ending, but without an extra fault */
-    struct explore_tally listed;    /* the counts of single faults that need no run */
+    uint32_t relaxed; /* expectations of the file that the runs with extra faults do not test */
+    char warning[RUN_NOOP_WHY_MAX + 20]; /* the first one of the file's own run; "" for none */
+    uint64_t length_us;                  /* of the file's own run */
+    uint64_t events;                     /* in the window */
+    struct explore_tally control; /* of the run with the ending, but without an extra fault */
+    struct explore_tally listed;  /* the counts of single faults that need no run */
 };
 
 struct explore;

@@ -3,6 +3,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/abandon.h"
 #include "sim/shrink/shrink.h"
 
 /* A shorter common part is not worth a copy. */
@@ -41,12 +42,28 @@ void explore_tally_join(struct explore_tally *sum, const struct explore_tally *m
     sum->checks_on |= more->checks_on;
     sum->fingerprint += more->fingerprint;
     sum->out_of_memory = sum->out_of_memory || more->out_of_memory;
+    evidence_join(&sum->evidence, &more->evidence);
     for (uint32_t i = 0; i < EXPLORE_OUTCOMES; i++) {
         sum->outcomes[i] += more->outcomes[i];
     }
     for (uint32_t i = 0; i < more->finding_count; i++) {
         keep_finding(sum, &more->findings[i]);
     }
+}
+
+void explore_tally_died(struct explore_tally *tally, const char *death)
+{
+    struct explore_finding *finding = &tally->running;
+    struct text text;
+
+    finding->outcome = EXPLORE_VIOLATED;
+    finding->key = hash_bytes(span_text(death), EXPLORE_VIOLATED);
+    finding->runs = 1;
+    text_init(&text, finding->death, sizeof(finding->death));
+    text_str(&text, death);
+    tally->runs++;
+    tally->outcomes[EXPLORE_VIOLATED]++;
+    keep_finding(tally, finding);
 }
 
 void explore_count(const struct explore *explore, const struct explore_points *points,
@@ -136,6 +153,7 @@ static void add_run(const struct trial *trial, const struct explore_result *resu
         .outcome = result->outcome, .key = result->key, .runs = 1, .depth = trial->count};
 
     tally->runs++;
+    evidence_join(&tally->evidence, &trial->report.evidence);
     tally->outcomes[result->outcome]++;
     tally->fingerprint += trial->report.fingerprint;
     tally->unfinished += trial->report.ending.forced ? 1 : 0;
@@ -232,6 +250,14 @@ bool explore_replay(struct explore *explore, const struct explore_finding *findi
     struct explore_tally tally = {0};
     struct explore_result result;
 
+    if (finding->death[0] != 0) { /* it would end this process, too */
+        struct text why;
+
+        *found = (struct run_found){.check = SIM_CHECK_CRASH, .process = SIM_NONE};
+        text_init(&why, found->why, sizeof(found->why));
+        text_str(&why, finding->death);
+        return true;
+    }
     explore_run(explore, finding->faults, finding->depth, &tally, &result);
     *found = result.found;
     return result.outcome == finding->outcome && result.key == finding->key;
@@ -280,6 +306,13 @@ static void play_copy(struct trial *trial, const struct run_image *image,
     scenario_drop(other);
 }
 
+static void note_running(struct explore_tally *tally, const struct explore_fault *faults,
+                         uint32_t count)
+{
+    tally->running.depth = count;
+    memcpy(tally->running.faults, faults, count * sizeof(*faults));
+}
+
 /* Each fault of the batch at `from` becomes the last fault of `trial`, with that one's duration. */
 static void play_batch(struct trial *trial, const struct explore_points *points, uint32_t from,
                        struct explore_tally *tally)
@@ -293,6 +326,7 @@ static void play_batch(struct trial *trial, const struct explore_points *points,
     for (uint32_t i = from; i < end; i++) {
         *last = points->faults[i];
         last->for_us = for_us;
+        note_running(tally, trial->faults, trial->count);
         if (image != NULL) {
             play_copy(trial, image, points, tally);
         } else if (trial_open(trial, tally, &result)) {
@@ -320,6 +354,7 @@ static void play_pairs(struct explore *explore, const struct explore_fault *firs
     struct explore_points points;
     uint64_t gap_us = explore->options.gap_us;
 
+    note_running(tally, first, 1);
     explore_run(explore, first, 1, &alone, &result);
     tally->out_of_memory = tally->out_of_memory || alone.out_of_memory;
     if (result.outcome != EXPLORE_PASSED) {

@@ -15,6 +15,10 @@ const struct guest *pipe_guest(const char *command, char *why, size_t size);
 /* Choose the framing, once and before the first world. The default is binary if the program offers
  * it. Returns false if `binary` is set and the program does not offer it. */
 bool pipe_guest_set_framing(bool binary);
+/* The CPU time that the programs have used. The time for which one did not respond counts, too. */
+uint64_t pipe_guest_cpu_us(void);
+/* Start the program afresh for the next world that is run `elsewhere` (see struct run_options). */
+void pipe_guest_renew(void);
 /* End the input of the program, if there is one, and wait for it to exit. Returns false and sets
  * `why` if its exit status reports a failure. */
 bool pipe_guest_end(struct text *why);

@@ -6,8 +6,11 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -55,8 +58,30 @@ static void fix_hash_seed(void)
     }
 }
 
-/* Runs in the child, which inherits this program's standard error. */
-static _Noreturn void exec_child(const char *command, int in, int out)
+static const char *exec_remedy(const char *program, int error)
+{
+    bool path = strchr(program, '/') != NULL;
+    struct stat status;
+
+    if (error == ENOENT && access(program, F_OK) == 0) {
+        return path ? "the interpreter in its #! line does not exist; correct that line, and save "
+                      "the file with Unix line ends"
+                    : "it is not in PATH; write ./ before the name of a file in this directory";
+    }
+    if (error == ENOENT) {
+        return path ? "there is no such file" : "there is no such program in PATH";
+    }
+    if (error == EACCES && stat(program, &status) == 0 && S_ISDIR(status.st_mode)) {
+        return "this is a directory";
+    }
+    return error == EACCES ? "the file is not executable; run chmod +x on it, or write its "
+                             "interpreter before it, such as python3"
+                           : strerror(error); /* NOLINT(concurrency-mt-unsafe): after fork */
+}
+
+/* Runs in the child, which inherits this program's standard error. If the program cannot be
+ * started, it writes the reason to `failure`. */
+static _Noreturn void exec_child(const char *command, int in, int out, int failure)
 {
     char **words = calloc(strlen(command) + 1, sizeof(*words));
     char *room = malloc(strlen(command) + 2);
@@ -70,6 +95,7 @@ static _Noreturn void exec_child(const char *command, int in, int out)
         split(command, room, words);
         if (words[0] != NULL) {
             execvp(words[0], words);
+            (void)dprintf(failure, "%s: %s", words[0], exec_remedy(words[0], errno));
         }
     }
     _exit(127);
@@ -176,25 +202,49 @@ const char *pipe_cause(struct pipe_child *child)
                                                            : "crashed or exited with an error";
 }
 
+/* The pipe ends without a byte once exec has succeeded. */
+static bool has_started(int failure, struct text *why)
+{
+    char room[PIPE_WHY_MAX];
+    ssize_t got;
+
+    do {
+        got = read(failure, room, sizeof(room));
+    } while (got < 0 && errno == EINTR);
+    close(failure);
+    if (got > 0) {
+        text_str(why, "the guest program cannot be started: ");
+        text_span(why, span_make(room, (size_t)got));
+    }
+    return got <= 0;
+}
+
 bool pipe_start(struct pipe_child *child, const char *command, struct text *why)
 {
     int to[2];
     int from[2];
+    int failure[2];
 
-    if (pipe2(to, O_CLOEXEC) != 0 || pipe2(from, O_CLOEXEC) != 0) {
+    if (pipe2(to, O_CLOEXEC) != 0 || pipe2(from, O_CLOEXEC) != 0 ||
+        pipe2(failure, O_CLOEXEC) != 0) {
         text_str(why, "cannot create a pipe to the guest program");
         return false;
     }
     child->pid = fork();
     if (child->pid == 0) {
-        exec_child(command, to[0], from[1]);
+        exec_child(command, to[0], from[1], failure[1]);
     }
     close(to[0]);
     close(from[1]);
+    close(failure[1]);
     child->open = true;
     child->pinned = false;
     child->in = to[1];
     child->out = from[0];
+    if (!has_started(failure[0], why)) {
+        pipe_stop(child);
+        return false;
+    }
     if (child->pid < 0 || !make_timer(child)) {
         text_str(why, "cannot create a process or a timer for the guest program");
         pipe_stop(child);
@@ -204,4 +254,26 @@ bool pipe_start(struct pipe_child *child, const char *command, struct text *why)
     (void)fcntl(child->in, F_SETFL, O_NONBLOCK);
     pipe_wind(child);
     return true;
+}
+
+uint64_t pipe_guest_cpu_us(void)
+{
+    uint64_t sum_us = pipe_only.silent_us;
+    struct rusage ended;
+
+    for (uint32_t i = 0; pipe_only.owner == getpid() && i < ARRAY_COUNT(pipe_only.children); i++) {
+        struct timespec used;
+        clockid_t clock;
+
+        if (pipe_only.children[i].pid > 0 &&
+            clock_getcpuclockid(pipe_only.children[i].pid, &clock) == 0 &&
+            clock_gettime(clock, &used) == 0) {
+            sum_us += (uint64_t)used.tv_sec * 1000000u + (uint64_t)used.tv_nsec / 1000u;
+        }
+    }
+    if (pipe_only.command != NULL && getrusage(RUSAGE_CHILDREN, &ended) == 0) {
+        sum_us += (uint64_t)(ended.ru_utime.tv_sec + ended.ru_stime.tv_sec) * 1000000u +
+                  (uint64_t)(ended.ru_utime.tv_usec + ended.ru_stime.tv_usec);
+    }
+    return sum_us;
 }

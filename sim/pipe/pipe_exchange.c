@@ -117,6 +117,7 @@ static enum pipe_outcome await_output(struct wait *wait)
         return garbled(wait, "wrote text into the binary pipe");
     }
     if (wait->waited_ms > ANSWER_MS) {
+        pipe_only.silent_us += wait->waited_ms * 1000ull;
         return child->request.binary && child->answer.len > 0
                    ? garbled(wait, "did not complete a frame within 60 seconds")
                    : silent(wait, "did not respond within 60 seconds");

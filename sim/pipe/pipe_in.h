@@ -109,6 +109,7 @@ struct pipe {
     bool binary;    /* the framing in use; the description sets it if the program offers it */
     bool lookahead; /* the program follows "until" in a step */
     uint32_t prompt_worlds; /* so many more worlds do not defer requests; see pipe_check.c */
+    uint64_t silent_us;     /* waited for responses that never came */
     const char *role_states[PIPE_ROLES_MAX];
     const char *const *probes;
     struct service service;

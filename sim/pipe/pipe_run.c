@@ -287,6 +287,7 @@ const struct guest *pipe_guest(const char *command, char *why, size_t size)
         1u << SIM_AT_START | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT | 1u << SIM_AT_ANSWER;
     guest->tap = tap;
     guest->finish = pipe_finish;
+    guest->running_conditions = true;
     pipe_only.byzantine.sees_faulty = true; /* for their states, and for the timeline */
     pipe_only.byzantine.knows_twins = true;
     return guest;
@@ -299,6 +300,12 @@ bool pipe_guest_set_framing(bool binary)
     }
     pipe_only.binary = binary;
     return true;
+}
+
+void pipe_guest_renew(void)
+{
+    pipe_stop(&pipe_only.children[1]);
+    pipe_stop(&pipe_only.children[3]);
 }
 
 bool pipe_guest_end(struct text *why)

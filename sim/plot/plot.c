@@ -202,14 +202,17 @@ static void put_data(struct plot *plot)
 /* Choose the time range to draw if the user gave none. */
 static void choose_part(struct plot *plot)
 {
-    uint64_t at_us = plot->found.at_us;
+    const struct run_found *found = &plot->found;
+    uint64_t period_us = found->to_us - found->from_us;
+    uint64_t after_us = (period_us > PLOT_BEFORE_US ? period_us : PLOT_BEFORE_US) / 8;
+    uint64_t before_us =
+        period_us + after_us < PLOT_BEFORE_US ? PLOT_BEFORE_US - period_us : after_us;
 
     plot->from_us = 0;
     plot->to_us = plot->report->sim_us;
-    if (plot->found.check != NULL && plot->to_us > PLOT_LONG_US) {
-        plot->from_us = at_us > PLOT_BEFORE_US ? at_us - PLOT_BEFORE_US : 0;
-        plot->to_us =
-            at_us + PLOT_BEFORE_US / 8 < plot->to_us ? at_us + PLOT_BEFORE_US / 8 : plot->to_us;
+    if (found->check != NULL && plot->to_us > PLOT_LONG_US) {
+        plot->from_us = found->from_us > before_us ? found->from_us - before_us : 0;
+        plot->to_us = found->to_us + after_us < plot->to_us ? found->to_us + after_us : plot->to_us;
     }
 }
 

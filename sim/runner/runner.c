@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
+#include "sim/abandon.h"
 #include "sim/foresee.h"
 #include "sim/misuse.h"
 
@@ -97,12 +98,15 @@ static void start_all(struct run *run)
     }
 }
 
-/* Finish a run that was not interrupted: let pending conditions settle, then run the final
- * checks. */
-static void play_out(struct run *run)
+/* Run the final checks of a run that was not interrupted. */
+static void play_out(void *context)
 {
-    if (run->options.outside != NULL) {
-        run_settle(run);
+    struct run *run = context;
+    struct sim_finding finding;
+
+    if (sim_get_finding(run->sim, &finding) && finding.check != NULL &&
+        strcmp(finding.check, SIM_CHECK_CRASH) == 0) {
+        return; /* the guest's state cannot be trusted */
     }
     run_claim_flush(run);
     if (run->scenario->guest->finish != NULL && !run->failed) {
@@ -128,14 +132,17 @@ static void play(struct run *run)
         sim_run(run->sim, guest_end_us(&run->face));
     }
     run->playing = NULL;
+    if (!run->interrupted && run->options.outside != NULL) {
+        run_settle(run);
+    }
     if (!run->interrupted) {
-        play_out(run);
+        sim_guard(run->sim, play_out, run);
     }
     run->over = true;
     run_record_end(run);
 }
 
-uint32_t run_stuck_line(const struct run *run)
+static const struct run_chain *stuck_chain(const struct run *run)
 {
     for (uint32_t i = 0; i < run->chain_count; i++) {
         const struct run_chain *chain = &run->chains[i];
@@ -144,11 +151,18 @@ uint32_t run_stuck_line(const struct run *run)
             const struct scn_line *line = &run->scenario->lines[run->steps[chain->next]];
 
             if (line->kind != SCN_WITHIN && !line->optional && !run_wait_is_optional(run, chain)) {
-                return line->number;
+                return chain;
             }
         }
     }
-    return 0;
+    return NULL;
+}
+
+uint32_t run_stuck_line(const struct run *run)
+{
+    const struct run_chain *chain = stuck_chain(run);
+
+    return chain == NULL ? 0 : run->scenario->lines[run->steps[chain->next]].number;
 }
 
 static bool any_failed(const struct run *run, bool of_progress)
@@ -218,6 +232,7 @@ static void judge(struct run *run, struct run_report *report)
         return;
     }
     report->stuck_line = run->interrupted ? 0 : run_stuck_line(run);
+    report->stuck_us = report->stuck_line == 0 ? 0 : stuck_chain(run)->base_us;
     if (!run->interrupted) {
         run_each_report(run, report);
     }
@@ -276,6 +291,12 @@ static void report_lists(struct run *run, struct run_report *report)
     report->op_count = run->op_count;
     report->record = run->options.record ? &run->record : NULL;
     report->reached = run->face.reached;
+    run_evidence_report(run, report);
+}
+
+static void start_lines(void *context)
+{
+    run_chains_start(context);
 }
 
 bool run_begin(struct run *run, const struct run_options *options, struct run_report *report)
@@ -292,7 +313,7 @@ bool run_begin(struct run *run, const struct run_options *options, struct run_re
     run_states_begin(run);
     start_all(run);
     run_fuzz_start(run);
-    run_chains_start(run);
+    sim_guard(run->sim, start_lines, run);
     return true;
 }
 

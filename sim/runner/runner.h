@@ -9,6 +9,7 @@
 #define SIM_RUNNER_RUNNER_H
 
 #include "sim/guest.h"
+#include "sim/runner/evidence.h"
 #include "sim/runner/workload.h"
 #include "sim/scenario/scenario.h"
 
@@ -120,6 +121,8 @@ struct run_verdict {
     char why[200];
     bool evaluated;   /* `always`, `never`: at least once */
     bool had_subject; /* the same, while a process had each of its roles */
+    struct evidence_count evaluations;
+    uint64_t from_us, to_us; /* RUN_FAILED: the period that shows why; a `within` line: its wait */
 };
 /* A warning of a run. `sim run --strict` fails if there is one. */
 #define RUN_NOOP_WHY_MAX 240u
@@ -210,6 +213,7 @@ struct run_report {
     const struct run_noop *noops;
     uint32_t noop_count;
     uint32_t stuck_line; /* a line that still waited at the end; 0 for none */
+    uint64_t stuck_us;   /* since when */
     char stuck_why[120]; /* the reason, if a `for each` block is involved; else empty */
     struct workload_summary workload;
     uint32_t untriggered; /* faults that still waited, as `fuzz triggers=optional` allows */
@@ -224,15 +228,19 @@ struct run_report {
     const struct sim_finding *violations;
     uint32_t violation_count;
     struct run_ending ending;
+    struct evidence evidence;
 };
+/* False if the guest has no checks, or if they saw only Byzantine processes. */
+bool run_checks_had_input(const struct guest *guest, const struct run_report *report);
 
 /* The reported cause of a failed run: the check that failed, or else the first expectation that
  * failed ("expectation"), or else the line that still waits ("progress"). */
 struct run_found {
     const char *check;
     uint64_t at_us;
-    uint32_t process; /* SIM_NONE: no single process */
-    uint32_t line;    /* of the expectation, or the line that waits; 0 for a check */
+    uint64_t from_us, to_us; /* the period that shows the cause, such as an outage; else at_us */
+    uint32_t process;        /* SIM_NONE: no single process */
+    uint32_t line;           /* of the expectation, or the line that waits; 0 for a check */
     char why[400];
 };
 /* Returns false if the run passed. */

@@ -23,55 +23,24 @@ void run_put_value(struct text *values, const char *name, struct span value)
 
 void run_hit(struct run *run, uint32_t process, const char *fault)
 {
+    run_count_fault(run, fault);
     run_states_fault(run, process, fault);
     if (run->scenario->guest->fault != NULL && !sim_is_twin(run->sim, process)) {
         run->scenario->guest->fault(&run->face, process, fault);
     }
 }
 
-void run_disturb(struct run *run)
-{
-    run->disturbed_us = sim_now(run->sim);
-}
-
 /* Clock skew does not count as a fault for guest_calm_us: it excuses no missed deadline. */
-static void disturb_by(struct run *run, enum scn_fault fault)
+static void disturb_by(struct run *run, enum scn_fault fault, uint32_t process)
 {
-    if (fault != SCN_JUMP && fault != SCN_SKEW && fault != SCN_DRIFT) {
-        run_disturb(run);
+    if (fault == SCN_JUMP || fault == SCN_SKEW || fault == SCN_DRIFT) {
+        return;
     }
-}
-
-static bool disk_is_well(const struct run *run, uint32_t process)
-{
-    const struct sim_disk *base;
-    struct sim_disk disk;
-
-    if (run->base_disks == NULL) {
-        return true;
+    run_disturb(run);
+    if (fault != SCN_REPAIR &&
+        fault != SCN_BACKUP) { /* disk_set knows whether it repairs anything */
+        run_touch(run, process, sim_now(run->sim));
     }
-    base = &run->base_disks[process];
-    sim_get_disk(run->sim, process, &disk);
-    return disk.lie == base->lie && disk.eio == base->eio && disk.full == base->full &&
-           disk.stall == base->stall && disk.stall_dirs == base->stall_dirs &&
-           disk.fail_sync == base->fail_sync && disk.sync_max_us <= base->sync_max_us;
-}
-
-uint64_t guest_calm_us(struct guest_run *run)
-{
-    const struct run *whole = (const struct run *)(const void *)run;
-    uint64_t now_us = sim_now(whole->sim);
-    uint64_t since_us =
-        whole->disturbed_us > whole->slow_until_us ? whole->disturbed_us : whole->slow_until_us;
-
-    for (uint32_t p = 0; p < whole->process_count; p++) {
-        if (whole->paused[p] || sim_is_deaf(whole->sim, p) ||
-            (whole->down[p] && !whole->process_client[p]) || whole->clocks[p].frozen ||
-            !disk_is_well(whole, p)) {
-            return 0;
-        }
-    }
-    return run_link_is_well(whole) && now_us > since_us ? now_us - since_us : 0;
 }
 
 /* "crash disk=tear for 5s (was leading)" */
@@ -290,9 +259,9 @@ static void act_end(struct sim *sim, void *context, uint64_t argument)
     if (run->over) {
         return;
     }
-    disturb_by(run, fault);
     for (uint32_t p = guest_set_next(&end->set, 0); p != SIM_NONE;
          p = guest_set_next(&end->set, p + 1)) {
+        disturb_by(run, fault, p);
         tell_process_end(run, p, end->action->fault);
         process_end(run, end->action, p);
     }
@@ -416,7 +385,7 @@ static void process_fault(struct run *run, const struct scn_line *line,
             continue;
         }
         hit_process(run, p, action);
-        disturb_by(run, action->fault->fault);
+        disturb_by(run, action->fault->fault, p);
         process_act(run, line, action, p);
         run_note_effect(run, line, noops);
         guest_set_add(&end->set, p);
@@ -437,6 +406,8 @@ enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *
     if (action->fault->fault != SCN_RESTART) {
         run_crash_prepare(run, action, process, &kind);
     }
+    run_count_fault(run,
+                    kind == SIM_POWER && action->fault->fault == SCN_CRASH ? "power" : "crash");
     sim_crash_verdict_kind(run->sim, kind);
     if (action->for_us > 0) {
         struct act_end *end = run_get(run, sizeof(*end));

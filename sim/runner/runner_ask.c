@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
+#include "sim/faulty.h"
 
 /* ---- evaluating conditions ---- */
 
@@ -179,6 +180,33 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
     return truth;
 }
 
+static bool none_runs(const struct run *run)
+{
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        if (!run->down[p] && !guest_hides(&run->face, p)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* "All running nodes have decided" says nothing then. It must not complete a wait or violate a
+ * `never` line, but it does not violate an `always` line either. */
+static bool is_vacuous(const struct run *run, const struct scn_line *line)
+{
+    return run->scenario->guest->running_conditions &&
+           line->condition.negated == (line->kind == SCN_ALWAYS) && none_runs(run);
+}
+
+/* Terrarium's own guest has a maker, and its conditions are exact. */
+void run_doubt_nodes(struct run *run, const struct scn_line *line)
+{
+    if (line->condition.kind == SCN_IF_GUEST && !line->condition.negated &&
+        run->scenario->guest->maker == NULL && none_runs(run)) {
+        run_warn(run, line, "nothing-running", "this line held while no server was running");
+    }
+}
+
 enum guest_truth run_ask(struct run *run, const struct scn_line *line, uint32_t *process,
                          struct text *why)
 {
@@ -187,8 +215,13 @@ enum guest_truth run_ask(struct run *run, const struct scn_line *line, uint32_t 
     uint32_t acting = run->acting;
 
     *process = SIM_NONE;
+    run_count_evaluation(run, line);
     switch (condition->kind) {
     case SCN_IF_GUEST:
+        if (is_vacuous(run, line)) {
+            text_str(why, "no server is running");
+            break;
+        }
         run->acting = line->number; /* for guest_warn */
         truth = ask_guest(run, condition, process, why);
         run->acting = acting;
@@ -274,5 +307,5 @@ bool run_has_subject(struct run *run, const struct scn_condition *condition)
             return false;
         }
     }
-    return true;
+    return !run->scenario->guest->running_conditions || !none_runs(run);
 }

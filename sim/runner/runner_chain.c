@@ -114,8 +114,11 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
     verdict->at_us = sim_now(run->sim);
     text_init(&text, verdict->why, sizeof(verdict->why));
     run_each_put_turn(run, verdict->line, &text);
+    verdict->from_us = verdict->line->kind == SCN_WITHIN ? verdict->from_us : verdict->at_us;
+    verdict->to_us = verdict->at_us;
     if (verdict->line->condition.measure != NULL) {
         run_workload_put(run, &verdict->line->condition, &text);
+        run_workload_locate(run, verdict);
     } else {
         text_span(&text, why);
     }
@@ -134,6 +137,8 @@ static void verdict_hold(struct run *run, struct run_verdict *verdict)
     verdict->at_us = sim_now(run->sim);
     verdict->why[0] = 0;
     tell_verdict(run, verdict, true);
+    run_doubt_nodes(run, verdict->line);
+    run_workload_held(run, verdict);
     if (!run_is_bound(run, &verdict->line->condition)) {
         run_noop(run, verdict->line,
                  verdict->line->kind == SCN_WITHIN ? RUN_NOOP_NOT_BOUND_YET : RUN_NOOP_UNBOUND);
@@ -217,6 +222,9 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
 
     text_init(&why, run->why, sizeof(run->why));
     truth = run_ask(run, line, &where.self, &why);
+    if (truth == GUEST_HOLDS && !run->booted) {
+        return false; /* no server has taken a step yet; the first poll asks again */
+    }
     if (truth == GUEST_HOLDS) {
         if (line->as != SCN_NONE) {
             run->bound[line->as] = where.self;
@@ -322,6 +330,7 @@ static bool chain_step(struct run *run, uint32_t chain_index)
     case SCN_WITHIN:
         if (run->verdicts[run->verdict_of[line_index]].mark != RUN_FAILED) {
             run->verdicts[run->verdict_of[line_index]].mark = RUN_OPEN;
+            run->verdicts[run->verdict_of[line_index]].from_us = now;
         }
         return chain_wait(run, chain_index, line_index);
     case SCN_WHEN:
@@ -395,6 +404,7 @@ void run_chains_start(struct run *run)
         chain_go(run, i);
     }
     run_dirty(run); /* `sometimes` lines */
+    run->booted = !run->poll_scheduled;
 }
 
 void run_chain_fired(struct run *run, uint32_t chain_index)
@@ -445,6 +455,7 @@ static void poll(struct sim *sim, void *context, uint64_t argument)
     (void)sim;
     (void)argument;
     run->poll_scheduled = false;
+    run->booted = true;
     if (run->over) {
         return;
     }

@@ -124,13 +124,14 @@ void run_claim_begin(struct run *run)
 }
 
 /* A condition reads the state of a process, so it can end the run as soon as the last process has
- * decided. The checks must still see that decision. */
+ * decided. The checks must still see that decision. The conditions of Terrarium's own guest, which
+ * has a maker, follow the trace events instead. */
 void run_claim_flush(struct run *run)
 {
     const struct guest *guest = run->scenario->guest;
     struct sim_finding finding;
 
-    if (!guest_has_claim(guest) || guest->trace == NULL || run->failed) {
+    if (guest->maker != NULL || guest->trace == NULL || run->failed) {
         return;
     }
     for (uint32_t p = 0; p < sim_count(run->sim); p++) {
@@ -146,6 +147,7 @@ void run_claim_flush(struct run *run)
             if (event.effect->kind == FX_TRACE) {
                 event.bytes = event.effect->bytes;
                 note_trace(run, &event);
+                run_count_trace(run, event.effect->id);
                 guest->trace(&run->face, &event);
             }
         }

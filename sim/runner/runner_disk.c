@@ -43,9 +43,13 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
     }
     base = &run->base_disks[process];
     sim_get_disk(run->sim, process, &disk);
-    if (disk.sync_max_us > base->sync_max_us &&
-        run->slow_until_us < sim_now(run->sim) + disk.sync_max_us) {
-        run->slow_until_us = sim_now(run->sim) + disk.sync_max_us; /* a sync may have just begun */
+    if (disk.sync_max_us > base->sync_max_us) {
+        uint64_t done_us = sim_now(run->sim) + disk.sync_max_us; /* a sync may have just begun */
+
+        run->slow_until_us = run->slow_until_us < done_us ? done_us : run->slow_until_us;
+        run_touch(run, process, done_us);
+    } else if (disk.eio || disk.full || disk.fail_sync || disk.stall || disk.stall_dirs != 0) {
+        run_touch(run, process, sim_now(run->sim));
     }
     switch (fault) {
     case SCN_LIE_FSYNC:

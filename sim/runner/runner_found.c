@@ -64,6 +64,8 @@ bool run_get_found(const struct run_report *report, struct run_found *found)
     if (report->found) {
         found->check = report->finding.check == NULL ? "" : report->finding.check;
         found->at_us = report->finding.at_us;
+        found->from_us = found->at_us;
+        found->to_us = found->at_us;
         found->process = report->finding.process;
         text_str(&why, report->finding.why);
         return true;
@@ -74,6 +76,8 @@ bool run_get_found(const struct run_report *report, struct run_found *found)
         if (verdict->mark == RUN_FAILED) {
             found->check = "expectation";
             found->at_us = verdict->at_us;
+            found->from_us = verdict->to_us == 0 ? verdict->at_us : verdict->from_us;
+            found->to_us = verdict->to_us == 0 ? verdict->at_us : verdict->to_us;
             found->line = verdict->line->number;
             run_put_expectation(verdict->line, &why);
             text_str(&why, verdict->why[0] == 0 ? "" : ": ");
@@ -84,6 +88,8 @@ bool run_get_found(const struct run_report *report, struct run_found *found)
     if (report->stuck_line != 0) {
         found->check = "progress";
         found->at_us = report->sim_us;
+        found->from_us = report->stuck_us;
+        found->to_us = report->sim_us;
         found->line = report->stuck_line;
         if (report->stuck_why[0] != 0) {
             text_format(&why, "line %u: %s", found->line, report->stuck_why);

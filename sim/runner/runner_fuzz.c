@@ -465,6 +465,7 @@ static void cut_change(struct run *run, uint64_t nth, bool cut)
         text_str(&text, run_process_name(run, fuzz_server(run, SCN_FUZZ_CUT, nth)));
     }
     run_disturb(run);
+    run_count_fault(run, cut ? "cut" : "heal");
     run_tell_fault(run, SIM_NONE, cut ? RUN_CODE_FAULT : RUN_CODE_FAULT_END, values[kind],
                    span_make(text.at, text.len));
 }

@@ -142,6 +142,7 @@ struct guest_op *run_op_begin(struct run *run, uint32_t process, uint32_t verb, 
         .end_us = UINT64_MAX,
     };
     run->ops[run->op_count++] = op;
+    run_count(run, EVIDENCE_OPERATIONS);
     run_workload_begun(run, op);
     if (run->options.viewer != NULL) {
         run->options.viewer->op(run->options.viewer->context, op, (struct span){0});
@@ -247,6 +248,9 @@ void guest_op_end(struct guest_run *run, uint64_t tag, enum guest_fate fate, str
     }
     op->fate = fate;
     op->end_us = sim_now(whole->sim);
+    if (fate == GUEST_OP_OK) {
+        run_count(whole, EVIDENCE_ACKNOWLEDGED);
+    }
     run_workload_ended(whole, op);
     run_batch_ended(whole, op);
     if (whole->options.viewer != NULL) {

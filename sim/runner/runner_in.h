@@ -105,8 +105,8 @@ struct run {
     uint32_t *client_process; /* by the index of the client's name */
     char (*process_names)[32];
     bool *process_client;
-    uint32_t *state; /* by process */
-    uint64_t *state_since_us;
+    uint32_t *state;      /* by process */
+    uint64_t *started_us; /* by process: its last start */
     bool *down, *paused;
     bool *stopped;   /* by process: stopped permanently; scheduled restarts are ignored */
     bool *disk_back; /* by process: restore its disk's base settings when it crashes */
@@ -168,6 +168,10 @@ struct run {
     bool any_started;                  /* a server has run */
     const struct scn_line *last_fault; /* the last line that injected a fault, and when */
     uint64_t last_fault_us;
+    struct evidence evidence;
+    bool exit_warned;
+    uint64_t counted_checks; /* bit i: guest->checks[i] counts its own opportunities */
+    bool booted;             /* the servers that start at time 0 have taken their first step */
 
     struct guest_op **ops; /* tag - 1 */
     uint32_t op_count, op_room;
@@ -188,8 +192,10 @@ struct run {
     uint64_t healed_before_us; /* just after the last `heal` of all links; 0: none */
     uint64_t redrawn;          /* the seed of run_redraw, 0 if none; and its time */
     uint64_t redrawn_us;
-    uint64_t disturbed_us;  /* when a fault began or ended last; see guest_calm_us */
-    uint64_t slow_until_us; /* syncs begun on a slow disk are done by this time */
+    uint64_t disturbed_us;     /* when a fault began or ended last; see guest_calm_us */
+    uint64_t slow_until_us;    /* syncs begun on a slow disk are done by this time */
+    uint64_t *touched_us;      /* the later of these two, by process */
+    uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_record record;
     uint32_t bar_room, arrow_room, tick_room, cut_room;
     char why[256];
@@ -309,8 +315,12 @@ void run_tell_fault(struct run *run, uint32_t process, const char *code, const c
 void run_put_value(struct text *values, const char *name, struct span value);
 /* Notify the guest of a fault before it takes effect. */
 void run_hit(struct run *run, uint32_t process, const char *fault);
-/* A fault begins or ends now. */
+/* runner_calm.c. A fault begins or ends now: somewhere, at a process, or on a link. */
 void run_disturb(struct run *run);
+void run_touch(struct run *run, uint32_t process, uint64_t until_us);
+void run_touch_link(struct run *run, uint32_t from, uint32_t to);
+/* Save the original links, once; false: no memory. */
+bool run_link_remember(struct run *run);
 /* Is every link as it was at the start? */
 bool run_link_is_well(const struct run *run);
 
@@ -328,6 +338,8 @@ enum guest_truth run_ask(struct run *run, const struct scn_line *line, uint32_t 
 bool run_is_bound(const struct run *run, const struct scn_condition *condition);
 /* Does some process have each role of the condition now? */
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
+/* Warn if the line has held while no server was running, and the guest may not have noticed. */
+void run_doubt_nodes(struct run *run, const struct scn_line *line);
 /* Evaluate an `always`, `never` or `sometimes` line now. */
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 /* The line at which a chain still waits; 0 for none. A `within` has its own verdict. */
@@ -367,12 +379,16 @@ bool run_workload_is_decided(const struct run *run, const struct scn_condition *
 /* Append the measured value and its time. This reads all operations. */
 void run_workload_put(const struct run *run, const struct scn_condition *condition,
                       struct text *text);
+/* Set the period of a failed expectation to that of the measured value, if it has one. */
+void run_workload_locate(const struct run *run, struct run_verdict *verdict);
 /* Fail the `always` and `never` lines that are still undecided. */
 void run_workload_finish(struct run *run);
 /* Does the action that is running now belong to an `every` or `whenever` line? */
 bool run_acting_repeats(const struct run *run);
 /* Note an action, in case it is a fault that the workload conditions should measure. */
 void run_workload_acts(struct run *run, const struct scn_action *action);
+/* A `within` line that has held does not see the faults in the rest of its time. */
+void run_workload_held(struct run *run, const struct run_verdict *verdict);
 /* Warn if this expectation, which has held, missed its last fault or a part of its period. */
 void run_workload_doubt(struct run *run, const struct scn_line *line);
 void run_workload_summarise(const struct run *run, struct workload_summary *summary);
@@ -439,6 +455,18 @@ void run_violation_keep(struct run *run, const char *check, struct span why);
 bool run_asks_progress(const struct run *run, const struct run_verdict *verdict);
 /* Set the finding, the violations and the harm of a report that has its stuck line. */
 void run_harm_judge(struct run *run, struct run_report *report);
+
+/* ---- evidence: runner_evidence.c ---- */
+void run_count(struct run *run, enum evidence_kind kind);
+void run_count_evaluation(struct run *run, const struct scn_line *line);
+/* A fault has begun or ended. `word` is as for guest->fault, or "byz". */
+void run_count_change(struct run *run);
+void run_count_fault(struct run *run, const char *word);
+void run_count_trace(struct run *run, uint32_t kind);
+/* A server has exited by itself. Warns if nothing explains that. */
+void run_count_exit(struct run *run, uint32_t process, const struct effect *halt);
+/* The report must have its result and its claim. */
+void run_evidence_report(const struct run *run, struct run_report *report);
 
 /* ---- mistakes of the guest: runner_misuse.c ---- */
 /* Warn if `check` is not declared. `user` says where the guest uses it. */

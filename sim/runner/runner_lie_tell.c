@@ -108,6 +108,8 @@ void run_lie_tell(struct run *run, struct run_lie *lie, const struct sim_event *
     lie->told++;
     guest_misbehaved(&run->face, event->process);
     run_disturb(run);
+    run_touch(run, event->process, sim_now(run->sim));
+    run_count_fault(run, "byz");
     if (run->face.telling && (lie->told <= LIE_TOLD || run->options.record)) {
         say(run, lie, event);
     }

@@ -27,8 +27,7 @@ static struct sim_link *base_link(struct run *run, uint32_t from, uint32_t to)
     return &run->base_links[from * run->process_count + to];
 }
 
-/* Save the original links, once. */
-static bool base_links(struct run *run)
+bool run_link_remember(struct run *run)
 {
     uint32_t count = run->process_count;
 
@@ -37,7 +36,9 @@ static bool base_links(struct run *run)
     }
     run->base_links = run_get(run, (size_t)count * count * sizeof(*run->base_links));
     run->cut_depth = run_get(run, 3 * (size_t)count * count * sizeof(*run->cut_depth));
-    if (run->base_links == NULL || run->cut_depth == NULL) {
+    run->link_touched_us = run_get(run, (size_t)count * count * sizeof(*run->link_touched_us));
+    if (run->base_links == NULL || run->cut_depth == NULL || run->link_touched_us == NULL) {
+        run->base_links = NULL;
         return false;
     }
     for (uint32_t from = 0; from < count; from++) {
@@ -69,6 +70,19 @@ static uint32_t *link_rate(struct sim_link *link, enum scn_fault fault)
     default:
         return NULL;
     }
+}
+
+/* A `heal` of an intact link is no fault of that link. */
+static void link_change(struct run *run, uint32_t from, uint32_t to, const struct sim_link *link)
+{
+    struct sim_link old;
+
+    sim_get_link(run->sim, from, to, &old);
+    if (old.cut != link->cut || old.stall != link->stall ||
+        old.delay_max_us != link->delay_max_us || old.kib_s != link->kib_s) {
+        run_touch_link(run, from, to);
+    }
+    sim_set_link(run->sim, from, to, link);
 }
 
 static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault fault,
@@ -106,7 +120,7 @@ static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault
         }
         *rate = (uint32_t)args[0].number;
     }
-    sim_set_link(run->sim, from, to, &link);
+    link_change(run, from, to, &link);
 }
 
 /* ---- stragglers: `late` and `dup` with `by=` ---- */
@@ -198,7 +212,7 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
         }
         *rate = *link_rate(&before, fault);
     }
-    sim_set_link(run->sim, from, to, &link);
+    link_change(run, from, to, &link);
 }
 
 /* The directions that an action changes, kept until its end. */
@@ -431,7 +445,7 @@ void run_link_fault(struct run *run, const struct scn_line *line, const struct s
     struct link_scope *scope = run_get(run, sizeof(*scope));
     struct guest_set named = {0};
 
-    if (scope == NULL || !base_links(run)) {
+    if (scope == NULL || !run_link_remember(run)) {
         return;
     }
     *scope = (struct link_scope){.group_count = action->group_count,
@@ -498,7 +512,7 @@ bool run_link_is_well(const struct run *run)
 
 void run_link_cut(struct run *run, uint32_t from, uint32_t to, bool cut)
 {
-    if (!base_links(run)) {
+    if (!run_link_remember(run)) {
         return;
     }
     if (cut) {
@@ -511,7 +525,7 @@ void run_link_cut(struct run *run, uint32_t from, uint32_t to, bool cut)
 void run_link_heal_all(struct run *run)
 {
     run->healed_before_us = sim_now(run->sim) + 1;
-    if (!base_links(run)) {
+    if (!run_link_remember(run)) {
         return;
     }
     for (uint32_t from = 0; from < run->process_count; from++) {

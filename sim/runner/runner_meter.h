@@ -27,6 +27,7 @@ struct run_meter {
 
     uint32_t fault_line; /* the last line that injected a fault in the period; 0: none */
     uint64_t fault_us;
+    uint64_t deadline_us;     /* of its `within` line, once that has held */
     uint64_t measured_us;     /* the latest start of an operation that has given a result */
     uint32_t unmeasured_line; /* at the last evaluation: fault_line, if no result had followed it */
 };

@@ -116,6 +116,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
         }
         rounds->at[i].dropped = true;
         run_disturb(run);
+        run_touch_link(run, event->process, event->peer);
         run_hit(run, event->process, "drop");
         return SIM_DROP;
     }

@@ -259,6 +259,7 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
 
         if (fault == SCN_DROP && action->group_count == 0) {
             run_disturb(run);
+            run_touch_link(run, event->process, event->peer);
             run_hit(run, event->process, "drop");
             run_tell_fault(run, event->process, RUN_CODE_FAULT, "kind=drop",
                            span_text("loses a message"));
@@ -375,6 +376,10 @@ static void process_event(struct run *run, const struct sim_event *event)
     switch (event->at) {
     case SIM_AT_START:
         run->any_started = run->any_started || p < run->server_count;
+        run->started_us[p] = event->now_us;
+        if (p < run->server_count) {
+            run_count(run, EVIDENCE_STARTS);
+        }
         run->down[p] = false;
         run->paused[p] = false;
         run->state[p] = 0;
@@ -382,6 +387,11 @@ static void process_event(struct run *run, const struct sim_event *event)
         break;
     case SIM_AT_HALT:
     case SIM_AT_CRASH:
+        if (p < run->server_count && event->at == SIM_AT_HALT) {
+            run_count_exit(run, p, event->effect);
+        } else if (p < run->server_count && !run->down[p]) {
+            run_count(run, EVIDENCE_CRASHES);
+        }
         run->down[p] = true;
         run->paused[p] = false;
         run->state[p] = 0;
@@ -399,6 +409,7 @@ static void process_event(struct run *run, const struct sim_event *event)
     default:
         return;
     }
+    run_touch(run, p, event->now_us);
     if (event->at == SIM_AT_HALT && event->effect != NULL && run->face.telling) {
         text_init(&text, room, sizeof(room));
         text_str(&text, "halts: ");
@@ -432,6 +443,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         run_lacks_trace(run);
     } else if (event->at == SIM_AT_TRACE) {
         if (shown != NULL) {
+            run_count_trace(run, event->effect->id);
             guest->trace(&run->face, shown);
         }
         run_dirty(run);
@@ -449,6 +461,9 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         }
     }
     if (shown != NULL && guest->tap != NULL && (guest->tap_mask >> event->at & 1) != 0) {
+        if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
+            run_count(run, EVIDENCE_OBSERVED);
+        }
         verdict = sim_stronger(verdict, guest->tap(&run->face, shown));
     }
     return run->trap_count == 0 ? verdict : sim_stronger(verdict, traps_ask(run, event));

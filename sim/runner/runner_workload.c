@@ -415,10 +415,21 @@ void workload_put_gap(struct text *text, const struct workload_gap *gap)
     text_str(text, gap->open ? ", and still open" : "");
 }
 
+/* There must be one. */
+static const struct guest_op *first_unacknowledged(const struct run *run,
+                                                   const struct run_meter *meter)
+{
+    uint32_t first = 0;
+
+    while (run->ops[first]->fate == GUEST_OP_OK || !selects(run, meter, run->ops[first])) {
+        first++;
+    }
+    return run->ops[first];
+}
+
 static void put_latency(const struct run *run, const struct run_meter *meter, struct text *text)
 {
     const struct guest_op *op = percentile_op(run, meter, meter->measure->rank_ppm);
-    uint32_t first = 0;
 
     text_str(text, "the ");
     text_span(text, meter->measure->rank_words);
@@ -428,12 +439,9 @@ static void put_latency(const struct run *run, const struct run_meter *meter, st
         put_moment(text, "; an operation that took this long began at ", op->begin_us);
         return;
     }
-    while (run->ops[first]->fate == GUEST_OP_OK || !selects(run, meter, run->ops[first])) {
-        first++;
-    }
     text_format(text, " latency is unbounded: %u of %u operations were not acknowledged",
                 meter->counts.operations - meter->counts.acknowledged, meter->counts.operations);
-    put_moment(text, "; the first began at ", run->ops[first]->begin_us);
+    put_moment(text, "; the first began at ", first_unacknowledged(run, meter)->begin_us);
 }
 
 static void put_errors(const struct run_meter *meter, struct text *text)
@@ -508,6 +516,30 @@ void run_workload_put(const struct run *run, const struct scn_condition *conditi
     if (kind != SCN_MEASURE_GAP && !run_workload_is_decided(run, condition)) {
         text_format(text, "; %u still pending (end the workload earlier with `every ... until`)",
                     meter->counts.pending);
+    }
+}
+
+void run_workload_locate(const struct run *run, struct run_verdict *verdict)
+{
+    const struct run_meter *meter = &run->meters[verdict->line->condition.measure->index];
+    enum scn_measure_kind kind = meter->measure->kind;
+    const struct guest_op *op = NULL;
+
+    if (is_empty(run, meter)) {
+        return;
+    }
+    if (kind == SCN_MEASURE_GAP) {
+        verdict->from_us = longest_gap(run, meter).from_us;
+        verdict->to_us = longest_gap(run, meter).to_us;
+    } else if (kind == SCN_MEASURE_ELECTIONS && meter->elections > 0) {
+        verdict->from_us = verdict->to_us = meter->elected_us;
+    } else if (kind == SCN_MEASURE_LATENCY) {
+        op = percentile_op(run, meter, meter->measure->rank_ppm);
+        op = op != NULL ? op : first_unacknowledged(run, meter);
+        verdict->from_us = op->begin_us;
+        verdict->to_us = op->fate == GUEST_OP_OPEN ? verdict->at_us : op->end_us;
+    } else if (kind != SCN_MEASURE_ELECTIONS && errors_of(meter) > 0) {
+        verdict->from_us = verdict->to_us = meter->first_error_us;
     }
 }
 

@@ -5,14 +5,9 @@
 /* A server's verb that is not an operation, such as `shutdown`, counts as a fault. */
 static bool disturbs(const struct scn_action *action)
 {
-    enum scn_fault fault;
-
-    if (action->fault == NULL) {
-        return !action->verb->operation && action->verb->subject == GUEST_ON_SERVER;
-    }
-    fault = action->fault->fault;
-    return fault != SCN_HEAL && fault != SCN_START && fault != SCN_RESUME && fault != SCN_REPAIR &&
-           fault != SCN_BACKUP && fault != SCN_END;
+    return action->fault != NULL
+               ? scn_breaks(action->fault->fault)
+               : !action->verb->operation && action->verb->subject == GUEST_ON_SERVER;
 }
 
 void run_workload_acts(struct run *run, const struct scn_action *action)
@@ -29,7 +24,17 @@ void run_workload_acts(struct run *run, const struct scn_action *action)
         if (now_us >= meter->measure->from_us && now_us < meter->measure->until_us) {
             meter->fault_line = run->acting;
             meter->fault_us = now_us;
+            meter->unmeasured_line =
+                now_us < meter->deadline_us ? run->acting : meter->unmeasured_line;
         }
+    }
+}
+
+void run_workload_held(struct run *run, const struct run_verdict *verdict)
+{
+    if (verdict->line->kind == SCN_WITHIN && verdict->line->condition.measure != NULL) {
+        run->meters[verdict->line->condition.measure->index].deadline_us =
+            verdict->from_us + verdict->line->time_us;
     }
 }
 

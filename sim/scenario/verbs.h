@@ -78,6 +78,12 @@ struct scn_verb {
 
 extern const struct scn_verb scn_verbs[];
 extern const uint32_t scn_verb_count;
+/* False for the verbs that repair, prepare or end something. */
+static inline bool scn_breaks(enum scn_fault fault)
+{
+    return fault != SCN_HEAL && fault != SCN_START && fault != SCN_RESUME && fault != SCN_REPAIR &&
+           fault != SCN_BACKUP && fault != SCN_END;
+}
 
 /* Tables of set-up lines; the order is the order of scn_line.args. */
 enum scn_cluster_param {

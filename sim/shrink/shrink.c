@@ -6,23 +6,6 @@
 
 /* ---- running candidates ---- */
 
-/* Does the fault break something? Repairs do not count, since some servers never run without
- * them. */
-static bool breaks(enum scn_fault fault)
-{
-    return fault != SCN_END && fault != SCN_HEAL && fault != SCN_REPAIR && fault != SCN_START &&
-           fault != SCN_RESUME;
-}
-
-static bool is_fault(const struct scn_line *line)
-{
-    return (line->action != NULL && line->action->fault != NULL &&
-            breaks(line->action->fault->fault)) ||
-           line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_CLOCK ||
-           line->kind == SCN_FUZZ || line->kind == SCN_BYZ || line->kind == SCN_BUGGIFY ||
-           line->kind == SCN_TWIN || line->kind == SCN_ROUND;
-}
-
 static struct scenario *parse(struct shrink *shrink, struct span bytes)
 {
     struct scenario *scenario = NULL;
@@ -69,6 +52,7 @@ struct played {
     uint64_t fingerprint;
     uint32_t misuses;
     bool by_check; /* a check, an assertion or a defect ended it */
+    bool missed;   /* something that it waited for did not happen */
 };
 
 /* The number of actions about which the guest has warned, such as `forgive` of a running server. */
@@ -139,34 +123,25 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
     if (into != NULL) {
         measure(scenario, &report, into);
         into->by_check = report.found || report.result == RUN_DEFECT;
+        into->missed = !into->by_check && shrink_is_missed(&report);
     }
     run_drop(run);
 }
 
-/* Does it fail in the same way without its faults? */
-static bool fails_anyway(struct shrink *shrink, const struct scenario *scenario,
-                         const struct shrink_text *text)
+struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text)
 {
-    struct bytes *bytes = &shrink->bytes;
-    struct scenario *faultless;
+    struct scenario *scenario = parse(shrink, text);
     struct shrink_signature signature = {.result = RUN_GOOD};
+    struct shrink_report report = *shrink->report;
+    uint64_t until_us = shrink->until_us;
 
-    bytes_clear(bytes);
-    for (uint32_t i = 0; i < text->count && i < scenario->line_count; i++) {
-        if (!is_fault(&scenario->lines[i])) {
-            bytes_raw(bytes, text->lines[i].at, text->lines[i].len);
-            bytes_u8(bytes, '\n');
-        } else if (scenario->lines[i].block != NULL && !scenario->lines[i].indented) {
-            bytes_raw(bytes, " at +0s\n", 8); /* a `for each` block must not be empty */
-        }
+    if (scenario != NULL) {
+        play(shrink, scenario, &signature, NULL, 0);
     }
-    faultless = parse(shrink, bytes_span(bytes));
-    if (faultless == NULL) {
-        return false;
-    }
-    play(shrink, faultless, &signature, NULL, 0);
-    scenario_drop(faultless);
-    return shrink_same(&signature, &shrink->signature);
+    scenario_drop(scenario);
+    *shrink->report = report;
+    shrink->until_us = until_us;
+    return signature;
 }
 
 static uint32_t warnings_of(const struct scenario *scenario)
@@ -246,21 +221,15 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
         /* A run that lasts longer than the original is rejected below, so it need not finish. */
         play(shrink, scenario, &signature, &played, shrink->original.sim_us + 1);
         same = shrink_same(&signature, &shrink->signature) &&
-               (!exact || report->fingerprint == before.fingerprint);
+               (!exact || report->fingerprint == before.fingerprint) &&
+               (!shrink->frozen || shrink->until_us == until_us);
     }
     if (same) {
         measure_whole(shrink, scenario, &played);
         same = played.misuses <= shrink->misuses && played.size.sim_us <= shrink->original.sim_us &&
                (!shrink->must_fit || fits(shrink, &played.size));
     }
-    if (same && shrink->control) {
-        struct shrink_report found = *report;
-        uint64_t found_us = shrink->until_us;
-
-        same = !fails_anyway(shrink, scenario, text);
-        *report = found;
-        shrink->until_us = found_us;
-    }
+    same = same && shrink_controls_pass(shrink, scenario, text);
     scenario_drop(scenario);
     if (!same) {
         *report = before;
@@ -273,7 +242,7 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
 
 bool shrink_try(struct shrink *shrink, const struct shrink_text *text)
 {
-    return try_text(shrink, text, false);
+    return try_text(shrink, text, shrink->frozen);
 }
 
 bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text)
@@ -535,7 +504,6 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
 static bool first_play(struct shrink *shrink, const struct scenario *scenario)
 {
     struct played played = {0};
-    struct shrink_report found;
 
     play(shrink, scenario, &shrink->signature, &played, 0);
     shrink->report->runs++;
@@ -547,11 +515,8 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     shrink->original = played.size;
     shrink->misuses = played.misuses;
     keep(shrink, &shrink->text, &played.size);
-    if (!played.by_check) { /* a file without faults could fail in the same way */
-        found = *shrink->report;
-        shrink->control = !fails_anyway(shrink, scenario, &shrink->text);
-        *shrink->report = found;
-    }
+    shrink_controls_choose(shrink, scenario, played.by_check);
+    shrink->report->frozen = played.missed && !shrink->control && !shrink->planted;
     return true;
 }
 
@@ -564,6 +529,23 @@ static void reduce_within_size(struct shrink *shrink)
         (void)shrink_try(shrink, &shrink->text); /* updates the report */
         reduce(shrink);
     }
+}
+
+/* An empty file also misses a deadline, and no control run tells the two apart. So the workload and
+ * the options stay, and only lines without any effect go. A random world must also pass without its
+ * faults, so those go as well. */
+static void reduce_frozen(struct shrink *shrink, const struct scenario *scenario)
+{
+    if (shrink->options->generated) {
+        struct span faultless =
+            bump_copy(&shrink->bump, shrink_faultless(shrink, scenario, &shrink->text));
+
+        shrink->spare.count = 0;
+        text_add(shrink, &shrink->spare, faultless, NULL);
+        (void)shrink_try(shrink, &shrink->spare);
+    }
+    shrink->frozen = true;
+    (void)shrink_lines(shrink);
 }
 
 /* `bare` is the text without comments; it must fail, too. */
@@ -586,7 +568,9 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
     }
     shrink->warnings = warnings_of(scenario);
     shrink->spins = may_spin(scenario);
-    if (first_play(shrink, scenario)) {
+    if (first_play(shrink, scenario) && shrink->report->frozen) {
+        reduce_frozen(shrink, scenario);
+    } else if (shrink->report->fails) {
         if (shrink->seed != 0) {
             reduce_drawn(shrink, scenario, bytes_span(bare));
         }

@@ -5,8 +5,8 @@
  * Isolating Failure-Inducing Input", 2002), then words of lines; numbers are rounded, servers
  * removed, and waiting times shortened, until nothing more can be removed. A candidate is kept only
  * if it fails in the same way: by the same check, expectation, assertion or waiting line. Nearly
- * empty files violate expectations trivially, so in that case the candidate must also pass when its
- * faults are removed. The result never has more lines, simulated time or events than the original.
+ * empty files violate expectations trivially, so control runs must pass (shrink_control.c).
+ * The result never has more lines, simulated time or events than the original.
  * (docs/shrinking.md) */
 #ifndef SIM_SHRINK_SHRINK_H
 #define SIM_SHRINK_SHRINK_H
@@ -26,6 +26,7 @@ struct shrink_options {
     uint32_t guest_count;
     const char *const *guards; /* see struct random_maker; may be NULL */
     bool may_grow;             /* prefer explicit faults, even if the result is longer */
+    bool generated; /* the scenario is a random world, so it should pass without its faults */
     /* Called before each run; false: stop with the result so far. May be NULL. */
     bool (*go_on)(void *context, const struct shrink_state *state);
     void *context;
@@ -35,6 +36,7 @@ struct shrink_report {
     bool fails;      /* the given file does fail */
     bool needs_seed; /* the faults as lines do not reproduce it: the result keeps its fuzz line */
     bool stopped;    /* go_on returned false */
+    bool frozen;     /* only lines without effect could be removed safely */
     uint64_t runs;
     uint32_t lines_before, lines; /* without blank lines and comments, with the line for the seed */
     uint64_t seed;                /* seed to run the result with; 0: none */

@@ -53,6 +53,8 @@ struct shrink {
     bool fits;     /* `text` does not exceed the original */
     bool must_fit; /* nor may any candidate */
     bool control;  /* candidates must not fail without their faults */
+    bool planted;  /* candidates must pass without their planted bugs */
+    bool frozen;   /* candidates must have the same run */
     bool stop;
     bool memory_failed;
 };
@@ -65,6 +67,17 @@ bool shrink_same(const struct shrink_signature *a, const struct shrink_signature
 void shrink_describe(const struct run_report *report, const struct shrink_signature *signature,
                      struct shrink_report *into);
 
+/* shrink_control.c. `scenario` is the parsed text. The spans are valid until the next candidate. */
+void shrink_controls_choose(struct shrink *shrink, const struct scenario *scenario, bool by_check);
+bool shrink_controls_pass(struct shrink *shrink, const struct scenario *scenario,
+                          const struct shrink_text *text);
+struct span shrink_faultless(struct shrink *shrink, const struct scenario *scenario,
+                             const struct shrink_text *text);
+/* True if the run failed because something did not happen. */
+bool shrink_is_missed(const struct run_report *report);
+
+/* Run a text that is no candidate. One that cannot be parsed passes. */
+struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text);
 /* Run the candidate `text`. If it fails in the same way, make it the current text and return
  * true. */
 bool shrink_try(struct shrink *shrink, const struct shrink_text *text);

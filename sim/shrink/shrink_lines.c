@@ -111,7 +111,8 @@ static bool try_without(struct shrink *shrink, uint32_t at, uint32_t count)
     struct shrink_text *spare = &shrink->spare;
     uint32_t mending = 0;
 
-    if (splits_guarded(shrink, at) || splits_guarded(shrink, at + count)) {
+    if ((shrink->frozen && at == 0) /* the options of the `cluster` line may cause the failure */ ||
+        splits_guarded(shrink, at) || splits_guarded(shrink, at + count)) {
         return false;
     }
     spare->count = 0;

@@ -212,6 +212,8 @@ static void put_found(struct bytes *out, const struct run_report *report)
     put_member(out, ",\n\"finding\":{\"check\":", span_text(found.check));
     put_member(out, ",\"why\":", span_text(found.why));
     put_count(out, ",\"at\":", found.at_us);
+    put_count(out, ",\"from\":", found.from_us);
+    put_count(out, ",\"to\":", found.to_us);
     put_str(out, ",\"process\":");
     put_number(out, found.process >= GUEST_PROCESS_MAX ? -1 : (int64_t)found.process);
     put_count(out, ",\"line\":", found.line);

@@ -1,5 +1,6 @@
 /* link.c - links between two hosts: chooses the delays and faults of each segment or datagram. */
 #include "base/ensure.h"
+#include "sim/calm.h"
 #include "sim/world/world.h"
 
 #define LINK_DELAY_US 500u
@@ -209,6 +210,23 @@ static uint64_t link_delay_drawn(const struct sim *sim, const struct sim_link *l
     return sim_draw_range(sim, base, link->delay_min_us, link->delay_max_us);
 }
 
+uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    return sim_pair_at(sim, from, to)->mishap_us;
+}
+
+/* Returns `delay_us`. */
+static uint64_t link_note(const struct sim *sim, uint32_t from, uint32_t to, uint64_t delay_us,
+                          bool reset)
+{
+    struct sim_pair *pair = sim_pair_at(sim, from, to);
+
+    if (reset || delay_us > pair->link.delay_max_us) {
+        pair->mishap_us = link_later(pair->mishap_us, sim->now_us + delay_us);
+    }
+    return delay_us;
+}
+
 void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, uint64_t len,
                      struct sim_fate *fate)
 {
@@ -221,6 +239,7 @@ void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, 
         fate->delay_us += sim_link_busy(sim, from, to, len);
         fate->chop_at = link->chop_ppm >= 1000000 ? len / 2 : 0;
         fate->reset = link->reset_ppm >= 1000000;
+        (void)link_note(sim, from, to, fate->delay_us, fate->reset);
         return;
     }
     base = sim_draw_next(sim, DRAW_LINK, link_who(from, to), key);
@@ -238,20 +257,22 @@ void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, 
             sim_draw_range(sim, sim_draw_more(base, DRAW_CHOP_DELAY), 0, link->delay_max_us);
     }
     fate->reset = sim_draw_ppm(sim, sim_draw_more(base, DRAW_RESET), link->reset_ppm);
+    (void)link_note(sim, from, to, fate->delay_us, fate->reset);
 }
 
 uint64_t sim_fate_delay(const struct sim *sim, uint32_t from, uint32_t to, uint64_t key)
 {
     const struct sim_link *link = &sim_pair_at(sim, from, to)->link;
-    uint64_t base;
+    uint64_t delay_us = link->delay_min_us;
+    bool lost = link->lose_ppm >= 1000000;
 
-    if (!sim_link_draws(sim, link)) {
-        return link->delay_min_us + (link->lose_ppm >= 1000000 ? link->retransmit_us : 0);
+    if (sim_link_draws(sim, link)) {
+        uint64_t base = sim_draw_peek(sim, DRAW_LINK, link_who(from, to), key);
+
+        delay_us = link_delay_drawn(sim, link, base);
+        lost = sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm);
     }
-    base = sim_draw_peek(sim, DRAW_LINK, link_who(from, to), key);
-    return link_delay_drawn(sim, link, base) +
-           (sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm) ? link->retransmit_us
-                                                                              : 0);
+    return link_note(sim, from, to, delay_us + (lost ? link->retransmit_us : 0), false);
 }
 
 void sim_fate_post(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, struct sim_fate *fate)

@@ -358,7 +358,7 @@ void sim_make(struct sim *sim, struct sim_process *p)
     sim->stepping = stepping;
     sim->landing = outer;
     if (outer == NULL) {
-        ensure_set_hook(NULL, NULL);
+        sim_clear_hook();
     }
 }
 

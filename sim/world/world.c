@@ -1,6 +1,7 @@
 /* world.c - opens a world, manages its processes and taps, and runs its event loop. */
 #include "sim/world/world.h"
 #include "base/ensure.h"
+#include "sim/abandon.h"
 #include "sim/world/isolate.h"
 #include "sim/world/journal.h"
 
@@ -497,10 +498,43 @@ static void world_hook(void *context, const char *condition, const char *file, i
     longjmp(*sim->landing, 1);
 }
 
+static struct sim *volatile running; /* for signal handlers */
+
 void sim_set_hook(struct sim *sim)
 {
     ensure_set_hook(world_hook, sim);
     sim_buggify_enter(sim);
+    running = sim;
+}
+
+void sim_clear_hook(void)
+{
+    ensure_set_hook(NULL, NULL);
+    running = NULL;
+}
+
+bool sim_is_running(void)
+{
+    return running != NULL && running->landing != NULL;
+}
+
+uint64_t sim_step_serial(void)
+{
+    const struct sim *sim = running;
+
+    return sim_is_running() && sim->stepping != NULL ? (sim->fingerprint + sim->counts.events) | 1
+                                                     : 0;
+}
+
+void sim_abandon(const char *why)
+{
+    struct sim *sim = running;
+
+    if (sim_is_running()) {
+        sim_fault(sim, sim->stepping == NULL ? SIM_NONE : sim->stepping->index, SIM_CHECK_CRASH,
+                  span_text(why));
+        longjmp(*sim->landing, 1);
+    }
 }
 
 /* Clean up after a longjmp out of a step: the process that failed is dead. */
@@ -542,8 +576,24 @@ static uint64_t world_loop(struct sim *sim, uint64_t until_us, uint64_t limit)
         }
     }
     sim->landing = NULL;
-    ensure_set_hook(NULL, NULL);
+    sim_clear_hook();
     return sim->counts.events - before;
+}
+
+void sim_guard(struct sim *sim, void (*function)(void *context), void *context)
+{
+    jmp_buf landing;
+
+    ENSURE(sim->landing == NULL);
+    sim_set_hook(sim);
+    sim->landing = &landing;
+    if (_setjmp(landing) == 0) {
+        function(context);
+    } else {
+        world_land(sim);
+    }
+    sim->landing = NULL;
+    sim_clear_hook();
 }
 
 bool sim_next(struct sim *sim, uint64_t until_us)

@@ -337,6 +337,7 @@ struct sim_pair {
     uint64_t settled_us;   /* see sim_settled_us; for connections that one end has shut */
     uint64_t delivered_us; /* see sim_delivered_us; for connections that the receiver has shut */
     uint64_t broken_us;    /* sim_broken_us */
+    uint64_t mishap_us;    /* sim_mishap_us */
     uint32_t rerouted;     /* 1 + the process that dials reach instead; 0: none */
     uint32_t uses;         /* see sim_link_uses */
 };
@@ -415,6 +416,7 @@ void *sim_ring_push(struct sim *sim, struct ring *ring) __attribute__((returns_n
 void sim_fault(struct sim *sim, uint32_t process, const char *check, struct span why);
 /* Let assertions that fail inside a process jump to sim->landing. */
 void sim_set_hook(struct sim *sim);
+void sim_clear_hook(void);
 /* Call the taps and return the strongest verdict. Only for kinds in sim->tap_mask. */
 enum sim_verdict sim_tell(struct sim *sim, struct sim_event *event);
 static inline bool sim_watched(const struct sim *sim, enum sim_at at)

@@ -24,6 +24,7 @@
  *   zk_claims.c       recipe calls and their claims; zk_recipe_checks.c checks their guarantees
  *   zk_members.c      memberships and their quorums
  *   zk_liveness.c     which failures an ensemble must tolerate
+ *   zk_path.c         since when the path of a request has been free of faults
  *   zk_service.c      the obligations of healthy servers to clients and to each other
  *   zk_packet_order.c the order of packets that Apache's learners need
  *   zk_offers.c       the histories that candidates have offered in elections
@@ -231,6 +232,8 @@ struct zk_server {
     uint64_t serving_us; /* when it began to serve */
     int64_t serves_epoch;
     uint64_t started_us; /* of its process */
+    uint64_t role_us;    /* when it took its present role */
+    uint64_t down_us;    /* when its process last ended */
     int64_t joins;       /* id of the last leader elected since it served; 0: none */
     uint64_t joins_us;   /* when that leader was first elected */
     bool ever_halted;    /* has halted at least once */
@@ -331,6 +334,8 @@ struct zk_client {
     uint64_t wrote_us;      /* when its last write was answered */
     uint32_t waits;         /* number of pending requests */
     uint64_t waits_us;      /* time of the last response, or of the first pending request */
+    uint64_t memory_waits;  /* of its server, at the first pending request */
+    bool heard_late;        /* its last input before it left that server was delayed */
     int64_t session;        /* 0 none yet */
     uint32_t server;        /* process that it is connected to, or tries to be; SIM_NONE */
     uint32_t served_by;     /* process that it was connected to last */
@@ -380,6 +385,7 @@ struct zk_session {
     bool unheard;        /* it expired when a fault or its client may have withheld heartbeats */
     bool closing;        /* its client has sent closeSession */
     uint64_t sent_us;    /* of the last packet of its client */
+    uint64_t sent_to;    /* the servers to which its client has sent packets */
     uint64_t lapsed_us;  /* when its client last ended a silence that can expire it */
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
     uint64_t last_tag;   /* of its last committed write, apart from those of recipes */
@@ -434,6 +440,7 @@ struct zk_run {
                             * servers wait to be started */
     struct zk_members *members; /* in the order of proposals */
     uint32_t members_count, members_room;
+    uint64_t members_us;       /* when a server last proposed or activated another one; 0: never */
     struct zk_server *servers; /* processes 0.. are s1, s2, ... with ids 1, 2, ... */
     struct zk_client *clients; /* the processes after the servers */
     uint32_t client_count, client_room;

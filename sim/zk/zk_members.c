@@ -16,6 +16,7 @@ static bool members_put(struct zk_run *zk, struct membership *membership, int64_
     if (!zk_reserve(zk, &zk->members, &zk->members_room, zk->members_count, sizeof(*zk->members))) {
         return false;
     }
+    zk->members_us = zk->members_count > 0 ? sim_now(zk->run->sim) : 0;
     members = &zk->members[zk->members_count++];
     *members = (struct zk_members){.version = version, .membership = *membership};
     for (uint32_t p = 0; p < zk->server_count; p++) {
@@ -273,6 +274,9 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
     struct zk_members *members = members_find(zk, version);
     uint64_t durable = 0;
 
+    if (zk->members_count > 1) {
+        zk->members_us = sim_now(zk->run->sim);
+    }
     if (version <= server->members) {
         members_fail(zk, process, version, " after a newer membership");
     }

@@ -177,7 +177,7 @@ def caveats():
     fuzz = 'fuzz --profile twins --seeds 1..3 -j 1 --plain'
     caveats = {'SAFETY', 'LIVENESS', 'not running', 'INCOMPLETE'}
     for options, wanted in [(guest(), set()), (guest(WORLDS[:-1]), {'LIVENESS'}), (guest(mode='quiet'), {'SAFETY'}),
-                            (guest([*WORLDS, 'at +0s crash honest', DONE]), {'not running'})]:
+                            (guest([*WORLDS, 'at +0s crash honest']), {'not running'})]:
         done = sim(f'{fuzz} {options}')
         check(f'caveats {wanted}', done.returncode == 0 and
               {word for word in caveats if word in done.stdout + done.stderr} == wanted, done)

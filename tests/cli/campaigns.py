@@ -115,7 +115,6 @@ def exit_codes():
         ('--servers for a guest', f'{paxos} --servers 3', '--servers'),
         ('a profile without faults', f'{few} --guest generals --profile crash', '--profile'),
         ('--omit outside the profile', f'{paxos} --profile crash --omit cut', '--omit'),
-        ('--probes without probes', f'{few} --probes {guest([CLUSTER], checks=KEPT)}', '--probes'),
         ('--print and --save', f'{paxos} --print --save found', '--save'),
         ('an option twice', f'{paxos} --omit cut --omit crash', '--omit'),
         ('run, an option twice', 'run good.scn --seed 1 --seed 2', '--seed'),

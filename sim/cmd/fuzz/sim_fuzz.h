@@ -32,21 +32,18 @@ enum fuzz_effect {
     FUZZ_EFFECTS
 };
 
-/* The result of a world. It is smaller than PIPE_BUF, so that results of several jobs do not
- * mix. */
+/* The result of a world. */
 struct fuzz_outcome {
     uint64_t seed, events, messages, sim_us, wall_us;
     uint64_t cpu_us; /* CPU time, so that a busy machine does not matter */
     uint64_t cost;   /* an estimate of cpu_us that depends only on the run; above 0 */
     uint64_t fingerprint;
-    uint32_t result;  /* enum run_result */
-    uint64_t needs;   /* kinds of faults that are each necessary for the failure */
-    bool lost;        /* an expected loss: more servers are faulty than the protocol tolerates */
-    bool cut_short;   /* it passed, but an expectation was not evaluated */
-    bool untriggered; /* the event or condition that triggers a fault never occurred */
-    bool checked;     /* the protocol has checks, or an expectation was evaluated */
-    bool invalid;     /* the user's template or options are wrong: `note` says why */
-    uint64_t seen;    /* the `sometimes` lines that came true, as bits chosen by their words */
+    uint32_t result; /* enum run_result */
+    uint64_t needs;  /* kinds of faults that are each necessary for the failure */
+    bool lost;       /* an expected loss: more servers are faulty than the protocol tolerates */
+    bool died;       /* it has ended its worker process, so nothing else is known */
+    bool invalid;    /* the user's template or options are wrong: `note` says why */
+    uint64_t seen;   /* the `sometimes` lines that came true, as bits chosen by their words */
     uint32_t unseen_bit;
     char unseen[FUZZ_NAME_BYTES]; /* the first one that did not, or "" */
     char name[FUZZ_NAME_BYTES];
@@ -58,7 +55,14 @@ struct fuzz_outcome {
     uint64_t violated; /* the checks that faulty servers broke, as bits by their index */
     uint32_t only;     /* FUZZ_ROW_SEVERAL, unless this is the finding of one of the trials */
     uint8_t effects[FUZZ_ROWS]; /* enum fuzz_effect */
+    struct evidence evidence;
 };
+static inline bool fuzz_was(const struct fuzz_outcome *outcome, enum evidence_kind kind)
+{
+    return evidence_all(&outcome->evidence, kind) > 0;
+}
+/* The outcome of a world that has ended its worker; `death` is from struct workers_plan. */
+void fuzz_died(uint64_t seed, const char *death, struct fuzz_outcome *outcome);
 static inline bool fuzz_is_finding(const struct fuzz_outcome *outcome)
 {
     return run_is_failure(outcome->result) && !outcome->lost && !outcome->invalid;
@@ -92,8 +96,8 @@ struct scenario *fuzz_parse(const struct random_ask *ask, struct bytes *text, ch
 int fuzz_invalid(const struct random_ask *ask, uint64_t seed, const char *note);
 /* False, after printing an error, if the protocol has no random worlds. */
 bool fuzz_is_possible(void);
-/* For each probe of the guest, the number of worlds that reached it; shared by all jobs. */
-typedef _Atomic uint64_t fuzz_probes;
+/* For each probe of the guest, the number of worlds that reached it. */
+typedef uint64_t fuzz_probes;
 /* One in this many worlds is run again with different memory contents and addresses, and must have
  * the same result. */
 #define FUZZ_TWICE       20u
@@ -122,7 +126,7 @@ const char *fuzz_only_name(uint32_t only);
 bool fuzz_only_parse(const char *word, uint32_t *only);
 
 /* ---- sim_fuzz_file.c ---- */
-#define FUZZ_SHRINK_US  60000000ull
+#define FUZZ_SHRINK_US  60000000ull /* of CPU time */
 #define FUZZ_STEM_BYTES 48u
 /* The name of a finding as the beginning of a file name. */
 void fuzz_file_stem(const char *name, char stem[FUZZ_STEM_BYTES]);
@@ -131,6 +135,7 @@ struct fuzz_file {
     const char *world; /* the options that generate it */
     bool view;         /* also write the page of its run, with the ending .html */
     bool alone;        /* see struct cli_page */
+    bool view_world;   /* also write the page of the world before shrinking */
     uint64_t shrink_us;
 };
 enum fuzz_written {
@@ -140,6 +145,8 @@ enum fuzz_written {
 };
 enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fuzz_file *file);
 enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct fuzz_file *file);
+/* The same in a worker process, since shrinking runs other scenarios, which may end the program. */
+enum fuzz_written fuzz_write_apart(const struct random_ask *ask, const struct fuzz_file *file);
 /* Print the world of a seed, and return the exit code. */
 int fuzz_show(const struct random_ask *ask, const char *profile, uint64_t seed);
 /* Shrink the first world of a kind and write it into `directory`. On failure it prints the reason

@@ -85,7 +85,8 @@ void fuzz_byzantine_take(struct fuzz_byzantine *sum, const struct fuzz_outcome *
 {
     const struct fuzz_cell one = {.count = 1, .seed = outcome->seed};
     bool misbehaved = outcome->claim.misdeeds > 0;
-    bool tested = misbehaved && outcome->checked && outcome->result != RUN_UNDECIDED;
+    bool tested =
+        misbehaved && fuzz_was(outcome, EVIDENCE_CHECKED) && outcome->result != RUN_UNDECIDED;
     bool tried = false;
 
     if (tested && outcome->result == RUN_GOOD && outcome->claim.faulty > 0 &&

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "sim/cmd/fuzz/sim_fuzz_report.h"
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 #include "sim/shrink/shrink.h"
 
 #include <limits.h>
@@ -17,7 +17,7 @@ static bool shrink_goes_on(void *context, const struct shrink_state *state)
     const uint64_t *end_us = context;
 
     (void)state;
-    return cli_wall_us() < *end_us && !stop_asked();
+    return cli_cpu_us() < *end_us && !stop_asked();
 }
 
 /* Characters other than letters and digits become dashes. */
@@ -99,9 +99,10 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
 
 enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct fuzz_file *file)
 {
-    uint64_t end_us = cli_wall_us() + file->shrink_us;
+    uint64_t end_us = cli_cpu_us() + file->shrink_us;
     struct shrink_options options = {.seed = ask->seed,
                                      .guards = fuzz_maker()->guards,
+                                     .generated = true,
                                      .go_on = shrink_goes_on,
                                      .context = &end_us};
     struct shrink_report report = {0};
@@ -131,10 +132,8 @@ enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct f
     if (scenario == NULL || shrink_scenario(scenario, &options, &text, &report) != ERR_OK ||
         !report.fails) {
         fprintf(cli_message(),
-                "seed %llu was not saved, because a single run does not "
-                "reproduce its failure%s\n",
-                (unsigned long long)ask->seed,
-                ask->script == NULL ? "; --print writes its world" : "");
+                "seed %llu was not shrunk, because a single run does not reproduce its failure\n",
+                (unsigned long long)ask->seed);
     } else if (cli_shrunk_write(&shrunk, &report, bytes_span(&text))) {
         written = report.stopped ? FUZZ_WRITTEN_ROUGH : FUZZ_WRITTEN;
     }
@@ -164,22 +163,74 @@ static void view_world(const struct random_ask *ask, const char *path)
     bytes_drop(&text);
 }
 
+#define SHRINK_GRACE_MS 60000u /* after Ctrl-C, the worker writes the smallest file so far */
+
+struct apart {
+    const struct random_ask *ask;
+    const struct fuzz_file *file;
+    enum fuzz_written written;
+};
+
+static bool apart_work(void *context, uint64_t task, void *slot)
+{
+    const struct apart *apart = context;
+    enum fuzz_written *written = slot;
+
+    (void)task;
+    *written = fuzz_write_shrunk(apart->ask, apart->file);
+    if (*written != FUZZ_NOT_WRITTEN && apart->file->view_world && !stop_asked()) {
+        view_world(apart->ask, apart->file->path);
+    }
+    fflush(stdout);
+    return true;
+}
+
+static bool apart_take(void *context, uint64_t task, void *slot, const char *death)
+{
+    (void)task;
+    (void)death;
+    ((struct apart *)context)->written = *(enum fuzz_written *)slot;
+    return true;
+}
+
+enum fuzz_written fuzz_write_apart(const struct random_ask *ask, const struct fuzz_file *file)
+{
+    struct apart apart = {.ask = ask, .file = file, .written = FUZZ_NOT_WRITTEN};
+    const char *why;
+
+    (void)workers_run(&(struct workers_plan){.count = 1,
+                                             .jobs = 1,
+                                             .slot_bytes = sizeof(apart.written),
+                                             .grace_ms = SHRINK_GRACE_MS,
+                                             .context = &apart,
+                                             .work = apart_work,
+                                             .take = apart_take},
+                      &why);
+    return apart.written;
+}
+
+/* A world that cannot be shrunk is saved whole. */
 void fuzz_save(const struct random_ask *asked, const char *world, const char *directory,
                struct fuzz_kind *kind)
 {
     struct random_ask ask = fuzz_only(asked, kind->only);
-    const struct fuzz_file file = {
-        .path = kind->file, .world = world, .view = kind->view, .shrink_us = FUZZ_SHRINK_US};
-    enum fuzz_written written;
+    const struct fuzz_file file = {.path = kind->file,
+                                   .world = world,
+                                   .view = kind->view,
+                                   .view_world = kind->view,
+                                   .shrink_us = FUZZ_SHRINK_US};
+    enum fuzz_written written = FUZZ_NOT_WRITTEN;
 
     ask.seed = kind->first_seed;
     file_name(directory, kind);
-    written = fuzz_write_shrunk(&ask, &file);
-    kind->rough = written == FUZZ_WRITTEN_ROUGH;
-    if (written == FUZZ_NOT_WRITTEN) {
+    if (!kind->died) {
+        written = fuzz_write_apart(&ask, &file);
+    }
+    kind->rough = written != FUZZ_WRITTEN;
+    ask.seeded = true;
+    if (written == FUZZ_NOT_WRITTEN &&
+        fuzz_write_whole(&ask, &(struct fuzz_file){.path = kind->file}) == FUZZ_NOT_WRITTEN) {
         kind->file[0] = 0;
-    } else if (kind->view && !stop_asked()) {
-        view_world(&ask, kind->file);
     }
 }
 

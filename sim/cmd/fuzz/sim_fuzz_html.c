@@ -5,15 +5,12 @@
 #include "sim/cmd/fuzz/sim_fuzz_options.h"
 
 #include "sim/byzantine.h"
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
 #include <errno.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define EXAMPLES_MAX (FUZZ_KINDS_MAX + FUZZ_ROWS * FUZZ_EFFECTS)
@@ -34,7 +31,7 @@ struct page {
     const struct fuzz_settings *settings;
     const struct fuzz_report *report;
     char folder[PATH_MAX];
-    struct example *examples; /* shared with the worker processes */
+    struct example *examples;
     uint32_t count;
     const struct example *of_kind[FUZZ_KINDS_MAX], *of_cell[FUZZ_ROWS][FUZZ_EFFECTS];
     FILE *out;
@@ -120,46 +117,44 @@ static void list_examples(struct page *page)
     }
 }
 
-static void write_share(const struct page *page, uint32_t first, uint32_t step)
+static bool write_example(void *context, uint64_t task, void *slot)
 {
-    for (uint32_t i = first; i < page->count && !stop_asked(); i += step) {
-        struct example *example = &page->examples[i];
-        struct random_ask ask = fuzz_only(&page->settings->ask, example->only);
-        char world[FUZZ_AGAIN_BYTES];
-        char path[PATH_MAX + sizeof(example->name) + 8];
-        const struct fuzz_file file = {
-            .path = path, .world = world, .view = true, .alone = true, .shrink_us = SHRINK_US};
+    const struct page *page = context;
+    const struct example *example = &page->examples[task];
+    struct random_ask ask = fuzz_only(&page->settings->ask, example->only);
+    char world[FUZZ_AGAIN_BYTES];
+    char path[PATH_MAX + sizeof(example->name) + 8];
+    const struct fuzz_file file = {
+        .path = path, .world = world, .view = true, .alone = true, .shrink_us = SHRINK_US};
 
-        ask.seed = example->seed;
-        fuzz_options_again(page->report->world, example->only, world);
-        path_of(page, example, path, sizeof(path));
-        example->written =
-            example->fails ? fuzz_write_shrunk(&ask, &file) : fuzz_write_whole(&ask, &file);
-    }
+    ask.seed = example->seed;
+    fuzz_options_again(page->report->world, example->only, world);
+    path_of(page, example, path, sizeof(path));
+    *(enum fuzz_written *)slot =
+        example->fails ? fuzz_write_shrunk(&ask, &file) : fuzz_write_whole(&ask, &file);
+    return true;
+}
+
+static bool take_example(void *context, uint64_t task, void *slot, const char *death)
+{
+    ((struct page *)context)->examples[task].written =
+        death == NULL ? *(enum fuzz_written *)slot : FUZZ_NOT_WRITTEN;
+    return true;
 }
 
 /* Returns false if an example is missing. */
-static bool write_examples(const struct page *page)
+static bool write_examples(struct page *page)
 {
-    uint32_t jobs =
-        page->settings->jobs < page->count ? (uint32_t)page->settings->jobs : page->count;
-    pid_t children[CLI_JOBS_MAX];
-    bool good = true;
+    const struct workers_plan plan = {.count = page->count,
+                                      .jobs = (uint32_t)page->settings->jobs,
+                                      .slot_bytes = sizeof(enum fuzz_written),
+                                      .grace_ms = SHRINK_US / 1000,
+                                      .context = page,
+                                      .work = write_example,
+                                      .take = take_example};
+    const char *why;
+    bool good = workers_run(&plan, &why) == WORKERS_COMPLETE;
 
-    fflush(stdout);
-    for (uint32_t i = 0; i < jobs; i++) {
-        children[i] = fork();
-        if (children[i] == 0) {
-            stop_child(true);
-            write_share(page, i, jobs);
-            _exit(0);
-        }
-    }
-    for (uint32_t i = 0; i < jobs; i++) {
-        while (children[i] > 0 && (!stop_asked() || kill(children[i], SIGTERM) == 0) &&
-               waitpid(children[i], NULL, 0) < 0 && errno == EINTR) {
-        }
-    }
     for (uint32_t i = 0; i < page->count; i++) {
         good = good && page->examples[i].written != FUZZ_NOT_WRITTEN;
     }
@@ -430,13 +425,12 @@ static bool write_page(struct page *page)
 
 bool fuzz_html_write(const struct fuzz_settings *settings, const struct fuzz_report *report)
 {
-    const size_t size = EXAMPLES_MAX * sizeof(struct example);
     struct page page = {.settings = settings, .report = report};
     bool complete;
     bool good;
 
-    page.examples = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (page.examples == MAP_FAILED) {
+    page.examples = calloc(EXAMPLES_MAX, sizeof(*page.examples));
+    if (page.examples == NULL) {
         cli_error("--report", strerror(errno));
         return false;
     }
@@ -450,6 +444,6 @@ bool fuzz_html_write(const struct fuzz_settings *settings, const struct fuzz_rep
     if (!complete && !stop_asked()) {
         cli_error("--report", "some examples could not be written, and are marked \"not saved\"");
     }
-    munmap(page.examples, size);
+    free(page.examples);
     return good && (complete || stop_asked());
 }

@@ -20,6 +20,7 @@ struct merge {
     struct fuzz_report sum;
     bool *seen; /* by shard */
     uint64_t shards;
+    uint64_t skipped; /* lines that are not JSON */
     char guest[FUZZ_NAME_BYTES];
     const char *path;
     uint64_t line;
@@ -154,32 +155,9 @@ static void take_probes(const struct json_value *list, fuzz_probes *probes)
     }
 }
 
-/* Empty if the object has no such member. */
-static struct json_value member_of(const struct json_value *object, const char *name)
-{
-    struct json_reader in;
-    struct json_value value;
-    struct span key;
-
-    json_open(&in, object);
-    while (json_next_member(&in, &key, &value)) {
-        if (span_is(key, name)) {
-            return value;
-        }
-    }
-    return (struct json_value){.text = span_text("")};
-}
-
-static uint64_t number_of(const struct json_value *object, const char *name)
-{
-    const struct json_value value = member_of(object, name);
-
-    return take_number(&value);
-}
-
 static bool member_is(const struct json_value *object, const char *name, const char *word)
 {
-    const struct json_value value = member_of(object, name);
+    const struct json_value value = cli_json_member(object, name);
     char room[FUZZ_WORLD_BYTES];
 
     take_text(&value, room, sizeof(room));
@@ -188,18 +166,19 @@ static bool member_is(const struct json_value *object, const char *name, const c
 
 static struct fuzz_cell cell_of(const struct json_value *item)
 {
-    return (struct fuzz_cell){.count = number_of(item, "count"), .seed = number_of(item, "seed")};
+    return (struct fuzz_cell){.count = cli_json_count(item, "count"),
+                              .seed = cli_json_count(item, "seed")};
 }
 
 static void take_group(const struct json_value *item, struct fuzz_byzantine *sum)
 {
-    fuzz_group_add(sum, &(struct fuzz_group){.servers = number_of(item, "servers"),
-                                             .faulty = number_of(item, "faulty"),
-                                             .tolerated = number_of(item, "tolerated"),
-                                             .worlds = number_of(item, "worlds"),
-                                             .tested = number_of(item, "tested"),
-                                             .findings = number_of(item, "findings"),
-                                             .losses = number_of(item, "expected_losses")});
+    fuzz_group_add(sum, &(struct fuzz_group){.servers = cli_json_count(item, "servers"),
+                                             .faulty = cli_json_count(item, "faulty"),
+                                             .tolerated = cli_json_count(item, "tolerated"),
+                                             .worlds = cli_json_count(item, "worlds"),
+                                             .tested = cli_json_count(item, "tested"),
+                                             .findings = cli_json_count(item, "findings"),
+                                             .losses = cli_json_count(item, "expected_losses")});
 }
 
 static void take_violation(const struct json_value *item, struct fuzz_byzantine *sum)
@@ -234,13 +213,13 @@ static void take_byzantine(const struct json_value *object, struct fuzz_byzantin
         void (*take)(const struct json_value *item, struct fuzz_byzantine *sum);
     } lists[] = {{"groups", take_group}, {"violations", take_violation}, {"table", take_cell}};
 
-    sum->wanted = span_is(member_of(object, "wanted").text, "true");
-    sum->misbehaved = number_of(object, "misbehaved");
-    sum->without_safety = number_of(object, "without_safety");
-    sum->without_liveness = number_of(object, "without_liveness");
-    sum->tried = number_of(object, "table_worlds");
+    sum->wanted = span_is(cli_json_member(object, "wanted").text, "true");
+    sum->misbehaved = cli_json_count(object, "misbehaved");
+    sum->without_safety = cli_json_count(object, "without_safety");
+    sum->without_liveness = cli_json_count(object, "without_liveness");
+    sum->tried = cli_json_count(object, "table_worlds");
     for (uint32_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-        const struct json_value list = member_of(object, lists[i].name);
+        const struct json_value list = cli_json_member(object, lists[i].name);
         struct json_reader in;
         struct json_value item;
 
@@ -251,17 +230,39 @@ static void take_byzantine(const struct json_value *object, struct fuzz_byzantin
     }
 }
 
+static void take_sometimes(const struct json_value *list, struct fuzz_report *report)
+{
+    struct json_reader in;
+    struct json_value item;
+
+    json_open(&in, list);
+    while (json_next_item(&in, &item)) {
+        const struct json_value condition = cli_json_member(&item, "condition");
+        uint64_t bit = cli_json_count(&item, "bit") % 64;
+
+        report->seen |= cli_json_count(&item, "seen") > 0 ? 1ull << bit : 0;
+        take_text(&condition, report->unseen[bit], sizeof(report->unseen[bit]));
+    }
+}
+
 static void take_member(struct span key, const struct json_value *value, struct fuzz_report *report)
 {
+    struct evidence_count *counts = report->evidence.counts;
     const struct {
         const char *name;
         uint64_t *to;
-    } numbers[] = {{"first", &report->first},         {"last", &report->last},
-                   {"shard", &report->shard.nth},     {"shards", &report->shard.of},
-                   {"seeds", &report->worlds},        {"next", &report->next},
-                   {"events", &report->events},       {"messages", &report->messages},
-                   {"cut_short", &report->cut_short}, {"untriggered", &report->untriggered},
-                   {"checked", &report->checked}};
+    } numbers[] = {{"first", &report->first},
+                   {"last", &report->last},
+                   {"shard", &report->shard.nth},
+                   {"shards", &report->shard.of},
+                   {"seeds", &report->worlds},
+                   {"next", &report->next},
+                   {"events", &report->events},
+                   {"messages", &report->messages},
+                   {"seeds", &counts[EVIDENCE_RUNS].all},
+                   {"cut_short", &counts[EVIDENCE_CUT_SHORT].all},
+                   {"untriggered", &counts[EVIDENCE_UNTRIGGERED].all},
+                   {"checked", &counts[EVIDENCE_CHECKED].all}};
 
     for (uint32_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
         if (span_is(key, numbers[i].name)) {
@@ -274,6 +275,14 @@ static void take_member(struct span key, const struct json_value *value, struct 
         report->wall_us = take_seconds(value);
     } else if (span_is(key, "broken")) {
         report->broken = span_is(value->text, "true");
+    } else if (span_is(key, "warned")) {
+        report->warned = span_is(value->text, "true");
+    } else if (span_is(key, "failed")) {
+        report->failed = span_is(value->text, "true");
+    } else if (span_is(key, "sometimes")) {
+        take_sometimes(value, report);
+    } else if (span_is(key, "evidence")) {
+        cli_evidence_read(value, fuzz_guest(), &report->evidence);
     } else if (span_is(key, "interrupted")) {
         report->interrupted = span_is(value->text, "true");
     } else if (span_is(key, "timed_out")) {
@@ -299,9 +308,15 @@ static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
     sum->sim_us += report->sim_us;
     sum->wall_us += report->wall_us;
     sum->found += report->found;
-    sum->cut_short += report->cut_short;
-    sum->untriggered += report->untriggered;
-    sum->checked += report->checked;
+    evidence_join(&sum->evidence, &report->evidence);
+    sum->warned = sum->warned || report->warned;
+    sum->missing = sum->missing || report->failed;
+    sum->seen |= report->seen;
+    for (uint32_t bit = 0; bit < 64; bit++) {
+        if (report->unseen[bit][0] != 0) {
+            memcpy(sum->unseen[bit], report->unseen[bit], sizeof(sum->unseen[bit]));
+        }
+    }
     fuzz_byzantine_add(&sum->byzantine, &report->byzantine);
     if (report->interrupted || report->timed_out) {
         sum->next = sum->next == 0 || report->next < sum->next ? report->next : sum->next;
@@ -376,6 +391,11 @@ static bool merge_take(struct merge *merge, struct fuzz_report *report)
     if (!merge_fits(merge, report)) {
         return false;
     }
+    if (report->warned || report->failed) {
+        (void)merge_complain(merge, report->failed
+                                        ? "this campaign ended with an error; see its log"
+                                        : "warning: this campaign printed a warning");
+    }
     if (report->interrupted && report->shard.of > 0) {
         fprintf(cli_message(),
                 "%s:%llu: shard %llu was interrupted; it is ignored, with its %llu findings\n",
@@ -435,6 +455,7 @@ static bool merge_line(struct merge *merge, struct span line, fuzz_probes *probe
     bool same = false;
 
     if (line.len == 0 || line.at[0] != '{') {
+        merge->skipped += line.len > 0 ? 1 : 0;
         return true;
     }
     for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
@@ -523,20 +544,21 @@ int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict
     if (good && merge.shards == 0) {
         cli_error("sim fuzz --merge", "these files contain no summary; run the shards with --json");
     } else if (good) {
-        bool missing = merge_missing(&merge) > 0;
-
+        merge.sum.missing = merge_missing(&merge) > 0 || merge.sum.missing || merge.sum.interrupted;
+        if (evidence_all(&merge.sum.evidence, EVIDENCE_CUT_SHORT) > 0) {
+            cli_error("warning", "a shard has worlds that were cut short");
+        }
+        if (merge.skipped > 0) {
+            fprintf(cli_message(), "note: %llu lines are not JSON, and were skipped\n",
+                    (unsigned long long)merge.skipped);
+        }
         merge.sum.shard = (struct fuzz_shard){0};
         if (json) {
             fuzz_report_json(&merge.sum);
         } else {
             fuzz_report_print(&merge.sum, probes);
         }
-        result = fuzz_report_result(&merge.sum);
-        result = missing || merge.sum.interrupted ? cli_worse(result, CLI_NO_PROGRESS) : result;
-        if (result == CLI_OK && strict && merge.sum.cut_short > 0) {
-            cli_error("--strict", "a shard has worlds that were cut short");
-            result = CLI_USAGE;
-        }
+        result = fuzz_report_conclude(&merge.sum, strict, CLI_OK);
     }
     free(merge.seen);
     free(room);

@@ -1,7 +1,8 @@
 #include "sim/cmd/fuzz/sim_fuzz_options.h"
 
 #include "sim/cmd/fuzz/sim_guided.h"
-#include "sim/cmd/stop.h"
+#include "sim/cmd/junit.h"
+#include "sim/search/stop.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +35,8 @@ enum fuzz_option {
     FUZZ_STRICT,
     FUZZ_MERGE,
     FUZZ_GUIDED,
-    FUZZ_CORPUS
+    FUZZ_CORPUS,
+    FUZZ_JUNIT
 };
 static const struct cli_option fuzz_options[] = {
     [FUZZ_PROFILE] = {"profile", 0, "P",
@@ -77,7 +79,8 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_PRINT] = {"print", 0, NULL,
                     "print the first seed's world as a scenario file, without running it"},
     [FUZZ_PROBES] = {"probes", 0, NULL,
-                     "report coverage: how many worlds reached each state, fault and response"},
+                     "report coverage and evidence: how many worlds reached each state, fault\n"
+                     "and response, and how much each check judged"},
     [FUZZ_JSON] = {"json", 0, NULL, "print one JSON object per world, then a JSON summary"},
     [FUZZ_QUIET] = {"quiet", 'q', NULL, "print only the summary"},
     [FUZZ_STRICT] = {"strict", 0, NULL, "exit with 2 after a warning, or if a world was cut short"},
@@ -90,6 +93,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_CORPUS] = {"corpus", 0, "DIR",
                      "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
                      "--merge, write only a minimal set of the worlds of the given directories"},
+    [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
 static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, const char *value)
@@ -137,6 +141,9 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
         return true;
     case FUZZ_CORPUS:
         settings->corpus = value;
+        return true;
+    case FUZZ_JUNIT:
+        settings->junit = value;
         return true;
     case FUZZ_GUIDED:
     case FUZZ_VIEW:
@@ -280,7 +287,7 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
 {
     if (settings->merge && !settings->guided) {
         warn_ignored(given & ~(OPTION(MERGE) | OPTION(JSON) | OPTION(PROBES) | OPTION(QUIET) |
-                               OPTION(STRICT)),
+                               OPTION(STRICT) | OPTION(JUNIT)),
                      "this option has no effect with --merge, which runs nothing");
         return cli_options_accepted(settings->strict);
     }
@@ -295,15 +302,13 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
     if (settings->print) {
         warn_ignored(given & (OPTION(FINDINGS) | OPTION(PLAIN) | OPTION(BUDGET) | OPTION(JOBS) |
                               OPTION(SAVE) | OPTION(VIEW) | OPTION(TABLE) | OPTION(REPORT) |
-                              OPTION(PROBES) | OPTION(JSON)),
+                              OPTION(PROBES) | OPTION(JSON) | OPTION(JUNIT)),
                      "this option has no effect with --print, which runs nothing");
     } else if (settings->guided) {
         warn_ignored(given & (OPTION(PLAIN) | OPTION(TABLE) | OPTION(PROBES)),
                      "this option has no effect with --guided");
         warn_ignored(settings->merge ? given & (OPTION(SEEDS) | OPTION(SHARD)) : 0,
                      "this option has no effect with --merge, which generates no worlds");
-    } else if (settings->ask.guest->probe_count == 0) {
-        warn_ignored(given & OPTION(PROBES), "this protocol defines no probes");
     }
     warn_worlds(settings, given);
     return cli_options_accepted(settings->strict) &&
@@ -333,6 +338,14 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     flags_set(settings, parse.given);
     if (!guided_check(settings, parse.given) ||
         (settings->guided && !guided_program_enter(argc, argv))) {
+        return CLI_USAGE;
+    }
+    for (uint32_t i = 0; i < settings->file_count; i++) {
+        if (!cli_spares_input(settings->junit, settings->files[i])) {
+            return CLI_USAGE;
+        }
+    }
+    if (settings->junit != NULL && !junit_begin(settings->junit, command->name)) {
         return CLI_USAGE;
     }
     if (settings->merge != (settings->file_count > 0)) {
@@ -396,7 +409,7 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
                                   : fuzz_campaign(&settings);
     }
     free(settings.files);
-    return result == CLI_HELP ? CLI_OK : stop_exit(result);
+    return result == CLI_HELP ? CLI_OK : stop_exit(junit_end(result));
 }
 
 /* ---- the part of the help that depends on the protocol ---- */
@@ -481,8 +494,7 @@ const struct cli_command cli_sim_fuzz = {
         "Exit code: 0 no findings, 1 a check was violated, 2 invalid input, 3 a world made no "
         "progress,\n"
         "nothing was tested or a shard is missing (--merge), 5 a check is undecided,\n"
-        "70 an assertion or a worker "
-        "process failed.",
+        "70 an assertion failed, or the program crashed or hung.",
     .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
     CLI_OPTIONS(fuzz_options),
     .page = "docs/fuzzing.md",

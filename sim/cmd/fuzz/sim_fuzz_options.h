@@ -6,7 +6,7 @@
 
 struct fuzz_settings {
     struct random_ask ask;
-    const char *profile, *save, *report, *corpus;
+    const char *profile, *save, *report, *corpus, *junit;
     uint64_t omit;  /* ask.omit without the kinds that `only` adds */
     uint32_t only;  /* see FUZZ_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */

@@ -2,13 +2,17 @@
 
 #include "base/ensure.h"
 #include "sim/cmd/cmd.h"
+#include "sim/cmd/junit.h"
 #include "sim/cmd/release.h"
 #include "sim/release.h"
+#include "sim/search/stop.h"
 
 #include <string.h>
 
 /* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
 #define WORLDS_ENOUGH 10000u
+
+#define COUNT(report, kind) ((unsigned long long)evidence_all(&(report)->evidence, EVIDENCE_##kind))
 
 /* ---- shards ---- */
 
@@ -91,40 +95,74 @@ uint64_t fuzz_report_undecided(const struct fuzz_report *report)
     return count;
 }
 
-/* Why worlds without findings prove nothing, or NULL. */
-static const char *untested(const struct fuzz_report *report)
+/* ---- the verdict ---- */
+
+/* Returns true if a `sometimes` line was true in no world. */
+static bool warn_unseen(const struct fuzz_report *report)
 {
-    if (report->worlds == 0) {
-        return "no world finished";
+    bool any = false;
+
+    for (uint32_t bit = 0; bit < 64 && !report->interrupted; bit++) {
+        if (report->unseen[bit][0] != 0 && (report->seen >> bit & 1) == 0) {
+            any = true;
+            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
+                    report->unseen[bit]);
+        }
     }
-    if (report->cut_short == report->worlds) {
-        return "every world was cut short before all of its expectations were evaluated; run one "
-               "with --print and `sim run` to see which";
-    }
-    if (report->checked == 0 && fuzz_guest()->check_count == 0) {
-        return "the protocol has no checks, and its worlds have no expectations; declare a check, "
-               "or add a line such as `finally expect all are up` to its `worlds` template";
-    }
-    return fuzz_byzantine_untested(report);
+    return any;
 }
 
-int fuzz_report_result(const struct fuzz_report *report)
+static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind *kind)
 {
-    int result = report->broken ? CLI_DEFECT : CLI_OK;
+    FILE *out = junit_details();
+    char world[FUZZ_AGAIN_BYTES];
+
+    if (out == NULL || kind->result == RUN_GOOD) {
+        return;
+    }
+    fuzz_options_again(report->world, kind->only, world);
+    fprintf(out, "%llu of %llu worlds\n", (unsigned long long)kind->count,
+            (unsigned long long)report->worlds);
+    if (!report->guided) {
+        fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
+                (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
+    }
+    if (kind->file[0] != 0) {
+        fprintf(out, "saved: %s\n", kind->file);
+    }
+    junit_case(kind->name, (int)kind->result, kind->name, 0);
+}
+
+int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int error)
+{
+    struct verdict_facts facts = {
+        .guest = fuzz_guest(),
+        .evidence = &report->evidence,
+        .worst = error,
+        .generated = true,
+        .strict = strict,
+        .warned = warn_unseen(report) || report->warned,
+        .interrupted = report->interrupted && stop_asked(),
+        .broken = report->broken ? "the worker processes failed" : NULL,
+        .incomplete = report->missing ? "a shard is missing, or did not finish" : NULL,
+        .untested = fuzz_byzantine_untested(report),
+        .shortened = strict && report->timed_out
+                         ? "the time limit was reached before all seeds had run"
+                         : NULL};
+    struct verdict verdict;
+    int worst = CLI_OK;
 
     for (uint32_t i = 0; i < report->kind_count; i++) {
-        result = cli_worse(result, (int)report->kinds[i].result);
+        worst = cli_worse(worst, (int)report->kinds[i].result);
+        junit_kind(report, &report->kinds[i]);
     }
-    if ((result == CLI_OK || result == CLI_UNDECIDED) &&
-        report->found > 0) { /* of a kind beyond FUZZ_KINDS_MAX */
-        result = CLI_VIOLATED;
+    if ((worst == CLI_OK || worst == CLI_UNDECIDED) && report->found > 0) {
+        worst = CLI_VIOLATED; /* by a kind beyond FUZZ_KINDS_MAX */
     }
-    if (result == CLI_OK && !report->interrupted && untested(report) != NULL) {
-        fflush(stdout);
-        cli_error("nothing was tested", untested(report));
-        result = CLI_NO_PROGRESS;
-    }
-    return result;
+    facts.worst = cli_worse(facts.worst, worst);
+    cli_conclude(&facts, NULL, &verdict);
+    junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
+    return verdict.exit_code;
 }
 
 /* ---- counts and warnings ---- */
@@ -142,12 +180,11 @@ void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *out
         report->warned = true;
         warn(noun, number, show, outcome->note);
     }
-    if (outcome->cut_short && report->cut_short++ == 0) {
+    if (fuzz_was(outcome, EVIDENCE_CUT_SHORT) && COUNT(report, CUT_SHORT) == 0) {
         warn(noun, number, show,
              "this world was cut short: at least one of its expectations was not evaluated");
     }
-    report->untriggered += outcome->untriggered ? 1 : 0;
-    report->checked += outcome->checked ? 1 : 0;
+    evidence_join(&report->evidence, &outcome->evidence);
     report->seen |= outcome->seen;
     if (outcome->unseen[0] != 0) {
         memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
@@ -157,26 +194,6 @@ void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *out
     report->events += outcome->events;
     report->messages += outcome->messages;
     report->sim_us += outcome->sim_us;
-}
-
-void fuzz_report_warn_unseen(struct fuzz_report *report)
-{
-    for (uint32_t bit = 0; bit < 64 && !report->interrupted; bit++) {
-        if (report->unseen[bit][0] != 0 && (report->seen >> bit & 1) == 0) {
-            report->warned = true;
-            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
-                    report->unseen[bit]);
-        }
-    }
-}
-
-int fuzz_report_strict(const struct fuzz_report *report, bool strict, int result)
-{
-    if (result == CLI_OK && strict && (report->warned || report->cut_short > 0)) {
-        cli_error("--strict", "warnings are errors");
-        return CLI_USAGE;
-    }
-    return result;
 }
 
 /* ---- text ---- */
@@ -228,7 +245,7 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
     print_kinds(report, false);
     printf("fuzz %s: %llu worlds, %llu findings, %llu cut short, %llu with an untriggered fault, ",
            report->world, (unsigned long long)report->worlds, (unsigned long long)report->found,
-           (unsigned long long)report->cut_short, (unsigned long long)report->untriggered);
+           COUNT(report, CUT_SHORT), COUNT(report, UNTRIGGERED));
     if (undecided > 0) {
         printf("%llu undecided, ", (unsigned long long)undecided);
     }
@@ -250,6 +267,9 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
                (unsigned long long)report->next, (unsigned long long)last);
     }
     print_probes(report, probes);
+    if (probes) {
+        cli_evidence_print(stdout, fuzz_guest(), &report->evidence);
+    }
     fuzz_byzantine_print(report);
 }
 
@@ -273,6 +293,25 @@ static void json_kind(const struct fuzz_kind *kind)
     printf("}");
 }
 
+/* A `sometimes` line that no world of this shard has seen may be true in another shard. */
+static void json_warnings(const struct fuzz_report *report)
+{
+    const char *comma = "";
+
+    printf(",\"warned\":%s,\"failed\":%s,\"sometimes\":[", report->warned ? "true" : "false",
+           report->failed || report->missing ? "true" : "false");
+    for (uint32_t bit = 0; bit < 64; bit++) {
+        if (report->unseen[bit][0] != 0 || (report->seen >> bit & 1) != 0) {
+            printf("%s{\"bit\":%u,\"seen\":%u,\"condition\":", comma, bit,
+                   (unsigned)(report->seen >> bit & 1));
+            print_json(stdout, span_text(report->unseen[bit]));
+            printf("}");
+            comma = ",";
+        }
+    }
+    printf("]");
+}
+
 void fuzz_report_json(const struct fuzz_report *report)
 {
     printf("{\"summary\":true,\"commit\":\"%s\",\"guest\":", cli_program.commit);
@@ -290,9 +329,8 @@ void fuzz_report_json(const struct fuzz_report *report)
         printf("\"%s\":true,\"next\":%llu,", report->interrupted ? "interrupted" : "timed_out",
                (unsigned long long)report->next);
     }
-    printf("\"cut_short\":%llu,\"untriggered\":%llu,\"checked\":%llu,",
-           (unsigned long long)report->cut_short, (unsigned long long)report->untriggered,
-           (unsigned long long)report->checked);
+    printf("\"cut_short\":%llu,\"untriggered\":%llu,\"checked\":%llu,", COUNT(report, CUT_SHORT),
+           COUNT(report, UNTRIGGERED), COUNT(report, CHECKED));
     fuzz_byzantine_json(&report->byzantine);
     printf("\"broken\":%s,\"seeds\":%llu,\"events\":%llu,\"messages\":%llu,"
            "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"events_per_second\":%llu,"
@@ -310,5 +348,7 @@ void fuzz_report_json(const struct fuzz_report *report)
     }
     printf("],\"probes\":");
     fuzz_probes_json(stdout, report->probes);
+    json_warnings(report);
+    cli_evidence_json(stdout, fuzz_guest(), &report->evidence);
     printf("}\n");
 }

@@ -23,6 +23,7 @@ struct fuzz_kind {
     char file[512];  /* "" when it was not saved */
     bool rough;      /* shrinking was stopped early */
     bool view;       /* also write a page of its run */
+    bool died;       /* see struct fuzz_outcome */
 };
 
 struct fuzz_report {
@@ -30,14 +31,17 @@ struct fuzz_report {
     uint64_t first, last;         /* the whole range of seeds */
     struct fuzz_shard shard;
     uint64_t worlds, events, messages, sim_us, wall_us, found;
-    uint64_t cut_short, untriggered, checked; /* numbers of worlds: see struct fuzz_outcome */
+    struct evidence evidence;
     struct fuzz_kind kinds[FUZZ_KINDS_MAX];
     uint32_t kind_count;
     fuzz_probes *probes; /* borrowed */
-    bool broken;         /* a job crashed: its seeds are missing */
-    bool interrupted;    /* by a signal: seeds from `next` on are missing */
-    bool timed_out;      /* the time limit ended a range of seeds before `next` */
-    uint64_t next;       /* the lowest seed that was not run */
+    bool broken;         /* the worker processes failed: seeds are missing */
+    bool failed;         /* an error ended the campaign, or kept it from saving a file */
+    bool guided;
+    bool missing;     /* a shard has no summary */
+    bool interrupted; /* by a signal: seeds from `next` on are missing */
+    bool timed_out;   /* the time limit ended a range of seeds before `next` */
+    uint64_t next;    /* the lowest seed that was not run */
     struct fuzz_byzantine byzantine;
     bool warned;   /* only the first warning is printed, since most worlds would repeat it */
     uint64_t seen; /* see struct fuzz_outcome */
@@ -63,18 +67,15 @@ struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
  * such as "seed 7". `show`: a progress line must be cleared first. */
 void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
                       const char *noun, uint64_t number, bool show);
-/* Warn about the `sometimes` lines that were true in no world. */
-void fuzz_report_warn_unseen(struct fuzz_report *report);
-/* The exit code `result`, or CLI_USAGE after an error message if --strict objects to a warning. */
-int fuzz_report_strict(const struct fuzz_report *report, bool strict, int result);
 /* The number of worlds whose checks were undecided. */
 uint64_t fuzz_report_undecided(const struct fuzz_report *report);
 /* Print the report as text, with every probe if `probes`. */
 void fuzz_report_print(const struct fuzz_report *report, bool probes);
 /* One line, which fuzz_merge reads. */
 void fuzz_report_json(const struct fuzz_report *report);
-/* The exit code of the program. If nothing was tested, it prints why and does not return 0. */
-int fuzz_report_result(const struct fuzz_report *report);
+/* Print the last warnings, add the cases of --junit, and return the exit code of the program.
+ * `error` is the exit code of the command's own errors. */
+int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int error);
 
 /* Add up the reports in `paths`, each with lines of one or more shards; other lines are skipped.
  * Returns the exit code of the worst shard, or CLI_NO_PROGRESS when one is missing. */

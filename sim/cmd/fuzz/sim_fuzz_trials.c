@@ -6,7 +6,7 @@
 #include "sim/cmd/fuzz/sim_fuzz.h"
 
 #include "base/bits.h"
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
 #include <string.h>
 
@@ -76,7 +76,8 @@ static bool same_conduct(const struct trial *trial, const struct fuzz_conduct *c
 
 static bool has_passed(const struct fuzz_outcome *outcome)
 {
-    return outcome->result == RUN_GOOD && !outcome->invalid && !outcome->cut_short;
+    return outcome->result == RUN_GOOD && !outcome->invalid &&
+           !fuzz_was(outcome, EVIDENCE_CUT_SHORT);
 }
 
 static enum fuzz_effect effect_of(const struct trial *trial, const struct trial *control)
@@ -102,7 +103,7 @@ static enum fuzz_effect effect_of(const struct trial *trial, const struct trial 
     case RUN_HARM_DEFECT:
         return FUZZ_DEFECT;
     }
-    if (!has_passed(outcome) || !outcome->checked) {
+    if (!has_passed(outcome) || !fuzz_was(outcome, EVIDENCE_CHECKED)) {
         return FUZZ_UNCLEAR;
     }
     return same_conduct(trial, &control->conduct) ? FUZZ_NO_EFFECT : FUZZ_RECOVERED;

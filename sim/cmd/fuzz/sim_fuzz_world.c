@@ -5,8 +5,8 @@
 #include "sim/cmd/cmd.h"
 #include "sim/cmd/guests.h"
 #include "sim/cmd/release.h"
-#include "sim/cmd/stop.h"
 #include "sim/random/twins_space.h"
+#include "sim/search/stop.h"
 #include "sim/shrink/shrink.h"
 
 #include <string.h>
@@ -115,39 +115,18 @@ int fuzz_invalid(const struct random_ask *ask, uint64_t seed, const char *note)
 
 #define FILL_ELSEWHERE 0xa5u /* the byte that fills memory in the second run */
 
-/* Checks that see nothing of the honest processes cannot fail. */
-static bool checks_had_input(const struct run_report *report)
+static void take_sometimes(const struct run_report *report, struct fuzz_outcome *outcome)
 {
-    bool any = report->claim.misdeeds == 0 || report->claim.honest_traces > 0 ||
-               (fuzz_guest()->trace_event_count == 0 && !guests_in_pipe(fuzz_guest()));
-
-    for (uint32_t i = 0; i < report->op_count && !any; i++) {
-        any = report->ops[i]->fate == GUEST_OP_OK && fuzz_guest()->service != NULL;
-    }
-    return any && fuzz_guest()->check_count > 0;
-}
-
-/* Record how much of the world was tested. */
-static void take_coverage(const struct run_report *report, struct fuzz_outcome *outcome)
-{
-    outcome->checked = checks_had_input(report) || report->result != RUN_GOOD || report->inverted;
-    outcome->untriggered = report->result == RUN_GOOD && report->untriggered > 0;
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         enum run_mark mark = report->verdicts[i].mark;
         struct span words = report->verdicts[i].line->condition.words;
         uint32_t bit = (uint32_t)(hash_bytes(words, 0) % 64);
 
-        outcome->checked =
-            outcome->checked || ((mark == RUN_HELD || mark == RUN_SEEN) &&
-                                 report->verdicts[i].line->condition.kind != SCN_IF_CHECKS);
         outcome->seen |= mark == RUN_SEEN ? 1ull << bit : 0;
         if (mark == RUN_UNSEEN && outcome->unseen[0] == 0) {
             outcome->unseen_bit = bit;
             snprintf(outcome->unseen, sizeof(outcome->unseen), "%.*s", (int)words.len,
                      (const char *)words.at);
-        }
-        if (mark == RUN_UNREACHED || mark == RUN_OPEN || mark == RUN_SKIPPED) {
-            outcome->cut_short = report->result == RUN_GOOD && !report->inverted;
         }
     }
 }
@@ -156,7 +135,7 @@ static void take_properties(const struct run_report *report, struct fuzz_outcome
 {
     const struct guest_byzantine *declared = fuzz_guest()->byzantine;
 
-    outcome->safety = checks_had_input(report);
+    outcome->safety = run_checks_had_input(fuzz_guest(), report);
     outcome->liveness =
         declared != NULL && declared->liveness != NULL && declared->liveness[0] != NULL;
     for (uint32_t i = 0; i < report->verdict_count; i++) {
@@ -211,7 +190,8 @@ static void take_report(const struct scenario *scenario, const struct run_report
     outcome->cost = cost_of(&report->counts);
     outcome->fingerprint = report->fingerprint;
     outcome->result = report->result;
-    take_coverage(report, outcome);
+    outcome->evidence = report->evidence;
+    take_sometimes(report, outcome);
     take_properties(report, outcome);
     take_byzantine(report, outcome);
     for (uint32_t i = 0; i < report->noop_count && outcome->note[0] == 0; i++) {
@@ -231,6 +211,17 @@ static void take_report(const struct scenario *scenario, const struct run_report
         text_str(&name, report->lost ? FUZZ_LOSS : "");
         shrink_name(scenario, report, &name);
     }
+}
+
+void fuzz_died(uint64_t seed, const char *death, struct fuzz_outcome *outcome)
+{
+    *outcome = (struct fuzz_outcome){.seed = seed,
+                                     .result = RUN_DEFECT,
+                                     .died = true,
+                                     .needs = FUZZ_NEEDS_UNKNOWN,
+                                     .only = FUZZ_ROW_SEVERAL};
+    outcome->evidence.counts[EVIDENCE_RUNS].all = 1;
+    snprintf(outcome->name, sizeof(outcome->name), "%s", death);
 }
 
 /* The clock of the process is updated only now and then while the timer of a world is running. */
@@ -357,7 +348,7 @@ bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_o
         outcome->result = RUN_DEFECT;
         outcome->lost = false;
         outcome->harm = RUN_HARM_NONE;
-        outcome->cut_short = false;
+        outcome->evidence.counts[EVIDENCE_CUT_SHORT].all = 0;
         snprintf(outcome->name, sizeof(outcome->name), NOT_THE_SAME);
     }
     return true;

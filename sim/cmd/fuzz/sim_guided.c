@@ -2,15 +2,21 @@
  * derives. Results are taken in the order of the worlds, so timing has no effect on the search. */
 #include "sim/cmd/fuzz/sim_guided.h"
 
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
 #include <stdlib.h>
+
+/* A world is chosen before the results of the worlds in the queue are known. The queue has the same
+ * length for up to JOBS_ALIKE jobs, so they all run the same worlds. */
+#define SLOTS_PER_JOB 8u
+#define JOBS_ALIKE    4u
 
 struct guided {
     const struct fuzz_settings *settings;
     struct search *search;
     struct guided_corpus corpus;
-    struct guided_jobs jobs;
+    const struct genome_file *files; /* the worlds to run; NULL: new ones */
+    uint64_t count, taken;
     struct guided_report report;
     struct mem_heap heap;
     struct bytes text;
@@ -75,38 +81,68 @@ static bool is_time_up(const struct guided *guided)
     return budget_us > 0 && cli_wall_us() - guided->report.start_us > budget_us;
 }
 
+static void prepare_world(void *context, uint64_t task, void *room)
+{
+    struct guided *guided = context;
+    struct guided_slot *slot = room;
+
+    slot->origin = guided->files == NULL ? search_next(guided->search, &slot->genome) : NULL;
+    if (guided->files != NULL) {
+        slot->genome = guided->files[task].genome;
+    }
+    slot->twice = (task + 1) % FUZZ_TWICE == 0;
+}
+
+static bool play_world(void *context, uint64_t task, void *slot)
+{
+    struct guided *guided = context;
+
+    (void)task;
+    return guided_play(&guided->settings->ask, &guided->text, slot);
+}
+
+static bool take_world(void *context, uint64_t task, void *room, const char *death)
+{
+    struct guided *guided = context;
+    struct guided_slot *slot = room;
+
+    if (death != NULL) {
+        slot->mark_count = 0;
+        fuzz_died(slot->genome.seed, death, &slot->outcome);
+    }
+    take(guided, slot);
+    guided->taken = task + 1;
+    if (guided->taken < guided->count && is_time_up(guided)) {
+        guided->report.sum.timed_out = true;
+        guided->over = true;
+    }
+    return !guided->over;
+}
+
 /* Run `count` worlds: those of `files`, or new ones if it is NULL. Returns true if all have run. */
 static bool run_worlds(struct guided *guided, const struct genome_file *files, uint64_t count)
 {
-    uint64_t added = 0;
-    uint64_t taken = 0;
+    uint32_t jobs = (uint32_t)guided->settings->jobs;
+    const struct workers_plan plan = {.count = guided->over ? 0 : count,
+                                      .jobs = jobs,
+                                      .window =
+                                          SLOTS_PER_JOB * (jobs < JOBS_ALIKE ? JOBS_ALIKE : jobs),
+                                      .slot_bytes = guided_slot_bytes(guided->report.places),
+                                      .cpu_s = FUZZ_WORLD_CPU_S,
+                                      .context = guided,
+                                      .prepare = prepare_world,
+                                      .work = play_world,
+                                      .take = take_world};
+    const char *why;
 
-    while (taken < count && !guided->over) {
-        struct guided_slot *slot = added < count ? guided_jobs_add(&guided->jobs) : NULL;
-        const struct guided_slot *done;
-
-        if (slot != NULL) {
-            slot->origin = files == NULL ? search_next(guided->search, &slot->genome) : NULL;
-            if (files != NULL) {
-                slot->genome = files[added].genome;
-            }
-            added++;
-            slot->twice = added % FUZZ_TWICE == 0;
-            continue;
-        }
-        done = guided_jobs_take(&guided->jobs);
-        if (done == NULL) {
-            fail(guided, stop_asked() ? CLI_OK : CLI_DEFECT);
-            break;
-        }
-        take(guided, done);
-        taken++;
-        if (taken < count && is_time_up(guided)) {
-            guided->report.sum.timed_out = true;
-            guided->over = true;
-        }
+    guided->files = files;
+    guided->count = count;
+    guided->taken = 0;
+    if (workers_run(&plan, &why) == WORKERS_BROKEN) {
+        cli_error("sim fuzz", why);
+        fail(guided, CLI_DEFECT);
     }
-    return taken == count;
+    return guided->taken == count;
 }
 
 static bool read_corpus(struct guided *guided)
@@ -153,7 +189,6 @@ static int run_campaign(struct guided *guided)
         search_seed(guided->search, settings->first);
         (void)run_worlds(guided, NULL, settings->last - settings->first + 1);
     }
-    guided_jobs_close(&guided->jobs);
     if (whole) {
         guided->report.minimal = search_minimal(guided->search, save, guided);
     } else if (settings->merge) {
@@ -191,12 +226,11 @@ int guided_campaign(const struct fuzz_settings *settings)
     guided_report_begin(&guided->report, settings);
     if (!read_corpus(guided)) {
         result = CLI_USAGE;
-    } else if (guided_jobs_open(&guided->jobs, &settings->ask, (uint32_t)settings->jobs)) {
-        guided->report.places = guided->jobs.places;
-        guided->search = search_make(&settings->ask, guided->jobs.places);
+    } else {
+        guided->report.places = guided_places(&settings->ask);
+        guided->search = search_make(&settings->ask, guided->report.places);
         if (guided->search == NULL) {
             cli_error("sim fuzz", "out of memory");
-            guided_jobs_close(&guided->jobs);
         } else {
             result = run_campaign(guided);
         }

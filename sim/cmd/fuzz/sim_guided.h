@@ -1,11 +1,9 @@
-/* sim_guided.h - `sim fuzz --guided`: its worker processes, corpus directory and report. */
+/* sim_guided.h - `sim fuzz --guided`: its worlds, corpus directory and report. */
 #ifndef SIM_CMD_SIM_GUIDED_H
 #define SIM_CMD_SIM_GUIDED_H
 
 #include "sim/cmd/fuzz/sim_fuzz_options.h"
 #include "sim/guided/search.h"
-
-#include <sys/types.h>
 
 /* sim_guided.c: search or merge, print the report, and return the exit code. */
 int guided_campaign(const struct fuzz_settings *settings);
@@ -15,39 +13,21 @@ int guided_campaign(const struct fuzz_settings *settings);
  * Returns false after an error. `argv` has the words after `sim fuzz`. */
 bool guided_program_enter(int argc, char **argv);
 
-/* ---- worker processes: sim_guided_jobs.c ---- */
+/* ---- one world: sim_guided_world.c ---- */
 /* One world and its result, in shared memory. */
 struct guided_slot {
     struct genome genome;
     const char *origin; /* see search_next; NULL for a world of the corpus */
     bool twice;         /* also check that the run is deterministic */
-    bool done, died;    /* `died`: the world ended its worker */
     struct fuzz_outcome outcome;
     uint32_t mark_count;
     uint32_t marks[]; /* see search_mark */
 };
-/* A queue of worlds. They run in any order, but their results come out in the order of entry. */
-struct guided_jobs {
-    const struct random_ask *ask;
-    struct search_places places;
-    uint8_t *slots;
-    size_t slot_bytes;
-    uint32_t slot_count, job_count;
-    uint64_t added, started, taken; /* numbers of worlds */
-    struct guided_job {
-        pid_t pid; /* 0: not running */
-        int socket;
-        struct guided_slot *slot; /* NULL: idle */
-    } jobs[CLI_JOBS_MAX];
-};
-/* Prints an error on failure. */
-bool guided_jobs_open(struct guided_jobs *jobs, const struct random_ask *ask, uint32_t job_count);
-void guided_jobs_close(struct guided_jobs *jobs);
-/* Append a world, whose first members the caller sets. NULL if the queue is full. */
-struct guided_slot *guided_jobs_add(struct guided_jobs *jobs);
-/* Wait for the oldest world, and remove it. The slot is valid until the next guided_jobs_add.
- * Returns NULL after a stop signal, or after printing an error. */
-const struct guided_slot *guided_jobs_take(struct guided_jobs *jobs);
+/* The places that a world of this protocol can reach, and the size of a slot for them. */
+struct search_places guided_places(const struct random_ask *ask);
+size_t guided_slot_bytes(struct search_places places);
+/* In a worker: run the world of the slot. False if it could not be run, or was interrupted. */
+bool guided_play(const struct random_ask *ask, struct bytes *text, struct guided_slot *slot);
 
 /* ---- corpus directories: sim_guided_corpus.c ---- */
 #define GUIDED_CORPUS_MAX 100000u

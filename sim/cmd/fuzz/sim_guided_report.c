@@ -1,13 +1,10 @@
 /* sim_guided_report.c - the progress, the findings and the summary of a guided search. */
 #include "sim/cmd/fuzz/sim_guided.h"
 
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
-#include <errno.h>
 #include <limits.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define WHOLE     "-world.scn" /* the ending of a finding's file before shrinking */
@@ -16,6 +13,7 @@
 void guided_report_begin(struct guided_report *report, const struct fuzz_settings *settings)
 {
     report->settings = settings;
+    report->sum.guided = true;
     report->sum.byzantine.wanted = settings->byzantine;
     report->start_us = cli_wall_us();
     report->show = !settings->json && isatty(STDERR_FILENO) != 0;
@@ -158,7 +156,7 @@ static void finding(struct guided_report *report, const struct guided_slot *slot
     kind->first_seed = report->sum.worlds;
     kind->result = slot->outcome.result;
     report->findings[kind - report->sum.kinds] = (struct guided_finding){
-        .genome = slot->genome, .shrinks = !slot->died && kind->result != RUN_UNDECIDED};
+        .genome = slot->genome, .shrinks = !slot->outcome.died && kind->result != RUN_UNDECIDED};
     progress_clear(report);
     if (!write_finding(settings, &slot->genome, hash, kind)) {
         kind->file[0] = 0;
@@ -213,7 +211,6 @@ void guided_report_take(struct guided_report *report, const struct guided_slot *
     progress(report);
 }
 
-/* Shrinking runs other scenarios, which may crash the program, so it has a process of its own. */
 static void shrink(struct guided_report *report, const struct fuzz_kind *kind,
                    struct guided_finding *found)
 {
@@ -224,24 +221,15 @@ static void shrink(struct guided_report *report, const struct fuzz_kind *kind,
                                    .world = from,
                                    .view = report->settings->view,
                                    .shrink_us = FUZZ_SHRINK_US};
-    int status = 1;
-    pid_t child;
+    enum fuzz_written written;
 
     snprintf(from, sizeof(from), "--guided %s", report->sum.world);
     snprintf(found->shrunk, sizeof(found->shrunk), "%.*s.scn",
              (int)(strlen(kind->file) - strlen(WHOLE)), kind->file);
     fprintf(stderr, "%s", report->show ? CLI_PROGRESS_BEGIN "shrinking" CLI_PROGRESS_END : "");
-    fflush(stdout);
-    child = fork();
-    if (child == 0) {
-        stop_child(true);
-        _exit(fuzz_write_shrunk(&ask, &file) == FUZZ_NOT_WRITTEN ? 1 : 0);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-        kill(child, SIGTERM); /* it writes the smallest file so far */
-    }
+    written = fuzz_write_apart(&ask, &file);
     progress_clear(report);
-    if (status != 0) {
+    if (written == FUZZ_NOT_WRITTEN) {
         cli_error(kind->file, "warning: this world could not be shrunk");
         found->shrunk[0] = 0;
     }
@@ -273,7 +261,8 @@ static void print_summary(const struct guided_report *report)
     if (report->losses > 0) {
         printf("%llu expected losses, ", (unsigned long long)report->losses);
     }
-    printf("%llu cut short, %llu.%llu s%s\nreached ", (unsigned long long)sum->cut_short,
+    printf("%llu cut short, %llu.%llu s%s\nreached ",
+           (unsigned long long)evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT),
            (unsigned long long)(sum->wall_us / 1000000),
            (unsigned long long)(sum->wall_us % 1000000 / 100000),
            sum->interrupted                                  ? ", interrupted"
@@ -298,7 +287,8 @@ static void print_summary_json(const struct guided_report *report)
            "\"edges\":%u,\"states\":%u,\"probes\":%u,\"minimal\":%u,\"interrupted\":%s,"
            "\"timed_out\":%s",
            (unsigned long long)sum->worlds, (unsigned long long)report->replayed,
-           (unsigned long long)report->losses, (unsigned long long)sum->cut_short,
+           (unsigned long long)report->losses,
+           (unsigned long long)evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT),
            (unsigned long long)report->cost, report->reached.edges, report->reached.states,
            report->reached.probes, report->minimal, sum->interrupted ? "true" : "false",
            sum->timed_out ? "true" : "false");
@@ -316,7 +306,9 @@ static void print_summary_json(const struct guided_report *report)
         print_json(stdout, span_text(report->findings[i].shrunk));
         printf("}");
     }
-    printf("]}\n");
+    printf("]");
+    cli_evidence_json(stdout, fuzz_guest(), &sum->evidence);
+    printf("}\n");
 }
 
 int guided_report_end(struct guided_report *report)
@@ -330,12 +322,12 @@ int guided_report_end(struct guided_report *report)
             shrink(report, &report->sum.kinds[i], &report->findings[i]);
         }
     }
-    fuzz_report_warn_unseen(&report->sum);
     if (settings->json) {
         print_summary_json(report);
     } else {
         print_summary(report);
     }
-    return fuzz_report_strict(&report->sum, settings->strict,
-                              cli_worse(fuzz_report_result(&report->sum), report->error));
+    /* Without --seeds, the time limit is the planned end. */
+    report->sum.timed_out = report->sum.timed_out && settings->seeds_given;
+    return fuzz_report_conclude(&report->sum, settings->strict, report->error);
 }

@@ -1,7 +1,7 @@
 #include "sim/byzantine.h"
 #include "sim/cmd/cmd.h"
 #include "sim/cmd/fuzz/sim_fuzz.h"
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
 
 #include <string.h>
 

@@ -35,7 +35,8 @@ function sightOfFinding(run) {
         const line = text.split('\n')[finding.line - 1]?.replace(/\s+/g, ' ').trim() ?? '';
         const words = finding.check === 'expectation' ? tr`Expectation failed at ${at}: ${why.replace(/: ([^:]*)$/, ' ($1)')}.` :
             tr`No progress: ${line ? `${why} (${line})` : why}.`;
-        return {words, focus: openOperation(run, `${line} ${finding.why}`, finding.at), others: [], seen: lastFaults(run, finding.at)};
+        const cause = finding.to ?? finding.at; // A measured outage may have ended long before the expectation failed.
+        return {words, focus: openOperation(run, `${line} ${finding.why}`, cause), others: [], seen: lastFaults(run, cause)};
     }
     const told = run.seek(run.firstAt(finding.at + 1), -1, i => run.code(i) === 'sim.violated');
     const focus = run.seek(told, -1, i => run.isStop(i) && run.who[i] >= 0 && (finding.process < 0 || run.who[i] === finding.process));

@@ -3,6 +3,8 @@
 #define SIM_ZK_CHECKS_ZK_CHECKS_H
 
 #include "protocol/reason.h"
+#include "sim/calm.h"
+#include "sim/checks_off.h"
 #include "sim/zk/zk_guest.h"
 
 /* zk_servers.c */
@@ -32,6 +34,8 @@ void zk_txns_commit_history(struct zk_run *zk, int64_t zxid);
 /* zk_clients.c */
 void zk_clients_trace(struct zk_run *zk, const struct sim_event *event);
 void zk_clients_answer(struct zk_run *zk, const struct sim_event *event);
+/* Would it be a violation if the client lost its connection now? */
+bool zk_must_keep_client(struct zk_run *zk, const struct zk_client *client);
 /* A client has died: its open requests will not be answered. */
 void zk_clients_down(struct zk_run *zk, uint32_t process);
 /* A transaction is committed: track the session that it opens or closes. */
@@ -61,6 +65,8 @@ void zk_recipes_check_tree(struct zk_run *zk, uint32_t process, const struct tre
 void zk_sessions_follow(struct zk_run *zk, const struct sim_event *event);
 /* A record is sent on a connection to the client port. */
 void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event);
+/* Would it be a violation if the session of this connected client expired now? */
+bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *client);
 /* A leader expires a session. */
 void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id);
 /* An operation was rejected. Check the reason if it is a closed or local session. */
@@ -83,6 +89,8 @@ void zk_leases_on_send(struct zk_run *zk, const struct sim_event *event);
 uint64_t zk_leases_prompt_us(const struct zk_run *zk, const struct zk_session *session);
 /* By how much a server may extend the session on its client's behalf. */
 uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session *session);
+/* Was the last input of the client delayed beyond the bounds of the guarantee? */
+bool zk_leases_heard_late(const struct zk_run *zk, const struct zk_client *client);
 /* The closeSession by which a leader expired a session is committed. */
 void zk_leases_expired(struct zk_run *zk, const struct zk_session *session);
 void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader);
@@ -123,17 +131,32 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process);
 
 /* zk_liveness.c: a server leaves its role. */
 void zk_check_leader_kept(struct zk_run *zk, uint32_t process);
-/* May messages between the two be lost or very late at any time? */
-bool zk_has_faulty_link(const struct zk_run *zk, uint32_t one, uint32_t other);
-/* Like guest_calm_us, but a fault of the link between the two processes lasts until all data sent
- * before its end has arrived, because later data cannot overtake it. */
-uint64_t zk_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other);
-/* The same between a leader and a quorum, which the leader needs to commit proposals in time.
- * `joined`: a server counts only since it joined this leader. It can take a follower syncLimit to
- * notice that its previous leader is gone. A proposed membership then needs a quorum, too. */
-uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined);
+/* Would that be a violation now? */
+bool zk_must_keep_leader(const struct zk_run *zk, uint32_t process);
+
+/* zk_path.c. Times are as in sim/calm.h: the end of the last fault, 0 or GUEST_UNWELL. */
+bool zk_is_well_for(const struct zk_run *zk, uint64_t well_us, uint64_t span_us);
+/* For how long after a fault its timeouts can still fire: syncLimit and two ticks. */
+uint64_t zk_recovery_us(const struct zk_run *zk);
+/* The leader for the clients of a server; SIM_NONE when it does not follow one. */
+uint32_t zk_leader_of(const struct zk_run *zk, uint32_t process);
+/* Two processes, and the links between them. */
+uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other);
+/* A server that serves clients, and its connections up to the leader. */
+uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader);
+/* The leader and a quorum of every membership that its log has. */
+uint64_t zk_quorum_well_us(const struct zk_run *zk, uint32_t leader);
+/* Both of these, for the leader of the server. */
+uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process);
+/* The whole path of a connected client. */
+uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client);
+/* The servers and links that may still hold an old heartbeat of the session. */
+uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,
+                               uint32_t leader);
 
 /* zk_service.c */
+/* Before the run: name the checks that count their opportunities. */
+void zk_service_begin(struct zk_run *zk);
 void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask *op);
 /* `done`: the request was not rejected. */
 void zk_service_answered(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
@@ -169,6 +192,8 @@ void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event);
 /* zk_maintenance.c */
 /* A server's log is durable up to `zxid`. server->durable still has the previous value. */
 void zk_maintenance_logged(struct zk_run *zk, uint32_t process, int64_t zxid);
+/* Has the server been able to commit for long enough to do its maintenance? */
+bool zk_must_maintain(const struct zk_run *zk, uint32_t process);
 void zk_maintenance_snapshot(struct zk_run *zk, uint32_t process);
 void zk_maintenance_check_end(struct zk_run *zk, uint32_t process);
 /* Check a leader's tree at the end of the run. */

@@ -1,4 +1,5 @@
 /* zk_clients.c - sessions and operations, and the checks of the state that clients observe. */
+#include "base/array.h"
 #include "protocol/admin/admin.h"
 #include "protocol/client/client.h"
 #include "protocol/connections/connections.h"
@@ -243,26 +244,47 @@ static bool expired_by_fault(struct zk_run *zk, const struct zk_client *client)
     return session != NULL && session->unheard;
 }
 
+/* When the last fault ended that may have held up an attempt of the client at any server. */
+static uint64_t attempts_well_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t latest_us = attempts_delivered_us(zk, client);
+
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        uint32_t leader = zk_leader_of(zk, p);
+        uint64_t since_us[] = {guest_link_well_us(zk->run, client->process, p),
+                               guest_process_well_us(zk->run, p),
+                               leader == SIM_NONE ? 0 : guest_link_well_us(zk->run, p, leader)};
+
+        for (uint32_t i = 0; i < ARRAY_COUNT(since_us); i++) {
+            latest_us =
+                since_us[i] != GUEST_UNWELL && since_us[i] > latest_us ? since_us[i] : latest_us;
+        }
+    }
+    return latest_us;
+}
+
+bool zk_must_keep_client(struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t least_us = zk_recovery_us(zk);
+    uint64_t delayed_us;
+
+    if (client->leaves || !zk_is_well_for(zk, client->moved_us, least_us) ||
+        !zk_is_well_for(zk, zk_client_well_us(zk, client), least_us)) {
+        return false;
+    }
+    delayed_us = attempts_well_us(zk, client);
+    return !(delayed_us != 0 && may_be_taken_over(zk, client, delayed_us + least_us)) &&
+           !connected_late(zk, client, least_us);
+}
+
 /* Check whether a client has lost its connection to a serving server without a fault that explains
- * it. Data that a server sent before it crashed may arrive much later, and the end of its
- * connection after that. */
+ * it. */
 static void check_lost(struct zk_run *zk, const struct zk_client *client)
 {
-    const struct zk_server *server = &zk->servers[client->server];
-    uint64_t least_us = config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
-    uint64_t calm_us = zk_calm_us(zk, client->process, client->server);
-    uint64_t settled_us = sim_now(zk->run->sim) - calm_us + least_us;
-    uint64_t delayed_us = attempts_delivered_us(zk, client);
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (client->leaves || sim_now(zk->run->sim) - client->moved_us < least_us || !server->serving ||
-        client->state_us < server->started_us ||
-        sim_now(zk->run->sim) - server->serving_us < least_us || calm_us < least_us ||
-        zk_has_faulty_link(zk, client->process, client->server) ||
-        may_be_taken_over(zk, client, settled_us) ||
-        (delayed_us != 0 && may_be_taken_over(zk, client, delayed_us + least_us)) ||
-        connected_late(zk, client, least_us) || asked_too_much(zk, client) ||
+    if (!zk_must_keep_client(zk, client) || asked_too_much(zk, client) ||
         zk_service_outgrown(zk, client) || zk_planned_disconnects(zk, client) ||
         expired_by_fault(zk, client) ||
         (zk->identity != NULL && zk_identity_is_refused(zk, client))) {
@@ -304,6 +326,7 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         zk_is_server(zk, client->server)) {
         check_lost(zk, client);
         zk_service_lost(zk, client);
+        client->heard_late = zk_leases_heard_late(zk, client);
     }
     client->leaves = false;
     client->shed_by = effect->a == CLIENT_CONNECTED ? client->shed_by : 0;

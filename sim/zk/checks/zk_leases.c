@@ -20,26 +20,45 @@ static bool keeps_time(const struct zk_run *zk, uint32_t process, uint64_t span_
            (timing.rate_set_us == 0 || sim_now(zk->run->sim) - timing.rate_set_us > span_us);
 }
 
-static bool servers_keep_time(const struct zk_run *zk, uint64_t span_us)
+/* A lease depends on the clocks of the servers that the client has used, of observer masters, and of
+ * the leaders, including those that have recently left that role. */
+static bool servers_keep_time(const struct zk_run *zk, const struct zk_session *session,
+                              uint64_t span_us)
 {
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (!keeps_time(zk, p, span_us)) {
+        const struct zk_server *server = &zk->servers[p];
+        bool matters = (session->sent_to >> p & 1) != 0 || zk->config.observer_master_port != 0 ||
+                       server->role == ROLE_LEADING ||
+                       sim_now(zk->run->sim) - server->role_us <= span_us;
+
+        if (matters && !keeps_time(zk, p, span_us)) {
             return false;
         }
     }
     return true;
 }
 
-static bool is_within_bounds(const struct zk_run *zk, const struct zk_client *client)
+bool zk_leases_heard_late(const struct zk_run *zk, const struct zk_client *client)
 {
-    uint64_t timeout_us = config_us(client->timeout_ms);
     struct sim_timing timing;
 
     sim_get_timing(zk->run->sim, client->process, &timing);
-    return !timing.suspended && timing.input_delay_us <= timeout_us / DELAY_SHARE &&
-           timing.input_delay_us <= DELAY_MAX_US &&
+    return timing.input_delay_us > config_us(client->timeout_ms) / DELAY_SHARE ||
+           timing.input_delay_us > DELAY_MAX_US;
+}
+
+static bool is_within_bounds(const struct zk_run *zk, const struct zk_session *session)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+    uint64_t timeout_us = config_us(client->timeout_ms);
+    bool connected = client->state == CLIENT_CONNECTED;
+    struct sim_timing timing;
+
+    sim_get_timing(zk->run->sim, client->process, &timing);
+    return !timing.suspended &&
+           !(connected ? zk_leases_heard_late(zk, client) : client->heard_late) &&
            keeps_time(zk, client->process, 2u * timeout_us) &&
-           servers_keep_time(zk, 2u * timeout_us);
+           servers_keep_time(zk, session, 2u * timeout_us);
 }
 
 /* ---- leases ---- */
@@ -115,7 +134,7 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
         return;
     }
     sim_get_timing(zk->run->sim, process, &timing);
-    if (timing.suspended || !servers_keep_time(zk, 2u * timeout_us)) {
+    if (timing.suspended || !servers_keep_time(zk, session, 2u * timeout_us)) {
         return; /* suspended: it waited for its disk after the step, which is a delivery delay */
     }
     text_init(&text, room, sizeof(room));
@@ -186,30 +205,45 @@ static bool was_kept(const struct zk_run *zk, const struct zk_client *client)
     return connection != NULL && connection->lease.kept;
 }
 
+/* Must the client of an expired session have noticed by now that it is disconnected? */
+static bool must_have_noticed(const struct zk_run *zk, const struct zk_session *session)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+    uint32_t server = zk_is_server(zk, client->server) ? client->server : client->served_by;
+
+    if (!sim_is_up(zk->run->sim, client->process) || !zk_is_server(zk, server) ||
+        !client->times_out || !is_within_bounds(zk, session)) {
+        return false;
+    }
+    if (!zk->config.strict_leases && !is_owner(zk, session, client->seen_zxid) &&
+        !is_owner(zk, session, zk->servers[server].applied)) {
+        return false; /* its server cannot have told it that it holds a lock */
+    }
+    if (zk->config.local_sessions && client->seen_zxid < session->opened_zxid) {
+        return false; /* as far as its client knows, the session is still local */
+    }
+    /* Without the setting it behaves like Apache, which has this gap while it serves. */
+    return zk->config.confirm_heartbeats ||
+           (client->state == CLIENT_CONNECTED && was_kept(zk, client));
+}
+
 void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
 {
     const struct zk_client *client;
     char room[ZK_WORDS_MAX];
     struct text text;
+    bool judged;
 
     if (session->client == SIM_NONE) {
         return;
     }
     client = &zk->clients[session->client];
-    if (!sim_is_up(zk->run->sim, client->process) || client->state != CLIENT_CONNECTED ||
-        client->session != session->id || !zk_is_server(zk, client->server) || !client->times_out ||
-        !is_within_bounds(zk, client)) {
+    judged = client->session == session->id && must_have_noticed(zk, session);
+    if (is_owner(zk, session, session->closed_zxid)) {
+        guest_check_meets(zk->run, ZK_CHECK_CLIENT_NOTIFIED, judged);
+    }
+    if (!judged || client->state != CLIENT_CONNECTED) {
         return;
-    }
-    if (!zk->config.strict_leases && !is_owner(zk, session, client->seen_zxid) &&
-        !is_owner(zk, session, zk->servers[client->server].applied)) {
-        return; /* its server cannot have told it that it holds a lock */
-    }
-    if (zk->config.local_sessions && client->seen_zxid < session->opened_zxid) {
-        return; /* as far as its client knows, the session is still local */
-    }
-    if (!zk->config.confirm_heartbeats && !was_kept(zk, client)) {
-        return; /* configured to behave like Apache, which has this gap while it serves */
     }
     text_init(&text, room, sizeof(room));
     text_str(&text, "session ");

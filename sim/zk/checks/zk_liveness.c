@@ -239,88 +239,28 @@ enum guest_truth zk_ask_available(struct guest_run *run, const struct guest_valu
     return GUEST_NOT_YET;
 }
 
-static bool is_faulty_link(const struct zk_run *zk, uint32_t from, uint32_t to)
-{
-    struct sim_link link;
+/* ---- followers that leave ---- */
 
-    sim_get_link(zk->run->sim, from, to, &link);
-    return link.reset_ppm != 0 || link.lose_ppm != 0 || link.late_ppm != 0;
+/* Clocks that are off by 10% are no excuse, since every timeout of the protocol allows for that. A
+ * reconfiguration may force a follower to leave. It must leave when the leader has dropped it,
+ * perhaps because of acknowledgements that were delayed by an earlier fault. */
+bool zk_must_keep_leader(const struct zk_run *zk, uint32_t process)
+{
+    uint32_t leader = zk_leader_of(zk, process);
+
+    return zk->servers[process].role == ROLE_FOLLOWING && zk_is_server(zk, leader) &&
+           zk->servers[leader].role == ROLE_LEADING &&
+           zk_is_well_for(zk, zk->members_us, zk_recovery_us(zk)) &&
+           zk_is_well_for(zk, zk_learner_well_us(zk, process, leader), zk_recovery_us(zk));
 }
 
-bool zk_has_faulty_link(const struct zk_run *zk, uint32_t one, uint32_t other)
-{
-    return is_faulty_link(zk, one, other) || is_faulty_link(zk, other, one);
-}
-
-uint64_t zk_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other)
-{
-    uint64_t now_us = sim_now(zk->run->sim);
-    uint64_t calm_us = guest_calm_us(zk->run);
-    uint64_t there_us = sim_settled_us(zk->run->sim, one, other);
-    uint64_t back_us = sim_settled_us(zk->run->sim, other, one);
-    uint64_t settled_us = there_us > back_us ? there_us : back_us;
-
-    if (settled_us >= now_us) {
-        return 0;
-    }
-    return calm_us < now_us - settled_us ? calm_us : now_us - settled_us;
-}
-
-/* For how long a server has been serving in the epoch of `leader`. */
-static uint64_t joined_us(const struct zk_run *zk, uint32_t process, uint32_t leader)
-{
-    const struct zk_server *server = &zk->servers[process];
-
-    return server->serving && server->current >= zk->servers[leader].current
-               ? sim_now(zk->run->sim) - server->serving_us
-               : 0;
-}
-
-static bool can_commit(const struct zk_run *zk, uint32_t leader, uint64_t processes, bool joined)
-{
-    return zk_has_quorum(zk, processes) &&
-           (!joined || zk_has_quorum_for(zk, processes, zk->servers[leader].durable));
-}
-
-uint64_t zk_quorum_calm_us(const struct zk_run *zk, uint32_t leader, bool joined)
-{
-    uint64_t heard = 1ull << leader;
-    uint64_t calm_us = guest_calm_us(zk->run);
-
-    while (!zk->standalone && !can_commit(zk, leader, heard, joined) && calm_us > 0) {
-        uint32_t best = leader;
-
-        calm_us = 0;
-        for (uint32_t p = 0; p < zk->server_count; p++) {
-            uint64_t one_us = (heard >> p & 1) != 0 ? 0 : zk_calm_us(zk, leader, p);
-            uint64_t most_us = joined ? joined_us(zk, p, leader) : UINT64_MAX;
-
-            one_us = one_us < most_us ? one_us : most_us;
-            best = one_us > calm_us ? p : best;
-            calm_us = one_us > calm_us ? one_us : calm_us;
-        }
-        heard |= 1ull << best;
-    }
-    return calm_us;
-}
-
-/* Check whether a follower leaves an active leader without a fault that explains it. Clocks that
- * are off by 10% are no excuse, since every timeout of the protocol allows for that. A
- * reconfiguration may force it to leave. It must leave when the leader has dropped it, perhaps
- * because of acknowledgements that were delayed by an earlier fault. */
 void zk_check_leader_kept(struct zk_run *zk, uint32_t process)
 {
-    const struct zk_server *server = &zk->servers[process];
-    uint32_t leader = server->follows <= 0 ? SIM_NONE : (uint32_t)server->follows - 1;
-    uint64_t least_us = config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
+    uint32_t leader = zk_leader_of(zk, process);
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (server->role != ROLE_FOLLOWING || !server->serving || server->dropped ||
-        zk->members_count > 1 || !zk_is_server(zk, leader) || !zk->servers[leader].serving ||
-        zk->servers[leader].role != ROLE_LEADING ||
-        zk->servers[leader].current != server->current ||
-        zk_calm_us(zk, process, leader) < least_us || zk_has_faulty_link(zk, process, leader)) {
+    if (!zk_must_keep_leader(zk, process)) {
         return;
     }
     text_init(&text, room, sizeof(room));

@@ -8,16 +8,20 @@
 #define MINUTE_US   60000000u
 #define REMOVAL_US  2000000u /* allowed in addition to two passes over the tree */
 
-/* For how long this server's leader has been able to commit, and this server to receive commits
- * promptly. After a fault, links must first deliver the data that they held. */
+/* For how long this server's leader has been able to commit, and this server to receive commits. */
 static uint64_t commits_calm_us(const struct zk_run *zk, uint32_t process)
 {
-    const struct zk_server *server = &zk->servers[process];
-    uint32_t leader = server->follows <= 0 ? process : (uint32_t)server->follows - 1;
-    uint64_t calm_us = zk_quorum_calm_us(zk, leader, true);
-    uint64_t own_us = leader == process ? calm_us : zk_calm_us(zk, process, leader);
+    uint64_t since_us = zk_server_well_us(zk, process);
 
-    return own_us < calm_us ? own_us : calm_us;
+    if (since_us < zk->servers[process].serving_us) {
+        since_us = zk->servers[process].serving_us;
+    }
+    return since_us == GUEST_UNWELL ? 0 : sim_now(zk->run->sim) - since_us;
+}
+
+bool zk_must_maintain(const struct zk_run *zk, uint32_t process)
+{
+    return commits_calm_us(zk, process) > SNAPSHOT_US;
 }
 
 /* ---- snapshots ---- */
@@ -39,11 +43,8 @@ static uint64_t count_max(const struct zk_run *zk, uint32_t process)
 /* Has the server had the time and the conditions for a snapshot that is long overdue? */
 static bool is_overdue(const struct zk_run *zk, uint32_t process)
 {
-    const struct zk_server *server = &zk->servers[process];
-
-    return server->serving && sim_now(zk->run->sim) - server->serving_us > SNAPSHOT_US &&
-           commits_calm_us(zk, process) > SNAPSHOT_US &&
-           server->unsnapped > 2 * count_max(zk, process);
+    return zk_must_maintain(zk, process) &&
+           zk->servers[process].unsnapped > 2 * count_max(zk, process);
 }
 
 static void fail_overdue(struct zk_run *zk, uint32_t process)
@@ -148,17 +149,12 @@ static bool is_left_over(const struct zk_run *zk, const struct node *node, uint6
 
 void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree)
 {
-    const struct zk_server *server = &zk->servers[process];
-    uint64_t now_us = sim_now(zk->run->sim);
     uint64_t least_us = REMOVAL_US + 2 * config_us(zk->config.container_check_ms);
     uint64_t healthy_us = commits_calm_us(zk, process);
     struct bytes path;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (now_us - server->serving_us < healthy_us) {
-        healthy_us = now_us - server->serving_us;
-    }
     for (const struct node *node = tree_kind_first(tree, NODE_CONTAINER); node != NULL;
          node = tree_linked_next(tree, node)) {
         if (is_left_over(zk, node, least_us, healthy_us)) {

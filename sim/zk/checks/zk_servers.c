@@ -110,6 +110,7 @@ void zk_servers_down(struct zk_run *zk, uint32_t process)
 {
     struct zk_server *server = &zk->servers[process];
 
+    zk->servers[process].down_us = sim_now(zk->run->sim);
     server->expires = 0;
     server->exit_by_us = 0;
     server->died_unsettled = server->syncing || server->role == ROLE_LOADING;
@@ -444,6 +445,7 @@ static void on_role(struct zk_run *zk, uint32_t process, enum server_role role)
     struct zk_server *server = &zk->servers[process];
 
     server->role = role;
+    server->role_us = sim_now(zk->run->sim);
     server->serving = false;
     server->read_only = false;
     server->dropped = false;

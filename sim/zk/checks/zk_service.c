@@ -1,11 +1,15 @@
 /* zk_service.c - checks the obligations of healthy servers to their clients and to each other: to
  * respond in time, to answer a sync with the newest state, and to send nothing that the receiver
  * must reject. */
+#include "base/array.h"
 #include "protocol/config/budget.h"
+#include "protocol/connections/connection.h"
+#include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #define ANSWER_US 150000u  /* allowed in addition to link and disk delays */
-#define ALONE_US  1000000u /* time for a standalone server to recover from a fault */
+#define UNREAD_US 2000000u /* see shares_budget */
+#define SAMPLED   8u       /* see sample_guards */
 #define WAYS      8u       /* maximum number of link and disk delays per response */
 
 /* ---- responses ---- */
@@ -13,22 +17,6 @@
 static uint64_t later(uint64_t one, uint64_t other)
 {
     return one > other ? one : other;
-}
-
-static uint64_t sooner(uint64_t one, uint64_t other)
-{
-    return one < other ? one : other;
-}
-
-/* The leader for the clients of a server; SIM_NONE when it does not follow one. */
-static uint32_t leader_of(const struct zk_run *zk, uint32_t process)
-{
-    const struct zk_server *server = &zk->servers[process];
-
-    if (server->role == ROLE_LEADING || server->role == ROLE_STANDALONE) {
-        return process;
-    }
-    return server->follows <= 0 ? SIM_NONE : zk_process(zk, server->follows);
 }
 
 uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
@@ -41,50 +29,38 @@ uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32
     return WAYS * ((uint64_t)link.delay_max_us + disk.sync_max_us + disk.read_us);
 }
 
-/* For how long the links between two processes have been without faults. */
-static uint64_t link_calm_us(const struct zk_run *zk, uint32_t one, uint32_t other)
-{
-    return zk_has_faulty_link(zk, one, other) ? 0 : zk_calm_us(zk, one, other);
-}
-
-/* For how long there was no fault between the client, its server, the leader and a quorum. */
-static uint64_t road_calm_us(const struct zk_run *zk, const struct zk_client *client,
-                             uint32_t leader)
-{
-    uint64_t calm_us = link_calm_us(zk, client->process, client->server);
-
-    if (leader != client->server) {
-        calm_us = sooner(calm_us, link_calm_us(zk, client->server, leader));
-    }
-    return sooner(calm_us, zk_quorum_calm_us(zk, leader, false));
-}
-
-/* The time since which the client's server has had no excuse for not responding: it and its leader
- * are serving, neither has had a fault, and the effects of earlier faults are over. Returns
- * UINT64_MAX if there is an excuse. */
+/* The time since which the client's server has had no excuse for not responding, or GUEST_UNWELL. */
 static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *client)
 {
-    uint64_t least_us = zk->standalone
-                            ? ALONE_US
-                            : config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
-    uint64_t calm_us;
-    uint32_t leader;
+    uint64_t since_us = zk_client_well_us(zk, client);
 
-    if (!zk_is_server(zk, client->server) || !zk->servers[client->server].serving ||
-        client->state_us < zk->servers[client->server].started_us ||
-        client->state_us <= sim_broken_us(zk->run->sim, client->process, client->server)) {
-        return UINT64_MAX; /* not serving, or a restart or break silently ended the connection */
+    return since_us == GUEST_UNWELL
+               ? since_us
+               : later(since_us, later(zk->servers[client->server].serving_us,
+                                       zk->servers[zk_leader_of(zk, client->server)].serving_us));
+}
+
+static uint64_t memory_waits(const struct zk_run *zk, uint32_t process)
+{
+    const struct server *server =
+        zk_is_server(zk, process) ? sim_self(zk->run->sim, process) : NULL;
+
+    return server == NULL || !server->booted ? 0 : server->connections->unread.waits;
+}
+
+/* Have responses waited for memory, while a fault kept another client of that server from reading?
+ * The server disconnects such a client after UNREAD_US (docs/pipeline.md). */
+static bool shares_budget(const struct zk_run *zk, const struct zk_client *client)
+{
+    for (uint32_t i = 0; i < zk->client_count; i++) {
+        const struct zk_client *other = &zk->clients[i];
+
+        if (other->served_by == client->server &&
+            zk_pair_well_us(zk, other->process, client->server) > client->waits_us) {
+            return memory_waits(zk, client->server) != client->memory_waits;
+        }
     }
-    leader = leader_of(zk, client->server);
-    if (leader == SIM_NONE || !zk->servers[leader].serving) {
-        return UINT64_MAX;
-    }
-    calm_us = road_calm_us(zk, client, leader);
-    if (calm_us < least_us) {
-        return UINT64_MAX;
-    }
-    return later(sim_now(zk->run->sim) - calm_us + least_us,
-                 later(zk->servers[client->server].serving_us, zk->servers[leader].serving_us));
+    return false;
 }
 
 /* Has the client waited longer since `waits_us` than a healthy server needs? */
@@ -103,8 +79,9 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
         since_us = later(since_us, sim_all_settled_us(zk->run->sim));
     }
     return since_us < now_us &&
-           now_us - since_us >
-               ANSWER_US + zk_service_slowness_us(zk, client->process, client->server);
+           now_us - since_us > ANSWER_US +
+                                   zk_service_slowness_us(zk, client->process, client->server) +
+                                   (shares_budget(zk, client) ? UNREAD_US : 0);
 }
 
 /* Requests are answered in order, so a client with many pending requests must keep receiving
@@ -152,6 +129,7 @@ void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask 
 {
     if (client->waits++ == 0) {
         client->waits_us = sim_now(zk->run->sim);
+        client->memory_waits = memory_waits(zk, client->server);
     }
     if (op->op == OP_SYNC) {
         op->epoch = zk->epoch;
@@ -182,6 +160,41 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
     zk_fail(zk, ZK_CHECK_SYNC, &text);
 }
 
+/* ---- evidence ---- */
+
+void zk_service_begin(struct zk_run *zk)
+{
+    static const enum zk_check counted[] = {ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,
+                                            ZK_CHECK_EXPIRY,   ZK_CHECK_LEADER_KEPT,
+                                            ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(counted); i++) {
+        guest_check_counts(zk->run, counted[i]);
+    }
+}
+
+/* A request is judged if its deadline is running when it ends. */
+static void count_requests(struct zk_run *zk, const struct zk_client *client, uint32_t count)
+{
+    bool judged = count > 0 && well_since_us(zk, client) != GUEST_UNWELL;
+
+    for (uint32_t i = 0; i < count; i++) {
+        guest_check_meets(zk->run, ZK_CHECK_ANSWERED, judged);
+    }
+}
+
+/* These checks wait for an event that a correct server never causes. Some of the responses sample
+ * whether they would report it. */
+static void sample_guards(struct zk_run *zk, const struct zk_client *client)
+{
+    guest_check_meets(zk->run, ZK_CHECK_IN_TURN, zk_must_keep_client(zk, client));
+    guest_check_meets(zk->run, ZK_CHECK_EXPIRY, zk_must_keep_session(zk, client));
+    guest_check_meets(zk->run, ZK_CHECK_UPKEEP, zk_must_maintain(zk, client->server));
+    if (zk->servers[client->server].role == ROLE_FOLLOWING) {
+        guest_check_meets(zk->run, ZK_CHECK_LEADER_KEPT, zk_must_keep_leader(zk, client->server));
+    }
+}
+
 void zk_service_answered(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
                          bool done)
 {
@@ -189,6 +202,11 @@ void zk_service_answered(struct zk_run *zk, struct zk_client *client, const stru
         return; /* it was never sent */
     }
     check_waits(zk, client);
+    count_requests(zk, client, 1);
+    if ((uint32_t)op->xid % SAMPLED == 1 && client->state == CLIENT_CONNECTED &&
+        zk_is_server(zk, client->server)) {
+        sample_guards(zk, client);
+    }
     client->waits--;
     client->waits_us = sim_now(zk->run->sim);
     if (done && op->op == OP_SYNC && zk_is_server(zk, client->server)) {
@@ -200,6 +218,7 @@ void zk_service_lost(struct zk_run *zk, const struct zk_client *client)
 {
     zk_leases_check_released(zk, client->server);
     if (!client->leaves) {
+        count_requests(zk, client, client->waits);
         check_waits(zk, client);
         zk_service_check_event(zk, client);
     }
@@ -214,6 +233,7 @@ void zk_service_end(struct zk_run *zk)
         const struct zk_client *client = &zk->clients[i];
 
         if (client->state == CLIENT_CONNECTED && sim_is_up(zk->run->sim, client->process)) {
+            count_requests(zk, client, client->waits);
             check_waits(zk, client);
             zk_service_check_event(zk, client);
         }

@@ -17,8 +17,6 @@ static void fail_session(struct zk_run *zk, enum zk_check check, uint32_t proces
     zk_fail(zk, check, &text);
 }
 
-#define EXPIRY_LEAST_MS 1500u /* lost segments alone can exceed shorter timeouts */
-
 /* The time at which a leader starts its session timers: the step in which it is established. The
  * trace event that it serves comes at the end of that step, after its disk effects. */
 static uint64_t timers_began_us(const struct zk_run *zk, uint32_t process)
@@ -54,6 +52,7 @@ void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
         session->lapsed_us = sim_now(zk->run->sim);
     }
     session->sent_us = sim_now(zk->run->sim);
+    session->sent_to |= zk_is_server(zk, event->peer) ? 1ull << event->peer : 0;
     session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
 }
 
@@ -73,10 +72,43 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
         since_us = zk->servers[p].serving_us > since_us ? zk->servers[p].serving_us : since_us;
     }
     if (client->timeout_ms != 0 && now_us - since_us > most_us &&
-        guest_calm_us(zk->run) > most_us && now_us > sim_all_settled_us(zk->run->sim) + most_us) {
+        zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, leader), most_us) &&
+        now_us > sim_all_settled_us(zk->run->sim) + most_us) {
         fail_session(zk, ZK_CHECK_EXPIRY, leader, " expires session ", session,
                      " too long after the last packet of its client");
     }
+}
+
+/* May a fault between the client's server and the leader, or the client's own timer, have kept
+ * heartbeats from the leader? */
+static bool is_unheard(const struct zk_run *zk, const struct zk_session *session, uint32_t leader)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+    uint64_t timeout_us = config_us(client->timeout_ms);
+
+    return is_lapsing(zk, session) || !zk_is_well_for(zk, session->lapsed_us, timeout_us) ||
+           (zk_is_server(zk, client->server) &&
+            !zk_is_well_for(zk, zk_learner_well_us(zk, client->server, leader),
+                            timeout_us + zk_recovery_us(zk)));
+}
+
+static bool sends_heartbeats(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t timeout_us = config_us(client->timeout_ms);
+
+    return client->state == CLIENT_CONNECTED &&
+           sim_now(zk->run->sim) - client->state_us >= timeout_us &&
+           zk_is_well_for(zk, zk_pair_well_us(zk, client->process, client->server),
+                          timeout_us + zk_recovery_us(zk));
+}
+
+bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *client)
+{
+    const struct zk_session *session = zk_session_find(zk, client->session);
+    uint32_t leader = zk_leader_of(zk, client->server);
+
+    return session != NULL && session->client != SIM_NONE && leader != SIM_NONE &&
+           sends_heartbeats(zk, client) && !is_unheard(zk, session, leader);
 }
 
 /* A leader expires a session. The client sends something three times per timeout, and its server
@@ -89,8 +121,6 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
     const struct zk_client *client;
     struct server_view view;
     int32_t timeout_ms;
-    uint64_t least_us;
-    uint64_t calm_us;
 
     if (session == NULL) {
         return;
@@ -113,15 +143,8 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
     if (client->state == CLIENT_CONNECTED && client->session == id) {
         zk_probe_milestone(zk, ZK_MILESTONE_EXPIRED_CONNECTED);
     }
-    least_us = 1000u * (uint64_t)timeout_ms;
-    calm_us = least_us + config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 1);
-    session->unheard =
-        is_lapsing(zk, session) ||
-        (session->lapsed_us != 0 && sim_now(zk->run->sim) - session->lapsed_us < least_us) ||
-        (zk_is_server(zk, client->server) && zk_calm_us(zk, client->server, process) < calm_us);
-    if (timeout_ms < (int32_t)EXPIRY_LEAST_MS || client->state != CLIENT_CONNECTED ||
-        client->session != id || sim_now(zk->run->sim) - client->state_us < least_us ||
-        zk_calm_us(zk, client->process, client->server) < calm_us || session->unheard) {
+    session->unheard = is_unheard(zk, session, process);
+    if (client->session != id || session->unheard || !sends_heartbeats(zk, client)) {
         return;
     }
     fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
@@ -277,7 +300,7 @@ void zk_sessions_check_end(struct zk_run *zk, uint32_t process, const struct ser
                    config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 3);
         if (client->session != session->id && now > settled_us + least_us &&
             now - client->state_us > least_us && now - zk->servers[process].serving_us > least_us &&
-            guest_calm_us(zk->run) > least_us) {
+            zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, process), least_us)) {
             fail_session(zk, ZK_CHECK_EXPIRY, process, " has not expired session ", session,
                          ", which its client abandoned long ago");
         }

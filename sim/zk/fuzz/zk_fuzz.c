@@ -24,7 +24,7 @@ static const char *const kind_names[] = {
 
 static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
     [ZK_FUZZ_QUIET] = 0,
-    [ZK_FUZZ_NETWORK] = KINDS_NETWORK,
+    [ZK_FUZZ_NETWORK] = KINDS_NETWORK | 1ull << KIND_HOLDER,
     [ZK_FUZZ_CRASH] = KINDS_CRASH | KINDS_POWER | 1ull << KIND_PAUSE | 1ull << KIND_MEMORY,
     [ZK_FUZZ_DISK] = KINDS_DISK | KINDS_LOSS | KINDS_CRASH | KINDS_POWER,
     [ZK_FUZZ_CLOCK] = KINDS_CLOCK | 1ull << KIND_PAUSE,
@@ -290,6 +290,7 @@ static void put_config(struct fuzz *fuzz)
         fuzz_put(fuzz, "\\nobserverMasterPort=2889");
     }
     fuzz_put_settings(fuzz);
+    fuzz_drop_overridden(fuzz->out);
     fuzz_put_sasl_settings(fuzz);
     fuzz_put(fuzz, "\"");
     fuzz_put_sasl_users(fuzz);
@@ -476,6 +477,7 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     kinds |= fuzz_one_in(fuzz, 2) ? 1ull << KIND_CALM : 0;
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
+    kinds |= fuzz_one_in(fuzz, 4) ? 0 : 1ull << KIND_HOLDER;
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;
     return kinds & (profile_kinds[fuzz->ask->profile] |
                     (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
@@ -531,7 +533,9 @@ static void choose_kinds(struct fuzz *fuzz)
                 1ull << KIND_DISK_FULL | 1ull << KIND_RECONFIG | 1ull << KIND_ALONE)
             : UINT64_MAX;
     if (fuzz_has(fuzz, 1ull << KIND_CALM & ~fuzz->ask->omit)) {
-        fuzz->kinds = 1ull << KIND_CALM; /* without any other kind */
+        fuzz->kinds &=
+            1ull << KIND_CALM | 1ull << KIND_SETTINGS |
+            (fuzz_has(fuzz, 1ull << KIND_EVENT) && !fuzz_one_in(fuzz, 3) ? KINDS_ADDED : 0);
     }
     if (fuzz_has(fuzz, KINDS_LIES)) {
         fuzz_choose_behaviours(fuzz);
@@ -586,6 +590,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_joiners(&fuzz);
     fuzz_write_planned(&fuzz);
     fuzz_write_faults(&fuzz);
+    fuzz_write_cut_holder(&fuzz);
     fuzz_write_lies(&fuzz);
     fuzz_write_end(&fuzz);
 }

@@ -262,48 +262,51 @@ void fuzz_write_calm(struct fuzz *fuzz)
         void (*write)(struct fuzz *);
         uint32_t least, most; /* voters */
         uint32_t weight;      /* relative probability */
+        bool fragile;         /* see fuzz_write_varied */
     } themes[] = {
-        {write_chains, 1, 5, 1},
-        {fuzz_write_burst, 1, 5, 3},
-        {fuzz_write_crowd, 1, 5, 1},
-        {fuzz_write_slices, 1, 3, 3},
-        {write_maintenance, 1, 5, 2},
-        {fuzz_write_votes, 3, 5, 2},
-        {write_twins, 3, 3, 1},
-        {write_sides, 3, 3, 2},
-        {write_moved, 3, 3, 1},
-        {fuzz_write_calm_stall, 1, 3, 1},
-        {fuzz_write_wiped, 3, 3, 1},
-        {fuzz_write_scaled, 3, 3, 1},
-        {write_planned, 3, 5, 2},
-        {fuzz_write_stranded, 1, 5, 3},
-        {fuzz_write_holder, 1, 5, 3},
-        {fuzz_write_late_locks, 3, 5, 1},
-        {write_deaf_leader, 3, 5, 1},
-        {fuzz_write_contention, 1, 5, 12},
-        {fuzz_write_sessions, 1, 5, 3},
-        {fuzz_write_read_only, 3, 3, 1},
-        {fuzz_write_members, 3, 3, 3},
-        {fuzz_write_failover, 3, 5, 3},
-        {fuzz_write_catch_up, 3, 3, 3},
-        {fuzz_write_resets, 3, 5, 3},
-        {fuzz_write_slow_names, 3, 5, 1},
-        {fuzz_write_pipeline, 1, 3, 1},
-        {fuzz_write_throttled, 1, 3, 1},
-        {fuzz_write_flapping, 3, 3, 1},
-        {fuzz_write_backlog, 3, 5, 1},
-        {fuzz_write_recoveries, 3, 3, 4},
-        {fuzz_write_lagging, 3, 5, 1},
-        {fuzz_write_expiring, 1, 3, 1},
-        {fuzz_write_stale_leader, 3, 5, 1},
-        {fuzz_write_relayed, 3, 3, 1},
-        {fuzz_write_joining, 3, 3, 1},
-        {fuzz_write_overtaken, 3, 3, 1},
-        {fuzz_write_demoted, 3, 3, 1},
+        {write_chains, 1, 5, 1, false},
+        {fuzz_write_burst, 1, 5, 3, false},
+        {fuzz_write_crowd, 1, 5, 1, false},
+        {fuzz_write_slices, 1, 3, 3, false},
+        {write_maintenance, 1, 5, 2, false},
+        {fuzz_write_votes, 3, 5, 2, true},
+        {write_twins, 3, 3, 1, true},
+        {write_sides, 3, 3, 2, false},
+        {write_moved, 3, 3, 1, true},
+        {fuzz_write_calm_stall, 1, 3, 1, false},
+        {fuzz_write_wiped, 3, 3, 1, true},
+        {fuzz_write_scaled, 3, 3, 1, true},
+        {write_planned, 3, 5, 2, false},
+        {fuzz_write_stranded, 1, 5, 3, false},
+        {fuzz_write_holder, 1, 5, 3, false},
+        {fuzz_write_late_locks, 3, 5, 1, false},
+        {write_deaf_leader, 3, 5, 1, false},
+        {fuzz_write_contention, 1, 5, 12, false},
+        {fuzz_write_sessions, 1, 5, 3, false},
+        {fuzz_write_read_only, 3, 3, 1, false},
+        {fuzz_write_members, 3, 3, 3, false},
+        {fuzz_write_failover, 3, 5, 3, false},
+        {fuzz_write_catch_up, 3, 3, 3, false},
+        {fuzz_write_resets, 3, 5, 3, false},
+        {fuzz_write_slow_names, 3, 5, 1, false},
+        {fuzz_write_pipeline, 1, 3, 1, false},
+        {fuzz_write_throttled, 1, 3, 1, false},
+        {fuzz_write_flapping, 3, 3, 1, false},
+        {fuzz_write_backlog, 3, 5, 1, false},
+        {fuzz_write_recoveries, 3, 3, 4, true},
+        {fuzz_write_lagging, 3, 5, 1, false},
+        {fuzz_write_expiring, 1, 3, 1, false},
+        {fuzz_write_stale_leader, 3, 5, 1, false},
+        {fuzz_write_relayed, 3, 3, 1, false},
+        {fuzz_write_joining, 3, 3, 1, true},
+        {fuzz_write_overtaken, 3, 3, 1, false},
+        {fuzz_write_demoted, 3, 3, 1, false},
     };
     uint64_t all = 0;
     uint64_t turn;
     uint64_t theme = 0;
+    struct bytes text;
+    struct fuzz own;
 
     fuzz_stream(fuzz, 17);
     fuzz->tick_ms = ticks_ms[fuzz_below(fuzz, ARRAY_COUNT(ticks_ms))];
@@ -318,5 +321,12 @@ void fuzz_write_calm(struct fuzz *fuzz)
     fuzz->voters = fuzz->voters < themes[theme].least  ? themes[theme].least
                    : fuzz->voters > themes[theme].most ? themes[theme].most
                                                        : fuzz->voters;
-    themes[theme].write(fuzz);
+    bytes_init(&text, fuzz->out->mem);
+    own = *fuzz;
+    own.out = &text;
+    own.kinds = own.drawn = 1ull << KIND_CALM;
+    themes[theme].write(&own);
+    fuzz->draws = own.draws;
+    fuzz_write_varied(fuzz, &text, themes[theme].fragile);
+    bytes_drop(&text);
 }

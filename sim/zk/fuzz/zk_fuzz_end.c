@@ -30,6 +30,27 @@ static void put_writes(struct fuzz *fuzz)
     }
 }
 
+/* The other clients may have lost their sessions, their logins or their servers. A leader whose disk
+ * has failed, or whose epoch is full, may notice that only at the first write. */
+void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
+{
+    if (fuzz_is_byzantine_world(fuzz)) {
+        return;
+    }
+    fuzz_put(fuzz, "\nclient    c91 timeout=40s reopen=yes start=400s");
+    fuzz_put(fuzz, core == NULL ? "" : " servers=");
+    fuzz_put(fuzz, core == NULL ? "" : core);
+    fuzz_put_sasl_login(fuzz, 91);
+    fuzz_put(fuzz, "\nat +0s    restart c91\nwithin 60s expect connected c91\n");
+    if (core != NULL || fuzz->short_epochs) {
+        fuzz_put(fuzz, "at +0s    c91 set / \"last\" as First\nwithin 60s expect First is over\n"
+                       "within 60s expect connected c91\n");
+    }
+    fuzz_put(fuzz, "at +0s    c91 set / \"last\" as Last\n");
+    fuzz_put(fuzz, fuzz->short_epochs ? "within 60s expect value / \"last\" at leader"
+                                      : "within 60s expect Last is acknowledged");
+}
+
 static void put_healed_end(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, "within 90s expect leader ready");
@@ -40,6 +61,7 @@ static void put_healed_end(struct fuzz *fuzz)
     fuzz_put(fuzz, "\nwithin 90s expect converged ");
     put_together(fuzz);
     put_writes(fuzz);
+    fuzz_put_last_write(fuzz, NULL);
     fuzz_put(fuzz, "\nwithin 30s expect converged ");
     put_together(fuzz);
 }
@@ -77,20 +99,21 @@ static void put_core_end(struct fuzz *fuzz)
     text_init(&text, core, sizeof(core));
     for (uint64_t server = 1; server <= fuzz->voters; server++) {
         if (fuzz_below(fuzz, fuzz->voters - server + 1) < left) {
-            text_str(&text, left == fuzz->voters / 2 + 1 ? "{s" : ", s");
+            text_str(&text, left == fuzz->voters / 2 + 1 ? "s" : ",s");
             text_u64(&text, server);
             left--;
         } else {
             put_broken(fuzz, server);
         }
     }
-    text_char(&text, '}');
-    fuzz_put(fuzz, "within 90s expect available ");
+    fuzz_put(fuzz, "within 90s expect available {");
     fuzz_put(fuzz, core);
-    fuzz_put(fuzz, "\nat +0s    start clients\nat +0s    c1 create /end \"1\" as w1\nwithin 60s "
-                   "expect w1 is over\n"
-                   "within 60s expect converged ");
+    fuzz_put(fuzz, "}\nat +0s    start clients\nat +0s    c1 create /end \"1\" as w1\n"
+                   "within 60s expect w1 is over");
+    fuzz_put_last_write(fuzz, core);
+    fuzz_put(fuzz, "\nwithin 60s expect converged {");
     fuzz_put(fuzz, core);
+    fuzz_put(fuzz, "}");
 }
 
 /* A server may detect corruption only now. */

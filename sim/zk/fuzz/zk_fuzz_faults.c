@@ -136,7 +136,7 @@ static void put_wait(struct fuzz *fuzz, uint64_t at_ms)
 }
 
 /* Usually a crash; otherwise another fault of a kind that the world has. */
-static void put_event(struct fuzz *fuzz, uint64_t at_ms)
+void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
 {
     static const char *const crashes[] = {
         "crash self! for [5..3000]ms", "crash self for [5..3000]ms", "crash leader for [5..3000]ms",
@@ -429,7 +429,7 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         if (fuzz_one_in(fuzz, 6)) {
             put_abandoned_epoch(fuzz, at_ms);
         } else {
-            put_event(fuzz, at_ms);
+            fuzz_put_event(fuzz, at_ms);
         }
         return;
     }

@@ -6,63 +6,64 @@
 #include "sim/zk/fuzz/zk_fuzz.h"
 
 /* Kinds of faults; a profile is a set of them, and each world leaves some out. */
-#define KIND_MAP(X)                                                                   \
-    X(CRASH, "crash")                                                                 \
-    X(SITE, "site")   /* a whole site: several servers at once */                     \
-    X(EVENT, "event") /* a crash or pause triggered by an event */                    \
-    X(POWER, "power") /* some of these crashes lose unsynced data */                  \
-    X(TEAR, "tear")   /* some keep only part of the unsynced data */                  \
-    X(PAUSE, "pause")                                                                 \
-    X(CUT, "cut")                                                                     \
-    X(HOLD, "hold")                                                                   \
-    X(BREAK, "break")                                                                 \
-    X(SLOW_LINK, "slow-link")                                                         \
-    X(LATE, "late")                                                                   \
-    X(NARROW, "narrow")                                                               \
-    X(DISK_ERROR, "eio")                                                              \
-    X(DISK_FULL, "full")                                                              \
-    X(DISK_STUCK, "stuck")                                                            \
-    X(DISK_SLOW, "slow-disk")                                                         \
-    X(SYNC_FAILS, "fail-fsync")                                                       \
-    X(SYNC_LIES, "lie-fsync") /* one disk ignores fsync, then loses power */          \
-    X(WIPE, "wipe")           /* data loss, as far as the others can replace it */    \
-    X(OLD_DISK, "old-disk")                                                           \
-    X(DAMAGE, "damage") /* bits, sectors, files */                                    \
-    X(CLOCK_JUMP, "jump")                                                             \
-    X(CLOCK_DRIFT, "drift")                                                           \
-    X(CLOCK_STOPS, "freeze-clock")                                                    \
-    X(MEMORY, "starve")                                                               \
-    X(RECONFIG, "reconfig") /* membership changes; not a fault */                     \
-    X(LIE_VOTE, "lie-vote") /* from here to "twin": a Byzantine server */             \
-    X(LIE_SYNC, "lie-sync")                                                           \
-    X(LIE_TXN, "lie-txn")                                                             \
-    X(LIE_REPLY, "lie-reply") /* to clients */                                        \
-    X(REPLAY, "replay")                                                               \
-    X(WITHHOLD, "withhold")                                                           \
-    X(NOISE, "noise")                                                                 \
-    X(TWIN, "twin")                   /* two servers with the same id */              \
-    X(BAD_CLIENT, "bad-client")       /* sends corrupt requests */                    \
-    X(SETTINGS, "settings")           /* not a fault: unusual zoo.cfg settings */     \
-    X(RARE_LOAD, "rare-load")         /* not a fault: unusual operations */           \
-    X(ALONE, "alone")                 /* a server with data joins empty ones */       \
-    X(DECAY, "decay")                 /* corruption anywhere in a minority's files */ \
-    X(CALM, "calm")                   /* one disturbance in a healthy ensemble */     \
-    X(PLANNED, "planned")             /* hand-overs, shutdowns, shed connections */   \
-    X(NAMES, "names")                 /* slow or failing DNS, changing addresses */   \
-    X(FALSE_HISTORY, "false-history") /* from here to "disrupt": zk_fuzz_schemes.c */ \
-    X(FALSE_SNAPSHOT, "false-snapshot")                                               \
-    X(FALSE_TRUNC, "false-trunc")                                                     \
-    X(EQUIVOCATE, "equivocate")                                                       \
-    X(SKIP, "skip")                                                                   \
-    X(EARLY_COMMIT, "early-commit")                                                   \
-    X(WRONG_TYPE, "wrong-type")                                                       \
-    X(FALSE_SESSION, "false-session")                                                 \
-    X(FALSE_CONFIG, "false-config")                                                   \
-    X(AMNESIA, "amnesia")                                                             \
-    X(DISRUPT, "disrupt")                                                             \
-    X(TWO_FAULTY, "two-faulty")           /* two of five voters are Byzantine */      \
-    X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */   \
-    X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */
+#define KIND_MAP(X)                                                                           \
+    X(CRASH, "crash")                                                                         \
+    X(SITE, "site")   /* a whole site: several servers at once */                             \
+    X(EVENT, "event") /* a crash or pause triggered by an event */                            \
+    X(POWER, "power") /* some of these crashes lose unsynced data */                          \
+    X(TEAR, "tear")   /* some keep only part of the unsynced data */                          \
+    X(PAUSE, "pause")                                                                         \
+    X(CUT, "cut")                                                                             \
+    X(HOLD, "hold")                                                                           \
+    X(BREAK, "break")                                                                         \
+    X(SLOW_LINK, "slow-link")                                                                 \
+    X(LATE, "late")                                                                           \
+    X(NARROW, "narrow")                                                                       \
+    X(DISK_ERROR, "eio")                                                                      \
+    X(DISK_FULL, "full")                                                                      \
+    X(DISK_STUCK, "stuck")                                                                    \
+    X(DISK_SLOW, "slow-disk")                                                                 \
+    X(SYNC_FAILS, "fail-fsync")                                                               \
+    X(SYNC_LIES, "lie-fsync") /* one disk ignores fsync, then loses power */                  \
+    X(WIPE, "wipe")           /* data loss, as far as the others can replace it */            \
+    X(OLD_DISK, "old-disk")                                                                   \
+    X(DAMAGE, "damage") /* bits, sectors, files */                                            \
+    X(CLOCK_JUMP, "jump")                                                                     \
+    X(CLOCK_DRIFT, "drift")                                                                   \
+    X(CLOCK_STOPS, "freeze-clock")                                                            \
+    X(MEMORY, "starve")                                                                       \
+    X(RECONFIG, "reconfig") /* membership changes; not a fault */                             \
+    X(LIE_VOTE, "lie-vote") /* from here to "twin": a Byzantine server */                     \
+    X(LIE_SYNC, "lie-sync")                                                                   \
+    X(LIE_TXN, "lie-txn")                                                                     \
+    X(LIE_REPLY, "lie-reply") /* to clients */                                                \
+    X(REPLAY, "replay")                                                                       \
+    X(WITHHOLD, "withhold")                                                                   \
+    X(NOISE, "noise")                                                                         \
+    X(TWIN, "twin")                   /* two servers with the same id */                      \
+    X(BAD_CLIENT, "bad-client")       /* sends corrupt requests */                            \
+    X(SETTINGS, "settings")           /* not a fault: unusual zoo.cfg settings */             \
+    X(RARE_LOAD, "rare-load")         /* not a fault: unusual operations */                   \
+    X(ALONE, "alone")                 /* a server with data joins empty ones */               \
+    X(DECAY, "decay")                 /* corruption anywhere in a minority's files */         \
+    X(CALM, "calm")                   /* one disturbance in a healthy ensemble */             \
+    X(PLANNED, "planned")             /* hand-overs, shutdowns, shed connections */           \
+    X(NAMES, "names")                 /* slow or failing DNS, changing addresses */           \
+    X(FALSE_HISTORY, "false-history") /* from here to "disrupt": zk_fuzz_schemes.c */         \
+    X(FALSE_SNAPSHOT, "false-snapshot")                                                       \
+    X(FALSE_TRUNC, "false-trunc")                                                             \
+    X(EQUIVOCATE, "equivocate")                                                               \
+    X(SKIP, "skip")                                                                           \
+    X(EARLY_COMMIT, "early-commit")                                                           \
+    X(WRONG_TYPE, "wrong-type")                                                               \
+    X(FALSE_SESSION, "false-session")                                                         \
+    X(FALSE_CONFIG, "false-config")                                                           \
+    X(AMNESIA, "amnesia")                                                                     \
+    X(DISRUPT, "disrupt")                                                                     \
+    X(TWO_FAULTY, "two-faulty")           /* two of five voters are Byzantine */              \
+    X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */           \
+    X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
+    X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -95,7 +96,14 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 /* Rare features, which are chosen separately from the faults. */
 #define KINDS_RARE                                                                              \
     (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_ALONE | 1ull << KIND_DECAY | \
-     1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL)
+     1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL |        \
+     1ull << KIND_HOLDER)
+
+/* What a theme may get in addition. */
+#define KINDS_ADDED                                                                   \
+    (1ull << KIND_EVENT | 1ull << KIND_PAUSE | 1ull << KIND_CUT | 1ull << KIND_HOLD | \
+     1ull << KIND_BREAK | 1ull << KIND_DISK_ERROR | 1ull << KIND_DISK_FULL |          \
+     1ull << KIND_DISK_STUCK | 1ull << KIND_DISK_SLOW | 1ull << KIND_HOLDER)
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
@@ -127,6 +135,8 @@ struct fuzz {
     bool needs_login;  /* servers disconnect clients that have not logged in with SASL */
     bool peers_log_in; /* quorum SASL */
     bool idle, busy;   /* the clients repeat no requests, or very many */
+    bool exact;        /* the world expects particular results at particular times */
+    bool own_members;  /* its theme chooses weights or changes the membership */
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
@@ -178,8 +188,13 @@ void fuzz_put_honest(struct fuzz *fuzz, const char *between);
 /* ---- parts of a world: zk_fuzz_load.c, zk_fuzz_faults.c, zk_fuzz_lies.c, zk_fuzz_end.c ---- */
 /* An operation for a client: a verb with its arguments. */
 void fuzz_put_operation(struct fuzz *fuzz, uint64_t client);
-/* Print extra zoo.cfg lines, after those that all worlds have: zk_fuzz_rare.c. */
+/* Print extra zoo.cfg lines, each after its separator: zk_fuzz_settings.c. */
 void fuzz_put_settings(struct fuzz *fuzz);
+void fuzz_drop_overridden(struct bytes *out);
+/* The offset of the first `part` at or after `from`, or the length of the text. */
+size_t fuzz_find(const struct bytes *text, size_t from, struct span part);
+/* Does the world's rare load set many long watches? */
+bool fuzz_sets_long_watches(struct fuzz *fuzz);
 /* Print the cluster options that the world's rare load needs. */
 void fuzz_put_workload(struct fuzz *fuzz);
 void fuzz_write_load(struct fuzz *fuzz);
@@ -190,6 +205,15 @@ void fuzz_write_alone(struct fuzz *fuzz);
 void fuzz_write_decay(struct fuzz *fuzz);
 /* A whole world in which little happens: zk_fuzz_calm.c. */
 void fuzz_write_calm(struct fuzz *fuzz);
+/* Print the world of a theme with settings, and perhaps with one more fault: zk_fuzz_vary.c. A
+ * `fragile` theme destroys data or starts servers by hand, so another fault may be one too many. */
+void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragile);
+/* A fault at a random event after `at_ms`. */
+void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms);
+/* A client with an ephemeral node that can no longer send: zk_fuzz_stranded.c. */
+void fuzz_write_cut_holder(struct fuzz *fuzz);
+/* A new client must be able to write. `core` is its servers, as in "s1,s2"; NULL for all. */
+void fuzz_put_last_write(struct fuzz *fuzz, const char *core);
 /* Separate devices for dataDir and dataLogDir: zk_fuzz_devices.c. */
 void fuzz_write_devices(struct fuzz *fuzz);
 void fuzz_write_calm_stall(struct fuzz *fuzz);

@@ -133,3 +133,22 @@ void fuzz_write_holder(struct fuzz *fuzz)
     fuzz_print(fuzz, "within #ms expect absent /lock at all\n" FUZZ_CALM_END,
                timeout_ms * 3 / 2 + 2 * fuzz->tick_ms);
 }
+
+/* Servers go on sending it events, so only the lease makes it time out before its session ends. */
+void fuzz_write_cut_holder(struct fuzz *fuzz)
+{
+    static const char *const cuts[] = {"cut c90 -> all\n", "cut c90 -> all\n", "isolate c90\n"};
+    static const char *const timers[] = {"", " pings=c", " pings=kazoo"}; /* Rust's has no bound */
+
+    if (!fuzz_has(fuzz, 1ull << KIND_HOLDER)) {
+        return;
+    }
+    fuzz_stream(fuzz, 20);
+    fuzz_fill(fuzz, "client    c90 timeout=[1000..4000]ms order=shuffle");
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, timers));
+    fuzz_put_sasl_login(fuzz, 90);
+    fuzz_put(fuzz, "\nat 0s\nwhen      connected c90\n          c90 create /held -e\n");
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "          c90 addwatch /x0\n" : "");
+    fuzz_fill(fuzz, "within 9s await present /held at leader\nat +[20..3000]ms ");
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, cuts));
+}

@@ -1,5 +1,6 @@
 /* zk_conditions.c - conditions of `when` and `expect` about servers and the ensemble. */
 #include "base/array.h"
+#include "sim/calm.h"
 #include "sim/zk/checks/zk_liveness.h"
 #include "sim/zk/language/zk_asks.h"
 #include "sim/zk/language/zk_recipes.h"
@@ -84,6 +85,9 @@ static enum guest_truth ask_leader(struct guest_run *run, const struct guest_val
         const struct zk_server *server = &zk->servers[p];
         bool leads = server->role == ROLE_LEADING || server->role == ROLE_STANDALONE;
 
+        if (values[0].number == LEADER_READY && guest_is_paused(run, p)) {
+            continue;
+        }
         if (leads && (values[0].number == LEADER_ELECTED ||
                       (server->serving && server->current >= zk->epoch))) {
             found = p;
@@ -212,7 +216,7 @@ static bool has_leader(struct zk_run *zk, uint32_t process, const void *context,
     const struct guest_value *values = context;
     const struct zk_server *server = &zk->servers[process];
 
-    if (!server->serving) {
+    if (!server->serving || guest_is_paused(zk->run, process)) {
         text_str(why, "is not serving clients");
         return false;
     }
@@ -353,6 +357,7 @@ static enum guest_truth ask_converged(struct guest_run *run, const struct guest_
     struct zk_run *zk = run->state;
     struct server_view first = {.tree = NULL};
     struct guest_set set;
+    bool runs = false;
 
     who_of(run, &values[0], &set);
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
@@ -366,6 +371,7 @@ static enum guest_truth ask_converged(struct guest_run *run, const struct guest_
             why_process(zk, answer, p, "is not serving clients");
             return GUEST_NOT_YET;
         }
+        runs = runs || !guest_is_paused(run, p);
         if (first.tree == NULL) {
             first = view;
         } else if (servers_differ(zk, answer, (uint32_t[]){guest_set_next(&set, 0), p},
@@ -373,7 +379,7 @@ static enum guest_truth ask_converged(struct guest_run *run, const struct guest_
             return GUEST_NOT_YET;
         }
     }
-    if (first.tree == NULL) {
+    if (!runs) {
         text_str(answer->why, "no server is running");
         return GUEST_NOT_YET;
     }

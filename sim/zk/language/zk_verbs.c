@@ -205,7 +205,7 @@ static enum err run_set(struct guest_run *run, const struct guest_call *call)
     struct bytes request;
     struct bytes data;
 
-    if (!zk_is_path(op.path) || (!call->values[SET_DATA].given && !call->values[SET_BYTES].given)) {
+    if (!zk_is_path(op.path)) {
         return ERR_FORMAT;
     }
     bytes_init(&request, run->mem);

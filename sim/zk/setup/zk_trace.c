@@ -40,6 +40,7 @@ bool zk_run_init(struct zk_run *zk)
         return false;
     }
     zk_report_checks_off(zk);
+    zk_service_begin(zk);
     return zk_members_init(zk);
 }
 

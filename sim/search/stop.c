@@ -1,4 +1,6 @@
-#include "sim/cmd/stop.h"
+#include "sim/search/stop.h"
+
+#include "sim/search/crashes.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -47,6 +49,7 @@ void stop_catch(void)
     sigemptyset(&action.sa_mask);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
+    crashes_catch();
 }
 
 bool stop_asked(void)
@@ -74,11 +77,10 @@ int stop_exit(int result)
     return result;
 }
 
-void stop_child(bool finishes)
+void stop_child(void)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     signal(SIGINT, SIG_IGN);
-    if (!finishes) {
-        signal(SIGTERM, SIG_IGN);
-    }
+    signal(SIGPIPE, SIG_IGN);
+    crashes_catch();
 }

@@ -2,11 +2,12 @@
  *
  * The first SIGINT or SIGTERM requests a stop. The command checks stop_asked between steps, prints
  * a summary and ends with stop_exit. A second signal ends the program immediately. */
-#ifndef SIM_CMD_STOP_H
-#define SIM_CMD_STOP_H
+#ifndef SIM_SEARCH_STOP_H
+#define SIM_SEARCH_STOP_H
 
-#include "sim/cmd/cmd.h"
+#include "sim/runner/runner.h"
 
+/* Also calls crashes_catch. */
 void stop_catch(void);
 bool stop_asked(void);
 /* As run_play, but a signal interrupts it. */
@@ -16,8 +17,7 @@ void stop_play(struct run *run, const struct run_options *options, struct run_re
 int stop_exit(int result);
 
 /* Call in a worker process right after fork. The terminal sends it Ctrl-C too, but its parent
- * decides how it stops: by SIGTERM if the child `finishes` its current work, otherwise by SIGKILL.
- * It never outlives its parent. */
-void stop_child(bool finishes);
+ * decides how it stops. It never outlives its parent. */
+void stop_child(void);
 
 #endif

@@ -1,0 +1,60 @@
+/* evidence.h - what actually happened in a run, or in all runs of a search. The verdict is computed
+ * from it (sim/search/verdict.h). */
+#ifndef SIM_RUNNER_EVIDENCE_H
+#define SIM_RUNNER_EVIDENCE_H
+
+#include "sim/scenario/verbs.h"
+
+#define EVIDENCE_CHECKS 64u
+/* The kinds of faults are those of scenario files, and these. */
+#define EVIDENCE_POWER     ((uint32_t)SCN_END + 1)
+#define EVIDENCE_BYZANTINE ((uint32_t)SCN_END + 2)
+#define EVIDENCE_FAULTS    ((uint32_t)SCN_END + 3)
+
+/* X(NAME, "name in JSON") */
+#define EVIDENCE_MAP(X)                                                                         \
+    X(RUNS, "runs")                                                                             \
+    X(CUT_SHORT, "cut_short")       /* runs that passed, but left an expectation unevaluated */ \
+    X(UNTRIGGERED, "untriggered")   /* runs in which the trigger of a fault never occurred */   \
+    X(CHECKED, "checked")           /* runs with a check or an expectation that could fail */   \
+    X(STARTS, "starts")             /* of servers, like the next three */                       \
+    X(CRASHES, "crashes")           /* by a fault */                                            \
+    X(EXITS, "exits")               /* by themselves */                                         \
+    X(STOPPED, "stopped")           /* down or paused at the end of the run */                  \
+    X(OPERATIONS, "operations")     /* begun */                                                 \
+    X(ACKNOWLEDGED, "acknowledged") /* operations */                                            \
+    X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */ \
+    X(EVALUATIONS, "evaluations")   /* of expectations, except those that only name checks */
+enum evidence_kind {
+#define X(name, text) EVIDENCE_##name,
+    EVIDENCE_MAP(X)
+#undef X
+    EVIDENCE_KINDS
+};
+
+struct evidence_count {
+    uint64_t all;
+    uint64_t late; /* of these, after the last fault of their run had begun or ended */
+};
+
+struct evidence {
+    struct evidence_count counts[EVIDENCE_KINDS];
+    uint64_t faults[EVIDENCE_FAULTS]; /* the number of times that each kind has hit a process */
+    uint64_t traced;                  /* bit i: guest->trace_events[i] has occurred */
+    /* The opportunities of each check: see sim/checks_off.h. */
+    struct evidence_count judged[EVIDENCE_CHECKS];
+    uint64_t excused[EVIDENCE_CHECKS];
+};
+
+static inline uint64_t evidence_all(const struct evidence *evidence, enum evidence_kind kind)
+{
+    return evidence->counts[kind].all;
+}
+
+void evidence_join(struct evidence *sum, const struct evidence *more);
+const char *evidence_kind_name(enum evidence_kind kind);
+const char *evidence_fault_name(uint32_t fault);
+/* The number of faults of all kinds. */
+uint64_t evidence_faults(const struct evidence *evidence);
+
+#endif

@@ -1,0 +1,114 @@
+/* runner_calm.c - since when the world, a process or a link has been free of faults. */
+#include "sim/runner/runner_in.h"
+
+#include "sim/calm.h"
+
+static const struct run *run_of(const struct guest_run *face)
+{
+    return (const struct run *)(const void *)face;
+}
+
+static uint64_t later(uint64_t one, uint64_t other)
+{
+    return one > other ? one : other;
+}
+
+void run_disturb(struct run *run)
+{
+    run->disturbed_us = sim_now(run->sim);
+    run_count_change(run);
+}
+
+void run_touch(struct run *run, uint32_t process, uint64_t until_us)
+{
+    run->touched_us[process] = later(run->touched_us[process], until_us);
+}
+
+void run_touch_link(struct run *run, uint32_t from, uint32_t to)
+{
+    if (from < run->process_count && to < run->process_count && run_link_remember(run)) {
+        run->link_touched_us[from * run->process_count + to] = sim_now(run->sim);
+    }
+}
+
+static bool disk_is_well(const struct run *run, uint32_t process)
+{
+    const struct sim_disk *base;
+    struct sim_disk disk;
+
+    if (run->base_disks == NULL) {
+        return true;
+    }
+    base = &run->base_disks[process];
+    sim_get_disk(run->sim, process, &disk);
+    return disk.lie == base->lie && disk.eio == base->eio && disk.full == base->full &&
+           disk.stall == base->stall && disk.stall_dirs == base->stall_dirs &&
+           disk.fail_sync == base->fail_sync && disk.sync_max_us <= base->sync_max_us;
+}
+
+static bool works(const struct run *run, uint32_t process)
+{
+    return !run->paused[process] && !sim_is_deaf(run->sim, process) &&
+           !run->clocks[process].frozen && disk_is_well(run, process);
+}
+
+uint64_t guest_calm_us(struct guest_run *run)
+{
+    const struct run *whole = run_of(run);
+    uint64_t now_us = sim_now(whole->sim);
+    uint64_t since_us = later(whole->disturbed_us, whole->slow_until_us);
+
+    for (uint32_t p = 0; p < whole->process_count; p++) {
+        if (!works(whole, p) || (whole->down[p] && !whole->process_client[p])) {
+            return 0;
+        }
+    }
+    return run_link_is_well(whole) && now_us > since_us ? now_us - since_us : 0;
+}
+
+bool guest_is_paused(const struct guest_run *run, uint32_t process)
+{
+    return run_of(run)->paused[process];
+}
+
+uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
+{
+    const struct run *whole = run_of(run);
+
+    return whole->down[process] || !works(whole, process) ||
+                   whole->touched_us[process] > sim_now(whole->sim)
+               ? GUEST_UNWELL
+               : whole->touched_us[process];
+}
+
+static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)
+{
+    uint64_t since_us = later(sim_mishap_us(run->sim, from, to), sim_broken_us(run->sim, from, to));
+    uint32_t at = from * run->process_count + to;
+    struct sim_link link;
+
+    sim_get_link(run->sim, from, to, &link);
+    if (link.cut || link.stall) {
+        return GUEST_UNWELL;
+    }
+    if (run->base_links == NULL) {
+        return since_us;
+    }
+    if (link.delay_max_us > run->base_links[at].delay_max_us ||
+        link.kib_s != run->base_links[at].kib_s) {
+        return GUEST_UNWELL;
+    }
+    return run->link_touched_us[at] == 0 ? since_us
+                                         : later(later(since_us, run->link_touched_us[at]),
+                                                 sim_delivered_us(run->sim, from, to));
+}
+
+uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t other)
+{
+    const struct run *whole = run_of(run);
+    uint64_t since_us = one == other ? 0
+                                     : later(direction_well_us(whole, one, other),
+                                             direction_well_us(whole, other, one));
+
+    return since_us > sim_now(whole->sim) ? GUEST_UNWELL : since_us;
+}

@@ -1,0 +1,260 @@
+/* runner_evidence.c - records what happens in a run; see evidence.h. */
+#include "sim/runner/runner_in.h"
+
+#include "sim/checks_off.h"
+
+/* ---- sums ---- */
+
+static void count_join(struct evidence_count *sum, struct evidence_count more)
+{
+    sum->all += more.all;
+    sum->late += more.late;
+}
+
+void evidence_join(struct evidence *sum, const struct evidence *more)
+{
+    for (uint32_t i = 0; i < EVIDENCE_KINDS; i++) {
+        count_join(&sum->counts[i], more->counts[i]);
+    }
+    for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
+        sum->faults[i] += more->faults[i];
+    }
+    for (uint32_t i = 0; i < EVIDENCE_CHECKS; i++) {
+        count_join(&sum->judged[i], more->judged[i]);
+        sum->excused[i] += more->excused[i];
+    }
+    sum->traced |= more->traced;
+}
+
+const char *evidence_kind_name(enum evidence_kind kind)
+{
+    static const char *const names[] = {
+#define X(name, text) text,
+        EVIDENCE_MAP(X)
+#undef X
+    };
+
+    return names[kind];
+}
+
+const char *evidence_fault_name(uint32_t fault)
+{
+    const struct scn_verb *verb = scn_verbs;
+
+    if (fault >= EVIDENCE_POWER) {
+        return fault == EVIDENCE_POWER ? "power" : "byz";
+    }
+    while ((uint32_t)verb->fault != fault) {
+        verb++;
+    }
+    return verb->name;
+}
+
+uint64_t evidence_faults(const struct evidence *evidence)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
+        count += evidence->faults[i];
+    }
+    return count;
+}
+
+/* ---- recording ---- */
+
+void run_count(struct run *run, enum evidence_kind kind)
+{
+    count_join(&run->evidence.counts[kind], (struct evidence_count){1, 1});
+}
+
+void run_count_evaluation(struct run *run, const struct scn_line *line)
+{
+    const struct scenario *scenario = run->scenario;
+    size_t index = (size_t)(line - scenario->lines);
+
+    if (index < scenario->line_count && run->verdict_of[index] != SCN_NONE) {
+        count_join(&run->verdicts[run->verdict_of[index]].evaluations,
+                   (struct evidence_count){1, 1});
+        if (line->condition.kind != SCN_IF_CHECKS) {
+            run_count(run, EVIDENCE_EVALUATIONS);
+        }
+    }
+}
+
+void guest_check_meets(struct guest_run *run, uint32_t check, bool judged)
+{
+    struct run *whole = (struct run *)(void *)run;
+    struct evidence *evidence = &whole->evidence;
+
+    if (check < EVIDENCE_CHECKS && judged && whole->check_off[check] == NULL) {
+        count_join(&evidence->judged[check], (struct evidence_count){1, 1});
+    } else if (check < EVIDENCE_CHECKS) {
+        evidence->excused[check]++;
+    }
+}
+
+void guest_check_counts(struct guest_run *run, uint32_t check)
+{
+    ((struct run *)(void *)run)->counted_checks |= check < EVIDENCE_CHECKS ? 1ull << check : 0;
+}
+
+void run_count_change(struct run *run)
+{
+    for (uint32_t i = 0; i < EVIDENCE_KINDS; i++) {
+        run->evidence.counts[i].late = 0;
+    }
+    for (uint32_t i = 0; i < EVIDENCE_CHECKS; i++) {
+        run->evidence.judged[i].late = 0;
+    }
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        run->verdicts[i].evaluations.late = 0;
+    }
+}
+
+void run_count_fault(struct run *run, const char *word)
+{
+    uint32_t fault = EVIDENCE_BYZANTINE;
+
+    if (strcmp(word, "power") == 0) {
+        fault = EVIDENCE_POWER;
+    } else if (strcmp(word, "byz") != 0) {
+        const struct scn_verb *verb = scn_verbs;
+
+        while (verb->fault != SCN_END && strcmp(verb->name, word) != 0) {
+            verb++;
+        }
+        fault = verb->fault;
+    }
+    run_count_change(run);
+    run->evidence.faults[fault] +=
+        fault >= EVIDENCE_POWER || scn_breaks((enum scn_fault)fault) ? 1 : 0;
+}
+
+void run_count_trace(struct run *run, uint32_t kind)
+{
+    const struct guest *guest = run->scenario->guest;
+    uint32_t i = kind - 1; /* most guests number their kinds from 1 */
+
+    if (i >= guest->trace_event_count || guest->trace_events[i].kind != kind) {
+        for (i = 0; i < guest->trace_event_count && guest->trace_events[i].kind != kind; i++) {
+        }
+    }
+    if (i < guest->trace_event_count) {
+        run->evidence.traced |= i < 64 ? 1ull << i : 0;
+        run_count(run, EVIDENCE_OBSERVED);
+    }
+}
+
+/* ---- servers that exit ---- */
+
+/* True if the file waits for a server to exit, or expects one to be down. */
+static bool expects_exit(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+        const struct scn_condition *condition = &line->condition;
+
+        if ((line->pattern != NULL && line->pattern->at == SIM_AT_HALT) ||
+            (condition->words.len > 0 && condition->kind == SCN_IF_STATE &&
+             condition->index == (condition->negated ? SCN_STATE_UP : SCN_STATE_DOWN)) ||
+            (condition->words.len > 0 && condition->kind == SCN_IF_GUEST &&
+             strcmp(scenario->guest->conditions[condition->index].name, "halted") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A server may give up because of any fault in its lifetime, or because of what a faulty disk or a
+ * Byzantine node has left behind. */
+static bool has_excuse(const struct run *run, uint32_t process)
+{
+    const uint64_t *faults = run->evidence.faults;
+    struct sim_disk disk;
+
+    for (uint32_t fault = SCN_STARVE; fault < SCN_END; fault++) {
+        if (faults[fault] > 0) {
+            return true;
+        }
+    }
+    sim_get_disk(run->sim, process, &disk);
+    return disk.lie || disk.eio || disk.full || disk.fail_sync ||
+           guest_set_count(&run->face.liars) > 0 ||
+           (evidence_faults(&run->evidence) > 0 &&
+            (run->disturbed_us > run->started_us[process] || !run_link_is_well(run)));
+}
+
+void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    run_count(run, EVIDENCE_EXITS);
+    if (halt == NULL || halt->code == 0 || run->exit_warned || has_excuse(run, process) ||
+        expects_exit(run->scenario)) {
+        return;
+    }
+    run->exit_warned = true;
+    text_init(&why, room, sizeof(room));
+    text_format(&why,
+                "%s exited with an error that no fault explains (if that is intended, expect `%s "
+                "is down`): ",
+                run_process_name(run, process), run_process_name(run, process));
+    text_quoted(&why, halt->bytes);
+    guest_warn(&run->face, "exited", span_make(why.at, why.len));
+}
+
+/* ---- the end ---- */
+
+/* Checks that see nothing of the honest processes cannot fail. */
+bool run_checks_had_input(const struct guest *guest, const struct run_report *report)
+{
+    return guest->check_count > 0 &&
+           (report->claim.misdeeds == 0 || report->claim.honest_traces > 0 ||
+            (guest->trace_event_count == 0 && !guest->running_conditions) ||
+            (guest->service != NULL && evidence_all(&report->evidence, EVIDENCE_ACKNOWLEDGED) > 0));
+}
+
+/* A check that counts nothing smaller has one opportunity in each run. */
+static void count_whole_run(const struct run *run, struct evidence *evidence)
+{
+    const struct guest *guest = run->scenario->guest;
+    struct evidence_count input = evidence->counts[EVIDENCE_OBSERVED];
+
+    count_join(&input, evidence->counts[EVIDENCE_ACKNOWLEDGED]);
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        bool judged = run->check_off[i] == NULL && (run->undecided_checks >> i & 1) == 0 &&
+                      (input.all > 0 || guest->trace_event_count == 0);
+
+        if ((run->counted_checks >> i & 1) == 0) {
+            evidence->judged[i] = (struct evidence_count){judged, judged && input.late > 0};
+            evidence->excused[i] = !judged;
+        }
+    }
+}
+
+void run_evidence_report(const struct run *run, struct run_report *report)
+{
+    struct evidence_count *counts = report->evidence.counts;
+    bool passed = report->result == RUN_GOOD && !report->inverted;
+    bool checked;
+
+    report->evidence = run->evidence;
+    count_whole_run(run, &report->evidence);
+    checked = !passed || run_checks_had_input(run->scenario->guest, report);
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        enum run_mark mark = run->verdicts[i].mark;
+
+        checked = checked || ((mark == RUN_HELD || mark == RUN_SEEN) &&
+                              run->verdicts[i].line->condition.kind != SCN_IF_CHECKS);
+        if (passed && (mark == RUN_UNREACHED || mark == RUN_OPEN || mark == RUN_SKIPPED)) {
+            counts[EVIDENCE_CUT_SHORT].all = 1;
+        }
+    }
+    for (uint32_t p = 0; run->down != NULL && run->paused != NULL && p < run->server_count; p++) {
+        counts[EVIDENCE_STOPPED].all += run->down[p] || run->paused[p] ? 1 : 0;
+    }
+    counts[EVIDENCE_RUNS].all = 1;
+    counts[EVIDENCE_CHECKED].all = checked ? 1 : 0;
+    counts[EVIDENCE_UNTRIGGERED].all = report->result == RUN_GOOD && report->untriggered > 0;
+}

@@ -1,0 +1,127 @@
+#include "sim/search/verdict.h"
+
+#include "base/array.h"
+#include "base/ensure.h"
+
+/* A few worlds may lack something by chance. */
+#define WORLDS_ENOUGH 20u
+
+int cli_worse(int a, int b)
+{
+    static const int order[] = {CLI_DEFECT,   CLI_USAGE,       CLI_NOT_DETERMINISTIC,
+                                CLI_VIOLATED, CLI_NO_PROGRESS, CLI_UNDECIDED};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(order); i++) {
+        if (a == order[i] || b == order[i]) {
+            return order[i];
+        }
+    }
+    return CLI_OK;
+}
+
+/* Why runs without a failure prove nothing, or NULL. */
+static const char *untested(const struct verdict_facts *facts)
+{
+    const struct evidence *evidence = facts->evidence;
+    uint64_t runs = evidence_all(evidence, EVIDENCE_RUNS);
+
+    if (!facts->generated) {
+        return facts->untested;
+    }
+    if (runs == 0) {
+        return "no world finished";
+    }
+    if (evidence_all(evidence, EVIDENCE_CUT_SHORT) == runs) {
+        return "every world was cut short before all of its expectations were evaluated; run one "
+               "with --print and `sim run` to see which";
+    }
+    if (evidence_all(evidence, EVIDENCE_CHECKED) == 0 && facts->guest->check_count == 0) {
+        return "the protocol has no checks, and its worlds have no expectations; declare a check, "
+               "or add a line such as `finally expect all are up` to its `worlds` template";
+    }
+    return facts->untested;
+}
+
+static void warn_if(struct verdict *verdict, bool condition, const char *code, const char *why)
+{
+    if (condition) {
+        ENSURE(verdict->warning_count < VERDICT_WARNINGS_MAX);
+        verdict->warnings[verdict->warning_count++] = (struct verdict_warning){code, why};
+    }
+}
+
+/* What only all runs together can show, since faults may keep a single run from doing anything. */
+static void find_warnings(const struct verdict_facts *facts, struct verdict *verdict)
+{
+    const struct guest *guest = facts->guest;
+    const struct evidence *evidence = facts->evidence;
+    const struct evidence_count *counts = evidence->counts;
+    bool many = facts->generated && counts[EVIDENCE_RUNS].all >= WORLDS_ENOUGH;
+    bool idle = guest->check_count > 0 && guest->trace_event_count > 0 && guest->service == NULL &&
+                counts[EVIDENCE_OBSERVED].all == 0;
+
+    warn_if(verdict, idle && (facts->generated || !facts->warned), "checks-idle",
+            "no process reported a trace event, so the checks saw none");
+    warn_if(verdict,
+            many && counts[EVIDENCE_OPERATIONS].all > 0 && counts[EVIDENCE_ACKNOWLEDGED].all == 0,
+            "nothing-acknowledged",
+            "no operation was acknowledged, so the checks saw no successful one");
+    warn_if(verdict, many && counts[EVIDENCE_UNTRIGGERED].all > 0 && evidence_faults(evidence) == 0,
+            "no-fault", "no fault was injected, because the triggering events never occurred");
+    warn_if(verdict,
+            many && !idle && evidence_faults(evidence) > 0 && counts[EVIDENCE_OBSERVED].late == 0 &&
+                counts[EVIDENCE_ACKNOWLEDGED].late == 0 && counts[EVIDENCE_EVALUATIONS].late == 0,
+            "no-recovery",
+            "nothing was checked after the last fault of any world, so no recovery was tested; add "
+            "a line such as `within 10s expect CONDITION` to the `worlds` template");
+    warn_if(verdict, facts->shortened != NULL, "shortened", facts->shortened);
+}
+
+/* Lower the verdict for `why`, unless that is NULL or the verdict is already as bad. */
+static void lower(struct verdict *verdict, int exit_code, const char *word, const char *why)
+{
+    if (why != NULL && cli_worse(verdict->exit_code, exit_code) != verdict->exit_code) {
+        verdict->exit_code = exit_code;
+        verdict->word = word;
+        verdict->why = why;
+    }
+}
+
+static const char *word_of(int exit_code)
+{
+    switch (exit_code) {
+    case CLI_OK:
+        return "holds";
+    case CLI_USAGE:
+        return "INVALID";
+    case CLI_UNDECIDED:
+        return "UNDECIDED";
+    case CLI_DEFECT:
+        return "DEFECT";
+    default:
+        return "VIOLATED";
+    }
+}
+
+void verdict_decide(const struct verdict_facts *facts, struct verdict *verdict)
+{
+    *verdict = (struct verdict){.exit_code = facts->worst, .word = word_of(facts->worst)};
+    lower(verdict, CLI_DEFECT, "INCOMPLETE", facts->broken);
+    lower(verdict, CLI_NO_PROGRESS, "INCOMPLETE", facts->incomplete);
+    if (verdict->exit_code != CLI_OK || facts->interrupted) {
+        return;
+    }
+    lower(verdict, CLI_NO_PROGRESS, "NOTHING-TESTED", untested(facts));
+    lower(verdict, CLI_UNDECIDED, "UNDECIDED", facts->undecided);
+    if (verdict->exit_code != CLI_OK) {
+        return;
+    }
+    if (!facts->inverted) {
+        find_warnings(facts, verdict);
+    }
+    verdict->refused =
+        facts->strict &&
+        (facts->warned || verdict->warning_count > 0 ||
+         (facts->generated && evidence_all(facts->evidence, EVIDENCE_CUT_SHORT) > 0));
+    lower(verdict, CLI_USAGE, "INVALID", verdict->refused ? "warnings are errors" : NULL);
+}

@@ -1,0 +1,52 @@
+/* verdict.h - the one function that decides whether a command passes. (docs/verdicts.md) */
+#ifndef SIM_SEARCH_VERDICT_H
+#define SIM_SEARCH_VERDICT_H
+
+#include "sim/runner/evidence.h"
+
+/* The exit codes of docs/commands.md. Those of enum run_result are among them. */
+enum cli_exit {
+    CLI_OK = 0,
+    CLI_VIOLATED = 1,
+    CLI_USAGE = 2,
+    CLI_NO_PROGRESS = 3,
+    CLI_NOT_DETERMINISTIC = 4,
+    CLI_UNDECIDED = 5,
+    CLI_DEFECT = 70,
+};
+/* The worse of two exit codes. */
+int cli_worse(int a, int b);
+
+/* What a command knows about its runs. Each text is a reason, or NULL if there is none. */
+struct verdict_facts {
+    const struct guest *guest;
+    const struct evidence *evidence; /* of all runs together */
+    int worst;                       /* the worst exit code of a run */
+    bool generated;                  /* the runs are random worlds, which nobody has read */
+    bool inverted; /* the runs have failed as they must, which is evidence enough */
+    bool strict;
+    bool warned;            /* the command has printed a warning */
+    bool interrupted;       /* the program will end by its signal, so nothing is said */
+    const char *broken;     /* the search itself has failed */
+    const char *incomplete; /* a pass needs runs that are missing */
+    const char *untested;   /* the runs prove nothing */
+    const char *undecided;  /* the runs prove too little */
+    const char *shortened;  /* a limit left out runs that were asked for; only a warning */
+};
+
+#define VERDICT_WARNINGS_MAX 6u
+struct verdict {
+    int exit_code;
+    /* "holds", "VIOLATED", "INVALID", "INCOMPLETE", "NOTHING-TESTED", "UNDECIDED" or "DEFECT" */
+    const char *word;
+    const char *why; /* NULL if it holds, or if the runs' own results say why it does not */
+    bool refused;    /* only --strict keeps it from passing */
+    struct verdict_warning {
+        const char *code, *why;
+    } warnings[VERDICT_WARNINGS_MAX];
+    uint32_t warning_count;
+};
+
+void verdict_decide(const struct verdict_facts *facts, struct verdict *verdict);
+
+#endif

@@ -1,0 +1,141 @@
+/* zk_path.c - since when the path of a request has been free of faults.
+ *
+ * The path leads from the client over its server, and perhaps an observer master, to the leader and
+ * to one quorum. A fault anywhere else excuses nothing: that is what an ensemble is for. */
+#include "sim/zk/checks/zk_checks.h"
+
+static uint64_t later(uint64_t one, uint64_t other)
+{
+    return one > other ? one : other;
+}
+
+bool zk_is_well_for(const struct zk_run *zk, uint64_t well_us, uint64_t span_us)
+{
+    return well_us == 0 || (well_us != GUEST_UNWELL && sim_now(zk->run->sim) - well_us >= span_us);
+}
+
+uint64_t zk_recovery_us(const struct zk_run *zk)
+{
+    return config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
+}
+
+uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+{
+    uint64_t since_us =
+        later(guest_process_well_us(zk->run, one), guest_process_well_us(zk->run, other));
+
+    return since_us == GUEST_UNWELL ? since_us
+                                    : later(since_us, guest_link_well_us(zk->run, one, other));
+}
+
+uint32_t zk_leader_of(const struct zk_run *zk, uint32_t process)
+{
+    const struct zk_server *server = &zk->servers[process];
+
+    if (server->role == ROLE_LEADING || server->role == ROLE_STANDALONE) {
+        return process;
+    }
+    return server->follows <= 0 ? SIM_NONE : zk_process(zk, server->follows);
+}
+
+/* The connection of a learner to the server that has synchronised it. The learner may need
+ * syncLimit to notice that the other end is gone. */
+static uint64_t hop_well_us(const struct zk_run *zk, uint32_t process, uint32_t upstream)
+{
+    const struct zk_server *learner = &zk->servers[process];
+    const struct zk_server *other = &zk->servers[upstream];
+
+    if (!learner->serving || learner->dropped || !other->serving ||
+        other->serves_epoch != learner->serves_epoch || other->role_us > learner->serving_us ||
+        sim_broken_us(zk->run->sim, process, upstream) >= later(learner->role_us, 1)) {
+        return GUEST_UNWELL;
+    }
+    return zk_pair_well_us(zk, process, upstream);
+}
+
+uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader)
+{
+    const struct zk_server *server = &zk->servers[process];
+    uint32_t master = server->synced_by;
+
+    if (process == leader) {
+        return server->serving ? guest_process_well_us(zk->run, leader) : GUEST_UNWELL;
+    }
+    if (server->role != ROLE_OBSERVING || master == leader || !zk_is_server(zk, master)) {
+        return hop_well_us(zk, process, leader);
+    }
+    return later(hop_well_us(zk, process, master), hop_well_us(zk, master, leader));
+}
+
+/* The followers are added in the order in which they became well, until they suffice. A follower
+ * that has joined later counts from then on, and so does another membership. */
+uint64_t zk_quorum_well_us(const struct zk_run *zk, uint32_t leader)
+{
+    const struct zk_server *servers = zk->servers;
+    uint64_t well_us[ZK_SERVERS_MAX];
+    uint64_t since_us = later(zk_learner_well_us(zk, leader, leader), zk->members_us);
+    uint64_t heard = 1ull << leader;
+
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        well_us[p] = servers[p].role != ROLE_FOLLOWING ? GUEST_UNWELL : hop_well_us(zk, p, leader);
+        well_us[p] = later(well_us[p], servers[p].serving_us);
+    }
+    while (!zk->standalone && since_us != GUEST_UNWELL &&
+           !(zk_has_quorum(zk, heard) && zk_has_quorum_for(zk, heard, servers[leader].durable))) {
+        uint32_t best = 0;
+
+        for (uint32_t p = 1; p < zk->server_count; p++) {
+            best = well_us[p] < well_us[best] ? p : best;
+        }
+        since_us = later(since_us, well_us[best]);
+        well_us[best] = GUEST_UNWELL;
+        heard |= 1ull << best;
+    }
+    return since_us;
+}
+
+uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process)
+{
+    uint32_t leader = zk->servers[process].serving ? zk_leader_of(zk, process) : SIM_NONE;
+    uint64_t since_us = leader == SIM_NONE ? GUEST_UNWELL : zk_learner_well_us(zk, process, leader);
+
+    return since_us == GUEST_UNWELL ? since_us : later(since_us, zk_quorum_well_us(zk, leader));
+}
+
+uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint64_t since_us;
+
+    /* A restart or a break may have ended the connection silently. */
+    if (!zk_is_server(zk, client->server) ||
+        client->state_us < zk->servers[client->server].started_us ||
+        client->state_us <= sim_broken_us(zk->run->sim, client->process, client->server)) {
+        return GUEST_UNWELL;
+    }
+    since_us = zk_pair_well_us(zk, client->process, client->server);
+    return since_us == GUEST_UNWELL ? since_us
+                                    : later(since_us, zk_server_well_us(zk, client->server));
+}
+
+uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,
+                               uint32_t leader)
+{
+    uint32_t client = zk->clients[session->client].process;
+    uint64_t since_us = guest_process_well_us(zk->run, leader);
+
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        const struct zk_server *server = &zk->servers[p];
+        bool relays = server->role == ROLE_FOLLOWING && zk->config.observer_master_port != 0;
+
+        if ((session->sent_to >> p & 1) == 0 && !relays) {
+            continue;
+        }
+        since_us = later(since_us, guest_link_well_us(zk->run, client, p));
+        since_us = later(since_us, guest_link_well_us(zk->run, p, leader));
+        since_us =
+            later(since_us, sim_is_up(zk->run->sim, p)
+                                ? later(guest_process_well_us(zk->run, p), server->serving_us)
+                                : server->down_us);
+    }
+    return since_us;
+}
