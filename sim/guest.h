@@ -430,6 +430,7 @@ struct guest {
      * - "run [5s..20s]" is the duration of the faults.
      * - "except starve drift" names faults that the protocol is not designed to survive.
      * - "also damage wipe" adds faults of the profile `damage` to the default profile.
+     * - "membership add remove" names two verbs of a server that take the name of a node.
      * NULL if the guest has no random worlds. */
     const char *const *worlds;
     const struct random_maker *maker; /* replaces `worlds`; only for Terrarium's own guests */

@@ -30,6 +30,7 @@ func main() {
 				{"name": "prevote", "kind": "choice", "words": "off|on", "standard": "off", "help": "raft's PreVote"},
 				{"name": "checkquorum", "kind": "choice", "words": "off|on", "standard": "off", "help": "raft's CheckQuorum"},
 				{"name": "snapshot", "kind": "number", "standard": "100", "help": "the number of entries between snapshots"},
+				{"name": "batch", "kind": "number", "standard": "1024", "help": "the bytes of entries in a message; 0: one entry"},
 				{"name": "retry", "kind": "choice", "words": "off|on", "standard": "off",
 					"help": "repeat a slow ReadIndex request with the same context, as etcd's server did"},
 				{"name": "bug", "kind": "choice", "standard": "none", "planted": true, "help": "a deliberate bug",

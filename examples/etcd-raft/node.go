@@ -39,7 +39,8 @@ func (n *node) Start() {
 	n.replayLog()
 	n.raft = must(raft.NewRawNode(&raft.Config{
 		ID: must(strconv.ParseUint(n.Name[1:], 10, 64)), Storage: n.storage,
-		ElectionTick: int(n.Options.Int("election")), HeartbeatTick: 1, MaxSizePerMsg: 1024, MaxInflightMsgs: 16,
+		ElectionTick: int(n.Options.Int("election")), HeartbeatTick: 1, MaxInflightMsgs: 16,
+		MaxSizePerMsg: uint64(n.Options.Int("batch")), MaxCommittedSizePerReady: 1024,
 		PreVote: n.Options.Text("prevote") == "on", CheckQuorum: n.Options.Text("checkquorum") == "on",
 		Logger: quiet{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
 	}))

@@ -197,7 +197,11 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
             random_write_twins(&world);
         }
         random_write_faults(&world);
-        random_write_network(&world);
+        if ((world.drawn & BIT(SUCCESSION)) == 0) {
+            random_write_network(&world);
+        }
+        random_write_succession(&world);
+        random_write_membership(&world);
         random_write_events(&world);
         random_write_damage(&world);
         random_write_lies(&world);

@@ -14,7 +14,7 @@ const char *const random_profile_names[] = {"quiet",    "network", "crash",     
                                             "mutation", "twins",   NULL};
 static const uint64_t profile_kinds[PROFILES] = {
     [PROFILE_NETWORK] = KINDS_LINK | KINDS_POST | KINDS_STRAGGLE,
-    [PROFILE_CRASH] = KINDS_CRASH | BIT(BURST) | BIT(PAUSE) | BIT(MEMORY),
+    [PROFILE_CRASH] = KINDS_CRASH | BIT(BURST) | BIT(PAUSE) | BIT(MEMORY) | BIT(SUCCESSION),
     [PROFILE_DISK] = KINDS_DISK | KINDS_CRASH | BIT(BURST),
     [PROFILE_CLOCK] = KINDS_CLOCK | BIT(PAUSE),
     [PROFILE_ALL] = ((1ull << KIND_COUNT) - 1) & ~KINDS_LIES & ~BIT(ROUND_CUT) & ~KINDS_DAMAGE,
@@ -34,6 +34,7 @@ static const struct {
     {BIT(LATE_COPY), BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER) | BIT(DOUBLE)},
     {BIT(BURST), BIT(CRASH) | BIT(EVENT)},
     {BIT(SYNC_LIES), BIT(POWER)},
+    {BIT(SUCCESSION), BIT(EVENT)},
 };
 
 static uint64_t with_stronger(uint64_t kinds)
@@ -57,7 +58,7 @@ static const char *words_after(const struct guest *guest, const char *line, cons
     size_t len = strlen(head);
 
     if (strncmp(line, head, len) != 0 || line[len] != ' ' ||
-        (strcmp(head, "also") == 0 && scenario_guest_has_setup(guest, head))) {
+        (strcmp(head, "except") != 0 && scenario_guest_has_setup(guest, head))) {
         return NULL;
     }
     return line + len + strspn(line + len, " ");
@@ -65,7 +66,40 @@ static const char *words_after(const struct guest *guest, const char *line, cons
 
 bool random_lists_kinds(const struct guest *guest, const char *line)
 {
-    return words_after(guest, line, "except") != NULL || words_after(guest, line, "also") != NULL;
+    return words_after(guest, line, "except") != NULL || words_after(guest, line, "also") != NULL ||
+           words_after(guest, line, "membership") != NULL;
+}
+
+/* The words of the template's `membership` line; NULL if it has none. */
+static const char *membership_words(const struct guest *guest)
+{
+    for (const char *const *line = guest->worlds; *line != NULL; line++) {
+        if (words_after(guest, *line, "membership") != NULL) {
+            return words_after(guest, *line, "membership");
+        }
+    }
+    return NULL;
+}
+
+bool random_membership_verbs(const struct guest *guest, const char *verbs[2])
+{
+    const char *word = membership_words(guest);
+
+    for (uint32_t nth = 0; word != NULL && nth < 2; nth++) {
+        size_t len = strcspn(word, " ,\r");
+
+        verbs[nth] = NULL;
+        for (uint32_t i = 0; i < guest->verb_count; i++) {
+            const struct guest_verb *verb = &guest->verbs[i];
+
+            if (span_is(span_make(word, len), verb->name) && verb->subject == GUEST_ON_SERVER &&
+                verb->param_count > 0) {
+                verbs[nth] = verb->name;
+            }
+        }
+        word = verbs[nth] == NULL ? NULL : word + len + strspn(word + len, " ,\r");
+    }
+    return word != NULL && *word == 0;
 }
 
 /* The kinds in all lines that begin with `head`. `unknown` gets the first word that names none of
@@ -103,6 +137,11 @@ bool random_template_doubt(const struct guest *guest, struct text *why)
 
     if (random_maker_of(guest) != &random_any) {
         return false;
+    }
+    if (membership_words(guest) != NULL && !random_membership_verbs(guest, (const char *[2]){0})) {
+        text_str(why, "`membership` in the `worlds` template expects two verbs of a server that "
+                      "take the name of a node, as in `membership add remove`");
+        return true;
     }
     (void)listed(guest, "except", UINT64_MAX, &unknown);
     if (unknown.len > 0) {
@@ -163,6 +202,8 @@ static uint64_t possible(const struct random_ask *ask)
         kinds |= BIT(BUGGIFY);
     }
     kinds &= ~random_lies_impossible(guest);
+    kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
+    kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
     kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
     kinds &= scenario_guest_has_setup(guest, "round") ? ~BIT(ROUND_CUT) : UINT64_MAX;
     return kinds & ~excepted(guest) & (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
@@ -179,7 +220,8 @@ static uint64_t choose_later_kinds(struct world *world, uint64_t all)
     for (uint32_t kind = KIND_BUGGIFY; kind < KIND_COUNT; kind++) {
         bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && !damage;
 
-        kinds |= draws_one_in(&world->draws, rare ? 6 : 2) ? 1ull << kind : 0;
+        kinds |=
+            draws_one_in(&world->draws, rare || kind == KIND_SUCCESSION ? 6 : 2) ? 1ull << kind : 0;
     }
     kinds |= damage && (kinds & all & KINDS_DAMAGE) == 0 ? KINDS_DAMAGE : 0;
     return kinds & all;
@@ -253,6 +295,14 @@ void random_choose_kinds(struct world *world)
     world->sparse =
         (kinds & (KINDS_STRAGGLE | BIT(BURST))) != 0 && draws_below(&world->draws, 5) < 2;
     kinds = world->sparse ? make_sparse(world, kinds, all) : kinds;
+    if ((kinds & BIT(SUCCESSION)) != 0 &&
+        ((all & BIT(CRASH)) != 0 || (~all & (BIT(CUT) | BIT(PAUSE))) == 0)) {
+        world->sparse = true;
+        kinds = (kinds & (BIT(SUCCESSION) | BIT(MEMBERSHIP) | BIT(BUGGIFY))) |
+                (all & (BIT(CRASH) | BIT(CUT) | BIT(PAUSE) | BIT(POWER)));
+    } else {
+        kinds &= ~BIT(SUCCESSION);
+    }
     /* After a failed sync, the restarted process can still read the data, and cannot know that a
      * power loss would remove it. So these faults are not combined. */
     kinds &= (kinds & BIT(SYNC_FAILS)) != 0 ? ~(BIT(POWER) | BIT(TEAR)) : UINT64_MAX;

@@ -55,7 +55,9 @@
     X(LAG, "lag")                                                            \
     X(AMNESIA, "amnesia")                                                    \
     X(TWIN, "twin")                                                          \
-    X(ROUND_CUT, "round-cut") /* a partition of one round */
+    X(ROUND_CUT, "round-cut")   /* a partition of one round */               \
+    X(SUCCESSION, "succession") /* this and the next: random_leaders.c */    \
+    X(MEMBERSHIP, "membership")
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -138,6 +140,8 @@ extern const char *const random_profile_names[];
 void random_choose_kinds(struct world *world);
 /* True for a template line that lists kinds of faults, and is not copied into the world. */
 bool random_lists_kinds(const struct guest *guest, const char *line);
+/* The two verbs of the template's line `membership ADD REMOVE`; false if it has no valid one. */
+bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 
 /* ---- random_put.c ---- */
 /* Print `words`, with a random choice for each placeholder:
@@ -182,6 +186,7 @@ enum random_stream {
     STREAM_REBOOTS,
     STREAM_DAMAGE,
     STREAM_MINORITY,
+    STREAM_MEMBERS,
 };
 void random_repeat(struct world *world, enum random_stream stream, uint64_t most,
                    random_fault *put);
@@ -202,6 +207,11 @@ void random_write_lies(struct world *world);    /* random_lies.c */
 void random_write_network(struct world *world); /* random_network.c */
 void random_write_events(struct world *world);  /* random_events.c */
 void random_write_damage(struct world *world);  /* random_damage.c */
+/* random_leaders.c */
+void random_write_succession(struct world *world);
+void random_write_membership(struct world *world);
+/* The role that leads: `leader`, or else the first one. NULL if the guest has no role. */
+const char *random_leading_role(const struct guest *guest);
 /* Print a partition into two halves, in which the server order[0] reaches both. It needs three
  * servers. */
 void random_put_bridge(struct world *world, const uint8_t *order);

@@ -72,7 +72,7 @@ terrarium_test(sdk.new_projects libraries 30 COMMAND tests/wide/languages.sh bui
 terrarium_test(sdk.rust libraries 90 ${cargo} tests/wide/rust.sh build/terrarium)
 terrarium_test(sdk.packages libraries 150 LOCK maven ${cargo} GO=${CMAKE_SOURCE_DIR}/tools/recent_go tests/wide/sdk.sh build)
 terrarium_test(guests.porcupine libraries 30 COMMAND tests/wide/porcupine/run.sh build/terrarium)
-terrarium_test(guests.etcd_raft libraries 60 COMMAND tests/wide/etcd_raft.sh build/terrarium)
+terrarium_test(guests.etcd_raft libraries 150 COMMAND tests/wide/etcd_raft.sh build/terrarium)
 terrarium_test(guests.dbft libraries 60 COMMAND tests/wide/dbft.sh build/terrarium)
 terrarium_test(guests.malachite libraries 120 ${cargo} tests/wide/malachite.sh build/terrarium)
 terrarium_test(guests.pbft libraries 30 COMMAND tests/wide/pbft.sh build/terrarium .)

@@ -54,6 +54,25 @@ for pair in send-before-sync:4 vote-not-synced:13 local-reads:75 no-checksum:187
 done
 find_bug retry=on 300105
 
+# Figure 8 of the Raft paper: the leader commits an entry of an earlier term by counting its replicas.
+echo '== random worlds find the bug of Figure 8 in a copy of the library'
+mkdir "$work/copy"
+cp ./*.go go.mod go.sum "$work/copy"
+cp -r "$(../../tools/recent_go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$work/raft"
+chmod -R u+w "$work/raft"
+sed -i 's/ && l.matchTerm(at) {$/ {/' "$work/raft/log.go"
+grep -q 'at.index > l.committed {$' "$work/raft/log.go" || fail 'the bug of Figure 8 was not planted'
+sed -i "s|=> ../../sdk/go|=> $PWD/../../sdk/go\nreplace go.etcd.io/raft/v3 => ../raft|" "$work/copy/go.mod"
+../../tools/recent_go -C "$work/copy" build -buildvcs=false -o "$work/figure8" .
+for first in ${TERRARIUM_LONG:+1 100001 200001} 1462; do # the last one is only a shortcut
+    code=0
+    "$program" sim fuzz --guest "$work/figure8" --with batch=0 --seeds "$first..$((first + 19999))" --findings 1 --plain >"$work/log" || code=$?
+    seed=$(sed -n 's/.*(first: seed \([0-9]*\))$/\1/p' "$work/log")
+    if [ $code = 0 ] || [ -z "$seed" ]; then fail "the bug of Figure 8 was not found: $(cat "$work/log")"; fi
+    sim fuzz --with batch=0 --seeds "$seed..$seed" --quiet >"$work/log" || fail "seed $seed also fails without the bug: $(cat "$work/log")"
+    echo "Figure 8: seed $seed"
+done
+
 echo '== a panic is shrunk although the numbers in its message change'
 sed '/^must /d' scenarios/send_before_sync.scn >"$work/panic.scn"
 sim shrink "$work/panic.scn" --budget 10m -o "$work/small.scn"
