@@ -8,8 +8,11 @@
 #define GUEST_UNWELL UINT64_MAX
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process);
+/* True while a fault makes the disk return errors, or ignore fsync. That delays nothing. */
+bool guest_disk_fails(const struct guest_run *run, uint32_t process);
+bool guest_disk_is_slow(const struct guest_run *run, uint32_t process);
 /* These two return the time at which the last fault ended, 0 if there was none, or GUEST_UNWELL
- * while one lasts. A process is well if it runs, and its disk and its clock work. */
+ * while one lasts. A process is well if it runs, its clock advances and its disk does not stall. */
 uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process);
 /* Both directions. A fault lasts until the data that it has delayed has arrived. A link with a rate
  * of loss or delay is well between the segments that it hits. */

@@ -31,25 +31,47 @@ void run_touch_link(struct run *run, uint32_t from, uint32_t to)
     }
 }
 
-static bool disk_is_well(const struct run *run, uint32_t process)
+static bool disk_stalls(const struct run *run, uint32_t process)
 {
-    const struct sim_disk *base;
     struct sim_disk disk;
 
     if (run->base_disks == NULL) {
-        return true;
+        return false;
     }
-    base = &run->base_disks[process];
     sim_get_disk(run->sim, process, &disk);
-    return disk.lie == base->lie && disk.eio == base->eio && disk.full == base->full &&
-           disk.stall == base->stall && disk.stall_dirs == base->stall_dirs &&
-           disk.fail_sync == base->fail_sync && disk.sync_max_us <= base->sync_max_us;
+    return disk.stall != run->base_disks[process].stall ||
+           disk.stall_dirs != run->base_disks[process].stall_dirs;
+}
+
+bool guest_disk_is_slow(const struct guest_run *run, uint32_t process)
+{
+    const struct sim_disk *bases = run_of(run)->base_disks;
+    struct sim_disk disk;
+
+    if (bases == NULL) {
+        return false;
+    }
+    sim_get_disk(run->sim, process, &disk);
+    return disk.sync_max_us > bases[process].sync_max_us;
+}
+
+bool guest_disk_fails(const struct guest_run *run, uint32_t process)
+{
+    const struct sim_disk *bases = run_of(run)->base_disks;
+    struct sim_disk disk;
+
+    if (bases == NULL) {
+        return false;
+    }
+    sim_get_disk(run->sim, process, &disk);
+    return disk.lie != bases[process].lie || disk.eio != bases[process].eio ||
+           disk.full != bases[process].full || disk.fail_sync != bases[process].fail_sync;
 }
 
 static bool works(const struct run *run, uint32_t process)
 {
     return !run->paused[process] && !sim_is_deaf(run->sim, process) &&
-           !run->clocks[process].frozen && disk_is_well(run, process);
+           !run->clocks[process].frozen && !disk_stalls(run, process);
 }
 
 uint64_t guest_calm_us(struct guest_run *run)
@@ -59,7 +81,8 @@ uint64_t guest_calm_us(struct guest_run *run)
     uint64_t since_us = later(whole->disturbed_us, whole->slow_until_us);
 
     for (uint32_t p = 0; p < whole->process_count; p++) {
-        if (!works(whole, p) || (whole->down[p] && !whole->process_client[p])) {
+        if (!works(whole, p) || guest_disk_fails(run, p) || guest_disk_is_slow(run, p) ||
+            (whole->down[p] && !whole->process_client[p])) {
             return 0;
         }
     }

@@ -144,12 +144,10 @@ uint32_t zk_leader_of(const struct zk_run *zk, uint32_t process);
 uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other);
 /* A server that serves clients, and its connections up to the leader. */
 uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader);
-/* The leader and a quorum of every membership that its log has. */
-uint64_t zk_quorum_well_us(const struct zk_run *zk, uint32_t leader);
-/* Both of these, for the leader of the server. */
+/* The same, and a quorum of every membership in the log of its leader. */
 uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process);
-/* The whole path of a connected client. */
-uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client);
+/* The whole path of a connected client. Unless `prompt` is set, a slow or failing disk is no fault. */
+uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client, bool prompt);
 /* The servers and links that may still hold an old heartbeat of the session. */
 uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,
                                uint32_t leader);

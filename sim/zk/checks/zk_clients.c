@@ -269,7 +269,14 @@ bool zk_must_keep_client(struct zk_run *zk, const struct zk_client *client)
     uint64_t delayed_us;
 
     if (client->leaves || !zk_is_well_for(zk, client->moved_us, least_us) ||
-        !zk_is_well_for(zk, zk_client_well_us(zk, client), least_us)) {
+        !zk_is_well_for(zk, zk_client_well_us(zk, client, true), config_us(zk->config.tick_ms))) {
+        return false;
+    }
+    /* A new leader or quorum has had a tick. The connections of the client may still time out. */
+    if (!zk_is_well_for(zk, zk_pair_well_us(zk, client->process, client->server), least_us) ||
+        !zk_is_well_for(zk,
+                        zk_learner_well_us(zk, client->server, zk_leader_of(zk, client->server)),
+                        least_us)) {
         return false;
     }
     delayed_us = attempts_well_us(zk, client);

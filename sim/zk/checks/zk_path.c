@@ -19,10 +19,17 @@ uint64_t zk_recovery_us(const struct zk_run *zk)
     return config_us(zk->config.tick_ms) * (uint64_t)(zk->config.sync_ticks + 2);
 }
 
-uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+/* Here and below, `prompt` makes a slow or failing disk a fault. */
+static uint64_t process_well_us(const struct zk_run *zk, bool prompt, uint32_t process)
 {
-    uint64_t since_us =
-        later(guest_process_well_us(zk->run, one), guest_process_well_us(zk->run, other));
+    return prompt && (guest_disk_is_slow(zk->run, process) || guest_disk_fails(zk->run, process))
+               ? GUEST_UNWELL
+               : guest_process_well_us(zk->run, process);
+}
+
+static uint64_t pair_well_us(const struct zk_run *zk, bool prompt, uint32_t one, uint32_t other)
+{
+    uint64_t since_us = later(process_well_us(zk, prompt, one), process_well_us(zk, prompt, other));
 
     return since_us == GUEST_UNWELL ? since_us
                                     : later(since_us, guest_link_well_us(zk->run, one, other));
@@ -40,7 +47,8 @@ uint32_t zk_leader_of(const struct zk_run *zk, uint32_t process)
 
 /* The connection of a learner to the server that has synchronised it. The learner may need
  * syncLimit to notice that the other end is gone. */
-static uint64_t hop_well_us(const struct zk_run *zk, uint32_t process, uint32_t upstream)
+static uint64_t hop_well_us(const struct zk_run *zk, bool prompt, uint32_t process,
+                            uint32_t upstream)
 {
     const struct zk_server *learner = &zk->servers[process];
     const struct zk_server *other = &zk->servers[upstream];
@@ -50,34 +58,36 @@ static uint64_t hop_well_us(const struct zk_run *zk, uint32_t process, uint32_t 
         sim_broken_us(zk->run->sim, process, upstream) >= later(learner->role_us, 1)) {
         return GUEST_UNWELL;
     }
-    return zk_pair_well_us(zk, process, upstream);
+    return pair_well_us(zk, prompt, process, upstream);
 }
 
-uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader)
+static uint64_t learner_well_us(const struct zk_run *zk, bool prompt, uint32_t process,
+                                uint32_t leader)
 {
     const struct zk_server *server = &zk->servers[process];
     uint32_t master = server->synced_by;
 
     if (process == leader) {
-        return server->serving ? guest_process_well_us(zk->run, leader) : GUEST_UNWELL;
+        return server->serving ? process_well_us(zk, prompt, leader) : GUEST_UNWELL;
     }
     if (server->role != ROLE_OBSERVING || master == leader || !zk_is_server(zk, master)) {
-        return hop_well_us(zk, process, leader);
+        return hop_well_us(zk, prompt, process, leader);
     }
-    return later(hop_well_us(zk, process, master), hop_well_us(zk, master, leader));
+    return later(hop_well_us(zk, prompt, process, master), hop_well_us(zk, prompt, master, leader));
 }
 
 /* The followers are added in the order in which they became well, until they suffice. A follower
  * that has joined later counts from then on, and so does another membership. */
-uint64_t zk_quorum_well_us(const struct zk_run *zk, uint32_t leader)
+static uint64_t quorum_well_us(const struct zk_run *zk, bool prompt, uint32_t leader)
 {
     const struct zk_server *servers = zk->servers;
     uint64_t well_us[ZK_SERVERS_MAX];
-    uint64_t since_us = later(zk_learner_well_us(zk, leader, leader), zk->members_us);
+    uint64_t since_us = later(learner_well_us(zk, prompt, leader, leader), zk->members_us);
     uint64_t heard = 1ull << leader;
 
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        well_us[p] = servers[p].role != ROLE_FOLLOWING ? GUEST_UNWELL : hop_well_us(zk, p, leader);
+        well_us[p] =
+            servers[p].role != ROLE_FOLLOWING ? GUEST_UNWELL : hop_well_us(zk, prompt, p, leader);
         well_us[p] = later(well_us[p], servers[p].serving_us);
     }
     while (!zk->standalone && since_us != GUEST_UNWELL &&
@@ -94,15 +104,17 @@ uint64_t zk_quorum_well_us(const struct zk_run *zk, uint32_t leader)
     return since_us;
 }
 
-uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process)
+static uint64_t server_well_us(const struct zk_run *zk, bool prompt, uint32_t process)
 {
     uint32_t leader = zk->servers[process].serving ? zk_leader_of(zk, process) : SIM_NONE;
-    uint64_t since_us = leader == SIM_NONE ? GUEST_UNWELL : zk_learner_well_us(zk, process, leader);
+    uint64_t since_us =
+        leader == SIM_NONE ? GUEST_UNWELL : learner_well_us(zk, prompt, process, leader);
 
-    return since_us == GUEST_UNWELL ? since_us : later(since_us, zk_quorum_well_us(zk, leader));
+    return since_us == GUEST_UNWELL ? since_us
+                                    : later(since_us, quorum_well_us(zk, prompt, leader));
 }
 
-uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client)
+uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client, bool prompt)
 {
     uint64_t since_us;
 
@@ -112,16 +124,31 @@ uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *clie
         client->state_us <= sim_broken_us(zk->run->sim, client->process, client->server)) {
         return GUEST_UNWELL;
     }
-    since_us = zk_pair_well_us(zk, client->process, client->server);
+    since_us = pair_well_us(zk, prompt, client->process, client->server);
     return since_us == GUEST_UNWELL ? since_us
-                                    : later(since_us, zk_server_well_us(zk, client->server));
+                                    : later(since_us, server_well_us(zk, prompt, client->server));
+}
+
+uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+{
+    return pair_well_us(zk, true, one, other);
+}
+
+uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader)
+{
+    return learner_well_us(zk, true, process, leader);
+}
+
+uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process)
+{
+    return server_well_us(zk, true, process);
 }
 
 uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,
                                uint32_t leader)
 {
     uint32_t client = zk->clients[session->client].process;
-    uint64_t since_us = guest_process_well_us(zk->run, leader);
+    uint64_t since_us = process_well_us(zk, true, leader);
 
     for (uint32_t p = 0; p < zk->server_count; p++) {
         const struct zk_server *server = &zk->servers[p];
@@ -132,10 +159,9 @@ uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session 
         }
         since_us = later(since_us, guest_link_well_us(zk->run, client, p));
         since_us = later(since_us, guest_link_well_us(zk->run, p, leader));
-        since_us =
-            later(since_us, sim_is_up(zk->run->sim, p)
-                                ? later(guest_process_well_us(zk->run, p), server->serving_us)
-                                : server->down_us);
+        since_us = later(since_us, sim_is_up(zk->run->sim, p)
+                                       ? later(process_well_us(zk, true, p), server->serving_us)
+                                       : server->down_us);
     }
     return since_us;
 }

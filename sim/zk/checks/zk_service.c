@@ -29,15 +29,30 @@ uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32
     return WAYS * ((uint64_t)link.delay_max_us + disk.sync_max_us + disk.read_us);
 }
 
-/* The time since which the client's server has had no excuse for not responding, or GUEST_UNWELL. */
-static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *client)
+static uint64_t slowest_sync_us(const struct zk_run *zk)
 {
-    uint64_t since_us = zk_client_well_us(zk, client);
+    uint64_t most_us = 0;
 
-    return since_us == GUEST_UNWELL
-               ? since_us
-               : later(since_us, later(zk->servers[client->server].serving_us,
-                                       zk->servers[zk_leader_of(zk, client->server)].serving_us));
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        struct sim_disk disk;
+
+        sim_get_disk(zk->run->sim, p, &disk);
+        most_us = later(most_us, disk.sync_max_us);
+    }
+    return most_us;
+}
+
+/* The time since which the client's server has had no excuse for not responding, or GUEST_UNWELL.
+ * If every path has a slow disk, that only moves the deadline by `slow_us`. */
+static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *client,
+                              uint64_t *slow_us)
+{
+    uint64_t since_us = zk_client_well_us(zk, client, true);
+
+    *slow_us = since_us == GUEST_UNWELL ? WAYS * slowest_sync_us(zk) : 0;
+    since_us = since_us == GUEST_UNWELL ? zk_client_well_us(zk, client, false) : since_us;
+    return since_us == GUEST_UNWELL ? since_us
+                                    : later(since_us, zk->servers[client->server].serving_us);
 }
 
 static uint64_t memory_waits(const struct zk_run *zk, uint32_t process)
@@ -67,9 +82,11 @@ static bool shares_budget(const struct zk_run *zk, const struct zk_client *clien
 static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us)
 {
     uint64_t now_us = sim_now(zk->run->sim);
-    uint64_t since_us = now_us - waits_us <= ANSWER_US ? UINT64_MAX : well_since_us(zk, client);
+    uint64_t slow_us = 0;
+    uint64_t since_us =
+        now_us - waits_us <= ANSWER_US ? GUEST_UNWELL : well_since_us(zk, client, &slow_us);
 
-    if (since_us == UINT64_MAX) {
+    if (since_us == GUEST_UNWELL) {
         return false;
     }
     since_us = later(since_us, waits_us);
@@ -79,7 +96,7 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
         since_us = later(since_us, sim_all_settled_us(zk->run->sim));
     }
     return since_us < now_us &&
-           now_us - since_us > ANSWER_US +
+           now_us - since_us > ANSWER_US + slow_us +
                                    zk_service_slowness_us(zk, client->process, client->server) +
                                    (shares_budget(zk, client) ? UNREAD_US : 0);
 }
@@ -176,7 +193,8 @@ void zk_service_begin(struct zk_run *zk)
 /* A request is judged if its deadline is running when it ends. */
 static void count_requests(struct zk_run *zk, const struct zk_client *client, uint32_t count)
 {
-    bool judged = count > 0 && well_since_us(zk, client) != GUEST_UNWELL;
+    uint64_t slow_us;
+    bool judged = count > 0 && well_since_us(zk, client, &slow_us) != GUEST_UNWELL;
 
     for (uint32_t i = 0; i < count; i++) {
         guest_check_meets(zk->run, ZK_CHECK_ANSWERED, judged);

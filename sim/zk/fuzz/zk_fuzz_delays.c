@@ -1,6 +1,5 @@
 /* zk_fuzz_delays.c - calm worlds in which transactions are delayed between the servers, while
- * clients, snapshots and expiry continue. */
-#include "base/array.h"
+ * clients and snapshots continue. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 /* The leader logs several snapshots' worth of writes, which are committed at once. No write
@@ -41,25 +40,6 @@ void fuzz_write_lagging(struct fuzz *fuzz)
     fuzz_put(fuzz, FUZZ_CALM_END);
 }
 
-/* TTL nodes and containers are written just as they become due. The writes are still in flight
- * when the leader looks for nodes to remove. */
-void fuzz_write_expiring(struct fuzz *fuzz)
-{
-    uint64_t ttl_ms = fuzz_between(fuzz, 50, 200);
-
-    fuzz->tick_ms = 2000;
-    fuzz->clients = 2;
-    fuzz_put_calm_world(fuzz, " config=\"extendedTypesEnabled=true\\n"
-                              "znode.container.checkIntervalMs=[5..40]\"");
-    fuzz_fill(fuzz, "at 1s     slow all [10..60]ms\n");
-    fuzz_print(fuzz, "every #ms until 4s c1 create /ttl0 \"$n\" ttl=#ms\n", 2 * ttl_ms, ttl_ms);
-    fuzz_print(fuzz, "every #ms until 4s c2 set /ttl0 \"$n\"\n",
-               fuzz_between(fuzz, ttl_ms * 3 / 4, ttl_ms * 5 / 4));
-    fuzz_fill(fuzz, "every [100..400]ms until 4s c1 create /box0 -c\n"
-                    "every [100..400]ms until 4s c2 multi \"create /box0/k; delete /box0/k\"\n"
-                    "at 5s\nwithin 3s expect absent /ttl0 at all\n" FUZZ_CALM_END);
-}
-
 /* A leader is paused until it has been replaced. When it resumes, it finds a write or a
  * reconfiguration, and perhaps a faulty disk. It must be able to lead again. */
 void fuzz_write_stale_leader(struct fuzz *fuzz)
@@ -81,34 +61,6 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
     fuzz_print(fuzz, " leader for #ms\n", pause_ms + fuzz_spread(fuzz, 1, 500));
     fuzz_put(fuzz, "at 6s\nwithin 9s expect converged all\nat +0s    crash leader for 500ms\n"
                    "at +600ms\nwithin 9s expect converged all\n" FUZZ_CALM_END);
-}
-
-/* A client moves between an observer master and its observers, which the leader cannot tell apart.
- * Its last write on the old connection is delayed until it has written on the new one. */
-void fuzz_write_relayed(struct fuzz *fuzz)
-{
-    static const char *const places[] = {"M", "s4", "s5"};
-
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 observers=2 config=\"observerMasterPort=2889");
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nterrarium.keepClients=false\"\n" : "\"\n");
-    fuzz_put(fuzz, "client    c1 timeout=20s");
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " renumber=yes\n" : "\n");
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES "on        s4 sends OBSERVERINFO to any as M\n"
-                                    "within 9s expect converged all\nat +0s    c1 create /x0\n");
-    for (uint64_t round = fuzz_between(fuzz, 1, 3); round > 0; round--) {
-        uint64_t from = fuzz_below(fuzz, ARRAY_COUNT(places));
-        uint64_t to = (from + fuzz_between(fuzz, 1, 2)) % ARRAY_COUNT(places);
-
-        fuzz_put(fuzz, "at +100ms c1 move ");
-        fuzz_put(fuzz, places[from]);
-        fuzz_put(fuzz, "\nat +500ms hold ");
-        fuzz_put(fuzz, from == 0 ? "c1 -> M" : from == 1 ? "s4 -> all" : "s5 -> all");
-        fuzz_fill(fuzz, " for [200..900]ms\n          c1 set /x0 \"old\" times=[1..3]\n"
-                        "at +[1..20]ms c1 move ");
-        fuzz_put(fuzz, places[to]);
-        fuzz_put(fuzz, "\nat +1ms   c1 set /x0 \"new\"\nat +1s\nwithin 3s expect connected c1\n");
-    }
-    fuzz_put(fuzz, "within 3s expect converged all\n" FUZZ_CALM_END);
 }
 
 /* A follower becomes an observer, and joins an observer master while its client's writes are on

@@ -247,12 +247,12 @@ void fuzz_write_flapping(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);
-void fuzz_write_expiring(struct fuzz *fuzz);
 void fuzz_write_stale_leader(struct fuzz *fuzz);
-void fuzz_write_relayed(struct fuzz *fuzz);
 void fuzz_write_joining(struct fuzz *fuzz);
 void fuzz_write_overtaken(struct fuzz *fuzz);
 void fuzz_write_demoted(struct fuzz *fuzz);
+/* Changes that overtake a delayed write: zk_fuzz_episodes.c. */
+void fuzz_write_episodes(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
 void fuzz_write_recoveries(struct fuzz *fuzz);
 /* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has

@@ -92,6 +92,7 @@ void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragil
 {
     size_t end = fuzz_find(theme, 0, span_text("\n"));
     bool reconfigures = has_text(theme, 0, end, "reconfigEnabled");
+    bool has_ending = has_text(theme, end, theme->len, "\nrun ");
 
     if (theme->failed) {
         fuzz->out->failed = true;
@@ -101,8 +102,8 @@ void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragil
     fuzz->observers = option_of(theme, end, " observers=", 0);
     fuzz->own_members = reconfigures || has_text(theme, 0, end, "group.");
     /* Requests pile up during an outage, and would not fit into a small memory. */
-    fuzz->exact =
-        fragile || has_text(theme, 0, end, " memory=") || (fuzz->drawn >> KIND_EVENT & 1) == 0;
+    fuzz->exact = has_ending && (fragile || has_text(theme, 0, end, " memory=") ||
+                                 (fuzz->drawn >> KIND_EVENT & 1) == 0);
     put_cluster(fuzz, theme, end);
     if (fuzz->exact) {
         put_part(fuzz, theme, end + 1, theme->len);
