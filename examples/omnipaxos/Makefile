@@ -1,5 +1,5 @@
 # `make` builds the guest. `make test` runs its scenarios and some random worlds, and finds its deliberate bugs.
-RUN = cargo run --quiet --locked --
+RUN = cargo run --quiet --strict --locked --
 WORLDS = 200
 
 build:
@@ -8,7 +8,7 @@ build:
 test: build
 	$(RUN) run --quiet --strict scenarios/*.scn
 	$(RUN) twice scenarios/failover.scn
-	$(RUN) fuzz --seeds 1..$(WORLDS)
+	$(RUN) fuzz --strict --seeds 1..$(WORLDS)
 	$(RUN) mutants
 
 .PHONY: build test

@@ -138,6 +138,7 @@ static void verdict_hold(struct run *run, struct run_verdict *verdict)
     verdict->why[0] = 0;
     tell_verdict(run, verdict, true);
     run_doubt_nodes(run, verdict->line);
+    run_doubt_instant(run, verdict);
     run_workload_held(run, verdict);
     if (!run_is_bound(run, &verdict->line->condition)) {
         run_noop(run, verdict->line,

@@ -4,7 +4,16 @@
 
 /* Finds the lines that tested nothing, at the end of a run that would otherwise pass. */
 
-#define MORE_TIME "add or lengthen the `run` line"
+#define MORE_TIME    "add or lengthen the `run` line"
+#define WORKLOAD_MIN 10u /* fewer operations may all be meant to fail */
+
+/* Random worlds have triggers=optional, since many of their actions may never run. */
+static bool is_optional(const struct run *run)
+{
+    const struct scn_line *fuzz = run->scenario->fuzz;
+
+    return fuzz != NULL && fuzz->args[SCN_FUZZ_TRIGGERS].number != 0;
+}
 
 static void noop_ended(struct run *run, const struct scn_line *line, const char *code,
                        const char *what)
@@ -174,6 +183,44 @@ void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
     }
 }
 
+/* A fault of a link changes no process at once, so the line would hold without the fault too. */
+void run_doubt_instant(struct run *run, const struct run_verdict *verdict)
+{
+    uint64_t now_us = sim_now(run->sim);
+    enum scn_fault fault;
+
+    if (verdict->line->kind != SCN_WITHIN || verdict->from_us != now_us ||
+        run->last_fault == NULL || run->last_fault_us != now_us || is_optional(run) ||
+        verdict->line->condition.kind == SCN_IF_CHECKS) {
+        return;
+    }
+    fault = run->last_fault->action->fault->fault;
+    if (fault == SCN_CUT || fault == SCN_PARTITION || fault == SCN_ISOLATE || fault == SCN_HOLD) {
+        run_warn(run, verdict->line, "held-at-fault",
+                 "this line held at the instant of a network fault, before any process could "
+                 "notice it; wait first, or expect something that the fault changes");
+    }
+}
+
+/* A file with a condition of its own may be about operations that fail, and so may a check that
+ * counts what it has judged. */
+static void idle_checks(struct run *run, const struct scn_line *line)
+{
+    const struct evidence_count *counts = run->evidence.counts;
+
+    for (uint32_t i = 0; i < EVIDENCE_CHECKS; i++) {
+        if (((line->condition.checks & run->counted_checks) >> i & 1) != 0 &&
+            run->evidence.judged[i].all > 0) {
+            return;
+        }
+    }
+    if (line->condition.kind == SCN_IF_CHECKS && counts[EVIDENCE_EVALUATIONS].all == 0 &&
+        counts[EVIDENCE_OPERATIONS].all >= WORKLOAD_MIN && counts[EVIDENCE_ACKNOWLEDGED].all == 0) {
+        run_warn(run, line, "nothing-acknowledged",
+                 "no operation was acknowledged, so the checks saw no successful one");
+    }
+}
+
 static void idle_verdict(struct run *run, struct run_verdict *verdict)
 {
     const struct scn_line *line = verdict->line;
@@ -187,6 +234,7 @@ static void idle_verdict(struct run *run, struct run_verdict *verdict)
         return;
     }
     run_workload_doubt(run, line);
+    idle_checks(run, line);
     if (line->kind == SCN_FINALLY) {
         idle_finally(run, line);
     } else if (watches && !verdict->evaluated) {
@@ -245,9 +293,7 @@ static bool has_failed(const struct run *run)
 
 void run_find_idle(struct run *run)
 {
-    const struct scn_line *fuzz = run->scenario->fuzz;
-    /* Random worlds have triggers=optional, since many of their actions may never run. */
-    bool optional = fuzz != NULL && fuzz->args[SCN_FUZZ_TRIGGERS].number != 0;
+    bool optional = is_optional(run);
 
     if (has_failed(run)) {
         return;

@@ -340,6 +340,7 @@ bool run_is_bound(const struct run *run, const struct scn_condition *condition);
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
 /* Warn if the line has held while no server was running, and the guest may not have noticed. */
 void run_doubt_nodes(struct run *run, const struct scn_line *line);
+void run_doubt_instant(struct run *run, const struct run_verdict *verdict);
 /* Evaluate an `always`, `never` or `sometimes` line now. */
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 /* The line at which a chain still waits; 0 for none. A `within` has its own verdict. */

@@ -324,19 +324,24 @@ struct zk_heard {
     int64_t zxid;
 };
 
+/* How often a server has made requests and responses wait for memory. */
+struct zk_memory_waits {
+    uint64_t requests, responses;
+};
+
 struct zk_client {
     struct zk_witness acknowledged;
     uint32_t process;
     enum client_state state;
-    uint64_t state_us;      /* when it entered that state */
-    bool leaves;            /* it has been told to disconnect since then */
-    uint64_t moved_us;      /* when it was last told to disconnect */
-    uint64_t wrote_us;      /* when its last write was answered */
-    uint32_t waits;         /* number of pending requests */
-    uint64_t waits_us;      /* time of the last response, or of the first pending request */
-    uint64_t memory_waits;  /* of its server, at the first pending request */
-    bool heard_late;        /* its last input before it left that server was delayed */
-    int64_t session;        /* 0 none yet */
+    uint64_t state_us; /* when it entered that state */
+    bool leaves;       /* it has been told to disconnect since then */
+    uint64_t moved_us; /* when it was last told to disconnect */
+    uint64_t wrote_us; /* when its last write was answered */
+    uint32_t waits;    /* number of pending requests */
+    uint64_t waits_us; /* time of the last response, or of the first pending request */
+    struct zk_memory_waits memory_waits; /* of its server, at the first pending request */
+    bool heard_late;                     /* its last input before it left that server was delayed */
+    int64_t session;                     /* 0 none yet */
     uint32_t server;        /* process that it is connected to, or tries to be; SIM_NONE */
     uint32_t served_by;     /* process that it was connected to last */
     uint64_t large_refused; /* number of large requests that `server` had refused at `state_us` */

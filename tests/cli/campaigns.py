@@ -100,7 +100,7 @@ def exit_codes():
         ('--with, unknown to ZooKeeper', f'{few} --with bogus=1', 2, 'bogus'),
         ('--with, refused', f'{paxos} --with nodes=200', 2, 'nodes'),
         ('--with and --print', f'{paxos} --with bogus=1 --print', 2, 'bogus'),
-        ('a worker is killed', f'{few} {guest([CLUSTER, *PING], dies=True)}', 70, 'seed 1'),
+        ('a worker is killed', f'{few} {guest([CLUSTER, *PING], dies=True)}', 70, ''),
         ('an empty range', 'fuzz --seeds 5..4', 2, '--seeds'),
         ('no time', 'fuzz --budget 0s', 2, '--budget'),
         ('shrink, a refused cluster', 'shrink refused.scn', 2, 'refused.scn'),

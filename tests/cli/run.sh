@@ -128,7 +128,7 @@ expect 2 'json: this option requires --out OUT' sim shrink --json "$work/violate
 expect 1 'does not fail, so there is nothing to shrink' sim shrink "$work/good.scn"
 expect 1 'no seed of the `fuzz` line fails' sim shrink "$source/tests/sim/samples/standing.scn"
 expect 0 '^within 1ms expect leader ready' sim shrink "$work/violated.scn"
-expect 0 '"lines_before":2,"lines":1,' sim shrink --json -o "$work/small.scn" "$work/violated.scn"
+expect 0 '"lines_before":2,"lines":2,' sim shrink --json -o "$work/small.scn" "$work/violated.scn"
 expect 1 'small.scn VIOLATED' sim run "$work/small.scn"
 # File names are escaped in JSON, and a long one does not break the comment at the top of a shrunk file.
 cp "$work/good.scn" "$work/g\"o\\od.scn"

@@ -32,7 +32,7 @@ grep -q '^prefix/share/terrarium/scenarios/own/late.scn VIOLATED' out || complai
 # --- a shrunk file can be longer than the original, whose fuzz line stands for many faults ---
 expect 0 'promise.scn: [1-9][0-9] lines (up from 6, because' shrink paxos_world_forgets_promise --seed 2690 --explicit
 printf 'cluster zookeeper\nat 1s crash s3\nnever expect leader ready\n' >short.scn
-expect 0 'short.scn: 1 line of 3 left after' shrink short.scn
+expect 0 'short.scn: 2 lines of 3 left after' shrink short.scn
 
 # --- what is no scenario ---
 mkdir folder

@@ -4,6 +4,8 @@ set(long env TERRARIUM_LONG=1)
 
 # --- random worlds ---
 terrarium_test(worlds.first fast 8 COMMAND ${sim} fuzz --seeds 1..300)
+terrarium_test(worlds.judged fast 15 COMMAND ${python} tests/scenarios/judged.py build/terrarium 300)
+terrarium_test(worlds.judged.long seeds 200 COMMAND ${python} tests/scenarios/judged.py build/terrarium 4000)
 terrarium_test(worlds.more simulation 35 COMMAND ${sim} fuzz --seeds 301..1500)
 terrarium_test(long.worlds long 500 COMMAND ${sim} fuzz --seeds 1501..20000)
 # No honest process may exit.

@@ -145,7 +145,8 @@ START_TEST(lasting_faults_end_with_the_others)
                 lasting++;
             }
             latest_us = end_us > latest_us ? end_us : latest_us;
-            if (verb != NULL && verb->fault == SCN_HEAL) {
+            if (verb != NULL && verb->fault == SCN_HEAL &&
+                line->time_us != 0) { /* not a trigger's */
                 ck_assert_uint_le(latest_us, line->time_us);
             }
         }

@@ -66,8 +66,9 @@
     "at +0s s2 say current-epoch 2\nat +0s s3 say current-epoch 2\n" \
     "at +0s s2 say established 2 0 1\n"
 #define LATER ENSEMBLE BEGINS
-#define SNAPSHOTS                 \
-    ENSEMBLE_WITH(" snapcount=4") \
+#define SNAPSHOTS                   \
+    ENSEMBLE_WITH(" snapcount=4")   \
+    "at +0s s1 say elected 3 1 0\n" \
     "at +0s s1 say logged 0x100000010\nat +3s s1 say logged 0x100000011\n"
 
 static const struct {

@@ -1,14 +1,14 @@
 # `make test` runs all tests. Use it in CI.
 # `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in found/.
-RUN = cargo run --quiet --
+RUN = cargo run --quiet --strict --
 
 build:
 	cargo build
 
 test: build
-	$(RUN) run --quiet scenarios/*.scn
+	$(RUN) run --quiet --strict scenarios/*.scn
 	$(RUN) twice scenarios/first.scn
-	$(RUN) fuzz --seeds 1..500
+	$(RUN) fuzz --strict --seeds 1..500
 	$(RUN) mutants
 
 bug: build

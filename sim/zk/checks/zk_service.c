@@ -8,7 +8,7 @@
 #include "sim/zk/checks/zk_checks.h"
 
 #define ANSWER_US 150000u  /* allowed in addition to link and disk delays */
-#define UNREAD_US 2000000u /* see shares_budget */
+#define UNREAD_US 2000000u /* see shared_budget_us */
 #define SAMPLED   8u       /* see sample_guards */
 #define WAYS      8u       /* maximum number of link and disk delays per response */
 
@@ -19,14 +19,38 @@ static uint64_t later(uint64_t one, uint64_t other)
     return one > other ? one : other;
 }
 
+/* The longest delay of a link between two processes that is not due to a fault. */
+static uint64_t usual_delay_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+{
+    struct sim_link there;
+    struct sim_link back;
+
+    sim_get_link(zk->run->sim, one, other, &there);
+    sim_get_link(zk->run->sim, other, one, &back);
+    return one == other || guest_link_well_us(zk->run, one, other) == GUEST_UNWELL
+               ? 0
+               : later(there.delay_max_us, back.delay_max_us);
+}
+
 uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
 {
+    uint32_t leader = zk_leader_of(zk, server);
     struct sim_link link;
     struct sim_disk disk;
+    uint64_t link_us;
+    uint64_t disk_us;
 
     sim_get_link(zk->run->sim, client, server, &link);
     sim_get_disk(zk->run->sim, server, &disk);
-    return WAYS * ((uint64_t)link.delay_max_us + disk.sync_max_us + disk.read_us);
+    link_us = later(link.delay_max_us, usual_delay_us(zk, client, server));
+    disk_us = (uint64_t)disk.sync_max_us + disk.read_us;
+    for (uint32_t p = 0; p < zk->server_count && leader != SIM_NONE; p++) {
+        sim_get_disk(zk->run->sim, p, &disk);
+        link_us =
+            later(link_us, later(usual_delay_us(zk, p, leader), usual_delay_us(zk, p, server)));
+        disk_us = later(disk_us, guest_disk_is_slow(zk->run, p) ? 0 : disk.sync_max_us);
+    }
+    return WAYS * (link_us + disk_us);
 }
 
 static uint64_t slowest_sync_us(const struct zk_run *zk)
@@ -55,27 +79,40 @@ static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *c
                                     : later(since_us, zk->servers[client->server].serving_us);
 }
 
-static uint64_t memory_waits(const struct zk_run *zk, uint32_t process)
+static struct zk_memory_waits memory_waits(const struct zk_run *zk, uint32_t process)
 {
     const struct server *server =
         zk_is_server(zk, process) ? sim_self(zk->run->sim, process) : NULL;
 
-    return server == NULL || !server->booted ? 0 : server->connections->unread.waits;
+    return server == NULL || !server->booted
+               ? (struct zk_memory_waits){0}
+               : (struct zk_memory_waits){server->connections->flow.throttled,
+                                          server->connections->unread.waits};
 }
 
-/* Have responses waited for memory, while a fault kept another client of that server from reading?
- * The server disconnects such a client after UNREAD_US (docs/pipeline.md). */
-static bool shares_budget(const struct zk_run *zk, const struct zk_client *client)
+/* For how long a client that a fault keeps from reading may hold memory for which others have
+ * waited: that for responses until the server disconnects it, and that for requests until its
+ * session expires (docs/pipeline.md). */
+static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client *client)
 {
+    struct zk_memory_waits waits = memory_waits(zk, client->server);
+    uint64_t most_us = 0;
+
     for (uint32_t i = 0; i < zk->client_count; i++) {
         const struct zk_client *other = &zk->clients[i];
 
-        if (other->served_by == client->server &&
-            zk_pair_well_us(zk, other->process, client->server) > client->waits_us) {
-            return memory_waits(zk, client->server) != client->memory_waits;
+        if (other->served_by != client->server ||
+            zk_pair_well_us(zk, other->process, client->server) <= client->waits_us) {
+            continue;
+        }
+        if (waits.responses != client->memory_waits.responses) {
+            most_us = later(most_us, UNREAD_US);
+        }
+        if (waits.requests != client->memory_waits.requests) {
+            most_us = later(most_us, config_us(other->timeout_ms) + config_us(zk->config.tick_ms));
         }
     }
-    return false;
+    return most_us;
 }
 
 /* Has the client waited longer since `waits_us` than a healthy server needs? */
@@ -98,7 +135,7 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
     return since_us < now_us &&
            now_us - since_us > ANSWER_US + slow_us +
                                    zk_service_slowness_us(zk, client->process, client->server) +
-                                   (shares_budget(zk, client) ? UNREAD_US : 0);
+                                   shared_budget_us(zk, client);
 }
 
 /* Requests are answered in order, so a client with many pending requests must keep receiving
@@ -181,9 +218,9 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
 
 void zk_service_begin(struct zk_run *zk)
 {
-    static const enum zk_check counted[] = {ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,
-                                            ZK_CHECK_EXPIRY,   ZK_CHECK_LEADER_KEPT,
-                                            ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED};
+    static const enum zk_check counted[] = {
+        ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,         ZK_CHECK_EXPIRY,     ZK_CHECK_LEADER_KEPT,
+        ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED, ZK_CHECK_SESSION_END};
 
     for (uint32_t i = 0; i < ARRAY_COUNT(counted); i++) {
         guest_check_counts(zk->run, counted[i]);

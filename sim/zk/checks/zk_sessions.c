@@ -81,10 +81,10 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
 
 /* May a fault between the client's server and the leader, or the client's own timer, have kept
  * heartbeats from the leader? */
-static bool is_unheard(const struct zk_run *zk, const struct zk_session *session, uint32_t leader)
+static bool is_unheard(const struct zk_run *zk, const struct zk_session *session, uint32_t leader,
+                       uint64_t timeout_us)
 {
     const struct zk_client *client = &zk->clients[session->client];
-    uint64_t timeout_us = config_us(client->timeout_ms);
 
     return is_lapsing(zk, session) || !zk_is_well_for(zk, session->lapsed_us, timeout_us) ||
            (zk_is_server(zk, client->server) &&
@@ -92,10 +92,9 @@ static bool is_unheard(const struct zk_run *zk, const struct zk_session *session
                             timeout_us + zk_recovery_us(zk)));
 }
 
-static bool sends_heartbeats(const struct zk_run *zk, const struct zk_client *client)
+static bool sends_heartbeats(const struct zk_run *zk, const struct zk_client *client,
+                             uint64_t timeout_us)
 {
-    uint64_t timeout_us = config_us(client->timeout_ms);
-
     return client->state == CLIENT_CONNECTED &&
            sim_now(zk->run->sim) - client->state_us >= timeout_us &&
            zk_is_well_for(zk, zk_pair_well_us(zk, client->process, client->server),
@@ -106,9 +105,10 @@ bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *clien
 {
     const struct zk_session *session = zk_session_find(zk, client->session);
     uint32_t leader = zk_leader_of(zk, client->server);
+    uint64_t timeout_us = config_us(client->timeout_ms);
 
     return session != NULL && session->client != SIM_NONE && leader != SIM_NONE &&
-           sends_heartbeats(zk, client) && !is_unheard(zk, session, leader);
+           sends_heartbeats(zk, client, timeout_us) && !is_unheard(zk, session, leader, timeout_us);
 }
 
 /* A leader expires a session. The client sends something three times per timeout, and its server
@@ -143,8 +143,9 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
     if (client->state == CLIENT_CONNECTED && client->session == id) {
         zk_probe_milestone(zk, ZK_MILESTONE_EXPIRED_CONNECTED);
     }
-    session->unheard = is_unheard(zk, session, process);
-    if (client->session != id || session->unheard || !sends_heartbeats(zk, client)) {
+    session->unheard = is_unheard(zk, session, process, config_us(timeout_ms));
+    if (client->session != id || session->unheard ||
+        !sends_heartbeats(zk, client, config_us(timeout_ms))) {
         return;
     }
     fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,

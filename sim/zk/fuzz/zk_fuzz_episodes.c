@@ -26,8 +26,11 @@ static const struct episode_step delays[] = {
 };
 
 static const char *const writes[] = {
-    "set /x0 \"$n\" times=[1..3]", "set /x0 \"$n\" times=[8..30]", "create /k -s times=[1..9]",
-    "create /k -s times=[1..9]",   "create /e-$n \"$n\" -e",
+    "set /x0 \"$n\" times=[1..3]",
+    "set /x0 \"$n\" times=[8..30]",
+    "create /k -s times=[1..9]",
+    "create /k -s times=[1..9]",
+    "create /e- -s -e",
 };
 
 #define RECONFIGURATIONS 3u /* the last rows */
