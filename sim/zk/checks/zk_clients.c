@@ -225,16 +225,6 @@ static bool may_be_taken_over(const struct zk_run *zk, const struct zk_client *c
             sim_now(zk->run->sim) < settled_us + config_us(client->timeout_ms) / 2u);
 }
 
-/* Did a fault delay the response to the client's ConnectRequest until recently? The server may have
- * closed the silent connection meanwhile. */
-static bool connected_late(const struct zk_run *zk, const struct zk_client *client,
-                           uint64_t least_us)
-{
-    uint64_t delivered_us = sim_delivered_us(zk->run->sim, client->server, client->process);
-
-    return client->state_us <= delivered_us && sim_now(zk->run->sim) < delivered_us + least_us;
-}
-
 /* A server disconnects the client of an expired session. The fault that caused the expiry may be on
  * the link to the leader, far from the client. */
 static bool expired_by_fault(struct zk_run *zk, const struct zk_client *client)
@@ -280,8 +270,7 @@ bool zk_must_keep_client(struct zk_run *zk, const struct zk_client *client)
         return false;
     }
     delayed_us = attempts_well_us(zk, client);
-    return !(delayed_us != 0 && may_be_taken_over(zk, client, delayed_us + least_us)) &&
-           !connected_late(zk, client, least_us);
+    return delayed_us == 0 || !may_be_taken_over(zk, client, delayed_us + least_us);
 }
 
 /* Check whether a client has lost its connection to a serving server without a fault that explains
@@ -293,8 +282,8 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
 
     if (!zk_must_keep_client(zk, client) || asked_too_much(zk, client) ||
         zk_service_outgrown(zk, client) || zk_planned_disconnects(zk, client) ||
-        expired_by_fault(zk, client) ||
-        (zk->identity != NULL && zk_identity_is_refused(zk, client))) {
+        expired_by_fault(zk, client) || zk_identity_is_refused(zk, client) ||
+        (!zk->config.leader_serves && zk->servers[client->server].role == ROLE_LEADING)) {
         return;
     }
     text_begin(zk, &text, room, client);

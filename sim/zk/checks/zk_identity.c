@@ -43,6 +43,12 @@ static void set_password(struct zk_identity *identity, uint32_t user, struct spa
     }
 }
 
+static bool requires_login(const struct config *config)
+{
+    return config->require_client_sasl ||
+           (config->enforce_auth && span_is(config->enforced_auth_schemes, "sasl"));
+}
+
 static void read_users(struct zk_run *zk)
 {
     struct zk_identity *identity = zk->identity;
@@ -123,9 +129,7 @@ bool zk_identity_init(struct zk_run *zk)
     if (options[ZK_OPTION_CONFIG].given) {
         read_privileges(zk, options[ZK_OPTION_CONFIG].text);
     }
-    identity->enforced =
-        zk->config.require_client_sasl ||
-        (zk->config.enforce_auth && span_is(zk->config.enforced_auth_schemes, "sasl"));
+    identity->enforced = requires_login(&zk->config);
     identity->super_digest = zk->config.super_digest.len > 0;
     /* A tap of its own, so that runs without users do not pay for SIM_AT_RECEIVE. */
     sim_add_tap(zk->run->sim, 1u << SIM_AT_SEND | 1u << SIM_AT_RECEIVE, identity_tap, zk);
@@ -430,6 +434,7 @@ void zk_identity_on_record(struct zk_run *zk, const struct sim_event *event)
 
 bool zk_identity_is_refused(const struct zk_run *zk, const struct zk_client *client)
 {
-    return zk->identity->enforced &&
-           zk->identity->clients[client->process - zk->server_count].confirmed == 0;
+    return requires_login(&zk->config) &&
+           (zk->identity == NULL ||
+            zk->identity->clients[client->process - zk->server_count].confirmed == 0);
 }

@@ -124,7 +124,6 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
 {
     uint64_t timeout_us = config_us(client->timeout_ms);
     uint64_t left_us = time_left_us(zk, session->id);
-    struct sim_timing timing;
     char room[ZK_WORDS_MAX];
     struct text text;
 
@@ -133,9 +132,8 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
         !is_owner(zk, session, zk->servers[process].applied)) {
         return;
     }
-    sim_get_timing(zk->run->sim, process, &timing);
-    if (timing.suspended || !servers_keep_time(zk, session, 2u * timeout_us)) {
-        return; /* suspended: it waited for its disk after the step, which is a delivery delay */
+    if (!servers_keep_time(zk, session, 2u * timeout_us)) {
+        return;
     }
     text_init(&text, room, sizeof(room));
     text_format(&text, "%s sends %s to session ", sim_name(zk->run->sim, process), record);
@@ -218,9 +216,6 @@ static bool must_have_noticed(const struct zk_run *zk, const struct zk_session *
     if (!zk->config.strict_leases && !is_owner(zk, session, client->seen_zxid) &&
         !is_owner(zk, session, zk->servers[server].applied)) {
         return false; /* its server cannot have told it that it holds a lock */
-    }
-    if (zk->config.local_sessions && client->seen_zxid < session->opened_zxid) {
-        return false; /* as far as its client knows, the session is still local */
     }
     /* Without the setting it behaves like Apache, which has this gap while it serves. */
     return zk->config.confirm_heartbeats ||

@@ -50,10 +50,8 @@ void zk_offers_check(struct zk_run *zk, uint32_t process)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    /* A vote for itself is checked against its disk (zk_servers.c). A candidate without a round
-     * reports no trace events. */
-    if (candidate == SIM_NONE || candidate == process || zk->servers[candidate].round == 0 ||
-        server->vote_zxid < 0) {
+    /* A vote for itself is checked against its disk (zk_servers.c). */
+    if (candidate == SIM_NONE || candidate == process || server->vote_zxid < 0) {
         return;
     }
     /* A server that the sender does not regard as a voter is sent the result of the last election,

@@ -185,7 +185,7 @@ static void check_intact(struct zk_run *zk, uint32_t process, const struct serve
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (!view->trusted && server->had_all && !server->may_lose && zk->config.force_sync &&
+    if (!view->trusted && server->had_all && !server->may_lose &&
         guest_set_count(&zk->run->liars) == 0) {
         text_begin(zk, &text, room, process);
         text_str(&text,
@@ -208,7 +208,7 @@ static void on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid, int6
     server->durable = zxid;
     server->applied = zxid;
     server->pledged = seen && !view.trusted && view.promised > 0 ? view.promised : 0;
-    if (!server->syncing && !zk_ledger_contains(&zk->ledger, zxid, server->promised) &&
+    if (!zk_ledger_contains(&zk->ledger, zxid, server->promised) &&
         !zk_ledger_contains(&zk->ledger, server->pledged, server->promised)) {
         text_begin(zk, &text, room, process);
         text_str(&text, " had acknowledged up to zxid ");
@@ -300,16 +300,6 @@ static void on_current(struct zk_run *zk, uint32_t process, int64_t epoch)
 
 /* ---- election ---- */
 
-/* Is the server a voter in the membership that it knows? During a reconfiguration, a server that is
- * a voter only in the new membership votes for itself only in some attempts. */
-static bool vote_is_cast(const struct zk_run *zk, uint32_t process)
-{
-    struct server_view view;
-
-    return zk_view(zk, process, &view) && view.ensemble != NULL &&
-           membership_is_voter(view.ensemble->committed, zk_sid(zk, process));
-}
-
 static int64_t members_in_view(const struct zk_run *zk, uint32_t process)
 {
     struct server_view view;
@@ -329,7 +319,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
 
     server->round = (uint32_t)effect->a;
     server->votes_for = zxid < 0 ? 0 : zk_sid(zk, process);
-    server->vote_zxid = vote_is_cast(zk, process) ? zxid : -1;
+    server->vote_zxid = zxid;
     server->vote_epoch = epoch;
     server->members_at_look = members_in_view(zk, process);
     server->follows = 0;

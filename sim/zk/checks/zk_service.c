@@ -127,11 +127,6 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
         return false;
     }
     since_us = later(since_us, waits_us);
-    /* The server may have closed the connection behind responses that a fault still delays. */
-    since_us = later(since_us, sim_delivered_us(zk->run->sim, client->server, client->process));
-    if (client->leaves) { /* the server closes after the last response, which may be in flight */
-        since_us = later(since_us, sim_all_settled_us(zk->run->sim));
-    }
     return since_us < now_us &&
            now_us - since_us > ANSWER_US + slow_us +
                                    zk_service_slowness_us(zk, client->process, client->server) +

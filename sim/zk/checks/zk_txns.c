@@ -416,10 +416,7 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
     struct zk_txn *txn = zk_ledger_find(&zk->ledger, zxid);
     int64_t before = zk_ledger_before(&zk->ledger, zxid);
 
-    /* Only a Byzantine leader can leave a gap in a DIFF. */
-    if (server->applied >= 0 && before >= 0 && before != server->applied && !zk->standalone &&
-        (!server->syncing ||
-         (server->synced && server->mode == SYNC_DIFF && zk_has_faulty_server(zk)))) {
+    if (server->applied >= 0 && before >= 0 && before != server->applied) {
         char room[80];
         struct text text;
 

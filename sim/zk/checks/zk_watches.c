@@ -163,8 +163,13 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (armed == NULL || !shows_unreported_change(armed, op) || may_be_hidden(zk, op->path) ||
-        (zk->identity != NULL && zk_identity_may_hide(zk, op->client, op->path))) {
+    if (armed == NULL || !shows_unreported_change(armed, op)) {
+        return;
+    }
+    /* The model marks exactly those watches as doubtful that an ACL has hidden a change from. */
+    if (!zk_is_modelled(zk) &&
+        (may_be_hidden(zk, op->path) ||
+         (zk->identity != NULL && zk_identity_may_hide(zk, op->client, op->path)))) {
         return;
     }
     text_begin(zk, &text, room, client);
