@@ -196,7 +196,8 @@ static const struct {
               "at +0s s2 say logged 0x300000001\nat +0s s3 say commits 0x300000001 0xaa\n"
               "at +0s s1 say established 2 0 1\n"},
     {"what was committed leaves a quorum of disks", "committed-kept",
-     COMMITTED "at +0s s1 say role 2 1\nat +0s s1 say recovered 0 0 1\n"},
+     COMMITTED
+     "at +0s s1 say role 2 1\nat +0s s1 say truncated 0\nat +0s s1 say recovered 0 0 1\n"},
     {"what was committed leaves one disk of three", "",
      COMMITTED "at +0s s2 say logged 0x100000001\n"
                "at +0s s2 say role 2 1\nat +0s s2 say recovered 0 0 1\n"},

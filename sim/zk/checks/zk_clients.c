@@ -408,9 +408,7 @@ void zk_clients_committed(struct zk_run *zk, const struct zk_txn *txn)
     if (session == NULL) {
         return;
     }
-    if (session->closed_zxid != 0) {
-        guest_check_meets(zk->run, ZK_CHECK_SESSION_END, true);
-    }
+    guest_check_meets(zk->run, ZK_CHECK_SESSION_END, true);
     if (session->closed_zxid != 0 && txn->type != OP_ERROR && !txn->refused &&
         txn->type != OP_CLOSE_SESSION) {
         text_init(&text, room, sizeof(room));
