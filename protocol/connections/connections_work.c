@@ -6,8 +6,6 @@
  * done only in steps of the timer, which the driver alternates with all other input. */
 #include "protocol/connections/connections_internal.h"
 
-#define WORK_GAP_US 200u /* a slice takes longer than this, except in a simulation */
-
 void connections_work_init(struct connections *connections)
 {
     list_init(&connections->work.turns);

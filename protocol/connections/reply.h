@@ -24,6 +24,8 @@
 #define WORK_FRAME UINT64_C(16)  /* a request or a read, apart from its bytes */
 #define WORK_BYTES UINT64_C(256) /* this many bytes cost one unit */
 
+#define WORK_GAP_US 200u /* between two slices; a slice takes longer, except in a simulation */
+
 /* The data of a node, or the names of its children, as a part of a reply. */
 struct reply_value {
     const struct node *node;

@@ -295,7 +295,6 @@ struct zk_fire {
     struct span path;
     int32_t type;
     uint64_t fired_us;
-    bool may_wait; /* for the next heartbeat of its client */
 };
 /* Watches of a client: one-shot ones, and two persistent kinds. */
 enum zk_watch {
@@ -392,6 +391,7 @@ struct zk_session {
     uint64_t sent_us;    /* of the last packet of its client */
     uint64_t sent_to;    /* the servers to which its client has sent packets */
     uint64_t lapsed_us;  /* when its client last ended a silence that can expire it */
+    uint64_t renewed_us; /* when it last ended one for which its output may have been held */
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
     uint64_t last_tag;   /* of its last committed write, apart from those of recipes */
 };

@@ -161,6 +161,9 @@ void zk_service_answered(struct zk_run *zk, struct zk_client *client, const stru
                          bool done);
 /* The delay of links and disks for one response. */
 uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server);
+/* Has the client been silent for so long that its output may wait for its next packet? */
+bool zk_service_awaits_ping(const struct zk_run *zk, const struct zk_client *client,
+                            const struct zk_session *session);
 /* Has the oldest watch event that the client has not received been under way for too long? */
 void zk_service_check_event(struct zk_run *zk, const struct zk_client *client);
 /* A client leaves its server. */

@@ -115,22 +115,44 @@ static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client
     return most_us;
 }
 
+bool zk_service_awaits_ping(const struct zk_run *zk, const struct zk_client *client,
+                            const struct zk_session *session)
+{
+    uint64_t prompt_us = zk_leases_prompt_us(zk, session);
+    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
+
+    return prompt_us != UINT64_MAX && zk_is_server(zk, client->server) &&
+           silent_us + zk_service_slowness_us(zk, client->process, client->server) > prompt_us;
+}
+
+/* The time that a server needs to restore the client's watches in slices. */
+static uint64_t restoring_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    return client->armed_count * WORK_WATCH / (uint64_t)zk->config.step_work * WORK_GAP_US;
+}
+
 /* Has the client waited longer since `waits_us` than a healthy server needs? */
 static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us)
 {
     uint64_t now_us = sim_now(zk->run->sim);
     uint64_t slow_us = 0;
+    const struct zk_session *session;
     uint64_t since_us =
         now_us - waits_us <= ANSWER_US ? GUEST_UNWELL : well_since_us(zk, client, &slow_us);
 
     if (since_us == GUEST_UNWELL) {
         return false;
     }
-    since_us = later(since_us, waits_us);
+    session = zk_session_find(zk, client->session);
+    if (session != NULL && session->client != SIM_NONE &&
+        zk_service_awaits_ping(zk, client, session)) {
+        return false;
+    }
+    since_us = later(later(since_us, waits_us), session == NULL ? 0 : session->renewed_us);
     return since_us < now_us &&
            now_us - since_us > ANSWER_US + slow_us +
                                    zk_service_slowness_us(zk, client->process, client->server) +
-                                   shared_budget_us(zk, client);
+                                   shared_budget_us(zk, client) + restoring_us(zk, client);
 }
 
 /* Requests are answered in order, so a client with many pending requests must keep receiving
@@ -161,7 +183,7 @@ void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (client->fire_count == 0 || fire->may_wait || !is_late(zk, client, fire->fired_us)) {
+    if (client->fire_count == 0 || !is_late(zk, client, fire->fired_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));

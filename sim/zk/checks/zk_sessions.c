@@ -51,6 +51,9 @@ void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
     if (is_lapsing(zk, session)) {
         session->lapsed_us = sim_now(zk->run->sim);
     }
+    if (session->client != SIM_NONE && zk_service_awaits_ping(zk, client, session)) {
+        session->renewed_us = sim_now(zk->run->sim);
+    }
     session->sent_us = sim_now(zk->run->sim);
     session->sent_to |= zk_is_server(zk, event->peer) ? 1ull << event->peer : 0;
     session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
@@ -126,8 +129,12 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
         return;
     }
     session->expired = true;
-    if (session->client == SIM_NONE || !zk_view(zk, process, &view) || view.tree == NULL ||
-        !tree_session_find(view.tree, id, &timeout_ms)) {
+    if (session->client == SIM_NONE || !zk_view(zk, process, &view) || view.tree == NULL) {
+        return;
+    }
+    if (!tree_session_find(view.tree, id, &timeout_ms)) { /* a local session */
+        session->unheard =
+            is_unheard(zk, session, process, config_us(zk->clients[session->client].timeout_ms));
         return;
     }
     /* Clocks may be 10 % off. A Byzantine client may have reconnected with a shorter timeout. */

@@ -54,15 +54,11 @@ void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *
                     sizeof(*client->fires))) {
         return;
     }
-    client->fires[client->fire_count++] =
-        (struct zk_fire){.session = session->id,
-                         .zxid = (int64_t)effect->c,
-                         .type = (int32_t)(int64_t)effect->b,
-                         .path = zk_copy(zk, effect->bytes),
-                         .fired_us = now_us,
-                         .may_wait = now_us - session->sent_us +
-                                         zk_service_slowness_us(zk, client->process, process) >
-                                     zk_leases_prompt_us(zk, session)};
+    client->fires[client->fire_count++] = (struct zk_fire){.session = session->id,
+                                                           .zxid = (int64_t)effect->c,
+                                                           .type = (int32_t)(int64_t)effect->b,
+                                                           .path = zk_copy(zk, effect->bytes),
+                                                           .fired_us = now_us};
 }
 
 static struct zk_armed *armed_find(const struct zk_client *client, struct span path)

@@ -31,7 +31,8 @@ static void put_writes(struct fuzz *fuzz)
 }
 
 /* The other clients may have lost their sessions, their logins or their servers. A leader whose disk
- * has failed, or whose epoch is full, may notice that only at the first write. */
+ * has failed, or whose epoch is full, may notice that only at the first write. So may one that has
+ * lost its quorum, if the world has not waited for all servers. */
 void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
 {
     if (fuzz_is_byzantine_world(fuzz)) {
@@ -42,7 +43,7 @@ void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
     fuzz_put(fuzz, core == NULL ? "" : core);
     fuzz_put_sasl_login(fuzz, 91);
     fuzz_put(fuzz, "\nat +0s    restart c91\nwithin 60s expect connected c91\n");
-    if (core != NULL || fuzz->short_epochs) {
+    if (core != NULL || fuzz->short_epochs || fuzz->joiners > 0 || fuzz->own_members) {
         fuzz_put(fuzz, "at +0s    c91 set / \"last\" as First\nwithin 60s expect First is over\n"
                        "within 60s expect connected c91\n");
     }

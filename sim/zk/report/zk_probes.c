@@ -190,6 +190,8 @@ static const char *trace_name(uint32_t kind, struct text *name)
         return "random worlds have no proxies; only a long pause causes it";
     case TRACE_AUDIT:
         return "random worlds write no audit log";
+    case TRACE_SASL_ACLS:
+        return "random worlds never remove the SASL users of their servers";
     case TRACE_SAME_ID:
         return "random worlds have no two servers with one id";
     case TRACE_PEER_FAULTY:
