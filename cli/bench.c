@@ -1,4 +1,5 @@
 #include "cli/cli.h"
+#include "command/files.h"
 #include "harness/load/bench_history.h"
 #include "tree/code.h"
 

@@ -2,8 +2,9 @@
 #ifndef CLI_CLI_H
 #define CLI_CLI_H
 
-#include "sim/cmd/cmd.h"
+#include "command/command.h"
 
+struct guest;
 /* The protocols that are built into `terrarium`; NULL-terminated. */
 extern const struct guest *const cli_built_guests[];
 /* The commit that `terrarium` was built from: version.c. */

@@ -1,10 +1,11 @@
 #include "base/codec/gzip.h"
 #include "cli/cli.h"
-#include "harness/realnet/stage.h"
+#include "harness/realnet/realnet.h"
 #include "harness/testserver/testing_main.h"
-#include "sim/cmd/guests.h"
-#include "sim/cmd/sim_explore.h"
-#include "sim/view/view_files.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/guests.h"
+#include "sim/load/scenarios.h"
+#include "sim/report/view/view_files.h"
 
 #include <string.h>
 
@@ -63,9 +64,9 @@ int main(int argc, char **argv)
                                        .sim = "terrarium sim ",
                                        .commit = cli_commit(),
                                        .commands = commands,
-                                       .stage = &stage_processes,
-                                       .pack = pack,
-                                       .module_for = module_for};
+                                       .may_be_longer = cli_scenario_may_be_longer};
+    cli_host =
+        (struct cli_host){.realnet = &realnet_processes, .pack = pack, .module_for = module_for};
     guests_set(cli_built_guests);
     if (argc > 1 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0 ||
                      strcmp(argv[1], "-V") == 0)) {

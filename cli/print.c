@@ -2,6 +2,7 @@
 
 #include "base/codec/sums.h"
 #include "base/text.h"
+#include "command/json.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -54,8 +54,7 @@ function(browser_object file)
 endfunction()
 
 set(warnings -Wall -Wextra -Wno-unused-parameter $<$<BOOL:${TERRARIUM_WERROR}>:-Werror>)
-set(folders base base/* tree protocol protocol/* sim sim/world sim/scenario sim/runner sim/random sim/view sim/history sim/service
-    sim/zk sim/zk/* sim/browser sim/browser/libs)
+set(folders base base/* tree protocol protocol/* ${sim_world_folders} sim/zk sim/zk/* sim/browser sim/browser/libs)
 set(map " X(zookeeper)")
 foreach(guest ${TERRARIUM_GUESTS})
   if(NOT guest STREQUAL "guest_libraft") # a library of the system
@@ -68,7 +67,7 @@ list(TRANSFORM folders PREPEND ${CMAKE_SOURCE_DIR}/)
 list(TRANSFORM folders APPEND /*.c)
 file(GLOB sources CONFIGURE_DEPENDS ${folders})
 # Leave out the files that depend on the system's dynamic loader, and the list of guests.
-list(FILTER sources EXCLUDE REGEX "/sim/world/(libc|object)\\.c$|/sim/browser/built\\.c$|/sim/view/view_page\\.c$")
+list(FILTER sources EXCLUDE REGEX "/sim/world/(libc|object)\\.c$|/sim/browser/built\\.c$|/sim/report/view/view_page\\.c$")
 set(objects "")
 foreach(source ${sources})
   browser_object(${source} ${warnings})

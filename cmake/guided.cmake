@@ -1,5 +1,6 @@
 # Builds terrarium-guided, which `terrarium sim fuzz --guided` runs. It is the same program, but its tree/ and protocol/ count
-# the edges of their control flow (sim/guided/edges.h). All other objects are those of `terrarium`. Only release builds have it.
+# the edges of their control flow (sim/search/guided/edges.h). All other objects are those of `terrarium`.
+# Only release builds have it.
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR TERRARIUM_RECORD OR TERRARIUM_LEAN)
   return()
 endif()
@@ -11,10 +12,10 @@ target_link_libraries(counted PRIVATE protocol terrarium_flags)
 target_compile_definitions(counted PRIVATE TERRARIUM_COUNTED=1)
 # edges_inline.h recognises only ordinary calls through the PLT. The calls cause false warnings about uninitialised values.
 target_compile_options(counted PRIVATE -fsanitize-coverage=trace-pc -fno-optimize-sibling-calls -fPIE -fplt -fno-lto -w
-                       "SHELL:-include ${CMAKE_SOURCE_DIR}/sim/guided/edges_inline.h")
+                       "SHELL:-include ${CMAKE_SOURCE_DIR}/sim/search/guided/edges_inline.h")
 
 # The linker takes nothing from a library that an object already defines.
-add_executable(terrarium_guided $<TARGET_OBJECTS:terrarium> $<TARGET_OBJECTS:counted> sim/guided/edges.c)
+add_executable(terrarium_guided $<TARGET_OBJECTS:terrarium> $<TARGET_OBJECTS:counted> sim/search/guided/edges.c)
 target_compile_definitions(terrarium_guided PRIVATE TERRARIUM_EDGES=1)
 get_target_property(libraries terrarium LINK_LIBRARIES)
 get_target_property(options terrarium LINK_OPTIONS)

@@ -52,7 +52,7 @@ void names_leave(struct names_wait *wait);
 /* `address` accepted a connection: return it first for `host` from now on. */
 void names_prefer(struct live *live, const char *host, const struct sockaddr_storage *address);
 /* Drop the cached addresses, which were wrong. The next request waits for a new lookup. */
-void names_doubt(struct live *live, const char *host);
+void names_forget(struct live *live, const char *host);
 
 /* Set the port; returns the address length for system calls. */
 socklen_t address_set_port(struct sockaddr_storage *address, int port);

@@ -2,7 +2,7 @@
  *
  * A context is built from the files of one configuration (ssl.* or ssl.quorum.*); each connection
  * has a session of a context. The driver gives a session the bytes that it has read (tls_feed),
- * calls tls_go_on, and sends the output of tls_take and tls_seal. Source: Apache X509Util,
+ * calls tls_read, and sends the output of tls_take and tls_seal. Source: Apache X509Util,
  * ClientX509Util, QuorumX509Util, ZKTrustManager. */
 #ifndef LIVE_TLS_H
 #define LIVE_TLS_H
@@ -70,9 +70,9 @@ enum tls_state {
 /* Pass in bytes received from the peer. Returns false if out of memory. */
 bool tls_feed(struct tls *tls, struct span bytes);
 /* Continue a handshake that has neither completed nor failed. Any thread may call this. */
-enum tls_state tls_shake(struct tls *tls);
+enum tls_state tls_handshake(struct tls *tls);
 /* Continue the handshake; once it is done, append the decrypted bytes to `plain`. */
-enum tls_state tls_go_on(struct tls *tls, struct bytes *plain);
+enum tls_state tls_read(struct tls *tls, struct bytes *plain);
 /* Has the handshake completed? Remains true after the session ends or fails, which the same input
  * that completed the handshake may cause. */
 bool tls_was_open(const struct tls *tls);

@@ -69,7 +69,7 @@ struct guest_byzantine {
      * Byzantine servers. Set this to get them, and keep them from the checks with guest_lies. */
     bool sees_faulty;
     /* Only for Terrarium's own guests: `trace`, `tap`, `look` and the verbs accept the process
-     * number of a twin (sim/twin.h). */
+     * number of a twin (sim/world/twin.h). */
     bool knows_twins;
 };
 

@@ -58,7 +58,7 @@ def scene_after(run: dict[str, Any], last: int) -> Scene:
 
 
 def selects(targets: list[str], *words: str) -> bool:
-    """As in sim/view/page/6_targets.js."""
+    """As in sim/report/view/page/6_targets.js."""
     return any(len(target.split()) <= len(words) and all(map(fnmatchcase, words, target.split())) for target in targets)
 
 

@@ -270,7 +270,7 @@ struct walk_budget {
     uint32_t steps;
 };
 
-static bool walk_may_go_on(struct walk_budget *budget)
+static bool walk_has_budget(struct walk_budget *budget)
 {
     if (budget->steps == 0 || (budget->out != NULL && budget->out->len >= budget->until)) {
         return false;
@@ -327,7 +327,7 @@ static void walk_sessions(struct walk *walk, struct walk_budget *budget)
             walk_begin_lists(walk, budget->out);
             return;
         }
-        if (!walk_may_go_on(budget)) {
+        if (!walk_has_budget(budget)) {
             return;
         }
         ENSURE(sorted_seek(&tree->sessions, walk->next_session, &walk->next_session, &value));
@@ -344,7 +344,7 @@ static void walk_lists(struct walk *walk, struct walk_budget *budget)
     while (walk->lists_left > 0) {
         struct acl_entry *entry = LIST_ITEM(walk->next_list, struct acl_entry, link);
 
-        if (!walk_may_go_on(budget)) {
+        if (!walk_has_budget(budget)) {
             return;
         }
         ENSURE(walk->next_list != &walk->tree->acls.entries);
@@ -369,7 +369,7 @@ static void walk_nodes(struct walk *walk, struct walk_budget *budget)
             walk->phase = WALK_END;
             return;
         }
-        if (!walk_may_go_on(budget)) {
+        if (!walk_has_budget(budget)) {
             return;
         }
         ENSURE(node != NULL);

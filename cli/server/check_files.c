@@ -1,6 +1,7 @@
 #include "cli/cli.h"
 #include "cli/server/check.h"
 #include "cli/server/spelling.h"
+#include "command/files.h"
 #include "live/os/owner.h"
 
 #include <dirent.h>

@@ -1,5 +1,6 @@
 #include "cli/cli.h"
 #include "cli/server/check.h"
+#include "command/files.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
+#include "base/nearest.h"
 #include "cli/server/check.h"
 #include "protocol/config/config_keys.h"
 #include "protocol/config/properties.h"
-#include "sim/scenario/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -114,16 +114,16 @@ static void text_parse(struct check *check)
 static void text_nearest_of(struct span key, const char *(*name_of)(uint32_t index),
                             const char *prefix, char *room, size_t size)
 {
-    struct scn_near near;
+    struct nearest near;
     const char *name;
 
-    scn_near_init(&near, key);
+    nearest_init(&near, key);
     for (uint32_t i = 0; (name = name_of(i)) != NULL; i++) {
-        scn_near_try(&near, name);
+        nearest_try(&near, name);
     }
     room[0] = '\0';
     /* A wrong suggestion is harmful, so allow only a typo or two. */
-    if (scn_near_found(&near) && near.distance <= 1 + key.len / 6) {
+    if (nearest_found(&near) && near.distance <= 1 + key.len / 6) {
         snprintf(room, size, "%s%.*s", prefix, (int)near.best.len, (const char *)near.best.at);
     }
 }

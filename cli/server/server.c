@@ -11,6 +11,7 @@
 #include "cli/server/server_tls.h"
 #include "cli/server/spelling.h"
 #include "cli/server/systemd.h"
+#include "command/files.h"
 #include "live/live.h"
 #include "live/os/memory.h"
 #include "protocol/config/config.h"

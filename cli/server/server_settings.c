@@ -1,6 +1,7 @@
 #include "cli/server/server_settings.h"
 
 #include "cli/cli.h"
+#include "command/files.h"
 #include "protocol/config/properties.h"
 
 #include <stdio.h>

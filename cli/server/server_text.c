@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/server/check.h"
+#include "command/files.h"
 #include "protocol/config/config.h"
 #include "protocol/config/properties.h"
 

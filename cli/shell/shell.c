@@ -21,39 +21,40 @@
 
 /* ---- the session ---- */
 
-static void shell_on_state(void *context, enum shell_link_state state)
+static void shell_on_state(void *context, enum blocking_client_state state)
 {
     struct shell *shell = context;
     const char *name = "SyncConnected";
 
-    if (state == SHELL_LINK_AUTH_FAILED && shell_link_login_failure(shell->link)[0] != '\0') {
+    if (state == BLOCKING_CLIENT_AUTH_FAILED &&
+        blocking_client_login_failure(shell->link)[0] != '\0') {
         fprintf(stderr, "terrarium: the SASL login failed: %s\n",
-                shell_link_login_failure(shell->link));
+                blocking_client_login_failure(shell->link));
     }
     if (shell->quiet) {
         return;
     }
     switch (state) {
-    case SHELL_LINK_CONNECTING:
+    case BLOCKING_CLIENT_CONNECTING:
         name = "Disconnected";
         break;
-    case SHELL_LINK_CONNECTED:
-        if (shell->link != NULL && shell_link_read_only(shell->link)) {
+    case BLOCKING_CLIENT_CONNECTED:
+        if (shell->link != NULL && blocking_client_read_only(shell->link)) {
             name = "ConnectedReadOnly";
         }
         break;
-    case SHELL_LINK_EXPIRED:
+    case BLOCKING_CLIENT_EXPIRED:
         name = "Expired";
         break;
-    case SHELL_LINK_CLOSED:
+    case BLOCKING_CLIENT_CLOSED:
         name = "Closed";
         break;
-    case SHELL_LINK_AUTH_FAILED:
+    case BLOCKING_CLIENT_AUTH_FAILED:
         name = "AuthFailed";
         break;
     }
     shell_print_event(shell, name, "None", wire_null());
-    if (state == SHELL_LINK_CONNECTED && shell->login.len > 0) {
+    if (state == BLOCKING_CLIENT_CONNECTED && shell->login.len > 0) {
         shell_print_event(shell, "SaslAuthenticated", "None", wire_null());
     }
 }
@@ -69,14 +70,14 @@ static void shell_on_event(void *context, int32_t type, struct span path)
 void shell_close(struct shell *shell)
 {
     if (shell->link != NULL) {
-        shell_link_close(shell->link);
+        blocking_client_close(shell->link);
     }
 }
 
 /* After a command failed because there is no connection: print why. */
 static void shell_explain(const struct shell *shell)
 {
-    const char *why = shell_link_why(shell->link);
+    const char *why = blocking_client_why(shell->link);
 
     if (shell->last_code == ZK_CONNECTIONLOSS && shell->ask.len > REQUEST_BYTES_MAX) {
         fprintf(stderr,
@@ -91,9 +92,9 @@ static void shell_explain(const struct shell *shell)
     }
 }
 
-bool shell_connect(struct shell *shell, const char *server)
+bool blocking_socketect(struct shell *shell, const char *server)
 {
-    struct shell_link_options options = {
+    struct blocking_client_options options = {
         .servers = server,
         .timeout_ms = shell->timeout_ms,
         .read_only = shell->read_only,
@@ -106,23 +107,23 @@ bool shell_connect(struct shell *shell, const char *server)
     };
     char *kept = strdup(server);
     const char *why = "out of memory";
-    struct shell_link *link;
+    struct blocking_client *link;
 
     shell_close(shell);
-    link = kept == NULL ? NULL : shell_link_open(&options, &why);
+    link = kept == NULL ? NULL : blocking_client_open(&options, &why);
     if (link == NULL) {
         free(kept);
         cli_error(server, why);
         return false;
     }
-    shell_link_drop(shell->link);
+    blocking_client_drop(shell->link);
     free(shell->server);
     shell->link = link;
     shell->server = kept;
     client_watches_drop(&shell->watches);
     client_watches_init(&shell->watches, &shell->heap.mem);
-    if (shell->wait_for_connection && !shell_link_await(link, shell->timeout_ms, true)) {
-        bool refused = shell_link_get_state(link) == SHELL_LINK_AUTH_FAILED;
+    if (shell->wait_for_connection && !blocking_client_await(link, shell->timeout_ms, true)) {
+        bool refused = blocking_client_get_state(link) == BLOCKING_CLIENT_AUTH_FAILED;
 
         (void)shell_fail(refused ? ZK_AUTHFAILED : ZK_CONNECTIONLOSS, NULL);
         shell_explain(shell);
@@ -137,18 +138,18 @@ void shell_prompt(const struct shell *shell, char *room, size_t size)
     const char *state = "NOT_CONNECTED";
 
     if (shell->link != NULL) {
-        switch (shell_link_get_state(shell->link)) {
-        case SHELL_LINK_CONNECTING:
+        switch (blocking_client_get_state(shell->link)) {
+        case BLOCKING_CLIENT_CONNECTING:
             state = "CONNECTING";
             break;
-        case SHELL_LINK_CONNECTED:
-            state = shell_link_read_only(shell->link) ? "CONNECTEDREADONLY" : "CONNECTED";
+        case BLOCKING_CLIENT_CONNECTED:
+            state = blocking_client_read_only(shell->link) ? "CONNECTEDREADONLY" : "CONNECTED";
             break;
-        case SHELL_LINK_EXPIRED:
-        case SHELL_LINK_CLOSED:
+        case BLOCKING_CLIENT_EXPIRED:
+        case BLOCKING_CLIENT_CLOSED:
             state = "CLOSED";
             break;
-        case SHELL_LINK_AUTH_FAILED:
+        case BLOCKING_CLIENT_AUTH_FAILED:
             state = "AUTH_FAILED";
             break;
         }
@@ -238,10 +239,10 @@ int shell_run_words(struct shell *shell, const struct shell_words *words)
     }
     if (shell_is_local(command)) {
         result = shell_run_command(shell, command, words);
-        if (!shell_link_alive(shell->link) && !shell->quit && result == SHELL_OK) {
+        if (!blocking_client_alive(shell->link) && !shell->quit && result == SHELL_OK) {
             printf("Not connected\n");
         }
-    } else if (shell_link_alive(shell->link)) {
+    } else if (blocking_client_alive(shell->link)) {
         result = shell_run_command(shell, command, words);
         if (result != SHELL_OK) {
             shell_explain(shell);
@@ -335,7 +336,7 @@ int shell_do_redo(struct shell *shell, const struct shell_args *args)
 int shell_do_connect(struct shell *shell, const struct shell_args *args)
 {
     char *server = strdup(args->count >= 2 ? args->words[1] : shell->server);
-    bool done = server != NULL && shell_connect(shell, server);
+    bool done = server != NULL && blocking_socketect(shell, server);
 
     free(server);
     return done ? SHELL_OK : SHELL_FAILED;
@@ -353,7 +354,7 @@ static void shell_run_terminal(struct shell *shell)
         return;
     }
     printf("Line editing: libedit; Tab completes commands and paths\n");
-    (void)shell_link_await(shell->link, FIRST_PROMPT_MS, false);
+    (void)blocking_client_await(shell->link, FIRST_PROMPT_MS, false);
     while (!shell->quit && (line = shell_edit_line(edit)) != NULL) {
         shell_run_line(shell, line);
     }
@@ -368,7 +369,7 @@ static void shell_run_terminal(struct shell *shell)
 static void shell_on_signal(int number)
 {
     (void)number;
-    shell_link_interrupt();
+    blocking_client_interrupt();
 }
 
 static void shell_catch_signals(void)
@@ -509,12 +510,12 @@ static int shell_run(struct shell *shell, int argc, char **argv)
     }
     shell->print_watches = false; /* do not print the end of the session */
     shell_close(shell);
-    return shell_link_interrupted() ? INTERRUPTED : shell->exit_code;
+    return blocking_client_interrupted() ? INTERRUPTED : shell->exit_code;
 }
 
 static void shell_drop(struct shell *shell)
 {
-    shell_link_drop(shell->link);
+    blocking_client_drop(shell->link);
     client_watches_drop(&shell->watches);
     bytes_drop(&shell->ask);
     bytes_drop(&shell->login);
@@ -553,7 +554,7 @@ static int shell_main(const struct cli_command *command, int argc, char **argv)
         printf("Connecting to %s\n", options.server);
     }
     result = SHELL_FAILED;
-    if (shell_connect(&shell, options.server)) {
+    if (blocking_socketect(&shell, options.server)) {
         result = shell_run(&shell, argc - options.first, argv + options.first);
     }
     shell_drop(&shell);

@@ -7,7 +7,7 @@
 #define CLI_SHELL_SHELL_H
 
 #include "cli/shell/shell_words.h"
-#include "harness/link/shell_link.h"
+#include "harness/link/blocking_client.h"
 #include "protocol/client/client_watch.h"
 
 #include <stdio.h>
@@ -24,8 +24,8 @@ struct shell {
     uint32_t timeout_ms;
     bool read_only, wait_for_connection;
     struct tls_context *keys; /* NULL: no TLS */
-    struct bytes login;       /* for shell_link_options */
-    struct shell_link *link;
+    struct bytes login;       /* for blocking_client_options */
+    struct blocking_client *link;
     struct client_watches watches; /* watches that were set and have not fired */
     struct bytes ask;              /* for building requests */
     bool print_watches;
@@ -45,7 +45,7 @@ struct shell {
 void shell_run_line(struct shell *shell, const char *line);
 int shell_run_words(struct shell *shell, const struct shell_words *words);
 /* Connect to `server` instead of the present one. */
-bool shell_connect(struct shell *shell, const char *server);
+bool blocking_socketect(struct shell *shell, const char *server);
 void shell_close(struct shell *shell);
 /* "[zk: host:port(CONNECTED) 3] " */
 void shell_prompt(const struct shell *shell, char *room, size_t size);

@@ -237,7 +237,7 @@ int32_t shell_ask(struct shell *shell, const struct wire_request *request,
 {
     bytes_clear(&shell->ask);
     client_ask_encode(&shell->ask, request);
-    shell_link_ask(shell->link, bytes_span(&shell->ask), answer);
+    blocking_client_ask(shell->link, bytes_span(&shell->ask), answer);
     ask_keep_watch(shell, request, answer->code);
     shell->last_code = answer->code;
     return answer->code;

@@ -1,6 +1,7 @@
 #include "cli/cli.h"
 #include "cli/shell/shell.h"
 
+#include "command/files.h"
 #include "protocol/config/properties.h"
 #include "protocol/config/quorum.h"
 #include "tree/path.h"
@@ -61,25 +62,25 @@ static void config_print_clients(struct shell *shell, struct span text)
 
 /* The configuration is outside every chroot: read it over a connection without one. */
 static int32_t config_ask_whole(struct shell *shell, size_t hosts, struct client_answer *answer,
-                                struct shell_link **link)
+                                struct blocking_client **link)
 {
     char *server = strdup(shell->server);
-    struct shell_link_options options = {.servers = server,
-                                         .timeout_ms = shell->timeout_ms,
-                                         .read_only = shell->read_only,
-                                         .keys = shell->keys,
-                                         .login = bytes_span(&shell->login)};
+    struct blocking_client_options options = {.servers = server,
+                                              .timeout_ms = shell->timeout_ms,
+                                              .read_only = shell->read_only,
+                                              .keys = shell->keys,
+                                              .login = bytes_span(&shell->login)};
     const char *why;
 
     if (server == NULL) {
         return ZK_SYSTEMERROR;
     }
     server[hosts] = '\0';
-    *link = shell_link_open(&options, &why);
+    *link = blocking_client_open(&options, &why);
     if (*link != NULL) {
         bytes_clear(&shell->ask);
         client_ask_read(&shell->ask, OP_GET_DATA, span_text(PATH_CONFIG), false);
-        shell_link_ask(*link, bytes_span(&shell->ask), answer);
+        blocking_client_ask(*link, bytes_span(&shell->ask), answer);
     } else {
         answer->code = ZK_CONNECTIONLOSS;
     }
@@ -104,7 +105,7 @@ int shell_do_config(struct shell *shell, const struct shell_args *args)
 {
     size_t hosts = strcspn(shell->server, "/");
     bool chroot = shell->server[hosts] != '\0' && shell->server[hosts + 1] != '\0';
-    struct shell_link *link = NULL;
+    struct blocking_client *link = NULL;
     struct client_answer answer;
     int32_t code;
 
@@ -122,8 +123,8 @@ int shell_do_config(struct shell *shell, const struct shell_args *args)
         config_show(shell, args, &answer.reply);
     }
     if (link != NULL) {
-        shell_link_close(link);
-        shell_link_drop(link);
+        blocking_client_close(link);
+        blocking_client_drop(link);
     }
     return code == ZK_OK ? SHELL_OK : shell_fail(code, PATH_CONFIG);
 }

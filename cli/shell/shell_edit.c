@@ -49,10 +49,10 @@ static int edit_key(EditLine *line, wchar_t *key)
         size_t used;
         ssize_t got;
 
-        if (shell_link_interrupted()) {
+        if (blocking_client_interrupted()) {
             return 0;
         }
-        if (!shell_link_turn(edit->shell->link, STDIN_FILENO, -1)) {
+        if (!blocking_client_turn(edit->shell->link, STDIN_FILENO, -1)) {
             continue;
         }
         got = read(STDIN_FILENO, bytes + len, 1);
@@ -126,7 +126,7 @@ static bool edit_find_nodes(struct shell *shell, const char *word, struct shell_
     struct client_answer answer;
     bool found = false;
 
-    if (parent != NULL && shell_link_get_state(shell->link) == SHELL_LINK_CONNECTED &&
+    if (parent != NULL && blocking_client_get_state(shell->link) == BLOCKING_CLIENT_CONNECTED &&
         shell_ask_path(shell, OP_GET_CHILDREN, parent, &answer) == ZK_OK) {
         found = shell_names_take(names, &answer.reply.strings);
     }
@@ -276,7 +276,7 @@ const char *shell_edit_line(struct shell_edit *edit)
     edit->reading = true;
     text = el_gets(edit->line, &count);
     edit->reading = false;
-    if (text == NULL || count <= 0 || shell_link_interrupted()) {
+    if (text == NULL || count <= 0 || blocking_client_interrupted()) {
         return NULL;
     }
     len = strcspn(text, "\r\n");

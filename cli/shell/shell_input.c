@@ -54,7 +54,7 @@ static char *input_line(struct shell *shell, struct shell_input *input)
         if (end != NULL || (input->ended && left > 0)) {
             break;
         }
-        if (input->ended || shell_link_interrupted()) {
+        if (input->ended || blocking_client_interrupted()) {
             return NULL;
         }
         seen = left;
@@ -63,7 +63,7 @@ static char *input_line(struct shell *shell, struct shell_input *input)
             input->len = left;
             input->at = 0;
         }
-        if (shell_link_turn(shell->link, STDIN_FILENO, -1) && !input_read(input)) {
+        if (blocking_client_turn(shell->link, STDIN_FILENO, -1) && !input_read(input)) {
             return NULL;
         }
     }

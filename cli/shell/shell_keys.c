@@ -2,6 +2,7 @@
 
 #include "cli/cli.h"
 #include "cli/server/server_tls.h"
+#include "command/files.h"
 #include "protocol/config/config.h"
 
 #include <stdlib.h>

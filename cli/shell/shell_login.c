@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/server/check.h"
 #include "cli/server/server_sasl.h"
+#include "command/files.h"
 #include "live/kerberos/kerberos.h"
 #include "protocol/client/client_login.h"
 

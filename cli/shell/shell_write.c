@@ -252,7 +252,7 @@ static bool delete_list_run(struct shell *shell, const struct delete_list *list,
                                                   .version = -1});
         }
         wire_multi_end(&shell->ask);
-        shell_link_ask(shell->link, bytes_span(&shell->ask), &answer);
+        blocking_client_ask(shell->link, bytes_span(&shell->ask), &answer);
         if (answer.code != ZK_OK) {
             return false;
         }
@@ -364,12 +364,12 @@ int shell_do_add_auth(struct shell *shell, const struct shell_args *args)
     };
     struct client_answer answer;
 
-    if (shell_link_get_state(shell->link) == SHELL_LINK_CONNECTED) {
+    if (blocking_client_get_state(shell->link) == BLOCKING_CLIENT_CONNECTED) {
         (void)shell_ask(shell, &request, &answer); /* an event reports a failure */
         return SHELL_OK;
     }
     bytes_clear(&shell->ask);
     client_ask_encode(&shell->ask, &request);
-    shell_link_post(shell->link, bytes_span(&shell->ask)); /* again, for later connections */
+    blocking_client_post(shell->link, bytes_span(&shell->ask)); /* again, for later connections */
     return SHELL_OK;
 }

@@ -1,7 +1,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/shell/shell_keys.h"
-#include "harness/link/shell_conn.h"
+#include "harness/link/blocking_socket.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -29,23 +29,23 @@ static bool word_is_known(const char *word)
 
 /* Send the word and collect the response, which is complete when the server closes the connection.
  * Returns false on a timeout. */
-static bool word_ask(struct shell_conn *conn, const char *word)
+static bool word_ask(struct blocking_socket *conn, const char *word)
 {
-    enum shell_conn_result result = SHELL_CONN_GOES_ON;
+    enum blocking_socket_result result = BLOCKING_SOCKET_OPEN;
     bool asked = false;
 
-    while (result == SHELL_CONN_GOES_ON && !conn->failed) {
-        struct pollfd poll_fd = {.fd = conn->fd, .events = shell_conn_events(conn)};
+    while (result == BLOCKING_SOCKET_OPEN && !conn->failed) {
+        struct pollfd poll_fd = {.fd = conn->fd, .events = blocking_socket_events(conn)};
 
         if (poll(&poll_fd, 1, WORD_WAIT_MS) != 1) {
             return false;
         }
-        result = shell_conn_serve(conn, poll_fd.revents);
+        result = blocking_socket_serve(conn, poll_fd.revents);
         if (conn->open && !asked) {
-            shell_conn_send(conn, span_make(word, 4));
+            blocking_socket_send(conn, span_make(word, 4));
             asked = true;
         }
-        if (!shell_conn_flush(conn)) {
+        if (!blocking_socket_flush(conn)) {
             break;
         }
     }
@@ -53,7 +53,7 @@ static bool word_ask(struct shell_conn *conn, const char *word)
 }
 
 /* Explain why there is no response, and what to do. */
-static const char *word_why(const struct shell_conn *conn, bool in_time)
+static const char *word_why(const struct blocking_socket *conn, bool in_time)
 {
     const char *why = conn->why + strlen(conn->server) + 2; /* after "HOST:PORT: " */
 
@@ -98,7 +98,7 @@ static bool word_response_has(const struct bytes *in, size_t from, const char *w
 }
 
 /* Print the response and return the exit code. */
-static int word_print(const struct shell_conn *conn, const char *word, const char *address,
+static int word_print(const struct blocking_socket *conn, const char *word, const char *address,
                       bool in_time)
 {
     const struct bytes *in = &conn->in;
@@ -131,7 +131,7 @@ static int word_print(const struct shell_conn *conn, const char *word, const cha
 static int word_send(struct tls_context *keys, const char *word, const char *address)
 {
     struct mem_heap heap;
-    struct shell_conn conn;
+    struct blocking_socket conn;
     struct span host;
     struct span port;
     char full[sizeof conn.server];
@@ -141,11 +141,11 @@ static int word_send(struct tls_context *keys, const char *word, const char *add
     snprintf(full, sizeof full, "%s%s", address,
              text_split_address(span_text(address), &host, &port) ? "" : ":" WORD_PORT);
     mem_heap_init(&heap, UINT64_MAX);
-    shell_conn_init(&conn, &heap.mem, keys);
-    shell_conn_dial(&conn, 1, span_text(full));
+    blocking_socket_init(&conn, &heap.mem, keys);
+    blocking_socket_dial(&conn, 1, span_text(full));
     in_time = word_ask(&conn, word);
     code = word_print(&conn, word, address, in_time);
-    shell_conn_drop(&conn);
+    blocking_socket_drop(&conn);
     return code;
 }
 

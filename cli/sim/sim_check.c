@@ -1,5 +1,9 @@
 #include "cli/cli.h"
-#include "sim/cmd/guests.h"
+#include "command/json.h"
+#include "sim/cmd/commands.h"
+#include "sim/cmd/sim_check_service.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
 #include "sim/zk/oracle/zk_check.h"
 
 #include <errno.h>
@@ -11,7 +15,7 @@
 #include <unistd.h>
 
 /* sim_check.c - `sim check`: checks recorded client histories against ZooKeeper's guarantees. It
- * passes the histories of services on to sim/cmd/sim_judge.c. */
+ * passes the histories of services on to sim/cmd/sim_check_service.c. */
 
 #define CHECK_SHOWN      20u
 #define CHECK_READ_BYTES (1u << 20) /* initial size */
@@ -29,9 +33,9 @@ static const struct cli_option check_options[] = {
                     "weak: only the writes that the server's leader had (Apache's guarantee)"},
     [CHECK_STRICT] = {"strict", 0, NULL,
                       "treat warnings about ignored or unchecked input as errors"},
-    [CHECK_JSON] = CLI_JUDGE_JSON,
-    [CHECK_STEPS] = CLI_JUDGE_STEPS,
-    [CHECK_EXPORT] = CLI_JUDGE_EXPORT,
+    [CHECK_JSON] = CLI_CHECK_JSON,
+    [CHECK_STEPS] = CLI_CHECK_STEPS,
+    [CHECK_EXPORT] = CLI_CHECK_EXPORT,
 };
 
 struct check_text {
@@ -44,7 +48,7 @@ struct check_run {
     struct check_text *texts;
     uint32_t count;
     bool strict, sync_given;
-    struct cli_judge judge;
+    struct cli_check judge;
     struct zk_check_options options;
 };
 
@@ -322,7 +326,7 @@ static int check_services(struct check_run *run)
     }
     for (uint32_t i = 0; i < run->count; i++) {
         result =
-            cli_worse(result, cli_judge_service(&run->judge, run->files[i], check_span(run, i)));
+            cli_worse(result, cli_check_service(&run->judge, run->files[i], check_span(run, i)));
     }
     return result;
 }
@@ -357,7 +361,7 @@ static int check_parse(const struct cli_command *command, int argc, char **argv,
         } else if (option == CHECK_STRICT) {
             run->strict = true;
         } else if (option != CHECK_SYNC) {
-            if (!cli_judge_option(&run->judge, check_options[option].name, value)) {
+            if (!cli_check_option(&run->judge, check_options[option].name, value)) {
                 return CLI_USAGE;
             }
         } else if (strcmp(value, kinds[0]) == 0 || strcmp(value, kinds[1]) == 0) {
@@ -367,7 +371,7 @@ static int check_parse(const struct cli_command *command, int argc, char **argv,
             return cli_unknown("--sync", value, kinds);
         }
     }
-    return cli_judge_ready(&run->judge, run->files, run->count) ? CLI_OK : CLI_USAGE;
+    return cli_check_ready(&run->judge, run->files, run->count) ? CLI_OK : CLI_USAGE;
 }
 
 static int check_main(const struct cli_command *command, int argc, char **argv)
@@ -395,7 +399,7 @@ static int check_main(const struct cli_command *command, int argc, char **argv)
 static int sim_check_main(const struct cli_command *command, int argc, char **argv)
 {
     if (guests_options()[0] != 0) { /* not ZooKeeper's history */
-        return cli_sim_judge.run(command, argc, argv);
+        return cli_sim_check_service.run(command, argc, argv);
     }
     return check_main(command, argc, argv);
 }
@@ -418,6 +422,6 @@ const struct cli_command cli_sim_check = {
     .example = "terrarium sim check history.jsonl",
     CLI_OPTIONS(check_options),
     .page = "docs/formats/history.md",
-    .guests = true,
+    .shared = &cli_guest_options,
     .run = sim_check_main,
 };

@@ -1,7 +1,9 @@
 #include "cli/cli.h"
 
-#include "sim/cmd/guests.h"
-#include "sim/cmd/shipped.h"
+#include "command/files.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/load/shipped.h"
 #include "sim/scenario/scenario.h"
 
 #include <ctype.h>
@@ -252,6 +254,6 @@ const struct cli_command cli_sim_list = {
     .example = "terrarium sim list failover",
     CLI_OPTIONS(list_options),
     .page = "docs/scenario-language.md",
-    .guests = true,
+    .shared = &cli_guest_options,
     .run = sim_list_main,
 };

@@ -1,4 +1,5 @@
 #include "cli/cli.h"
+#include "command/files.h"
 
 #include <ctype.h>
 #include <dirent.h>

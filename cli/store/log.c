@@ -1,6 +1,7 @@
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/store/log_copy.h"
+#include "command/json.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store_log.h"
 #include "sim/zk/report/zk_lines.h"

@@ -4,6 +4,7 @@
 #include "base/codec/sums.h"
 #include "cli/cli.h"
 #include "cli/store/log_apache.h"
+#include "command/files.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store_log.h"
 
@@ -36,7 +37,7 @@ struct log_copy {
 };
 
 enum copy_next {
-    COPY_GO_ON,
+    COPY_CONTINUE,
     COPY_DONE,
     COPY_FAILED
 };
@@ -72,7 +73,7 @@ static enum copy_next copy_write(const struct log_copy *copy, size_t len)
     if (copy->out != NULL && fwrite(copy->room, 1, len, copy->out) != len) {
         return copy_fail(copy, "cannot write this record to the new file");
     }
-    return COPY_GO_ON;
+    return COPY_CONTINUE;
 }
 
 /* 'Y', 'N' or 'A'. */
@@ -105,7 +106,7 @@ static enum copy_next copy_repair(struct log_copy *copy, const struct txn *txn, 
     if (copy->out == NULL) {
         fputs("CRC ERROR - ", stdout);
         log_apache_print(txn);
-        return COPY_GO_ON;
+        return COPY_CONTINUE;
     }
     if (!copy->sums) {
         return copy_fail(copy, "checksum mismatch in this record; use --sums to repair it");
@@ -126,7 +127,7 @@ static enum copy_next copy_repair(struct log_copy *copy, const struct txn *txn, 
         }
         copy->repaired++;
     }
-    return COPY_GO_ON;
+    return COPY_CONTINUE;
 }
 
 static void copy_print_gap(const struct log_copy *copy, int64_t zxid)
@@ -200,7 +201,7 @@ static enum copy_next copy_record(struct log_copy *copy)
     if (peek_u64(copy->room) != sum) {
         enum copy_next next = copy_repair(copy, &txn, sum);
 
-        if (next != COPY_GO_ON) {
+        if (next != COPY_CONTINUE) {
             return next;
         }
     }
@@ -227,7 +228,7 @@ static int copy_all(struct log_copy *copy)
            (int64_t)peek_u64(copy->room + 8), (int32_t)peek_u32(copy->room + 4));
     copy->offset = LOG_HEADER_BYTES;
     next = copy_write(copy, LOG_HEADER_BYTES);
-    while (next == COPY_GO_ON) {
+    while (next == COPY_CONTINUE) {
         next = copy_record(copy);
     }
     return next == COPY_DONE ? CLI_OK : CLI_VIOLATED;

@@ -3,6 +3,8 @@
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/server/server_text.h"
+#include "command/files.h"
+#include "command/json.h"
 #include "protocol/config/config.h"
 #include "protocol/store/store_aside.h"
 #include "sim/zk/report/zk_lines.h"
@@ -19,7 +21,7 @@
 #define RECOVER_SHOWN 20u /* lost transactions in the text; --json prints all */
 
 enum recover_option {
-    OPTION_GO_ON,
+    OPTION_CONTINUE,
     OPTION_BACK,
     OPTION_REMOVE,
     OPTION_JSON
@@ -28,7 +30,7 @@ enum recover_option {
 struct recover_words {
     const char *path;
     uint64_t back, remove; /* 0: not given */
-    bool go_on, json;
+    bool may_continue, json;
     bool configured; /* `path` is a zoo.cfg */
 };
 
@@ -371,7 +373,7 @@ static int recover_done(const struct recover_words *words, const char *what, uin
 }
 
 /* Remove the corrupt part and everything after it. */
-static int recover_go_on(struct recover_place *place, const struct recover_words *words)
+static int recover_discard_rest(struct recover_place *place, const struct recover_words *words)
 {
     struct recover_state state = {.intact = false};
     uint32_t number = recover_last_set(place) + 1;
@@ -443,7 +445,7 @@ static int recover_back(struct recover_place *place, const struct recover_words 
 
 static int recover_run(struct recover_place *place, const struct recover_words *words)
 {
-    if (!words->go_on && words->back == 0 && words->remove == 0) {
+    if (!words->may_continue && words->back == 0 && words->remove == 0) {
         return recover_check(place, words);
     }
     if (words->remove != 0) { /* servers do not read these files */
@@ -460,7 +462,7 @@ static int recover_run(struct recover_place *place, const struct recover_words *
     if (recover_misses_logs(place, words)) {
         return CLI_USAGE;
     }
-    return words->go_on ? recover_go_on(place, words) : recover_back(place, words);
+    return words->may_continue ? recover_discard_rest(place, words) : recover_back(place, words);
 }
 
 /* CLI_END, or an exit code. */
@@ -477,8 +479,8 @@ static int recover_parse_options(const struct cli_command *command, int argc, ch
         }
         if (option == OPTION_JSON) {
             words->json = true;
-        } else if (option == OPTION_GO_ON) {
-            words->go_on = true;
+        } else if (option == OPTION_CONTINUE) {
+            words->may_continue = true;
         } else if (option == OPTION_BACK || option == OPTION_REMOVE) {
             if (!cli_number(command->options[option].name, value, 1, INT32_MAX,
                             option == OPTION_BACK ? &words->back : &words->remove)) {
@@ -495,7 +497,8 @@ static int recover_parse_options(const struct cli_command *command, int argc, ch
         cli_error("recover", "expected a data directory or a zoo.cfg file");
         return CLI_USAGE;
     }
-    if ((words->go_on ? 1 : 0) + (words->back != 0 ? 1 : 0) + (words->remove != 0 ? 1 : 0) > 1) {
+    if ((words->may_continue ? 1 : 0) + (words->back != 0 ? 1 : 0) + (words->remove != 0 ? 1 : 0) >
+        1) {
         cli_error("recover", "specify only one of --go-on, --back and --remove");
         return CLI_USAGE;
     }
@@ -518,10 +521,10 @@ static int recover_main(const struct cli_command *command, int argc, char **argv
 }
 
 static const struct cli_option recover_options[] = {
-    [OPTION_GO_ON] = {.name = "go-on",
-                      .help = "discard the corrupt data and all later\n"
-                              "transactions; the original files are kept\n"
-                              "as replaced-N.*"},
+    [OPTION_CONTINUE] = {.name = "go-on",
+                         .help = "discard the corrupt data and all later\n"
+                                 "transactions; the original files are kept\n"
+                                 "as replaced-N.*"},
     [OPTION_BACK] = {.name = "back",
                      .value = "N",
                      .help = "restore the files replaced-N.*; the current\n"

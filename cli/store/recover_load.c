@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/ring.h"
 #include "cli/cli.h"
+#include "command/files.h"
 #include "live/os/owner.h"
 #include "protocol/store/store.h"
 #include "protocol/store/store_aside.h"

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/store/snapshot_sizes.h"
+#include "command/json.h"
 #include "protocol/store/snapshot_reader.h"
 #include "tree/tree.h"
 

@@ -1,8 +1,8 @@
 #include "harness/load/bench_history.h"
 
 #include "base/rand.h"
-#include "harness/link/shell_link.h"
-#include "sim/cmd/cmd.h"
+#include "command/command.h"
+#include "harness/link/blocking_client.h"
 #include "sim/zk/report/zk_lines.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ struct history_board {
 struct history_client {
     const struct bench_plan *plan;
     struct bench_result *result;
-    struct shell_link *link;
+    struct blocking_client *link;
     int fd;
     char folder[HISTORY_PATH_MAX];
     char name[16];
@@ -97,7 +97,7 @@ static void history_ask(struct history_client *client, const struct wire_request
     client->xid = 0;
     client->answered_us = 0;
     operation.invoke_us = cli_wall_us();
-    shell_link_ask(client->link, bytes_span(&client->ask), answer);
+    blocking_client_ask(client->link, bytes_span(&client->ask), answer);
     operation.return_us = client->answered_us == 0 ? cli_wall_us() : client->answered_us;
     client->answered_us = 0;
     operation.session = client->session;
@@ -256,13 +256,13 @@ static void history_write(struct history_client *client)
 
 static bool history_open(struct history_client *client, const char **why)
 {
-    const struct shell_link_options options = {.servers = client->plan->hosts,
-                                               .timeout_ms = HISTORY_TIMEOUT_MS,
-                                               .on_trace = history_trace,
-                                               .context = client};
+    const struct blocking_client_options options = {.servers = client->plan->hosts,
+                                                    .timeout_ms = HISTORY_TIMEOUT_MS,
+                                                    .on_trace = history_trace,
+                                                    .context = client};
 
     client->made[0] = '\0';
-    client->link = shell_link_open(&options, why);
+    client->link = blocking_client_open(&options, why);
     return client->link != NULL;
 }
 
@@ -281,10 +281,10 @@ static void history_end(struct history_client *client)
 {
     struct client_answer answer;
 
-    if (shell_link_alive(client->link)) {
+    if (blocking_client_alive(client->link)) {
         history_ask(client, &(struct wire_request){.type = OP_CLOSE_SESSION}, &answer);
     }
-    shell_link_drop(client->link);
+    blocking_client_drop(client->link);
     client->link = NULL;
 }
 
@@ -294,15 +294,15 @@ static int history_live(struct history_client *client, struct history_board *boa
     const char *why;
 
     while (!atomic_load(&board->stopping)) {
-        if (!shell_link_alive(client->link)) {
+        if (!blocking_client_alive(client->link)) {
             client->result->broken += client->link != NULL ? 1 : 0;
-            shell_link_drop(client->link);
+            blocking_client_drop(client->link);
             if (!history_open(client, &why)) {
                 cli_error("bench", why);
                 return CLI_USAGE;
             }
         }
-        if (!shell_link_await(client->link, 100, true)) {
+        if (!blocking_client_await(client->link, 100, true)) {
             history_put(client); /* without servers, these events are all there is */
             continue;
         }
@@ -328,7 +328,7 @@ static bool history_prepare(struct history_client *client)
     struct client_answer answer;
     char path[HISTORY_PATH_MAX];
 
-    if (!shell_link_await(client->link, HISTORY_WAIT_MS, true)) {
+    if (!blocking_client_await(client->link, HISTORY_WAIT_MS, true)) {
         return false;
     }
     history_ask(client, &request, &answer);
@@ -483,7 +483,7 @@ bool bench_history(const struct bench_plan *plan, struct bench_result *result, c
     }
     history_cost(plan, result, true);
     if (fine && !plan->abandon && history_open(&first, &reason) &&
-        shell_link_await(first.link, HISTORY_WAIT_MS, true)) {
+        blocking_client_await(first.link, HISTORY_WAIT_MS, true)) {
         history_clean(&first);
         history_end(&first);
     }

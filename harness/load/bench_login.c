@@ -1,6 +1,7 @@
 #include "harness/load/bench_login.h"
 
-#include "sim/cmd/cmd.h"
+#include "command/command.h"
+#include "command/files.h"
 
 #include <stdio.h>
 #include <stdlib.h>

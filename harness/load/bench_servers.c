@@ -2,8 +2,8 @@
 
 #include "harness/load/bench_servers.h"
 
+#include "command/files.h"
 #include "protocol/config/properties.h"
-#include "sim/cmd/cmd.h"
 
 #include <errno.h>
 #include <fcntl.h>

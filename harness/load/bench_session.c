@@ -2,7 +2,6 @@
 
 #include "harness/link/resolve.h"
 #include "protocol/wire/wire_client.h"
-#include "sim/cmd/cmd.h"
 
 #include <errno.h>
 #include <fcntl.h>

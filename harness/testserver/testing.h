@@ -1,8 +1,8 @@
 /* testing.h - `test-server`: a single-process ensemble for testing client applications.
  *
  * Real servers run in a simulated world (sim/). Their clients are external programs, whose
- * connections enter the world through a door (sim/door.h). Simulated time follows real time, and
- * runs ahead of it while a request is waiting. Commands, given over HTTP or in a scenario file,
+ * connections enter the world through a door (sim/world/door.h). Simulated time follows real time,
+ * and runs ahead of it while a request is waiting. Commands, given over HTTP or in a scenario file,
  * take effect immediately. docs/test-server.md */
 #ifndef HARNESS_TESTSERVER_TESTING_H
 #define HARNESS_TESTSERVER_TESTING_H

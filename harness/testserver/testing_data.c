@@ -1,6 +1,8 @@
 #define _GNU_SOURCE /* renameat2 */
 #include "harness/testserver/testing.h"
-#include "sim/cmd/cmd.h"
+
+#include "command/command.h"
+#include "command/files.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 #include "base/array.h"
+#include "base/nearest.h"
 #include "harness/testserver/testing_line.h"
 #include "harness/testserver/testing_rules.h"
 #include "protocol/wire/wire_client.h"
-#include "sim/scenario/words.h"
 
 #include <string.h>
 
@@ -66,22 +66,22 @@ bool testing_error_read(struct span words, int32_t *code, struct text *why)
 {
     int64_t number = 0;
     bool numeric = text_parse_i64(words, &number) == ERR_OK;
-    struct scn_near near;
+    struct nearest near;
     struct text word;
     char room[64];
 
     text_init(&word, room, sizeof(room));
     put_plain(words, &word);
-    scn_near_init(&near, span_make(room, word.len));
+    nearest_init(&near, span_make(room, word.len));
     for (size_t i = 1; i < ARRAY_COUNT(codes); i++) { /* the first one is OK */
         if (numeric ? number == codes[i].code : spells(room, codes[i].name)) {
             *code = codes[i].code;
             return true;
         }
-        scn_near_try(&near, codes[i].name);
+        nearest_try(&near, codes[i].name);
     }
     (void)testing_expected(why, "a ZooKeeper error code such as NODEEXISTS or -110", words);
-    if (scn_near_found(&near)) {
+    if (nearest_found(&near)) {
         text_str(why, "; nearest: ");
         text_quoted(why, near.best);
     }

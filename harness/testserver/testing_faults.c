@@ -1,6 +1,7 @@
 #include "base/json.h"
+#include "command/command.h"
+#include "command/json.h"
 #include "harness/testserver/testing.h"
-#include "sim/cmd/cmd.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,8 @@
 #define _GNU_SOURCE /* ppoll */
 #include "harness/testserver/testing_main.h"
+#include "command/files.h"
 #include "harness/testserver/testing.h"
-#include "sim/cmd/cmd.h"
+#include "sim/load/options.h"
 #include "sim/scenario/scenario.h"
 
 #include <errno.h>
@@ -501,6 +502,6 @@ const struct cli_command cli_test_server = {
                "curl -d 'crash leader for 2s' localhost:PORT/do",
     CLI_OPTIONS(testing_options),
     .page = "docs/test-server.md",
-    .releases = true,
+    .shared = &cli_release_options,
     .run = test_server_main,
 };

@@ -2,7 +2,7 @@
 #ifndef HARNESS_TESTSERVER_TESTING_MAIN_H
 #define HARNESS_TESTSERVER_TESTING_MAIN_H
 
-#include "sim/cmd/cmd.h"
+#include "command/command.h"
 
 extern const struct cli_command cli_test_server;
 

@@ -1,6 +1,6 @@
 #include "harness/testserver/testing_rules.h"
 #include "protocol/wire/wire_client.h"
-#include "sim/door.h"
+#include "sim/world/door.h"
 #include "sim/zk/zookeeper.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
+#include "base/nearest.h"
 #include "harness/testserver/testing_line.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
-#include "sim/scenario/words.h"
 
 /* testing_orders.c - the commands of `test-server` that scenario files do not have. Any other
  * command is parsed as a scenario line. */
@@ -110,18 +110,18 @@ static void suggest(struct span line, struct text *why)
     static const char *const commands[] = {"expire", "next",   "advance",
                                            "refuse", "accept", "optional"};
     struct span word = testing_take_word(&line);
-    struct scn_near near;
+    struct nearest near;
 
     for (uint32_t i = 0; i < scn_verb_count; i++) {
         if (span_is(word, scn_verbs[i].name)) {
             return; /* `resume` is not a misspelling of `refuse` */
         }
     }
-    scn_near_init(&near, word);
+    nearest_init(&near, word);
     for (uint32_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        scn_near_try(&near, commands[i]);
+        nearest_try(&near, commands[i]);
     }
-    if (scn_near_found(&near) && scn_distance(word, near.best) <= 2) {
+    if (nearest_found(&near) && nearest_distance(word, near.best) <= 2) {
         why->len = 0;
         text_str(why, "unknown: ");
         text_quoted(why, word);

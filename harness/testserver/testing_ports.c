@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* accept4 */
+#include "command/command.h"
 #include "harness/testserver/testing.h"
 #include "live/http.h"
-#include "sim/cmd/cmd.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,10 +1,10 @@
 #include "base/list.h"
 #include "base/map.h"
+#include "command/command.h"
 #include "harness/testserver/testing.h"
 #include "protocol/wire/wire_client.h"
-#include "sim/cmd/cmd.h"
-#include "sim/door.h"
-#include "sim/external.h"
+#include "sim/world/door.h"
+#include "sim/world/external.h"
 #include "sim/zk/zk_frames.h"
 
 #include <stdlib.h>
@@ -411,7 +411,7 @@ void testing_record_delivered(struct testing *testing, uint32_t world, struct sp
 
 /* ---- the timeline ---- */
 
-void testing_story_begin(struct testing *testing, uint64_t at_us)
+void testing_timeline_begin(struct testing *testing, uint64_t at_us)
 {
     char room[40];
 
@@ -425,7 +425,7 @@ void testing_story_begin(struct testing *testing, uint64_t at_us)
 
 static void tell(struct testing *testing, struct span line)
 {
-    testing_story_begin(testing, sim_now(testing->sim));
+    testing_timeline_begin(testing, sim_now(testing->sim));
     bytes_raw(&testing->story, line.at, line.len < STORY_WIDTH ? line.len : STORY_WIDTH);
     bytes_u8(&testing->story, '\n');
 }

@@ -19,7 +19,7 @@ struct testing_record_image;
  * been filled from data directories. Returns false if memory ran out. */
 bool testing_record_open(struct testing *testing, bool files);
 void testing_record_close(struct testing *testing);
-/* Record a message for the door (sim/door.h), and send it. */
+/* Record a message for the door (sim/world/door.h), and send it. */
 void testing_record_ask(struct testing *testing, uint32_t world, struct span message);
 /* Record an action of the scenario language, which the caller must then run at once. */
 void testing_record_fault(struct testing *testing, struct span words);
@@ -38,7 +38,7 @@ void testing_record_back(struct testing *testing, const struct testing_record_im
 void testing_record_image_drop(struct testing_record_image *image); /* NULL is allowed */
 
 /* Begin a line of the timeline with its time. The timeline keeps only its newest lines. */
-void testing_story_begin(struct testing *testing, uint64_t at_us);
+void testing_timeline_begin(struct testing *testing, uint64_t at_us);
 /* Add a comment for a command that the scenario language does not have. Its effects are recorded
  * separately. The command also appears in the timeline. */
 void testing_record_command(struct testing *testing, struct span words);

@@ -1,5 +1,6 @@
+#include "command/command.h"
+#include "command/files.h"
 #include "harness/testserver/testing_line.h"
-#include "sim/cmd/cmd.h"
 #include "sim/scenario/verbs.h"
 
 #include <limits.h>

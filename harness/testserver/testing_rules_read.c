@@ -1,8 +1,8 @@
 #include "base/array.h"
+#include "base/nearest.h"
 #include "harness/testserver/testing_line.h"
 #include "harness/testserver/testing_rules.h"
 #include "sim/scenario/scenario.h"
-#include "sim/scenario/words.h"
 #include "tree/code.h"
 
 #include <string.h>
@@ -32,22 +32,22 @@ static const struct {
 
 static bool read_type(struct span word, int32_t *type, struct text *why)
 {
-    struct scn_near near;
+    struct nearest near;
 
     if (testing_word_is(word, "notification") || testing_word_is(word, "error") ||
         testing_word_is(word, "deleteContainer")) {
         return testing_expected(why, "an operation that clients send", word);
     }
-    scn_near_init(&near, word);
+    nearest_init(&near, word);
     for (size_t i = 0; i < ARRAY_COUNT(operations); i++) {
         if (testing_word_is(word, operations[i].word)) {
             *type = operations[i].type;
             return true;
         }
-        scn_near_try(&near, operations[i].word);
+        nearest_try(&near, operations[i].word);
     }
     (void)testing_expected(why, "an operation such as create, getData or request", word);
-    if (scn_near_found(&near)) {
+    if (nearest_found(&near)) {
         text_str(why, "; nearest: ");
         text_quoted(why, near.best);
     }

@@ -1,6 +1,7 @@
 /* testing_sasl.c - turns --user and --jaas into options of the scenario's cluster line. */
+#include "command/command.h"
+#include "command/files.h"
 #include "harness/testserver/testing.h"
-#include "sim/cmd/cmd.h"
 #include "sim/zk/zk_sasl.h"
 
 #include <stdlib.h>

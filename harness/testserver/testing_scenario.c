@@ -1,5 +1,5 @@
+#include "command/command.h"
 #include "harness/testserver/testing.h"
-#include "sim/cmd/cmd.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/zk/zookeeper.h"

@@ -1,10 +1,10 @@
 #include "base/array.h"
+#include "base/nearest.h"
+#include "command/command.h"
 #include "harness/testserver/testing.h"
 #include "protocol/config/config.h"
 #include "protocol/config/config_keys.h"
 #include "protocol/config/properties.h"
-#include "sim/cmd/cmd.h"
-#include "sim/scenario/words.h"
 
 #include <string.h>
 #include <strings.h>
@@ -100,15 +100,15 @@ static bool is_for_clients(struct span key)
 static void judge(struct span key, struct span value, struct text *why)
 {
     const char *reason = obstacle(key, value);
-    struct scn_near near;
+    struct nearest near;
 
     if (config_key_kind(key) == CONFIG_KEY_UNKNOWN) {
         text_str(why, "this setting is unknown and has no effect");
-        scn_near_init(&near, key);
+        nearest_init(&near, key);
         for (uint32_t i = 0; config_key_name(i) != NULL; i++) {
-            scn_near_try(&near, config_key_name(i));
+            nearest_try(&near, config_key_name(i));
         }
-        if (scn_near_found(&near)) {
+        if (nearest_found(&near)) {
             text_format(why, "; did you mean %.*s?", (int)near.best.len,
                         (const char *)near.best.at);
         }

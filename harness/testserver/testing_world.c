@@ -1,10 +1,12 @@
+#include "command/command.h"
+#include "command/files.h"
 #include "harness/testserver/testing.h"
 #include "protocol/config/config.h"
 #include "protocol/server/server.h"
-#include "sim/cmd/cmd.h"
-#include "sim/cmd/release.h"
-#include "sim/door.h"
-#include "sim/external.h"
+#include "sim/load/guests.h"
+#include "sim/load/release.h"
+#include "sim/world/door.h"
+#include "sim/world/external.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -48,7 +50,7 @@ static void tell(void *context, const struct run_line *line)
     if (line->level == GUEST_SAY_DETAIL) {
         return;
     }
-    testing_story_begin(testing, line->at_us);
+    testing_timeline_begin(testing, line->at_us);
     bytes_raw(&testing->story, room, len < 0 ? 0 : (size_t)len);
     bytes_raw(&testing->story, line->words.at, line->words.len);
     bytes_u8(&testing->story, '\n');

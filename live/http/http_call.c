@@ -288,7 +288,7 @@ static enum MHD_Result call_respond(struct http_call *call)
 }
 
 /* Is the answer just 100 (Continue)? That answer is not forwarded to the client. */
-static bool call_goes_on(const struct http_call *call)
+static bool call_is_continue(const struct http_call *call)
 {
     return call->answered && call->answer.len >= 4 && memcmp(call->answer.at, "100\n", 4) == 0;
 }
@@ -302,7 +302,7 @@ enum MHD_Result call_begin(struct http_call *call, const struct http_verb *verb)
         return MHD_YES;
     }
     call_ask_command(call, verb);
-    call->taking = call_goes_on(call);
+    call->taking = call_is_continue(call);
     call->taken_ms = uv_now(&call->site->http->live->loop);
     if (!call->taking && MHD_lookup_connection_value(call->connection, MHD_HEADER_KIND,
                                                      MHD_HTTP_HEADER_EXPECT) != NULL) {
@@ -329,7 +329,7 @@ void call_take(struct http_call *call, struct span piece)
     bytes_raw(&ask, command, sizeof command - 1);
     bytes_raw(&ask, piece.at, piece.len);
     call_ask(call, ask.failed ? span_text("restore-stop") : bytes_span(&ask));
-    call->taking = call_goes_on(call);
+    call->taking = call_is_continue(call);
     call->taken_ms = uv_now(&call->site->http->live->loop);
     bytes_drop(&ask);
 }

@@ -372,7 +372,7 @@ void names_prefer(struct live *live, const char *host, const struct sockaddr_sto
     }
 }
 
-void names_doubt(struct live *live, const char *host)
+void names_forget(struct live *live, const char *host)
 {
     struct live_name *name = names_get(live, host);
 

@@ -162,7 +162,7 @@ void net_tls_fail(struct live_conn *conn, const char *why);
 /* Called when the peer has disconnected; logs it if that happened during a handshake. */
 void net_tls_cut(struct live_conn *conn);
 
-/* ---- net_tls_tell.c ---- */
+/* ---- net_tls_log.c ---- */
 /* Count a failed TLS connection, and log it unless the same was logged recently. `direction` is
  * "to" or "from". */
 void net_tls_tell(struct live *live, enum live_keys keys, const char *direction, const char *host,

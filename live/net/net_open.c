@@ -226,7 +226,7 @@ static int net_bind_host(struct live_bind *bind, const struct live_bind_host *ho
         }
     }
     if (count == 0) {
-        names_doubt(bind->live, host->host);
+        names_forget(bind->live, host->host);
     } else {
         net_hidden_add(bind->live, bind->number, host);
     }

@@ -141,7 +141,7 @@ void net_tls_begin(struct live_conn *conn, const char *host)
         live_no_memory(live);
     }
     bytes_clear(&live->plain);
-    if (tls_go_on(conn->tls, &live->plain) == TLS_FAILED) {
+    if (tls_read(conn->tls, &live->plain) == TLS_FAILED) {
         net_tls_fail(conn, tls_why(conn->tls));
         return;
     }
@@ -171,7 +171,7 @@ void net_tls_continue(struct live_conn *conn)
     if (live->plain.failed) {
         live_no_memory(live);
     }
-    state = tls_go_on(conn->tls, &live->plain);
+    state = tls_read(conn->tls, &live->plain);
     net_flush_conn(conn);
     if (tls_was_open(conn->tls) && !conn->open) {
         net_opened(conn);

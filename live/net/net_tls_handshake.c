@@ -56,7 +56,7 @@ static void handshake_run(uv_work_t *work)
 {
     const struct net_handshake *handshake = work->data;
 
-    (void)tls_shake(handshake->tls);
+    (void)tls_handshake(handshake->tls);
 }
 
 /* Give the session back to its connection. */

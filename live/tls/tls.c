@@ -113,7 +113,7 @@ static enum tls_state tls_fail(struct tls *tls)
     return TLS_FAILED;
 }
 
-enum tls_state tls_shake(struct tls *tls)
+enum tls_state tls_handshake(struct tls *tls)
 {
     int result;
 
@@ -129,12 +129,12 @@ enum tls_state tls_shake(struct tls *tls)
     return TLS_OPEN;
 }
 
-enum tls_state tls_go_on(struct tls *tls, struct bytes *plain)
+enum tls_state tls_read(struct tls *tls, struct bytes *plain)
 {
     if (tls->failed) {
         return TLS_FAILED;
     }
-    if (!tls->open && tls_shake(tls) != TLS_OPEN) {
+    if (!tls->open && tls_handshake(tls) != TLS_OPEN) {
         return tls->failed ? TLS_FAILED : TLS_SHAKING;
     }
     for (;;) {

@@ -70,7 +70,7 @@ X509 *tls_identity_certificate(const struct tls_context *context, int index);
 /* Apply the settings for protocols and cipher suites. On failure, sets `why`. */
 bool tls_rules_apply(struct tls_context *context, char *why, size_t room);
 
-/* ---- tls_judge.c: peer verification ---- */
+/* ---- tls_verify.c: peer verification ---- */
 /* For SSL_CTX_set_cert_verify_callback. */
 int tls_judge(X509_STORE_CTX *chain, void *unused);
 /* The two weaknesses that Java accepts and OpenSSL does not. */

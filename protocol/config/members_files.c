@@ -192,7 +192,7 @@ static struct span files_first_lines(struct span text, uint32_t lines)
 
 /* Does the last line end with a continuation, an odd number of backslashes? A comment cannot be
  * continued, but treating it so only adds an empty line. */
-static bool files_goes_on(struct span text)
+static bool files_has_continuation(struct span text)
 {
     uint32_t count = 0;
 
@@ -234,7 +234,7 @@ void members_rewrite_config(struct span text, struct span dynamic, const struct 
     if (out->len > 0 && !out->failed && out->at[out->len - 1] != '\n') {
         bytes_u8(out, '\n');
     }
-    if (files_goes_on(bytes_span(out))) {
+    if (files_has_continuation(bytes_span(out))) {
         bytes_u8(out, '\n');
     }
     bytes_raw(out, "dynamicConfigFile=", strlen("dynamicConfigFile="));

@@ -355,7 +355,7 @@ static void server_on_store(struct server *server, struct fx *fx, const struct i
 
     if (members_on_done(&server->members, in)) {
         if (in->done.err != ERR_OK) {
-            store_doubt_mark(server->store); /* the rest of that step did not happen */
+            store_rewrite_mark(server->store); /* the rest of that step did not happen */
             server_on_broken(server, fx, in, REASON_CONFIG_WRITE_FAILED);
         }
         return;

@@ -173,7 +173,7 @@ static void backup_take(struct server *server, struct fx *fx, const struct input
 
 /* The store writes it like a periodic snapshot: at the last applied zxid, in the background, and
  * without reading the log (ZOOKEEPER-4872). */
-static void backup_go_on_taking(struct server *server, struct fx *fx)
+static void backup_continue_snapshot(struct server *server, struct fx *fx)
 {
     struct server_backup *backup = &server->backup;
     struct file_view file;
@@ -408,7 +408,7 @@ void server_backup_continue(struct server *server, struct fx *fx)
     struct server_backup *backup = &server->backup;
 
     if (backup->taking) {
-        backup_go_on_taking(server, fx);
+        backup_continue_snapshot(server, fx);
     }
     if (backup->phase >= RESTORE_LEAVING && store_state(server->store) == STORE_FAILED) {
         restore_fail(

@@ -59,7 +59,7 @@ void history_drop(struct history *history)
 }
 
 /* Remove it from the history; it stays readable until the next step begins. */
-static void history_bury(struct history *history, struct history_txn *txn)
+static void history_retire(struct history *history, struct history_txn *txn)
 {
     ENSURE(history->bytes >= txn->bytes.len);
     history->bytes -= txn->bytes.len;
@@ -70,7 +70,7 @@ static void history_bury(struct history *history, struct history_txn *txn)
 void history_reset(struct history *history, int64_t zxid)
 {
     while (ring_count(&history->ring) > 0) {
-        history_bury(history, history_get(history, history->ring.head));
+        history_retire(history, history_get(history, history->ring.head));
         ring_pop(&history->ring);
     }
     history->pending = history->ring.tail;
@@ -225,7 +225,7 @@ void history_cut(struct history *history, int64_t zxid)
     uint64_t keep = history_after(history, zxid);
 
     while (history->ring.tail > keep) {
-        history_bury(history, history_get(history, history->ring.tail - 1));
+        history_retire(history, history_get(history, history->ring.tail - 1));
         ring_pop_back(&history->ring);
     }
     if (history->pending > history->ring.tail) {
@@ -248,7 +248,7 @@ void history_trim(struct history *history, uint64_t floor)
         }
         first = history_get(history, history->ring.head);
         history->base_zxid = first->zxid;
-        history_bury(history, first);
+        history_retire(history, first);
         ring_pop(&history->ring);
     }
 }

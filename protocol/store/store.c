@@ -278,7 +278,7 @@ int64_t store_promised_zxid(const struct store *store)
     return store->trusted ? -1 : store->mark.zxid;
 }
 
-void store_doubt_mark(struct store *store)
+void store_rewrite_mark(struct store *store)
 {
     store_mark_synced(store, ERR_IO);
 }

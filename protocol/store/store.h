@@ -130,7 +130,7 @@ int64_t store_promised_zxid(const struct store *store);
 void store_set_serving(struct store *store, bool serving);
 /* An FX_REPLACE of another module has failed, so the effects after it were dropped. They may
  * include an append to the mark, and those appends report no completion. */
-void store_doubt_mark(struct store *store);
+void store_rewrite_mark(struct store *store);
 
 /* How many replayed transactions did not match the tree's digest, in all loads. */
 uint64_t store_digest_mismatches(const struct store *store);

@@ -22,7 +22,7 @@
 #define EPOCH_BYTES_MAX 32u
 
 static void load_start_image(struct store *store, struct fx *fx);
-static void load_start_mending(struct store *store, struct fx *fx);
+static void load_start_repairs(struct store *store, struct fx *fx);
 static void load_unmark(struct store *store, struct fx *fx);
 static void load_epochs(struct store *store, struct fx *fx);
 
@@ -61,7 +61,7 @@ static void load_replace(struct store *store)
 }
 
 /* The next file to repair or tidy, by kind and zxid. */
-static struct store_file *load_next_wound(struct store *store)
+static struct store_file *load_next_repair(struct store *store)
 {
     static const enum store_kind kinds[] = {FILE_SCRAP, FILE_SNAPSHOT, FILE_LOG};
 
@@ -95,10 +95,10 @@ static void load_sweep(struct store *store, struct fx *fx, struct store_file *fi
 }
 
 /* Emit the effect for the next file to repair or tidy; false when there is none. */
-static bool load_mend(struct store *store, struct fx *fx)
+static bool load_repair(struct store *store, struct fx *fx)
 {
     struct store_job *job = &store->job;
-    struct store_file *file = load_next_wound(store);
+    struct store_file *file = load_next_repair(store);
     bool doubtful;
 
     if (file == NULL) {
@@ -128,7 +128,7 @@ static bool load_mend(struct store *store, struct fx *fx)
     return true;
 }
 
-static void load_mended(struct store *store, const struct input *in, struct fx *fx)
+static void load_repaired(struct store *store, const struct input *in, struct fx *fx)
 {
     struct store_file *file = store->job.file;
     bool cut = file->repair == REPAIR_CUT;
@@ -145,7 +145,7 @@ static void load_mended(struct store *store, const struct input *in, struct fx *
     } else {
         store_file_was_cut(file);
     }
-    load_start_mending(store, fx);
+    load_start_repairs(store, fx);
 }
 
 /* ---- epoch files ---- */
@@ -336,7 +336,7 @@ static void load_image(struct store *store, const struct input *in, struct fx *f
     if (err == ERR_MEMORY) {
         store_fail(store, fx, err, "load", job->file->name);
     } else if (err != ERR_OK) {
-        /* load_mend may have emptied the very first snapshot and been interrupted before removing
+        /* load_repair may have emptied the very first snapshot and been interrupted before removing
          * it. The tree at zxid 0 is empty, so nothing is lost. */
         bool nothing = job->file->zxid == 0 && job->asked + in->data.span.len == 0;
 
@@ -397,7 +397,7 @@ void store_load_replayed(struct store *store, struct fx *fx)
     bytes_init(&store->marks, store->mem);
     load_replace(store);
     store->job.load = LOAD_TIDY;
-    load_start_mending(store, fx);
+    load_start_repairs(store, fx);
 }
 
 void store_load_distrust(struct store *store, struct fx *fx)
@@ -541,11 +541,11 @@ static void load_epochs(struct store *store, struct fx *fx)
 /* ---- phases ---- */
 
 /* Repair the next file, or enter the next phase. */
-static void load_start_mending(struct store *store, struct fx *fx)
+static void load_start_repairs(struct store *store, struct fx *fx)
 {
     struct store_job *job = &store->job;
 
-    if (load_mend(store, fx)) {
+    if (load_repair(store, fx)) {
         return;
     }
     if (job->load == LOAD_TIDY) {
@@ -598,7 +598,7 @@ void store_load_begin(struct store *store, struct fx *fx, bool after_error)
     for (; scrap != NULL; scrap = store_file_up(store, FILE_SCRAP, scrap->zxid + 1)) {
         scrap->repair = REPAIR_ERASE;
     }
-    load_start_mending(store, fx);
+    load_start_repairs(store, fx);
 }
 
 void store_load_go(struct store *store, const struct input *in, struct fx *fx)
@@ -608,7 +608,7 @@ void store_load_go(struct store *store, const struct input *in, struct fx *fx)
     switch (job->load) {
     case LOAD_REPAIR:
     case LOAD_TIDY:
-        load_mended(store, in, fx);
+        load_repaired(store, in, fx);
         return;
     case LOAD_SYNC:
         if (in->done.err != ERR_OK) {

@@ -88,7 +88,7 @@ static uint64_t log_here(const struct log_reader *reader)
 }
 
 /* There is no good record at `pos`: look for one after it. */
-static void log_doubt(struct log_reader *reader, const char *what)
+static void log_suspect_damage(struct log_reader *reader, const char *what)
 {
     reader->hunting = true;
     reader->damage = log_here(reader);
@@ -237,7 +237,7 @@ static enum log_next log_hunted(struct log_reader *reader)
     return log_finish(reader, tail);
 }
 
-static enum log_next log_hunt(struct log_reader *reader)
+static enum log_next log_find_record(struct log_reader *reader)
 {
     while (reader->pos < reader->rest.len && reader->hunts <= LOG_HUNTS_MAX) {
         size_t zeros = log_zeros(reader);
@@ -313,7 +313,7 @@ static bool log_open(struct log_reader *reader)
         reader->opened = true;
         return true;
     }
-    log_doubt(reader, "the file header is incomplete");
+    log_suspect_damage(reader, "the file header is incomplete");
     if (!log_is_torn_header(bytes)) {
         reader->what = "not a transaction log: wrong magic number";
         reader->hunting = false;
@@ -340,7 +340,7 @@ static enum log_next log_take(struct log_reader *reader, struct log_record *reco
         if (!reader->eof) {
             return LOG_NEXT_MORE;
         }
-        log_doubt(reader, "a record is truncated");
+        log_suspect_damage(reader, "a record is truncated");
         return LOG_NEXT_END;
     }
     const uint8_t *at = reader->rest.at + reader->pos;
@@ -350,25 +350,25 @@ static enum log_next log_take(struct log_reader *reader, struct log_record *reco
     uint32_t length = reader_u32(&head);
 
     if (length < TXN_HEADER_BYTES || length > reader->txn_max) {
-        log_doubt(reader, length == 0 ? "the log has a hole (a record length of 0)"
-                                      : "a record has an invalid length");
+        log_suspect_damage(reader, length == 0 ? "the log has a hole (a record length of 0)"
+                                               : "a record has an invalid length");
         return LOG_NEXT_END;
     }
     if (left < length + LOG_RECORD_BYTES) {
         if (!reader->eof) {
             return LOG_NEXT_MORE;
         }
-        log_doubt(reader, "a record is truncated");
+        log_suspect_damage(reader, "a record is truncated");
         return LOG_NEXT_END;
     }
     struct span txn = span_make(at + LOG_HEAD_BYTES, length);
 
     if (at[LOG_HEAD_BYTES + length] != LOG_RECORD_END) {
-        log_doubt(reader, "a record has no end marker");
+        log_suspect_damage(reader, "a record has no end marker");
         return LOG_NEXT_END;
     }
     if (sums_adler32(1, txn) != sum) {
-        log_doubt(reader, "a record's checksum does not match");
+        log_suspect_damage(reader, "a record's checksum does not match");
         return LOG_NEXT_END;
     }
     if (txn_decode_header(txn, &header) != ERR_OK || header.zxid <= 0) {
@@ -405,7 +405,7 @@ enum log_next log_reader_next(struct log_reader *reader, struct log_record *reco
                 return next;
             }
         }
-        next = log_hunt(reader);
+        next = log_find_record(reader);
         if (next != LOG_NEXT_RECORD) {
             return next;
         }

@@ -64,7 +64,7 @@ static void replay_refuse_gap(struct store *store, struct fx *fx, const struct l
                 (uint64_t)record->zxid, (uint64_t)job->last_zxid);
     if (job->doubt != NULL) {
         text_format(&text, "; %s is corrupt at offset %" PRIu64, job->doubt->name,
-                    job->doubt_offset);
+                    job->warn_offset);
     } else if (store->config.ensemble && store->mark.zxid < 0) {
         text_str(&text,
                  ". Apache ZooKeeper can leave such a gap, and skips it silently. If a quorum of "
@@ -290,7 +290,7 @@ static void replay_log_ended(struct store *store, struct fx *fx)
     case LOG_TAIL_TORN:
         /* One record is torn: the next file must begin with exactly that one. */
         job->doubt = file;
-        job->doubt_offset = job->log.damage;
+        job->warn_offset = job->log.damage;
         file->tidy = REPAIR_CUT;
         file->tidy_cut = job->log.end;
         break;

@@ -134,7 +134,7 @@ struct store_job {
     struct store_gap gap;
     int64_t first_log;        /* name of the log that the replay began with */
     struct store_file *doubt; /* a log with a torn tail: the next record must follow at once */
-    uint64_t doubt_offset;
+    uint64_t warn_offset;
     struct snapshot_reader reader;
     struct log_reader log;
     struct store_file *last; /* the last log with records */

@@ -3,9 +3,9 @@
 #include "base/json.h"
 #include "sim/browser/system.h"
 #include "sim/main.h"
+#include "sim/report/view/view.h"
 #include "sim/runner/runner.h"
 #include "sim/service/service_guest.h"
-#include "sim/view/view.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,9 @@
-#include "sim/cmd/cmd.h"
-
 #include "base/mem.h"
-#include "sim/cmd/folders.h"
-#include "sim/cmd/release.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/folders.h"
+#include "sim/load/options.h"
+#include "sim/load/release.h"
+#include "sim/load/scenarios.h"
 
 /* sim_explain.c - `sim explain`: describes what each line of a scenario will do. */
 
@@ -57,7 +58,6 @@ const struct cli_command cli_sim_explain = {
     .summary = "Describes each line of a scenario in words, without running it.",
     .example = "terrarium sim explain scenarios/failover/after_quorum_logged.scn",
     .page = "docs/scenario-language.md",
-    .guests = true,
-    .releases = true,
+    .shared = &cli_scenario_options,
     .run = sim_explain_main,
 };

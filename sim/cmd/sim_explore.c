@@ -1,10 +1,17 @@
-#include "sim/cmd/sim_explore.h"
+#include "sim/search/campaign/explore_jobs.h"
 
 #include "base/mem.h"
-#include "sim/cmd/guests.h"
-#include "sim/cmd/junit.h"
-#include "sim/random/random.h"
+#include "command/files.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/load/scenarios.h"
+#include "sim/report/explore.h"
+#include "sim/report/junit.h"
+#include "sim/report/plot_file.h"
 #include "sim/search/crashes.h"
+#include "sim/search/random/random.h"
+#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 
 #include <string.h>
@@ -347,7 +354,6 @@ const struct cli_command cli_sim_explore = {
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",
     CLI_OPTIONS(options_table),
     .page = "docs/explore.md",
-    .guests = true,
-    .releases = true,
+    .shared = &cli_scenario_options,
     .run = sim_explore_main,
 };

@@ -1,8 +1,10 @@
-#include "sim/cmd/cmd.h"
-
 #include "base/mem.h"
-#include "sim/cmd/folders.h"
-#include "sim/cmd/release.h"
+#include "command/files.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/folders.h"
+#include "sim/load/options.h"
+#include "sim/load/release.h"
+#include "sim/load/scenarios.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -107,7 +109,6 @@ const struct cli_command cli_sim_format = {
     .example = "terrarium sim format -i scenarios",
     CLI_OPTIONS(format_options),
     .page = "docs/scenario-language.md",
-    .guests = true,
-    .releases = true,
+    .shared = &cli_scenario_options,
     .run = sim_format_main,
 };

@@ -1,8 +1,8 @@
 #include "sim/main.h"
 
-#include "sim/cmd/cmd.h"
-#include "sim/cmd/guests.h"
-#include "sim/cmd/sim_explore.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/guests.h"
+#include "sim/load/scenarios.h"
 #include "sim/world/isolate.h"
 
 #include <stddef.h>
@@ -12,8 +12,8 @@
  * commands of `terrarium sim`. */
 
 static const struct cli_command *const commands[] = {
-    &cli_sim_run,    &cli_sim_twice, &cli_sim_fuzz,    &cli_sim_shrink,  &cli_sim_explain,
-    &cli_sim_format, &cli_sim_judge, &cli_sim_mutants, &cli_sim_explore, NULL};
+    &cli_sim_run,    &cli_sim_twice,         &cli_sim_fuzz,    &cli_sim_shrink,  &cli_sim_explain,
+    &cli_sim_format, &cli_sim_check_service, &cli_sim_mutants, &cli_sim_explore, NULL};
 
 int sim_main_sized(size_t guest_size, const struct guest *const *guests, int argc, char **argv)
 {
@@ -27,6 +27,7 @@ int sim_main_sized(size_t guest_size, const struct guest *const *guests, int arg
                                        .sim = sim,
                                        .commit = guests[0] == NULL ? "" : guests[0]->name,
                                        .commands = commands,
+                                       .may_be_longer = cli_scenario_may_be_longer,
                                        .own = true};
     text_init(&text, why, sizeof(why));
     if (!isolate_object("", &text)) {

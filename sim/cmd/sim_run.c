@@ -1,10 +1,17 @@
 #include "sim/cmd/sim_run.h"
 
-#include "sim/cmd/junit.h"
-#include "sim/cmd/release.h"
-#include "sim/cmd/report_workload.h"
+#include "sim/load/host.h"
+#include "sim/load/options.h"
+#include "sim/load/release.h"
+#include "sim/load/scenarios.h"
+#include "sim/report/earlier.h"
+#include "sim/report/evidence.h"
+#include "sim/report/junit.h"
+#include "sim/report/plot_file.h"
+#include "sim/report/view/view.h"
+#include "sim/report/warnings.h"
+#include "sim/report/workload.h"
 #include "sim/search/stop.h"
-#include "sim/view/view.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -147,7 +154,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         .trace_line = trace_print,
         .history = settings->history_file != NULL ? history_print : NULL,
         .context = &context,
-        .outside = settings->stage == NULL ? NULL : cli_program.stage->outside(settings->stage),
+        .outside = settings->realnet == NULL ? NULL : cli_host.realnet->outside(settings->realnet),
     };
     struct view *view = settings->view.path == NULL ? NULL : view_make();
     struct run_report report;
@@ -161,8 +168,8 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     }
     options.viewer = view == NULL ? NULL : view_follow(view);
     stop_play(run, &options, &report);
-    if (settings->stage != NULL) {
-        cli_program.stage->clear(settings->stage);
+    if (settings->realnet != NULL) {
+        cli_host.realnet->clear(settings->realnet);
     }
     wall_us = cli_wall_us() - start_us;
     result = (int)report.result;
@@ -496,7 +503,7 @@ static int set_stage(struct sim_run *settings, struct scenario *const *scenarios
     int result = CLI_OK;
 
     for (uint32_t i = 0; settings->live && i < settings->files.count; i++) {
-        bool can = cli_program.stage->can_play(scenarios[i], !settings->quiet);
+        bool can = cli_host.realnet->can_play(scenarios[i], !settings->quiet);
 
         result = can ? result : CLI_USAGE;
         if (settings->check && can) {
@@ -505,8 +512,8 @@ static int set_stage(struct sim_run *settings, struct scenario *const *scenarios
     }
     if (result == CLI_OK && settings->live && !settings->check) {
         setvbuf(stdout, NULL, _IOLBF, 0); /* show the timeline while it happens */
-        settings->stage = cli_program.stage->make();
-        result = settings->stage == NULL ? CLI_USAGE : CLI_OK;
+        settings->realnet = cli_host.realnet->make();
+        result = settings->realnet == NULL ? CLI_USAGE : CLI_OK;
     }
     return result;
 }
@@ -609,8 +616,8 @@ int sim_run_files(struct sim_run *settings)
     mem_heap_init(&settings->heap, UINT64_MAX);
     bytes_init(&settings->sum.findings, &settings->heap.mem);
     result = play_files(settings, scenarios);
-    if (settings->stage != NULL) {
-        cli_program.stage->drop(settings->stage);
+    if (settings->realnet != NULL) {
+        cli_host.realnet->drop(settings->realnet);
     }
     bytes_drop(&settings->sum.findings);
     cli_scenarios_drop(scenarios, settings->files.count);

@@ -2,8 +2,9 @@
 #ifndef SIM_CMD_SIM_RUN_H
 #define SIM_CMD_SIM_RUN_H
 
-#include "sim/cmd/cmd.h"
-#include "sim/cmd/folders.h"
+#include "sim/load/folders.h"
+#include "sim/report/page.h"
+#include "sim/report/run.h"
 
 /* The options of the command, and its state while it runs. */
 struct sim_run {
@@ -19,8 +20,8 @@ struct sim_run {
     const char *shortened; /* see struct verdict_facts */
     FILE *history_file;
     bool json, quiet, strict, live, check;
-    bool canary;         /* one is running; as after any failed run, its warnings are not errors */
-    struct stage *stage; /* real processes; NULL: a simulated world */
+    bool canary; /* one is running; as after any failed run, its warnings are not errors */
+    struct realnet *realnet; /* real processes; NULL: a simulated world */
     struct cli_json_sum sum;
     struct mem_heap heap;
     FILE *earlier; /* with --json: collects the objects of the summary's "earlier_releases" */

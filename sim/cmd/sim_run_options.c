@@ -1,8 +1,14 @@
 #include "sim/cmd/sim_run.h"
 
-#include "sim/cmd/junit.h"
-#include "sim/likely/likely.h"
+#include "command/files.h"
+#include "sim/cmd/commands.h"
+#include "sim/cmd/sim_check_service.h"
+#include "sim/load/host.h"
+#include "sim/load/options.h"
 #include "sim/pipe/pipe.h"
+#include "sim/report/junit.h"
+#include "sim/report/plot_file.h"
+#include "sim/search/likely/likely.h"
 #include "sim/search/stop.h"
 
 #include <errno.h>
@@ -200,7 +206,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         return usage(command, "--live cannot be combined with --seed, --seeds or --jobs, because "
                               "real processes do not use a seed");
     }
-    if (settings->live && cli_program.stage == NULL) {
+    if (settings->live && cli_host.realnet == NULL) {
         return usage(command, "--live is available only in the terrarium program");
     }
     if (settings->check && !settings->live) {
@@ -317,8 +323,7 @@ const struct cli_command cli_sim_run = {
     .example = "terrarium sim run scenarios/failover/five_lose_two.scn --plot failover.svg",
     CLI_OPTIONS(run_options),
     .page = "docs/scenario-language.md",
-    .guests = true,
+    .shared = &cli_scenario_options,
     .zookeeper_only = 1ull << RUN_LIVE | 1ull << RUN_CHECK,
-    .releases = true,
     .run = sim_run_main,
 };

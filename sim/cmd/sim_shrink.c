@@ -1,9 +1,16 @@
-#include "sim/cmd/cmd.h"
-
 #include "base/mem.h"
-#include "sim/random/random.h"
+#include "command/files.h"
+#include "command/json.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/load/scenarios.h"
+#include "sim/report/page.h"
+#include "sim/report/shrunk.h"
+#include "sim/search/random/random.h"
+#include "sim/search/seeds.h"
+#include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
-#include "sim/shrink/shrink.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,7 +53,7 @@ struct watch {
     bool show;
 };
 
-static bool go_on(void *context, const struct shrink_state *state)
+static bool may_continue(void *context, const struct shrink_state *state)
 {
     struct watch *watch = context;
     uint64_t now_us = cli_wall_us();
@@ -148,77 +155,6 @@ static uint64_t failing_seed(const struct scenario *scenario, uint64_t first, ui
     return found;
 }
 
-/* A line break in a file name would end the comment, and the rest would become a scenario line. */
-static void put_comment_words(FILE *out, const char *words)
-{
-    for (const char *at = words; *at != 0; at++) {
-        fputc((unsigned char)*at < ' ' ? '?' : *at, out);
-    }
-}
-
-bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,
-                      struct span text)
-{
-    char *all = NULL;
-    size_t len = 0;
-    FILE *memory = open_memstream(&all, &len);
-    bool good;
-
-    if (memory == NULL) {
-        cli_error(shrunk->from, "out of memory");
-        return false;
-    }
-    fputs("# ", memory);
-    put_comment_words(memory, shrunk->how);
-    fputc(' ', memory);
-    put_comment_words(memory, shrunk->from);
-    if (shrunk->seed != 0) {
-        fprintf(memory, ", seed %llu", (unsigned long long)shrunk->seed);
-    }
-    fprintf(memory, ".\n# Violates %s\n# Fingerprint when it was written: %016llx.\n", report->what,
-            (unsigned long long)report->fingerprint);
-    if (report->claim.made && report->claim.faulty > 0) {
-        char room[120];
-        struct text claim;
-
-        text_init(&claim, room, sizeof(room));
-        run_put_claim(&report->claim, &claim);
-        fprintf(memory, "# This is %s: %s.\n", report->lost ? "an expected loss" : "a finding",
-                room);
-    }
-    if (report->frozen) {
-        fputs("# No fault is needed, so the workload was kept: without it, any protocol would "
-              "fail.\n",
-              memory);
-    }
-    if (report->needs_seed) {
-        fprintf(memory,
-                "# The violation depends on random choices of seed %llu, such as message delays "
-                "and losses.\n",
-                (unsigned long long)report->seed);
-    }
-    fwrite(text.at, 1, text.len, memory);
-    good = fclose(memory) == 0;
-    if (!good) {
-        cli_error(shrunk->from, "out of memory");
-    } else if (shrunk->path == NULL) {
-        good = fwrite(all, 1, len, stdout) == len;
-    } else {
-        good = cli_write(shrunk->path, span_make(all, len));
-        if (!good) { /* print the result so that the work is not lost */
-            fwrite(all, 1, len, stdout);
-        }
-    }
-    if (shrunk->view != NULL && all != NULL) {
-        good = cli_view_text(&(struct cli_page){.path = shrunk->view, .alone = shrunk->alone},
-                             shrunk->path == NULL ? shrunk->from : shrunk->path,
-                             span_make(all, len), report->seed) &&
-               good;
-    }
-    free(all);
-    return good;
-}
-
 /* With --explicit the result can be longer than the original. */
 static void print_line_counts(const struct shrink_report *report)
 {
@@ -267,7 +203,7 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
     const struct random_maker *maker = random_maker_of(scenario->guest);
     struct shrink_options options = {.guards = maker == NULL ? NULL : maker->guards,
                                      .may_grow = settings->may_grow,
-                                     .go_on = go_on,
+                                     .may_continue = may_continue,
                                      .context = &watch};
     struct shrink_report report;
     struct mem_heap heap;
@@ -360,7 +296,6 @@ const struct cli_command cli_sim_shrink = {
         "-o smallest.scn",
     CLI_OPTIONS(shrink_options_table),
     .page = "docs/shrinking.md",
-    .guests = true,
-    .releases = true,
+    .shared = &cli_scenario_options,
     .run = sim_shrink_main,
 };

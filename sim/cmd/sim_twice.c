@@ -1,8 +1,11 @@
-#include "sim/cmd/cmd.h"
-
-#include "sim/cmd/folders.h"
-#include "sim/cmd/guests.h"
+#include "command/json.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/folders.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/load/scenarios.h"
 #include "sim/pipe/pipe.h"
+#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/world/twice.h"
 
@@ -95,8 +98,8 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     return CLI_NOT_DETERMINISTIC;
 }
 
-/* Both programs of a pair have run the same worlds before, so a pair cannot show state that outlives
- * a world. Compare the used program with a new one. */
+/* Both programs of a pair have run the same worlds before, so a pair cannot show state that
+ * outlives a world. Compare the used program with a new one. */
 static int play_alone(struct run *run, uint64_t seed, FILE *out)
 {
     struct run_report used;
@@ -223,7 +226,6 @@ const struct cli_command cli_sim_twice = {
     .example = "terrarium sim twice scenarios/failover/world.scn --seeds 1..1000",
     CLI_OPTIONS(twice_options),
     .page = "docs/simulator.md",
-    .guests = true,
-    .releases = true,
+    .shared = &cli_scenario_options,
     .run = sim_twice_main,
 };

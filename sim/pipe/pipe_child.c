@@ -131,7 +131,7 @@ static bool make_timer(struct pipe_child *child)
     return child->timed;
 }
 
-void pipe_wind(struct pipe_child *child)
+void pipe_arm_timeout(struct pipe_child *child)
 {
     const struct itimerspec once = {.it_value.tv_nsec = PIPE_TICK_MS * 1000000L};
 
@@ -252,7 +252,7 @@ bool pipe_start(struct pipe_child *child, const char *command, struct text *why)
     }
     (void)signal(SIGPIPE, SIG_IGN); /* a program that has exited is detected by reading */
     (void)fcntl(child->in, F_SETFL, O_NONBLOCK);
-    pipe_wind(child);
+    pipe_arm_timeout(child);
     return true;
 }
 

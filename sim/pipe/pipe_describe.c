@@ -90,7 +90,7 @@ static void take_records(struct text *why, const struct pipe_value *value)
             fields[records[i].field_count++].name = names.at[j].name;
         }
         if (names.count > SIM_FIELDS_MAX) {
-            pipe_doubt("only the first eight fields count in the message ", records[i].name);
+            pipe_warn_at_load("only the first eight fields count in the message ", records[i].name);
         }
         pipe_only.guest.record_count++;
     }
@@ -124,8 +124,8 @@ static void take_traces(struct text *why, const struct pipe_value *value)
             return;
         }
         if (is_among(events[i].name, own_events)) {
-            pipe_doubt("the checks cannot tell this trace event from the simulator's own: ",
-                       events[i].name);
+            pipe_warn_at_load("the checks cannot tell this trace event from the simulator's own: ",
+                              events[i].name);
         }
         for (uint32_t j = 0; j < names.count; j++) {
             *places[j] = names.at[j].name;
@@ -134,7 +134,7 @@ static void take_traces(struct text *why, const struct pipe_value *value)
                             names.at[j].name);
             }
             if (is_among(names.at[j].name, own_members)) {
-                pipe_doubt(
+                pipe_warn_at_load(
                     "the pipe protocol has a member of its own with the name of the trace field ",
                     names.at[j].name);
             }
@@ -225,8 +225,8 @@ static void take_framings(struct text *why, const struct pipe_value *value)
         if (strcmp(entries.at[i].name, "binary") == 0) {
             pipe_only.binary = true;
         } else if (strcmp(entries.at[i].name, "json") != 0) {
-            pipe_doubt("the framings are json and binary, so this one is ignored: ",
-                       entries.at[i].name);
+            pipe_warn_at_load("the framings are json and binary, so this one is ignored: ",
+                              entries.at[i].name);
         }
     }
 }
@@ -300,7 +300,7 @@ static void take_warnings(struct text *why, const struct pipe_value *value)
     struct pipe_entries entries = pipe_entries_of(why, value, "\"warnings\"", PIPE_STRING);
 
     for (uint32_t i = 0; i < entries.count; i++) {
-        pipe_doubt("", entries.at[i].name);
+        pipe_warn_at_load("", entries.at[i].name);
     }
 }
 

@@ -31,7 +31,7 @@ void pipe_reject(struct text *why, const char *what, const char *about)
     }
 }
 
-void pipe_doubt(const char *what, const char *about)
+void pipe_warn_at_load(const char *what, const char *about)
 {
     char room[PIPE_WHY_MAX];
     struct text text;
@@ -174,7 +174,7 @@ static bool take_param(struct text *why, const struct pipe_value *value, struct 
     }
     if (param->kind != GUEST_CHOICE &&
         (pipe_get_text(&object, WORDS).len > 0 || (param->flags & GUEST_PLANTED) != 0)) {
-        pipe_doubt(
+        pipe_warn_at_load(
             "\"words\" and \"planted\" need \"kind\":\"choice\", and are ignored in the parameter ",
             param->name);
         param->flags &= ~GUEST_PLANTED;
@@ -200,16 +200,16 @@ struct guest_param *pipe_take_params(struct text *why, const struct pipe_value *
         const struct pipe_names before = PIPE_NAMES(params, *count);
 
         if (nodes != NULL && strcmp(param.name, nodes->name) == 0) {
-            pipe_doubt("the declaration of this option is ignored, because it is built in: ",
-                       param.name);
+            pipe_warn_at_load("the declaration of this option is ignored, because it is built in: ",
+                              param.name);
             continue;
         }
         if (pipe_find(&before, span_text(param.name)) != SIM_NONE) {
             pipe_reject(why, "two parameters have the name ", param.name);
         }
         if (nodes == NULL && strcmp(param.name, "verb") == 0) {
-            pipe_doubt("\"ask\" has a member of its own with the name of the parameter ",
-                       param.name);
+            pipe_warn_at_load("\"ask\" has a member of its own with the name of the parameter ",
+                              param.name);
         }
         param.flags |= nodes == NULL ? 0 : GUEST_KEYED;
         params[(*count)++] = param;

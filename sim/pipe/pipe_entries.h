@@ -16,7 +16,7 @@ const char *pipe_keep_member(const struct pipe_object *object, uint32_t member);
 
 /* Report an error or a warning that consists of `what` and the program's text `about`. */
 void pipe_reject(struct text *why, const char *what, const char *about);
-void pipe_doubt(const char *what, const char *about);
+void pipe_warn_at_load(const char *what, const char *about);
 
 struct pipe_entry {
     const char *name; /* the key in an object; the text of a string in a list */

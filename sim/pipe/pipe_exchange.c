@@ -111,7 +111,7 @@ static enum pipe_outcome await_output(struct wait *wait)
     if (error == EAGAIN) {
         wait->waited_ms += PIPE_TICK_MS;
         wait->stray_ms = is_short_line(child) ? wait->stray_ms + PIPE_TICK_MS : 0;
-        pipe_wind(child);
+        pipe_arm_timeout(child);
     }
     if (wait->stray_ms >= STRAY_MS) {
         return garbled(wait, "wrote text into the binary pipe");

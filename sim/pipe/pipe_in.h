@@ -4,15 +4,15 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
-#include "sim/bump.h"
+#include "base/nearest.h"
 #include "sim/byzantine.h"
-#include "sim/foresee.h"
-#include "sim/misuse.h"
 #include "sim/pipe/pipe.h"
 #include "sim/pipe/pipe_value.h"
-#include "sim/scenario/words.h"
 #include "sim/service.h"
-#include "sim/twin.h"
+#include "sim/support/bump.h"
+#include "sim/world/foresee.h"
+#include "sim/world/misuse.h"
+#include "sim/world/twin.h"
 
 #include <sys/types.h>
 #include <time.h>
@@ -48,7 +48,7 @@ void pipe_stop(struct pipe_child *child);
 bool pipe_end(struct pipe_child *child, struct text *why);
 /* Make reads of child->out block for the next PIPE_TICK_MS. After that they fail with EAGAIN. This
  * limits the wait for a response without a system call for each one. */
-void pipe_wind(struct pipe_child *child);
+void pipe_arm_timeout(struct pipe_child *child);
 /* The reason why the program has closed its output: "cannot be started". */
 const char *pipe_cause(struct pipe_child *child);
 

@@ -1,7 +1,7 @@
 /* pipe_query.c - questions about the state of the program's processes: conditions and looks. */
 #include "sim/pipe/pipe_in.h"
 
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
 
 bool pipe_read_query(const struct pipe_value *whole, const struct pipe_shape *shape,
                      struct pipe_object *response, struct text *why)

@@ -32,14 +32,14 @@ uint32_t pipe_find(const struct pipe_names *names, struct span name)
 
 void pipe_show_unknown(struct text *why, const struct pipe_names *names, struct span name)
 {
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, name);
+    nearest_init(&near, name);
     for (uint32_t i = 0; i < names->count; i++) {
-        scn_near_try(&near, name_at(names, i));
+        nearest_try(&near, name_at(names, i));
     }
     text_quoted(why, name);
-    if (scn_near_found(&near)) {
+    if (nearest_found(&near)) {
         text_format(why, "; nearest: \"%.*s\"", (int)near.best.len, (const char *)near.best.at);
         return;
     }

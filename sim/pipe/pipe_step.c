@@ -8,7 +8,7 @@
  * next few steps too, and the program takes them as long as it has had nothing to do. */
 #include "sim/pipe/pipe_in.h"
 
-#include "sim/faulty.h"
+#include "sim/world/faults.h"
 
 #define FORESEEN_BYTES_MAX 2048u /* a larger datagram costs too much if it is sent in vain */
 #define SEED_BITS          52u   /* other languages cannot read larger integers from JSON */

@@ -1,9 +1,9 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
-#include "sim/abandon.h"
-#include "sim/foresee.h"
-#include "sim/misuse.h"
+#include "sim/world/abandon.h"
+#include "sim/world/foresee.h"
+#include "sim/world/misuse.h"
 
 #include <stdlib.h>
 

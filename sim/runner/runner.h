@@ -49,7 +49,7 @@ struct run_unroll {
     struct bytes world, knobs, faults; /* owned by the caller */
 };
 
-/* An observer of a whole run, such as sim/view/. All functions are required. */
+/* An observer of a whole run, such as sim/report/view/. All functions are required. */
 struct run;
 struct run_viewer {
     void *context;

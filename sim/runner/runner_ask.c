@@ -1,7 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
 
 /* ---- evaluating conditions ---- */
 
@@ -199,7 +199,7 @@ static bool is_vacuous(const struct run *run, const struct scn_line *line)
 }
 
 /* Terrarium's own guest has a maker, and its conditions are exact. */
-void run_doubt_nodes(struct run *run, const struct scn_line *line)
+void run_warn_nodes(struct run *run, const struct scn_line *line)
 {
     if (line->condition.kind == SCN_IF_GUEST && !line->condition.negated &&
         run->scenario->guest->maker == NULL && none_runs(run)) {

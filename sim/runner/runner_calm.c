@@ -1,7 +1,8 @@
 /* runner_calm.c - since when the world, a process or a link has been free of faults. */
 #include "sim/runner/runner_in.h"
 
-#include "sim/calm.h"
+#include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
 
 static const struct run *run_of(const struct guest_run *face)
 {

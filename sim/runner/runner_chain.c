@@ -137,8 +137,8 @@ static void verdict_hold(struct run *run, struct run_verdict *verdict)
     verdict->at_us = sim_now(run->sim);
     verdict->why[0] = 0;
     tell_verdict(run, verdict, true);
-    run_doubt_nodes(run, verdict->line);
-    run_doubt_instant(run, verdict);
+    run_warn_nodes(run, verdict->line);
+    run_warn_instant(run, verdict);
     run_workload_held(run, verdict);
     if (!run_is_bound(run, &verdict->line->condition)) {
         run_noop(run, verdict->line,
@@ -566,9 +566,9 @@ static void finish_verdict(struct run *run, struct run_verdict *verdict)
     }
 }
 
-static void finish_lies(struct run *run)
+static void finish_byz(struct run *run)
 {
-    for (uint32_t i = 0; i < run->lie_count; i++) {
+    for (uint32_t i = 0; i < run->byz_count; i++) {
         if (run->lies[i].told == 0 && !run->lies[i].held) {
             run_noop(run, run->lies[i].line, RUN_NOOP_NO_MESSAGE);
         }
@@ -600,7 +600,7 @@ void run_finish_verdicts(struct run *run)
         run_skip_checks_off(run, verdict);
     }
     if (!cut_short) {
-        finish_lies(run);
+        finish_byz(run);
         run_find_idle(run);
     }
 }

@@ -4,7 +4,8 @@
 
 #include "base/hash.h"
 #include "sim/byzantine.h"
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
 
 void guest_misbehaved(struct guest_run *run, uint32_t process)
 {

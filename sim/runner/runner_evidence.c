@@ -1,7 +1,7 @@
 /* runner_evidence.c - records what happens in a run; see evidence.h. */
 #include "sim/runner/runner_in.h"
 
-#include "sim/checks_off.h"
+#include "sim/runner/builtin.h"
 
 /* ---- sums ---- */
 

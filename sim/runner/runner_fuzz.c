@@ -224,7 +224,7 @@ static void fuzz_machines(struct run *run)
 }
 
 /* A fuzz line with only the choices that are made for each record, sync and power loss. */
-static void unroll_knobs(const struct run *run)
+static void unroll_parameters(const struct run *run)
 {
     static const enum scn_fuzz_param knobs[] = {
         SCN_FUZZ_DELAY, SCN_FUZZ_LOSE,  SCN_FUZZ_DUP,   SCN_FUZZ_REORDER,
@@ -276,7 +276,7 @@ void run_fuzz_set_up(struct run *run)
     fuzz_machines(run);
     if (run->options.unroll != NULL) {
         unroll_world(run);
-        unroll_knobs(run);
+        unroll_parameters(run);
     }
 }
 

@@ -3,7 +3,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/byzantine.h"
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
 
 static bool is_listed(const char *const *names, const char *check)
 {

@@ -1,6 +1,6 @@
 #include "sim/runner/runner_in.h"
 
-#include "sim/checks_off.h"
+#include "sim/runner/builtin.h"
 
 /* Finds the lines that tested nothing, at the end of a run that would otherwise pass. */
 
@@ -184,7 +184,7 @@ void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
 }
 
 /* A fault of a link changes no process at once, so the line would hold without the fault too. */
-void run_doubt_instant(struct run *run, const struct run_verdict *verdict)
+void run_warn_instant(struct run *run, const struct run_verdict *verdict)
 {
     uint64_t now_us = sim_now(run->sim);
     enum scn_fault fault;
@@ -233,7 +233,7 @@ static void idle_verdict(struct run *run, struct run_verdict *verdict)
     if (verdict->mark != RUN_HELD) {
         return;
     }
-    run_workload_doubt(run, line);
+    run_workload_warn(run, line);
     idle_checks(run, line);
     if (line->kind == SCN_FINALLY) {
         idle_finally(run, line);

@@ -62,7 +62,7 @@ struct run_op {
 };
 
 /* A `byz` line, and what it has seen so far. */
-#define RUN_LIE_KEPT 8u
+#define RUN_BYZ_KEPT 8u
 struct run_shape {
     uint32_t kind; /* enum guest_part_kind */
     const void *members;
@@ -72,11 +72,11 @@ struct run_kept {
     struct bytes bytes;
     struct run_shape shape; /* of a part */
 };
-struct run_lie {
+struct run_byz {
     const struct scn_line *line;
     uint64_t seen;                      /* records that matched */
     uint32_t told;                      /* records that were changed or withheld */
-    struct run_kept kept[RUN_LIE_KEPT]; /* the last records or parts, for `replay` and `copy` */
+    struct run_kept kept[RUN_BYZ_KEPT]; /* the last records or parts, for `replay` and `copy` */
     struct guest_set forgotten;         /* the processes that `forget` has acted on */
     bool held; /* `delay`: it has held a message back, which may never have been sent */
 };
@@ -134,9 +134,9 @@ struct run {
     uint32_t trap_count;
     struct run_every *everies;
     struct run_rounds *rounds; /* NULL without `round` and `twin` lines */
-    struct run_lie *lies;
-    uint32_t lie_count;
-    struct run_mutation *mutation; /* see runner_lie.h; NULL without `byz` lines */
+    struct run_byz *lies;
+    uint32_t byz_count;
+    struct run_mutation *mutation; /* see runner_byz.h; NULL without `byz` lines */
     uint64_t misdeeds;             /* calls of guest_misbehaved */
     uint64_t honest_traces;
     struct sim_finding *violations; /* see struct run_report; NULL until there is one */
@@ -302,8 +302,8 @@ void run_note_effect(struct run *run, const struct scn_line *line, uint64_t befo
 /* Warn about a line that had only part of its effect. */
 void run_warn(struct run *run, const struct scn_line *line, const char *code, const char *why);
 /* Report a rate of a link that cannot affect any message of this run. */
-void run_link_doubt_rate(struct run *run, const struct scn_line *line, enum scn_fault fault,
-                         const struct scn_arg *rate);
+void run_link_warn_rate(struct run *run, const struct scn_line *line, enum scn_fault fault,
+                        const struct scn_arg *rate);
 /* runner_idle.c: at the end of a run, report the lines that tested nothing. */
 void run_find_idle(struct run *run);
 /* A line does not hold if it names a check that was off for a part of the run. */
@@ -339,8 +339,8 @@ bool run_is_bound(const struct run *run, const struct scn_condition *condition);
 /* Does some process have each role of the condition now? */
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
 /* Warn if the line has held while no server was running, and the guest may not have noticed. */
-void run_doubt_nodes(struct run *run, const struct scn_line *line);
-void run_doubt_instant(struct run *run, const struct run_verdict *verdict);
+void run_warn_nodes(struct run *run, const struct scn_line *line);
+void run_warn_instant(struct run *run, const struct run_verdict *verdict);
 /* Evaluate an `always`, `never` or `sometimes` line now. */
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 /* The line at which a chain still waits; 0 for none. A `within` has its own verdict. */
@@ -391,7 +391,7 @@ void run_workload_acts(struct run *run, const struct scn_action *action);
 /* A `within` line that has held does not see the faults in the rest of its time. */
 void run_workload_held(struct run *run, const struct run_verdict *verdict);
 /* Warn if this expectation, which has held, missed its last fault or a part of its period. */
-void run_workload_doubt(struct run *run, const struct scn_line *line);
+void run_workload_warn(struct run *run, const struct scn_line *line);
 void run_workload_summarise(const struct run *run, struct workload_summary *summary);
 
 /* ---- chains that wait for a condition: runner_wait.c ---- */
@@ -431,10 +431,10 @@ void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain);
 /* Do the actions that waited for the end of an effect; `scheduled`: no process is inside a step. */
 void run_later_do(struct run *run, bool scheduled);
 
-/* ---- Byzantine nodes: runner_lie.c ---- */
-void run_lies_set_up(struct run *run);
+/* ---- Byzantine nodes: runner_byz.c ---- */
+void run_byz_set_up(struct run *run);
 /* A record is about to be sent: apply the `byz` lines to it. */
-enum sim_verdict run_lies(struct run *run, const struct sim_event *event);
+enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event);
 
 /* ---- the claim to tolerate them: runner_claim.c ---- */
 void run_claim_begin(struct run *run);

@@ -1,6 +1,6 @@
-#include "sim/checks_late.h"
-
 #include "sim/runner/runner_in.h"
+
+#include "sim/runner/builtin.h"
 
 /* runner_late.c - findings about an earlier moment, and checks that end undecided. */
 

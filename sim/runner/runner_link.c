@@ -1,6 +1,6 @@
 #include "sim/runner/runner_in.h"
 
-#include "sim/straggler.h"
+#include "sim/world/straggler.h"
 
 /* network faults, each of which changes single fields of one direction of a link. When a fault ends
  * or is healed, the field returns to its value from before the first fault. Cuts and holds are
@@ -397,8 +397,8 @@ static void scope_hit(struct run *run, const struct link_scope *scope)
     }
 }
 
-void run_link_doubt_rate(struct run *run, const struct scn_line *line, enum scn_fault fault,
-                         const struct scn_arg *rate)
+void run_link_warn_rate(struct run *run, const struct scn_line *line, enum scn_fault fault,
+                        const struct scn_arg *rate)
 {
     if (!rate->given || rate->number == 0) {
         return;
@@ -423,8 +423,7 @@ static bool scope_is_empty(const struct run *run, const struct link_scope *scope
 }
 
 /* Report a fault that cannot affect any message. */
-static void scope_doubt(struct run *run, const struct scn_line *line,
-                        const struct link_scope *scope)
+static void scope_warn(struct run *run, const struct scn_line *line, const struct link_scope *scope)
 {
     const struct scn_verb *fault = scope->action->fault;
 
@@ -435,7 +434,7 @@ static void scope_doubt(struct run *run, const struct scn_line *line,
     } else if (makes_stragglers(scope->action) && run->scenario->guest->streams_only) {
         run_noop(run, line, RUN_NOOP_NO_DATAGRAMS);
     } else if (fault->param_count > 0 && fault->params[0].kind == GUEST_RATE) {
-        run_link_doubt_rate(run, line, fault->fault, &scope->action->args[0]);
+        run_link_warn_rate(run, line, fault->fault, &scope->action->args[0]);
     }
 }
 
@@ -462,7 +461,7 @@ void run_link_fault(struct run *run, const struct scn_line *line, const struct s
     if (action->fault->fault == SCN_REROUTE) {
         run_resolve(run, &action->args[0].roles, where, NULL, &scope->instead);
     }
-    scope_doubt(run, line, scope);
+    scope_warn(run, line, scope);
     scope_tell(run, scope, false);
     scope_hit(run, scope);
     run_disturb(run);

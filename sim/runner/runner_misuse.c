@@ -1,7 +1,7 @@
 #include "sim/runner/runner_in.h"
 
-#include "sim/misuse.h"
-#include "sim/scenario/words.h"
+#include "base/nearest.h"
+#include "sim/world/misuse.h"
 
 /* Mistakes of a guest in its use of sim/guest.h. A mistake that only makes the simulator ignore
  * something is a warning, because released guests may contain it. */
@@ -17,7 +17,7 @@ static void warn(struct run *run, const char *code, const struct text *why)
 }
 
 static void warn_undeclared(struct run *run, const char *user, const char *table,
-                            const struct scn_near *near)
+                            const struct nearest *near)
 {
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
@@ -25,7 +25,7 @@ static void warn_undeclared(struct run *run, const char *user, const char *table
     text_init(&why, room, sizeof(room));
     text_format(&why, "the guest's %s names \"%.*s\", which is not in its `%s`", user,
                 (int)near->word.len, (const char *)near->word.at, table);
-    if (scn_near_found(near)) {
+    if (nearest_found(near)) {
         text_format(&why, "; nearest: \"%.*s\"", (int)near->best.len, (const char *)near->best.at);
     }
     warn(run, "undeclared-name", &why);
@@ -34,7 +34,7 @@ static void warn_undeclared(struct run *run, const char *user, const char *table
 void run_check_name(struct run *run, const char *user, const char *check)
 {
     const struct guest *guest = run->scenario->guest;
-    struct scn_near near;
+    struct nearest near;
 
     for (uint32_t i = 0; i < guest->check_count; i++) {
         if (strcmp(guest->checks[i].name, check) == 0) {
@@ -45,9 +45,9 @@ void run_check_name(struct run *run, const char *user, const char *check)
     if (strcmp(check, "replay") == 0 && scn_is_recording(run->scenario->text)) {
         return;
     }
-    scn_near_init(&near, span_text(check));
+    nearest_init(&near, span_text(check));
     for (uint32_t i = 0; i < guest->check_count; i++) {
-        scn_near_try(&near, guest->checks[i].name);
+        nearest_try(&near, guest->checks[i].name);
     }
     warn_undeclared(run, user, "checks", &near);
 }
@@ -55,16 +55,16 @@ void run_check_name(struct run *run, const char *user, const char *check)
 static void check_progress(struct run *run)
 {
     const struct guest *guest = run->scenario->guest;
-    struct scn_near near;
+    struct nearest near;
 
     for (uint32_t i = 0; i < guest->condition_count; i++) {
         if (strcmp(guest->conditions[i].name, guest->progress) == 0) {
             return;
         }
     }
-    scn_near_init(&near, span_text(guest->progress));
+    nearest_init(&near, span_text(guest->progress));
     for (uint32_t i = 0; i < guest->condition_count; i++) {
-        scn_near_try(&near, guest->conditions[i].name);
+        nearest_try(&near, guest->conditions[i].name);
     }
     warn_undeclared(run, "`progress`", "conditions", &near);
 }
@@ -114,7 +114,7 @@ void run_check_guest(struct run *run)
                              "function that could evaluate them"));
     }
     /* A Byzantine node can make an honest one respond to a process that does not exist. */
-    if (stray.sent && run->lie_count == 0) {
+    if (stray.sent && run->byz_count == 0) {
         text_init(&why, room, sizeof(room));
         text_format(&why,
                     "a datagram from %s to process number %u was lost, because the processes have "

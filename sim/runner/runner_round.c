@@ -1,7 +1,7 @@
 /* runner_round.c - applies `round` lines: partitions that hold only for some messages. A message
  * is judged by its own round, whatever round its sender or its receiver is in. */
 #include "sim/byzantine.h"
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
 #include "sim/runner/runner_in.h"
 #include "sim/scenario/twins.h"
 

@@ -133,7 +133,7 @@ static bool tests_hold(struct run *run, const struct scn_pattern *pattern,
             struct sim_event room;
 
             holds = op != NULL && guest->about != NULL &&
-                    guest->about(&run->face, run_twins_disguise(run, event, &room), op);
+                    guest->about(&run->face, run_twins_as_original(run, event, &room), op);
         } else if (pattern->trace != NULL) {
             holds = test_trace(run, pattern, test, where, event->effect);
         } else {
@@ -451,7 +451,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         if (run->options.record) {
             run_record_arrow(run, event);
         }
-        verdict = run->lie_count == 0 ? SIM_GO : run_lies(run, event);
+        verdict = run->byz_count == 0 ? SIM_GO : run_byz_lines(run, event);
     } else {
         process_event(run, event);
         if (event->at == SIM_AT_START || event->at == SIM_AT_CRASH || event->at == SIM_AT_PAUSE ||

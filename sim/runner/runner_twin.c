@@ -144,8 +144,8 @@ static void tell_trace(struct run *run, const struct sim_event *event)
     }
 }
 
-const struct sim_event *run_twins_disguise(const struct run *run, const struct sim_event *event,
-                                           struct sim_event *room)
+const struct sim_event *run_twins_as_original(const struct run *run, const struct sim_event *event,
+                                              struct sim_event *room)
 {
     *room = *event;
     room->process = sim_original(run->sim, event->process);
@@ -164,14 +164,14 @@ const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *
         bool copy =
             event->at == SIM_AT_SEND && event->port == 0 && sim_is_twin(run->sim, event->peer);
 
-        return copy ? NULL : run_twins_disguise(run, event, room);
+        return copy ? NULL : run_twins_as_original(run, event, room);
     }
     if (event->at == SIM_AT_TRACE && run->face.telling) {
         tell_trace(run, event);
     } else if (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT) {
         guest_ops_lost(&run->face, event->process, span_text("the process crashed"));
     }
-    return event->at == SIM_AT_ANSWER ? run_twins_disguise(run, event, room) : NULL;
+    return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, room) : NULL;
 }
 
 static uint32_t stand_in(struct run *run, uint32_t process)
@@ -203,5 +203,5 @@ void run_words(struct run *run, const struct sim_event *event, struct text *text
 {
     struct sim_event room;
 
-    run->scenario->guest->words(&run->face, run_twins_disguise(run, event, &room), text);
+    run->scenario->guest->words(&run->face, run_twins_as_original(run, event, &room), text);
 }

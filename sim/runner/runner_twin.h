@@ -3,7 +3,7 @@
 #define SIM_RUNNER_RUNNER_TWIN_H
 
 #include "sim/runner/runner.h"
-#include "sim/twin.h"
+#include "sim/world/twin.h"
 
 /* ---- runner_twin.c ---- */
 /* Add the twins, after the clients. Both copies count as Byzantine from the start. */
@@ -16,8 +16,8 @@ void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest
 /* True for a twin whose state is unknown, because the guest does not see its trace events. */
 bool run_twins_lack_states(const struct run *run, uint32_t process);
 /* Copy the event to `room`, with each twin replaced by its original. Returns `room`. */
-const struct sim_event *run_twins_disguise(const struct run *run, const struct sim_event *event,
-                                           struct sim_event *room);
+const struct sim_event *run_twins_as_original(const struct run *run, const struct sim_event *event,
+                                              struct sim_event *room);
 /* The event as the guest may see it, which may be `room`; NULL if the guest must not see it. */
 const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *event,
                                        struct sim_event *room);

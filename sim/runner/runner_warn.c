@@ -1,7 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
-#include "sim/no_effect.h"
+#include "sim/runner/builtin.h"
 
 /* The warnings of a run: lines that had no effect, and what a guest reports with guest_warn. None
  * of them changes the verdict, but `sim run --strict` fails for each. */

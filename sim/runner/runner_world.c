@@ -1,7 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
-#include "sim/buggify.h"
+#include "sim/world/faults.h"
 
 /* builds a world from a scenario: processes, set-up lines, taps. */
 
@@ -223,12 +223,12 @@ static void set_up_link(struct run *run, const struct scn_line *line)
     if (line->from.count > 0 && (guest_set_count(&from) == 0 || guest_set_count(&to) == 0)) {
         run_noop(run, line, RUN_NOOP_NO_ROLE_YET);
     }
-    run_link_doubt_rate(run, line, SCN_DROP, &args[SCN_LINK_LOSE]);
-    run_link_doubt_rate(run, line, SCN_DUP, &args[SCN_LINK_DUP]);
-    run_link_doubt_rate(run, line, SCN_REORDER, &args[SCN_LINK_REORDER]);
-    run_link_doubt_rate(run, line, SCN_CHOP, &args[SCN_LINK_CHOP]);
-    run_link_doubt_rate(run, line, SCN_RESET, &args[SCN_LINK_RESET]);
-    run_link_doubt_rate(run, line, SCN_LATE, &args[SCN_LINK_LATE]);
+    run_link_warn_rate(run, line, SCN_DROP, &args[SCN_LINK_LOSE]);
+    run_link_warn_rate(run, line, SCN_DUP, &args[SCN_LINK_DUP]);
+    run_link_warn_rate(run, line, SCN_REORDER, &args[SCN_LINK_REORDER]);
+    run_link_warn_rate(run, line, SCN_CHOP, &args[SCN_LINK_CHOP]);
+    run_link_warn_rate(run, line, SCN_RESET, &args[SCN_LINK_RESET]);
+    run_link_warn_rate(run, line, SCN_LATE, &args[SCN_LINK_LATE]);
     for (uint32_t a = 0; a < run->process_count; a++) {
         for (uint32_t b = 0; b < run->process_count; b++) {
             bool there = guest_set_has(&from, a) && guest_set_has(&to, b);
@@ -398,7 +398,7 @@ bool run_set_up(struct run *run)
         return false;
     }
     run_fuzz_set_up(run);
-    run_lies_set_up(run);
+    run_byz_set_up(run);
     run_chains_make(run);
     if (run->failed) {
         return run_defect(run, "out of memory", "");

@@ -9,8 +9,8 @@
 #define SIM_SCENARIO_SCENARIO_H
 
 #include "base/bytes.h"
-#include "sim/bump.h"
 #include "sim/guest.h"
+#include "sim/support/bump.h"
 
 #define SCN_FILE_MAX      (1u << 20) /* bytes of one file */
 #define SCN_LINES_MAX     20000u
@@ -163,26 +163,26 @@ struct scn_pattern {
 };
 
 /* What a Byzantine node does to the records that match the pattern of its line. */
-enum scn_lie_kind {
-    SCN_LIE_SET,      /* change a field */
-    SCN_LIE_SWAP,     /* replace a text */
-    SCN_LIE_REPLAY,   /* send an earlier record again */
-    SCN_LIE_WITHHOLD, /* do not send it */
-    SCN_LIE_NOISE,    /* corrupt its bytes */
-    SCN_LIE_COPY,     /* take a part from another record */
-    SCN_LIE_DROP,     /* remove elements of a list */
-    SCN_LIE_REPEAT,   /* have elements of a list twice */
-    SCN_LIE_FILL,     /* overwrite all elements of a list with one of them */
-    SCN_LIE_ECHO,     /* send a received record back, as its own */
-    SCN_LIE_RELAY,    /* send it to the other servers, as its own */
-    SCN_LIE_FORWARD,  /* send it to them unchanged */
-    SCN_LIE_DELAY,    /* send it `value` microseconds late */
-    SCN_LIE_FORGET,   /* restart with an empty disk after sending it */
+enum scn_byz_kind {
+    SCN_BYZ_SET,      /* change a field */
+    SCN_BYZ_SWAP,     /* replace a text */
+    SCN_BYZ_REPLAY,   /* send an earlier record again */
+    SCN_BYZ_WITHHOLD, /* do not send it */
+    SCN_BYZ_NOISE,    /* corrupt its bytes */
+    SCN_BYZ_COPY,     /* take a part from another record */
+    SCN_BYZ_DROP,     /* remove elements of a list */
+    SCN_BYZ_REPEAT,   /* have elements of a list twice */
+    SCN_BYZ_FILL,     /* overwrite all elements of a list with one of them */
+    SCN_BYZ_ECHO,     /* send a received record back, as its own */
+    SCN_BYZ_RELAY,    /* send it to the other servers, as its own */
+    SCN_BYZ_FORWARD,  /* send it to them unchanged */
+    SCN_BYZ_DELAY,    /* send it `value` microseconds late */
+    SCN_BYZ_FORGET,   /* restart with an empty disk after sending it */
 };
-struct scn_lie {
-    enum scn_lie_kind kind;
+struct scn_byz {
+    enum scn_byz_kind kind;
     bool also;              /* the altered record follows the original one */
-    struct span path;       /* of the parts to edit: see sim/parts.h */
+    struct span path;       /* of the parts to edit: see sim/support/parts.h */
     struct span json;       /* SET: a string, null, true or false as JSON; otherwise empty */
     bool added;             /* SET: add `value` to the old one */
     int64_t value;          /* SET: the value; REPLAY, COPY: how far back; NOISE: which noise */
@@ -194,14 +194,14 @@ struct scn_lie {
     uint64_t until_us; /* 0: to the end */
 };
 /* True if the line has a path. */
-static inline bool scn_lie_edits(const struct scn_lie *lie)
+static inline bool scn_byz_edits(const struct scn_byz *lie)
 {
     return lie->path.len > 0;
 }
 /* True if the line matches the records that the node receives. */
-static inline bool scn_lie_responds(const struct scn_lie *lie)
+static inline bool scn_byz_responds(const struct scn_byz *lie)
 {
-    return lie->kind == SCN_LIE_ECHO || lie->kind == SCN_LIE_RELAY || lie->kind == SCN_LIE_FORWARD;
+    return lie->kind == SCN_BYZ_ECHO || lie->kind == SCN_BYZ_RELAY || lie->kind == SCN_BYZ_FORWARD;
 }
 
 /* ---- lines ---- */
@@ -255,7 +255,7 @@ struct scn_line {
     struct span comment;            /* with its #; may be empty */
     struct scn_condition condition; /* WHEN, WITHIN .. SOMETIMES */
     struct scn_pattern *pattern;    /* ON, WHENEVER, BYZ */
-    struct scn_lie *lie;            /* BYZ */
+    struct scn_byz *lie;            /* BYZ */
     struct scn_round *round;        /* ROUND: see twins.h */
     struct scn_action *action;      /* AT, EVERY, ACTION; NULL when only indented ones follow */
     const struct scn_arg *args;     /* CLUSTER, CLIENT, SETUP, LINK .. FUZZ: by their tables */
@@ -283,7 +283,8 @@ struct scenario {
     const char *file;
     struct span text; /* as read */
     const struct guest *guest;
-    const char *release; /* selects the defaults of the servers (sim/release.h); may be NULL */
+    const char
+        *release; /* selects the defaults of the servers (sim/support/release.h); may be NULL */
     struct scn_line *lines;
     uint32_t line_count;
     struct scn_name *names;
@@ -307,8 +308,8 @@ void scenario_drop(struct scenario *scenario);
 /* True if a `cluster` line has the name of a protocol, known or not. */
 bool scenario_names_guest(const struct scenario *scenario);
 
-/* A recording of an interactive run has the client option door=yes (sim/door.h). SCN_FILE_MAX and
- * SCN_LINES_MAX do not apply to it, and its limits on memory grow with its length. */
+/* A recording of an interactive run has the client option door=yes (sim/world/door.h). SCN_FILE_MAX
+ * and SCN_LINES_MAX do not apply to it, and its limits on memory grow with its length. */
 #define SCN_RECORDING_MAX       (1u << 31) /* bytes */
 #define SCN_RECORDING_EXPANSION 64u        /* bytes of memory for each of its bytes */
 bool scn_is_recording(struct span text);

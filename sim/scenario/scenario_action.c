@@ -81,7 +81,7 @@ static bool verb_unknown(struct scn_parse *parse)
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
     for (uint32_t i = 0; i < scn_verb_count; i++) {
         if (token != NULL && span_is(token->text, scn_verbs[i].name)) {
@@ -91,10 +91,10 @@ static bool verb_unknown(struct scn_parse *parse)
                              token->text);
         }
     }
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < guest->verb_count; i++) {
         if (guest->verbs[i].subject != GUEST_ON_NONE) {
-            scn_near_try(&near, guest->verbs[i].name);
+            nearest_try(&near, guest->verbs[i].name);
         }
     }
     return scn_expected(parse, "a verb of the protocol", &near);
@@ -105,19 +105,19 @@ static bool action_unknown(struct scn_parse *parse)
 {
     const struct scenario *scenario = parse->scenario;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < scn_verb_count; i++) {
-        scn_near_try(&near, scn_verbs[i].name);
+        nearest_try(&near, scn_verbs[i].name);
     }
     for (uint32_t i = 0; i < scenario->guest->verb_count; i++) {
         if (scenario->guest->verbs[i].subject == GUEST_ON_NONE) {
-            scn_near_try(&near, scenario->guest->verbs[i].name);
+            nearest_try(&near, scenario->guest->verbs[i].name);
         }
     }
     for (uint32_t i = 0; i < scenario->guest->role_count; i++) {
-        scn_near_try(&near, scenario->guest->roles[i].name);
+        nearest_try(&near, scenario->guest->roles[i].name);
     }
     return scn_expected(parse, "an action (a fault such as crash, or a process followed by a verb)",
                         &near);

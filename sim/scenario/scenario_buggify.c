@@ -25,7 +25,7 @@ bool scn_parse_buggify(struct scn_parse *parse)
     const struct scn_token *token = scn_peek(parse);
     struct scn_line *line = parse->line;
     struct span site = token == NULL || token->kind != SCN_WORD ? (struct span){0} : token->text;
-    struct scn_near near;
+    struct nearest near;
 
     if (guest->buggify_site_count == 0) {
         return scn_wrong(parse, 1,
@@ -33,9 +33,9 @@ bool scn_parse_buggify(struct scn_parse *parse)
                          "the protocol ",
                          span_text(guest->name));
     }
-    scn_near_init(&near, site);
+    nearest_init(&near, site);
     for (uint32_t i = 0; i < guest->buggify_site_count; i++) {
-        scn_near_try(&near, guest->buggify_sites[i]);
+        nearest_try(&near, guest->buggify_sites[i]);
         line->name = span_is(site, guest->buggify_sites[i]) ? i : line->name;
     }
     if (token == NULL || line->name == SCN_NONE) {

@@ -32,7 +32,7 @@ static bool test_value(struct scn_parse *parse, const struct guest_field *field,
                        struct scn_test *test)
 {
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
     if (token == NULL || (token->kind != SCN_WORD && token->kind != SCN_QUOTED)) {
         return scn_expected(parse, "a value", NULL);
@@ -45,10 +45,10 @@ static bool test_value(struct scn_parse *parse, const struct guest_field *field,
     if (field != NULL && field->process) {
         return scn_parse_roles(parse, &test->roles);
     }
-    scn_near_init(&near, token->text);
+    nearest_init(&near, token->text);
     for (const struct guest_word *word = field == NULL ? NULL : field->words;
          word != NULL && word->name != NULL; word++) {
-        scn_near_try(&near, word->name);
+        nearest_try(&near, word->name);
         if (span_is(token->text, word->name)) {
             test->value = word->value;
             parse->at++;
@@ -87,8 +87,8 @@ static bool test_op(struct scn_parse *parse, struct scn_test *test)
 }
 
 /* Warn about a comparison that does not mean what it says. `token` is its value. */
-static void test_doubt(struct scn_parse *parse, const struct scn_token *token,
-                       const struct fields *fields, uint32_t field, struct scn_test *test)
+static void test_warn(struct scn_parse *parse, const struct scn_token *token,
+                      const struct fields *fields, uint32_t field, struct scn_test *test)
 {
     bool is_text = fields->trace != NULL && field == TRACE_BYTES;
 
@@ -97,7 +97,7 @@ static void test_doubt(struct scn_parse *parse, const struct scn_token *token,
                  token[-1].text);
     }
     if (is_text) {
-        scn_doubt_text(parse, token, fields->trace, test);
+        scn_warn_text(parse, token, fields->trace, test);
     } else if (fields->trace != NULL && test->roles.count == 0 &&
                !scn_read_number(token->text, &test->value)) {
         scn_warn(
@@ -112,20 +112,20 @@ static bool test_parse(struct scn_parse *parse, const struct fields *fields, str
     const struct scn_token *token = scn_peek(parse);
     const struct scn_token *next =
         parse->at + 1 < parse->line->token_count ? &parse->line->tokens[parse->at + 1] : NULL;
-    struct scn_near near;
+    struct nearest near;
 
     *test = (struct scn_test){.op = SCN_ABOUT, .name = SCN_NONE};
     if (token != NULL && next != NULL && (span_is(next->text, ")") || span_is(next->text, ","))) {
         return scn_parse_op(parse, &test->name);
     }
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < fields_count(fields); i++) {
         const char *name = fields_name(fields, i);
 
         if (*name == 0) {
             continue;
         }
-        scn_near_try(&near, name);
+        nearest_try(&near, name);
         if (token != NULL && span_is(token->text, name)) {
             test->field = span_text(name);
             parse->at++;
@@ -136,7 +136,7 @@ static bool test_parse(struct scn_parse *parse, const struct fields *fields, str
             if (!test_value(parse, fields->trace != NULL ? NULL : &fields->fields[i], test)) {
                 return false;
             }
-            test_doubt(parse, token, fields, i, test);
+            test_warn(parse, token, fields, i, test);
             return true;
         }
     }
@@ -191,15 +191,15 @@ bool scn_parse_record(struct scn_parse *parse, struct scn_pattern *pattern)
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
     struct fields fields = {0};
-    struct scn_near near;
+    struct nearest near;
 
     if (scn_take_word(parse, "any")) {
         return (!scn_at_sign(parse, "(") || fields_of_all(parse, &fields)) &&
                tests_parse(parse, &fields, pattern);
     }
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < guest->record_count; i++) {
-        scn_near_try(&near, guest->records[i].name);
+        nearest_try(&near, guest->records[i].name);
         if (token != NULL && token->kind == SCN_WORD &&
             span_is(token->text, guest->records[i].name)) {
             pattern->record = &guest->records[i];
@@ -216,11 +216,11 @@ static bool trace_parse(struct scn_parse *parse, struct scn_pattern *pattern)
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < guest->trace_event_count; i++) {
-        scn_near_try(&near, guest->trace_events[i].name);
+        nearest_try(&near, guest->trace_events[i].name);
         if (token != NULL && token->kind == SCN_WORD &&
             span_is(token->text, guest->trace_events[i].name)) {
             struct fields fields = {.trace = &guest->trace_events[i]};
@@ -285,11 +285,11 @@ bool scn_parse_nth(struct scn_parse *parse, struct scn_pattern *pattern)
 static bool event_word(struct scn_parse *parse, struct scn_pattern *pattern)
 {
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < scn_event_word_count; i++) {
-        scn_near_try(&near, scn_event_words[i].name);
+        nearest_try(&near, scn_event_words[i].name);
         if (token != NULL && span_is(token->text, scn_event_words[i].name)) {
             pattern->at = scn_event_words[i].at;
             parse->at++;

@@ -380,7 +380,7 @@ static void put_pattern(struct explain *explain, const struct scn_pattern *patte
     }
 }
 
-static void put_lie_around(struct explain *explain, const char *before, const struct scn_lie *lie,
+static void put_byz_around(struct explain *explain, const char *before, const struct scn_byz *lie,
                            const char *after)
 {
     put(explain, before);
@@ -388,62 +388,62 @@ static void put_lie_around(struct explain *explain, const char *before, const st
     put(explain, after);
 }
 
-static void put_lie_change(struct explain *explain, const struct scn_lie *lie)
+static void put_byz_change(struct explain *explain, const struct scn_byz *lie)
 {
     switch (lie->kind) {
-    case SCN_LIE_SET:
-        put_lie_around(explain, "with ", lie, lie->added ? " changed by " : " = ");
+    case SCN_BYZ_SET:
+        put_byz_around(explain, "with ", lie, lie->added ? " changed by " : " = ");
         put_roles(explain, &lie->roles);
         put_span(explain, lie->json);
         put_span(explain, lie->roles.count == 0 ? lie->text : (struct span){0});
         return;
-    case SCN_LIE_SWAP:
+    case SCN_BYZ_SWAP:
         put(explain, "with ");
         put_span(explain, lie->new);
         put(explain, " in place of ");
         put_span(explain, lie->old);
         return;
-    case SCN_LIE_REPLAY:
+    case SCN_BYZ_REPLAY:
         put(explain, lie->value == 0 ? "and sends it twice"
                                      : "and then replays an earlier message, going back by ");
         if (lie->value > 0) {
             put_u64(explain, (uint64_t)lie->value);
         }
         return;
-    case SCN_LIE_WITHHOLD:
+    case SCN_BYZ_WITHHOLD:
         put(explain, "but the message is dropped");
         return;
-    case SCN_LIE_NOISE:
+    case SCN_BYZ_NOISE:
         put(explain, "corrupted with noise pattern ");
         put_u64(explain, (uint64_t)lie->value);
         return;
-    case SCN_LIE_COPY:
-        put_lie_around(explain, "with ", lie, " copied from another message, going back by ");
+    case SCN_BYZ_COPY:
+        put_byz_around(explain, "with ", lie, " copied from another message, going back by ");
         put_u64(explain, (uint64_t)lie->value);
         return;
-    case SCN_LIE_DROP:
-        put_lie_around(explain, "without the element ", lie, "");
+    case SCN_BYZ_DROP:
+        put_byz_around(explain, "without the element ", lie, "");
         return;
-    case SCN_LIE_REPEAT:
-        put_lie_around(explain, "with the element ", lie, " twice");
+    case SCN_BYZ_REPEAT:
+        put_byz_around(explain, "with the element ", lie, " twice");
         return;
-    case SCN_LIE_FILL:
-        put_lie_around(explain, "with ", lie, " in place of every element of its list");
+    case SCN_BYZ_FILL:
+        put_byz_around(explain, "with ", lie, " in place of every element of its list");
         return;
-    case SCN_LIE_ECHO:
+    case SCN_BYZ_ECHO:
         put(explain, "and sends it back as its own");
         return;
-    case SCN_LIE_RELAY:
+    case SCN_BYZ_RELAY:
         put(explain, "and sends it on as its own");
         return;
-    case SCN_LIE_FORWARD:
+    case SCN_BYZ_FORWARD:
         put(explain, "and sends it on unchanged");
         return;
-    case SCN_LIE_DELAY:
+    case SCN_BYZ_DELAY:
         put(explain, "but late by ");
         put_time(explain, (uint64_t)lie->value);
         return;
-    case SCN_LIE_FORGET:
+    case SCN_BYZ_FORGET:
         put(explain, "and then restarts once with an empty disk");
         return;
     }
@@ -452,7 +452,7 @@ static void put_lie_change(struct explain *explain, const struct scn_lie *lie)
 static void put_byz(struct explain *explain, const struct scn_line *line)
 {
     struct scn_pattern pattern = *line->pattern;
-    bool responds = scn_lie_responds(line->lie);
+    bool responds = scn_byz_responds(line->lie);
 
     if (responds) {
         pattern.at = SIM_AT_RECEIVE;
@@ -461,7 +461,7 @@ static void put_byz(struct explain *explain, const struct scn_line *line)
     put(explain, "Byzantine fault: ");
     put_pattern(explain, &pattern);
     put(explain, line->lie->also ? ", and then again, " : ", ");
-    put_lie_change(explain, line->lie);
+    put_byz_change(explain, line->lie);
     if (responds && line->pattern->peer.count > 0) {
         put(explain, ", but only to ");
         put_roles(explain, &line->pattern->peer);

@@ -2,9 +2,9 @@
 #ifndef SIM_SCENARIO_SCENARIO_IN_H
 #define SIM_SCENARIO_SCENARIO_IN_H
 
+#include "base/nearest.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
-#include "sim/scenario/words.h"
 
 struct scn_parse {
     struct scenario *scenario;
@@ -27,13 +27,13 @@ bool scn_lex(struct scn_parse *parse, struct span text, struct scn_line *line);
 /* ---- messages and spelling suggestions: scenario_words.c ---- */
 /* "expected WHAT, found "X"; nearest: "Y"" at the current token. `near` may be NULL. Always returns
  * false. */
-bool scn_expected(struct scn_parse *parse, const char *what, const struct scn_near *near);
+bool scn_expected(struct scn_parse *parse, const char *what, const struct nearest *near);
 /* Report a free-form message at `column`. Always returns false. */
 bool scn_wrong(struct scn_parse *parse, uint32_t column, const char *what, struct span about);
 void scn_warn(struct scn_parse *parse, uint32_t column, const char *what, struct span about);
 /* Warn about near->word, and suggest the nearest valid word. */
 void scn_warn_near(struct scn_parse *parse, uint32_t column, const char *what,
-                   const struct scn_near *near);
+                   const struct nearest *near);
 
 /* ---- tokens ---- */
 const struct scn_token *scn_peek(const struct scn_parse *parse); /* NULL at the end of the line */
@@ -98,12 +98,12 @@ bool scn_action_begins(const struct scn_parse *parse);
 bool scn_parse_record(struct scn_parse *parse, struct scn_pattern *pattern);
 bool scn_parse_peer(struct scn_parse *parse, struct scn_pattern *pattern, const char *preposition);
 bool scn_parse_nth(struct scn_parse *parse, struct scn_pattern *pattern);
-/* ---- warnings about words that refer to nothing: scenario_doubt.c ---- */
+/* ---- warnings about words that refer to nothing: scenario_warn.c ---- */
 /* Check a role that is used alone; `token` is its first word. A role within a set may be empty. */
-void scn_doubt_role(struct scn_parse *parse, const struct scn_token *token,
-                    const struct scn_role *role);
+void scn_warn_role(struct scn_parse *parse, const struct scn_token *token,
+                   const struct scn_role *role);
 /* Check the texts in the conditions and actions of all lines, after parsing. */
-void scn_doubt_lines(struct scn_parse *parse);
+void scn_warn_lines(struct scn_parse *parse);
 /* ---- conditions over the workload: scenario_measure.c ---- */
 bool scn_measure_begins(const struct scn_parse *parse);
 bool scn_parse_measure(struct scn_parse *parse, struct scn_condition *condition);
@@ -119,12 +119,12 @@ bool scn_parse_buggify(struct scn_parse *parse);
 /* ---- the `release` line: scenario_release.c ---- */
 bool scn_parse_release(struct scn_parse *parse);
 /* Check the text that `test` compares with the bytes of a trace event. */
-void scn_doubt_text(struct scn_parse *parse, const struct scn_token *token,
-                    const struct guest_trace_event *trace, const struct scn_test *test);
+void scn_warn_text(struct scn_parse *parse, const struct scn_token *token,
+                   const struct guest_trace_event *trace, const struct scn_test *test);
 /* ---- the ranges of values: scenario_range.c ---- */
 /* Check the values of parse->line, which has been parsed. */
 void scn_check_ranges(struct scn_parse *parse);
-/* ---- the flags of sim/param_limits.h: scenario_limits.c ---- */
+/* ---- the flags of sim/scenario/param_limits.h: scenario_limits.c ---- */
 bool scn_is_within_limits(const struct guest_param *param, const struct scn_arg *arg);
 /* Describe the valid values in the empty text `what`; false if the parameter has no such flag. */
 bool scn_put_limits(const struct guest_param *param, struct text *what);
@@ -142,7 +142,7 @@ void scn_explain_twin(const struct scenario *scenario, const struct scn_line *li
 /* The part of the explanation before that of line->round->split. */
 void scn_explain_round(const struct scenario *scenario, const struct scn_line *line,
                        struct bytes *out);
-/* ---- `byz` lines: scenario_lie.c ---- */
+/* ---- `byz` lines: scenario_byz.c ---- */
 bool scn_parse_byz(struct scn_parse *parse);
 /* The tokens from..to as canonical text. */
 struct span scn_words(struct scn_parse *parse, uint32_t from, uint32_t to);

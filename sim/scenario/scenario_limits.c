@@ -1,8 +1,8 @@
 #include "sim/scenario/scenario_in.h"
 
-#include "sim/param_limits.h"
+#include "sim/scenario/param_limits.h"
 
-/* scenario_limits.c - parameters with the flags of sim/param_limits.h. */
+/* scenario_limits.c - parameters with the flags of sim/scenario/param_limits.h. */
 
 /* ---- values ---- */
 

@@ -118,16 +118,16 @@ static bool parse_must(struct scn_parse *parse)
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token;
-    struct scn_near near;
+    struct nearest near;
 
     if (!scn_take_word(parse, "fail")) {
         return scn_expected(parse, "fail", NULL);
     }
     token = scn_peek(parse);
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
-    scn_near_try_words(&near, "expectation|progress|assertion");
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_try_words(&near, "expectation|progress|assertion");
     for (uint32_t i = 0; i < guest->check_count; i++) {
-        scn_near_try(&near, guest->checks[i].name);
+        nearest_try(&near, guest->checks[i].name);
     }
     if (token == NULL || near.distance != 0) {
         return scn_expected(
@@ -246,10 +246,10 @@ static bool parse_expect(struct scn_parse *parse)
         return parse_when(parse);
     }
     if (!scn_take_word(parse, "expect")) {
-        struct scn_near near;
+        struct nearest near;
 
-        scn_near_init(&near, scn_peek(parse) == NULL ? (struct span){0} : scn_peek(parse)->text);
-        scn_near_try(&near, "expect");
+        nearest_init(&near, scn_peek(parse) == NULL ? (struct span){0} : scn_peek(parse)->text);
+        nearest_try(&near, "expect");
         return scn_expected(parse, "expect", &near);
     }
     if (!scn_parse_condition(parse, &line->condition)) {

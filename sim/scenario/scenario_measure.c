@@ -122,7 +122,7 @@ static bool parse_amount(struct scn_parse *parse, struct scn_measure *measure)
 }
 
 /* No value is below 0 and no share is above 100%, so such a bound can decide the result. */
-static void doubt_bound(struct scn_parse *parse, const struct scn_measure *measure)
+static void warn_bound(struct scn_parse *parse, const struct scn_measure *measure)
 {
     uint32_t possible = SCN_AT_BOUND | (measure->bound == 0 ? 0 : SCN_BELOW) |
                         (measure->share && measure->bound == SCN_WHOLE_PPM ? 0 : SCN_ABOVE);
@@ -143,7 +143,7 @@ static bool parse_bound(struct scn_parse *parse, struct scn_measure *measure)
         return false;
     }
     measure->bound_words = scn_words(parse, parse->at - 1, parse->at);
-    doubt_bound(parse, measure);
+    warn_bound(parse, measure);
     return true;
 }
 

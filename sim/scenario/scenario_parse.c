@@ -10,7 +10,7 @@ static bool head_unknown(struct scn_parse *parse)
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
     if (span_is(token->text, "expect")) {
         return scn_wrong(parse, token->column,
@@ -23,12 +23,12 @@ static bool head_unknown(struct scn_parse *parse)
                          "expected a time before the action, as in `at +0s c1 ...`, found ",
                          token->text);
     }
-    scn_near_init(&near, scn_peek(parse)->text);
+    nearest_init(&near, scn_peek(parse)->text);
     for (uint32_t i = 0; i < scn_head_count; i++) {
-        scn_near_try(&near, scn_heads[i].name);
+        nearest_try(&near, scn_heads[i].name);
     }
     for (uint32_t i = 0; i < guest->setup_count; i++) {
-        scn_near_try(&near, guest->setups[i].name);
+        nearest_try(&near, guest->setups[i].name);
     }
     return scn_expected(parse, "a keyword such as at, when, on or within", &near);
 }
@@ -260,7 +260,7 @@ static void parse_with(struct scn_parse *parse, const struct guest *guest)
             line_parse(parse, i, &head);
         }
     }
-    scn_doubt_lines(parse);
+    scn_warn_lines(parse);
 }
 
 /* ---- the file ---- */
@@ -335,7 +335,7 @@ static bool split_lines(struct scn_parse *parse, struct span text)
 
 /* Report an unknown protocol. There are few, so list them all. */
 static bool guest_unknown(struct scn_parse *parse, const struct guest *const *guests,
-                          uint32_t count, const struct scn_near *near)
+                          uint32_t count, const struct nearest *near)
 {
     char what[120];
     struct text text;
@@ -354,7 +354,7 @@ static bool guest_named(struct scn_parse *parse, const struct guest *const *gues
                         const struct guest **found)
 {
     struct scenario *scenario = parse->scenario;
-    struct scn_near near;
+    struct nearest near;
 
     *found = NULL;
     for (uint32_t i = 0; i < scenario->line_count; i++) {
@@ -364,9 +364,9 @@ static bool guest_named(struct scn_parse *parse, const struct guest *const *gues
             line->tokens[1].kind != SCN_WORD) {
             continue;
         }
-        scn_near_init(&near, line->tokens[1].text);
+        nearest_init(&near, line->tokens[1].text);
         for (uint32_t j = 0; j < count; j++) {
-            scn_near_try(&near, guests[j]->name);
+            nearest_try(&near, guests[j]->name);
             if (span_is(line->tokens[1].text, guests[j]->name)) {
                 *found = guests[j];
                 return true;

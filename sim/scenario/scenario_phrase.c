@@ -19,7 +19,7 @@ static const struct guest_role *role_find(const struct guest *guest, struct span
 static bool role_unknown(struct scn_parse *parse, struct span word)
 {
     const struct scenario *scenario = parse->scenario;
-    struct scn_near near;
+    struct nearest near;
 
     if (span_is(word, "honest")) {
         return scn_expected(parse,
@@ -27,19 +27,19 @@ static bool role_unknown(struct scn_parse *parse, struct span word)
                             "`tolerates` (see docs/bft.md)",
                             NULL);
     }
-    scn_near_init(&near, word);
+    nearest_init(&near, word);
     if (guest_has_claim(scenario->guest)) {
-        scn_near_try(&near, "honest");
+        nearest_try(&near, "honest");
     }
     for (uint32_t i = 0; i < scn_role_word_count; i++) {
-        scn_near_try(&near, scn_role_words[i].name);
+        nearest_try(&near, scn_role_words[i].name);
     }
     for (uint32_t i = 0; i < scenario->guest->role_count; i++) {
-        scn_near_try(&near, scenario->guest->roles[i].name);
+        nearest_try(&near, scenario->guest->roles[i].name);
     }
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         if (scenario->names[i].kind != SCN_NAME_LOST && scenario->names[i].kind != SCN_NAME_OP) {
-            scn_near_try_span(&near, scenario->names[i].text);
+            nearest_try_span(&near, scenario->names[i].text);
         }
     }
     return scn_expected(parse, "a role such as leader, all or s1", &near);
@@ -49,12 +49,12 @@ static bool role_unknown(struct scn_parse *parse, struct span word)
 static void name_lost(struct scn_parse *parse, const struct scn_token *token)
 {
     const struct scenario *scenario = parse->scenario;
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token->text);
+    nearest_init(&near, token->text);
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         if (scenario->names[i].kind != SCN_NAME_LOST) {
-            scn_near_try_span(&near, scenario->names[i].text);
+            nearest_try_span(&near, scenario->names[i].text);
         }
     }
     parse->line->lost = true;
@@ -148,7 +148,7 @@ bool scn_parse_roles(struct scn_parse *parse, struct scn_roles *roles)
         if (!role_term(parse, &terms[0])) {
             return false;
         }
-        scn_doubt_role(parse, token, &terms[0]);
+        scn_warn_role(parse, token, &terms[0]);
         count = 1;
     }
     kept = scn_get(parse, count * sizeof(*kept));
@@ -209,13 +209,13 @@ bool scn_parse_op(struct scn_parse *parse, uint32_t *name)
 {
     const struct scn_token *token = scn_peek(parse);
     struct scenario *scenario = parse->scenario;
-    struct scn_near near;
+    struct nearest near;
 
     if (token == NULL || token->kind != SCN_WORD || !scn_name_shape(token->text)) {
-        scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+        nearest_init(&near, token == NULL ? (struct span){0} : token->text);
         for (uint32_t i = 0; i < scenario->name_count; i++) {
             if (scenario->names[i].kind == SCN_NAME_OP) {
-                scn_near_try_span(&near, scenario->names[i].text);
+                nearest_try_span(&near, scenario->names[i].text);
             }
         }
         return scn_expected(parse, "the name of an operation such as w1", &near);
@@ -243,12 +243,12 @@ bool scn_parse_op(struct scn_parse *parse, uint32_t *name)
 static bool condition_fate(struct scn_parse *parse, struct scn_condition *condition)
 {
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
     uint32_t choice = token == NULL ? SCN_NONE : scn_choice(FATE_WORDS, token->text);
 
     if (choice == SCN_NONE) {
-        scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
-        scn_near_try_words(&near, FATE_WORDS);
+        nearest_init(&near, token == NULL ? (struct span){0} : token->text);
+        nearest_try_words(&near, FATE_WORDS);
         return scn_expected(parse, "acknowledged, failed, unknown, open or over", &near);
     }
     condition->kind = SCN_IF_FATE;
@@ -259,7 +259,7 @@ static bool condition_fate(struct scn_parse *parse, struct scn_condition *condit
 
 /* Report an unknown state. Common mistakes are "leader is ready" for "leader ready", and "leader is
  * s2" for ==. */
-static bool state_unknown(struct scn_parse *parse, const struct scn_near *near)
+static bool state_unknown(struct scn_parse *parse, const struct nearest *near)
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
@@ -296,11 +296,11 @@ static bool condition_state(struct scn_parse *parse, struct scn_condition *condi
 {
     const struct guest *guest = parse->scenario->guest;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
     condition->kind = SCN_IF_STATE;
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
-    scn_near_try_words(&near, "up|down|paused");
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_try_words(&near, "up|down|paused");
     condition->index = token == NULL ? SCN_NONE : scn_choice("up|down|paused", token->text);
     if (condition->index != SCN_NONE) {
         condition->index += SCN_STATE_UP;
@@ -308,7 +308,7 @@ static bool condition_state(struct scn_parse *parse, struct scn_condition *condi
         return true;
     }
     for (uint32_t i = 0; token != NULL && i < guest->state_count; i++) {
-        scn_near_try(&near, guest->states[i].name);
+        nearest_try(&near, guest->states[i].name);
         if (span_is(token->text, guest->states[i].name)) {
             condition->index = i;
             parse->at++;
@@ -366,16 +366,16 @@ static uint32_t check_find(const struct guest *guest, struct span word)
 static bool condition_checks(struct scn_parse *parse, struct scn_condition *condition)
 {
     const struct guest *guest = parse->scenario->guest;
-    struct scn_near near;
+    struct nearest near;
 
     condition->kind = SCN_IF_CHECKS;
     while (scn_peek(parse) != NULL && !scn_at_word(parse, "as") && !scn_at_word(parse, "from")) {
         uint32_t index = check_find(guest, scn_peek(parse)->text);
 
         if (index == SCN_NONE) {
-            scn_near_init(&near, scn_peek(parse)->text);
+            nearest_init(&near, scn_peek(parse)->text);
             for (uint32_t i = 0; i < guest->check_count; i++) {
-                scn_near_try(&near, guest->checks[i].name);
+                nearest_try(&near, guest->checks[i].name);
             }
             return scn_expected(parse, "the name of a check", &near);
         }
@@ -413,23 +413,23 @@ static bool condition_unknown(struct scn_parse *parse, struct span word)
 {
     const struct scenario *scenario = parse->scenario;
     const struct guest *guest = scenario->guest;
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, word);
+    nearest_init(&near, word);
     for (uint32_t i = 0; i < guest->condition_count; i++) {
-        scn_near_try(&near, guest->conditions[i].name);
+        nearest_try(&near, guest->conditions[i].name);
     }
     for (uint32_t i = 0; i < guest->check_count; i++) {
-        scn_near_try(&near, guest->checks[i].name);
+        nearest_try(&near, guest->checks[i].name);
     }
     for (uint32_t i = 0; i < guest->role_count; i++) {
-        scn_near_try(&near, guest->roles[i].name);
+        nearest_try(&near, guest->roles[i].name);
     }
     for (uint32_t i = 0; i < scn_role_word_count; i++) {
-        scn_near_try(&near, scn_role_words[i].name);
+        nearest_try(&near, scn_role_words[i].name);
     }
-    scn_near_try_words(&near, SCN_MEASURE_WORDS);
-    scn_near_try(&near, "not");
+    nearest_try_words(&near, SCN_MEASURE_WORDS);
+    nearest_try(&near, "not");
     return scn_expected(parse, "a condition such as `leader != L` or `s1 is up`", &near);
 }
 

@@ -1,6 +1,6 @@
 #include "sim/scenario/scenario_in.h"
 
-#include "sim/release.h"
+#include "sim/support/release.h"
 
 /* scenario_release.c - reads and writes the `release` line. */
 

@@ -93,12 +93,12 @@ static bool server_expected(struct scn_parse *parse)
 {
     const struct scenario *scenario = parse->scenario;
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         if (scenario->names[i].kind == SCN_NAME_SERVER) {
-            scn_near_try_span(&near, scenario->names[i].text);
+            nearest_try_span(&near, scenario->names[i].text);
         }
     }
     return scn_expected(parse, "the name of a server of the cluster", &near);
@@ -190,16 +190,16 @@ static bool parse_rounds(struct scn_parse *parse, struct scn_round *round)
 static bool parse_split(struct scn_parse *parse, struct scn_action *split)
 {
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
 
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < scn_verb_count; i++) {
         enum scn_fault fault = scn_verbs[i].fault;
 
         if (fault != SCN_PARTITION && fault != SCN_CUT && fault != SCN_ISOLATE) {
             continue;
         }
-        scn_near_try(&near, scn_verbs[i].name);
+        nearest_try(&near, scn_verbs[i].name);
         if (scn_take_word(parse, scn_verbs[i].name)) {
             *split = (struct scn_action){.fault = &scn_verbs[i], .as = SCN_NONE};
             return scn_parse_scope(parse, split);

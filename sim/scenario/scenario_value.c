@@ -1,7 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
 #include "base/ensure.h"
-#include "sim/param_limits.h"
+#include "sim/scenario/param_limits.h"
 
 #define TIME_MAX_US 1000000000000000ll /* 10^9 seconds */
 
@@ -334,7 +334,7 @@ static bool read_value(struct scn_parse *parse, const struct guest_param *param,
 static bool value_expected(struct scn_parse *parse, const struct guest_param *param)
 {
     const struct scn_token *token = scn_peek(parse);
-    struct scn_near near;
+    struct nearest near;
     char what[160];
     struct text text;
 
@@ -350,9 +350,9 @@ static bool value_expected(struct scn_parse *parse, const struct guest_param *pa
         }
         text_format(&text, " for %s", param->name);
     }
-    scn_near_init(&near, token == NULL ? (struct span){0} : token->text);
+    nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     if (param->kind == GUEST_CHOICE) {
-        scn_near_try_words(&near, param->words);
+        nearest_try_words(&near, param->words);
     }
     return scn_expected(parse, what, &near);
 }
@@ -444,13 +444,13 @@ static const struct guest_param *param_at(const struct scn_params *params, uint3
 /* The parameter that the token at the cursor belongs to: by key, by flag, or the next positional
  * one. */
 static uint32_t param_find(const struct scn_parse *parse, const struct scn_params *params,
-                           const bool *given, struct scn_near *near)
+                           const bool *given, struct nearest *near)
 {
     const struct scn_token *token = scn_peek(parse);
     uint32_t count = params->first_count + params->second_count;
     uint32_t positional = SCN_NONE;
 
-    scn_near_init(near, token->kind == SCN_KEYED ? token->key : token->text);
+    nearest_init(near, token->kind == SCN_KEYED ? token->key : token->text);
     for (uint32_t i = 0; i < count; i++) {
         const struct guest_param *param = param_at(params, i);
         bool keyed = (param->flags & GUEST_KEYED) != 0;
@@ -465,7 +465,7 @@ static uint32_t param_find(const struct scn_parse *parse, const struct scn_param
             positional = i;
         }
         if (keyed || param->kind == GUEST_FLAG) {
-            scn_near_try(near, param->name);
+            nearest_try(near, param->name);
         }
     }
     if (token->kind == SCN_KEYED) {
@@ -481,7 +481,7 @@ static uint32_t param_find(const struct scn_parse *parse, const struct scn_param
 }
 
 static bool params_expected(struct scn_parse *parse, const struct scn_params *params,
-                            const struct scn_near *near)
+                            const struct nearest *near)
 {
     char what[200];
     struct text text;
@@ -521,7 +521,7 @@ bool scn_parse_params(struct scn_parse *parse, const struct scn_params *params,
 {
     bool given[2 * GUEST_PARAM_MAX + SCN_FUZZ_PARAMS] = {false};
     uint32_t count = params->first_count + params->second_count;
-    struct scn_near near;
+    struct nearest near;
 
     ENSURE(count <= sizeof(given));
     while (scn_peek(parse) != NULL && !scn_at_word(parse, "as") && !scn_at_word(parse, "for") &&

@@ -419,25 +419,25 @@ const struct scn_head scn_heads[] = {
 };
 const uint32_t scn_head_count = ARRAY_COUNT(scn_heads);
 
-const struct scn_lie_word scn_lie_words[] = {
-    {"set", SCN_LIE_SET, "FIELD VALUE: set a field; +N and -N change its original value"},
-    {"swap", SCN_LIE_SWAP, "\"OLD\" \"NEW\": replace one string with another"},
-    {"replay", SCN_LIE_REPLAY,
+const struct scn_byz_word scn_byz_words[] = {
+    {"set", SCN_BYZ_SET, "FIELD VALUE: set a field; +N and -N change its original value"},
+    {"swap", SCN_BYZ_SWAP, "\"OLD\" \"NEW\": replace one string with another"},
+    {"replay", SCN_BYZ_REPLAY,
      "N: also resend the N-th previous message; 0 duplicates the message"},
-    {"withhold", SCN_LIE_WITHHOLD, "drop the message"},
-    {"noise", SCN_LIE_NOISE,
+    {"withhold", SCN_BYZ_WITHHOLD, "drop the message"},
+    {"noise", SCN_BYZ_NOISE,
      "N [RATE]: corrupt that share of the messages; N selects the corruption"},
-    {"copy", SCN_LIE_COPY, "FIELD [N]: use the N-th latest other value that the field has had"},
-    {"drop", SCN_LIE_DROP, "ELEMENT: remove an element of a list, such as proof.0"},
-    {"repeat", SCN_LIE_REPEAT, "ELEMENT: include an element of a list twice"},
-    {"fill", SCN_LIE_FILL, "ELEMENT: overwrite the other elements of a list with this one"},
-    {"echo", SCN_LIE_ECHO, "send a received message back, as the node's own"},
-    {"relay", SCN_LIE_RELAY, "send a received message to the other servers, as the node's own"},
-    {"forward", SCN_LIE_FORWARD, "send a received message to the other servers, unchanged"},
-    {"delay", SCN_LIE_DELAY, "TIME: send the message that much later"},
-    {"forget", SCN_LIE_FORGET, "restart with an empty disk after sending the message"},
+    {"copy", SCN_BYZ_COPY, "FIELD [N]: use the N-th latest other value that the field has had"},
+    {"drop", SCN_BYZ_DROP, "ELEMENT: remove an element of a list, such as proof.0"},
+    {"repeat", SCN_BYZ_REPEAT, "ELEMENT: include an element of a list twice"},
+    {"fill", SCN_BYZ_FILL, "ELEMENT: overwrite the other elements of a list with this one"},
+    {"echo", SCN_BYZ_ECHO, "send a received message back, as the node's own"},
+    {"relay", SCN_BYZ_RELAY, "send a received message to the other servers, as the node's own"},
+    {"forward", SCN_BYZ_FORWARD, "send a received message to the other servers, unchanged"},
+    {"delay", SCN_BYZ_DELAY, "TIME: send the message that much later"},
+    {"forget", SCN_BYZ_FORGET, "restart with an empty disk after sending the message"},
 };
-const uint32_t scn_lie_word_count = ARRAY_COUNT(scn_lie_words);
+const uint32_t scn_byz_word_count = ARRAY_COUNT(scn_byz_words);
 
 const struct scn_event_word scn_event_words[] = {
     {"sends", SIM_AT_SEND, "a process sends a message"},

@@ -215,13 +215,13 @@ extern const struct guest_param scn_operation_params[];
 #define SCN_TIMES_MAX 10000u
 
 /* The actions of `byz` lines: "set", "withhold". */
-struct scn_lie_word {
+struct scn_byz_word {
     const char *name;
-    enum scn_lie_kind kind;
+    enum scn_byz_kind kind;
     const char *help;
 };
-extern const struct scn_lie_word scn_lie_words[];
-extern const uint32_t scn_lie_word_count;
+extern const struct scn_byz_word scn_byz_words[];
+extern const uint32_t scn_byz_word_count;
 
 /* Event words of patterns: "sends", "crashes". */
 struct scn_event_word {

@@ -1,8 +1,9 @@
 #include "sim/search/crashes.h"
 
 #include "base/array.h"
-#include "sim/abandon.h"
+#include "command/command.h"
 #include "sim/search/verdict.h"
+#include "sim/world/abandon.h"
 
 #include <signal.h>
 #include <stdio.h>

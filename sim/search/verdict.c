@@ -2,22 +2,10 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
+#include "command/command.h"
 
 /* A few worlds may lack something by chance. */
 #define WORLDS_ENOUGH 20u
-
-int cli_worse(int a, int b)
-{
-    static const int order[] = {CLI_DEFECT,   CLI_USAGE,       CLI_NOT_DETERMINISTIC,
-                                CLI_VIOLATED, CLI_NO_PROGRESS, CLI_UNDECIDED};
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(order); i++) {
-        if (a == order[i] || b == order[i]) {
-            return order[i];
-        }
-    }
-    return CLI_OK;
-}
 
 /* Why runs without a failure prove nothing, or NULL. */
 static const char *untested(const struct verdict_facts *facts)

@@ -4,19 +4,6 @@
 
 #include "sim/runner/evidence.h"
 
-/* The exit codes of docs/commands.md. Those of enum run_result are among them. */
-enum cli_exit {
-    CLI_OK = 0,
-    CLI_VIOLATED = 1,
-    CLI_USAGE = 2,
-    CLI_NO_PROGRESS = 3,
-    CLI_NOT_DETERMINISTIC = 4,
-    CLI_UNDECIDED = 5,
-    CLI_DEFECT = 70,
-};
-/* The worse of two exit codes. */
-int cli_worse(int a, int b);
-
 /* What a command knows about its runs. Each text is a reason, or NULL if there is none. */
 struct verdict_facts {
     const struct guest *guest;

@@ -1,8 +1,7 @@
 #include "sim/service/service_in.h"
 
 #include "base/ensure.h"
-#include "sim/checks_late.h"
-#include "sim/checks_off.h"
+#include "sim/runner/builtin.h"
 #include "sim/scenario/scenario.h"
 
 /* service_checks.c - records the history, and runs the checks `linearizable` and `responsive`.
@@ -371,7 +370,7 @@ static void report_no_success(struct guest_run *run)
 }
 
 /* A history that holds says little if it has only reads, or only writes without a result. */
-static void doubt_linearizable(struct guest_run *run)
+static void warn_linearizable(struct guest_run *run)
 {
     static const char *const none[2][2] = {
         {"no read succeeded, so too little was checked; look for a bug, or lengthen the run",
@@ -399,7 +398,7 @@ static void doubt_linearizable(struct guest_run *run)
     }
 }
 
-static void doubt_responsive(struct guest_run *run)
+static void warn_responsive(struct guest_run *run)
 {
     const struct service_run *state = service_run(run);
     uint32_t check = index_of(run, CHECK_RESPONSIVE);
@@ -446,10 +445,10 @@ void service_checks_finish(struct guest_run *run)
     if (state->checks.succeeded[0] == 0 && state->checks.succeeded[1] == 0) {
         report_no_success(run);
     } else if (finish_linearizable(run)) {
-        doubt_linearizable(run);
+        warn_linearizable(run);
     }
     if (!state->checks.violated) {
         warn_cut_short(run);
     }
-    doubt_responsive(run);
+    warn_responsive(run);
 }

@@ -6,11 +6,11 @@
 #ifndef SIM_SERVICE_SERVICE_IN_H
 #define SIM_SERVICE_SERVICE_IN_H
 
-#include "sim/bump.h"
 #include "sim/history/history.h"
 #include "sim/service.h"
 #include "sim/service/service_client.h"
-#include "sim/shared_codec.h"
+#include "sim/support/bump.h"
+#include "sim/world/shared_codec.h"
 
 #define SERVICE_WORKLOAD_KEYS_MAX 64u
 #define SERVICE_OPS_MAX           3u /* operations of one kind of service */

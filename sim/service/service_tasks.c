@@ -2,9 +2,9 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/checks_late.h"
-#include "sim/misuse.h"
+#include "sim/runner/builtin.h"
 #include "sim/service/service_wire.h"
+#include "sim/world/misuse.h"
 
 /* service_tasks.c - gives operations to the clients' processes, one at a time, and takes their
  * outcomes. */

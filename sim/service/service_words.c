@@ -2,8 +2,8 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
-#include "sim/no_effect.h"
-#include "sim/param_limits.h"
+#include "sim/runner/builtin.h"
+#include "sim/scenario/param_limits.h"
 
 #include <stdlib.h>
 

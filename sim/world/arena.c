@@ -1,7 +1,7 @@
 #include "sim/world/arena.h"
 
 #include "base/ensure.h"
-#include "sim/pages.h"
+#include "sim/support/pages.h"
 
 #include <string.h>
 

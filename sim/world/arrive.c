@@ -1,7 +1,7 @@
 /* arrive.c - the receiving side of one direction of a connection (flow.c): arrival, delays, and
  * delivery to the process. */
 #include "base/ensure.h"
-#include "sim/link_uses.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 #define ARRIVE_RETRY_US 1000000u /* between attempts to reach an unresponsive host */

@@ -1,7 +1,7 @@
 /* buggify.c - decides whether a process takes a rare branch (FoundationDB's BUGGIFY). */
-#include "sim/buggify.h"
 
 #include "sim/guest.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 /* The SDKs use the same generator, so a process takes the same branches in every language. */

@@ -1,7 +1,7 @@
 /* effect.c - executes the effects of a step, in order; a crash cuts the list exactly where it
  * happens. */
 #include "base/ensure.h"
-#include "sim/faulty.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 /* A replace is a barrier: later effects wait for it, and so does the process. */
@@ -25,7 +25,7 @@ const struct effect *sim_waiting_effect(const struct sim *sim, uint32_t process,
 }
 
 /* Data that peers have not consumed counts as memory of the process, except what sockets hold. */
-static bool effect_drowns(const struct sim *sim, struct sim_process *p)
+static bool effect_exceeds_memory(const struct sim *sim, struct sim_process *p)
 {
     uint64_t bytes = p->mem->used_bytes;
 
@@ -55,7 +55,7 @@ static void effect_send(struct sim *sim, struct sim_process *p, const struct eff
         sim_flow_tell_queued(sim, conn, side);
     }
     if (__builtin_expect(sim_flow_queued(&conn->flows[side]) > 0, 0) && !p->sends_elsewhere &&
-        effect_drowns(sim, p)) {
+        effect_exceeds_memory(sim, p)) {
         struct fx fx;
 
         fx_init(&fx, sim->mem);

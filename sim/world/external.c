@@ -1,5 +1,5 @@
 /* external.c - orders input from outside the world among the events of an instant. */
-#include "sim/external.h"
+#include "sim/world/external.h"
 
 #include "base/ensure.h"
 #include "sim/world/world.h"

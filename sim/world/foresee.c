@@ -1,5 +1,5 @@
 /* foresee.c - predicts the next steps from the queue of events, without changing the world. */
-#include "sim/foresee.h"
+#include "sim/world/foresee.h"
 
 #include "base/ensure.h"
 #include "sim/world/world.h"

@@ -1,7 +1,7 @@
 /* inject.c - see sim/inject.h. */
-#include "sim/inject.h"
 
 #include "base/ensure.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 void sim_inject(struct sim *sim, uint32_t from, uint32_t to, struct span bytes)

@@ -1,6 +1,6 @@
 /* link.c - links between two hosts: chooses the delays and faults of each segment or datagram. */
 #include "base/ensure.h"
-#include "sim/calm.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 #define LINK_DELAY_US 500u

@@ -1,7 +1,7 @@
 /* process.c - starts and ends processes; the only place where their code runs. */
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/faulty.h"
+#include "sim/world/faults.h"
 #include "sim/world/isolate.h"
 #include "sim/world/world.h"
 
@@ -257,7 +257,7 @@ void sim_replace_done(struct sim *sim, struct sim_process *p, enum err err)
 
 /* ---- starting and crashing ---- */
 /* Remove all state of this incarnation, except on the disk, which is handled later. */
-static void process_bury(struct sim *sim, struct sim_process *p)
+static void process_release(struct sim *sim, struct sim_process *p)
 {
     p->up = false;
     p->self = NULL;
@@ -296,7 +296,7 @@ static void process_crash(struct sim *sim, struct sim_process *p, enum sim_crash
     (void)process_tell(sim, SIM_AT_CRASH, p->index);
     p->reborn = false;
     p->power_off = kind == SIM_POWER;
-    process_bury(sim, p);
+    process_release(sim, p);
     if (sim->options.outside != NULL) {
         sim_outside_died(sim, p);
     } else {
@@ -437,7 +437,7 @@ void sim_halt(struct sim *sim, struct sim_process *p, const struct effect *effec
     }
     (void)sim_allow(sim, p, SIM_AT_HALT, effect);
     if (p->pending_crash == 0 && p->up) {
-        process_bury(sim, p);
+        process_release(sim, p);
         sim_stream_died(sim, p, SIM_KILL);
         if (p->reborn) {
             p->reborn = false;

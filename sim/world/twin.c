@@ -1,5 +1,5 @@
 /* twin.c - adds twins, and decides which copy of a server a datagram or a connection reaches. */
-#include "sim/twin.h"
+#include "sim/world/twin.h"
 
 #include "base/ensure.h"
 #include "sim/world/world.h"

@@ -1,7 +1,7 @@
 /* world.c - opens a world, manages its processes and taps, and runs its event loop. */
 #include "sim/world/world.h"
 #include "base/ensure.h"
-#include "sim/abandon.h"
+#include "sim/world/abandon.h"
 #include "sim/world/isolate.h"
 #include "sim/world/journal.h"
 

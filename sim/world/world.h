@@ -15,11 +15,11 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/ring.h"
-#include "sim/misuse.h"
 #include "sim/sim.h"
-#include "sim/straggler.h"
 #include "sim/world/arena.h"
+#include "sim/world/misuse.h"
 #include "sim/world/outside.h"
+#include "sim/world/straggler.h"
 
 #include <setjmp.h>
 

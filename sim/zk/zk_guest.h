@@ -31,7 +31,7 @@
  *   zk_planned.c      hand-overs, planned stops and shed connections
  *   zk_maintenance.c  background maintenance
  *   zk_probes.c       coverage: the states, faults and responses that a run has reached
- *   zk_story.c        the text of the timeline
+ *   zk_timeline.c        the text of the timeline
  *   zk_results.c      responses as text; zk_multi.c has ACLs and multis as text
  *   zk_roles.c, zk_verbs*.c, zk_reconfig.c, zk_recipes.c, zk_conditions.c, zk_asks.c
  *                     the vocabulary of scenario files

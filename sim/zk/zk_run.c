@@ -1,6 +1,6 @@
 /* zk_run.c - looks things up in the state of a run, and reports violations. */
 #include "base/ensure.h"
-#include "sim/checks_off.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/zk_guest.h"
 
 struct zk_client *zk_client_of(const struct zk_run *zk, uint32_t process)

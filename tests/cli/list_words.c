@@ -62,8 +62,8 @@ static void put_scenario_words(void)
     for (uint32_t i = 0; i < scn_head_count; i++) {
         put("line", scn_heads[i].name);
     }
-    for (uint32_t i = 0; i < scn_lie_word_count; i++) {
-        put("lie", scn_lie_words[i].name);
+    for (uint32_t i = 0; i < scn_byz_word_count; i++) {
+        put("lie", scn_byz_words[i].name);
     }
     for (uint32_t i = 0; i < scn_event_word_count; i++) {
         put("event", scn_event_words[i].name);

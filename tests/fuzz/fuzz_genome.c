@@ -1,8 +1,8 @@
 /* Fuzzes the parser of corpus files. Every error must have a message. A valid file must round-trip
  * through printing and parsing, and must generate a valid scenario. */
 #include "base/ensure.h"
-#include "sim/guided/genome.h"
 #include "sim/scenario/scenario.h"
+#include "sim/search/guided/genome.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 #include "tests/fuzz/fuzz.h"

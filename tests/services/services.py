@@ -228,7 +228,7 @@ run 20s
     @unittest.skipUnless(shutil.which("node"), "the scripts of the page need node")
     def test_the_page_opens_at_the_conflicting_operations(self):
         self.play(VIOLATED, self.LATE, "--copies", "0", "--view", "run.json")
-        path("sight.js").write_text("".join(file.read_text() for file in sorted(SOURCE.glob("sim/view/page/[1-6]*.js"))) + """
+        path("sight.js").write_text("".join(file.read_text() for file in sorted(SOURCE.glob("sim/report/view/page/[1-6]*.js"))) + """
             const recording = JSON.parse(require('fs').readFileSync('run.json', 'utf8'));
             const run = new Run(recording), {focus, others} = firstSight(run);
             console.log(JSON.stringify([recording.finding.at, run.time[focus], nameOf(run, run.who[focus]), others.length]));""")

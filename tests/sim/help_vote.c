@@ -1,7 +1,7 @@
 #include "tests/sim/help_vote.h"
 
 #include "sim/byzantine.h"
-#include "sim/twin.h"
+#include "sim/world/twin.h"
 
 #include <check.h>
 #include <stdio.h>

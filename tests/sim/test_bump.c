@@ -1,5 +1,5 @@
-/* The allocator for scenarios and runs (sim/bump.h). */
-#include "sim/bump.h"
+/* The allocator for scenarios and runs (sim/support/bump.h). */
+#include "sim/support/bump.h"
 
 #include <check.h>
 #include <string.h>

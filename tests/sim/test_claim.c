@@ -3,7 +3,7 @@
 #include "base/ensure.h"
 #include "sim/byzantine.h"
 #include "sim/runner/runner.h"
-#include "sim/shrink/shrink_in.h"
+#include "sim/search/shrink/shrink_in.h"
 
 #include <check.h>
 

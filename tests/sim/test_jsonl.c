@@ -1,8 +1,8 @@
 /* Tests JSON Lines (base/json.h), and the tracking of when each process knew each position
- * (sim/order.h). */
+ * (sim/support/order.h). */
 #include "base/json.h"
 #include "base/mem.h"
-#include "sim/order.h"
+#include "sim/support/order.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* Tests finding the point at which a violation became likely. This relies on continuing a run
  * with different random choices, which is also tested. */
 #include "sim/help_play.h"
-#include "sim/likely/likely.h"
+#include "sim/search/likely/likely.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -143,7 +143,7 @@ static void tell(void *context, const struct run_line *line)
 }
 
 /* Play up to `at_us`, then on with `seed` (0: the same); what happened to whom is in `told`. */
-static uint64_t go_on(const char *text, uint64_t at_us, uint64_t seed, struct told *told)
+static uint64_t may_continue(const char *text, uint64_t at_us, uint64_t seed, struct told *told)
 {
     struct scenario *scenario = play_parse(text);
     struct run *run = run_make(scenario);
@@ -171,9 +171,9 @@ START_TEST(stopping_on_the_way_changes_nothing)
     struct told told;
 
     play_begin(&play, text, 7);
-    ck_assert_uint_eq(go_on(text, 0, 0, &told), play.report.fingerprint);
-    ck_assert_uint_eq(go_on(text, 1234567, 0, &told), play.report.fingerprint);
-    ck_assert_uint_ne(go_on(text, 1234567, 1, &told), play.report.fingerprint);
+    ck_assert_uint_eq(may_continue(text, 0, 0, &told), play.report.fingerprint);
+    ck_assert_uint_eq(may_continue(text, 1234567, 0, &told), play.report.fingerprint);
+    ck_assert_uint_ne(may_continue(text, 1234567, 1, &told), play.report.fingerprint);
     play_end(&play);
 }
 END_TEST
@@ -187,13 +187,13 @@ START_TEST(faults_under_way_stay_and_later_ones_are_drawn_anew)
     char *words;
     uint64_t first_us;
 
-    (void)go_on(text, 0, 0, &same);
+    (void)may_continue(text, 0, 0, &same);
     first_us = strtoull(same.lines, &words, 10);
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct told other;
         char healed[100];
 
-        (void)go_on(text, first_us, seed, &other);
+        (void)may_continue(text, first_us, seed, &other);
         snprintf(healed, sizeof(healed), "\n%llu  end of%.*s\n",
                  (unsigned long long)first_us + 9000000, (int)strcspn(words + 1, "\n"), words + 1);
         ck_assert_msg(strstr(other.lines, healed) != NULL, "no%s in:\n%s", healed, other.lines);

@@ -1,8 +1,8 @@
 /* Mistakes of a C guest in its use of sim/guest.h give an error or a warning, and never a crash or
  * a silent pass. */
 #include "base/array.h"
-#include "sim/misuse.h"
 #include "sim/runner/runner.h"
+#include "sim/world/misuse.h"
 
 #include <check.h>
 

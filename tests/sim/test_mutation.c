@@ -1,9 +1,9 @@
 /* `byz` lines on binary records with a layout, their generator, and their shrinking. */
 #include "base/rand.h"
-#include "sim/parts.h"
-#include "sim/random/random.h"
 #include "sim/scenario/guest_tables.h"
-#include "sim/shrink/shrink.h"
+#include "sim/search/random/random.h"
+#include "sim/search/shrink/shrink.h"
+#include "sim/support/parts.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -384,7 +384,7 @@ START_TEST(test_random_worlds_stay_within_the_claim)
         check_subset(&part, &whole);
     }
     ck_assert_uint_gt(colluding, 20);
-    ck_assert_uint_eq(words, (2u << SCN_LIE_FORGET) - 1 - (1u << SCN_LIE_SWAP));
+    ck_assert_uint_eq(words, (2u << SCN_BYZ_FORGET) - 1 - (1u << SCN_BYZ_SWAP));
     bytes_drop(&whole);
     bytes_drop(&part);
 }

@@ -1,9 +1,9 @@
 /* Generated worlds of any protocol must be valid, reproducible scenario files, with all choices
  * within their limits and none of the omitted faults. */
 #include "sim/help_pulse.h"
-#include "sim/random/random.h"
-#include "sim/random/random_in.h"
 #include "sim/scenario/verbs.h"
+#include "sim/search/random/random.h"
+#include "sim/search/random/random_in.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -290,9 +290,9 @@ START_TEST(data_is_lost_only_on_request)
     guest.worlds = (const char *const[]){"cluster pulse", "also wipe", NULL};
     text_init(&why, room, sizeof(room));
     ck_assert_uint_eq(count_worlds("all", "also"), 0);
-    ck_assert(!random_template_doubt(&guest, &why));
+    ck_assert(!random_template_warning(&guest, &why));
     guest.worlds = (const char *const[]){"cluster pulse", "also wipe crash", NULL};
-    ck_assert(random_template_doubt(&guest, &why) && strstr(room, "found \"crash\"") != NULL);
+    ck_assert(random_template_warning(&guest, &why) && strstr(room, "found \"crash\"") != NULL);
 }
 END_TEST
 

@@ -1,6 +1,6 @@
 /* Playing scenarios: every kind of event line, fault and expectation. */
 #include "sim/help_play.h"
-#include "sim/plot/plot.h"
+#include "sim/report/plot/plot.h"
 
 #include <check.h>
 #include <stdlib.h>

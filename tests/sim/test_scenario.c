@@ -1,7 +1,7 @@
 /* The scenario language: reading, printing, messages, deleting lines. */
+#include "base/nearest.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/scenario/words.h"
 
 #include <check.h>
 #include <dirent.h>
@@ -188,11 +188,11 @@ END_TEST
 
 START_TEST(test_distance)
 {
-    ck_assert_uint_eq(scn_distance(span_text("crash"), span_text("crash")), 0);
-    ck_assert_uint_eq(scn_distance(span_text("crahs"), span_text("crash")), 1);
-    ck_assert_uint_eq(scn_distance(span_text("crsh"), span_text("crash")), 1);
-    ck_assert_uint_eq(scn_distance(span_text(""), span_text("abc")), 3);
-    ck_assert_uint_eq(scn_distance(span_text("kitten"), span_text("sitting")), 3);
+    ck_assert_uint_eq(nearest_distance(span_text("crash"), span_text("crash")), 0);
+    ck_assert_uint_eq(nearest_distance(span_text("crahs"), span_text("crash")), 1);
+    ck_assert_uint_eq(nearest_distance(span_text("crsh"), span_text("crash")), 1);
+    ck_assert_uint_eq(nearest_distance(span_text(""), span_text("abc")), 3);
+    ck_assert_uint_eq(nearest_distance(span_text("kitten"), span_text("sitting")), 3);
 }
 END_TEST
 

@@ -2,7 +2,7 @@
  * reproducible. */
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/shrink/shrink.h"
+#include "sim/search/shrink/shrink.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ static void shrink_text(struct shrunk *shrunk, const char *text, uint64_t seed, 
     struct shrink_options options = {.seed = seed,
                                      .guests = guests,
                                      .guest_count = 1,
-                                     .go_on = most_runs == NULL ? NULL : stop_at_runs,
+                                     .may_continue = most_runs == NULL ? NULL : stop_at_runs,
                                      .context = most_runs};
     struct scenario *scenario = play_parse(text);
 

@@ -1,6 +1,6 @@
 /* Random and enumerated schedules of twins. */
-#include "sim/random/twins_space.h"
-#include "sim/shrink/shrink.h"
+#include "sim/search/random/twins_space.h"
+#include "sim/search/shrink/shrink.h"
 #include "tests/sim/help_vote.h"
 
 #include <check.h>

@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/view/view_in.h"
+#include "sim/report/view/view_in.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * tests/cli/workload.py compares the measured numbers with a client history. */
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/shrink/shrink.h"
+#include "sim/search/shrink/shrink.h"
 
 #include "base/array.h"
 

@@ -19,7 +19,7 @@ expect() { # WORDS: the lint fails, and says just this
     fi
 }
 
-for folder in base tree protocol sim live client harness cli examples; do
+for folder in base tree protocol command sim live client harness cli examples; do
     mkdir "$folder"
 done
 plant protocol/server/server.c '#include "protocol/wire/wire_jute.h"'
@@ -35,8 +35,8 @@ rm protocol/wire/wire_jute.c
 plant sim/world/world.c '#include "sim/runner/runner.h"'
 expect 'sim/world/world.c:1: sim/world may not include sim/runner/runner.h'
 rm sim/world/world.c
-plant examples/paxos/paxos.c '#include "sim/order.h"'
-expect 'examples/paxos/paxos.c:1: examples/* may not include sim/order.h'
+plant examples/paxos/paxos.c '#include "sim/support/order.h"'
+expect 'examples/paxos/paxos.c:1: examples/* may not include sim/support/order.h'
 rm examples/paxos/paxos.c
 plant protocol/attic/attic.c '#include "base/span.h"'
 expect 'protocol/attic/attic.c: tools/lint_layers has no row for this folder'

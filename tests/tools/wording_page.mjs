@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import vm from 'node:vm'
 
-const scripts = fs.readdirSync('sim/view/page').filter(name => /^[1-6].*\.js$/.test(name)).sort()
-  .map(name => fs.readFileSync(`sim/view/page/${name}`, 'utf8')).join('')
+const scripts = fs.readdirSync('sim/report/view/page').filter(name => /^[1-6].*\.js$/.test(name)).sort()
+  .map(name => fs.readFileSync(`sim/report/view/page/${name}`, 'utf8')).join('')
 const page = vm.runInThisContext(`${scripts}; ({Run, firstSight, isFault, endsFault, isExpected, SAID})`)
 const read = name => JSON.parse(fs.readFileSync(`${process.argv[2]}/${name}.json`, 'utf8'))
 

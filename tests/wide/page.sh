@@ -16,7 +16,7 @@ tests/wide/fetch_playwright.sh || exit 1
 cp tests/wide/page.mjs tests/wide/page_cluster.mjs "$place/"
 
 echo 'types:'
-"$place/node_modules/.bin/tsc" --allowJs --checkJs --noEmit --strict --target es2022 --lib es2023,dom,dom.iterable sim/view/page/*.js || exit 1
+"$place/node_modules/.bin/tsc" --allowJs --checkJs --noEmit --strict --target es2022 --lib es2023,dom,dom.iterable sim/report/view/page/*.js || exit 1
 
 # A run of each kind, and one with more than 100,000 events.
 view() {
@@ -54,7 +54,7 @@ scenario altered 'cluster zookeeper voters=3' 'byz s3 on LEADERINFO set epoch 7 
 scenario twins 'cluster paxos' 'twin p2' 'at 1ms p1 propose "blue"' 'run 100ms'
 scenario crowd 'cluster zookeeper voters=9' 'client c1' 'client c2' 'client c3' 'client c4' 'client c5' 'client c6' 'client c7' 'run 300ms'
 # Recorded before the page had a cluster view, and joined without the simulator.
-sh sim/view/page/join.sh tests/wide/page_old.json >"$place/old.html"
+sh sim/report/view/page/join.sh tests/wide/page_old.json >"$place/old.html"
 view large tests/wide/page_large.scn
 TERRARIUM=$TERRARIUM CHROMIUM=$CHROMIUM PICTURES=$pictures node "$place/page.mjs" "$place" || exit 1
 echo "screenshots: $pictures"

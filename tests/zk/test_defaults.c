@@ -1,7 +1,7 @@
 /* The `release` line restores every default of an earlier release
  * (tests/cli/released_defaults.txt). */
 #include "protocol/config/config.h"
-#include "sim/release.h"
+#include "sim/support/release.h"
 #include "sim/zk/setup/zk_defaults.h"
 #include "sim/zk/zk_guest.h"
 

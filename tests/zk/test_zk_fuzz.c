@@ -1,6 +1,6 @@
 /* Each generated world must be a valid, reproducible scenario file that runs to completion. */
 #include "sim/runner/runner.h"
-#include "sim/shrink/shrink.h"
+#include "sim/search/shrink/shrink.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 

@@ -1,9 +1,9 @@
 /* Guided search: edited worlds, corpus files, the choice of parents, and abstract states. */
 #define _GNU_SOURCE /* memmem */
 #include "base/array.h"
-#include "sim/guided/estimate.h"
-#include "sim/guided/search.h"
 #include "sim/runner/runner.h"
+#include "sim/search/guided/estimate.h"
+#include "sim/search/guided/search.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 

@@ -3,8 +3,6 @@
 #define SIM_ZK_CHECKS_ZK_CHECKS_H
 
 #include "protocol/reason.h"
-#include "sim/calm.h"
-#include "sim/checks_off.h"
 #include "sim/zk/zk_guest.h"
 
 /* zk_servers.c */
@@ -146,7 +144,8 @@ uint64_t zk_pair_well_us(const struct zk_run *zk, uint32_t one, uint32_t other);
 uint64_t zk_learner_well_us(const struct zk_run *zk, uint32_t process, uint32_t leader);
 /* The same, and a quorum of every membership in the log of its leader. */
 uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process);
-/* The whole path of a connected client. Unless `prompt` is set, a slow or failing disk is no fault. */
+/* The whole path of a connected client. Unless `prompt` is set, a slow or failing disk is no
+ * fault. */
 uint64_t zk_client_well_us(const struct zk_run *zk, const struct zk_client *client, bool prompt);
 /* The servers and links that may still hold an old heartbeat of the session. */
 uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,

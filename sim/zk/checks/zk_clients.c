@@ -4,6 +4,7 @@
 #include "protocol/client/client.h"
 #include "protocol/connections/connections.h"
 #include "protocol/connections/reply.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_planned.h"

@@ -2,6 +2,7 @@
  * never beyond their session, and not to a server that cannot join its leader. */
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
 /* The bounds within which the guarantee holds (docs/session.md, "One lock holder"). */
@@ -20,8 +21,8 @@ static bool keeps_time(const struct zk_run *zk, uint32_t process, uint64_t span_
            (timing.rate_set_us == 0 || sim_now(zk->run->sim) - timing.rate_set_us > span_us);
 }
 
-/* A lease depends on the clocks of the servers that the client has used, of observer masters, and of
- * the leaders, including those that have recently left that role. */
+/* A lease depends on the clocks of the servers that the client has used, of observer masters, and
+ * of the leaders, including those that have recently left that role. */
 static bool servers_keep_time(const struct zk_run *zk, const struct zk_session *session,
                               uint64_t span_us)
 {

@@ -1,5 +1,6 @@
 /* zk_maintenance.c - checks of background maintenance: snapshots, and the removal of empty
  * containers. (The check `history` finds removals that are wrong.) */
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 #include "tree/tree.h"

@@ -4,6 +4,8 @@
  * to one quorum. A fault anywhere else excuses nothing: that is what an ensemble is for. */
 #include "sim/zk/checks/zk_checks.h"
 
+#include "sim/runner/builtin.h"
+
 static uint64_t later(uint64_t one, uint64_t other)
 {
     return one > other ? one : other;

@@ -122,7 +122,7 @@ static uint64_t acl_at(const struct zk_run *zk, struct zk_need need, int64_t zxi
 {
     const struct zk_model *model = &zk->judge.oracle.model;
     const struct zk_model_node *node =
-        need.perms == 0 || zk_places_is_doubtful(&model->places, need.place, zxid)
+        need.perms == 0 || zk_places_is_unknown(&model->places, need.place, zxid)
             ? NULL
             : zk_model_node_at(model, need.place, zxid);
 

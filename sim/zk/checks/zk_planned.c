@@ -1,6 +1,6 @@
 #include "sim/zk/checks/zk_planned.h"
 
-#include "sim/no_effect.h"
+#include "sim/runner/builtin.h"
 
 /* Tags of the requests to servers. Operations of clients count from 1 and never reach them. */
 #define TAG_HAND_OVER UINT32_MAX

@@ -3,9 +3,9 @@
 #include "sim/zk/checks/zk_replay.h"
 
 #include "base/ensure.h"
-#include "sim/door.h"
-#include "sim/external.h"
-#include "sim/misuse.h"
+#include "sim/world/door.h"
+#include "sim/world/external.h"
+#include "sim/world/misuse.h"
 #include "sim/zk/checks/zk_replay_in.h"
 
 #define LATE_US      100000u /* a result may come this much later than in the recording */

@@ -1,8 +1,8 @@
 /* zk_replay.h - replays a recording of `terrarium test-server`, and compares the results.
  *
- * `connection` lines repeat the bytes that external clients sent through the door (sim/door.h), and
- * list the bytes that they received. The first difference violates the check `replay`.
- * docs/test-server-recordings.md describes the lines. */
+ * `connection` lines repeat the bytes that external clients sent through the door
+ * (sim/world/door.h), and list the bytes that they received. The first difference violates the
+ * check `replay`. docs/test-server-recordings.md describes the lines. */
 #ifndef SIM_ZK_CHECKS_ZK_REPLAY_H
 #define SIM_ZK_CHECKS_ZK_REPLAY_H
 

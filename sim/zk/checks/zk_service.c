@@ -5,6 +5,7 @@
 #include "protocol/config/budget.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #define ANSWER_US 150000u  /* allowed in addition to link and disk delays */

@@ -405,7 +405,7 @@ static void write_clients(struct fuzz *fuzz)
 
 /* Print " name=N" if `wanted`. The caller generates N in either case, so that omitting a kind of
  * fault does not change the rest of the world. */
-static void put_knob(struct fuzz *fuzz, bool wanted, const char *words, uint64_t number)
+static void put_parameter(struct fuzz *fuzz, bool wanted, const char *words, uint64_t number)
 {
     if (wanted) {
         fuzz_print(fuzz, words, number);
@@ -419,7 +419,7 @@ static void put_time_range(struct fuzz *fuzz, uint64_t most_us)
     fuzz_print(fuzz, "#us..#us", fuzz_spread(fuzz, 50, 500), high_us);
 }
 
-static void write_knobs(struct fuzz *fuzz)
+static void write_fuzz_line(struct fuzz *fuzz)
 {
     bool power = (fuzz_has(fuzz, 1ull << KIND_POWER) && fuzz_has(fuzz, KINDS_CRASH)) ||
                  fuzz_keeps_parts(fuzz);
@@ -429,22 +429,22 @@ static void write_knobs(struct fuzz *fuzz)
     fuzz_put(fuzz, "fuzz      delay=");
     put_time_range(fuzz, 20000);
     some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_CUT | 1ull << KIND_BREAK);
-    put_knob(fuzz, some, " chop=#%", fuzz_between(fuzz, 1, 20));
+    put_parameter(fuzz, some, " chop=#%", fuzz_between(fuzz, 1, 20));
     some = fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_BREAK);
-    put_knob(fuzz, some, " reset=#ppm", fuzz_spread(fuzz, 50, 1000));
+    put_parameter(fuzz, some, " reset=#ppm", fuzz_spread(fuzz, 50, 1000));
     some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_SLOW_LINK);
-    put_knob(fuzz, some, " lose=#ppm", fuzz_spread(fuzz, 100, 5000));
+    put_parameter(fuzz, some, " lose=#ppm", fuzz_spread(fuzz, 100, 5000));
     some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_LATE);
-    put_knob(fuzz, some, " late=#ppm", fuzz_spread(fuzz, 100, 20000));
+    put_parameter(fuzz, some, " late=#ppm", fuzz_spread(fuzz, 100, 20000));
     fuzz_put(fuzz, " sync=");
     put_time_range(fuzz, 40000);
-    put_knob(fuzz, power, " keep=#%", fuzz_below(fuzz, 101));
-    put_knob(fuzz, power && (fuzz_has(fuzz, 1ull << KIND_TEAR) || fuzz_keeps_parts(fuzz)),
-             " tear=#%", fuzz_below(fuzz, 101));
+    put_parameter(fuzz, power, " keep=#%", fuzz_below(fuzz, 101));
+    put_parameter(fuzz, power && (fuzz_has(fuzz, 1ull << KIND_TEAR) || fuzz_keeps_parts(fuzz)),
+                  " tear=#%", fuzz_below(fuzz, 101));
     fuzz_put(fuzz, " until=heal\n");
     /* With slow reads, operations of several steps take longer: snapshots, recovery. */
     some = fuzz_one_in(fuzz, 3);
-    put_knob(fuzz, some, "disk      read=#us\n", fuzz_spread(fuzz, 200, 20000));
+    put_parameter(fuzz, some, "disk      read=#us\n", fuzz_spread(fuzz, 200, 20000));
 }
 
 #define FRAGILE (1ull << KIND_SYNC_LIES | 1ull << KIND_SYNC_FAILS)
@@ -575,7 +575,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     }
     write_cluster(&fuzz);
     write_clients(&fuzz);
-    write_knobs(&fuzz);
+    write_fuzz_line(&fuzz);
     fuzz_write_devices(&fuzz);
     fuzz_write_sasl(&fuzz);
     fuzz_write_peer_login(&fuzz);
@@ -591,7 +591,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_planned(&fuzz);
     fuzz_write_faults(&fuzz);
     fuzz_write_cut_holder(&fuzz);
-    fuzz_write_lies(&fuzz);
+    fuzz_write_byz(&fuzz);
     fuzz_write_end(&fuzz);
 }
 

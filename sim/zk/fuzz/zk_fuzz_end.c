@@ -30,9 +30,9 @@ static void put_writes(struct fuzz *fuzz)
     }
 }
 
-/* The other clients may have lost their sessions, their logins or their servers. A leader whose disk
- * has failed, or whose epoch is full, may notice that only at the first write. So may one that has
- * lost its quorum, if the world has not waited for all servers. */
+/* The other clients may have lost their sessions, their logins or their servers. A leader whose
+ * disk has failed, or whose epoch is full, may notice that only at the first write. So may one that
+ * has lost its quorum, if the world has not waited for all servers. */
 void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
 {
     if (fuzz_is_byzantine_world(fuzz)) {

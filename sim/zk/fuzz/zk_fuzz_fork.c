@@ -34,7 +34,7 @@ static void fork_put_writes(struct fuzz *fuzz, uint64_t client, const char *data
     fuzz_fill(fuzz, writes[row][1]);
 }
 
-static void fork_write_precious(struct fuzz *fuzz)
+static void fork_write_kept_data(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, "at +2s    c1 sync / as r1\nwhen      r1 is over\nwhen      connected c1\n"
                    "at +0s    ");
@@ -75,7 +75,7 @@ void fuzz_write_wiped(struct fuzz *fuzz)
     } else {
         fuzz_print(fuzz, "at +1s    crash s#\n", stale);
     }
-    fork_write_precious(fuzz);
+    fork_write_kept_data(fuzz);
     /* syncedZxid records a commit within a second. */
     fuzz_print(fuzz, "at +1500ms crash {s#, s#}\n          stop c1\n", holder, wiped);
     fuzz_print(fuzz, "          allow-fork\n          wipe s#\n          start {s#, s#}\n", wiped,
@@ -94,7 +94,7 @@ void fuzz_write_scaled(struct fuzz *fuzz)
     fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? "at +1s    crash s#\n" : "at +1s    crash all\n",
                holder);
     fuzz_print(fuzz, "          configure s# standalone\n          start s#\n", holder, holder);
-    fork_write_precious(fuzz);
+    fork_write_kept_data(fuzz);
     fuzz_print(fuzz, "at +#ms crash s#", fuzz_spread(fuzz, 1, 2000), holder);
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " power\n" : "\n");
     fuzz_print(fuzz, "          stop c1\n          configure s# member\n          start {s#, s#}\n",

@@ -2,7 +2,7 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
-#include "sim/random/draws.h"
+#include "sim/search/random/draws.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 
 /* Kinds of faults; a profile is a set of them, and each world leaves some out. */
@@ -185,7 +185,7 @@ void fuzz_put_pings(struct fuzz *fuzz, uint64_t client);
 /* Print the servers that are not Byzantine, separated by `between`. */
 void fuzz_put_honest(struct fuzz *fuzz, const char *between);
 
-/* ---- parts of a world: zk_fuzz_load.c, zk_fuzz_faults.c, zk_fuzz_lies.c, zk_fuzz_end.c ---- */
+/* ---- parts of a world: zk_fuzz_load.c, zk_fuzz_faults.c, zk_fuzz_byz.c, zk_fuzz_end.c ---- */
 /* An operation for a client: a verb with its arguments. */
 void fuzz_put_operation(struct fuzz *fuzz, uint64_t client);
 /* Print extra zoo.cfg lines, each after its separator: zk_fuzz_settings.c. */
@@ -298,7 +298,7 @@ static inline bool fuzz_keeps_parts(const struct fuzz *fuzz)
 void fuzz_choose_behaviours(struct fuzz *fuzz);
 /* Choose the Byzantine servers, and add voters or an observer if they need that. */
 void fuzz_choose_faulty(struct fuzz *fuzz);
-void fuzz_write_lies(struct fuzz *fuzz);
+void fuzz_write_byz(struct fuzz *fuzz);
 /* One behaviour of a kind in KINDS_SCHEMES, by the server `faulty`: zk_fuzz_schemes.c. */
 void fuzz_put_scheme(struct fuzz *fuzz, enum kind kind, uint64_t faulty);
 

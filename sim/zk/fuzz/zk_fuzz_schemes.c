@@ -4,7 +4,7 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 /* - Byzantine behaviours that take several lines, or a fault that makes them possible. Single
- * random alterations (zk_fuzz_lies.c) seldom add up to these. Besides the placeholders of
+ * random alterations (zk_fuzz_byz.c) seldom add up to these. Besides the placeholders of
  * fuzz_fill, the rows have:
  *   $F  the Byzantine server      $T  the start of the behaviour
  *   $V  an honest server          $W  "from $T until" its end

@@ -1,6 +1,6 @@
 /* zk_conditions.c - conditions of `when` and `expect` about servers and the ensemble. */
 #include "base/array.h"
-#include "sim/calm.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_liveness.h"
 #include "sim/zk/language/zk_asks.h"
 #include "sim/zk/language/zk_recipes.h"

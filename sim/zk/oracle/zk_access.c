@@ -133,7 +133,7 @@ enum zk_grant zk_access_grant_at(const struct zk_access *access, const struct zk
     const struct zk_model_node *node;
 
     if (need.perms == 0 || zk_model_has_failed(model) ||
-        zk_places_is_doubtful(&model->places, need.place, zxid)) {
+        zk_places_is_unknown(&model->places, need.place, zxid)) {
         return ZK_UNDECIDED;
     }
     node = zk_model_node_at(model, need.place, zxid);

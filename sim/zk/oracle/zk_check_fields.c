@@ -2,7 +2,7 @@
 
 #include "base/array.h"
 #include "base/hash.h"
-#include "sim/scenario/words.h"
+#include "base/nearest.h"
 
 static const char *const key_names[] = {
 #define X(name, text) text,
@@ -85,24 +85,24 @@ bool read_wrong(struct check_read *read, const uint8_t *at, const char *what)
     return false;
 }
 
-static void put_nearest(struct text *why, const struct scn_near *near)
+static void put_nearest(struct text *why, const struct nearest *near)
 {
-    if (scn_near_found(near)) {
+    if (nearest_found(near)) {
         text_format(why, "; nearest: \"%.*s\"", (int)near->best.len, (const char *)near->best.at);
     }
 }
 
 static void warn_unknown(struct check_read *read, struct span key)
 {
-    struct scn_near near;
+    struct nearest near;
     struct text why;
 
     if (!check_warn(read->check, ZK_CHECK_WARN_UNKNOWN_MEMBER, read->line, &why)) {
         return;
     }
-    scn_near_init(&near, key);
+    nearest_init(&near, key);
     for (uint32_t i = 0; i < KEYS; i++) {
-        scn_near_try(&near, key_names[i]);
+        nearest_try(&near, key_names[i]);
     }
     text_str(&why, "the unknown field \"");
     text_quoted(&why, key);
@@ -191,14 +191,14 @@ struct span field_text(struct check_read *read, const struct check_fields *field
 void field_warn_value(struct check_read *read, const struct check_fields *fields,
                       enum check_key key, const char *words, const char *effect)
 {
-    struct scn_near near;
+    struct nearest near;
     struct text why;
 
     if (!check_warn(read->check, ZK_CHECK_WARN_UNKNOWN_VALUE, read->line, &why)) {
         return;
     }
-    scn_near_init(&near, fields->value[key].text);
-    scn_near_try_words(&near, words);
+    nearest_init(&near, fields->value[key].text);
+    nearest_try_words(&near, words);
     text_format(&why, "the field \"%s\" has the unknown value \"", key_names[key]);
     text_quoted(&why, near.word);
     text_format(&why, "\", %s", effect);

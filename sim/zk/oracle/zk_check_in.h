@@ -11,8 +11,8 @@
 
 #include "base/heap.h"
 #include "base/map.h"
-#include "sim/bump.h"
-#include "sim/order.h"
+#include "sim/support/bump.h"
+#include "sim/support/order.h"
 #include "sim/zk/oracle/zk_check.h"
 
 #define CHECK_LINE_BITS 40u /* a line is file << 40 | number */

@@ -139,8 +139,8 @@ static void doubt(struct zk_check *check, const struct check_operation *operatio
     if (!check_is_settled(operation) && operation->zxid <= 0) {
         check->unsettled++;
         for (uint32_t i = 0; i < call->part_count; i++) {
-            zk_places_doubt(&check->oracle.model.places, call->parts[i].place,
-                            known < 0 ? 0 : known + 1);
+            zk_places_mark_unknown(&check->oracle.model.places, call->parts[i].place,
+                                   known < 0 ? 0 : known + 1);
         }
         return;
     }
@@ -149,8 +149,8 @@ static void doubt(struct zk_check *check, const struct check_operation *operatio
 
         if (is_ephemeral(&call->parts[i]) && operation->found[i].code == ZK_OK && session != NULL &&
             !session->ends) {
-            zk_places_doubt(&check->oracle.model.places, operation->found[i].place,
-                            session->last + 1);
+            zk_places_mark_unknown(&check->oracle.model.places, operation->found[i].place,
+                                   session->last + 1);
         }
     }
 }

@@ -145,7 +145,7 @@ static bool may_be_hidden(const struct zk_check *check, uint32_t place, int64_t 
     const struct zk_model_node *before = zk_model_node_at(model, place, zxid - 1);
     const struct zk_model_node *node = zk_model_node_at(model, place, zxid);
 
-    return zk_places_is_doubtful(&model->places, place, zxid) ||
+    return zk_places_is_unknown(&model->places, place, zxid) ||
            (before != NULL && before->acl != ZK_MODEL_ACL_OPEN) ||
            (node != NULL && node->acl != ZK_MODEL_ACL_OPEN);
 }

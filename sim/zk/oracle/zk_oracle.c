@@ -197,13 +197,13 @@ static void do_recorded(struct zk_oracle *oracle, const struct zk_commit *commit
         if (code == ZK_OK) {
             continue;
         }
-        if (judge && !zk_places_is_doubtful(&oracle->model.places, place, commit->moment.zxid)) {
+        if (judge && !zk_places_is_unknown(&oracle->model.places, place, commit->moment.zxid)) {
             oracle_text_begin(&text, room, &part, commit->moment.zxid);
             text_str(&text, "it is committed, but should have failed with ");
             text_str(&text, zk_code_name(code));
             oracle_found(oracle, ZK_PROMISE_EFFECT, commit->line, &text);
         }
-        zk_places_doubt(&oracle->model.places, place, commit->moment.zxid);
+        zk_places_mark_unknown(&oracle->model.places, place, commit->moment.zxid);
     }
 }
 
@@ -231,8 +231,8 @@ static bool is_doubtful(struct zk_oracle *oracle, const struct zk_call *call, in
     for (uint32_t i = 0; i < call->part_count && model->places.doubts > 0; i++) {
         uint32_t place = zk_model_place(model, &call->parts[i]);
 
-        if (zk_places_is_doubtful(&model->places, place, zxid) ||
-            zk_places_is_doubtful(&model->places, zk_places_above(&model->places, place), zxid)) {
+        if (zk_places_is_unknown(&model->places, place, zxid) ||
+            zk_places_is_unknown(&model->places, zk_places_above(&model->places, place), zxid)) {
             return true;
         }
     }

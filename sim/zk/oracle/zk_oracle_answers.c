@@ -157,9 +157,9 @@ static bool is_known(struct zk_oracle *oracle, struct zk_part *part, int64_t zxi
     struct zk_places *places = &oracle->model.places;
     uint32_t place = zk_model_place(&oracle->model, part);
 
-    return zk_places_covers(places, place) && !zk_places_is_doubtful(places, place, zxid) &&
+    return zk_places_covers(places, place) && !zk_places_is_unknown(places, place, zxid) &&
            (places->doubts == 0 || zk_model_node_at(&oracle->model, place, zxid) != NULL ||
-            !zk_places_is_doubtful(places, zk_places_above(places, place), zxid));
+            !zk_places_is_unknown(places, zk_places_above(places, place), zxid));
 }
 
 static void answer_read(struct zk_oracle *oracle, const struct zk_call *call, int64_t zxid,
@@ -243,7 +243,7 @@ static bool done_differs(struct zk_oracle *oracle, const struct zk_call *call, u
     struct zk_stat stat;
 
     if (!zk_places_covers(&model->places, place) ||
-        zk_places_is_doubtful(&model->places, place, call->zxid)) {
+        zk_places_is_unknown(&model->places, place, call->zxid)) {
         return false;
     }
     if (is_other_path(found, part)) {

@@ -142,7 +142,7 @@ static void doubt(struct zk_places *places, uint32_t place, int64_t zxid)
     }
 }
 
-void zk_places_doubt(struct zk_places *places, uint32_t place, int64_t zxid)
+void zk_places_mark_unknown(struct zk_places *places, uint32_t place, int64_t zxid)
 {
     uint32_t above = zk_places_above(places, place);
 

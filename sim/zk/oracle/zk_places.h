@@ -53,9 +53,9 @@ static inline bool zk_places_covers(const struct zk_places *places, uint32_t pla
 }
 
 /* From `zxid` on the state of this node is unknown, and so are the children of its parent. */
-void zk_places_doubt(struct zk_places *places, uint32_t place, int64_t zxid);
-static inline bool zk_places_is_doubtful(const struct zk_places *places, uint32_t place,
-                                         int64_t zxid)
+void zk_places_mark_unknown(struct zk_places *places, uint32_t place, int64_t zxid);
+static inline bool zk_places_is_unknown(const struct zk_places *places, uint32_t place,
+                                        int64_t zxid)
 {
     return places->doubts > 0 && places->at[place].doubt <= zxid;
 }

@@ -22,7 +22,7 @@ void zk_record_news(struct zk_run *zk, const struct zk_client *client, const str
 void zk_record_txn(struct zk_run *zk, const struct txn *txn);
 /* Record the operations that never got a response. */
 void zk_record_end(struct zk_run *zk);
-/* zk_story.c: called before the trace event has any other effect */
-void zk_story_trace(struct zk_run *zk, const struct sim_event *event);
+/* zk_timeline.c: called before the trace event has any other effect */
+void zk_timeline_trace(struct zk_run *zk, const struct sim_event *event);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/array.h"
 #include "base/mem.h"
 #include "protocol/config/properties.h"
-#include "sim/release.h"
+#include "sim/support/release.h"
 #include "sim/zk/zk_guest.h"
 
 /* Every default that has changed, oldest first. A key that is newer than a release has a row if one

@@ -7,7 +7,7 @@
 #include "protocol/recipes/recipes.h"
 #include "protocol/trace.h"
 #include "sim/byzantine.h"
-#include "sim/door.h"
+#include "sim/world/door.h"
 #include "sim/zk/checks/zk_replay.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/report/zk_probes.h"

@@ -1,10 +1,9 @@
-
 #include "sim/zk/setup/zk_trace.h"
 #include "base/array.h"
 #include "base/ensure.h"
 #include "protocol/store/store_log.h"
 #include "protocol/wire/wire_jute.h"
-#include "sim/faulty.h"
+#include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/checks/zk_packet_order.h"
@@ -51,7 +50,7 @@ void zk_trace(struct guest_run *run, const struct sim_event *event)
 
     zk->liar_speaks = guest_lies(run, event->process);
     if (run->telling) {
-        zk_story_trace(zk, event);
+        zk_timeline_trace(zk, event);
     }
     if (zk->has_door) { /* may run for days, so its history is kept only on request */
         if (kind < TRACE_PROPOSE || kind > TRACE_APPLY) {

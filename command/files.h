@@ -1,0 +1,29 @@
+/* files.h - reads and writes the files that a command line names. */
+#ifndef COMMAND_FILES_H
+#define COMMAND_FILES_H
+
+#include "base/span.h"
+
+#include <stdbool.h>
+
+struct cli_text {
+    char *at;
+    size_t len;
+};
+/* Read a whole file; `-` is standard input. Prints an error on failure. */
+bool cli_read(const char *path, struct cli_text *text);
+/* Like cli_read, but converts the text to UTF-8 (base/encoding.h). */
+bool cli_read_text(const char *path, struct cli_text *text);
+bool cli_write(const char *path, struct span bytes);
+/* Check that an output file can be written, without changing it. Call it before the work that
+ * produces the output. Prints an error on failure. */
+bool cli_can_write(const char *path);
+/* False, after printing an error, if both paths name the same file. Either may be NULL. */
+bool cli_spares_input(const char *output, const char *input);
+/* Like cli_can_write for an output directory, which is created if it is missing. */
+bool cli_can_fill(const char *directory);
+/* Read the first line of a small text file, without its newline, truncated to fit. Sets errno on
+ * failure. */
+bool cli_first_line(const char *path, char *room, int size);
+
+#endif

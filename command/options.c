@@ -1,0 +1,341 @@
+/* options.c - parses the options of a command, and prints its help. */
+#include "base/nearest.h"
+#include "command/command.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+void cli_error(const char *what, const char *why)
+{
+    fprintf(cli_message(), "%s: %s\n", what, why);
+}
+
+static bool option_warned;
+
+void cli_option_warn(const char *option, const char *why)
+{
+    option_warned = true;
+    fprintf(cli_message(), "--%s: warning: %s\n", option, why);
+}
+
+bool cli_options_accepted(bool strict)
+{
+    if (strict && option_warned) {
+        cli_error("--strict", "warnings are errors, so nothing was run");
+    }
+    return !strict || !option_warned;
+}
+
+void cli_shell_word(struct text *out, const char *word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+.,/:@%";
+
+    if (word[0] != 0 && word[strspn(word, plain)] == 0) {
+        text_str(out, word);
+        return;
+    }
+    text_char(out, '\'');
+    for (const char *at = word; *at != 0; at++) {
+        text_span(out, *at == '\'' ? span_text("'\\''") : span_make(at, 1));
+    }
+    text_char(out, '\'');
+}
+
+const char *cli_nearest(const char *found, const char *const *words)
+{
+    struct nearest near;
+
+    nearest_init(&near, span_text(found));
+    for (uint32_t i = 0; words[i] != NULL; i++) {
+        nearest_try(&near, words[i]);
+    }
+    return nearest_found(&near) ? (const char *)near.best.at : NULL;
+}
+
+int cli_unknown(const char *what, const char *found, const char *const *words)
+{
+    const char *nearest = cli_nearest(found, words);
+
+    if (nearest != NULL) {
+        fprintf(cli_message(), "%s: unknown: \"%s\"; nearest: \"%s\"\n", what, found, nearest);
+        return CLI_USAGE;
+    }
+    fprintf(cli_message(), "%s: unknown: \"%s\"; expected one of:", what, found);
+    for (uint32_t i = 0; words[i] != NULL; i++) {
+        fprintf(stderr, " %s", words[i]);
+    }
+    fprintf(stderr, "\n");
+    return CLI_USAGE;
+}
+
+#define HELP_WIDTH 37 /* column at which an option's description starts */
+
+/* Print `text`, indenting every line after the first. */
+static void help_lines(FILE *out, const char *text, int indent)
+{
+    for (; *text != '\0'; text++) {
+        (void)fputc(*text, out);
+        if (*text == '\n') {
+            fprintf(out, "%*s", indent, "");
+        }
+    }
+    (void)fputc('\n', out);
+}
+
+static void help_option(FILE *out, const struct cli_option *option)
+{
+    char left[64];
+
+    snprintf(left, sizeof(left), "%s%.1s%s--%s%s%s", option->letter != 0 ? "-" : "",
+             option->letter != 0 ? &option->letter : "", option->letter != 0 ? ", " : "",
+             option->name, option->value != NULL ? " " : "",
+             option->value != NULL ? option->value : "");
+    fprintf(out, "  %-*s ", HELP_WIDTH - 3, left);
+    help_lines(out, option->help, HELP_WIDTH);
+}
+
+/* Print the usage. A third-party program's name replaces `terrarium sim` in every line. */
+static void help_usage(FILE *out, const char *usage)
+{
+    static const char mine[] = "terrarium sim ";
+
+    fprintf(out, "usage: %s", strncmp(usage, "sim ", 4) == 0 ? cli_program.sim : "terrarium ");
+    usage += strncmp(usage, "sim ", 4) == 0 ? 4 : 0;
+    for (const char *next = strstr(usage, mine); next != NULL; next = strstr(usage, mine)) {
+        fprintf(out, "%.*s%s", (int)(next - usage), usage, cli_program.sim);
+        usage = next + strlen(mine);
+    }
+    fprintf(out, "%s\n", usage);
+}
+
+void cli_help(const struct cli_command *command, FILE *out)
+{
+    const struct cli_shared *shared = command->shared;
+    bool guest = shared != NULL && shared->is_for_guest != NULL && shared->is_for_guest();
+
+    help_usage(out, command->usage);
+    fprintf(out, "\n%s\n", command->summary);
+    if (command->option_count > 0 || shared != NULL) {
+        fprintf(out, "\noptions:\n");
+    }
+    for (uint32_t i = 0; i < command->option_count; i++) {
+        if (!guest || i >= 64 || (command->zookeeper_only >> i & 1) == 0) {
+            help_option(out, &command->options[i]);
+        }
+    }
+    for (uint32_t i = guest ? shared->zookeeper_only : 0;
+         shared != NULL && i < shared->option_count; i++) {
+        help_option(out, &shared->options[i]);
+    }
+    if (command->help_protocol != NULL) {
+        command->help_protocol(out);
+    }
+    if (cli_program.own || guest) { /* examples and pages are about ZooKeeper */
+        fputs(cli_program.own ? "" : "\nmore: docs/guests.md\n", out);
+        return;
+    }
+    fprintf(out, "\nexample: ");
+    help_lines(out, command->example, 9);
+    fprintf(out, "more: %s\n", command->page != NULL ? command->page : "docs/commands.md");
+}
+
+#define OPTIONS_MAX 64u
+
+/* `word` is the option as the user typed it. */
+static int option_unknown(const struct cli_parse *parse, const char *word)
+{
+    char rooms[OPTIONS_MAX][40];
+    const char *names[OPTIONS_MAX + 2];
+    const struct cli_shared *shared = parse->command->shared;
+    uint32_t count = 0;
+
+    for (; count < parse->command->option_count && count < OPTIONS_MAX; count++) {
+        snprintf(rooms[count], sizeof rooms[count], "--%s", parse->command->options[count].name);
+        names[count] = rooms[count];
+    }
+    for (uint32_t i = 0; shared != NULL && i < shared->option_count && count < OPTIONS_MAX; i++) {
+        snprintf(rooms[count], sizeof rooms[count], "--%s", shared->options[i].name);
+        names[count] = rooms[count];
+        count++;
+    }
+    names[count++] = "--help";
+    names[count] = NULL;
+    cli_unknown(parse->command->name, word, names);
+    return CLI_BAD;
+}
+
+static int option_take(struct cli_parse *parse, int index, const char *attached, const char **value)
+{
+    const struct cli_option *option = &parse->command->options[index];
+    uint64_t bit = index < 64 ? 1ull << index : 0;
+
+    /* Other commands have options that may be repeated. */
+    if ((parse->given & bit) != 0 && option->value != NULL &&
+        strncmp(parse->command->name, "sim ", 4) == 0) {
+        cli_option_warn(option->name,
+                        "this option is given twice, and only its last value is used");
+    }
+    parse->given |= bit;
+    *value = attached;
+    if (option->value == NULL) {
+        if (attached != NULL) {
+            fprintf(cli_message(), "%s: --%s takes no value\n", parse->command->name, option->name);
+            return CLI_BAD;
+        }
+        return index;
+    }
+    if (attached == NULL) {
+        if (parse->at >= parse->argc) {
+            fprintf(cli_message(), "%s: --%s requires a value (%s)\n", parse->command->name,
+                    option->name, option->value);
+            return CLI_BAD;
+        }
+        *value = parse->argv[parse->at++];
+    }
+    return index;
+}
+
+static int option_shared(struct cli_parse *parse, const struct cli_option *option,
+                         const char *attached, const char **value)
+{
+    if (attached == NULL && parse->at < parse->argc) {
+        attached = parse->argv[parse->at++];
+    }
+    return parse->command->shared->take(option, attached) ? cli_next(parse, value) : CLI_BAD;
+}
+
+static int option_long(struct cli_parse *parse, const char *word, const char **value)
+{
+    const struct cli_shared *shared = parse->command->shared;
+    const char *equals = strchr(word, '=');
+    size_t len = equals == NULL ? strlen(word) : (size_t)(equals - word);
+    char name[64];
+
+    if (len == 4 && strncmp(word, "help", 4) == 0) {
+        cli_help(parse->command, stdout);
+        return CLI_HELP;
+    }
+    for (uint32_t i = 0; i < parse->command->option_count; i++) {
+        const char *known = parse->command->options[i].name;
+
+        if (strlen(known) == len && strncmp(known, word, len) == 0) {
+            return option_take(parse, (int)i, equals == NULL ? NULL : equals + 1, value);
+        }
+    }
+    for (uint32_t i = 0; shared != NULL && i < shared->option_count; i++) {
+        if (span_is(span_make(word, len), shared->options[i].name)) {
+            return option_shared(parse, &shared->options[i], equals == NULL ? NULL : equals + 1,
+                                 value);
+        }
+    }
+    snprintf(name, sizeof(name), "--%.*s", len > 60 ? 60 : (int)len, word);
+    return option_unknown(parse, name);
+}
+
+int cli_next(struct cli_parse *parse, const char **value)
+{
+    const char *word;
+
+    *value = NULL;
+    if (parse->at >= parse->argc) {
+        return CLI_END;
+    }
+    word = parse->argv[parse->at++];
+    if (parse->only_words || word[0] != '-' || word[1] == 0) {
+        *value = word;
+        return CLI_WORD;
+    }
+    if (strcmp(word, "--") == 0) {
+        parse->only_words = true;
+        return cli_next(parse, value);
+    }
+    if (word[1] == '-') {
+        return option_long(parse, word + 2, value);
+    }
+    if (strcmp(word, "-h") == 0) {
+        cli_help(parse->command, stdout);
+        return CLI_HELP;
+    }
+    for (uint32_t i = 0; i < parse->command->option_count; i++) {
+        if (parse->command->options[i].letter == word[1] && word[2] == 0) {
+            return option_take(parse, (int)i, NULL, value);
+        }
+    }
+    return option_unknown(parse, word);
+}
+
+bool cli_number(const char *option, const char *text, uint64_t least, uint64_t most,
+                uint64_t *number)
+{
+    if (text_parse_u64(span_text(text), number) != ERR_OK) {
+        fprintf(cli_message(), "--%s: expected a number, found \"%s\"\n", option, text);
+        return false;
+    }
+    if (*number >= least && *number <= most) {
+        return true;
+    }
+    if (most == UINT64_MAX) {
+        fprintf(cli_message(), "--%s: expected %" PRIu64 " or more\n", option, least);
+    } else {
+        fprintf(cli_message(), "--%s: expected %" PRIu64 " to %" PRIu64 "\n", option, least, most);
+    }
+    return false;
+}
+
+bool cli_time(const char *option, const char *text, uint64_t *time_us)
+{
+    static const struct {
+        const char *name;
+        uint64_t us;
+    } units[] = {{"s", 1000000}, {"m", 60000000}, {"h", 3600000000ull}};
+    uint64_t number = 0;
+    const char *unit = text;
+
+    while (*unit >= '0' && *unit <= '9' && number < 1000000) {
+        number = number * 10 + (uint64_t)(*unit++ - '0');
+    }
+    for (uint32_t i = 0; number > 0 && i < 3; i++) {
+        if (strcmp(unit, units[i].name) == 0) {
+            *time_us = number * units[i].us;
+            return true;
+        }
+    }
+    fprintf(cli_message(), "--%s: expected a duration such as 60s, 5m or 1h, found \"%s\"\n",
+            option, text);
+    return false;
+}
+
+bool cli_range(const char *option, const char *text, uint64_t *first, uint64_t *last)
+{
+    const char *dots = strstr(text, "..");
+
+    if (dots == NULL && text[strspn(text, "0123456789")] == '\0' && text[0] != '\0') {
+        if (!cli_number(option, text, 1, UINT64_MAX, first)) {
+            return false;
+        }
+        *last = *first;
+        return true;
+    }
+    if (dots != NULL && text_parse_u64(span_make(text, (size_t)(dots - text)), first) == ERR_OK &&
+        text_parse_u64(span_text(dots + 2), last) == ERR_OK && *first > 0 && *first <= *last) {
+        return true;
+    }
+    fprintf(cli_message(), "--%s: expected a range such as 1..1000, found \"%s\"\n", option, text);
+    return false;
+}
+
+const char *cli_colour(FILE *out, enum cli_colour colour)
+{
+    static const char *const codes[] = {"\033[0m",  "\033[31m", "\033[32m", "\033[33m",
+                                        "\033[34m", "\033[90m", "\033[1m"};
+
+    const char *plain = getenv("NO_COLOR"); /* no-color.org: set and not empty */
+
+    if (!isatty(fileno(out)) || (plain != NULL && plain[0] != 0)) {
+        return "";
+    }
+    return codes[colour];
+}

@@ -1,0 +1,419 @@
+#include "sim/cmd/sim_check_service.h"
+#include "base/encoding.h"
+#include "command/files.h"
+#include "command/json.h"
+#include "sim/cmd/commands.h"
+#include "sim/history/history.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/support/bump.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+/* sim_check_service.c - `sim check` for the histories of services, and for protocols that check
+ * their own histories (guest->judge). */
+
+#define JUDGE_BYTES_MAX (UINT64_C(4) << 30)
+
+_Static_assert(HISTORY_BUDGET_DEFAULT == 20000000, "the help of --steps names the default");
+
+/* ---- services ---- */
+
+struct judged {
+    const char *path;
+    struct mem_heap heap;
+    struct bytes converted;
+    struct span text; /* in UTF-8 */
+    struct history_ops history;
+    struct history_result result;
+    uint32_t outcomes[HISTORY_OUTCOME_COUNT];
+    uint64_t wall_us;
+};
+
+bool cli_check_option(struct cli_check *judge, const char *name, const char *value)
+{
+    if (strcmp(name, "json") == 0) {
+        judge->json = true;
+    } else if (strcmp(name, "export") == 0) {
+        judge->export = value;
+    } else if (strcmp(name, "steps") == 0) {
+        return cli_number("steps", value, 1, UINT64_MAX / 4, &judge->steps);
+    } else {
+        cli_error("sim check", "this option applies only to ZooKeeper histories");
+        return false;
+    }
+    return true;
+}
+
+bool cli_check_ready(const struct cli_check *judge, char **paths, uint32_t count)
+{
+    if (count == 0) {
+        cli_error("sim check", "expected a HISTORY (see --help)");
+        return false;
+    }
+    if (judge->export != NULL && count > 1) {
+        cli_error("--export", "this option writes a single history; specify one HISTORY");
+        return false;
+    }
+    if (judge->export != NULL && strcmp(judge->export, "-") == 0) {
+        cli_error("--export", "the verdict goes to standard output; specify a file name");
+        return false;
+    }
+    return judge->export == NULL ||
+           (cli_spares_input(judge->export, strcmp(paths[0], "-") == 0 ? "/dev/stdin" : paths[0]) &&
+            cli_can_write(judge->export));
+}
+
+static enum history_look judge_look(struct span text)
+{
+    struct mem_heap heap;
+
+    mem_heap_init(&heap, JUDGE_BYTES_MAX);
+    return history_look_at(text, &heap.mem);
+}
+
+bool cli_is_service_history(struct span text)
+{
+    return judge_look(text) != HISTORY_LOOK_OTHER;
+}
+
+/* Prints an error on failure. Call judged_drop in either case. */
+static bool judged_read(struct judged *judged, const char *path, struct span text)
+{
+    struct history_problem problem;
+    enum err err;
+
+    *judged = (struct judged){.path = path, .text = text};
+    mem_heap_init(&judged->heap, JUDGE_BYTES_MAX);
+    bytes_init(&judged->converted, &judged->heap.mem);
+    history_ops_init(&judged->history, &judged->heap.mem, HISTORY_KV);
+    err = encoding_plain(&judged->text, &judged->converted);
+    if (err == ERR_FORMAT) {
+        cli_error(path, "the file " ENCODING_WHY);
+        return false;
+    }
+    if (err == ERR_OK) {
+        err = history_read(&judged->history, &judged->heap.mem, judged->text, &problem);
+        if (err == ERR_FORMAT) {
+            fprintf(cli_message(), "%s:%u:%u: %s\n", path, problem.line, problem.column,
+                    problem.why);
+            return false;
+        }
+    }
+    if (err != ERR_OK) {
+        cli_error(path, "the history is too long: the limits are 4 GiB of memory and 100 million "
+                        "operations");
+    }
+    return err == ERR_OK;
+}
+
+static void judged_drop(struct judged *judged)
+{
+    history_ops_drop(&judged->history);
+    bytes_drop(&judged->converted);
+}
+
+static bool is_edn(const char *path)
+{
+    return strlen(path) >= 4 && strcmp(path + strlen(path) - 4, ".edn") == 0;
+}
+
+static bool judged_export(struct judged *judged, const char *path)
+{
+    struct bytes out;
+    bool good;
+
+    bytes_init(&out, &judged->heap.mem);
+    if (is_edn(path)) {
+        history_write_edn(&judged->history, &out);
+    } else {
+        history_write_header(&judged->history, &out);
+        for (uint32_t event = 0; event < judged->history.event_count; event++) {
+            history_write_event(&judged->history, event, &out);
+        }
+    }
+    if (out.failed) {
+        cli_error(path, "out of memory");
+    }
+    good = !out.failed && cli_write(path, bytes_span(&out));
+    bytes_drop(&out);
+    return good;
+}
+
+bool cli_history_finish(const char *path)
+{
+    struct judged judged;
+    struct cli_text text;
+    struct stat status;
+    bool good = true;
+
+    if (!is_edn(path) || stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return true;
+    }
+    if (!cli_read(path, &text)) {
+        cli_error(path, "the file has JSON lines; convert them with `sim check --export OUT.edn`");
+        return false;
+    }
+    if (judge_look(span_make(text.at, text.len)) == HISTORY_LOOK_HEADER) {
+        good = judged_read(&judged, path, span_make(text.at, text.len)) &&
+               judged_export(&judged, path);
+        judged_drop(&judged);
+    } else {
+        cli_error(path, "note: only the history of a service can be written as EDN; this file has "
+                        "the protocol's own format");
+    }
+    free(text.at);
+    return good;
+}
+
+static uint32_t judged_line(const struct judged *judged, uint32_t op)
+{
+    return history_line_of(judged->text, judged->history.ops[op].invoked);
+}
+
+static void judged_print(const struct judged *judged)
+{
+    static const enum cli_colour colours[] = {[HISTORY_HOLDS] = CLI_GREEN,
+                                              [HISTORY_VIOLATED] = CLI_RED,
+                                              [HISTORY_UNDECIDED] = CLI_YELLOW};
+    const struct history_result *result = &judged->result;
+    char room[HISTORY_WORDS_BYTES];
+    struct text words;
+
+    if (result->verdict == HISTORY_VIOLATED) {
+        printf("%s:%u: %slinearizable%s: %s\n", judged->path,
+               history_line_of(judged->text, result->event), cli_colour(stdout, CLI_RED),
+               cli_colour(stdout, CLI_PLAIN), result->why);
+        for (uint32_t i = 0; i < result->conflict_count; i++) {
+            text_init(&words, room, sizeof(room));
+            history_describe_op(&judged->history, result->conflict[i], &words);
+            printf("  line %u: %s\n", judged_line(judged, result->conflict[i]), room);
+        }
+        if (!result->earliest) {
+            printf("  The checker could not rule out a violation in an earlier line.\n");
+        }
+    } else if (result->verdict == HISTORY_UNDECIDED) {
+        text_init(&words, room, sizeof(room));
+        history_describe(&judged->history, result, &words);
+        printf("%s: %s; %s\n", judged->path, room,
+               result->out_of_memory ? "record a shorter history"
+                                     : "raise the limit with --steps N");
+    }
+    printf("%s %s%s%s %s, %u operations (%u ok, %u failed, %u unknown), %" PRIu64 " steps, %" PRIu64
+           ".%03" PRIu64 " ms\n",
+           judged->path, cli_colour(stdout, colours[result->verdict]),
+           history_verdict_name(result->verdict), cli_colour(stdout, CLI_PLAIN),
+           history_service_name(judged->history.service), judged->history.op_count,
+           judged->outcomes[HISTORY_OK], judged->outcomes[HISTORY_FAILED],
+           judged->outcomes[HISTORY_UNKNOWN], result->steps, judged->wall_us / 1000,
+           judged->wall_us % 1000);
+}
+
+static void judged_print_finding(const struct judged *judged)
+{
+    const struct history_result *result = &judged->result;
+
+    printf("{\"file\":");
+    print_json(stdout, span_text(judged->path));
+    printf(",\"line\":%u,\"check\":\"linearizable\",\"anomaly\":\"%s\",\"time_us\":%" PRIu64
+           ",\"earliest\":%s,\"why\":",
+           history_line_of(judged->text, result->event), result->anomaly, result->moment_us,
+           result->earliest ? "true" : "false");
+    print_json(stdout, span_text(result->why));
+    printf(",\"conflict\":[");
+    for (uint32_t i = 0; i < result->conflict_count; i++) {
+        printf("%s%u", i == 0 ? "" : ",", judged_line(judged, result->conflict[i]));
+    }
+    printf("]}");
+}
+
+static void judged_print_json(const struct judged *judged)
+{
+    const struct history_result *result = &judged->result;
+
+    printf("{\"verdict\":\"%s\",\"file\":", history_verdict_name(result->verdict));
+    print_json(stdout, span_text(judged->path));
+    printf(",\"service\":\"%s\",\"operations\":%u,\"ok\":%u,\"failed\":%u,\"unknown\":%u,"
+           "\"steps\":%" PRIu64 ",\"wall_seconds\":%" PRIu64 ".%06" PRIu64 ",",
+           history_service_name(judged->history.service), judged->history.op_count,
+           judged->outcomes[HISTORY_OK], judged->outcomes[HISTORY_FAILED],
+           judged->outcomes[HISTORY_UNKNOWN], result->steps, judged->wall_us / 1000000,
+           judged->wall_us % 1000000);
+    if (result->verdict == HISTORY_UNDECIDED) {
+        printf("\"out_of\":\"%s\",", result->out_of_memory ? "memory" : "steps");
+    }
+    printf("\"findings\":[");
+    if (result->verdict == HISTORY_VIOLATED) {
+        judged_print_finding(judged);
+    }
+    printf("]}\n");
+}
+
+static int judged_check(struct judged *judged, const struct cli_check *judge)
+{
+    static const int codes[] = {[HISTORY_HOLDS] = CLI_OK,
+                                [HISTORY_VIOLATED] = CLI_VIOLATED,
+                                [HISTORY_UNDECIDED] = CLI_UNDECIDED};
+    const struct history_ops *history = &judged->history;
+    uint64_t start_us = cli_wall_us();
+    bool testable = false;
+
+    for (uint32_t i = 0; i < history->op_count; i++) {
+        uint32_t members = history_members(history->service, history->ops[i].function);
+
+        judged->outcomes[history->ops[i].outcome]++;
+        testable = testable || (history->ops[i].outcome == HISTORY_OK &&
+                                (members & (HISTORY_HAS_RESULT | HISTORY_HAS_VALUES)) != 0);
+    }
+    if (!testable) {
+        cli_error(judged->path,
+                  "nothing was checked: no operation in the history returned a result");
+        return CLI_USAGE;
+    }
+    history_check(history, &judged->heap.mem,
+                  judge->steps == 0 ? HISTORY_BUDGET_DEFAULT : judge->steps, &judged->result);
+    judged->wall_us = cli_wall_us() - start_us;
+    (judge->json ? judged_print_json : judged_print)(judged);
+    return codes[judged->result.verdict];
+}
+
+int cli_check_service(const struct cli_check *judge, const char *path, struct span text)
+{
+    struct judged judged;
+    int result = CLI_USAGE;
+
+    if (judged_read(&judged, path, text) &&
+        (judge->export == NULL || judged_export(&judged, judge->export))) {
+        result = judged_check(&judged, judge);
+    }
+    judged_drop(&judged);
+    return result;
+}
+
+/* ---- protocols with their own checker ---- */
+
+struct judging {
+    const char *file;
+    uint32_t found;
+};
+
+static void found(void *context, uint32_t line, const char *check, struct span why)
+{
+    struct judging *judging = context;
+
+    judging->found++;
+    printf("%s:%u: %s%s%s: %.*s\n", judging->file, line, cli_colour(stdout, CLI_RED), check,
+           cli_colour(stdout, CLI_PLAIN), (int)why.len, (const char *)why.at);
+}
+
+static int judge_own(const struct guest *guest, const char *path, struct cli_text text)
+{
+    struct judging judging = {.file = path};
+    struct guest_history history = {.found = found, .context = &judging};
+    struct bump bump;
+    enum err err;
+
+    history.lines = span_make(text.at, text.len);
+    if (text.len >= 3 && memcmp(text.at, "\xef\xbb\xbf", 3) == 0) { /* a byte order mark */
+        history.lines = span_make(text.at + 3, text.len - 3);
+    }
+    if (text_trim(history.lines).len == 0) {
+        cli_error(path, "nothing was checked: the history is empty");
+        return CLI_USAGE;
+    }
+    bump_init(&bump);
+    history.mem = &bump.mem;
+    err = guest->judge(&history);
+    if (err == ERR_OK && bump.mem.refused > 0) { /* the check may have given up silently */
+        err = ERR_MEMORY;
+    }
+    bump_drop(&bump);
+    if (err != ERR_OK) {
+        cli_error(path,
+                  err == ERR_FORMAT ? "not a client history of this protocol" : err_text(err));
+        return CLI_USAGE;
+    }
+    printf("%s %s\n", path, judging.found == 0 ? "holds" : "VIOLATED");
+    return judging.found == 0 ? CLI_OK : CLI_VIOLATED;
+}
+
+static int judge_file(const struct cli_check *judge, const char *path)
+{
+    uint32_t count;
+    const struct guest *guest = cli_guests(&count)[0];
+    struct cli_text text;
+    enum history_look look;
+    int result = CLI_USAGE;
+
+    if (!cli_read(path, &text)) {
+        return CLI_USAGE;
+    }
+    /* A protocol's own format may resemble that of a service. */
+    look = judge_look(span_make(text.at, text.len));
+    if (look == HISTORY_LOOK_HEADER || (look == HISTORY_LOOK_SIMILAR && guest->judge == NULL)) {
+        result = cli_check_service(judge, path, span_make(text.at, text.len));
+    } else if (guest->judge == NULL) {
+        fprintf(cli_message(),
+                "%s: this protocol cannot check client histories: its struct guest has no `judge` "
+                "function, and %s is not the history of a service\n",
+                guest->name, path);
+    } else if (judge->json || judge->steps != 0 || judge->export != NULL) {
+        cli_error(path, "--json, --steps and --export do not apply to a history in the protocol's "
+                        "own format");
+    } else {
+        result = judge_own(guest, path, text);
+    }
+    free(text.at);
+    return result;
+}
+
+static int sim_judge_main(const struct cli_command *command, int argc, char **argv)
+{
+    struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
+    struct cli_check judge = {0};
+    char **paths = calloc((size_t)argc + 1, sizeof(char *));
+    uint32_t count = 0;
+    const char *value;
+    int result = CLI_OK;
+    int option;
+
+    if (paths == NULL) {
+        cli_error(command->name, "out of memory");
+        return CLI_USAGE;
+    }
+    while ((option = cli_next(&parse, &value)) != CLI_END) {
+        if (option == CLI_WORD) {
+            paths[count++] = argv[parse.at - 1];
+        } else if (option < 0 || !cli_check_option(&judge, command->options[option].name, value)) {
+            free(paths);
+            return option == CLI_HELP ? CLI_OK : CLI_USAGE;
+        }
+    }
+    if (!cli_check_ready(&judge, paths, count)) {
+        free(paths);
+        return CLI_USAGE;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        result = cli_worse(result, judge_file(&judge, paths[i]));
+    }
+    free(paths);
+    return result;
+}
+
+static const struct cli_option judge_options[] = {CLI_CHECK_JSON, CLI_CHECK_STEPS,
+                                                  CLI_CHECK_EXPORT};
+
+const struct cli_command cli_sim_check_service = {
+    .name = "sim check",
+    .usage = "sim check HISTORY...",
+    .summary = "Checks a recorded client history against the protocol's guarantees.\n"
+               "`run --history` records a HISTORY. The history of a service must be linearizable.\n"
+               "Exit code: 0 all guarantees hold, 1 a guarantee is violated, 2 the file is not a "
+               "valid history,\n"
+               "5 the checker could not decide.",
+    CLI_OPTIONS(judge_options),
+    .shared = &cli_guest_options,
+    .run = sim_judge_main,
+};

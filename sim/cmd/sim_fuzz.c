@@ -1,0 +1,319 @@
+#include "sim/search/campaign/world.h"
+
+#include "base/mem.h"
+#include "sim/cmd/sim_fuzz_options.h"
+#include "sim/load/options.h"
+#include "sim/report/campaign/html.h"
+#include "sim/report/campaign/save.h"
+#include "sim/report/evidence.h"
+#include "sim/search/stop.h"
+#include "sim/search/workers.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* sim_fuzz.c - `sim fuzz`: runs random worlds in worker processes. The parent counts and prints
+ * them in the order of their seeds, and saves the first finding of each kind. */
+
+#define SEEDS_NAMED 20u /* per kind, because a finding may occur in half of all worlds */
+
+#define GRACE_MS 2000u /* for the worlds that are running at a stop signal */
+
+struct campaign {
+    const struct fuzz_settings *settings;
+    struct bytes text;
+    uint64_t start_us, shown_us;
+    struct fuzz_report report;
+    bool show;
+    int error; /* the exit code for an invalid world, or for a file that was not saved */
+};
+
+struct slot {
+    struct fuzz_outcome outcome;
+    fuzz_probes probes[];
+};
+
+/* ---- in a worker ---- */
+
+static bool play(void *context, uint64_t task, void *room)
+{
+    struct campaign *campaign = context;
+    const struct fuzz_settings *settings = campaign->settings;
+    struct slot *slot = room;
+    struct fuzz_outcome *outcome = &slot->outcome;
+    struct random_ask ask = settings->ask;
+
+    ask.seed = settings->first + task;
+    memset(slot->probes, 0, ask.guest->probe_count * sizeof(*slot->probes));
+    if (settings->byzantine && ask.seed - settings->whole_first < settings->table
+            ? !fuzz_play_trials(&ask, &campaign->text, outcome, slot->probes)
+            : !fuzz_play(&ask, &campaign->text, outcome, slot->probes, NULL)) {
+        return false;
+    }
+    ask = fuzz_only(&ask, outcome->only);
+    return !fuzz_is_finding(outcome) || settings->plain ||
+           fuzz_needs(&ask, &campaign->text, outcome) || stop_asked();
+}
+
+/* ---- progress ---- */
+
+/* Print the progress, such as " of 300 worlds, 12 of 60 s, ". */
+static void print_share(const struct campaign *campaign, uint64_t now_us)
+{
+    const struct fuzz_settings *settings = campaign->settings;
+    uint64_t seeds = settings->last - settings->first + 1;
+    uint64_t passed_s = (now_us - campaign->start_us) / 1000000;
+    uint64_t budget_s = settings->budget_us / 1000000;
+
+    if (settings->seeds_given) {
+        fprintf(stderr, " of %llu", (unsigned long long)seeds);
+    }
+    fprintf(stderr, " worlds, ");
+    if (settings->budget_us > 0) {
+        fprintf(stderr, "%llu of %llu s, ", (unsigned long long)passed_s,
+                (unsigned long long)budget_s);
+    }
+}
+
+static void progress(struct campaign *campaign, bool last)
+{
+    uint64_t now_us = cli_wall_us();
+    uint64_t wall_us = now_us - campaign->start_us + 1;
+    struct fuzz_coverage coverage;
+
+    if (!campaign->show || (now_us - campaign->shown_us < 200000 && !last)) {
+        return;
+    }
+    campaign->shown_us = now_us;
+    coverage = fuzz_coverage(campaign->report.probes);
+    fprintf(stderr, CLI_PROGRESS_BEGIN "%s: %llu", campaign->settings->profile,
+            (unsigned long long)campaign->report.worlds);
+    print_share(campaign, now_us);
+    fprintf(stderr,
+            "%llu events/s, %llu simulated s/s, %u of %u probes, %u kinds of "
+            "findings" CLI_PROGRESS_END,
+            (unsigned long long)(campaign->report.events * 1000 / (wall_us / 1000 + 1)),
+            (unsigned long long)(campaign->report.sim_us / wall_us), coverage.reached,
+            coverage.wanted, campaign->report.kind_count);
+    if (last) {
+        fprintf(stderr, "\r\033[K");
+    }
+}
+
+/* ---- findings ---- */
+
+/* The faults that a world needs for an expected loss. Computed once for
+ * each kind of finding. */
+static uint64_t needs_of(const struct fuzz_settings *settings, const struct fuzz_outcome *outcome)
+{
+    struct random_ask ask = settings->ask;
+    struct fuzz_outcome copy = *outcome;
+    struct mem_heap heap;
+    struct bytes text;
+
+    if (outcome->lost && !settings->plain) {
+        mem_heap_init(&heap, UINT64_MAX);
+        bytes_init(&text, &heap.mem);
+        ask.seed = outcome->seed;
+        (void)fuzz_needs(&ask, &text, &copy);
+        bytes_drop(&text);
+    }
+    return copy.needs;
+}
+
+static void finding(struct campaign *campaign, const struct fuzz_outcome *outcome)
+{
+    const struct fuzz_settings *settings = campaign->settings;
+    struct fuzz_kind *kind = fuzz_report_kind(&campaign->report, outcome->name);
+    unsigned long long seed = outcome->seed;
+    bool undecided = outcome->result == RUN_UNDECIDED;
+    char world[FUZZ_AGAIN_BYTES];
+
+    campaign->report.found += outcome->lost || undecided ? 0 : 1;
+    if (kind == NULL || kind->count++ > 0) {
+        if (kind != NULL && !outcome->lost && outcome->result != RUN_INVALID && !undecided &&
+            kind->count <= SEEDS_NAMED && !settings->json && !settings->quiet) {
+            printf("seed %llu violates %s, too\n", seed, outcome->name);
+            fflush(stdout);
+        }
+        return;
+    }
+    kind->first_seed = outcome->seed;
+    kind->result = outcome->lost ? RUN_GOOD : outcome->result;
+    kind->needs = needs_of(settings, outcome);
+    kind->view = settings->view;
+    kind->only = outcome->only;
+    kind->died = outcome->died;
+    fuzz_options_again(campaign->report.world, kind->only, world);
+    if (settings->save != NULL && !undecided) {
+        fuzz_save(&settings->ask, world, settings->save, kind);
+        campaign->error = kind->file[0] == 0 && outcome->lost ? CLI_USAGE : campaign->error;
+    }
+    if (!settings->json && !settings->quiet) {
+        fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
+        printf("seed %llu%s %s\n", seed,
+               outcome->lost || undecided       ? ":"
+               : outcome->result == RUN_INVALID ? " has no verdict:"
+                                                : " violates",
+               outcome->name);
+        if (kind->needs != FUZZ_NEEDS_UNKNOWN) {
+            printf("  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");
+            fuzz_kinds_print(stdout, kind->needs, " ");
+            printf("\n");
+        }
+        printf("  world: %s %s --seeds %llu..%llu --print\n", cli_again("fuzz"), world, seed, seed);
+        if (kind->file[0] != 0) {
+            printf("  saved: %s%s\n", kind->file,
+                   kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
+        }
+        fflush(stdout);
+    }
+}
+
+static void print_outcome(const struct fuzz_outcome *outcome, bool evidence)
+{
+    printf("{\"seed\":%llu,\"verdict\":\"%s\",\"exit\":%u,\"events\":%llu,\"messages\":%llu,"
+           "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"cpu_seconds\":%llu.%06llu",
+           (unsigned long long)outcome->seed, fuzz_verdict_word(outcome), outcome->result,
+           (unsigned long long)outcome->events, (unsigned long long)outcome->messages,
+           (unsigned long long)(outcome->sim_us / 1000000),
+           (unsigned long long)(outcome->sim_us % 1000000),
+           (unsigned long long)(outcome->wall_us / 1000000),
+           (unsigned long long)(outcome->wall_us % 1000000),
+           (unsigned long long)(outcome->cpu_us / 1000000),
+           (unsigned long long)(outcome->cpu_us % 1000000));
+    printf("%s%s", fuzz_was(outcome, EVIDENCE_CUT_SHORT) ? ",\"cut_short\":true" : "",
+           fuzz_was(outcome, EVIDENCE_UNTRIGGERED) ? ",\"untriggered\":true" : "");
+    if (outcome->result != RUN_GOOD && outcome->needs != FUZZ_NEEDS_UNKNOWN) {
+        printf(",\"needs\":\"");
+        fuzz_kinds_print(stdout, outcome->needs, " ");
+        printf("\"");
+    }
+    if (outcome->result != RUN_GOOD) {
+        printf(",\"check\":");
+        fuzz_name_json(outcome->name, outcome->lost);
+    }
+    if (outcome->only != FUZZ_ROW_SEVERAL) {
+        printf(",\"only\":\"%s\"", fuzz_only_name(outcome->only));
+    }
+    if (outcome->claim.faulty > 0 || outcome->claim.misdeeds > 0) {
+        printf(",\"faulty\":%u,\"tolerated\":%u,\"misbehaved\":%s", outcome->claim.faulty,
+               outcome->claim.tolerated, outcome->claim.misdeeds > 0 ? "true" : "false");
+    }
+    if (evidence) {
+        cli_evidence_json(stdout, fuzz_guest(), &outcome->evidence);
+    }
+    printf("}\n");
+}
+
+static bool take(void *context, uint64_t task, void *room, const char *death)
+{
+    struct campaign *campaign = context;
+    const struct fuzz_settings *settings = campaign->settings;
+    struct fuzz_report *report = &campaign->report;
+    struct slot *slot = room;
+    const struct fuzz_outcome *outcome = &slot->outcome;
+
+    if (death != NULL) {
+        fuzz_died(settings->first + task, death, &slot->outcome);
+    }
+    if (outcome->invalid) {
+        campaign->error = fuzz_invalid(&settings->ask, outcome->seed, outcome->note);
+        return false;
+    }
+    for (uint32_t i = 0; i < settings->ask.guest->probe_count; i++) {
+        report->probes[i] += slot->probes[i];
+    }
+    fuzz_report_take(report, outcome, "seed", outcome->seed, campaign->show);
+    if (settings->json && !settings->quiet) {
+        print_outcome(outcome, settings->probes);
+    }
+    if (outcome->result != RUN_GOOD) {
+        finding(campaign, outcome);
+    }
+    progress(campaign, false);
+    if (ferror(stdout) != 0 || (settings->findings != 0 && report->found >= settings->findings)) {
+        return false;
+    }
+    if (settings->budget_us == 0 || cli_wall_us() - campaign->start_us <= settings->budget_us) {
+        return true;
+    }
+    report->timed_out = settings->seeds_given && outcome->seed < settings->last;
+    return false;
+}
+
+/* ---- the campaign ---- */
+
+static void run_worlds(struct campaign *campaign)
+{
+    const struct fuzz_settings *settings = campaign->settings;
+    struct fuzz_report *report = &campaign->report;
+    const struct workers_plan plan = {
+        .count = settings->last - settings->first + 1,
+        .jobs = (uint32_t)settings->jobs,
+        .slot_bytes = sizeof(struct slot) + settings->ask.guest->probe_count * sizeof(fuzz_probes),
+        .cpu_s = FUZZ_WORLD_CPU_S,
+        .grace_ms = GRACE_MS,
+        .context = campaign,
+        .work = play,
+        .take = take};
+    const char *why;
+    enum workers_end end = workers_run(&plan, &why);
+
+    progress(campaign, true);
+    if (end == WORKERS_BROKEN) {
+        cli_error("sim fuzz", why);
+    }
+    report->broken = end == WORKERS_BROKEN;
+    report->interrupted = end == WORKERS_INTERRUPTED;
+    report->failed = campaign->error != CLI_OK;
+    report->next = settings->first + report->worlds;
+    report->wall_us = cli_wall_us() - campaign->start_us + 1;
+}
+
+/* Print the summary, and return the exit code. */
+static int campaign_report(struct campaign *campaign)
+{
+    const struct fuzz_settings *settings = campaign->settings;
+    int result;
+
+    if (settings->json) {
+        fuzz_report_json(&campaign->report);
+    } else {
+        fuzz_report_print(&campaign->report, settings->probes);
+    }
+    result = fuzz_report_conclude(&campaign->report, settings->strict, campaign->error);
+    if (settings->report != NULL && !fuzz_html_write(settings, &campaign->report)) {
+        result = cli_worse(result, CLI_USAGE);
+    }
+    return result;
+}
+
+int fuzz_campaign(const struct fuzz_settings *settings)
+{
+    struct campaign campaign = {
+        .settings = settings,
+        .report = {.first = settings->whole_first,
+                   .last = settings->whole_last,
+                   .shard = settings->shard,
+                   .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(fuzz_probes)),
+                   .byzantine.wanted = settings->byzantine},
+        .start_us = cli_wall_us(),
+        .show = !settings->json && isatty(STDERR_FILENO) != 0};
+    struct mem_heap heap;
+    int result;
+
+    if (campaign.report.probes == NULL) {
+        cli_error("sim fuzz", "out of memory");
+        return CLI_DEFECT;
+    }
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&campaign.text, &heap.mem);
+    fuzz_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
+    run_worlds(&campaign);
+    result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
+                                                                     : campaign_report(&campaign);
+    free(campaign.report.probes);
+    return result;
+}

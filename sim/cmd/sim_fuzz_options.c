@@ -1,0 +1,474 @@
+#include "sim/cmd/sim_fuzz_options.h"
+
+#include "command/files.h"
+#include "sim/cmd/commands.h"
+#include "sim/load/options.h"
+#include "sim/report/campaign/html.h"
+#include "sim/report/campaign/save.h"
+#include "sim/report/junit.h"
+#include "sim/search/campaign/guided.h"
+#include "sim/search/seeds.h"
+#include "sim/search/stop.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define TABLE_WORLDS 300u
+
+enum fuzz_option {
+    FUZZ_PROFILE,
+    FUZZ_OMIT,
+    FUZZ_ONLY,
+    FUZZ_SERVERS,
+    FUZZ_FAULTY,
+    FUZZ_ENUMERATE,
+    FUZZ_WITH,
+    FUZZ_SEEDS,
+    FUZZ_SHARD,
+    FUZZ_FINDINGS,
+    FUZZ_PLAIN,
+    FUZZ_BUDGET,
+    FUZZ_JOBS,
+    FUZZ_SAVE,
+    FUZZ_VIEW,
+    FUZZ_TABLE,
+    FUZZ_REPORT,
+    FUZZ_PRINT,
+    FUZZ_PROBES,
+    FUZZ_JSON,
+    FUZZ_QUIET,
+    FUZZ_STRICT,
+    FUZZ_MERGE,
+    FUZZ_GUIDED,
+    FUZZ_CORPUS,
+    FUZZ_JUNIT
+};
+static const struct cli_option fuzz_options[] = {
+    [FUZZ_PROFILE] = {"profile", 0, "P",
+                      "the faults to inject: one of the profiles below (default: all)"},
+    [FUZZ_OMIT] = {"omit", 0, "KINDS",
+                   "kinds of faults not to inject, such as crash,cut; the profiles list them"},
+    [FUZZ_ONLY] = {"only", 0, "KIND",
+                   "omit every Byzantine behaviour but this one, or all with `none`"},
+    [FUZZ_SERVERS] = {"servers", 0, "N",
+                      "number of voting servers (default: 1, 3 or 5, chosen at random)"},
+    [FUZZ_FAULTY] = {"faulty", 0, "N",
+                     "number of Byzantine servers in a world that has any (default: from 1 to\n"
+                     "the number that the protocol tolerates)"},
+    [FUZZ_ENUMERATE] = {"enumerate", 0, "A..B",
+                        "run every schedule of twins and partitions for these rounds, such as\n"
+                        "0..2, instead of random faults; the seeds number the schedules"},
+    [FUZZ_WITH] = {"with", 0, "WORDS",
+                   "options to add to the `cluster` line of every world, written as\n"
+                   "\"name=value name=value\"; they are listed below"},
+    [FUZZ_SEEDS] = {"seeds", 0, "A..B",
+                    "range of seeds to run (default: from 1 until the time budget is used up)"},
+    [FUZZ_SHARD] = {"shard", 0, "I/N",
+                    "split the seed range into N equal parts and run part I, counted from 0"},
+    [FUZZ_FINDINGS] = {"findings", 0, "N", "stop after N findings"},
+    [FUZZ_PLAIN] = {"plain", 0, NULL,
+                    "skip the extra runs that determine which faults a finding needs"},
+    [FUZZ_BUDGET] = {"budget", 0, "TIME",
+                     "time limit, such as 60s, 5m or 8h (default: 60s, or none with --seeds)"},
+    [FUZZ_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
+    [FUZZ_SAVE] = {"save", 0, "DIR",
+                   "shrink the first finding of each kind and save it as a scenario in DIR"},
+    [FUZZ_VIEW] = {"view", 0, NULL,
+                   "with --save: also write an interactive HTML page for each saved scenario"},
+    [FUZZ_TABLE] = {"table", 0, "N",
+                    "measure the table of Byzantine behaviour against outcome with extra runs\n"
+                    "of the first N worlds (default: 300, or 0 with --plain)"},
+    [FUZZ_REPORT] = {"report", 0, "OUT",
+                     "write the verdict and that table as a web page (OUT.html), with a\n"
+                     "scenario and its page for each cell in the folder OUT-files"},
+    [FUZZ_PRINT] = {"print", 0, NULL,
+                    "print the first seed's world as a scenario file, without running it"},
+    [FUZZ_PROBES] = {"probes", 0, NULL,
+                     "report coverage and evidence: how many worlds reached each state, fault\n"
+                     "and response, and how much each check judged"},
+    [FUZZ_JSON] = {"json", 0, NULL, "print one JSON object per world, then a JSON summary"},
+    [FUZZ_QUIET] = {"quiet", 'q', NULL, "print only the summary"},
+    [FUZZ_STRICT] = {"strict", 0, NULL, "exit with 2 after a warning, or if a world was cut short"},
+    [FUZZ_MERGE] = {"merge", 0, NULL,
+                    "combine the --json summaries of shards in FILE...; run nothing\n"
+                    "(with --guided: merge and minimise the corpus directories DIR...)"},
+    [FUZZ_GUIDED] = {"guided", 0, NULL,
+                     "mutate the worlds that reach rare code and states (docs/guided.md);\n"
+                     "--seeds A..B then runs as many worlds as the range has seeds"},
+    [FUZZ_CORPUS] = {"corpus", 0, "DIR",
+                     "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
+                     "--merge, write only a minimal set of the worlds of the given directories"},
+    [FUZZ_JUNIT] = JUNIT_OPTION,
+};
+
+static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, const char *value)
+{
+    uint64_t number;
+
+    switch (option) {
+    case FUZZ_PROFILE:
+        return fuzz_profile_parse(value, &settings->ask);
+    case FUZZ_OMIT:
+        return fuzz_kinds_parse("--omit", value, &settings->ask.omit);
+    case FUZZ_ONLY:
+        return fuzz_only_parse(value, &settings->only);
+    case FUZZ_TABLE:
+        return cli_number("table", value, 0, UINT32_MAX, &settings->table);
+    case FUZZ_REPORT:
+        settings->report = value;
+        return true;
+    case FUZZ_SERVERS:
+        if (!cli_number("servers", value, 1, 9, &number)) {
+            return false;
+        }
+        settings->ask.servers = (uint32_t)number;
+        return true;
+    case FUZZ_FAULTY:
+        return fuzz_faulty_parse(value, &settings->ask);
+    case FUZZ_ENUMERATE:
+        return fuzz_enumerate_parse(value, &settings->ask);
+    case FUZZ_WITH:
+        return fuzz_with_parse(value, &settings->ask);
+    case FUZZ_SEEDS:
+        settings->seeds_given = true;
+        cli_seeds_hint(value);
+        return cli_range("seeds", value, &settings->first, &settings->last);
+    case FUZZ_SHARD:
+        return fuzz_shard_parse(value, &settings->shard);
+    case FUZZ_FINDINGS:
+        return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
+    case FUZZ_BUDGET:
+        return cli_time("budget", value, &settings->budget_us);
+    case FUZZ_JOBS:
+        return cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs);
+    case FUZZ_SAVE:
+        settings->save = value;
+        return true;
+    case FUZZ_CORPUS:
+        settings->corpus = value;
+        return true;
+    case FUZZ_JUNIT:
+        settings->junit = value;
+        return true;
+    case FUZZ_GUIDED:
+    case FUZZ_VIEW:
+    case FUZZ_PLAIN:
+    case FUZZ_PRINT:
+    case FUZZ_PROBES:
+    case FUZZ_JSON:
+    case FUZZ_QUIET:
+    case FUZZ_STRICT:
+    case FUZZ_MERGE:
+        return true; /* see flags_set */
+    }
+    return false;
+}
+
+#define OPTION(name) (1ull << FUZZ_##name)
+
+static void flags_set(struct fuzz_settings *settings, uint64_t given)
+{
+    settings->view = (given & OPTION(VIEW)) != 0;
+    settings->plain = (given & OPTION(PLAIN)) != 0;
+    settings->print = (given & OPTION(PRINT)) != 0;
+    settings->probes = (given & OPTION(PROBES)) != 0;
+    settings->json = (given & OPTION(JSON)) != 0;
+    settings->quiet = (given & OPTION(QUIET)) != 0;
+    settings->strict = (given & OPTION(STRICT)) != 0;
+    settings->merge = (given & OPTION(MERGE)) != 0;
+    settings->guided = (given & OPTION(GUIDED)) != 0;
+    settings->profile = fuzz_maker()->profiles[settings->ask.profile];
+    if ((given & OPTION(TABLE)) == 0) {
+        settings->table = settings->plain && settings->report == NULL ? 0 : TABLE_WORLDS;
+    }
+}
+
+static void warn_ignored(uint64_t options, const char *why)
+{
+    for (uint32_t i = 0; i < sizeof(fuzz_options) / sizeof(fuzz_options[0]); i++) {
+        if ((options >> i & 1) != 0) {
+            cli_option_warn(fuzz_options[i].name, why);
+        }
+    }
+}
+
+/* Warn about options that mean nothing for this protocol. */
+static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
+{
+    uint64_t omit = settings->ask.omit;
+    char room[200];
+    struct text why;
+
+    if (fuzz_maker() == &random_any) {
+        warn_ignored(given & OPTION(SERVERS),
+                     "this option has no effect on this protocol; set its size with --with");
+    }
+    if (omit != 0 && (fuzz_kinds_possible(&settings->ask, 0) & omit) != omit) {
+        cli_option_warn("omit",
+                        "one of these kinds of faults does not occur in this profile anyway");
+    }
+    if ((given & OPTION(PROFILE)) != 0 && strcmp(settings->profile, "quiet") != 0 &&
+        fuzz_kinds_possible(&settings->ask, random_omit_stronger(settings->ask.guest, omit)) == 0) {
+        cli_option_warn("profile",
+                        "no faults are injected, because --omit or the protocol's `except` "
+                        "lines exclude every fault of this profile");
+    }
+    if (!settings->byzantine) {
+        warn_ignored(given & (OPTION(FAULTY) | OPTION(ONLY) | OPTION(TABLE)),
+                     "this option has no effect, because the profile has no Byzantine nodes; add "
+                     "--profile byzantine");
+    }
+    text_init(&why, room, sizeof(room));
+    if (random_template_warning(settings->ask.guest, &why)) {
+        cli_option_warn("guest", room);
+    }
+}
+
+/* False if --guided and --corpus do not fit the other options. */
+static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
+{
+    const uint64_t refused = OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT);
+
+    if (settings->corpus != NULL && !settings->guided) {
+        cli_error("--corpus", "this option requires --guided");
+        return false;
+    }
+    if (settings->guided && (given & refused) != 0) {
+        fprintf(cli_message(), "--%s: this option cannot be combined with --guided\n",
+                fuzz_options[__builtin_ctzll(given & refused)].name);
+        return false;
+    }
+    if (settings->guided && settings->merge &&
+        (settings->corpus == NULL || settings->file_count == 0)) {
+        cli_error("--merge", "with --guided, expected --corpus OUT and the directories to merge");
+        return false;
+    }
+    if (settings->guided && !settings->merge && settings->file_count > 0) {
+        cli_error(settings->files[0], "name a corpus directory with --corpus (see --help)");
+        return false;
+    }
+    return true;
+}
+
+/* False if the command cannot run. */
+static bool settings_check(struct fuzz_settings *settings, uint64_t given)
+{
+    if (settings->merge && !settings->guided) {
+        warn_ignored(given & ~(OPTION(MERGE) | OPTION(JSON) | OPTION(PROBES) | OPTION(QUIET) |
+                               OPTION(STRICT) | OPTION(JUNIT)),
+                     "this option has no effect with --merge, which runs nothing");
+        return cli_options_accepted(settings->strict);
+    }
+    if (!fuzz_is_possible() || !fuzz_faulty_fits(&settings->ask)) {
+        return false;
+    }
+    settings->byzantine = fuzz_is_byzantine(&settings->ask);
+    if (settings->report != NULL && !settings->byzantine) {
+        cli_error("--report", "this option requires Byzantine nodes; add --profile byzantine");
+        return false;
+    }
+    if (settings->print) {
+        warn_ignored(given & (OPTION(FINDINGS) | OPTION(PLAIN) | OPTION(BUDGET) | OPTION(JOBS) |
+                              OPTION(SAVE) | OPTION(VIEW) | OPTION(TABLE) | OPTION(REPORT) |
+                              OPTION(PROBES) | OPTION(JSON) | OPTION(JUNIT)),
+                     "this option has no effect with --print, which runs nothing");
+    } else if (settings->guided) {
+        warn_ignored(given & (OPTION(PLAIN) | OPTION(TABLE) | OPTION(PROBES)),
+                     "this option has no effect with --guided");
+        warn_ignored(settings->merge ? given & (OPTION(SEEDS) | OPTION(SHARD)) : 0,
+                     "this option has no effect with --merge, which generates no worlds");
+    }
+    warn_worlds(settings, given);
+    return cli_options_accepted(settings->strict) &&
+           (settings->save == NULL || settings->print || cli_can_fill(settings->save)) &&
+           (settings->report == NULL || settings->print || fuzz_html_ready(settings->report));
+}
+
+static int settings_parse(const struct cli_command *command, int argc, char **argv,
+                          struct fuzz_settings *settings)
+{
+    struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
+    const char *value;
+    int option;
+
+    while ((option = cli_next(&parse, &value)) != CLI_END) {
+        if (option == CLI_HELP || option == CLI_BAD) {
+            return option == CLI_HELP ? CLI_HELP : CLI_USAGE;
+        }
+        if (option == CLI_WORD) {
+            settings->files[settings->file_count++] = argv[parse.at - 1];
+            continue;
+        }
+        if (!option_set(settings, (enum fuzz_option)option, value)) {
+            return CLI_USAGE;
+        }
+    }
+    flags_set(settings, parse.given);
+    if (!guided_check(settings, parse.given) ||
+        (settings->guided && !guided_program_enter(argc, argv))) {
+        return CLI_USAGE;
+    }
+    for (uint32_t i = 0; i < settings->file_count; i++) {
+        if (!cli_spares_input(settings->junit, settings->files[i])) {
+            return CLI_USAGE;
+        }
+    }
+    if (settings->junit != NULL && !junit_begin(settings->junit, command->name)) {
+        return CLI_USAGE;
+    }
+    if (settings->merge != (settings->file_count > 0)) {
+        cli_error(command->name, settings->merge ? "--merge: expected a FILE"
+                                                 : "this command takes no FILE, because it "
+                                                   "generates its own scenarios (see --help)");
+        return CLI_USAGE;
+    }
+    if (settings->view && settings->save == NULL) {
+        cli_error("--view", "this option requires --save DIR, the directory for the pages");
+        return CLI_USAGE;
+    }
+    if (settings->ask.rounds > 0 && !settings->merge &&
+        !fuzz_enumerate_begin(settings, (parse.given & OPTION(PROFILE)) != 0)) {
+        return CLI_USAGE;
+    }
+    settings->whole_first = settings->first;
+    settings->whole_last = settings->last;
+    if (settings->shard.of > 0 && !settings->seeds_given) {
+        cli_error("--shard", "this option requires --seeds, the range to split into shards");
+        return CLI_USAGE;
+    }
+    if (!fuzz_shard_take(&settings->shard, &settings->first, &settings->last)) {
+        cli_error("--shard", "there are more shards than seeds");
+        return CLI_USAGE;
+    }
+    if (!settings->seeds_given && !settings->merge && settings->budget_us == 0) {
+        settings->budget_us = 60000000;
+    }
+    return settings_check(settings, parse.given) ? CLI_OK : CLI_USAGE;
+}
+
+static int sim_fuzz_main(const struct cli_command *command, int argc, char **argv)
+{
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    struct fuzz_settings settings = {
+        .ask = {.guest = fuzz_guest()},
+        .only = FUZZ_ROW_SEVERAL,
+        .first = 1,
+        .last = UINT64_MAX / 2,
+        .jobs = cores < 1 ? 1 : (cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint64_t)cores)};
+    const struct random_maker *maker = fuzz_maker();
+    int result = CLI_USAGE;
+
+    settings.ask.profile = maker->usual;
+    settings.files = calloc((size_t)argc + 1, sizeof(char *));
+    if (settings.files == NULL) {
+        cli_error(command->name, "out of memory");
+        return CLI_USAGE;
+    }
+    result = settings_parse(command, argc, argv, &settings);
+    if (result == CLI_OK) {
+        settings.ask.omit = random_omit_stronger(settings.ask.guest, settings.ask.omit);
+        settings.omit = settings.ask.omit;
+        settings.ask = fuzz_only(&settings.ask, settings.only);
+        stop_catch();
+        result = settings.guided  ? guided_campaign(&settings)
+                 : settings.merge ? fuzz_merge(settings.files, settings.file_count, settings.json,
+                                               settings.probes, settings.strict)
+                 : settings.print ? fuzz_show(&settings.ask, settings.profile, settings.first)
+                                  : fuzz_campaign(&settings);
+    }
+    free(settings.files);
+    return result == CLI_HELP ? CLI_OK : stop_exit(junit_end(result));
+}
+
+/* ---- the part of the help that depends on the protocol ---- */
+
+#define HELP_INDENT  13
+#define HELP_COLUMNS 100
+
+static void help_profile(FILE *out, uint32_t profile)
+{
+    const struct random_ask ask = {.guest = fuzz_guest(), .profile = profile};
+    const char *const *names = fuzz_maker()->kinds;
+    uint64_t kinds = fuzz_kinds_possible(&ask, 0);
+    int column = fprintf(out, "  %-*s", HELP_INDENT - 2, fuzz_maker()->profiles[profile]);
+
+    for (uint32_t kind = 0; names[kind] != NULL; kind++) {
+        if ((kinds >> kind & 1) == 0) {
+            continue;
+        }
+        if (column + 1 + (int)strlen(names[kind]) > HELP_COLUMNS) {
+            column = fprintf(out, "\n%*s", HELP_INDENT, "") - 1;
+        }
+        column += fprintf(out, " %s", names[kind]);
+    }
+    fprintf(out, "%s\n", kinds == 0 ? " (no faults)" : "");
+}
+
+static void help_cluster_option(FILE *out, const struct guest_param *option)
+{
+    const char *value = option->kind == GUEST_CHOICE   ? option->words
+                        : option->kind == GUEST_NUMBER ? "N"
+                        : option->kind == GUEST_TIME   ? "TIME"
+                        : option->kind == GUEST_RATE   ? "RATE"
+                                                       : "VALUE";
+    int column = option->kind == GUEST_FLAG ? fprintf(out, "  %s", option->name)
+                                            : fprintf(out, "  %s=%s", option->name, value);
+
+    fprintf(out, "%s%*s%s", column < 36 ? "" : "\n", column < 36 ? 37 - column : 37, "",
+            option->help == NULL ? "" : option->help);
+    if (option->standard != NULL) {
+        fprintf(out, " (default: %s)", option->standard);
+    }
+    fprintf(out, "\n");
+}
+
+static void help_protocol(FILE *out)
+{
+    const struct guest *guest = fuzz_guest();
+
+    if (random_maker_of(guest) == NULL) {
+        fprintf(out, "\nThe protocol %s cannot be fuzzed, because it has no `worlds` template.\n",
+                guest->name);
+        return;
+    }
+    fprintf(out, "\nprofiles of %s, and their kinds of faults:\n", guest->name);
+    for (uint32_t i = 0; fuzz_maker()->profiles[i] != NULL; i++) {
+        help_profile(out, i);
+    }
+    if (guest->option_count > 0) {
+        fprintf(out, "\n`cluster` options of %s; random worlds may override the defaults:\n",
+                guest->name);
+    }
+    for (uint32_t i = 0; i < guest->option_count; i++) {
+        help_cluster_option(out, &guest->options[i]);
+    }
+}
+
+const struct cli_command cli_sim_fuzz = {
+    .name = "sim fuzz",
+    .usage = "sim fuzz [--profile P] [--with WORDS] [--seeds A..B [--shard I/N]] [--budget 60s] "
+             "[--save DIR [--view]]\n"
+             "       terrarium sim fuzz --merge FILE...\n"
+             "       terrarium sim fuzz --guided [--corpus DIR] [--seeds A..B] [--budget 60s] "
+             "[--save DIR]\n"
+             "       terrarium sim fuzz --guided --merge --corpus OUT DIR...",
+    .summary =
+        "Runs randomly generated simulations with fault injection and all checks enabled.\n"
+        "Each seed generates one world: a cluster with its workload and faults. A finding "
+        "is a world that\n"
+        "fails a check. If more servers are Byzantine than the protocol claims to tolerate, a "
+        "violation is\n"
+        "an `expected loss` instead, and does not affect the exit code (docs/bft.md).\n"
+        "Exit code: 0 no findings, 1 a check was violated, 2 invalid input, 3 a world made no "
+        "progress,\n"
+        "nothing was tested or a shard is missing (--merge), 5 a check is undecided,\n"
+        "70 an assertion failed, or the program crashed or hung.",
+    .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
+    CLI_OPTIONS(fuzz_options),
+    .page = "docs/fuzzing.md",
+    .shared = &cli_scenario_options,
+    .zookeeper_only = OPTION(SERVERS),
+    .help_protocol = help_protocol,
+    .run = sim_fuzz_main,
+};

@@ -1,0 +1,28 @@
+/* guests.h - the built-in protocols, and those loaded by --guest.
+ *
+ * --guest takes the name of a built-in protocol, a shared library (sim/main.h), or a command that
+ * runs a program in any language (sim/pipe/pipe.h). */
+#ifndef SIM_LOAD_GUESTS_H
+#define SIM_LOAD_GUESTS_H
+
+#include "sim/guest.h"
+
+/* All protocols that are built in or loaded; the first is the default. */
+const struct guest *const *cli_guests(uint32_t *count);
+/* Register the built-in protocols; `guests` is NULL-terminated. */
+void guests_set(const struct guest *const *guests);
+/* The same for a program whose struct guest has `guest_size` bytes. Prints an error on failure. */
+bool guests_set_sized(const struct guest *const *guests, size_t guest_size);
+/* Load each --guest of a command line, and apply --pipe. Prints an error on failure. */
+bool guests_take(int argc, char **argv);
+/* The --guest and --pipe options that were given, quoted for a shell: " --guest ./lease.so". */
+const char *guests_options(void);
+/* The number of guests that --guest has named or loaded. They are the first of cli_guests. */
+uint32_t guests_given_count(void);
+/* The CPU time of this thread and of the guest programs, which the machine's load does not
+ * change. */
+uint64_t cli_cpu_us(void);
+/* Does the guest run in an external program? Copying a world does not copy that program's state. */
+bool guests_in_pipe(const struct guest *guest);
+
+#endif

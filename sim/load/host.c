@@ -1,0 +1,3 @@
+#include "sim/load/host.h"
+
+struct cli_host cli_host;

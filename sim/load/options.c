@@ -1,0 +1,45 @@
+#include "sim/load/options.h"
+
+#include "sim/load/guests.h"
+#include "sim/load/release.h"
+#include "sim/support/release.h"
+
+static const struct cli_option options[] = {
+    {"release", 0, "RELEASE",
+     "use the server defaults of release " RELEASE_LIST ";\n"
+     "overrides the `release` line of a scenario file"},
+    {"guest", 0, "WHAT",
+     "the protocol to test: a shared library (./lease.so), a program\n"
+     "(\"python3 lease.py\") or the name of a built-in protocol"},
+    {"pipe", 0, "json|binary",
+     "the framing of the pipe to a --guest program (default: binary\nif the program offers it)"},
+};
+
+/* guests_take has already applied --guest and --pipe, since they affect how the rest is parsed. */
+static bool take(const struct cli_option *option, const char *value)
+{
+    return option != &options[0] || cli_release_set(value);
+}
+
+/* Only ZooKeeper has a maker. */
+static bool is_for_guest(void)
+{
+    uint32_t count;
+    const struct guest *const *guests = cli_guests(&count);
+
+    return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
+}
+
+const struct cli_shared cli_release_options = {options, 1, NULL, take, NULL, 1};
+const struct cli_shared cli_guest_options = {options + 1, 2, guests_take, take, is_for_guest, 0};
+const struct cli_shared cli_scenario_options = {options, 3, guests_take, take, is_for_guest, 1};
+
+const char *cli_again(const char *command)
+{
+    static char words[1100];
+
+    snprintf(words, sizeof(words), "%s%s%s%s%s", cli_program.sim, command, guests_options(),
+             cli_release() == NULL ? "" : " --release ",
+             cli_release() == NULL ? "" : cli_release());
+    return words;
+}

@@ -1,0 +1,18 @@
+/* scenarios.h - reads the scenario files that a command line names. */
+#ifndef SIM_LOAD_SCENARIOS_H
+#define SIM_LOAD_SCENARIOS_H
+
+#include "sim/scenario/scenario.h"
+
+/* Parse a scenario, given by its path or by the short name of a bundled one (sim/load/shipped.h),
+ * and print its problems. Returns NULL, after printing an error, if it cannot be run. */
+struct scenario *cli_scenario(const char *typed, bool warnings);
+/* See struct cli_program: only a recording can be that long. */
+bool cli_scenario_may_be_longer(struct span start);
+/* False, after printing an error, if the protocol refuses the options of a line. */
+bool cli_can_be_built(const struct scenario *scenario);
+/* Parse all files in the order of `paths`; NULL on failure. Free with cli_scenarios_drop. */
+struct scenario **cli_scenarios(char **paths, uint32_t count);
+void cli_scenarios_drop(struct scenario **scenarios, uint32_t count);
+
+#endif

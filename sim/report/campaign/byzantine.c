@@ -1,0 +1,292 @@
+#include "sim/report/campaign/byzantine.h"
+
+#include "sim/byzantine.h"
+#include "sim/report/campaign/summary.h"
+
+#include <string.h>
+
+typedef unsigned long long llu;
+
+const struct fuzz_column fuzz_columns[FUZZ_EFFECTS] = {
+    [FUZZ_NEVER_FIRED] = {"never fired", "never_fired",
+                          "the behaviour found nothing to act on, so it was not tested", true},
+    [FUZZ_NO_EFFECT] = {"no effect", "no_effect",
+                        "honest nodes and clients had the same events and results as without it",
+                        true},
+    [FUZZ_RECOVERED] = {"recovered", "recovered",
+                        "their events or results differed, but every check and deadline held",
+                        true},
+    [FUZZ_AT_RISK] = {"at risk", "at_risk",
+                      "nothing was lost, but a check reported that something could have been",
+                      false},
+    [FUZZ_UNAVAILABLE] = {"unavailable", "unavailable",
+                          "honest nodes missed a deadline or a liveness check, and safety held",
+                          true},
+    [FUZZ_SAFETY_LOST] = {"safety lost", "safety_lost",
+                          "a safety check or expectation was violated", true},
+    [FUZZ_DEFECT] = {"defect", "defect",
+                     "an assertion failed, or a check that no number of faulty nodes may break",
+                     false},
+    [FUZZ_UNCLEAR] = {"unclear", "unclear",
+                      "the run had no verdict, or it fails or has faulty nodes even without it",
+                      false},
+};
+
+const char *fuzz_row_name(uint32_t row)
+{
+    if (row == FUZZ_ROW_SEVERAL) {
+        return "(several)";
+    }
+    return (fuzz_maker()->behaviours >> row & 1) != 0 ? fuzz_maker()->kinds[row] : NULL;
+}
+
+/* ---- sums ---- */
+
+void fuzz_cell_add(struct fuzz_cell *sum, struct fuzz_cell more)
+{
+    if (more.count > 0 && (sum->count == 0 || more.seed < sum->seed)) {
+        sum->seed = more.seed;
+    }
+    sum->count += more.count;
+}
+
+static int group_order(const struct fuzz_group *a, const struct fuzz_group *b)
+{
+    if (a->servers != b->servers) {
+        return a->servers < b->servers ? -1 : 1;
+    }
+    if (a->tolerated != b->tolerated) {
+        return a->tolerated < b->tolerated ? -1 : 1;
+    }
+    return a->faulty == b->faulty ? 0 : (a->faulty < b->faulty ? -1 : 1);
+}
+
+void fuzz_group_add(struct fuzz_byzantine *sum, const struct fuzz_group *more)
+{
+    uint32_t at = 0;
+    struct fuzz_group *group;
+
+    while (at < sum->group_count && group_order(&sum->groups[at], more) < 0) {
+        at++;
+    }
+    group = &sum->groups[at];
+    if (at < sum->group_count && group_order(group, more) == 0) {
+        group->worlds += more->worlds;
+        group->tested += more->tested;
+        group->findings += more->findings;
+        group->losses += more->losses;
+    } else if (sum->group_count < FUZZ_GROUPS_MAX) {
+        memmove(group + 1, group, (sum->group_count++ - at) * sizeof(*group));
+        *group = *more;
+    }
+}
+
+void fuzz_byzantine_take(struct fuzz_byzantine *sum, const struct fuzz_outcome *outcome)
+{
+    const struct fuzz_cell one = {.count = 1, .seed = outcome->seed};
+    bool misbehaved = outcome->claim.misdeeds > 0;
+    bool tested =
+        misbehaved && fuzz_was(outcome, EVIDENCE_CHECKED) && outcome->result != RUN_UNDECIDED;
+    bool tried = false;
+
+    if (tested && outcome->result == RUN_GOOD && outcome->claim.faulty > 0 &&
+        outcome->claim.faulty <= outcome->claim.tolerated) {
+        sum->without_safety += outcome->safety ? 0 : 1;
+        sum->without_liveness += outcome->liveness ? 0 : 1;
+    }
+    sum->misbehaved += misbehaved ? 1 : 0;
+    fuzz_group_add(sum, &(struct fuzz_group){.servers = outcome->claim.servers,
+                                             .faulty = outcome->claim.faulty,
+                                             .tolerated = outcome->claim.tolerated,
+                                             .worlds = 1,
+                                             .tested = tested ? 1 : 0,
+                                             .findings = fuzz_is_finding(outcome) ? 1 : 0,
+                                             .losses = outcome->lost ? 1 : 0});
+    for (uint32_t i = 0; i < FUZZ_CHECKS_MAX; i++) {
+        if ((outcome->violated >> i & 1) != 0) {
+            fuzz_cell_add(&sum->violations[i], one);
+        }
+    }
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        if (outcome->effects[row] != FUZZ_NO_TRIAL) {
+            fuzz_cell_add(&sum->cells[row][outcome->effects[row]], one);
+            tried = true;
+        }
+    }
+    sum->tried += tried ? 1 : 0;
+}
+
+void fuzz_byzantine_add(struct fuzz_byzantine *sum, const struct fuzz_byzantine *more)
+{
+    sum->wanted = sum->wanted || more->wanted;
+    sum->misbehaved += more->misbehaved;
+    sum->without_safety += more->without_safety;
+    sum->without_liveness += more->without_liveness;
+    sum->tried += more->tried;
+    for (uint32_t i = 0; i < more->group_count; i++) {
+        fuzz_group_add(sum, &more->groups[i]);
+    }
+    for (uint32_t i = 0; i < FUZZ_CHECKS_MAX; i++) {
+        fuzz_cell_add(&sum->violations[i], more->violations[i]);
+    }
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
+            fuzz_cell_add(&sum->cells[row][effect], more->cells[row][effect]);
+        }
+    }
+}
+
+/* ---- conclusions ---- */
+
+/* The sum of all groups, or of those with some faulty servers but no more than are tolerated.
+ * `faulty` and `tolerated` are the largest numbers among the tested worlds. */
+static struct fuzz_group total(const struct fuzz_byzantine *sum, bool within_claim)
+{
+    struct fuzz_group all = {0};
+
+    for (uint32_t i = 0; i < sum->group_count; i++) {
+        const struct fuzz_group *group = &sum->groups[i];
+
+        if (within_claim && (group->faulty == 0 || group->faulty > group->tolerated)) {
+            continue;
+        }
+        all.worlds += group->worlds;
+        all.tested += group->tested;
+        all.findings += group->findings;
+        all.losses += group->losses;
+        if (group->tested > 0) {
+            all.faulty = group->faulty > all.faulty ? group->faulty : all.faulty;
+            all.tolerated = group->tolerated > all.tolerated ? group->tolerated : all.tolerated;
+        }
+    }
+    return all;
+}
+
+bool fuzz_byzantine_applies(const struct fuzz_byzantine *sum)
+{
+    return sum->wanted ||
+           (guest_has_claim(fuzz_guest()) && (sum->misbehaved > 0 || total(sum, false).losses > 0));
+}
+
+/* Only --faulty asks for worlds beyond the claim. Otherwise they must not pass for a test of it. */
+static const char *claim_untested(const struct fuzz_report *report)
+{
+    if (!guest_has_claim(fuzz_guest()) || total(&report->byzantine, true).tested > 0 ||
+        strstr(report->world, " --faulty ") != NULL) {
+        return NULL;
+    }
+    return "every tested world had more faulty servers than the protocol tolerates, so no "
+           "violation could be a finding; use a larger cluster, remove `byz` and `twin` lines from "
+           "the `worlds` template, or pass --faulty to go beyond the claim on purpose";
+}
+
+const char *fuzz_byzantine_untested(const struct fuzz_report *report)
+{
+    const struct fuzz_byzantine *sum = &report->byzantine;
+
+    if (!sum->wanted) {
+        return NULL;
+    }
+    if (total(sum, false).tested > 0) {
+        return claim_untested(report);
+    }
+    if (sum->misbehaved == 0) {
+        return "no message was altered or withheld, and no twin ran; use more seeds, omit fewer "
+               "kinds, or check that the faulty servers send messages of the declared types";
+    }
+    return "the checks saw no event of an honest node while a faulty one misbehaved; report trace "
+           "events, or add a line such as `within 10s expect CONDITION` to the `worlds` template";
+}
+
+bool fuzz_shows_row(const struct fuzz_byzantine *sum, uint32_t row)
+{
+    uint64_t count = 0;
+
+    for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
+        count += sum->cells[row][effect].count;
+    }
+    return count > 0 && fuzz_row_name(row) != NULL;
+}
+
+bool fuzz_shows_column(const struct fuzz_byzantine *sum, uint32_t effect)
+{
+    const struct guest_byzantine *declared = fuzz_guest()->byzantine;
+    bool shown = fuzz_columns[effect].always ||
+                 (effect == FUZZ_AT_RISK && declared != NULL && declared->risks != NULL);
+
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        shown = shown || sum->cells[row][effect].count > 0;
+    }
+    return shown;
+}
+
+static void put_count(struct text *text, uint64_t count, const char *one, const char *many)
+{
+    text_format(text, "%llu %s", (llu)count, count == 1 ? one : many);
+}
+
+static void put_claim_verdict(const struct fuzz_byzantine *sum, struct text *text)
+{
+    struct fuzz_group within = total(sum, true);
+
+    if (within.tested == 0) {
+        text_str(text, "No finding, but the claim was NOT TESTED: no world had misbehaving servers "
+                       "in a number that the protocol tolerates.");
+        return;
+    }
+    text_str(text, "No finding. The protocol tolerated up to ");
+    put_count(text, within.faulty, "faulty server", "faulty servers");
+    text_str(text, " in ");
+    put_count(text, within.tested, "world", "worlds");
+    text_str(text, " with Byzantine behaviour.");
+    if (sum->without_safety == within.tested) {
+        text_str(text, " No check received an event of an honest node, so SAFETY may not have been "
+                       "tested.");
+    }
+    if (sum->without_liveness == within.tested) {
+        text_str(text, " These worlds had no deadline, so LIVENESS may not have been tested; add a "
+                       "line such as `within 10s expect CONDITION` to the `worlds` template.");
+    }
+}
+
+void fuzz_put_verdict(const struct fuzz_report *report, struct text *text)
+{
+    const struct fuzz_byzantine *sum = &report->byzantine;
+    struct fuzz_group all = total(sum, false);
+    bool claim = guest_has_claim(fuzz_guest());
+
+    if (all.findings > 0) {
+        text_str(text, "FAILED. ");
+        put_count(text, all.findings, "world has", "worlds have");
+        text_str(text, " a finding: a failure that the number of faulty servers does not excuse.");
+    } else if (report->broken) {
+        text_str(text, "INCOMPLETE. A worker process failed, perhaps because of a bug in the "
+                       "protocol, so some worlds have no result.");
+    } else if (report->found > 0 || fuzz_report_undecided(report) > 0) {
+        text_str(text, "UNDECIDED. Some worlds have no verdict; `sim fuzz` lists their seeds.");
+    } else if (all.tested == 0) {
+        text_str(text, "NOT TESTED. No world had both Byzantine behaviour and something to check.");
+    } else if (claim) {
+        put_claim_verdict(sum, text);
+    } else {
+        text_str(text, "No finding. This protocol makes no guarantee when servers are faulty "
+                       "(Byzantine), so a check that they break counts as an expected loss, and "
+                       "not as a bug.");
+    }
+    if (all.losses > 0) {
+        text_char(text, ' ');
+        put_count(text, all.losses, "world has", "worlds have");
+        text_str(text, claim ? " an expected loss, with more faulty servers than it tolerates."
+                             : " an expected loss.");
+    }
+}
+
+void fuzz_put_method(const struct fuzz_byzantine *sum, struct text *text)
+{
+    text_str(text, "Each of ");
+    put_count(text, sum->tried, "world", "worlds");
+    text_str(text, " was run once with each of its Byzantine behaviours alone, and compared with "
+                   "a run without any. Crashes and network faults stayed the same. The row "
+                   "(several) counts the worlds that had two or more, with all of them together. "
+                   "A run counts under its worst outcome.");
+}

@@ -1,0 +1,220 @@
+/* byzantine_table.c - prints the Byzantine part of a campaign's report, as text and as JSON. */
+#include "sim/report/campaign/byzantine.h"
+
+#include "command/json.h"
+#include "sim/byzantine.h"
+#include "sim/load/options.h"
+#include "sim/report/campaign/summary.h"
+
+#include <string.h>
+
+#define TEXT_COLUMNS 100u
+#define CELL_BYTES   48u
+
+typedef unsigned long long llu;
+
+/* ---- text ---- */
+
+static void print_wrapped(const char *words)
+{
+    while (strlen(words) > TEXT_COLUMNS) {
+        size_t len = TEXT_COLUMNS;
+
+        while (len > 1 && words[len] != ' ') {
+            len--;
+        }
+        printf("%.*s\n", (int)len, words);
+        words += len + 1;
+    }
+    printf("%s\n", words);
+}
+
+static void print_groups(const struct fuzz_byzantine *sum)
+{
+    printf("\nservers  faulty  tolerated    worlds    tested  findings  expected losses\n");
+    for (uint32_t i = 0; i < sum->group_count; i++) {
+        const struct fuzz_group *group = &sum->groups[i];
+        char tolerated[CELL_BYTES] = "no claim";
+
+        if (guest_has_claim(fuzz_guest())) {
+            snprintf(tolerated, sizeof(tolerated), "%llu", (llu)group->tolerated);
+        }
+        printf("%7llu %7llu %10s %9llu %9llu %9llu %16llu\n", (llu)group->servers,
+               (llu)group->faulty, tolerated, (llu)group->worlds, (llu)group->tested,
+               (llu)group->findings, (llu)group->losses);
+    }
+    printf("A world is tested if a Byzantine node misbehaved in it, and something was checked.\n");
+}
+
+static void print_violations(const struct fuzz_byzantine *sum)
+{
+    const char *head = "\nChecks that faulty servers broke (a world can count for several):\n";
+
+    for (uint32_t i = 0; i < FUZZ_CHECKS_MAX && i < fuzz_guest()->check_count; i++) {
+        if (sum->violations[i].count > 0) {
+            printf("%s%8llu  %s (first: seed %llu)\n", head, (llu)sum->violations[i].count,
+                   fuzz_guest()->checks[i].name, (llu)sum->violations[i].seed);
+            head = "";
+        }
+    }
+}
+
+/* The row FUZZ_ROWS is the heading, and the column FUZZ_NO_TRIAL has the names of the rows. */
+static int format_cell(const struct fuzz_byzantine *sum, uint32_t row, uint32_t effect, char *room)
+{
+    if (row == FUZZ_ROWS) {
+        return snprintf(room, CELL_BYTES, "%s",
+                        effect == FUZZ_NO_TRIAL ? "behaviour" : fuzz_columns[effect].name);
+    }
+    if (effect == FUZZ_NO_TRIAL) {
+        return snprintf(room, CELL_BYTES, "%s", fuzz_row_name(row));
+    }
+    if (sum->cells[row][effect].count == 0) {
+        return snprintf(room, CELL_BYTES, "-");
+    }
+    return snprintf(room, CELL_BYTES, "%llu (%llu)", (llu)sum->cells[row][effect].count,
+                    (llu)sum->cells[row][effect].seed);
+}
+
+static int column_width(const struct fuzz_byzantine *sum, uint32_t effect)
+{
+    char room[CELL_BYTES];
+    int width = format_cell(sum, FUZZ_ROWS, effect, room);
+
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        int len = fuzz_shows_row(sum, row) ? format_cell(sum, row, effect, room) : 0;
+
+        width = len > width ? len : width;
+    }
+    return width;
+}
+
+static void print_row(const struct fuzz_byzantine *sum, uint32_t row)
+{
+    char room[CELL_BYTES];
+
+    (void)format_cell(sum, row, FUZZ_NO_TRIAL, room);
+    printf("%-*s", column_width(sum, FUZZ_NO_TRIAL), room);
+    for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
+        if (fuzz_shows_column(sum, effect)) {
+            (void)format_cell(sum, row, effect, room);
+            printf("  %*s", column_width(sum, effect), room);
+        }
+    }
+    printf("\n");
+}
+
+static void print_table(const struct fuzz_byzantine *sum, const char *world)
+{
+    char room[FUZZ_SENTENCE_BYTES];
+    struct text method;
+
+    text_init(&method, room, sizeof(room));
+    fuzz_put_method(sum, &method);
+    text_str(&method, " Each cell has the number of runs, and the first seed in parentheses.");
+    printf("\n");
+    print_wrapped(room);
+    printf("\n");
+    print_row(sum, FUZZ_ROWS);
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        if (fuzz_shows_row(sum, row)) {
+            print_row(sum, row);
+        }
+    }
+    printf("\n");
+    for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
+        if (fuzz_shows_column(sum, effect)) {
+            printf("  %-12s %s\n", fuzz_columns[effect].name, fuzz_columns[effect].meaning);
+        }
+    }
+    printf("The world of a cell: %s %s --only BEHAVIOUR --seeds SEED --print\n", cli_again("fuzz"),
+           world);
+}
+
+void fuzz_byzantine_print(const struct fuzz_report *report)
+{
+    const struct fuzz_byzantine *sum = &report->byzantine;
+    char room[FUZZ_SENTENCE_BYTES];
+    struct text verdict;
+
+    if (!fuzz_byzantine_applies(sum)) {
+        if (guest_has_claim(fuzz_guest())) {
+            printf("These worlds have no Byzantine nodes; --profile byzantine tests the claim.\n");
+        }
+        return;
+    }
+    print_groups(sum);
+    print_violations(sum);
+    if (sum->tried > 0) {
+        print_table(sum, report->world);
+    }
+    text_init(&verdict, room, sizeof(room));
+    text_str(&verdict, "Verdict: ");
+    fuzz_put_verdict(report, &verdict);
+    printf("\n");
+    print_wrapped(room);
+}
+
+/* ---- JSON ---- */
+
+static void json_groups(const struct fuzz_byzantine *sum)
+{
+    for (uint32_t i = 0; i < sum->group_count; i++) {
+        const struct fuzz_group *group = &sum->groups[i];
+
+        printf("%s{\"servers\":%llu,\"faulty\":%llu,\"tolerated\":%llu,\"worlds\":%llu,"
+               "\"tested\":%llu,\"findings\":%llu,\"expected_losses\":%llu}",
+               i == 0 ? "" : ",", (llu)group->servers, (llu)group->faulty, (llu)group->tolerated,
+               (llu)group->worlds, (llu)group->tested, (llu)group->findings, (llu)group->losses);
+    }
+}
+
+static void json_violations(const struct fuzz_byzantine *sum)
+{
+    const char *before = "";
+
+    for (uint32_t i = 0; i < FUZZ_CHECKS_MAX && i < fuzz_guest()->check_count; i++) {
+        if (sum->violations[i].count > 0) {
+            printf("%s{\"check\":", before);
+            print_json(stdout, span_text(fuzz_guest()->checks[i].name));
+            printf(",\"count\":%llu,\"seed\":%llu}", (llu)sum->violations[i].count,
+                   (llu)sum->violations[i].seed);
+            before = ",";
+        }
+    }
+}
+
+static void json_cells(const struct fuzz_byzantine *sum)
+{
+    const char *before = "";
+
+    for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
+        for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
+            const struct fuzz_cell *cell = &sum->cells[row][effect];
+
+            if (cell->count > 0) {
+                printf("%s{\"behaviour\":\"%s\",\"outcome\":\"%s\",\"count\":%llu,\"seed\":%llu}",
+                       before, fuzz_row_name(row), fuzz_columns[effect].key, (llu)cell->count,
+                       (llu)cell->seed);
+                before = ",";
+            }
+        }
+    }
+}
+
+void fuzz_byzantine_json(const struct fuzz_byzantine *sum)
+{
+    if (!sum->wanted && !guest_has_claim(fuzz_guest())) {
+        return;
+    }
+    printf("\"byzantine\":{\"claim\":%s,\"wanted\":%s,\"misbehaved\":%llu,\"groups\":[",
+           guest_has_claim(fuzz_guest()) ? "true" : "false", sum->wanted ? "true" : "false",
+           (llu)sum->misbehaved);
+    json_groups(sum);
+    printf("],\"without_safety\":%llu,\"without_liveness\":%llu,\"violations\":[",
+           (llu)sum->without_safety, (llu)sum->without_liveness);
+    json_violations(sum);
+    printf("],\"table_worlds\":%llu,\"table\":[", (llu)sum->tried);
+    json_cells(sum);
+    printf("]},");
+}

@@ -1,0 +1,339 @@
+/* guided.c - the progress, the findings and the summary of a guided search. */
+#include "sim/search/campaign/guided.h"
+
+#include "command/files.h"
+#include "command/json.h"
+#include "sim/load/options.h"
+#include "sim/report/campaign/guided.h"
+#include "sim/report/campaign/save.h"
+#include "sim/report/evidence.h"
+#include "sim/search/stop.h"
+
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#define WHOLE     "-world.scn" /* the ending of a finding's file before shrinking */
+#define SAVED_MAX 20u          /* worlds of one kind */
+
+void guided_report_begin(struct guided_report *report, const struct fuzz_settings *settings)
+{
+    report->settings = settings;
+    report->sum.guided = true;
+    report->sum.byzantine.wanted = settings->byzantine;
+    report->start_us = cli_wall_us();
+    report->show = !settings->json && isatty(STDERR_FILENO) != 0;
+    fuzz_options_print(settings, report->sum.world, sizeof(report->sum.world));
+}
+
+static void print_reached(FILE *out, const struct guided_report *report)
+{
+    if (report->places.edges > 0) {
+        fprintf(out, "%u edges, ", report->reached.edges);
+    }
+    fprintf(out, "%u states", report->reached.states);
+    if (report->places.probes > 0) {
+        fprintf(out, ", %u probes", report->reached.probes);
+    }
+}
+
+static void progress(struct guided_report *report)
+{
+    uint64_t now_us = cli_wall_us();
+
+    if (!report->show || now_us - report->shown_us < 200000) {
+        return;
+    }
+    report->shown_us = now_us;
+    fprintf(stderr, CLI_PROGRESS_BEGIN "%s: %llu",
+            report->replayed == report->sum.worlds ? "corpus" : "guided",
+            (unsigned long long)report->sum.worlds);
+    if (report->replayed == report->sum.worlds || report->settings->seeds_given) {
+        uint64_t more = report->settings->last - report->settings->first + 1;
+
+        more = report->replayed == report->sum.worlds ? 0 : more;
+        fprintf(stderr, " of %llu", (unsigned long long)more + report->corpus_count);
+    }
+    fprintf(stderr, " worlds, %llu", (unsigned long long)((now_us - report->start_us) / 1000000));
+    if (report->settings->budget_us > 0) {
+        fprintf(stderr, " of %llu", (unsigned long long)(report->settings->budget_us / 1000000));
+    }
+    fprintf(stderr, " s, ");
+    print_reached(stderr, report);
+    fprintf(stderr, ", %u kinds of findings" CLI_PROGRESS_END, report->sum.kind_count);
+}
+
+static void progress_clear(const struct guided_report *report)
+{
+    fprintf(stderr, "%s", report->show ? "\r\033[K" : "");
+}
+
+/* ---- findings ---- */
+
+/* The whole world is written at once, so that nothing is lost if the search is killed. */
+static bool write_finding(const struct fuzz_settings *settings, const struct genome *genome,
+                          uint64_t hash, struct fuzz_kind *kind)
+{
+    struct draws_script script;
+    struct random_ask ask = genome_ask(genome, &settings->ask, &script, NULL);
+    char directory[PATH_MAX + 16];
+    char stem[FUZZ_STEM_BYTES];
+    int len;
+
+    if (settings->save != NULL || settings->corpus == NULL) {
+        snprintf(directory, sizeof(directory), "%s",
+                 settings->save != NULL ? settings->save : "findings");
+    } else {
+        snprintf(directory, sizeof(directory), "%s/findings", settings->corpus);
+    }
+    fuzz_file_stem(kind->name, stem);
+    len = snprintf(kind->file, sizeof(kind->file), "%s/%s-%016llx" WHOLE, directory, stem,
+                   (unsigned long long)hash);
+    if (len < 0 || (size_t)len >= sizeof(kind->file)) {
+        cli_error(directory, "this name is too long; choose another directory with --save");
+        return false;
+    }
+    ask.seeded = true;
+    return cli_can_fill(directory) &&
+           fuzz_write_whole(&ask, &(struct fuzz_file){.path = kind->file}) != FUZZ_NOT_WRITTEN;
+}
+
+/* No seed reproduces a mutated world, so a finding without a file would be lost. */
+static void print_unsaved(const struct guided_slot *slot, uint64_t hash)
+{
+    struct genome_file file = {.hash = hash, .cost = slot->outcome.cost, .genome = slot->genome};
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    genome_guest_name(fuzz_guest()->name, file.guest);
+    genome_print(&file, &text);
+    if (!text.failed) {
+        fprintf(
+            cli_message(),
+            "a finding was not saved. To reproduce it, copy the following lines to "
+            "DIR/finding.world in a new directory, and repeat this command with --corpus DIR\n%.*s",
+            (int)text.len, (const char *)text.at);
+    }
+    bytes_drop(&text);
+}
+
+static void print_kind(const struct fuzz_kind *kind)
+{
+    printf("world %llu%s %s\n", (unsigned long long)kind->first_seed,
+           kind->result == RUN_UNDECIDED ? ":"
+           : kind->result == RUN_INVALID ? " has no verdict:"
+                                         : " violates",
+           kind->name);
+    if (kind->file[0] != 0) {
+        printf("  saved: %s\n", kind->file);
+    }
+    fflush(stdout);
+}
+
+/* Different bugs can violate the same check. `kind` is a copy, so the summary keeps the first. */
+static void save_another(const struct guided_report *report, const struct guided_slot *slot,
+                         uint64_t hash, struct fuzz_kind kind)
+{
+    const struct fuzz_settings *settings = report->settings;
+
+    kind.first_seed = report->sum.worlds;
+    progress_clear(report);
+    if (write_finding(settings, &slot->genome, hash, &kind) && !settings->json &&
+        !settings->quiet) {
+        print_kind(&kind);
+    }
+}
+
+static void finding(struct guided_report *report, const struct guided_slot *slot, uint64_t hash)
+{
+    const struct fuzz_settings *settings = report->settings;
+    struct fuzz_kind *kind = fuzz_report_kind(&report->sum, slot->outcome.name);
+
+    report->sum.found += slot->outcome.result == RUN_UNDECIDED ? 0 : 1;
+    if (kind == NULL || ++kind->count > SAVED_MAX) {
+        return;
+    }
+    if (kind->count > 1) {
+        save_another(report, slot, hash, *kind);
+        return;
+    }
+    kind->first_seed = report->sum.worlds;
+    kind->result = slot->outcome.result;
+    report->findings[kind - report->sum.kinds] = (struct guided_finding){
+        .genome = slot->genome, .shrinks = !slot->outcome.died && kind->result != RUN_UNDECIDED};
+    progress_clear(report);
+    if (!write_finding(settings, &slot->genome, hash, kind)) {
+        kind->file[0] = 0;
+        print_unsaved(slot, hash);
+    }
+    if (!settings->json && !settings->quiet) {
+        print_kind(kind);
+    }
+}
+
+static void print_seconds(const char *name, uint64_t time_us)
+{
+    printf(",\"%s\":%llu.%06llu", name, (unsigned long long)(time_us / 1000000),
+           (unsigned long long)(time_us % 1000000));
+}
+
+static void print_world(const struct guided_report *report, const struct guided_slot *slot,
+                        uint64_t hash, uint32_t fresh)
+{
+    const struct fuzz_outcome *outcome = &slot->outcome;
+
+    printf("{\"world\":%llu,\"hash\":\"%016llx\",\"origin\":\"%s\",\"verdict\":\"%s\",\"exit\":%u,"
+           "\"new_features\":%u,\"events\":%llu,\"cost\":%llu",
+           (unsigned long long)report->sum.worlds, (unsigned long long)hash,
+           slot->origin == NULL ? "corpus" : slot->origin, fuzz_verdict_word(outcome),
+           outcome->result, fresh, (unsigned long long)outcome->events,
+           (unsigned long long)outcome->cost);
+    print_seconds("cpu_seconds", outcome->cpu_us);
+    if (outcome->result != RUN_GOOD) {
+        printf(",\"check\":");
+        fuzz_name_json(outcome->name, outcome->lost);
+    }
+    printf("}\n");
+}
+
+void guided_report_take(struct guided_report *report, const struct guided_slot *slot, uint64_t hash,
+                        uint32_t fresh)
+{
+    const struct fuzz_outcome *outcome = &slot->outcome;
+
+    fuzz_report_take(&report->sum, outcome, "world", report->sum.worlds + 1, report->show);
+    report->replayed += slot->origin == NULL ? 1 : 0;
+    report->losses += outcome->lost ? 1 : 0;
+    report->cost += outcome->cost;
+    report->cpu_us += outcome->cpu_us;
+    if (report->settings->json && !report->settings->quiet) {
+        print_world(report, slot, hash, fresh);
+    }
+    if (outcome->result != RUN_GOOD && !outcome->lost) {
+        finding(report, slot, hash);
+    }
+    progress(report);
+}
+
+static void shrink(struct guided_report *report, const struct fuzz_kind *kind,
+                   struct guided_finding *found)
+{
+    struct draws_script script;
+    const struct random_ask ask = genome_ask(&found->genome, &report->settings->ask, &script, NULL);
+    char from[FUZZ_AGAIN_BYTES];
+    const struct fuzz_file file = {.path = found->shrunk,
+                                   .world = from,
+                                   .view = report->settings->view,
+                                   .shrink_us = FUZZ_SHRINK_US};
+    enum fuzz_written written;
+
+    snprintf(from, sizeof(from), "--guided %s", report->sum.world);
+    snprintf(found->shrunk, sizeof(found->shrunk), "%.*s.scn",
+             (int)(strlen(kind->file) - strlen(WHOLE)), kind->file);
+    fprintf(stderr, "%s", report->show ? CLI_PROGRESS_BEGIN "shrinking" CLI_PROGRESS_END : "");
+    written = fuzz_write_apart(&ask, &file);
+    progress_clear(report);
+    if (written == FUZZ_NOT_WRITTEN) {
+        cli_error(kind->file, "warning: this world could not be shrunk");
+        found->shrunk[0] = 0;
+    }
+}
+
+/* ---- the summary ---- */
+
+static void print_summary(const struct guided_report *report)
+{
+    const struct fuzz_report *sum = &report->sum;
+    const char *corpus = report->settings->corpus;
+
+    for (uint32_t i = 0; i < sum->kind_count; i++) {
+        const char *file = report->findings[i].shrunk;
+        char room[4 * sizeof(sum->kinds[i].file)];
+        struct text word;
+
+        printf("%8llu  %s (first: world %llu)\n", (unsigned long long)sum->kinds[i].count,
+               sum->kinds[i].name, (unsigned long long)sum->kinds[i].first_seed);
+        if (sum->kinds[i].file[0] != 0) {
+            text_init(&word, room, sizeof(room));
+            cli_shell_word(&word, file[0] != 0 ? file : sum->kinds[i].file);
+            printf("          %s %s\n", cli_again("run"), room);
+        }
+    }
+    printf("fuzz --guided %s: %llu worlds (%llu from the corpus), %llu findings, ", sum->world,
+           (unsigned long long)sum->worlds, (unsigned long long)report->replayed,
+           (unsigned long long)sum->found);
+    if (report->losses > 0) {
+        printf("%llu expected losses, ", (unsigned long long)report->losses);
+    }
+    printf("%llu cut short, %llu.%llu s%s\nreached ",
+           (unsigned long long)evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT),
+           (unsigned long long)(sum->wall_us / 1000000),
+           (unsigned long long)(sum->wall_us % 1000000 / 100000),
+           sum->interrupted                                  ? ", interrupted"
+           : sum->timed_out && report->settings->seeds_given ? ", time limit reached"
+                                                             : "");
+    print_reached(stdout, report);
+    if (corpus != NULL && report->minimal > 0 && report->error == CLI_OK) {
+        printf("; %u worlds in %s reach all of them", report->minimal, corpus);
+    }
+    printf("\n");
+}
+
+static void print_summary_json(const struct guided_report *report)
+{
+    const struct fuzz_report *sum = &report->sum;
+
+    printf("{\"summary\":true,\"guided\":true,\"commit\":\"%s\",\"guest\":", cli_program.commit);
+    print_json(stdout, span_text(fuzz_guest()->name));
+    printf(",\"options\":");
+    print_json(stdout, span_text(sum->world));
+    printf(",\"worlds\":%llu,\"replayed\":%llu,\"losses\":%llu,\"cut_short\":%llu,\"cost\":%llu,"
+           "\"edges\":%u,\"states\":%u,\"probes\":%u,\"minimal\":%u,\"interrupted\":%s,"
+           "\"timed_out\":%s",
+           (unsigned long long)sum->worlds, (unsigned long long)report->replayed,
+           (unsigned long long)report->losses,
+           (unsigned long long)evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT),
+           (unsigned long long)report->cost, report->reached.edges, report->reached.states,
+           report->reached.probes, report->minimal, sum->interrupted ? "true" : "false",
+           sum->timed_out ? "true" : "false");
+    print_seconds("cpu_seconds", report->cpu_us);
+    print_seconds("wall_seconds", sum->wall_us);
+    printf(",\"findings\":[");
+    for (uint32_t i = 0; i < sum->kind_count; i++) {
+        printf("%s{\"check\":", i == 0 ? "" : ",");
+        fuzz_name_json(sum->kinds[i].name, false);
+        printf(",\"world\":%llu,\"count\":%llu,\"exit\":%u,\"file\":",
+               (unsigned long long)sum->kinds[i].first_seed,
+               (unsigned long long)sum->kinds[i].count, sum->kinds[i].result);
+        print_json(stdout, span_text(sum->kinds[i].file));
+        printf(",\"shrunk\":");
+        print_json(stdout, span_text(report->findings[i].shrunk));
+        printf("}");
+    }
+    printf("]");
+    cli_evidence_json(stdout, fuzz_guest(), &sum->evidence);
+    printf("}\n");
+}
+
+int guided_report_end(struct guided_report *report)
+{
+    const struct fuzz_settings *settings = report->settings;
+
+    progress_clear(report);
+    report->sum.wall_us = cli_wall_us() - report->start_us;
+    for (uint32_t i = 0; i < report->sum.kind_count && settings->save != NULL; i++) {
+        if (report->findings[i].shrinks && report->sum.kinds[i].file[0] != 0 && !stop_asked()) {
+            shrink(report, &report->sum.kinds[i], &report->findings[i]);
+        }
+    }
+    if (settings->json) {
+        print_summary_json(report);
+    } else {
+        print_summary(report);
+    }
+    /* Without --seeds, the time limit is the planned end. */
+    report->sum.timed_out = report->sum.timed_out && settings->seeds_given;
+    return fuzz_report_conclude(&report->sum, settings->strict, report->error);
+}

@@ -1,0 +1,567 @@
+#include "base/json.h"
+#include "command/command.h"
+#include "sim/load/release.h"
+#include "sim/report/campaign/summary.h"
+#include "sim/report/evidence.h"
+#include "sim/support/release.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* merge.c - `sim fuzz --merge`: combines the summaries of shards.
+ *
+ * A scheduler collects the output of many processes, often in one file and mixed with standard
+ * error. So every line that is not a summary is skipped. If a shard was run twice, the first
+ * summary is counted. The second may have got further, so its other findings are kept. */
+
+#define SHARDS_MAX (1u << 20)
+
+struct merge {
+    struct fuzz_report sum;
+    bool *seen; /* by shard */
+    uint64_t shards;
+    uint64_t skipped; /* lines that are not JSON */
+    char guest[FUZZ_NAME_BYTES];
+    const char *path;
+    uint64_t line;
+};
+
+static bool merge_complain(const struct merge *merge, const char *why)
+{
+    fprintf(cli_message(), "%s:%llu: %s\n", merge->path, (unsigned long long)merge->line, why);
+    return false;
+}
+
+/* ---- reading ---- */
+
+static uint64_t take_number(const struct json_value *value)
+{
+    int64_t number = 0;
+
+    return json_number(value, &number) && number > 0 ? (uint64_t)number : 0;
+}
+
+/* Seconds with six decimals, as microseconds. */
+static uint64_t take_seconds(const struct json_value *value)
+{
+    const uint8_t *point = memchr(value->text.at, '.', value->text.len);
+    size_t whole = point == NULL ? value->text.len : (size_t)(point - value->text.at);
+    uint64_t seconds = 0;
+    uint64_t rest = 0;
+
+    (void)text_parse_u64(span_make(value->text.at, whole), &seconds);
+    if (point != NULL) {
+        (void)text_parse_u64(span_make(point + 1, value->text.len - whole - 1), &rest);
+    }
+    return seconds * 1000000 + rest;
+}
+
+static void take_text(const struct json_value *value, char *room, size_t size)
+{
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    room[0] = 0;
+    if (json_unescape(value->text, &text)) {
+        snprintf(room, size, "%.*s", (int)text.len, (const char *)text.at);
+    }
+    bytes_drop(&text);
+}
+
+static void take_name(const struct json_value *value, struct fuzz_kind *kind)
+{
+    char name[FUZZ_NAME_BYTES + sizeof(FUZZ_LOSS_IN_JSON)];
+    size_t len = strlen(FUZZ_LOSS_IN_JSON);
+    struct text text;
+
+    take_text(value, name, sizeof(name));
+    len = strncmp(name, FUZZ_LOSS_IN_JSON, len) == 0 ? len : 0;
+    text_init(&text, kind->name, sizeof(kind->name));
+    text_str(&text, len > 0 ? FUZZ_LOSS : "");
+    text_str(&text, name + len);
+}
+
+static void take_finding(const struct json_value *finding, struct fuzz_kind *kind)
+{
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+    char needs[FUZZ_WORLD_BYTES];
+
+    *kind = (struct fuzz_kind){.only = FUZZ_ROW_SEVERAL};
+    json_open(&in, finding);
+    while (json_next_member(&in, &key, &value)) {
+        if (span_is(key, "check")) {
+            take_name(&value, kind);
+        } else if (span_is(key, "only")) {
+            take_text(&value, needs, sizeof(needs));
+            (void)fuzz_only_parse(needs, &kind->only);
+        } else if (span_is(key, "file")) {
+            take_text(&value, kind->file, sizeof(kind->file));
+        } else if (span_is(key, "needs")) {
+            take_text(&value, needs, sizeof(needs));
+            if (strcmp(needs, "?") == 0 || !fuzz_kinds_parse("needs", needs, &kind->needs)) {
+                kind->needs = FUZZ_NEEDS_UNKNOWN;
+            }
+        } else if (span_is(key, "seed")) {
+            kind->first_seed = take_number(&value);
+        } else if (span_is(key, "count")) {
+            kind->count = take_number(&value);
+        } else if (span_is(key, "exit")) {
+            kind->result = (uint32_t)take_number(&value);
+        }
+    }
+}
+
+static void take_findings(const struct json_value *list, struct fuzz_report *report)
+{
+    struct json_reader in;
+    struct json_value value;
+    struct fuzz_kind kind;
+
+    json_open(&in, list);
+    while (json_next_item(&in, &value)) {
+        struct fuzz_kind *known;
+
+        take_finding(&value, &kind);
+        report->found += run_is_failure(kind.result) ? kind.count : 0;
+        known = fuzz_report_kind(report, kind.name);
+        if (known != NULL) {
+            *known = kind;
+        }
+    }
+}
+
+/* Probes are in the order of the program that wrote them. */
+static void take_probes(const struct json_value *list, fuzz_probes *probes)
+{
+    struct json_reader in;
+    struct json_value item;
+    struct json_value value;
+    struct span key;
+
+    json_open(&in, list);
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count && json_next_item(&in, &item); i++) {
+        struct json_reader inside;
+
+        json_open(&inside, &item);
+        while (json_next_member(&inside, &key, &value)) {
+            if (span_is(key, "worlds")) {
+                probes[i] = take_number(&value);
+            }
+        }
+    }
+}
+
+static bool member_is(const struct json_value *object, const char *name, const char *word)
+{
+    const struct json_value value = cli_json_member(object, name);
+    char room[FUZZ_WORLD_BYTES];
+
+    take_text(&value, room, sizeof(room));
+    return word != NULL && strcmp(room, word) == 0;
+}
+
+static struct fuzz_cell cell_of(const struct json_value *item)
+{
+    return (struct fuzz_cell){.count = cli_json_count(item, "count"),
+                              .seed = cli_json_count(item, "seed")};
+}
+
+static void take_group(const struct json_value *item, struct fuzz_byzantine *sum)
+{
+    fuzz_group_add(sum, &(struct fuzz_group){.servers = cli_json_count(item, "servers"),
+                                             .faulty = cli_json_count(item, "faulty"),
+                                             .tolerated = cli_json_count(item, "tolerated"),
+                                             .worlds = cli_json_count(item, "worlds"),
+                                             .tested = cli_json_count(item, "tested"),
+                                             .findings = cli_json_count(item, "findings"),
+                                             .losses = cli_json_count(item, "expected_losses")});
+}
+
+static void take_violation(const struct json_value *item, struct fuzz_byzantine *sum)
+{
+    for (uint32_t i = 0; i < fuzz_guest()->check_count && i < FUZZ_CHECKS_MAX; i++) {
+        if (member_is(item, "check", fuzz_guest()->checks[i].name)) {
+            fuzz_cell_add(&sum->violations[i], cell_of(item));
+        }
+    }
+}
+
+static void take_cell(const struct json_value *item, struct fuzz_byzantine *sum)
+{
+    uint32_t row = 0;
+    uint32_t effect = FUZZ_NEVER_FIRED;
+
+    while (row < FUZZ_ROWS && !member_is(item, "behaviour", fuzz_row_name(row))) {
+        row++;
+    }
+    while (effect < FUZZ_EFFECTS && !member_is(item, "outcome", fuzz_columns[effect].key)) {
+        effect++;
+    }
+    if (row < FUZZ_ROWS && effect < FUZZ_EFFECTS) {
+        fuzz_cell_add(&sum->cells[row][effect], cell_of(item));
+    }
+}
+
+static void take_byzantine(const struct json_value *object, struct fuzz_byzantine *sum)
+{
+    static const struct {
+        const char *name;
+        void (*take)(const struct json_value *item, struct fuzz_byzantine *sum);
+    } lists[] = {{"groups", take_group}, {"violations", take_violation}, {"table", take_cell}};
+
+    sum->wanted = span_is(cli_json_member(object, "wanted").text, "true");
+    sum->misbehaved = cli_json_count(object, "misbehaved");
+    sum->without_safety = cli_json_count(object, "without_safety");
+    sum->without_liveness = cli_json_count(object, "without_liveness");
+    sum->tried = cli_json_count(object, "table_worlds");
+    for (uint32_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        const struct json_value list = cli_json_member(object, lists[i].name);
+        struct json_reader in;
+        struct json_value item;
+
+        json_open(&in, &list);
+        while (json_next_item(&in, &item)) {
+            lists[i].take(&item, sum);
+        }
+    }
+}
+
+static void take_sometimes(const struct json_value *list, struct fuzz_report *report)
+{
+    struct json_reader in;
+    struct json_value item;
+
+    json_open(&in, list);
+    while (json_next_item(&in, &item)) {
+        const struct json_value condition = cli_json_member(&item, "condition");
+        uint64_t bit = cli_json_count(&item, "bit") % 64;
+
+        report->seen |= cli_json_count(&item, "seen") > 0 ? 1ull << bit : 0;
+        take_text(&condition, report->unseen[bit], sizeof(report->unseen[bit]));
+    }
+}
+
+static void take_member(struct span key, const struct json_value *value, struct fuzz_report *report)
+{
+    struct evidence_count *counts = report->evidence.counts;
+    const struct {
+        const char *name;
+        uint64_t *to;
+    } numbers[] = {{"first", &report->first},
+                   {"last", &report->last},
+                   {"shard", &report->shard.nth},
+                   {"shards", &report->shard.of},
+                   {"seeds", &report->worlds},
+                   {"next", &report->next},
+                   {"events", &report->events},
+                   {"messages", &report->messages},
+                   {"seeds", &counts[EVIDENCE_RUNS].all},
+                   {"cut_short", &counts[EVIDENCE_CUT_SHORT].all},
+                   {"untriggered", &counts[EVIDENCE_UNTRIGGERED].all},
+                   {"checked", &counts[EVIDENCE_CHECKED].all}};
+
+    for (uint32_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        if (span_is(key, numbers[i].name)) {
+            *numbers[i].to = take_number(value);
+        }
+    }
+    if (span_is(key, "sim_seconds")) {
+        report->sim_us = take_seconds(value);
+    } else if (span_is(key, "wall_seconds")) {
+        report->wall_us = take_seconds(value);
+    } else if (span_is(key, "broken")) {
+        report->broken = span_is(value->text, "true");
+    } else if (span_is(key, "warned")) {
+        report->warned = span_is(value->text, "true");
+    } else if (span_is(key, "failed")) {
+        report->failed = span_is(value->text, "true");
+    } else if (span_is(key, "sometimes")) {
+        take_sometimes(value, report);
+    } else if (span_is(key, "evidence")) {
+        cli_evidence_read(value, fuzz_guest(), &report->evidence);
+    } else if (span_is(key, "interrupted")) {
+        report->interrupted = span_is(value->text, "true");
+    } else if (span_is(key, "timed_out")) {
+        report->timed_out = span_is(value->text, "true");
+    } else if (span_is(key, "world")) {
+        take_text(value, report->world, sizeof(report->world));
+    } else if (span_is(key, "findings")) {
+        take_findings(value, report);
+    } else if (span_is(key, "probes")) {
+        take_probes(value, report->probes);
+    } else if (span_is(key, "byzantine")) {
+        take_byzantine(value, &report->byzantine);
+    }
+}
+
+/* ---- totals ---- */
+
+static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
+{
+    sum->worlds += report->worlds;
+    sum->events += report->events;
+    sum->messages += report->messages;
+    sum->sim_us += report->sim_us;
+    sum->wall_us += report->wall_us;
+    sum->found += report->found;
+    evidence_join(&sum->evidence, &report->evidence);
+    sum->warned = sum->warned || report->warned;
+    sum->missing = sum->missing || report->failed;
+    sum->seen |= report->seen;
+    for (uint32_t bit = 0; bit < 64; bit++) {
+        if (report->unseen[bit][0] != 0) {
+            memcpy(sum->unseen[bit], report->unseen[bit], sizeof(sum->unseen[bit]));
+        }
+    }
+    fuzz_byzantine_add(&sum->byzantine, &report->byzantine);
+    if (report->interrupted || report->timed_out) {
+        sum->next = sum->next == 0 || report->next < sum->next ? report->next : sum->next;
+    }
+    sum->timed_out = sum->timed_out || report->timed_out;
+    sum->broken = sum->broken || report->broken;
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const struct fuzz_kind *kind = &report->kinds[i];
+        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name);
+        uint64_t count = known == NULL ? 0 : known->count;
+
+        if (known != NULL && (count == 0 || kind->first_seed < known->first_seed)) {
+            *known = *kind;
+        }
+        if (known != NULL) {
+            known->count = count + kind->count;
+        }
+    }
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
+        sum->probes[i] += report->probes[i];
+    }
+}
+
+/* Add the kinds of findings that only a second run of a shard has. */
+static void merge_add_new(struct fuzz_report *sum, const struct fuzz_report *report)
+{
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const struct fuzz_kind *kind = &report->kinds[i];
+        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name);
+
+        if (known != NULL && known->count == 0) {
+            *known = *kind;
+            sum->found += run_is_failure(kind->result) ? kind->count : 0;
+        }
+    }
+    sum->broken = sum->broken || report->broken;
+}
+
+/* Shards belong together if program, options and range are the same. */
+static bool merge_fits(struct merge *merge, const struct fuzz_report *report)
+{
+    struct fuzz_report *sum = &merge->sum;
+
+    if (merge->shards++ == 0) {
+        memcpy(sum->world, report->world, sizeof(sum->world));
+        sum->first = report->first;
+        sum->last = report->last;
+        sum->shard = (struct fuzz_shard){.of = report->shard.of};
+        merge->seen = calloc(report->shard.of + 1, sizeof(*merge->seen));
+        return merge->seen != NULL || merge_complain(merge, "out of memory");
+    }
+    if (strcmp(sum->world, report->world) != 0 || sum->shard.of != report->shard.of) {
+        return merge_complain(
+            merge,
+            "this summary is from a different run: its options or its number of shards differ");
+    }
+    if (report->shard.of > 0 && (sum->first != report->first || sum->last != report->last)) {
+        return merge_complain(merge,
+                              "this summary is from a different run: its seed range differs");
+    }
+    sum->first = report->first < sum->first ? report->first : sum->first;
+    sum->last = report->last > sum->last ? report->last : sum->last;
+    return true;
+}
+
+static bool merge_take(struct merge *merge, struct fuzz_report *report)
+{
+    if (report->shard.of > SHARDS_MAX ||
+        (report->shard.of > 0 && report->shard.nth >= report->shard.of)) {
+        return merge_complain(merge, "the shard number in this summary is out of range");
+    }
+    if (!merge_fits(merge, report)) {
+        return false;
+    }
+    if (report->warned || report->failed) {
+        (void)merge_complain(merge, report->failed
+                                        ? "this campaign ended with an error; see its log"
+                                        : "warning: this campaign printed a warning");
+    }
+    if (report->interrupted && report->shard.of > 0) {
+        fprintf(cli_message(),
+                "%s:%llu: shard %llu was interrupted; it is ignored, with its %llu findings\n",
+                merge->path, (unsigned long long)merge->line, (unsigned long long)report->shard.nth,
+                (unsigned long long)report->found);
+        return true;
+    }
+    merge->sum.interrupted = merge->sum.interrupted || report->interrupted;
+    if (report->shard.of == 0 || !merge->seen[report->shard.nth]) {
+        merge->seen[report->shard.nth] = true;
+        merge_add(&merge->sum, report);
+    } else {
+        merge_add_new(&merge->sum, report);
+    }
+    return true;
+}
+
+/* The names of faults and probes, and the commands in the report, depend on the protocol. */
+static bool merge_guest(struct merge *merge, const struct json_value *value)
+{
+    char name[sizeof(merge->guest)];
+
+    take_text(value, name, sizeof(name));
+    if (merge->guest[0] != 0) {
+        return strcmp(name, merge->guest) == 0 ||
+               merge_complain(merge, "this summary is from a different run: its protocol differs");
+    }
+    memcpy(merge->guest, name, sizeof(name));
+    if (strcmp(name, fuzz_guest()->name) != 0) {
+        cli_option_warn("merge",
+                        "the summaries are from another protocol, so the commands and probes in "
+                        "this report are wrong; add the --guest option of the shards");
+    }
+    return true;
+}
+
+/* The first summary selects the release, so that the commands in the report repeat its worlds. */
+static bool merge_release(const struct merge *merge, struct span word)
+{
+    const char *release = release_find(word);
+
+    if (release != NULL && merge->shards == 0 && cli_release() == NULL &&
+        strcmp(release, RELEASE_CURRENT) != 0) {
+        return cli_release_set(release);
+    }
+    return (release != NULL && release_index(release) == release_index(cli_release())) ||
+           merge_complain(merge, "this summary is from a different run: its --release differs");
+}
+
+static bool merge_line(struct merge *merge, struct span line, fuzz_probes *probes)
+{
+    struct fuzz_report report = {.probes = probes};
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+    bool summary = false;
+    bool same = false;
+
+    if (line.len == 0 || line.at[0] != '{') {
+        merge->skipped += line.len > 0 ? 1 : 0;
+        return true;
+    }
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
+        probes[i] = 0;
+    }
+    json_open_line(&in, line);
+    while (json_next_member(&in, &key, &value)) {
+        if (!summary && !span_is(key, "summary")) {
+            return true; /* the line of a world */
+        }
+        summary = true;
+        same = same || (span_is(key, "commit") && span_is(value.text, cli_program.commit));
+        if (span_is(key, "guest") && !merge_guest(merge, &value)) {
+            return false;
+        }
+        if (same && span_is(key, "release") && !merge_release(merge, value.text)) {
+            return false;
+        }
+        take_member(key, &value, &report);
+    }
+    if (in.wrong != NULL) {
+        return merge_complain(merge, "this summary is truncated or is not valid JSON");
+    }
+    return same ? merge_take(merge, &report)
+                : merge_complain(merge, "this summary is from a different build; merge it with the "
+                                        "program that wrote it");
+}
+
+static bool merge_file(struct merge *merge, const char *path, fuzz_probes *probes)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
+    char *line = NULL;
+    size_t room = 0;
+    ssize_t len;
+    bool good = true;
+
+    if (file == NULL) {
+        cli_error(path, strerror(errno));
+        return false;
+    }
+    merge->path = path;
+    merge->line = 0;
+    while (good && (len = getline(&line, &room, file)) > 0) {
+        merge->line++;
+        len -= line[len - 1] == '\n' ? 1 : 0;
+        good = merge_line(merge, span_make(line, (size_t)len), probes);
+    }
+    if (ferror(file) != 0) {
+        cli_error(path, strerror(errno));
+        good = false;
+    }
+    free(line);
+    if (file != stdin) {
+        fclose(file);
+    }
+    return good;
+}
+
+/* Print the shards without a summary. */
+static uint64_t merge_missing(const struct merge *merge)
+{
+    uint64_t missing = 0;
+
+    for (uint64_t i = 0; i < merge->sum.shard.of; i++) {
+        if (!merge->seen[i]) {
+            fprintf(cli_message(), "shard %llu/%llu is missing\n", (unsigned long long)i,
+                    (unsigned long long)merge->sum.shard.of);
+            missing++;
+        }
+    }
+    return missing;
+}
+
+int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict)
+{
+    const size_t size = fuzz_guest()->probe_count;
+    void *room = calloc(2 * size + 1, sizeof(fuzz_probes));
+    fuzz_probes *sums = room;
+    struct merge merge = {.sum = {.probes = sums}};
+    int result = CLI_USAGE;
+    bool good = room != NULL;
+
+    for (uint32_t i = 0; good && i < count; i++) {
+        good = merge_file(&merge, paths[i], sums + size);
+    }
+    if (good && merge.shards == 0) {
+        cli_error("sim fuzz --merge", "these files contain no summary; run the shards with --json");
+    } else if (good) {
+        merge.sum.missing = merge_missing(&merge) > 0 || merge.sum.missing || merge.sum.interrupted;
+        if (evidence_all(&merge.sum.evidence, EVIDENCE_CUT_SHORT) > 0) {
+            cli_error("warning", "a shard has worlds that were cut short");
+        }
+        if (merge.skipped > 0) {
+            fprintf(cli_message(), "note: %llu lines are not JSON, and were skipped\n",
+                    (unsigned long long)merge.skipped);
+        }
+        merge.sum.shard = (struct fuzz_shard){0};
+        if (json) {
+            fuzz_report_json(&merge.sum);
+        } else {
+            fuzz_report_print(&merge.sum, probes);
+        }
+        result = fuzz_report_conclude(&merge.sum, strict, CLI_OK);
+    }
+    free(merge.seen);
+    free(room);
+    return result;
+}

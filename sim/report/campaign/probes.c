@@ -1,0 +1,66 @@
+/* probes.c - prints which probes the worlds of a campaign have reached. */
+#include "sim/report/campaign/summary.h"
+
+#include "command/json.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* The name of a probe, and why it need not be reached, or NULL. */
+static const char *probe_name(uint32_t probe, char *room, size_t size)
+{
+    struct text text;
+
+    text_init(&text, room, size);
+    return fuzz_guest()->probe(probe, &text);
+}
+
+struct fuzz_coverage fuzz_coverage(const fuzz_probes *probes)
+{
+    struct fuzz_coverage coverage = {0};
+    char name[100];
+
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
+        if (probe_name(i, name, sizeof(name)) == NULL) {
+            coverage.wanted++;
+            coverage.reached += probes[i] > 0 ? 1 : 0;
+        }
+    }
+    return coverage;
+}
+
+void fuzz_probes_print(FILE *out, const fuzz_probes *probes, bool all)
+{
+    char name[100];
+
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
+        const char *rare = probe_name(i, name, sizeof(name));
+
+        if (probes[i] > 0 && all) {
+            fprintf(out, "%8llu  %s\n", (unsigned long long)probes[i], name);
+        } else if (probes[i] == 0 && (all || rare == NULL)) {
+            fprintf(out, "   never  %s%s%s%s\n", name, rare == NULL ? "" : " (",
+                    rare == NULL ? "" : rare, rare == NULL ? "" : ")");
+        }
+    }
+}
+
+void fuzz_probes_json(FILE *out, const fuzz_probes *probes)
+{
+    char name[100];
+
+    fprintf(out, "[");
+    for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
+        const char *rare = probe_name(i, name, sizeof(name));
+
+        fprintf(out, "%s{\"name\":", i == 0 ? "" : ",");
+        print_json(out, span_text(name));
+        fprintf(out, ",\"worlds\":%llu", (unsigned long long)probes[i]);
+        if (rare != NULL) {
+            fprintf(out, ",\"rare\":");
+            print_json(out, span_text(rare));
+        }
+        fprintf(out, "}");
+    }
+    fprintf(out, "]");
+}

@@ -1,0 +1,356 @@
+#include "sim/report/campaign/summary.h"
+
+#include "base/ensure.h"
+#include "command/json.h"
+#include "sim/load/options.h"
+#include "sim/load/release.h"
+#include "sim/report/evidence.h"
+#include "sim/report/junit.h"
+#include "sim/search/stop.h"
+#include "sim/support/release.h"
+
+#include <string.h>
+
+/* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
+#define WORLDS_ENOUGH 10000u
+
+#define COUNT(report, kind) ((unsigned long long)evidence_all(&(report)->evidence, EVIDENCE_##kind))
+
+/* ---- shards ---- */
+
+bool fuzz_shard_parse(const char *text, struct fuzz_shard *shard)
+{
+    const char *slash = strchr(text, '/');
+
+    if (slash != NULL &&
+        text_parse_u64(span_make(text, (size_t)(slash - text)), &shard->nth) == ERR_OK &&
+        text_parse_u64(span_text(slash + 1), &shard->of) == ERR_OK && shard->nth < shard->of) {
+        return true;
+    }
+    fprintf(cli_message(),
+            "--shard: expected I/N with I from 0 to N-1, such as 0/40 or 39/40, found \"%s\"\n",
+            text);
+    return false;
+}
+
+bool fuzz_shard_take(const struct fuzz_shard *shard, uint64_t *first, uint64_t *last)
+{
+    uint64_t count = *last - *first + 1;
+    uint64_t each;
+    uint64_t more; /* the first `more` shards have one seed more */
+
+    ENSURE(count > 0);
+    if (shard->of == 0 || count < shard->of) {
+        return shard->of == 0;
+    }
+    each = count / shard->of;
+    more = count % shard->of;
+    *first += shard->nth * each + (shard->nth < more ? shard->nth : more);
+    *last = *first + each + (shard->nth < more ? 1 : 0) - 1;
+    return true;
+}
+
+/* ---- kinds ---- */
+
+void fuzz_name_json(const char *name, bool lost)
+{
+    char room[FUZZ_NAME_BYTES + sizeof(FUZZ_LOSS_IN_JSON)];
+
+    if (lost && strncmp(name, FUZZ_LOSS, strlen(FUZZ_LOSS)) == 0) {
+        snprintf(room, sizeof(room), FUZZ_LOSS_IN_JSON "%s", name + strlen(FUZZ_LOSS));
+        name = room;
+    }
+    print_json(stdout, span_text(name));
+}
+
+void fuzz_options_again(const char *world, uint32_t only, char *room)
+{
+    snprintf(room, FUZZ_AGAIN_BYTES, "%s%s%s", world, only == FUZZ_ROW_SEVERAL ? "" : " --only ",
+             fuzz_only_name(only));
+}
+
+struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
+{
+    struct fuzz_kind *kind;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        if (strcmp(report->kinds[i].name, name) == 0) {
+            return &report->kinds[i];
+        }
+    }
+    if (report->kind_count == FUZZ_KINDS_MAX) {
+        return NULL;
+    }
+    kind = &report->kinds[report->kind_count++];
+    *kind = (struct fuzz_kind){.only = FUZZ_ROW_SEVERAL};
+    snprintf(kind->name, sizeof(kind->name), "%s", name);
+    return kind;
+}
+
+uint64_t fuzz_report_undecided(const struct fuzz_report *report)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        count += report->kinds[i].result == RUN_UNDECIDED ? report->kinds[i].count : 0;
+    }
+    return count;
+}
+
+/* ---- the verdict ---- */
+
+/* Returns true if a `sometimes` line was true in no world. */
+static bool warn_unseen(const struct fuzz_report *report)
+{
+    bool any = false;
+
+    for (uint32_t bit = 0; bit < 64 && !report->interrupted; bit++) {
+        if (report->unseen[bit][0] != 0 && (report->seen >> bit & 1) == 0) {
+            any = true;
+            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
+                    report->unseen[bit]);
+        }
+    }
+    return any;
+}
+
+static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind *kind)
+{
+    FILE *out = junit_details();
+    char world[FUZZ_AGAIN_BYTES];
+
+    if (out == NULL || kind->result == RUN_GOOD) {
+        return;
+    }
+    fuzz_options_again(report->world, kind->only, world);
+    fprintf(out, "%llu of %llu worlds\n", (unsigned long long)kind->count,
+            (unsigned long long)report->worlds);
+    if (!report->guided) {
+        fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
+                (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
+    }
+    if (kind->file[0] != 0) {
+        fprintf(out, "saved: %s\n", kind->file);
+    }
+    junit_case(kind->name, (int)kind->result, kind->name, 0);
+}
+
+int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int error)
+{
+    struct verdict_facts facts = {
+        .guest = fuzz_guest(),
+        .evidence = &report->evidence,
+        .worst = error,
+        .generated = true,
+        .strict = strict,
+        .warned = warn_unseen(report) || report->warned,
+        .interrupted = report->interrupted && stop_asked(),
+        .broken = report->broken ? "the worker processes failed" : NULL,
+        .incomplete = report->missing ? "a shard is missing, or did not finish" : NULL,
+        .untested = fuzz_byzantine_untested(report),
+        .shortened = strict && report->timed_out
+                         ? "the time limit was reached before all seeds had run"
+                         : NULL};
+    struct verdict verdict;
+    int worst = CLI_OK;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        worst = cli_worse(worst, (int)report->kinds[i].result);
+        junit_kind(report, &report->kinds[i]);
+    }
+    if ((worst == CLI_OK || worst == CLI_UNDECIDED) && report->found > 0) {
+        worst = CLI_VIOLATED; /* by a kind beyond FUZZ_KINDS_MAX */
+    }
+    facts.worst = cli_worse(facts.worst, worst);
+    cli_conclude(&facts, NULL, &verdict);
+    junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
+    return verdict.exit_code;
+}
+
+/* ---- counts and warnings ---- */
+
+static void warn(const char *noun, uint64_t number, bool show, const char *why)
+{
+    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    fprintf(cli_message(), "%s %llu: warning: %s\n", noun, (unsigned long long)number, why);
+}
+
+void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
+                      const char *noun, uint64_t number, bool show)
+{
+    if (outcome->note[0] != 0 && !report->warned) {
+        report->warned = true;
+        warn(noun, number, show, outcome->note);
+    }
+    if (fuzz_was(outcome, EVIDENCE_CUT_SHORT) && COUNT(report, CUT_SHORT) == 0) {
+        warn(noun, number, show,
+             "this world was cut short: at least one of its expectations was not evaluated");
+    }
+    evidence_join(&report->evidence, &outcome->evidence);
+    report->seen |= outcome->seen;
+    if (outcome->unseen[0] != 0) {
+        memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
+    }
+    fuzz_byzantine_take(&report->byzantine, outcome);
+    report->worlds++;
+    report->events += outcome->events;
+    report->messages += outcome->messages;
+    report->sim_us += outcome->sim_us;
+}
+
+/* ---- text ---- */
+
+/* List the probes that were never reached only after enough worlds. */
+static void print_probes(const struct fuzz_report *report, bool probes)
+{
+    struct fuzz_coverage coverage = fuzz_coverage(report->probes);
+    bool enough = report->worlds >= WORLDS_ENOUGH && strcmp(report->world, "--profile all") == 0;
+
+    if (coverage.wanted == 0) {
+        return;
+    }
+    printf("%u of %u probes reached", coverage.reached, coverage.wanted);
+    if (probes || (enough && coverage.reached < coverage.wanted)) {
+        printf(":\n");
+        fuzz_probes_print(stdout, report->probes, probes);
+    } else {
+        printf(coverage.reached < coverage.wanted ? " (--probes lists them)\n" : "\n");
+    }
+}
+
+/* Either the expected losses, or the other kinds. */
+static void print_kinds(const struct fuzz_report *report, bool losses)
+{
+    char world[FUZZ_AGAIN_BYTES];
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const struct fuzz_kind *kind = &report->kinds[i];
+        unsigned long long seed = kind->first_seed;
+
+        if ((kind->result == RUN_GOOD) != losses) {
+            continue;
+        }
+        fuzz_options_again(report->world, kind->only, world);
+        printf("%8llu  %s (first: seed %llu)\n          %s %s --seeds %llu..%llu %s\n",
+               (unsigned long long)kind->count, kind->name, seed, cli_again("fuzz"), world, seed,
+               seed, kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
+    }
+}
+
+void fuzz_report_print(const struct fuzz_report *report, bool probes)
+{
+    uint64_t rate = report->events * 1000 / (report->wall_us / 1000 + 1);
+    bool stopped = report->interrupted || report->timed_out;
+    uint64_t undecided = fuzz_report_undecided(report);
+
+    print_kinds(report, true);
+    print_kinds(report, false);
+    printf("fuzz %s: %llu worlds, %llu findings, %llu cut short, %llu with an untriggered fault, ",
+           report->world, (unsigned long long)report->worlds, (unsigned long long)report->found,
+           COUNT(report, CUT_SHORT), COUNT(report, UNTRIGGERED));
+    if (undecided > 0) {
+        printf("%llu undecided, ", (unsigned long long)undecided);
+    }
+    printf("%llu s simulated, %llu events, %llu events/s, %llu.%llu s",
+           (unsigned long long)(report->sim_us / 1000000), (unsigned long long)report->events,
+           (unsigned long long)rate, (unsigned long long)(report->wall_us / 1000000),
+           (unsigned long long)(report->wall_us % 1000000 / 100000));
+    if (stopped) {
+        printf(", %s before seed %llu", report->interrupted ? "interrupted" : "time limit reached",
+               (unsigned long long)report->next);
+    }
+    printf("%s\n", report->broken ? ", incomplete because a worker process failed" : "");
+    if (stopped) {
+        uint64_t first = report->first;
+        uint64_t last = report->last;
+
+        (void)fuzz_shard_take(&report->shard, &first, &last);
+        printf("go on: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), report->world,
+               (unsigned long long)report->next, (unsigned long long)last);
+    }
+    print_probes(report, probes);
+    if (probes) {
+        cli_evidence_print(stdout, fuzz_guest(), &report->evidence);
+    }
+    fuzz_byzantine_print(report);
+}
+
+/* ---- JSON ---- */
+
+static void json_kind(const struct fuzz_kind *kind)
+{
+    printf("{\"kind\":\"%s\",\"check\":", kind->result == RUN_DEFECT      ? "defect"
+                                          : kind->result == RUN_GOOD      ? "loss"
+                                          : kind->result == RUN_UNDECIDED ? "undecided"
+                                                                          : "check");
+    fuzz_name_json(kind->name, kind->result == RUN_GOOD);
+    if (kind->only != FUZZ_ROW_SEVERAL) {
+        printf(",\"only\":\"%s\"", fuzz_only_name(kind->only));
+    }
+    printf(",\"seed\":%llu,\"count\":%llu,\"exit\":%u,\"needs\":\"",
+           (unsigned long long)kind->first_seed, (unsigned long long)kind->count, kind->result);
+    fuzz_kinds_print(stdout, kind->needs, ",");
+    printf("\",\"file\":");
+    print_json(stdout, span_text(kind->file));
+    printf("}");
+}
+
+/* A `sometimes` line that no world of this shard has seen may be true in another shard. */
+static void json_warnings(const struct fuzz_report *report)
+{
+    const char *comma = "";
+
+    printf(",\"warned\":%s,\"failed\":%s,\"sometimes\":[", report->warned ? "true" : "false",
+           report->failed || report->missing ? "true" : "false");
+    for (uint32_t bit = 0; bit < 64; bit++) {
+        if (report->unseen[bit][0] != 0 || (report->seen >> bit & 1) != 0) {
+            printf("%s{\"bit\":%u,\"seen\":%u,\"condition\":", comma, bit,
+                   (unsigned)(report->seen >> bit & 1));
+            print_json(stdout, span_text(report->unseen[bit]));
+            printf("}");
+            comma = ",";
+        }
+    }
+    printf("]");
+}
+
+void fuzz_report_json(const struct fuzz_report *report)
+{
+    printf("{\"summary\":true,\"commit\":\"%s\",\"guest\":", cli_program.commit);
+    print_json(stdout, span_text(fuzz_guest()->name));
+    printf(",\"release\":\"%s\",\"world\":",
+           cli_release() == NULL ? RELEASE_CURRENT : cli_release());
+    print_json(stdout, span_text(report->world));
+    printf(",\"first\":%llu,\"last\":%llu,", (unsigned long long)report->first,
+           (unsigned long long)report->last);
+    if (report->shard.of > 0) {
+        printf("\"shard\":%llu,\"shards\":%llu,", (unsigned long long)report->shard.nth,
+               (unsigned long long)report->shard.of);
+    }
+    if (report->interrupted || report->timed_out) {
+        printf("\"%s\":true,\"next\":%llu,", report->interrupted ? "interrupted" : "timed_out",
+               (unsigned long long)report->next);
+    }
+    printf("\"cut_short\":%llu,\"untriggered\":%llu,\"checked\":%llu,", COUNT(report, CUT_SHORT),
+           COUNT(report, UNTRIGGERED), COUNT(report, CHECKED));
+    fuzz_byzantine_json(&report->byzantine);
+    printf("\"broken\":%s,\"seeds\":%llu,\"events\":%llu,\"messages\":%llu,"
+           "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"events_per_second\":%llu,"
+           "\"findings\":[",
+           report->broken ? "true" : "false", (unsigned long long)report->worlds,
+           (unsigned long long)report->events, (unsigned long long)report->messages,
+           (unsigned long long)(report->sim_us / 1000000),
+           (unsigned long long)(report->sim_us % 1000000),
+           (unsigned long long)(report->wall_us / 1000000),
+           (unsigned long long)(report->wall_us % 1000000),
+           (unsigned long long)(report->events * 1000 / (report->wall_us / 1000 + 1)));
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        printf("%s", i == 0 ? "" : ",");
+        json_kind(&report->kinds[i]);
+    }
+    printf("],\"probes\":");
+    fuzz_probes_json(stdout, report->probes);
+    json_warnings(report);
+    cli_evidence_json(stdout, fuzz_guest(), &report->evidence);
+    printf("}\n");
+}

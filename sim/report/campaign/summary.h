@@ -1,0 +1,89 @@
+/* summary.h - the results of many random worlds: prints them, writes them as a line of
+ * JSON, and adds up such lines of several shards. */
+#ifndef SIM_CMD_SIM_FUZZ_REPORT_H
+#define SIM_CMD_SIM_FUZZ_REPORT_H
+
+#include "sim/report/campaign/byzantine.h"
+#include "sim/search/campaign/settings.h"
+
+#define FUZZ_KINDS_MAX   64u /* kinds of findings that are counted separately */
+#define FUZZ_AGAIN_BYTES (FUZZ_WORLD_BYTES + 80u)
+
+struct fuzz_kind {
+    char name[FUZZ_NAME_BYTES];
+    uint64_t count, first_seed;
+    uint32_t result; /* enum run_result; RUN_GOOD for an expected loss */
+    uint64_t needs;  /* of the first one: see struct fuzz_outcome */
+    uint32_t only;   /* the same */
+    char file[512];  /* "" when it was not saved */
+    bool rough;      /* shrinking was stopped early */
+    bool view;       /* also write a page of its run */
+    bool died;       /* see struct fuzz_outcome */
+};
+
+struct fuzz_report {
+    char world[FUZZ_WORLD_BYTES]; /* the options that generate them: "--profile all" */
+    uint64_t first, last;         /* the whole range of seeds */
+    struct fuzz_shard shard;
+    uint64_t worlds, events, messages, sim_us, wall_us, found;
+    struct evidence evidence;
+    struct fuzz_kind kinds[FUZZ_KINDS_MAX];
+    uint32_t kind_count;
+    fuzz_probes *probes; /* borrowed */
+    bool broken;         /* the worker processes failed: seeds are missing */
+    bool failed;         /* an error ended the campaign, or kept it from saving a file */
+    bool guided;
+    bool missing;     /* a shard has no summary */
+    bool interrupted; /* by a signal: seeds from `next` on are missing */
+    bool timed_out;   /* the time limit ended a range of seeds before `next` */
+    uint64_t next;    /* the lowest seed that was not run */
+    struct fuzz_byzantine byzantine;
+    bool warned;   /* only the first warning is printed, since most worlds would repeat it */
+    uint64_t seen; /* see struct fuzz_outcome */
+    char unseen[64][FUZZ_NAME_BYTES]; /* by bit */
+};
+
+/* Parse "3/40", the fourth of forty shards. Prints an error on failure. */
+bool fuzz_shard_parse(const char *text, struct fuzz_shard *shard);
+/* The seeds of a shard within first..last. The sizes of shards differ by one seed at most. False:
+ * there are fewer seeds than shards. */
+bool fuzz_shard_take(const struct fuzz_shard *shard, uint64_t *first, uint64_t *last);
+
+/* The number of probes that random worlds should reach, and how many were reached. */
+struct fuzz_coverage {
+    uint32_t wanted, reached;
+};
+struct fuzz_coverage fuzz_coverage(const fuzz_probes *probes);
+/* List the probes that were never reached; with `all` also the others, with counts. */
+void fuzz_probes_print(FILE *out, const fuzz_probes *probes, bool all);
+/* [{"name":"leading + crash","worlds":7}, ...]; with "rare" if it need not be reached. */
+void fuzz_probes_json(FILE *out, const fuzz_probes *probes);
+
+/* Scripts know expected losses in JSON by this beginning of "check", instead of FUZZ_LOSS. */
+#define FUZZ_LOSS_IN_JSON "lost to a liar: "
+/* Print the name of a failure as a JSON string. */
+void fuzz_name_json(const char *name, bool lost);
+/* The options `world`, with --only if it is needed. `room` has FUZZ_AGAIN_BYTES. */
+void fuzz_options_again(const char *world, uint32_t only, char *room);
+
+/* The kind with that name, a new one with count 0 if necessary; NULL when there are too many. */
+struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name);
+/* Count a world, and warn about what it did not test. The warning calls it `noun` and `number`,
+ * such as "seed 7". `show`: a progress line must be cleared first. */
+void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
+                      const char *noun, uint64_t number, bool show);
+/* The number of worlds whose checks were undecided. */
+uint64_t fuzz_report_undecided(const struct fuzz_report *report);
+/* Print the report as text, with every probe if `probes`. */
+void fuzz_report_print(const struct fuzz_report *report, bool probes);
+/* One line, which fuzz_merge reads. */
+void fuzz_report_json(const struct fuzz_report *report);
+/* Print the last warnings, add the cases of --junit, and return the exit code of the program.
+ * `error` is the exit code of the command's own errors. */
+int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int error);
+
+/* Add up the reports in `paths`, each with lines of one or more shards; other lines are skipped.
+ * Returns the exit code of the worst shard, or CLI_NO_PROGRESS when one is missing. */
+int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict);
+
+#endif

@@ -1,0 +1,165 @@
+/* evidence.c - prints a verdict, and the evidence for it as text and as JSON. */
+
+#include "sim/report/evidence.h"
+#include "base/json.h"
+#include "command/command.h"
+#include "command/json.h"
+#include "sim/report/junit.h"
+
+#include <string.h>
+
+typedef unsigned long long llu;
+
+void cli_conclude(const struct verdict_facts *facts, const char *subject, struct verdict *verdict)
+{
+    verdict_decide(facts, verdict);
+    fflush(stdout);
+    for (uint32_t i = 0; i < verdict->warning_count; i++) {
+        fprintf(cli_message(), "%s%swarning: %s\n", subject == NULL ? "" : subject,
+                subject == NULL ? "" : ": ", verdict->warnings[i].why);
+        if (junit_details() != NULL) {
+            fprintf(junit_details(), "warning: %s\n", verdict->warnings[i].why);
+        }
+    }
+    if (verdict->refused && (facts->generated || verdict->warning_count > 0)) {
+        cli_error("--strict", verdict->why);
+    } else if (facts->generated && strcmp(verdict->word, "NOTHING-TESTED") == 0) {
+        cli_error("nothing was tested", verdict->why);
+    }
+}
+
+/* ---- text ---- */
+
+static void print_checks(FILE *out, const struct guest *guest, const struct evidence *evidence)
+{
+    const char *before = "  judged: ";
+
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        uint64_t judged = evidence->judged[i].all;
+        uint64_t met = judged + evidence->excused[i];
+
+        if (met > 0) {
+            fprintf(out, "%s%-16s %3llu%% of %llu\n", before, guest->checks[i].name,
+                    (llu)(judged * 100 / met), (llu)met);
+            before = "          ";
+        }
+    }
+}
+
+void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence)
+{
+    const struct evidence_count *counts = evidence->counts;
+    const char *before = "  never traced: ";
+
+    fprintf(out, "evidence: %llu faults, %llu starts and %llu exits of servers",
+            (llu)evidence_faults(evidence), (llu)counts[EVIDENCE_STARTS].all,
+            (llu)counts[EVIDENCE_EXITS].all);
+    fprintf(out,
+            "\n  in all (after a world's last fault): %llu (%llu) of %llu operations acknowledged, "
+            "%llu (%llu) events checked\n",
+            (llu)counts[EVIDENCE_ACKNOWLEDGED].all, (llu)counts[EVIDENCE_ACKNOWLEDGED].late,
+            (llu)counts[EVIDENCE_OPERATIONS].all, (llu)counts[EVIDENCE_OBSERVED].all,
+            (llu)counts[EVIDENCE_OBSERVED].late);
+    /* The probes of a guest say more, and also which events are rare. */
+    for (uint32_t i = 0; guest->probe_count == 0 && i < guest->trace_event_count && i < 64; i++) {
+        if ((evidence->traced >> i & 1) == 0) {
+            fprintf(out, "%s%s", before, guest->trace_events[i].name);
+            before = ", ";
+        }
+    }
+    fputs(before[0] == ',' ? "\n" : "", out);
+    print_checks(out, guest, evidence);
+}
+
+/* ---- JSON ---- */
+
+static void json_checks(FILE *out, const struct guest *guest, const struct evidence *evidence)
+{
+    const char *comma = "";
+
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        if (evidence->judged[i].all + evidence->excused[i] > 0) {
+            fputs(comma, out);
+            print_json(out, span_text(guest->checks[i].name));
+            fprintf(out, ":{\"all\":%llu,\"late\":%llu,\"excused\":%llu}",
+                    (llu)evidence->judged[i].all, (llu)evidence->judged[i].late,
+                    (llu)evidence->excused[i]);
+            comma = ",";
+        }
+    }
+}
+
+void cli_evidence_json(FILE *out, const struct guest *guest, const struct evidence *evidence)
+{
+    const char *comma = "";
+
+    fputs(",\"evidence\":{", out);
+    for (uint32_t i = EVIDENCE_STARTS; i < EVIDENCE_KINDS; i++) {
+        fprintf(out, "\"%s\":{\"all\":%llu", evidence_kind_name(i), (llu)evidence->counts[i].all);
+        if (i >= EVIDENCE_OPERATIONS) {
+            fprintf(out, ",\"late\":%llu", (llu)evidence->counts[i].late);
+        }
+        fputs("},", out);
+    }
+    fprintf(out, "\"traced\":\"%llx\",\"faults\":{", (llu)evidence->traced);
+    for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
+        if (evidence->faults[i] > 0) {
+            fprintf(out, "%s\"%s\":%llu", comma, evidence_fault_name(i), (llu)evidence->faults[i]);
+            comma = ",";
+        }
+    }
+    fputs("},\"judged\":{", out);
+    json_checks(out, guest, evidence);
+    fputs("}}", out);
+}
+
+struct json_value cli_json_member(const struct json_value *object, const char *name)
+{
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+
+    json_open(&in, object);
+    while (object->text.len > 0 && json_next_member(&in, &key, &value)) {
+        if (span_is(key, name)) {
+            return value;
+        }
+    }
+    return (struct json_value){.text = span_text("")};
+}
+
+uint64_t cli_json_count(const struct json_value *object, const char *name)
+{
+    const struct json_value value = cli_json_member(object, name);
+    int64_t number = 0;
+
+    return json_number(&value, &number) && number > 0 ? (uint64_t)number : 0;
+}
+
+static struct evidence_count count_of(const struct json_value *object)
+{
+    return (struct evidence_count){cli_json_count(object, "all"), cli_json_count(object, "late")};
+}
+
+void cli_evidence_read(const struct json_value *object, const struct guest *guest,
+                       struct evidence *evidence)
+{
+    const struct json_value faults = cli_json_member(object, "faults");
+    const struct json_value judged = cli_json_member(object, "judged");
+
+    for (uint32_t i = EVIDENCE_STARTS; i < EVIDENCE_KINDS; i++) {
+        const struct json_value count = cli_json_member(object, evidence_kind_name(i));
+
+        evidence->counts[i] = count_of(&count);
+    }
+    for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
+        evidence->faults[i] = cli_json_count(&faults, evidence_fault_name(i));
+    }
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        const struct json_value check = cli_json_member(&judged, guest->checks[i].name);
+
+        evidence->judged[i] = count_of(&check);
+        evidence->excused[i] = cli_json_count(&check, "excused");
+    }
+    (void)text_parse_hex(cli_json_member(object, "traced").text, &evidence->traced);
+}

@@ -1,0 +1,24 @@
+/* evidence.h - prints a verdict, and the evidence for it as text and as JSON. */
+#ifndef SIM_REPORT_EVIDENCE_H
+#define SIM_REPORT_EVIDENCE_H
+
+#include "base/json.h"
+#include "sim/search/verdict.h"
+
+#include <stdio.h>
+
+/* Decide, and print the warnings and the reasons that the command has not printed. `subject` is a
+ * file name, or NULL. */
+void cli_conclude(const struct verdict_facts *facts, const char *subject, struct verdict *verdict);
+/* Print what the runs did, and how much each check judged. */
+void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence);
+/* Print the member "evidence" of a JSON object, after a comma; and read its value. It lacks the
+ * counts of runs, which a summary has as members of its own. */
+void cli_evidence_json(FILE *out, const struct guest *guest, const struct evidence *evidence);
+void cli_evidence_read(const struct json_value *object, const struct guest *guest,
+                       struct evidence *evidence);
+/* A member of a JSON object: empty, or 0, if there is none. */
+struct json_value cli_json_member(const struct json_value *object, const char *name);
+uint64_t cli_json_count(const struct json_value *object, const char *name);
+
+#endif

@@ -1,0 +1,95 @@
+/* plot_in.h - internal declarations for the files in this folder. */
+#ifndef SIM_REPORT_PLOT_PLOT_IN_H
+#define SIM_REPORT_PLOT_PLOT_IN_H
+
+#include "sim/report/plot/plot.h"
+
+#define PLOT_WIDTH_PX    1280u
+#define PLOT_RIGHT_PX    24u
+#define PLOT_LANE_PX     78u
+#define PLOT_LABEL_ROWS  5u  /* maximum number of label rows above the lanes */
+#define PLOT_LABEL_MILLI 230 /* height of a label row, in thousandths of a lane */
+#define PLOT_TITLE_PX    56u
+#define PLOT_AXIS_PX     48u      /* height of the axis below the lanes, with its numbers */
+#define PLOT_ROW_PX      22u      /* height of a legend row */
+#define PLOT_KINDS       8u       /* colours of records */
+#define PLOT_LONG_US     5000000u /* a failed run up to this length is drawn whole */
+#define PLOT_BEFORE_US   3000000u /* of a longer one, this much time before the failure */
+#define PLOT_NAMES       64u      /* maximum number of distinct record kinds */
+
+struct plot_kind {
+    const char *name;
+    uint32_t colour; /* index into plot_kind_colours */
+};
+
+/* Which colours the legend must explain. */
+struct plot_used {
+    bool server_states[64], client_states[64]; /* of the guest; then down, then paused */
+    bool fates[4];
+    bool crashes, cuts;
+    struct plot_kind kinds[PLOT_NAMES];
+    uint32_t kind_count;
+    bool colours[PLOT_KINDS + 1]; /* of records; the last one for others */
+    bool lost;                    /* some records never arrive */
+};
+
+struct plot {
+    const struct run *run;
+    const struct run_report *report;
+    struct bytes *out;
+    uint64_t from_us, to_us; /* the time range to draw */
+    struct run_found found;  /* `check` is NULL if the run passed */
+    uint64_t span_us;
+    uint32_t lanes;
+    uint32_t left_px;     /* of the time axis */
+    uint32_t height_px;   /* of the picture */
+    uint32_t label_rows;  /* above the lanes */
+    uint32_t legend_rows; /* below the axis */
+    uint64_t label_end_us[PLOT_LABEL_ROWS];
+    struct plot_used used;
+};
+
+void plot_put(struct plot *plot, const char *text);
+void plot_put_u64(struct plot *plot, uint64_t value);
+/* Thousandths as a decimal. */
+void plot_put_milli(struct plot *plot, int64_t milli);
+void plot_put_seconds(struct plot *plot, uint64_t us);
+/* Any bytes, escaped for use inside double quotes of gnuplot. */
+void plot_put_text(struct plot *plot, struct span text);
+/* A time, and a height in thousandths of a lane. */
+void plot_put_point(struct plot *plot, uint64_t us, int64_t milli);
+/* A place in the picture, in pixels from its upper left corner. */
+void plot_put_screen(struct plot *plot, uint32_t x_px, uint32_t y_px);
+/* The upper end of the drawing, in thousandths of a lane. */
+int64_t plot_top(const struct plot *plot);
+int64_t plot_lane(const struct plot *plot, uint32_t process);
+/* The duration that corresponds to `px` pixels. */
+uint64_t plot_px_us(const struct plot *plot, uint64_t px);
+uint64_t plot_clip(const struct plot *plot, uint64_t us);
+/* The approximate width of a label. */
+uint64_t plot_text_px(struct span text);
+bool plot_shows(const struct plot *plot, uint64_t us);
+
+/* Write the data blocks $arrow0 and so on; sets in plot->used which of them exist. */
+void plot_arrows(struct plot *plot);
+/* Size, title and axes. */
+void plot_frame(struct plot *plot, const struct plot_options *options);
+/* The number of label rows above the lanes. */
+uint32_t plot_rows_above(struct plot *plot);
+/* Shaded spans of faults of the network, labels, marks on the lanes. */
+void plot_marks(struct plot *plot);
+/* The legend below the axis: count its rows, and draw it. */
+uint32_t plot_legend_rows(struct plot *plot);
+void plot_legend(struct plot *plot);
+
+/* Colours that the drawing and its legend share. */
+extern const char *const plot_kind_colours[PLOT_KINDS + 1];
+extern const char *const plot_fate_colours[4];
+#define PLOT_DOWN_STYLE   "fs pattern 4 noborder fc rgb '#9a9a9a'"
+#define PLOT_PAUSED_STYLE "fs pattern 5 noborder fc rgb '#c78a00'"
+#define PLOT_CRASH_POINT  "pt 2 ps 1.6 lw 2.5 lc rgb '#b2182b'"
+#define PLOT_LOST_POINT   "pt 2 ps 0.7 lw 1.4 lc rgb '#b2182b'"
+#define PLOT_CUT_COLOUR   "#fbe3db"
+#define PLOT_FAULT_COLOUR "#b2182b"
+
+#endif

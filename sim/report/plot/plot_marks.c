@@ -1,0 +1,216 @@
+#include "sim/report/plot/plot_in.h"
+
+static void put_label(struct plot *plot, uint64_t us, int64_t milli, struct span words,
+                      const char *colour)
+{
+    bool right = us + plot_px_us(plot, plot_text_px(words)) > plot->to_us;
+
+    plot_put(plot, "set label \"");
+    plot_put_text(plot, words);
+    plot_put(plot, "\" at ");
+    plot_put_seconds(plot, us);
+    plot_put(plot, ",");
+    plot_put_milli(plot, milli);
+    plot_put(plot, right ? " right" : " left");
+    plot_put(plot, " front boxed font small_font tc rgb '");
+    plot_put(plot, colour);
+    plot_put(plot, right ? "' offset character -0.4,0\n" : "' offset character 0.4,0\n");
+}
+
+static void put_line(struct plot *plot, uint64_t us, int64_t low, int64_t high, const char *style)
+{
+    plot_put(plot, "set arrow from ");
+    plot_put_seconds(plot, us);
+    plot_put(plot, ",");
+    plot_put_milli(plot, low);
+    plot_put(plot, " to ");
+    plot_put_seconds(plot, us);
+    plot_put(plot, ",");
+    plot_put_milli(plot, high);
+    plot_put(plot, " nohead ");
+    plot_put(plot, style);
+    plot_put(plot, "\n");
+}
+
+/* ---- faults of the network: shaded spans, and labels above the lanes ---- */
+
+/* The row with room for a label of this length at `us`; PLOT_LABEL_ROWS if there is none. */
+static uint32_t label_row(struct plot *plot, uint64_t us, const char *words)
+{
+    uint32_t row = 0;
+
+    while (row < PLOT_LABEL_ROWS && plot->label_end_us[row] > us) {
+        row++;
+    }
+    if (row < PLOT_LABEL_ROWS) {
+        plot->label_end_us[row] = us + plot_px_us(plot, plot_text_px(span_text(words)) + 12);
+    }
+    return row;
+}
+
+static const struct run_tick *world_tick(const struct plot *plot, uint32_t index)
+{
+    const struct run_tick *tick = &plot->report->record->ticks[index];
+
+    return tick->process == SIM_NONE && plot_shows(plot, tick->at_us) ? tick : NULL;
+}
+
+uint32_t plot_rows_above(struct plot *plot)
+{
+    uint32_t rows = 0;
+
+    for (uint32_t i = 0; i < plot->report->record->tick_count; i++) {
+        const struct run_tick *tick = world_tick(plot, i);
+        uint32_t row = tick == NULL ? 0 : label_row(plot, tick->at_us, tick->words);
+
+        if (tick != NULL && row < PLOT_LABEL_ROWS) {
+            rows = row + 1 > rows ? row + 1 : rows;
+        }
+    }
+    memset(plot->label_end_us, 0, sizeof(plot->label_end_us));
+    return rows;
+}
+
+static void put_world_ticks(struct plot *plot)
+{
+    for (uint32_t i = 0; i < plot->report->record->tick_count; i++) {
+        const struct run_tick *tick = world_tick(plot, i);
+        int64_t top = (int64_t)plot->lanes * 1000 + 480;
+        uint32_t row;
+
+        if (tick == NULL) {
+            continue;
+        }
+        row = label_row(plot, tick->at_us, tick->words);
+        if (row < PLOT_LABEL_ROWS) {
+            top += PLOT_LABEL_MILLI * (int64_t)row + PLOT_LABEL_MILLI / 2;
+            put_label(plot, tick->at_us, top, span_text(tick->words), PLOT_FAULT_COLOUR);
+        }
+        put_line(plot, tick->at_us, 500, top, "lc rgb '#d6604d' lw 1 dt 3 back");
+    }
+}
+
+/* Mark the failure: a line through all lanes, and a ring on the process if there is one. */
+static void put_found(struct plot *plot)
+{
+    const struct run_found *found = &plot->found;
+
+    if (found->check == NULL || !plot_shows(plot, found->at_us)) {
+        return;
+    }
+    put_line(plot, found->at_us, 500, (int64_t)plot->lanes * 1000 + 500,
+             "lc rgb '" PLOT_FAULT_COLOUR "' lw 2 front");
+    put_label(plot, found->at_us, 620,
+              span_text(strcmp(found->check, "progress") == 0 ? "no progress" : "violation"),
+              PLOT_FAULT_COLOUR);
+    if (found->process < plot->lanes) {
+        plot_put(plot, "set label \"\" at ");
+        plot_put_seconds(plot, found->at_us);
+        plot_put(plot, ",");
+        plot_put_milli(plot, plot_lane(plot, found->process));
+        plot_put(plot, " point pt 6 ps 2 lw 2.5 lc rgb '" PLOT_FAULT_COLOUR "' front\n");
+    }
+}
+
+/* Times at which any direction is cut, joined into spans. */
+static void put_cut_spans(struct plot *plot)
+{
+    const struct run_record *record = plot->report->record;
+    uint64_t end = plot->from_us;
+
+    /* Cuts are recorded in the order in which they began. */
+    for (uint32_t i = 0; i < record->cut_count; i++) {
+        uint64_t from = record->cuts[i].from_us < end ? end : record->cuts[i].from_us;
+        uint64_t to = plot_clip(plot, record->cuts[i].to_us);
+
+        if (to <= from) {
+            continue;
+        }
+        plot_put(plot, "set object rectangle from ");
+        plot_put_seconds(plot, from);
+        plot_put(plot, ",0.5 to ");
+        plot_put_seconds(plot, to);
+        plot_put(plot, ",");
+        plot_put_milli(plot, (int64_t)plot->lanes * 1000 + 500);
+        plot_put(plot, " behind fc rgb '" PLOT_CUT_COLOUR "' fs solid noborder\n");
+        plot->used.cuts = true;
+        end = to;
+    }
+}
+
+/* ---- marks on the lanes ---- */
+
+/* Is there the name of an operation above the lane, where `tick` would be drawn? Only servers that
+ * are their own clients have names there. */
+static bool op_above(const struct plot *plot, const struct run_tick *tick)
+{
+    uint64_t end = tick->at_us + plot_px_us(plot, plot_text_px(span_text(tick->words)) + 10);
+
+    for (uint32_t i = 0; i < plot->report->op_count; i++) {
+        const struct guest_op *op = plot->report->ops[i];
+
+        if (op->process == tick->process && op->label.len > 0 && op->begin_us < end &&
+            op->begin_us + plot_px_us(plot, plot_text_px(op->label) + 8) > tick->at_us) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void put_lane_ticks(struct plot *plot)
+{
+    const struct run_record *record = plot->report->record;
+    uint64_t ends[GUEST_PROCESS_MAX][2] = {{0}};
+
+    for (uint32_t i = 0; i < record->tick_count; i++) {
+        const struct run_tick *tick = &record->ticks[i];
+        bool client = run_process_is_client(plot->run, tick->process);
+        uint32_t row;
+        int64_t y;
+
+        if (tick->process == SIM_NONE || tick->process >= plot->lanes ||
+            !plot_shows(plot, tick->at_us)) {
+            continue;
+        }
+        /* Above the lane or below it: operations of clients are above their lane. */
+        row = client || ends[tick->process][0] > tick->at_us || op_above(plot, tick) ? 1 : 0;
+        if (ends[tick->process][row] > tick->at_us) {
+            continue; /* no room: the bar shows it, too */
+        }
+        ends[tick->process][row] =
+            tick->at_us + plot_px_us(plot, plot_text_px(span_text(tick->words)) + 10);
+        y = plot_lane(plot, tick->process) + (row == 0 ? 270 : -270);
+        y -= client ? 30 : 0;
+        if (!client) {
+            put_line(plot, tick->at_us, plot_lane(plot, tick->process), y,
+                     "lc rgb '#404040' lw 1 front");
+        }
+        put_label(plot, tick->at_us, y, span_text(tick->words),
+                  tick->level == GUEST_SAY_FAULT ? PLOT_FAULT_COLOUR : "#202020");
+    }
+}
+
+static void put_op_labels(struct plot *plot)
+{
+    uint64_t ends[GUEST_PROCESS_MAX] = {0};
+
+    for (uint32_t i = 0; i < plot->report->op_count; i++) {
+        const struct guest_op *op = plot->report->ops[i];
+
+        if (op->label.len == 0 || op->process >= plot->lanes || ends[op->process] > op->begin_us ||
+            !plot_shows(plot, op->begin_us)) {
+            continue;
+        }
+        ends[op->process] = op->begin_us + plot_px_us(plot, plot_text_px(op->label) + 8);
+        put_label(plot, op->begin_us, plot_lane(plot, op->process) + 370, op->label, "#202020");
+    }
+}
+
+void plot_marks(struct plot *plot)
+{
+    put_cut_spans(plot);
+    put_world_ticks(plot);
+    put_lane_ticks(plot);
+    put_op_labels(plot);
+    put_found(plot);
+}

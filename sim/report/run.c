@@ -1,0 +1,480 @@
+#include "sim/report/run.h"
+#include "base/ensure.h"
+#include "base/json.h"
+#include "command/command.h"
+#include "command/json.h"
+#include "sim/report/evidence.h"
+#include "sim/report/warnings.h"
+#include "sim/report/workload.h"
+#include "sim/world/abandon.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+typedef unsigned long long llu;
+
+/* ---- the timeline ---- */
+
+static enum cli_colour line_colour(const struct run_line *line)
+{
+    if (strcmp(line->code, RUN_CODE_VIOLATED) == 0) {
+        return CLI_RED;
+    }
+    switch (line->level) {
+    case GUEST_SAY_ROLE:
+        return CLI_BOLD;
+    case GUEST_SAY_FAULT:
+        return strcmp(line->code, RUN_CODE_HELD) == 0 ? CLI_GREEN : CLI_YELLOW;
+    case GUEST_SAY_CLIENT:
+        return CLI_BLUE;
+    case GUEST_SAY_DETAIL:
+        return CLI_GREY;
+    }
+    UNREACHABLE();
+}
+
+void cli_tell(void *context, const struct run_line *line)
+{
+    const struct cli_timeline *timeline = context;
+
+    if (line->level == GUEST_SAY_DETAIL && !timeline->details) {
+        return;
+    }
+    fprintf(timeline->out, "%4llu.%06llu  %-*s %s%.*s%s\n", (llu)(line->at_us / 1000000),
+            (llu)(line->at_us % 1000000), (int)timeline->name_width,
+            line->process == SIM_NONE ? "--" : line->name,
+            cli_colour(timeline->out, line_colour(line)), (int)line->words.len,
+            (const char *)line->words.at, cli_colour(timeline->out, CLI_PLAIN));
+}
+
+/* ---- verdicts ---- */
+
+static const char *mark_word(enum run_mark mark)
+{
+    switch (mark) {
+    case RUN_UNREACHED:
+        return "not reached";
+    case RUN_OPEN:
+        return "open";
+    case RUN_HELD:
+        return "held";
+    case RUN_FAILED:
+        return "VIOLATED";
+    case RUN_SKIPPED:
+        return "skipped";
+    case RUN_SEEN:
+        return "seen";
+    case RUN_UNSEEN:
+        return "not seen";
+    }
+    UNREACHABLE();
+}
+
+static enum cli_colour mark_colour(enum run_mark mark)
+{
+    switch (mark) {
+    case RUN_HELD:
+    case RUN_SEEN:
+        return CLI_GREEN;
+    case RUN_FAILED:
+        return CLI_RED;
+    case RUN_UNREACHED:
+    case RUN_OPEN:
+    case RUN_SKIPPED:
+    case RUN_UNSEEN:
+        return CLI_YELLOW;
+    }
+    UNREACHABLE();
+}
+
+static void print_head(FILE *out, const struct scn_line *line)
+{
+    char room[48];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_span(&text, line->tokens[0].text);
+    if (line->kind == SCN_WITHIN) {
+        text_char(&text, ' ');
+        scenario_print_time(&text, (int64_t)line->time_us);
+    }
+    fprintf(out, "%s expect %.*s", room, (int)line->condition.words.len,
+            (const char *)line->condition.words.at);
+}
+
+static enum cli_colour result_colour(const struct run_report *report)
+{
+    return run_is_failure(report->result)                           ? CLI_RED
+           : report->interrupted || report->result == RUN_UNDECIDED ? CLI_YELLOW
+                                                                    : CLI_GREEN;
+}
+
+static const char *result_word(const struct run_report *report)
+{
+    switch (report->result) {
+    case RUN_GOOD:
+        return report->interrupted ? "interrupted"
+               : report->inverted  ? "fails-as-it-must"
+                                   : "holds";
+    case RUN_VIOLATED:
+        return "VIOLATED";
+    case RUN_NO_PROGRESS:
+        return "NO-PROGRESS";
+    case RUN_UNDECIDED:
+        return "UNDECIDED";
+    case RUN_INVALID:
+        return "INVALID";
+    case RUN_DEFECT:
+        return "DEFECT";
+    }
+    UNREACHABLE();
+}
+
+/* Point out two beginners' mistakes: expectations that were skipped because they refer to nothing,
+ * and a run that ended before its responses could arrive. */
+static void print_missed(FILE *out, const struct scenario *scenario,
+                         const struct run_report *report)
+{
+    uint32_t skipped = 0;
+    uint32_t open = 0;
+
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        skipped += report->verdicts[i].mark == RUN_SKIPPED ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < report->op_count; i++) {
+        open += report->ops[i]->fate == GUEST_OP_OPEN ? 1 : 0;
+    }
+    if (skipped > 0) {
+        fprintf(out, "  %sskipped%s     %u of %u expectations; --strict makes that an error\n",
+                cli_colour(out, CLI_YELLOW), cli_colour(out, CLI_PLAIN), skipped,
+                report->verdict_count);
+    }
+    if (open > 0 && !report->found && report->verdict_count == 0 && scenario->run == NULL) {
+        fprintf(out,
+                "  no answer   to %u of %u operations: the run ended at the scenario's last line; "
+                "add a line such as `run 5s` to extend it\n",
+                open, report->op_count);
+    }
+}
+
+/* The other checks that Byzantine nodes have broken, and what the guest's claim makes of it all. */
+static void print_claim(FILE *out, const struct run_report *report)
+{
+    const struct run_claim *claim = &report->claim;
+    char room[120];
+    struct text text;
+
+    for (uint32_t i = 0; i < report->violation_count; i++) {
+        const struct sim_finding *also = &report->violations[i];
+
+        if (!report->found || strcmp(also->check, report->finding.check) != 0) {
+            fprintf(out, "  %salso violated%s %s at %llu.%06llu: %s\n", cli_colour(out, CLI_RED),
+                    cli_colour(out, CLI_PLAIN), also->check, (llu)(also->at_us / 1000000),
+                    (llu)(also->at_us % 1000000), also->why);
+        }
+    }
+    if (report->lost || (claim->made && claim->faulty > 0 && report->result != RUN_INVALID)) {
+        text_init(&text, room, sizeof(room));
+        run_put_claim(claim, &text);
+        fprintf(out, "  %s: %s\n",
+                report->lost                       ? "expected loss"
+                : report->harm != RUN_HARM_NONE    ? "finding"
+                : claim->faulty > claim->tolerated ? "beyond the claim"
+                                                   : "within the claim",
+                room);
+    }
+}
+
+static bool is_crash(const struct run_report *report)
+{
+    return report->finding.assertion && report->finding.check != NULL &&
+           strcmp(report->finding.check, SIM_CHECK_CRASH) == 0;
+}
+
+void cli_report_verdicts(FILE *out, const struct scenario *scenario,
+                         const struct run_report *report)
+{
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        const struct run_verdict *verdict = &report->verdicts[i];
+
+        fprintf(out, "  %s%-11s%s", cli_colour(out, mark_colour(verdict->mark)),
+                mark_word(verdict->mark), cli_colour(out, CLI_PLAIN));
+        fprintf(out, " line %-3u ", verdict->line->number);
+        print_head(out, verdict->line);
+        if (verdict->mark == RUN_HELD || verdict->mark == RUN_SEEN || verdict->mark == RUN_FAILED) {
+            fprintf(out, "  at %llu.%06llu", (llu)(verdict->at_us / 1000000),
+                    (llu)(verdict->at_us % 1000000));
+        }
+        fprintf(out, "%s%s\n", verdict->why[0] != 0 ? ": " : "", verdict->why);
+    }
+    cli_report_warnings(out, report);
+    if (report->found) {
+        fprintf(out, "  %s%s%s %s at %llu.%06llu: %s\n", cli_colour(out, CLI_RED),
+                report->result == RUN_INVALID ? "INVALID"
+                : is_crash(report)            ? "DEFECT"
+                : report->finding.assertion   ? "ASSERTION"
+                                              : "VIOLATED",
+                cli_colour(out, CLI_PLAIN),
+                report->finding.check == NULL ? "" : report->finding.check,
+                (llu)(report->finding.at_us / 1000000), (llu)(report->finding.at_us % 1000000),
+                report->finding.why);
+    }
+    print_claim(out, report);
+    if (report->result == RUN_UNDECIDED) {
+        fprintf(out, "  %sUNDECIDED%s %s: %s\n", cli_colour(out, CLI_YELLOW),
+                cli_colour(out, CLI_PLAIN), report->undecided.check, report->undecided.why);
+    }
+    if (report->untriggered > 0 && !report->found) {
+        fprintf(out, "  never fired %u of the optional faults, whose triggers did not occur\n",
+                report->untriggered);
+    }
+    print_missed(out, scenario, report);
+    if (report->stuck_line != 0) {
+        fprintf(out, "  %sunfinished%s  line %u: %s\n", cli_colour(out, CLI_YELLOW),
+                cli_colour(out, CLI_PLAIN), report->stuck_line,
+                report->stuck_why[0] != 0 ? report->stuck_why
+                                          : "the awaited condition or event never occurred");
+    }
+    if (report->defect[0] != 0) {
+        fprintf(out, "  %s: %s\n", scenario->file, report->defect);
+    }
+    if (scenario->must != NULL && !report->inverted && report->result != RUN_INVALID &&
+        report->result != RUN_UNDECIDED) {
+        fprintf(out, "  %sVIOLATED%s    line %-3u must fail %.*s: it did not\n",
+                cli_colour(out, CLI_RED), cli_colour(out, CLI_PLAIN), scenario->must->number,
+                (int)scenario->must->target.len, (const char *)scenario->must->target.at);
+    }
+}
+
+void cli_report_closing(FILE *out, const char *name, const struct run_report *report,
+                        uint64_t wall_us)
+{
+    char seed[32] = "-";
+
+    if (report->seed != 0) {
+        snprintf(seed, sizeof(seed), "%llu", (llu)report->seed);
+    }
+    fprintf(out,
+            "%s %s%s%s seed %s, %llu.%06llu s simulated, %llu events, %llu.%03llu ms, fingerprint "
+            "%016llx\n",
+            name, cli_colour(out, result_colour(report)), result_word(report),
+            cli_colour(out, CLI_PLAIN), seed, (llu)(report->sim_us / 1000000),
+            (llu)(report->sim_us % 1000000), (llu)report->counts.events, (llu)(wall_us / 1000),
+            (llu)(wall_us % 1000), (llu)report->fingerprint);
+}
+
+void cli_report_seeds(FILE *out, const char *name, const struct cli_seeds *seeds,
+                      const struct cli_seeds_result *result)
+{
+    const struct run_report word = {
+        .result = result->worst, .interrupted = result->interrupted, .inverted = seeds->must_fail};
+    uint64_t last = result->interrupted                        ? seeds->first + result->played - 1
+                    : result->failed > 0 && !seeds->keep_going ? result->first_failed
+                                                               : seeds->last;
+    bool good = result->worst == RUN_GOOD && result->unseen == 0;
+
+    if (result->unseen > 0 && result->worst == RUN_GOOD) {
+        fprintf(out, "  %snot seen%s    line %u: the condition was not true with any seed\n",
+                cli_colour(out, CLI_RED), cli_colour(out, CLI_PLAIN), result->unseen_line);
+    }
+    if (last < seeds->first) {
+        fprintf(out, "%s interrupted before the first seed finished\n", name);
+        return;
+    }
+    fprintf(out,
+            "%s %s%s%s seeds %llu..%llu (%llu %s), %llu.%06llu s simulated, %llu events, "
+            "%llu.%03llu ms, "
+            "fingerprint %016llx\n",
+            name, cli_colour(out, good ? result_colour(&word) : CLI_RED),
+            result->unseen > 0 && result->worst == RUN_GOOD ? "VIOLATED" : result_word(&word),
+            cli_colour(out, CLI_PLAIN), (llu)seeds->first, (llu)last, (llu)result->failed,
+            result->worst == RUN_UNDECIDED ? "undecided"
+            : good && seeds->must_fail     ? "unexpected"
+                                           : "failed",
+            (llu)(result->sim_us / 1000000), (llu)(result->sim_us % 1000000),
+            (llu)result->counts.events, (llu)(result->wall_us / 1000),
+            (llu)(result->wall_us % 1000), (llu)result->fingerprint);
+}
+
+/* ---- JSON ---- */
+
+static void json_seconds(FILE *out, const char *name, uint64_t us)
+{
+    fprintf(out, ",\"%s\":%llu.%06llu", name, (llu)(us / 1000000), (llu)(us % 1000000));
+}
+
+static uint64_t per_second(uint64_t count, uint64_t wall_us)
+{
+    return wall_us == 0 ? 0 : count * 1000000 / wall_us;
+}
+
+static const struct run_verdict *first_failed(const struct run_report *report)
+{
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        if (report->verdicts[i].mark == RUN_FAILED) {
+            return &report->verdicts[i];
+        }
+    }
+    return NULL;
+}
+
+static void json_finding(FILE *out, const char *name, const struct run_report *report)
+{
+    const struct run_verdict *failed = first_failed(report);
+    const char *kind = "expectation";
+    struct span check = {0};
+    const char *why = "";
+    uint32_t line = 0;
+
+    if (report->found) {
+        kind = report->result == RUN_INVALID ? "invalid"
+               : report->finding.assertion   ? "assertion"
+                                             : "check";
+        check = span_text(report->finding.check == NULL ? "" : report->finding.check);
+        why = report->finding.why;
+    } else if (report->result == RUN_UNDECIDED) {
+        kind = "undecided";
+        check = span_text(report->undecided.check);
+        why = report->undecided.why;
+    } else if (run_is_aborted(report->result)) {
+        kind = report->result == RUN_DEFECT ? "defect" : "limit";
+        check = span_text(report->defect);
+    } else if (failed != NULL) {
+        kind = report->result == RUN_NO_PROGRESS ? "progress" : kind;
+        check = failed->line->condition.words;
+        why = failed->why;
+        line = failed->line->number;
+    } else if (report->result == RUN_NO_PROGRESS) {
+        kind = "progress";
+        line = report->stuck_line;
+        why = report->stuck_why;
+    } else {
+        check = span_text("must fail");
+        why = "it did not";
+    }
+    fprintf(out, "{\"kind\":\"%s\",\"check\":", kind);
+    print_json(out, check);
+    fprintf(out, ",\"seed\":%llu,\"file\":", (llu)report->seed);
+    print_json(out, span_text(name));
+    if (report->found) {
+        json_seconds(out, "at", report->finding.at_us);
+    }
+    if (line != 0) {
+        fprintf(out, ",\"line\":%u", line);
+    }
+    if (why[0] != 0) {
+        fprintf(out, ",\"why\":");
+        print_json(out, span_text(why));
+    }
+    fprintf(out, "}");
+}
+
+static void json_claim(FILE *out, const struct run_report *report)
+{
+    const struct run_claim *claim = &report->claim;
+
+    if (!claim->made && claim->faulty == 0) {
+        return;
+    }
+    fprintf(out, ",\"byzantine\":{\"servers\":%u,\"faulty\":%u,\"tolerated\":", claim->servers,
+            claim->faulty);
+    if (claim->made) {
+        fprintf(out, "%u", claim->tolerated);
+    } else {
+        fputs("null", out);
+    }
+    fprintf(out, ",\"misbehaved\":%s,\"expected_loss\":%s,\"violations\":[",
+            claim->misdeeds > 0 ? "true" : "false", report->lost ? "true" : "false");
+    for (uint32_t i = 0; i < report->violation_count; i++) {
+        fprintf(out, "%s{\"check\":", i == 0 ? "" : ",");
+        print_json(out, span_text(report->violations[i].check));
+        json_seconds(out, "at", report->violations[i].at_us);
+        fprintf(out, ",\"why\":");
+        print_json(out, span_text(report->violations[i].why));
+        fputc('}', out);
+    }
+    fputs("]}", out);
+}
+
+void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_report *report,
+                  uint64_t wall_us)
+{
+    const char *name = scenario->file;
+
+    fprintf(out, "{\"file\":");
+    print_json(out, span_text(name));
+    fprintf(out, ",\"verdict\":\"%s\",\"exit\":%d,\"seed\":%llu,\"events\":%llu,\"messages\":%llu",
+            result_word(report), (int)report->result, (llu)report->seed, (llu)report->counts.events,
+            (llu)report->counts.messages);
+    json_seconds(out, "sim_seconds", report->sim_us);
+    json_seconds(out, "wall_seconds", wall_us);
+    fprintf(out, ",\"events_per_second\":%llu,\"fingerprint\":\"%016llx\",\"expectations\":[",
+            (llu)per_second(report->counts.events, wall_us), (llu)report->fingerprint);
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        const struct run_verdict *verdict = &report->verdicts[i];
+
+        fprintf(out, "%s{\"line\":%u,\"verdict\":\"%s\",\"condition\":", i == 0 ? "" : ",",
+                verdict->line->number, mark_word(verdict->mark));
+        print_json(out, verdict->line->condition.words);
+        json_seconds(out, "at", verdict->at_us);
+        fprintf(out, ",\"evaluations\":{\"all\":%llu,\"late\":%llu}", (llu)verdict->evaluations.all,
+                (llu)verdict->evaluations.late);
+        if (verdict->why[0] != 0) {
+            fprintf(out, ",\"why\":");
+            print_json(out, span_text(verdict->why));
+        }
+        fprintf(out, "}");
+    }
+    fputc(']', out);
+    cli_json_warnings(out, report);
+    fprintf(out, ",\"findings\":[");
+    if (report->found || report->result != RUN_GOOD) {
+        json_finding(out, name, report);
+    }
+    fprintf(out, "]");
+    json_claim(out, report);
+    cli_json_workload(out, &report->workload);
+    cli_evidence_json(out, scenario->guest, &report->evidence);
+    fprintf(out, "}\n");
+}
+
+void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
+                  uint64_t wall_us)
+{
+    char *text = NULL;
+    size_t len = 0;
+    FILE *memory;
+
+    sum->seeds++;
+    sum->events += report->counts.events;
+    sum->messages += report->counts.messages;
+    sum->sim_us += report->sim_us;
+    sum->wall_us += wall_us;
+    if (report->result == RUN_GOOD) {
+        return;
+    }
+    memory = open_memstream(&text, &len);
+    if (memory == NULL) {
+        return;
+    }
+    json_finding(memory, name, report);
+    fclose(memory);
+    if (sum->findings.len > 0) {
+        bytes_u8(&sum->findings, ',');
+    }
+    bytes_raw(&sum->findings, text, len);
+    free(text);
+}
+
+void cli_json_summary(FILE *out, const struct cli_json_sum *sum, bool interrupted)
+{
+    fprintf(out, "{\"summary\":true,%s\"seeds\":%llu,\"events\":%llu,\"messages\":%llu",
+            interrupted ? "\"interrupted\":true," : "", (llu)sum->seeds, (llu)sum->events,
+            (llu)sum->messages);
+    json_seconds(out, "sim_seconds", sum->sim_us);
+    json_seconds(out, "wall_seconds", sum->wall_us);
+    fputs(sum->members == NULL ? "" : sum->members, out);
+    fprintf(out, ",\"events_per_second\":%llu,\"findings\":[%.*s],\"probes\":[]}\n",
+            (llu)per_second(sum->events, sum->wall_us), (int)sum->findings.len,
+            (const char *)sum->findings.at);
+}

@@ -1,0 +1,33 @@
+/* run.h - prints the timeline and the result of a run, as text and as JSON. */
+#ifndef SIM_REPORT_RUN_H
+#define SIM_REPORT_RUN_H
+
+#include "sim/search/seeds.h"
+
+#include <stdio.h>
+
+void cli_tell(void *context, const struct run_line *line); /* context: struct cli_timeline */
+struct cli_timeline {
+    FILE *out;
+    uint32_t name_width;
+    bool details; /* include GUEST_SAY_DETAIL lines */
+};
+void cli_report_verdicts(FILE *out, const struct scenario *scenario,
+                         const struct run_report *report);
+void cli_report_closing(FILE *out, const char *name, const struct run_report *report,
+                        uint64_t wall_us);
+void cli_report_seeds(FILE *out, const char *name, const struct cli_seeds *seeds,
+                      const struct cli_seeds_result *result);
+void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_report *report,
+                  uint64_t wall_us);
+struct cli_json_sum {
+    uint64_t seeds, events, messages, sim_us, wall_us;
+    struct bytes findings; /* comma-separated JSON objects */
+    const char *members;   /* more members of the summary, each after a comma; may be NULL */
+};
+void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
+                  uint64_t wall_us);
+/* `interrupted`: by a signal. */
+void cli_json_summary(FILE *out, const struct cli_json_sum *sum, bool interrupted);
+
+#endif

@@ -1,0 +1,22 @@
+/* shrunk.h - writes the result of shrinking as a scenario file. */
+#ifndef SIM_REPORT_SHRUNK_H
+#define SIM_REPORT_SHRUNK_H
+
+#include "base/span.h"
+
+#include <stdbool.h>
+
+struct shrink_report;
+struct cli_shrunk {
+    const char *path;       /* NULL: standard output */
+    const char *how, *from; /* for the comment: "Shrunk from", and the source file */
+    uint64_t seed;          /* 0: none */
+    const char *view;       /* also write a view of its run to this file; may be NULL */
+    bool alone;             /* see struct cli_page */
+};
+/* Write the shrunk scenario, with a comment at the top that names its origin. Prints an error on
+ * failure. */
+bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,
+                      struct span text);
+
+#endif

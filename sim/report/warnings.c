@@ -1,0 +1,102 @@
+#include "sim/report/warnings.h"
+#include "command/command.h"
+#include "command/json.h"
+#include "sim/report/junit.h"
+#include "sim/search/stop.h"
+
+/* warnings.c - prints the warnings of a run: lines that had no effect, and reports of the guest. */
+
+void cli_report_warnings(FILE *out, const struct run_report *report)
+{
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+
+        fprintf(out, "  %-11s ", noop->warning ? "warning" : "no effect");
+        if (noop->line != 0) {
+            fprintf(out, "line %-3u ", noop->line);
+        }
+        fputs(noop->why, out);
+        if (noop->times > 1) {
+            fprintf(out, " (%llu times)", (unsigned long long)noop->times);
+        }
+        fputc('\n', out);
+    }
+}
+
+static void json_list(FILE *out, const struct run_report *report, bool warnings)
+{
+    const char *comma = "";
+
+    fprintf(out, ",\"%s\":[", warnings ? "warnings" : "no_effect");
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+
+        if (noop->warning == warnings) {
+            fprintf(out, "%s{\"line\":%u,\"why\":", comma, noop->line);
+            print_json(out, span_text(noop->why));
+            fprintf(out, ",\"code\":\"%s\"}", noop->code);
+            comma = ",";
+        }
+    }
+    fputc(']', out);
+}
+
+void cli_json_warnings(FILE *out, const struct run_report *report)
+{
+    json_list(out, report, false);
+    json_list(out, report, true);
+}
+
+/* `seed` is the seed to name, or 0. */
+static void complain(const char *file, const struct run_noop *noop, bool strict, uint64_t seed)
+{
+    FILE *out = cli_message();
+
+    fputs(file, out);
+    if (noop->line != 0) {
+        fprintf(out, ":%u:1", noop->line);
+    }
+    fprintf(out, ": %s%s%s",
+            strict ? "" : "warning: ", noop->warning ? "" : "this line has no effect: ", noop->why);
+    if (seed != 0) {
+        fprintf(out, " (seed %llu%s)", (unsigned long long)seed,
+                noop->warning ? "" : " and every other seed");
+    }
+    fputc('\n', out);
+    if (junit_details() != NULL) {
+        fprintf(junit_details(), "warning: line %u: %s\n", noop->line, noop->why);
+    }
+}
+
+bool cli_complain(const char *file, const struct run_report *report, bool strict)
+{
+    bool any = false;
+
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        if (!report->noops[i].optional) {
+            complain(file, &report->noops[i], strict, 0);
+            any = true;
+        }
+    }
+    return any;
+}
+
+/* ---- a range of seeds ---- */
+
+/* The workers send only line numbers, so one seed runs again to supply the reasons. */
+bool cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict)
+{
+    const struct run_options options = {.seed = idle->seed};
+    struct run_report report;
+
+    if (!idle->warned && idle->line_count == 0) {
+        return false;
+    }
+    stop_play(run, &options, &report);
+    for (uint32_t i = 0; i < report.noop_count; i++) {
+        if (report.noops[i].warning || cli_idle_has_line(idle, report.noops[i].line)) {
+            complain(run_scenario(run)->file, &report.noops[i], strict, idle->seed);
+        }
+    }
+    return true;
+}

@@ -1,0 +1,13 @@
+/* workload.h - prints the summary of a run's workload. A run without operations has none. */
+#ifndef SIM_REPORT_WORKLOAD_H
+#define SIM_REPORT_WORKLOAD_H
+
+#include "sim/runner/workload.h"
+
+#include <stdio.h>
+
+void cli_report_workload(FILE *out, const struct workload_summary *summary);
+/* The member "workload" of a JSON object, with a comma before it. */
+void cli_json_workload(FILE *out, const struct workload_summary *summary);
+
+#endif

@@ -1,0 +1,355 @@
+/* runner_byz.c - carries out `byz` lines. A Byzantine node is a correct process whose outgoing
+ * records are altered, part by part and differently for each receiver. It follows the protocol
+ * otherwise, so its altered messages are not rejected at once.
+ *
+ * The lines apply in the order of the file. A line can make extra datagrams, which only the lines
+ * below it apply to, so that no line feeds itself. */
+#include "sim/runner/runner_byz.h"
+
+#include "base/ensure.h"
+#include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
+
+#define EXTRAS_MAX      20000u /* in one run; honest nodes may respond to each with several more */
+#define EXTRA_BYTES_MAX (64u << 20)
+
+/* ---- extra datagrams ---- */
+
+static void extra_due(struct sim *sim, void *context, uint64_t argument)
+{
+    const struct run_extra *extra = context;
+    struct run *run = extra->run;
+
+    (void)argument;
+    if (!run->over) {
+        run->mutation->extra = extra;
+        sim_inject(sim, extra->process, extra->peer, extra->bytes);
+        run->mutation->extra = NULL;
+    }
+}
+
+/* Sign the draft, and send it at `due_us`. False at the limit. */
+static bool send_extra(struct run *run, struct run_byz *lie, struct run_draft *draft,
+                       uint64_t due_us)
+{
+    struct run_mutation *mutation = run->mutation;
+    struct run_extra *extra;
+
+    if (mutation->extra_count >= EXTRAS_MAX || mutation->extra_bytes >= EXTRA_BYTES_MAX) {
+        run_noop_text(run, lie->line, "too-many-messages",
+                      "`byz` lines can add or delay at most 20,000 messages and 64 MiB in a run");
+        return false;
+    }
+    run_draft_seal(run, draft);
+    extra = run_get(run, sizeof(*extra));
+    if (extra == NULL || draft->bytes.failed) {
+        return false;
+    }
+    *extra = (struct run_extra){.run = run,
+                                .lie = lie,
+                                .process = draft->process,
+                                .peer = sim_original(run->sim, draft->peer),
+                                .bytes = bump_copy(&run->bump, bytes_span(&draft->bytes)),
+                                .note = mutation->note};
+    mutation->extra_count++;
+    mutation->extra_bytes += extra->bytes.len;
+    sim_schedule(run->sim, due_us, extra_due, extra, 0);
+    return true;
+}
+
+static bool is_datagram(struct run *run, const struct run_byz *lie, const struct sim_event *event)
+{
+    if (event->port != 0) {
+        run_noop_text(run, lie->line, "no-datagrams",
+                      "this behaviour works only with datagrams, and the message is on a stream");
+    }
+    return event->port == 0;
+}
+
+/* ---- matching ---- */
+
+static bool is_active(const struct run *run, const struct run_byz *lie)
+{
+    const struct scn_byz *how = lie->line->lie;
+    uint64_t now_us = sim_now(run->sim);
+
+    return now_us >= how->from_us && (how->until_us == 0 || now_us < how->until_us);
+}
+
+static void clear_note(struct run *run)
+{
+    struct run_alteration *note = &run->mutation->note;
+
+    note->path[0] = 0;
+    note->original[0] = 0;
+    note->altered[0] = 0;
+}
+
+/* ---- messages that a Byzantine node receives ---- */
+
+/* Carry out `echo`, `relay` or `forward` when the message arrives. */
+static void pass_on(struct run *run, struct run_byz *lie, const struct sim_event *event)
+{
+    const struct scn_byz *how = lie->line->lie;
+    struct run_draft *draft = &run->mutation->other;
+    uint32_t first = how->kind == SCN_BYZ_ECHO ? event->process : 0;
+    uint32_t end = how->kind == SCN_BYZ_ECHO ? first + 1 : run->server_count;
+    struct sim_event reply = *event;
+    bool counted = false;
+
+    reply.process = event->peer;
+    for (reply.peer = first; reply.peer < end; reply.peer++) {
+        if (reply.peer == reply.process || !run_fits(run, lie->line->pattern, &reply) ||
+            !is_datagram(run, lie, event)) {
+            continue;
+        }
+        lie->seen += counted ? 0 : 1;
+        counted = true;
+        if (lie->seen < lie->line->pattern->nth) {
+            return;
+        }
+        clear_note(run);
+        run_draft_begin(run, draft, &reply, event->bytes);
+        if (how->kind != SCN_BYZ_FORWARD) {
+            run_draft_adopt(run, draft);
+        }
+        (void)send_extra(run, lie, draft, event->arrival_us);
+    }
+}
+
+/* The Byzantine nodes share what they send and receive, and know no other message. */
+static void observe(struct run *run, const struct sim_event *event)
+{
+    const struct run_where where = {.self = event->process, .peer = event->peer};
+    struct run_draft *draft = &run->mutation->draft;
+    bool honest = !guest_lies(&run->face, event->process);
+    bool arrives = event->arrival_us != UINT64_MAX;
+    bool begun = false;
+
+    for (uint32_t i = 0; i < run->byz_count; i++) {
+        struct run_byz *lie = &run->lies[i];
+        const struct scn_roles *who = &lie->line->pattern->who;
+
+        if (scn_byz_responds(lie->line->lie) && honest && arrives && is_active(run, lie)) {
+            pass_on(run, lie, event);
+        } else if (lie->line->lie->kind == SCN_BYZ_COPY &&
+                   (!honest || run_in(run, who, &where, event->process) ||
+                    (arrives && (guest_lies(&run->face, event->peer) ||
+                                 run_in(run, who, &where, event->peer))))) {
+            if (!begun) {
+                run_draft_begin(run, draft, event, event->bytes);
+            }
+            begun = true;
+            run_draft_remember(draft, run->scenario->guest, lie);
+        }
+    }
+}
+
+/* ---- messages that it sends ---- */
+
+static void forget_due(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+    uint32_t process = (uint32_t)argument;
+    bool up = sim_is_up(sim, process);
+
+    if (run->over) {
+        return;
+    }
+    run_hit(run, process, "wipe");
+    sim_crash(sim, process, SIM_KILL);
+    sim_disk_wipe(sim, process, false);
+    if (up) {
+        sim_start(sim, process);
+    }
+}
+
+static bool forget(struct run *run, struct run_byz *lie, uint32_t process)
+{
+    if (guest_set_has(&lie->forgotten, process)) {
+        return false;
+    }
+    guest_set_add(&lie->forgotten, process);
+    sim_schedule(run->sim, sim_now(run->sim), forget_due, run, process);
+    return true;
+}
+
+/* The guest signs a swapped text only if it can still read the message. */
+static bool swap(struct run *run, const struct scn_byz *how, struct run_draft *draft)
+{
+    if (!run_byz_swap(how, &draft->bytes)) {
+        return false;
+    }
+    run_draft_touch(run, draft);
+    return true;
+}
+
+/* True if the line has acted on the draft. It is withheld if no bytes are left. */
+static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *event,
+                  struct run_draft *draft)
+{
+    const struct scn_byz *how = lie->line->lie;
+
+    if (scn_byz_edits(how)) {
+        return run_draft_edit(run, draft, lie);
+    }
+    draft->edited = draft->edited && how->kind != SCN_BYZ_WITHHOLD;
+    run_draft_seal(run, draft);
+    if (how->kind == SCN_BYZ_SWAP) {
+        return swap(run, how, draft);
+    }
+    if (how->kind == SCN_BYZ_REPLAY) {
+        return run_byz_replay(lie, event, &draft->bytes);
+    }
+    if (how->kind == SCN_BYZ_NOISE) {
+        return run_byz_noise(lie, &draft->bytes);
+    }
+    if (how->kind == SCN_BYZ_FORGET) {
+        return forget(run, lie, event->process);
+    }
+    if (how->kind == SCN_BYZ_DELAY) { /* reported when it is sent */
+        if (draft->bytes.len > 0 && is_datagram(run, lie, event) &&
+            send_extra(run, lie, draft, sim_now(run->sim) + (uint64_t)how->value)) {
+            bytes_clear(&draft->bytes);
+            lie->held = true;
+            guest_misbehaved(&run->face, event->process);
+        }
+        return false;
+    }
+    ENSURE(how->kind == SCN_BYZ_WITHHOLD);
+    bytes_clear(&draft->bytes);
+    return true;
+}
+
+/* True if the line sends a second message, and leaves the first one as it is. */
+static bool adds_message(const struct scn_byz *how, const struct sim_event *event)
+{
+    return how->also || (how->kind == SCN_BYZ_REPLAY && how->value == 0 && event->port == 0);
+}
+
+/* True if the second message has been appended to the draft, as on a stream. */
+static bool add_message(struct run *run, struct run_byz *lie, const struct sim_event *event,
+                        struct run_draft *draft)
+{
+    struct run_draft *other = &run->mutation->other;
+
+    run_draft_seal(run, draft);
+    run_draft_begin(run, other, event, bytes_span(&draft->bytes));
+    if (draft->bytes.len == 0 || !alter(run, lie, event, other)) {
+        return false;
+    }
+    if (event->port == 0) {
+        (void)send_extra(run, lie, other, sim_now(run->sim));
+        return false;
+    }
+    run_draft_seal(run, other);
+    if (lie->line->lie->kind == SCN_BYZ_REPLAY) { /* it has kept the first message */
+        bytes_clear(&draft->bytes);
+    }
+    bytes_raw(&draft->bytes, other->bytes.at, other->bytes.len);
+    return true;
+}
+
+/* Apply the lines from `first` on. True if one has matched, and mutation->draft has the result. */
+static bool apply(struct run *run, const struct sim_event *event, uint32_t first, bool second)
+{
+    struct run_draft *draft = &run->mutation->draft;
+    bool begun = false;
+
+    for (uint32_t i = first; i < run->byz_count; i++) {
+        struct run_byz *lie = &run->lies[i];
+        const struct scn_byz *how = lie->line->lie;
+        bool adds = adds_message(how, event);
+
+        if (scn_byz_responds(how) || (adds && second) || !is_active(run, lie) ||
+            !run_fits(run, lie->line->pattern, event) || ++lie->seen < lie->line->pattern->nth) {
+            continue;
+        }
+        if (!begun) {
+            run_draft_begin(run, draft, event, event->bytes);
+        }
+        begun = true;
+        clear_note(run);
+        if (adds ? add_message(run, lie, event, draft) : alter(run, lie, event, draft)) {
+            run_byz_report(run, lie, event);
+        }
+    }
+    return begun;
+}
+
+enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
+{
+    struct run_mutation *mutation = run->mutation;
+    const struct run_extra *extra = mutation->extra;
+    struct run_draft *draft = &mutation->draft;
+    uint32_t first = 0;
+
+    if (extra != NULL) {
+        mutation->note = extra->note;
+        run_byz_report(run, extra->lie, event);
+        first = (uint32_t)(extra->lie - run->lies) + 1;
+    } else {
+        observe(run, event);
+    }
+    if (!apply(run, event, first, extra != NULL && adds_message(extra->lie->line->lie, event))) {
+        return SIM_GO;
+    }
+    run_draft_seal(run, draft);
+    if (draft->bytes.failed || span_equal(bytes_span(&draft->bytes), event->bytes)) {
+        return SIM_GO;
+    }
+    if (draft->bytes.len == 0) {
+        return SIM_DROP;
+    }
+    sim_forge(run->sim, bytes_span(&draft->bytes));
+    return SIM_GO;
+}
+
+/* ---- setting up ---- */
+
+/* A process that a `byz` line names is Byzantine from the start; one that it selects by role
+ * becomes Byzantine with its first altered message. */
+static void set_up_line(struct run *run, const struct scn_line *line)
+{
+    const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
+    struct run_byz *lie = &run->lies[run->byz_count++];
+    struct guest_set set;
+
+    lie->line = line;
+    for (uint32_t k = 0; k < RUN_BYZ_KEPT; k++) {
+        bytes_init(&lie->kept[k].bytes, &run->bump.mem);
+    }
+    if (line->pattern->who.at[0].kind == SCN_ROLE_NAME) {
+        run_resolve(run, &line->pattern->who, &nowhere, NULL, &set);
+        for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
+            guest_set_add(&run->face.liars, p);
+        }
+    }
+}
+
+void run_byz_set_up(struct run *run)
+{
+    const struct scenario *scenario = run->scenario;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        count += scenario->lines[i].kind == SCN_BYZ ? 1 : 0;
+    }
+    if (count == 0) {
+        return;
+    }
+    run->lies = run_get(run, count * sizeof(*run->lies));
+    run->mutation = run_get(run, sizeof(*run->mutation));
+    if (run->lies == NULL || run->mutation == NULL) {
+        return;
+    }
+    run_draft_init(run, &run->mutation->draft);
+    run_draft_init(run, &run->mutation->other);
+    bytes_init(&run->mutation->spare, &run->bump.mem);
+    bytes_init(&run->mutation->value, &run->bump.mem);
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        if (scenario->lines[i].kind == SCN_BYZ && !scenario->lines[i].lost) {
+            set_up_line(run, &scenario->lines[i]);
+        }
+    }
+}

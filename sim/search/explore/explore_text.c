@@ -1,0 +1,365 @@
+/* explore_text.c - writes the scenario of a run with extra faults. */
+#include "sim/search/explore/explore_in.h"
+
+#include "base/ensure.h"
+#include "sim/scenario/verbs.h"
+#include "sim/search/random/random.h"
+
+#define FAULT_LINES    4u
+#define FUZZ_LENGTH_US 30000000u /* of a seeded run without a `run` line */
+#define INDENT         "          "
+
+const char *const explore_kind_names[] = {
+#define X(name, text) text,
+    EXPLORE_KIND_MAP(X)
+#undef X
+        NULL};
+
+static void put(struct bytes *out, const char *words)
+{
+    bytes_raw(out, words, strlen(words));
+}
+
+static void put_time(struct bytes *out, const char *before, uint64_t time_us, const char *after)
+{
+    char room[32];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    scenario_print_time(&text, (int64_t)time_us);
+    put(out, before);
+    put(out, room);
+    put(out, after);
+}
+
+/* ---- the lines of the file ---- */
+
+static bool has_fault(const struct scn_line *line, enum scn_fault fault)
+{
+    return line->action != NULL && line->action->fault != NULL &&
+           line->action->fault->fault == fault;
+}
+
+/* Change a copy of a line, so that an extra fault cannot make it fail or end the run. */
+static void relax(struct scn_line *line, struct bump *bump)
+{
+    if (line->kind == SCN_WITHIN) {
+        struct scn_token *tokens = mem_get(&bump->mem, line->token_count * sizeof(*tokens));
+
+        if (tokens != NULL) {
+            memcpy(tokens, line->tokens, line->token_count * sizeof(*tokens));
+            tokens[2].text = span_text("await");
+            line->tokens = tokens;
+        }
+    } else if (scn_is_lasting(line) || line->kind == SCN_FINALLY) {
+        line->token_count = 0;
+    } else if (has_fault(line, SCN_END)) {
+        line->token_count = line->kind == SCN_AT ? 2 : 0;
+    }
+}
+
+/* Print the lines [from, to) without comments, and without those that apply to the whole run. */
+static void put_lines(const struct explore *explore, uint32_t from, uint32_t to, struct bytes *out)
+{
+    struct scenario part = {0};
+    struct bump bump;
+
+    bump_init(&bump);
+    part.lines = mem_get(&bump.mem, (to - from + 1) * sizeof(*part.lines));
+    for (uint32_t i = from; part.lines != NULL && i < to; i++) {
+        struct scn_line line = explore->scenario->lines[i];
+
+        line.comment = (struct span){0};
+        if (i < explore->own_ending) {
+            relax(&line, &bump);
+        }
+        if (line.token_count > 0 && line.kind != SCN_RUN && line.kind != SCN_FUZZ &&
+            line.kind != SCN_RELEASE) {
+            part.lines[part.line_count++] = line;
+        }
+    }
+    scenario_print(&part, out);
+    out->failed = out->failed || bump.mem.refused > 0;
+    bump_drop(&bump);
+}
+
+static void write_head(struct explore *explore)
+{
+    const struct scenario *scenario = explore->scenario;
+    struct bytes *out = &explore->head;
+
+    bytes_clear(out);
+    if (scenario->cluster == NULL) {
+        put(out, "cluster   ");
+        put(out, scenario->guest->name);
+        put(out, "\n");
+    }
+    put_lines(explore, 0, explore->own_ending, out);
+    put_time(out, "at ", explore->plan.length_us, "\n\n");
+    scenario_add_release(scenario, out);
+    explore->head_lines = 0;
+    for (size_t i = 0; i < out->len; i++) {
+        explore->head_lines += out->at[i] == '\n' ? 1 : 0;
+    }
+}
+
+/* ---- the ending ---- */
+
+/* The action in the `at end` line itself becomes an indented one, since the time changes. */
+static void put_own_ending(const struct explore *explore, struct bytes *out)
+{
+    const uint32_t head_tokens = 4;
+    struct scn_line line = explore->scenario->lines[explore->own_ending];
+    const struct scenario part = {.lines = &line, .line_count = 1};
+
+    if (line.action != NULL) {
+        line.indented = true;
+        line.comment = (struct span){0};
+        line.tokens += head_tokens;
+        line.token_count -= head_tokens;
+        scenario_print(&part, out);
+    }
+    put_lines(explore, explore->own_ending + 1, explore->scenario->line_count, out);
+}
+
+static void write_ending(struct explore *explore, bool recovery)
+{
+    const struct random_maker *maker = random_maker_of(explore->scenario->guest);
+    struct bytes *out = &explore->ending;
+
+    bytes_clear(out);
+    if (explore->own_ending < explore->scenario->line_count) {
+        put_own_ending(explore, out);
+    } else {
+        /* A process may still exit because of the last fault, so all are started twice. */
+        put(out, INDENT "heal\n" INDENT "repair all\n" INDENT "start everyone\n" INDENT
+                        "resume everyone\nat +1s    start all\n");
+        if (recovery && maker != NULL && maker->write_recovery != NULL) {
+            maker->write_recovery(explore->scenario, out);
+        }
+    }
+    put(out, "at +0s    end\n");
+}
+
+/* ---- the length of the run, and its seed ---- */
+
+static bool heals_all(const struct explore *explore)
+{
+    for (uint32_t i = 0; i < explore->own_ending; i++) {
+        const struct scn_line *line = &explore->scenario->lines[i];
+
+        if (has_fault(line, SCN_HEAL) && line->action->group_count == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The run is longer than the file's own, so `quiet` must grow to keep the random faults where they
+ * were. The ending's `heal` also ends the rates, unless an earlier one would do so. */
+static void put_fuzz_options(const struct explore *explore, uint64_t run_us, struct bytes *out)
+{
+    const struct scenario *scenario = explore->scenario;
+    const struct scn_line *fuzz = scenario->fuzz;
+    const struct scn_arg *args = fuzz->args;
+    uint64_t own_us = scenario->run == NULL ? FUZZ_LENGTH_US : scenario->run->time_us;
+
+    for (uint32_t i = 1; i < fuzz->token_count; i++) {
+        const struct scn_token *token = &fuzz->tokens[i];
+
+        if (!span_is(token->key, "seeds") && !span_is(token->key, "quiet")) {
+            put(out, " ");
+            bytes_raw(out, token->key.at, token->key.len);
+            put(out, "=");
+            bytes_raw(out, token->text.at, token->text.len);
+        }
+    }
+    if (args[SCN_FUZZ_CRASH].given || args[SCN_FUZZ_CUT].given || args[SCN_FUZZ_PAUSE].given ||
+        args[SCN_FUZZ_BREAK].given || args[SCN_FUZZ_QUIET].number > 0) {
+        put_time(out, " quiet=", (uint64_t)args[SCN_FUZZ_QUIET].number + run_us - own_us, "");
+    }
+    if (!args[SCN_FUZZ_UNTIL].given && !heals_all(explore)) {
+        put(out, " until=heal");
+    }
+}
+
+/* The sum of all delays and deadlines of the ending. */
+static uint64_t ending_length_us(struct explore *explore)
+{
+    struct scenario *scenario = explore_parse(explore, NULL, 0, false);
+    uint64_t sum_us = EXPLORE_PATIENCE_US;
+
+    for (uint32_t i = explore->head_lines + 1; scenario != NULL && i < scenario->line_count; i++) {
+        sum_us += scenario->lines[i].time_us *
+                  (scenario->lines[i].block == NULL ? 1 : run_process_count(explore->own));
+    }
+    scenario_drop(scenario);
+    return sum_us;
+}
+
+static void write_limits(struct explore *explore)
+{
+    const struct scenario *scenario = explore->scenario;
+    struct bytes *out = &explore->limits;
+    uint64_t run_us;
+    char room[48];
+    struct text text;
+
+    bytes_clear(out);
+    run_us = explore->patience_us + EXPLORE_DEPTH_MAX * explore->longest_us;
+    run_us += ending_length_us(explore);
+    if (scenario->fuzz != NULL) {
+        run_us += scenario->run == NULL ? FUZZ_LENGTH_US : scenario->run->time_us;
+    }
+    run_us += 1000000 - run_us % 1000000;
+    put_time(out, "run       ", run_us, "\n");
+    if (explore->options.seed != 0) {
+        text_init(&text, room, sizeof(room));
+        text_str(&text, "fuzz      seeds=");
+        text_u64(&text, explore->options.seed);
+        put(out, room);
+        if (scenario->fuzz != NULL) {
+            put_fuzz_options(explore, run_us, out);
+        }
+        put(out, "\n");
+    }
+}
+
+void explore_prepare(struct explore *explore, bool recovery)
+{
+    write_head(explore);
+    write_ending(explore, recovery);
+    write_limits(explore);
+}
+
+/* ---- extra faults ---- */
+
+static void put_ordinal(uint32_t nth, struct text *text)
+{
+    static const char *const suffixes[] = {"th", "st", "nd", "rd"};
+    bool regular = nth % 10 <= 3 && nth % 100 / 10 != 1;
+
+    if (nth > 1) {
+        text_format(text, ", %u%s", nth, suffixes[regular ? nth % 10 : 0]);
+    }
+}
+
+static void put_event(const struct explore *explore, const struct explore_event *event,
+                      struct text *text)
+{
+    const struct guest *guest = explore->scenario->guest;
+    uint32_t word = 0;
+
+    while (scn_event_words[word].at != event->at) {
+        word++;
+    }
+    text_format(text, "%s %s", run_process_name(explore->own, event->process),
+                scn_event_words[word].name);
+    if (event->at == SIM_AT_TRACE) {
+        text_format(text, " %s", guest->trace_events[event->name].name);
+    } else if (event->peer != SIM_NONE) {
+        text_format(
+            text, " %s %s %s", event->name == SIM_NONE ? "any" : guest->records[event->name].name,
+            event->at == SIM_AT_SEND ? "to" : "from", run_process_name(explore->own, event->peer));
+    }
+    put_ordinal(event->nth, text);
+}
+
+static void put_action(const struct explore *explore, const struct explore_fault *fault,
+                       struct text *text)
+{
+    bool power = fault->kind == EXPLORE_POWER || fault->kind == EXPLORE_TEAR;
+
+    text_format(text, "%s %s", power ? "crash" : explore_kind_names[fault->kind],
+                run_process_name(explore->own, fault->server));
+    if (power) {
+        text_str(text, fault->kind == EXPLORE_TEAR ? " disk=tear" : " disk=lose-unsynced");
+    } else if (fault->kind == EXPLORE_CUT) {
+        text_format(text, " <-> %s", run_process_name(explore->own, fault->other));
+    }
+    text_str(text, " for ");
+    scenario_print_time(text, (int64_t)fault->for_us);
+}
+
+void explore_describe(const struct explore *explore, const struct explore_fault *fault,
+                      struct text *text)
+{
+    put_action(explore, fault, text);
+    text_str(text, " at ");
+    scenario_print_time(text, (int64_t)fault->event.at_us);
+    text_str(text, fault->after ? ", after " : ", before ");
+    put_event(explore, &fault->event, text);
+}
+
+static void put_fault(const struct explore *explore, const struct explore_fault *fault,
+                      struct bytes *out)
+{
+    char room[512];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_str(&text, fault->after ? "after     " : "before    ");
+    put_event(explore, &fault->event, &text);
+    text_str(&text, "\n" INDENT);
+    put_action(explore, fault, &text);
+    put_time(out, "at ", fault->event.at_us, "\n");
+    put(out, room);
+    put_time(out, "\nat +", fault->for_us + EXPLORE_SETTLE_US, "\n");
+}
+
+uint32_t explore_trigger_line(const struct explore *explore, uint32_t nth)
+{
+    return explore->head_lines + nth * FAULT_LINES + 1;
+}
+
+uint64_t explore_deadline_us(const struct explore *explore, const struct explore_fault *faults,
+                             uint32_t count)
+{
+    uint64_t deadline_us = explore->patience_us;
+
+    for (uint32_t i = 0; i < count; i++) {
+        deadline_us += faults[i].for_us;
+    }
+    return deadline_us;
+}
+
+static void write_run(const struct explore *explore, const struct explore_fault *faults,
+                      uint32_t count, bool held, struct bytes *out)
+{
+    uint64_t deadline_us = explore_deadline_us(explore, faults, count);
+
+    ENSURE(count <= EXPLORE_DEPTH_MAX);
+    bytes_clear(out);
+    bytes_raw(out, explore->head.at, explore->head.len);
+    for (uint32_t i = 0; i < count; i++) {
+        put_fault(explore, &faults[i], out);
+    }
+    if (held) {
+        deadline_us += explore->longest_us;
+        put_time(out, "at ", deadline_us, "\n");
+    }
+    put_time(out, count > 0 ? "\nat end by " : "at end by ", deadline_us, "\n");
+    bytes_raw(out, explore->ending.at, explore->ending.len);
+    bytes_raw(out, explore->limits.at, explore->limits.len);
+    out->failed =
+        out->failed || explore->head.failed || explore->ending.failed || explore->limits.failed;
+}
+
+void explore_write(const struct explore *explore, const struct explore_fault *faults,
+                   uint32_t count, struct bytes *out)
+{
+    write_run(explore, faults, count, false, out);
+}
+
+struct scenario *explore_parse(struct explore *explore, const struct explore_fault *faults,
+                               uint32_t count, bool held)
+{
+    struct scenario *scenario = NULL;
+
+    write_run(explore, faults, count, held, &explore->text);
+    if (!explore->text.failed) {
+        (void)scenario_parse(explore->scenario->file, bytes_span(&explore->text),
+                             &explore->scenario->guest, 1, &scenario);
+    }
+    return scenario;
+}

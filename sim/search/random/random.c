@@ -1,0 +1,269 @@
+/* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
+#include "base/ensure.h"
+#include "sim/scenario/scenario.h"
+#include "sim/search/random/random_twins.h"
+
+#define WORLD_KIND     0x616e79ull /* key for random values */
+#define WORLD_LIMIT_MS 120000u     /* time allowed for the expectations after the faults */
+
+/* ---- the protocol's own lines ---- */
+
+/* True if the line runs after the faults, when everything is healed. */
+static bool is_late(const char *line)
+{
+    size_t digits = strspn(line, "0123456789");
+
+    line += digits > 0 && strncmp(line + digits, "% ", 2) == 0 ? digits + 2 : 0;
+    return strncmp(line, "within ", 7) == 0 || strncmp(line, "at +", 4) == 0;
+}
+
+/* "run 10s": the duration of the faults. */
+static uint64_t choose_length(struct world *world)
+{
+    uint64_t calm_ms = draws_spread(&world->draws, 2000, 20000);
+    int64_t time_us = 0;
+
+    for (const char *const *line = world->guest->worlds; *line != NULL; line++) {
+        if (strncmp(*line, "run ", 4) == 0) {
+            bytes_clear(world->out);
+            (void)random_line(&world->draws, *line, 0, world->out);
+            if (world->out->len > 5 &&
+                scn_read_time(span_make(world->out->at + 4, world->out->len - 5), false,
+                              &time_us)) {
+                calm_ms = time_us < 1000 ? 2 : (uint64_t)time_us / 1000 + 1;
+            }
+        }
+    }
+    bytes_clear(world->out);
+    return calm_ms;
+}
+
+/* An episode needs time for an election and for operations after it, so a world that consists of
+ * one takes the longest of several durations. */
+static void choose_calm(struct world *world)
+{
+    uint32_t tries = random_is_one_episode(world) ? 4 : 1;
+
+    draws_stream(&world->draws, 4);
+    for (uint32_t i = 0; i < tries; i++) {
+        uint64_t calm_ms = choose_length(world);
+
+        world->calm_ms = calm_ms > world->calm_ms ? calm_ms : world->calm_ms;
+    }
+}
+
+static void write_own(struct world *world, bool late)
+{
+    const struct guest *guest = world->guest;
+
+    for (uint32_t i = 0; guest->worlds[i] != NULL; i++) {
+        const char *line = guest->worlds[i];
+
+        draws_stream(&world->draws, 1000 + i);
+        if (is_late(line) == late && strncmp(line, "run ", 4) != 0 &&
+            !random_lists_kinds(guest, line)) {
+            (void)random_line(&world->draws, line, world->calm_ms * 1000, world->out);
+        }
+    }
+}
+
+/* Collect the names of the processes that the lines so far define. */
+static void learn_names(struct world *world, struct scenario *scenario)
+{
+    for (uint32_t pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < scenario->name_count && world->processes < PROCESSES_MAX; i++) {
+            if (scenario->names[i].kind == (pass == 0 ? SCN_NAME_SERVER : SCN_NAME_CLIENT)) {
+                world->names[world->processes++] = scenario->names[i].text;
+            }
+        }
+        world->servers = pass == 0 ? world->processes : world->servers;
+    }
+}
+
+/* Enable a random subset of the guest's buggify sites, unless the template has set their rate. The
+ * rates are low, since a site stays enabled while liveness is checked. */
+static void write_buggify(struct world *world, const struct scenario *scenario)
+{
+    const struct guest *guest = world->guest;
+
+    for (uint32_t i = 0; random_has(world, BIT(BUGGIFY)) && i < guest->buggify_site_count; i++) {
+        draws_stream(&world->draws, 5u << 16 | i);
+        if (draws_one_in(&world->draws, 2) && scenario_buggify_ppm(scenario, i) == 0) {
+            draws_put(world->out, "buggify   ");
+            draws_put(world->out, guest->buggify_sites[i]);
+            random_put(world, " [1|5|25]%\n");
+        }
+    }
+}
+
+static struct world begin(const struct random_ask *ask, struct bytes *out)
+{
+    struct world world = {.ask = ask,
+                          .guest = ask->guest,
+                          .draws = {.seed = ask->seed, .kind = WORLD_KIND, .script = ask->script},
+                          .out = out};
+
+    ENSURE(ask->seed != 0 && ask->profile < PROFILES && ask->guest->worlds != NULL);
+    if (ask->rounds == 0) {
+        random_choose_kinds(&world);
+    } else { /* all schedules have the same cluster and workload */
+        world.draws.seed = 1;
+        world.drawn = BIT(TWIN) | BIT(ROUND_CUT);
+        world.kinds = world.drawn & ~ask->omit;
+    }
+    return world;
+}
+
+static uint64_t kinds_of(const struct random_ask *ask)
+{
+    return begin(ask, NULL).kinds;
+}
+
+/* A process may exit because of the last fault. Also, a late message takes up to twenty times the
+ * delay of its link, and holds up later messages. Stragglers may still be on their way. */
+static uint64_t settle_ms(const struct world *world)
+{
+    const uint64_t both = BIT(LATE) | BIT(SLOW_LINK);
+    uint64_t time_ms = (world->kinds & both) == both ? 20000 : 1000;
+
+    return world->arrived_ms > world->calm_ms + time_ms ? world->arrived_ms - world->calm_ms
+                                                        : time_ms;
+}
+
+/* Write the lines that come before the faults. The names of the world point into the result. */
+static struct scenario *write_cluster(struct world *world)
+{
+    struct scenario *scenario = NULL;
+
+    choose_calm(world);
+    write_own(world, false);
+    random_take_words(world->ask, world->out); /* they may change the set of processes */
+    (void)scenario_parse("world", bytes_span(world->out), &world->ask->guest, 1, &scenario);
+    if (scenario != NULL && scenario->error_count == 0) {
+        learn_names(world, scenario);
+    }
+    if (world->servers > 0) {
+        random_choose_faulty(world, scenario);
+    }
+    return scenario;
+}
+
+struct twins_space random_space(const struct random_ask *ask, struct bytes *text)
+{
+    struct world world = begin(ask, text);
+
+    scenario_drop(write_cluster(&world));
+    return random_space_of(&world);
+}
+
+/* The time allowed for the lines after the faults. Long deadlines extend it, since the end of the
+ * run would otherwise fail them early. */
+static uint64_t time_allowed_ms(struct span lines)
+{
+    uint64_t sum_ms = 0;
+
+    for (size_t at = 0; at + 7 < lines.len; at++) {
+        struct span rest;
+        size_t len = 0;
+        int64_t time_us = 0;
+
+        if ((at > 0 && lines.at[at - 1] != '\n') || memcmp(lines.at + at, "within ", 7) != 0) {
+            continue;
+        }
+        rest = text_trim(span_make(lines.at + at + 7, lines.len - at - 7));
+        while (len < rest.len && rest.at[len] > ' ') {
+            len++;
+        }
+        if (scn_read_time(span_make(rest.at, len), false, &time_us)) {
+            sum_ms += (uint64_t)time_us / 1000;
+        }
+    }
+    return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
+}
+
+static void write_world(const struct random_ask *ask, struct bytes *out)
+{
+    struct world world = begin(ask, out);
+    struct scenario *scenario = write_cluster(&world);
+    uint64_t limit_ms;
+    size_t late;
+
+    random_write_fuzz_line(&world);
+    if (world.servers > 0 && ask->rounds > 0) {
+        random_write_schedule(&world);
+    } else if (world.servers > 0) { /* otherwise the caller reports the invalid lines */
+        write_buggify(&world, scenario);
+        if (!world.locks) {
+            random_write_twins(&world);
+        }
+        random_write_faults(&world);
+        if ((world.drawn & BIT(SUCCESSION)) == 0) {
+            random_write_network(&world);
+        }
+        random_write_succession(&world);
+        random_write_membership(&world);
+        random_write_events(&world);
+        random_write_damage(&world);
+        random_write_byz(&world);
+    }
+    scenario_drop(scenario);
+    random_put_at(&world, world.calm_ms);
+    draws_put(out, "heal\n          repair all\n          start all\n          resume all\n");
+    random_put_at(&world, world.calm_ms + settle_ms(&world));
+    draws_put(out, "start all\n");
+    if (world.processes > world.servers) { /* a fault at `any sends` can hit a client */
+        draws_put(out, "          start clients\n          resume clients\n");
+    }
+    late = out->len;
+    write_own(&world, true);
+    limit_ms = time_allowed_ms(bytes_tail(out, late));
+    draws_put(out, "at +0s    end\nrun       ");
+    draws_put_u64(out, world.calm_ms + limit_ms);
+    draws_put(out, "ms\n");
+}
+
+/* The template's lines for the time after the faults, with the choices of seed 1. */
+static void write_recovery(const struct scenario *scenario, struct bytes *out)
+{
+    struct draws draws = {.seed = 1, .kind = WORLD_KIND};
+
+    for (const char *const *line = scenario->guest->worlds; *line != NULL; line++) {
+        if (is_late(*line)) {
+            (void)random_line(&draws, *line, 0, out);
+        }
+    }
+}
+
+const struct random_maker random_any = {
+    .profiles = random_profile_names,
+    .usual = PROFILE_ALL,
+    .kinds = random_kind_names,
+    .kinds_of = kinds_of,
+    .write = write_world,
+    .behaviours = KINDS_LIES,
+    .write_recovery = write_recovery,
+};
+
+const struct random_maker *random_maker_of(const struct guest *guest)
+{
+    return guest->maker != NULL ? guest->maker : guest->worlds != NULL ? &random_any : NULL;
+}
+
+void random_write(const struct random_ask *ask, struct bytes *out)
+{
+    const struct random_maker *maker = random_maker_of(ask->guest);
+    char room[80];
+    struct text words;
+
+    ENSURE(maker != NULL);
+    bytes_clear(out);
+    maker->write(ask, out);
+    random_take_words(ask, out);
+    text_init(&words, room, sizeof(room));
+    text_str(&words, "triggers=optional");
+    if (ask->seeded) {
+        text_str(&words, " seeds=");
+        text_u64(&words, ask->seed);
+    }
+    (void)random_add_words("fuzz", room, out);
+}

@@ -1,0 +1,82 @@
+/* random.h - random worlds as scenario files: one seed is one world.
+ *
+ * A maker randomly chooses the cluster, its settings, the workload, and which faults happen at
+ * which time or event. Features are omitted at random, so that one cannot hide the bugs that
+ * another would reveal ("swarm testing", Groce et al. 2012). In the last part of a world everything
+ * is healed, and the protocol's guarantees must hold.
+ *
+ * `random_any` serves every protocol that describes its setup, workload and expectations in
+ * guest->worlds. ZooKeeper has its own maker (sim/zk/fuzz/). See docs/fuzzing.md. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_H
+#define SIM_SEARCH_RANDOM_RANDOM_H
+
+#include "base/bytes.h"
+#include "base/text.h"
+
+struct draws_script;
+struct guest;
+struct scenario;
+
+struct random_ask {
+    const struct guest *guest;
+    uint64_t seed;    /* above 0 */
+    uint32_t profile; /* index into maker->profiles */
+    uint32_t servers; /* ZooKeeper voters; 0: chosen at random from 1, 3 and 5 */
+    uint64_t omit;    /* kinds of faults to leave out; the world stays the same otherwise */
+    const char *with; /* words for the cluster line, which override random ones; or NULL */
+    /* The number of Byzantine servers in a world that has any. 0: chosen at random from 1 to the
+     * number that the guest tolerates, and at least 1. */
+    uint32_t faulty;
+    /* If `rounds` is not 0, the seed is the number of a schedule of twins for so many rounds, from
+     * 1 to twins_count (twins_space.h). Only for random_any. */
+    uint32_t first_round, rounds;
+    const struct draws_script *script; /* changes the world's random choices; or NULL */
+    bool seeded;                       /* write the seed into the world's `fuzz` line */
+};
+
+/* A feature that few worlds have. Guided search enables several of them in one world. */
+struct random_rarity {
+    uint64_t stream; /* the feature is enabled if choice `nth` of this stream is 0 */
+    uint32_t nth;
+    uint32_t weight;     /* how often to try it, relative to the others */
+    uint64_t kinds;      /* the kinds of faults that it enables, if any */
+    uint64_t details[2]; /* the streams that choose its variant; 0: none */
+};
+
+struct random_maker {
+    const char *const *profiles; /* names, ended by NULL */
+    uint32_t usual;              /* index of the default profile */
+    const char *const *kinds;    /* fault names, ended by NULL; bit i of a set stands for name i */
+    uint64_t (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
+    /* Write the world into `out` (cleared first) as a scenario file, to be run with the same
+     * seed. */
+    void (*write)(const struct random_ask *ask, struct bytes *out);
+    /* Words that make a fault legitimate, such as `expendable`; ended by NULL. The shrinker does
+     * not separate them from the fault. May be NULL. */
+    const char *const *guards;
+    /* The kinds that are behaviours of Byzantine nodes: the rows of the table of `sim fuzz`. Each
+     * must work when all the others are omitted. With all of them omitted, no node is Byzantine. */
+    uint64_t behaviours;
+    const struct random_rarity *rarities;
+    uint32_t rarity_count;
+    /* Append the lines that test whether the cluster of `scenario`, which was not generated, has
+     * recovered after all faults were healed. May be NULL, and may append nothing. */
+    void (*write_recovery)(const struct scenario *scenario, struct bytes *out);
+};
+
+extern const struct random_maker random_any;
+
+/* Returns NULL if the guest does not define random worlds. */
+const struct random_maker *random_maker_of(const struct guest *guest);
+/* True if an `except` or `also` line of the guest's template has a word that means nothing there.
+ * `why` then gets a sentence about the first one. */
+bool random_template_warning(const struct guest *guest, struct text *why);
+/* True if an `except` line of the guest's template excludes the kind of fault with this name. */
+bool random_is_excepted(const struct guest *guest, const char *kind);
+/* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */
+uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
+/* Write the world, with ask->with applied to its cluster line. The faults of every world have
+ * optional triggers (`fuzz triggers=optional`). */
+void random_write(const struct random_ask *ask, struct bytes *out);
+
+#endif

@@ -1,0 +1,103 @@
+/* random_byz_lock.c - partitions in which one honest server decides alone.
+ *
+ * The rules for locks, view changes and their certificates matter only if a value has been decided
+ * and the other servers do not know it. Independent partitions rarely have that result, so some
+ * worlds arrange it:
+ *
+ * - Some servers miss one phase of a round, so that the others are a bare quorum.
+ * - One of those others is not heard from a later phase on. Only it can collect that quorum.
+ *
+ * The order of the guest's records is taken as the order of its phases. */
+#include "sim/search/random/random_byz.h"
+
+#include "base/bits.h"
+#include "sim/scenario/twins.h"
+
+/* A phase has a round and a value. */
+static bool is_phase(const struct move *move, uint32_t index)
+{
+    const struct guest *guest = move->world->guest;
+
+    return scn_round_field(guest, &guest->records[index]) != NULL &&
+           move_record_has(move, &guest->records[index], WANT_VALUE);
+}
+
+/* The nth phase from 0, or the last one if there are fewer; SIM_NONE if there is none. */
+static uint32_t find_phase(const struct move *move, uint64_t nth)
+{
+    uint32_t found = SIM_NONE;
+    uint64_t seen = 0;
+
+    for (uint32_t i = 0; i < move->world->guest->record_count && seen <= nth; i++) {
+        if (is_phase(move, i)) {
+            found = i;
+            seen++;
+        }
+    }
+    return found;
+}
+
+const struct guest_record *move_first_phase(const struct move *move)
+{
+    uint32_t index = scn_has_rounds(move->world->guest) ? find_phase(move, 0) : SIM_NONE;
+
+    return index == SIM_NONE ? NULL : &move->world->guest->records[index];
+}
+
+void random_choose_lock(struct world *world)
+{
+    const uint64_t exploits = BIT(EQUIVOCATE) | BIT(CERTIFICATE) | BIT(COPY) | BIT(AMNESIA);
+    const struct guest *guest = world->guest;
+
+    draws_stream(&world->draws, 11);
+    world->locks = (world->drawn & (BIT(ROUND_CUT) | BIT(TWIN))) == BIT(ROUND_CUT) &&
+                   (world->drawn & exploits) != 0 && scn_has_rounds(guest) &&
+                   !guest->streams_only && world->servers >= world->faulty_count + 3 &&
+                   draws_below(&world->draws, 5) < 2;
+}
+
+static void put_types(struct world *world, uint32_t from, uint32_t count)
+{
+    for (uint32_t i = from; i < world->guest->record_count && i < from + count; i++) {
+        draws_put(world->out, i == from ? " on " : ", ");
+        draws_put(world->out, world->guest->records[i].name);
+    }
+    draws_put(world->out, "\n");
+}
+
+void plot_write_lock(struct plot *plot)
+{
+    static const uint8_t last_phases[] = {1, 2, 2, 2, 2, 3};
+    struct world *world = plot->world;
+    struct draws *draws = &world->draws;
+    const struct move move = {.plot = plot, .world = world};
+    uint32_t quorum = (world->servers + world->tolerated) / 2 + 1;
+    uint64_t others = plot_honest(plot);
+    uint64_t late = 0;
+    size_t len = world->out->len;
+    uint32_t missed;
+    uint32_t hidden;
+    uint32_t alone;
+
+    draws_stream(draws, 12);
+    plot->round = draws_one_in(draws, 6) ? 1 : 0;
+    missed = find_phase(&move, draws_one_in(draws, 3) ? 1 : 0);
+    hidden = find_phase(&move, last_phases[draws_below(draws, sizeof(last_phases))]);
+    alone = move_choose_server(&move, others);
+    others &= ~(1ull << alone);
+    for (uint32_t i = quorum; i < world->servers && i < quorum + SCN_ROLES_MAX && late != others;
+         i++) {
+        late |= 1ull << move_choose_server(&move, others & ~late);
+    }
+    if (missed != SIM_NONE && late != 0) {
+        (void)random_put_if(world, 0, "round     # cut all -> ", &plot->round);
+        plot_put_servers(world, late);
+        put_types(world, missed, 1);
+        draws_put(world->out, "round     any cut ");
+        random_put_name(world, alone);
+        draws_put(world->out, " -> all");
+        put_types(world, hidden, SCN_ROUND_RECORDS_MAX);
+    }
+    world->out->len = random_has(world, BIT(ROUND_CUT)) ? world->out->len : len;
+    plot->round++; /* the Byzantine nodes act in the next round */
+}

@@ -1,0 +1,348 @@
+/* random_byz_put.c - chooses the Byzantine nodes, and the scopes and targets of their moves. */
+#include "base/array.h"
+#include "base/bits.h"
+#include "sim/scenario/scenario.h"
+#include "sim/search/random/random_byz.h"
+
+/* ---- the Byzantine nodes ---- */
+
+static uint32_t tolerated(const struct world *world, const struct scenario *scenario)
+{
+    const struct guest *guest = world->guest;
+    size_t size = (guest->option_count + 1) * sizeof(struct guest_value);
+    struct guest_value *options =
+        guest_has_claim(guest) ? mem_get_zero(world->out->mem, size) : NULL;
+    uint32_t count;
+
+    if (options == NULL) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < guest->option_count; i++) {
+        const struct scn_arg *arg = &scenario->cluster_args[i];
+
+        options[i] = (struct guest_value){.given = arg->given,
+                                          .number = arg->number,
+                                          .number_high = arg->number_high,
+                                          .text = arg->text};
+    }
+    count = guest->byzantine->tolerates(options, scenario->server_count);
+    mem_put(world->out->mem, options, size);
+    return count;
+}
+
+/* Most protocols rotate their leader, beginning with one of the first servers, and a Byzantine
+ * leader can do the most harm. So half of the worlds take consecutive servers from there. */
+void random_choose_faulty(struct world *world, const struct scenario *scenario)
+{
+    uint64_t count = tolerated(world, scenario);
+    uint64_t first;
+
+    world->tolerated = (uint32_t)count;
+    draws_stream(&world->draws, 3);
+    count = count == 0 ? 1 : count;
+    count = draws_one_in(&world->draws, 3) ? draws_between(&world->draws, 1, count) : count;
+    count = world->ask->faulty > 0 ? world->ask->faulty : count;
+    count = count < world->servers ? count : world->servers;
+    world->faulty_count = (uint32_t)(count < SCN_ROLES_MAX ? count : SCN_ROLES_MAX);
+    draws_stream(&world->draws, 9);
+    first = draws_below(&world->draws, 4);
+    random_choose_servers(world, world->faulty_count, world->faulty);
+    for (uint32_t i = 0; first < 2 && i < world->servers; i++) {
+        world->faulty[i] = (uint8_t)((first + i) % world->servers);
+    }
+    random_choose_lock(world);
+}
+
+/* ---- scopes ---- */
+
+static uint32_t choose_server(struct world *world, uint64_t servers)
+{
+    for (uint64_t skip = draws_below(&world->draws, bits_count(servers)); skip > 0; skip--) {
+        servers &= servers - 1;
+    }
+    return (uint32_t)__builtin_ctzll(servers);
+}
+
+uint32_t move_choose_server(const struct move *move, uint64_t servers)
+{
+    return choose_server(move->world, servers);
+}
+
+/* Some of the honest servers, but not all of several; often half of them. */
+static uint64_t choose_victims(const struct plot *plot)
+{
+    struct draws *draws = &plot->world->draws;
+    uint64_t left = plot_honest(plot);
+    uint64_t most = bits_count(left);
+    uint64_t count = most;
+    uint64_t victims = 0;
+
+    if (most > 1) {
+        count = draws_one_in(draws, 2) ? (most + draws_below(draws, 2)) / 2
+                                       : draws_between(draws, 1, most - 1);
+    }
+    for (uint64_t i = 0; i < count && i < SCN_ROLES_MAX; i++) {
+        victims |= 1ull << choose_server(plot->world, left & ~victims);
+    }
+    return victims;
+}
+
+static uint64_t choose_round(struct draws *draws)
+{
+    static const uint8_t rounds[] = {0, 0, 0, 1, 1, 1, 2, 3};
+
+    return rounds[draws_below(draws, ARRAY_COUNT(rounds))];
+}
+
+void plot_begin(struct plot *plot, struct world *world)
+{
+    *plot = (struct plot){.world = world};
+    bytes_init(&plot->outline.table, world->out->mem);
+    for (uint32_t i = 0; i < world->faulty_count; i++) {
+        plot->faulty |= 1ull << world->faulty[i];
+    }
+    draws_stream(&world->draws, 10);
+    plot->victims = choose_victims(plot);
+    plot->round = choose_round(&world->draws);
+    plot->lasts = draws_one_in(&world->draws, 2) && guest_has_claim(world->guest);
+}
+
+void plot_end(struct plot *plot)
+{
+    bytes_drop(&plot->outline.table);
+}
+
+/* A name that a scenario line can contain as it is. */
+static bool is_word(const char *name)
+{
+    return name[0] != 0 &&
+           name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-")] ==
+               0;
+}
+
+static bool has_field(const struct guest_record *record, const char *name)
+{
+    for (uint32_t i = 0; i < record->field_count; i++) {
+        if (strcmp(record->fields[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A counter of a random record that a line can test: a round, a height or a sequence number. */
+static const char *choose_counter(const struct move *move)
+{
+    const struct guest_record *record = move_choose_record(move, UINT32_MAX);
+    struct parts *outline = &move->plot->outline;
+    const char *chosen = NULL;
+    uint64_t seen = 0;
+
+    if (record == NULL) {
+        return NULL;
+    }
+    parts_outline(outline, move->world->guest, record);
+    for (uint32_t i = 0; i < parts_count(outline); i++) {
+        const struct part *part = parts_at(outline, i);
+
+        if (part->kind == GUEST_PART_COUNTER && part->depth == 0 && is_word(part->name) &&
+            has_field(record, part->name) && draws_one_in(&move->world->draws, ++seen)) {
+            chosen = part->name;
+        }
+    }
+    return chosen;
+}
+
+struct move move_begin(struct plot *plot)
+{
+    struct world *world = plot->world;
+    struct draws *draws = &world->draws;
+    struct move move = {.plot = plot, .world = world, .senders = plot->faulty, .sign = "="};
+    const struct guest_byzantine *byzantine = world->guest->byzantine;
+    uint64_t scope = draws_below(draws, 8);
+
+    move.victims = draws_one_in(draws, 4) ? choose_victims(plot) : plot->victims;
+    move.until_ms = plot->lasts ? 0 : world->calm_ms;
+    if (world->locks && scope < 6) { /* they follow the protocol until the value is decided */
+        move.counter = byzantine->round;
+        move.round = plot->round - 1;
+        move.sign = ">";
+    } else if (scope < 3) {
+        move.counter = choose_counter(&move);
+        move.round = draws_one_in(draws, 4) ? choose_round(draws) : plot->round;
+        move.sign = draws_one_in(draws, 4) ? ">" : "=";
+        /* Heights and sequence numbers usually begin at 1. */
+        if (move.counter != NULL &&
+            (byzantine->round == NULL || strcmp(move.counter, byzantine->round) != 0)) {
+            move.round++;
+        }
+    } else if (scope < 5) {
+        move.from_ms = draws_below(draws, world->calm_ms);
+        move.until_ms =
+            scope == 3 ? draws_between(draws, move.from_ms + 1, world->calm_ms) : move.until_ms;
+    }
+    return move;
+}
+
+/* ---- targets ---- */
+
+const struct guest_record *move_choose_record(const struct move *move, uint64_t one_in)
+{
+    const struct guest *guest = move->world->guest;
+
+    if (draws_one_in(&move->world->draws, one_in) || guest->record_count == 0) {
+        return NULL;
+    }
+    return &guest->records[draws_below(&move->world->draws, guest->record_count)];
+}
+
+static bool is_wanted(const struct parts *outline, const struct part *part, enum want want)
+{
+    bool listed = false;
+
+    for (const struct part *step = part;; step = parts_at(outline, step->parent)) {
+        if (step->name != NULL && !is_word(step->name)) {
+            return false;
+        }
+        listed = listed || step->name == NULL;
+        if (step->parent == SIM_NONE) {
+            break;
+        }
+    }
+    switch (want) {
+    case WANT_SCALAR:
+        return part_is_scalar(part) && part->kind != GUEST_PART_FIXED;
+    case WANT_VALUE:
+        return part->kind == GUEST_PART_VALUE && !listed;
+    case WANT_CONTENT:
+        return part->kind == GUEST_PART_VALUE || part->kind == GUEST_PART_COUNTER;
+    case WANT_INNER_VALUE:
+        return part->kind == GUEST_PART_VALUE && part->depth > 0;
+    case WANT_INNER_COUNTER:
+        return part->kind == GUEST_PART_COUNTER && part->depth > 0;
+    case WANT_ANY:
+        return part->kind != GUEST_PART_FIXED && !part_is_node(part);
+    case WANT_ELEMENT:
+        return part->name == NULL;
+    case WANT_SENDER:
+        return part->kind == GUEST_PART_SENDER && !listed;
+    case WANT_SIGNER:
+        return part_is_node(part) && listed;
+    }
+    return false;
+}
+
+bool move_record_has(const struct move *move, const struct guest_record *record, enum want want)
+{
+    struct parts *outline = &move->plot->outline;
+
+    parts_outline(outline, move->world->guest, record);
+    for (uint32_t i = 0; i < parts_count(outline); i++) {
+        if (is_wanted(outline, parts_at(outline, i), want)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Each type of message is equally likely, however many parts it has. */
+static const struct guest_record *choose_record_with(const struct move *move, enum want want)
+{
+    const struct guest *guest = move->world->guest;
+    const struct guest_record *chosen = NULL;
+    uint64_t seen = 0;
+
+    for (uint32_t i = 0; i < guest->record_count; i++) {
+        if (move_record_has(move, &guest->records[i], want) &&
+            draws_one_in(&move->world->draws, ++seen)) {
+            chosen = &guest->records[i];
+        }
+    }
+    return chosen;
+}
+
+bool move_choose_target(const struct move *move, const struct guest_record *record, enum want want,
+                        struct target *target)
+{
+    static const char *const elements[] = {"*", "*", "0", "last"};
+    struct parts *outline = &move->plot->outline;
+    struct draws *draws = &move->world->draws;
+    uint32_t chosen = SIM_NONE;
+    uint64_t seen = 0;
+    struct text path;
+
+    target->record = record == NULL ? choose_record_with(move, want) : record;
+    if (target->record == NULL) {
+        return false;
+    }
+    parts_outline(outline, move->world->guest, target->record);
+    for (uint32_t i = 0; i < parts_count(outline); i++) {
+        if (is_wanted(outline, parts_at(outline, i), want) && draws_one_in(draws, ++seen)) {
+            chosen = i;
+        }
+    }
+    if (chosen == SIM_NONE) {
+        return false;
+    }
+    target->part = *parts_at(outline, chosen);
+    text_init(&path, target->path, sizeof(target->path));
+    parts_put_path(outline, chosen, elements[draws_below(draws, ARRAY_COUNT(elements))], &path);
+    return !path.cut;
+}
+
+uint64_t move_choose_receivers(const struct move *move)
+{
+    return draws_one_in(&move->world->draws, 2) ? move->victims : 0;
+}
+
+/* ---- lines ---- */
+
+void plot_put_servers(struct world *world, uint64_t servers)
+{
+    bool braces = bits_count(servers) > 1;
+
+    draws_put(world->out, braces ? "{" : "");
+    for (; servers != 0; servers &= servers - 1) {
+        random_put_name(world, (uint64_t)__builtin_ctzll(servers));
+        draws_put(world->out, (servers & (servers - 1)) != 0 ? ", " : "");
+    }
+    draws_put(world->out, braces ? "}" : "");
+}
+
+void move_put(const struct move *move, const struct guest_record *record, const char *words)
+{
+    struct world *world = move->world;
+
+    draws_put(world->out, "byz       ");
+    plot_put_servers(world, move->senders);
+    draws_put(world->out, " on ");
+    draws_put(world->out, record == NULL ? "any" : record->name);
+    if (move->counter != NULL && (record == NULL || has_field(record, move->counter))) {
+        draws_put(world->out, "(");
+        draws_put(world->out, move->counter);
+        draws_put(world->out, move->sign);
+        draws_put_u64(world->out, move->round);
+        draws_put(world->out, ")");
+    }
+    draws_put(world->out, " ");
+    random_put(world, words);
+}
+
+void move_put_end(const struct move *move, uint64_t receivers)
+{
+    struct world *world = move->world;
+
+    if (receivers != 0) {
+        draws_put(world->out, " to ");
+        plot_put_servers(world, receivers);
+    } else if (world->guest->service != NULL && guest_has_claim(world->guest)) {
+        draws_put(world->out, " to all"); /* the clients of a service believe a single server */
+    }
+    if (move->from_ms > 0) {
+        (void)random_put_if(world, 0, " from #ms", &move->from_ms);
+    }
+    if (move->until_ms > 0) {
+        (void)random_put_if(world, 0, " until #ms", &move->until_ms);
+    }
+    draws_put(world->out, "\n");
+}

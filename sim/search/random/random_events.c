@@ -1,0 +1,189 @@
+/* random_events.c - faults that wait for an event of the protocol, and crashes that follow each
+ * other closely. Every trigger expires before the calm, so that the repairs do not set it off. */
+#include "base/array.h"
+#include "sim/search/random/random_world.h"
+
+#define STORM_MAX_MS 8000u
+
+/* ---- one fault at one event ---- */
+
+/* Each # is the duration. */
+static const struct random_row triggered[] = {
+    {BIT(CUT), "partition self | {peer, rest} for #ms\n"},
+    {BIT(CUT), "partition {self, peer} | rest for #ms\n"},
+    {BIT(CUT), "cut self -> everyone for #ms\n"},
+    {BIT(CUT), "cut everyone -> self for #ms\n"},
+    {BIT(HOLD), "hold self <-> everyone for #ms\n"},
+    {BIT(BREAK), "break self <-> everyone\n"},
+    {BIT(DISK_ERROR), "eio self for #ms\n"},
+    {BIT(DISK_FULL), "full self for #ms\n"},
+    {BIT(DISK_STUCK), "stuck self for #ms\n"},
+    {BIT(DISK_SLOW), "slow self [1ms..30ms]..[40ms..800ms] for #ms\n"},
+    {BIT(SYNC_FAILS), "fail-fsync self for #ms\n"},
+    {BIT(CLOCK_JUMP), "jump self [+|-][10ms..10m]\n"},
+    {BIT(CLOCK_DRIFT), "drift self [+|-][100..50000]ppm for #ms\n"},
+    {BIT(CLOCK_STOPS), "freeze-clock self for #ms\n"},
+};
+
+/* Only servers are struck: a client has no disk, and its clock measures the protocol. */
+static void put_triggered(struct world *world, uint64_t at_ms)
+{
+    const struct random_row *row = random_choose_row(world, triggered, ARRAY_COUNT(triggered));
+    uint64_t for_ms = draws_spread(&world->draws, 20, 4000);
+
+    if (row == NULL || (row->kinds & ~world->kinds) != 0) {
+        return;
+    }
+    for_ms = for_ms < (world->calm_ms - at_ms) / 2 ? for_ms : (world->calm_ms - at_ms + 1) / 2;
+    (void)random_put_if(world, 0, "at #ms\non all ", &at_ms);
+    random_put_moment(world);
+    /* The repairs do not end a clock fault, so it must be over by then. */
+    random_put_until(world, world->calm_ms - for_ms, draws_spread(&world->draws, 1, 20));
+    (void)random_put_if(world, 0, row->words, &for_ms);
+}
+
+/* A power loss in the middle of a write. */
+static void put_torn(struct world *world, uint64_t at_ms)
+{
+    (void)random_put_if(world, 0, "at #ms\non any appends *", &at_ms);
+    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 20));
+    random_put(world, "crash self disk=tear for [5ms..1s]\n");
+}
+
+/* A machine restarts with a wall clock that is far behind. */
+static void put_reboot(struct world *world, uint64_t at_ms)
+{
+    world->focus = world->names[draws_below(&world->draws, world->servers)];
+    (void)random_put_if(world, 0, "at #ms crash ^ for [5ms..3s]\n          jump ^ -[1s..10m]\n",
+                        &at_ms);
+}
+
+/* ---- bursts of crashes ---- */
+
+/* Makes the protocol send the messages of its recovery, which are rare otherwise. */
+static const struct random_row disruptions[] = {
+    {BIT(CRASH), "at #ms crash all for [5ms..50ms]\n"},
+    {BIT(CRASH), "at #ms crash ^ for [5ms..1s]\n"},
+    {BIT(CUT), "at #ms partition ^ | rest for [500ms..3s]\n"},
+    {BIT(PAUSE), "at #ms pause all for [500ms..3s]\n"},
+};
+
+/* A competing request must still be on its way when the server is back. */
+static const struct random_row slownesses[] = {
+    {BIT(STRAGGLER), "at #ms late all <-> all [30|60|100]% by=1ms..#ms for #ms\n"},
+    {BIT(SLOW_LINK), "at #ms delay all <-> all 1ms..#ms for #ms\n"},
+};
+
+static void put_bridge(struct world *world, const uint8_t *order, uint64_t at_ms, uint64_t for_ms)
+{
+    if (random_has(world, BIT(CUT)) && world->servers > 2) {
+        random_put_at(world, at_ms);
+        random_put_bridge(world, order);
+        (void)random_put_if(world, 0, " for #ms\n", &for_ms);
+    }
+}
+
+/* For a while, a server crashes right after it has sent a message, and is back before its peers
+ * notice. It must remember what it has promised in that message. This matters most if it is the
+ * only server that two quorums have in common, so it is often the bridge of a partition. */
+static void put_storm(struct world *world, uint64_t at_ms)
+{
+    const struct guest *guest = world->guest;
+    const struct random_row *disruption =
+        random_choose_row(world, disruptions, ARRAY_COUNT(disruptions));
+    uint64_t until_ms = at_ms + draws_spread(&world->draws, 500, STORM_MAX_MS);
+    const struct random_row *slowness;
+    uint8_t order[PROCESSES_MAX];
+
+    until_ms = until_ms < world->calm_ms ? until_ms : world->calm_ms - 1;
+    random_choose_servers(world, world->servers, order);
+    (void)random_put_if(world, 0, "at #ms\nwhenever optional ", &at_ms);
+    random_put_name(world, order[0]);
+    draws_put(world->out, " sends ");
+    draws_put(world->out,
+              guest->record_count == 0 || draws_one_in(&world->draws, 2)
+                  ? "any"
+                  : guest->records[draws_below(&world->draws, guest->record_count)].name);
+    (void)random_put_if(world, 0, " until #ms\n          crash self~ for [1ms..20ms]\n", &until_ms);
+    if (!draws_one_in(&world->draws, 3)) {
+        put_bridge(world, order, at_ms, until_ms - at_ms + 1);
+    }
+    random_choose_focus(world);
+    if (disruption != NULL && draws_one_in(&world->draws, 2)) {
+        (void)random_put_if(world, disruption->kinds, disruption->words, &at_ms);
+    }
+    slowness = random_choose_row(world, slownesses, ARRAY_COUNT(slownesses));
+    if (slowness != NULL && !draws_one_in(&world->draws, 4)) {
+        uint64_t late_ms = draws_spread(&world->draws, 30, 500);
+
+        if (random_put_if(world, slowness->kinds, slowness->words,
+                          NUMBERS(at_ms, late_ms, until_ms - at_ms + 1))) {
+            random_await(world, until_ms + 1 + late_ms);
+        }
+    }
+}
+
+/* A storm with all of its parts. It begins at the start, when no server leads and all compete. */
+static void put_full_storm(struct world *world)
+{
+    uint64_t for_ms = draws_between(&world->draws, world->calm_ms / 2, world->calm_ms - 1);
+    uint8_t order[PROCESSES_MAX];
+
+    for_ms = for_ms < STORM_MAX_MS ? for_ms : STORM_MAX_MS;
+    random_choose_servers(world, world->servers, order);
+    world->focus = world->names[order[0]];
+    (void)random_put_if(world, 0,
+                        "at 0s\nwhenever optional ^ sends any until #ms\n"
+                        "          crash self~ for [1ms..5ms]\n",
+                        &for_ms);
+    put_bridge(world, order, 0, for_ms);
+    if (world->servers > 1) {
+        (void)random_put_if(world, BIT(SLOW_LINK),
+                            "at 0s delay all <-> all 1ms..[50ms..400ms] for #ms\n", &for_ms);
+    }
+}
+
+/* A server is killed between a write and its sync, and finds the data in the page cache when it
+ * restarts. It then loses power soon after it has sent something that may rely on that data. */
+static void put_second_crash(struct world *world, uint64_t at_ms)
+{
+    /* Two chains that begin at the same time share a name, which is harmless. */
+    (void)random_put_if(world, 0, "at #ms\non all as Crashed# syncs *", NUMBERS(at_ms, at_ms));
+    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 4));
+    (void)random_put_if(world, 0, "crash self for [1ms..20ms]\non Crashed# sends any", &at_ms);
+    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 8));
+    random_put(world, random_has(world, BIT(POWER)) ? "crash self power" : "crash self");
+    random_put(world, " for [1ms..500ms]\n");
+}
+
+static void put_burst(struct world *world, uint64_t at_ms)
+{
+    if (draws_one_in(&world->draws, 2)) {
+        put_storm(world, at_ms);
+    } else {
+        put_second_crash(world, at_ms);
+    }
+}
+
+void random_write_events(struct world *world)
+{
+    draws_stream(&world->draws, 9);
+    if (random_has(world, BIT(BURST)) && world->sparse && !draws_one_in(&world->draws, 3)) {
+        put_full_storm(world);
+    } else if (random_has(world, BIT(BURST))) {
+        random_repeat(world, STREAM_BURSTS, 6, put_burst);
+    }
+    if (world->sparse) {
+        return;
+    }
+    if (random_has(world, BIT(CRASH)) && random_has(world, BIT(CLOCK_JUMP))) {
+        random_repeat(world, STREAM_REBOOTS, 1, put_reboot);
+    }
+    if (world->triggers && random_has(world, BIT(TEAR))) {
+        random_repeat(world, STREAM_TORN, 4, put_torn);
+    }
+    draws_stream(&world->draws, 8);
+    if (world->triggers && draws_one_in(&world->draws, 2)) {
+        random_repeat(world, STREAM_TRIGGERS, 4, put_triggered);
+    }
+}

@@ -1,0 +1,18 @@
+/* random_in.h - internal declarations for the files in this folder. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_IN_H
+#define SIM_SEARCH_RANDOM_RANDOM_IN_H
+
+#include "sim/search/random/draws.h"
+#include "sim/search/random/random.h"
+
+/* Write a line of guest->worlds with its choices resolved. False if this world omits the line. */
+bool random_line(struct draws *draws, const char *line, uint64_t calm_us, struct bytes *out);
+/* Resolve one choice, given without its brackets. */
+void random_choose(struct draws *draws, struct span choice, uint64_t calm_us, struct bytes *out);
+/* Add `with` to the line that begins with `head`, replacing words with the same keys. False if
+ * there is no such line. */
+bool random_add_words(const char *head, const char *with, struct bytes *world);
+/* Add ask->with to the cluster line. A world without that line gets one. */
+void random_take_words(const struct random_ask *ask, struct bytes *world);
+
+#endif

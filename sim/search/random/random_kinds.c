@@ -1,0 +1,313 @@
+/* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
+#include "base/array.h"
+#include "sim/scenario/scenario.h"
+#include "sim/search/random/random_world.h"
+
+const char *const random_kind_names[] = {
+#define X(name, text) text,
+    KIND_MAP(X)
+#undef X
+        NULL};
+
+const char *const random_profile_names[] = {"quiet",    "network", "crash",     "disk",
+                                            "clock",    "all",     "byzantine", "damage",
+                                            "mutation", "twins",   NULL};
+static const uint64_t profile_kinds[PROFILES] = {
+    [PROFILE_NETWORK] = KINDS_LINK | KINDS_POST | KINDS_STRAGGLE,
+    [PROFILE_CRASH] = KINDS_CRASH | BIT(BURST) | BIT(PAUSE) | BIT(MEMORY) | BIT(SUCCESSION),
+    [PROFILE_DISK] = KINDS_DISK | KINDS_CRASH | BIT(BURST),
+    [PROFILE_CLOCK] = KINDS_CLOCK | BIT(PAUSE),
+    [PROFILE_ALL] = ((1ull << KIND_COUNT) - 1) & ~KINDS_LIES & ~BIT(ROUND_CUT) & ~KINDS_DAMAGE,
+    [PROFILE_BYZANTINE] =
+        KINDS_LIES | BIT(ROUND_CUT) | KINDS_LINK | KINDS_POST | KINDS_CRASH | BIT(PAUSE),
+    [PROFILE_DAMAGE] = KINDS_DAMAGE | BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT),
+    [PROFILE_MUTATION] = KINDS_MUTATION | BIT(ROUND_CUT),
+    [PROFILE_TWINS] = BIT(TWIN) | BIT(ROUND_CUT),
+};
+
+/* Each of these kinds is a stronger form of others. A protocol that does not tolerate one of the
+ * others does not tolerate it either. */
+static const struct {
+    uint64_t kind, others;
+} stronger[] = {
+    {BIT(STRAGGLER), BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER)},
+    {BIT(LATE_COPY), BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER) | BIT(DOUBLE)},
+    {BIT(BURST), BIT(CRASH) | BIT(EVENT)},
+    {BIT(SYNC_LIES), BIT(POWER)},
+    {BIT(SUCCESSION), BIT(EVENT)},
+};
+
+static uint64_t with_stronger(uint64_t kinds)
+{
+    for (uint32_t i = 0; i < ARRAY_COUNT(stronger); i++) {
+        kinds |= (kinds & stronger[i].others) != 0 ? stronger[i].kind : 0;
+    }
+    return kinds;
+}
+
+uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit)
+{
+    return random_maker_of(guest) == &random_any ? with_stronger(omit) : omit;
+}
+
+/* ---- the template's `except` and `also` lines ---- */
+
+/* The words after `head` in a line that begins with it; otherwise NULL. */
+static const char *words_after(const struct guest *guest, const char *line, const char *head)
+{
+    size_t len = strlen(head);
+
+    if (strncmp(line, head, len) != 0 || line[len] != ' ' ||
+        (strcmp(head, "except") != 0 && scenario_guest_has_setup(guest, head))) {
+        return NULL;
+    }
+    return line + len + strspn(line + len, " ");
+}
+
+bool random_lists_kinds(const struct guest *guest, const char *line)
+{
+    return words_after(guest, line, "except") != NULL || words_after(guest, line, "also") != NULL ||
+           words_after(guest, line, "membership") != NULL;
+}
+
+/* The words of the template's `membership` line; NULL if it has none. */
+static const char *membership_words(const struct guest *guest)
+{
+    for (const char *const *line = guest->worlds; *line != NULL; line++) {
+        if (words_after(guest, *line, "membership") != NULL) {
+            return words_after(guest, *line, "membership");
+        }
+    }
+    return NULL;
+}
+
+bool random_membership_verbs(const struct guest *guest, const char *verbs[2])
+{
+    const char *word = membership_words(guest);
+
+    for (uint32_t nth = 0; word != NULL && nth < 2; nth++) {
+        size_t len = strcspn(word, " ,\r");
+
+        verbs[nth] = NULL;
+        for (uint32_t i = 0; i < guest->verb_count; i++) {
+            const struct guest_verb *verb = &guest->verbs[i];
+
+            if (span_is(span_make(word, len), verb->name) && verb->subject == GUEST_ON_SERVER &&
+                verb->param_count > 0) {
+                verbs[nth] = verb->name;
+            }
+        }
+        word = verbs[nth] == NULL ? NULL : word + len + strspn(word + len, " ,\r");
+    }
+    return word != NULL && *word == 0;
+}
+
+/* The kinds in all lines that begin with `head`. `unknown` gets the first word that names none of
+ * `allowed`. */
+static uint64_t listed(const struct guest *guest, const char *head, uint64_t allowed,
+                       struct span *unknown)
+{
+    uint64_t kinds = 0;
+
+    *unknown = (struct span){0};
+    for (const char *const *line = guest->worlds; *line != NULL; line++) {
+        const char *word = words_after(guest, *line, head);
+
+        while (word != NULL && *word != 0) {
+            struct span name = span_make(word, strcspn(word, " ,\r"));
+            uint32_t kind = 0;
+
+            while (kind < KIND_COUNT && !span_is(name, random_kind_names[kind])) {
+                kind++;
+            }
+            if (kind < KIND_COUNT && (allowed >> kind & 1) != 0) {
+                kinds |= 1ull << kind;
+            } else if (unknown->len == 0) {
+                *unknown = name;
+            }
+            word += name.len + strspn(word + name.len, " ,\r");
+        }
+    }
+    return kinds;
+}
+
+bool random_template_warning(const struct guest *guest, struct text *why)
+{
+    struct span unknown = {0};
+
+    if (random_maker_of(guest) != &random_any) {
+        return false;
+    }
+    if (membership_words(guest) != NULL && !random_membership_verbs(guest, (const char *[2]){0})) {
+        text_str(why, "`membership` in the `worlds` template expects two verbs of a server that "
+                      "take the name of a node, as in `membership add remove`");
+        return true;
+    }
+    (void)listed(guest, "except", UINT64_MAX, &unknown);
+    if (unknown.len > 0) {
+        text_str(why, "`except` in the `worlds` template names an unknown kind of fault: \"");
+    } else {
+        (void)listed(guest, "also", KINDS_DAMAGE, &unknown);
+        if (unknown.len == 0) {
+            return false;
+        }
+        text_str(why, "`also` in the `worlds` template accepts only damage, wipe, old-disk and "
+                      "lie-fsync, found \"");
+    }
+    text_quoted(why, unknown);
+    text_char(why, '"');
+    return true;
+}
+
+/* ---- choosing ---- */
+
+static uint64_t excepted(const struct guest *guest)
+{
+    const uint64_t forgeries = BIT(ALTER) | BIT(EQUIVOCATE) | BIT(COPY) | BIT(CERTIFICATE) |
+                               BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(AMNESIA) | BIT(TWIN);
+    struct span unknown;
+    uint64_t kinds = with_stronger(listed(guest, "except", UINT64_MAX, &unknown));
+
+    /* In a template, these words keep the wider meaning that they had before the other kinds. */
+    kinds |= (kinds & BIT(LIE)) != 0 ? forgeries : 0;
+    kinds |= (kinds & BIT(REPLAY)) != 0 ? BIT(DUPLICATE) : 0;
+    kinds |= (kinds & BIT(WITHHOLD)) != 0 ? BIT(LAG) : 0;
+    return kinds | ((kinds & BIT(CUT)) != 0 ? BIT(ROUND_CUT) : 0);
+}
+
+bool random_is_excepted(const struct guest *guest, const char *kind)
+{
+    uint64_t kinds = random_maker_of(guest) == &random_any ? excepted(guest) : 0;
+
+    for (uint32_t i = 0; i < KIND_COUNT; i++) {
+        if (strcmp(random_kind_names[i], kind) == 0) {
+            return (kinds >> i & 1) != 0;
+        }
+    }
+    return false;
+}
+
+/* The kinds that can occur in a world of this guest and profile. */
+static uint64_t possible(const struct random_ask *ask)
+{
+    const struct guest *guest = ask->guest;
+    uint64_t kinds = profile_kinds[ask->profile] & ~BIT(BUGGIFY);
+    struct span unknown;
+
+    if (ask->profile == PROFILE_ALL || ask->profile == PROFILE_DISK) {
+        kinds |= listed(guest, "also", KINDS_DAMAGE, &unknown);
+    }
+    if (ask->profile != PROFILE_QUIET && guest->buggify_site_count > 0 &&
+        !scenario_guest_has_setup(guest, "buggify")) {
+        kinds |= BIT(BUGGIFY);
+    }
+    kinds &= ~random_byz_impossible(guest);
+    kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
+    kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
+    kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
+    kinds &= scenario_guest_has_setup(guest, "round") ? ~BIT(ROUND_CUT) : UINT64_MAX;
+    return kinds & ~excepted(guest) & (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
+}
+
+/* The kinds from KIND_BUGGIFY on. Lost data is rare in the profile `all`, since a server that has
+ * lost its data takes no part in finding other bugs. */
+static uint64_t choose_later_kinds(struct world *world, uint64_t all)
+{
+    bool damage = world->ask->profile == PROFILE_DAMAGE;
+    uint64_t kinds = 0;
+
+    draws_stream(&world->draws, 6);
+    for (uint32_t kind = KIND_BUGGIFY; kind < KIND_COUNT; kind++) {
+        bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && !damage;
+
+        kinds |=
+            draws_one_in(&world->draws, rare || kind == KIND_SUCCESSION ? 6 : 2) ? 1ull << kind : 0;
+    }
+    kinds |= damage && (kinds & all & KINDS_DAMAGE) == 0 ? KINDS_DAMAGE : 0;
+    return kinds & all;
+}
+
+/* A sparse world has either one episode or bursts, and the kinds that they build on. */
+static uint64_t make_sparse(struct world *world, uint64_t kinds, uint64_t all)
+{
+    bool bursts = (kinds & KINDS_STRAGGLE) == 0 ||
+                  ((kinds & BIT(BURST)) != 0 && draws_one_in(&world->draws, 2));
+
+    kinds = (kinds & ~BIT(SYNC_FAILS)) | (all & (BIT(CUT) | BIT(POWER)));
+    return bursts ? kinds | (all & BIT(SLOW_LINK)) : (kinds & ~BIT(BURST)) | (all & KINDS_STRAGGLE);
+}
+
+/* Behaviours hide each other: a node whose messages are all rejected cannot equivocate. So most
+ * worlds have only a few, and those that lead to well-formed messages are more frequent. */
+static uint64_t choose_behaviours(struct world *world, uint64_t all)
+{
+    static const uint8_t weights[KIND_COUNT] = {
+        [KIND_LIE] = 2,   [KIND_REPLAY] = 2,     [KIND_WITHHOLD] = 5,    [KIND_NOISE] = 1,
+        [KIND_ALTER] = 6, [KIND_EQUIVOCATE] = 8, [KIND_COPY] = 3,        [KIND_CERTIFICATE] = 4,
+        [KIND_ECHO] = 3,  [KIND_RELAY] = 2,      [KIND_IMPERSONATE] = 2, [KIND_DUPLICATE] = 3,
+        [KIND_LAG] = 1,   [KIND_AMNESIA] = 2,    [KIND_TWIN] = 10};
+    uint64_t kinds = 0;
+    uint64_t count;
+
+    draws_stream(&world->draws, 8);
+    count = draws_between(&world->draws, 1, 5);
+    for (uint64_t i = 0; i < count; i++) {
+        uint64_t chosen = 0;
+        uint64_t sum = 0;
+
+        for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+            uint64_t weight = ((all & ~kinds) >> kind & 1) != 0 ? weights[kind] : 0;
+
+            sum += weight;
+            chosen = weight > 0 && draws_below(&world->draws, sum) < weight ? 1ull << kind : chosen;
+        }
+        kinds |= chosen;
+    }
+    /* Twins agree with each other unless a partition keeps them apart. */
+    if ((kinds & BIT(TWIN)) != 0 || !draws_one_in(&world->draws, 3)) {
+        kinds |= BIT(ROUND_CUT) & all;
+    }
+    return kinds;
+}
+
+/* Some worlds have few kinds of faults, others many, and one in sixteen has none. */
+void random_choose_kinds(struct world *world)
+{
+    uint64_t all = possible(world->ask);
+    uint64_t first = all & (BIT(BUGGIFY) - 1);
+    uint64_t kinds = 0;
+    uint64_t keep;
+
+    draws_stream(&world->draws, 1);
+    keep = draws_between(&world->draws, 1, 4);
+    for (uint32_t kind = 0; kind < KIND_BUGGIFY; kind++) {
+        kinds |= draws_below(&world->draws, 6) < keep ? 1ull << kind : 0;
+    }
+    kinds = (kinds & first & ~(BIT(POWER) | BIT(TEAR))) == 0 ? first : kinds & first;
+    if (draws_one_in(&world->draws, 16)) {
+        kinds = 0;
+    } else {
+        kinds |= choose_later_kinds(world, all);
+        kinds = (kinds & ~KINDS_LIES & ~BIT(ROUND_CUT)) | choose_behaviours(world, all);
+    }
+    kinds |= (kinds & BIT(TEAR)) != 0 ? BIT(POWER) & all : 0;
+    draws_stream(&world->draws, 7);
+    world->sparse =
+        (kinds & (KINDS_STRAGGLE | BIT(BURST))) != 0 && draws_below(&world->draws, 5) < 2;
+    kinds = world->sparse ? make_sparse(world, kinds, all) : kinds;
+    if ((kinds & BIT(SUCCESSION)) != 0 &&
+        ((all & BIT(CRASH)) != 0 || (~all & (BIT(CUT) | BIT(PAUSE))) == 0)) {
+        world->sparse = true;
+        kinds = (kinds & (BIT(SUCCESSION) | BIT(MEMBERSHIP) | BIT(BUGGIFY))) |
+                (all & (BIT(CRASH) | BIT(CUT) | BIT(PAUSE) | BIT(POWER)));
+    } else {
+        kinds &= ~BIT(SUCCESSION);
+    }
+    /* After a failed sync, the restarted process can still read the data, and cannot know that a
+     * power loss would remove it. So these faults are not combined. */
+    kinds &= (kinds & BIT(SYNC_FAILS)) != 0 ? ~(BIT(POWER) | BIT(TEAR)) : UINT64_MAX;
+    world->drawn = kinds;
+    world->kinds = kinds & ~world->ask->omit;
+    world->kinds &= (world->ask->omit & BIT(POWER)) != 0 ? ~BIT(TEAR) : UINT64_MAX;
+    world->triggers = ((excepted(world->guest) | world->ask->omit) & BIT(EVENT)) == 0;
+}

@@ -1,0 +1,184 @@
+/* random_put.c - prints the words of random faults, and resolves their placeholders. */
+#include "base/array.h"
+#include "base/ensure.h"
+#include "sim/search/random/random_world.h"
+
+/* ---- choosing processes ---- */
+
+void random_put_name(struct world *world, uint64_t index)
+{
+    bytes_raw(world->out, world->names[index].at, world->names[index].len);
+}
+
+/* Print a server, by its name or by a role. */
+static void put_server(struct world *world)
+{
+    const struct guest *guest = world->guest;
+
+    if (guest->role_count > 0 && draws_one_in(&world->draws, 3)) {
+        draws_put(world->out, guest->roles[draws_below(&world->draws, guest->role_count)].name);
+    } else {
+        random_put_name(world, draws_below(&world->draws, world->servers));
+    }
+}
+
+static void put_pair(struct world *world)
+{
+    uint64_t first = draws_below(&world->draws, world->processes);
+    uint64_t second = draws_below(&world->draws, world->servers);
+
+    second = first == second ? (second + 1) % world->processes : second;
+    random_put_name(world, first);
+    draws_put(world->out, draws_one_in(&world->draws, 2) ? " -> " : " <-> ");
+    random_put_name(world, second);
+}
+
+static bool has_leader(const struct guest *guest)
+{
+    for (uint32_t i = 0; i < guest->role_count; i++) {
+        if (strcmp(guest->roles[i].name, "leader") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void random_choose_focus(struct world *world)
+{
+    const struct guest *guest = world->guest;
+
+    if (has_leader(guest) && draws_one_in(&world->draws, 2)) {
+        world->focus = span_text("leader");
+    } else if (guest->role_count > 0 && !draws_one_in(&world->draws, 3)) {
+        world->focus = span_text(guest->roles[draws_below(&world->draws, guest->role_count)].name);
+    } else {
+        world->focus = world->names[draws_below(&world->draws, world->servers)];
+    }
+}
+
+void random_choose_servers(struct world *world, uint32_t count, uint8_t order[PROCESSES_MAX])
+{
+    ENSURE(count <= world->servers);
+    for (uint32_t i = 0; i < PROCESSES_MAX; i++) {
+        order[i] = (uint8_t)i;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t other = draws_between(&world->draws, i, world->servers - 1);
+        uint8_t chosen = order[other];
+
+        order[other] = order[i];
+        order[i] = chosen;
+    }
+}
+
+/* ---- words ---- */
+
+static void put_words(struct world *world, const char *words, const uint64_t *numbers)
+{
+    for (; *words != 0; words++) {
+        if (*words == '@') {
+            put_server(world);
+        } else if (*words == '&') {
+            put_pair(world);
+        } else if (*words == '^') {
+            bytes_raw(world->out, world->focus.at, world->focus.len);
+        } else if (*words == '#') {
+            ENSURE(numbers != NULL);
+            draws_put_u64(world->out, *numbers++);
+        } else if (*words == '~') {
+            bool power = draws_one_in(&world->draws, 2) && random_has(world, BIT(POWER));
+
+            draws_put(world->out, power ? " power" : "");
+        } else if (*words == '[') {
+            size_t len = strcspn(words + 1, "]");
+
+            random_choose(&world->draws, span_make(words + 1, len), 0, world->out);
+            words += len + 1;
+        } else {
+            bytes_u8(world->out, (uint8_t)*words);
+        }
+    }
+}
+
+void random_put(struct world *world, const char *words)
+{
+    put_words(world, words, NULL);
+}
+
+bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers)
+{
+    size_t len = world->out->len;
+    bool kept = (world->kinds & kinds) == kinds;
+
+    put_words(world, words, numbers); /* in any case, so that later choices stay the same */
+    world->out->len = kept ? world->out->len : len;
+    return kept;
+}
+
+void random_put_at(struct world *world, uint64_t at_ms)
+{
+    put_words(world, "at #ms ", &at_ms);
+}
+
+void random_put_moment(struct world *world)
+{
+    static const char *const writes[] = {"appends *", "syncs *", "replaces *"};
+    const struct guest *guest = world->guest;
+    uint64_t nth = draws_below(&world->draws, 2ull * guest->record_count +
+                                                  guest->trace_event_count + ARRAY_COUNT(writes));
+
+    if (nth < 2ull * guest->record_count) {
+        draws_put(world->out, nth % 2 == 0 ? "sends " : "receives ");
+        draws_put(world->out, guest->records[nth / 2].name);
+        return;
+    }
+    nth -= 2ull * guest->record_count;
+    if (nth < guest->trace_event_count) {
+        draws_put(world->out, "notes ");
+        draws_put(world->out, guest->trace_events[nth].name);
+    } else {
+        draws_put(world->out, writes[nth - guest->trace_event_count]);
+    }
+}
+
+void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
+{
+    static const char *const ordinals[] = {"th", "st", "nd", "rd"};
+
+    ENSURE(nth >= 1 && nth <= 20);
+    put_words(world, " until #ms, #", NUMBERS(until_ms, nth));
+    draws_put(world->out, nth < 4 ? ordinals[nth] : "th");
+    draws_put(world->out, "\n          ");
+}
+
+/* ---- choosing faults ---- */
+
+const struct random_row *random_choose_row(struct world *world, const struct random_row *rows,
+                                           uint32_t count)
+{
+    uint64_t left = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        left += (rows[i].kinds & ~world->drawn) == 0 ? 1 : 0;
+    }
+    if (left == 0) {
+        return NULL;
+    }
+    left = draws_below(&world->draws, left);
+    while ((rows->kinds & ~world->drawn) != 0 || left-- > 0) {
+        rows++;
+    }
+    return rows;
+}
+
+void random_repeat(struct world *world, enum random_stream stream, uint64_t most, random_fault *put)
+{
+    uint64_t count;
+
+    draws_stream(&world->draws, stream);
+    count = draws_spread(&world->draws, 1, most);
+    for (uint64_t i = 1; i <= count; i++) {
+        draws_stream(&world->draws, (uint64_t)stream << 8 | i);
+        put(world, draws_between(&world->draws, 1, world->calm_ms - 1));
+    }
+}

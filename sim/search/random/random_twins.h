@@ -1,0 +1,31 @@
+/* random_twins.h - internal declarations for the random and the enumerated schedules of twins. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_TWINS_H
+#define SIM_SEARCH_RANDOM_RANDOM_TWINS_H
+
+#include "sim/search/random/random_world.h"
+#include "sim/search/random/twins_space.h"
+
+/* The messages that a line applies to. */
+struct twins_when {
+    bool numbered; /* only those of the rounds from `low` to `high` */
+    uint64_t low, high;
+    uint64_t from_ms, until_ms;
+};
+
+/* ---- random_twins.c ---- */
+void random_write_twins(struct world *world);
+/* Give each copy the requests of clients in another order, so that they propose different values.
+ * This treats both copies alike. */
+void random_put_shuffle(struct world *world, uint64_t twins);
+/* Print a `twin` line for each server in the set. */
+void random_put_twins(struct world *world, uint64_t twins);
+/* Print a line with a partition, unless a side is empty. */
+void random_put_split(struct world *world, const struct twins_when *when, struct twins_side one,
+                      struct twins_side other);
+
+/* ---- random_twins_all.c ---- */
+struct twins_space random_space_of(const struct world *world);
+/* Write the schedule with the number world->ask->seed. */
+void random_write_schedule(struct world *world);
+
+#endif

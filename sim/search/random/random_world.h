@@ -1,0 +1,219 @@
+/* random_world.h - one random world of a guest while it is being written: its kinds of faults, its
+ * processes, and the parts that write its lines.
+ *
+ * Leaving out a kind must not change the other lines. A part therefore makes its choices by
+ * `drawn`, and only then tests `kinds` to decide whether a line is kept. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_WORLD_H
+#define SIM_SEARCH_RANDOM_RANDOM_WORLD_H
+
+#include "sim/guest.h"
+#include "sim/search/random/random_in.h"
+
+#define KIND_MAP(X)                                                          \
+    X(CRASH, "crash")                                                        \
+    X(EVENT, "event") /* a crash or similar, triggered by an event */        \
+    X(POWER, "power") /* some of those two lose unsynced data */             \
+    X(TEAR, "tear")   /* a power loss keeps parts of unsynced writes */      \
+    X(PAUSE, "pause")                                                        \
+    X(CUT, "cut")                                                            \
+    X(HOLD, "hold")                                                          \
+    X(BREAK, "break")                                                        \
+    X(SLOW_LINK, "slow-link")                                                \
+    X(LATE, "late")                                                          \
+    X(LOSE, "lose")                                                          \
+    X(DOUBLE, "dup")                                                         \
+    X(REORDER, "reorder")                                                    \
+    X(DISK_ERROR, "eio")                                                     \
+    X(DISK_FULL, "full")                                                     \
+    X(DISK_STUCK, "stuck")                                                   \
+    X(DISK_SLOW, "slow-disk")                                                \
+    X(SYNC_FAILS, "fail-fsync")                                              \
+    X(CLOCK_JUMP, "jump")                                                    \
+    X(CLOCK_DRIFT, "drift")                                                  \
+    X(CLOCK_STOPS, "freeze-clock")                                           \
+    X(MEMORY, "starve")                                                      \
+    X(LIE, "lie") /* arbitrary values; this and the next three: Byzantine */ \
+    X(REPLAY, "replay")                                                      \
+    X(WITHHOLD, "withhold")                                                  \
+    X(NOISE, "noise")                                                        \
+    X(BUGGIFY, "buggify") /* this and later kinds are chosen separately */   \
+    X(STRAGGLER, "straggler")                                                \
+    X(LATE_COPY, "late-dup")                                                 \
+    X(BURST, "burst")                                                        \
+    X(DAMAGE, "damage")                                                      \
+    X(WIPE, "wipe")                                                          \
+    X(OLD_DISK, "old-disk")                                                  \
+    X(SYNC_LIES, "lie-fsync")                                                \
+    X(ALTER, "alter") /* small changes; this and later kinds: Byzantine */   \
+    X(EQUIVOCATE, "equivocate")                                              \
+    X(COPY, "copy")                                                          \
+    X(CERTIFICATE, "certificate")                                            \
+    X(IMPERSONATE, "impersonate")                                            \
+    X(ECHO, "echo")                                                          \
+    X(RELAY, "relay")                                                        \
+    X(DUPLICATE, "duplicate")                                                \
+    X(LAG, "lag")                                                            \
+    X(AMNESIA, "amnesia")                                                    \
+    X(TWIN, "twin")                                                          \
+    X(ROUND_CUT, "round-cut")   /* a partition of one round */               \
+    X(SUCCESSION, "succession") /* this and the next: random_leaders.c */    \
+    X(MEMBERSHIP, "membership")
+
+enum kind {
+#define X(name, text) KIND_##name,
+    KIND_MAP(X)
+#undef X
+    KIND_COUNT
+};
+_Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
+
+#define BIT(name)   (1ull << KIND_##name)
+#define KINDS_CRASH (BIT(CRASH) | BIT(EVENT) | BIT(POWER) | BIT(TEAR))
+#define KINDS_LINK  (BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK) | BIT(LATE))
+#define KINDS_POST  (BIT(LOSE) | BIT(DOUBLE) | BIT(REORDER))
+#define KINDS_DISK \
+    (BIT(DISK_ERROR) | BIT(DISK_FULL) | BIT(DISK_STUCK) | BIT(DISK_SLOW) | BIT(SYNC_FAILS))
+#define KINDS_CLOCK (BIT(CLOCK_JUMP) | BIT(CLOCK_DRIFT) | BIT(CLOCK_STOPS))
+#define KINDS_MUTATION \
+    (BIT(LIE) | BIT(REPLAY) | BIT(WITHHOLD) | BIT(NOISE) | (BIT(TWIN) - BIT(ALTER)))
+#define KINDS_LIES     (KINDS_MUTATION | BIT(TWIN))
+#define KINDS_STRAGGLE (BIT(STRAGGLER) | BIT(LATE_COPY))
+#define KINDS_DAMAGE   (BIT(DAMAGE) | BIT(WIPE) | BIT(OLD_DISK) | BIT(SYNC_LIES))
+
+enum profile {
+    PROFILE_QUIET,
+    PROFILE_NETWORK,
+    PROFILE_CRASH,
+    PROFILE_DISK,
+    PROFILE_CLOCK,
+    PROFILE_ALL,
+    PROFILE_BYZANTINE,
+    PROFILE_DAMAGE,
+    PROFILE_MUTATION,
+    PROFILE_TWINS,
+    PROFILES
+};
+
+#define PROCESSES_MAX 64u /* maximum number that faults are generated for */
+
+struct world {
+    const struct random_ask *ask;
+    const struct guest *guest;
+    struct draws draws;
+    struct bytes *out;
+    uint64_t kinds, drawn; /* fault kinds in use; and before `omit` was applied */
+    bool triggers;         /* faults may wait for events: the kind `event` was not ruled out */
+    bool sparse;      /* it has only one episode or only bursts, which other faults would disturb */
+    uint64_t calm_ms; /* when the faults end */
+    uint64_t arrived_ms; /* when the last straggler has arrived */
+    struct span focus;   /* the process or role that related faults are aimed at */
+    struct span names[PROCESSES_MAX];
+    uint32_t servers, processes; /* number of server names; number of all names */
+    /* The first `faulty_count` servers are Byzantine, if the world has one of KINDS_LIES. */
+    uint8_t faulty[PROCESSES_MAX];
+    uint32_t faulty_count;
+    uint32_t tolerated; /* by the guest's claim; 0 without one */
+    bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
+};
+
+/* True if the world has one of these kinds. */
+static inline bool random_has(const struct world *world, uint64_t kinds)
+{
+    return (world->kinds & kinds) != 0;
+}
+
+static inline bool random_is_one_episode(const struct world *world)
+{
+    return world->sparse && (world->drawn & BIT(BURST)) == 0;
+}
+
+/* A straggler may arrive as late as this. The expectations after the faults wait for it. */
+static inline void random_await(struct world *world, uint64_t arrival_ms)
+{
+    world->arrived_ms = world->arrived_ms > arrival_ms ? world->arrived_ms : arrival_ms;
+}
+
+/* ---- random_kinds.c ---- */
+extern const char *const random_kind_names[];
+extern const char *const random_profile_names[];
+/* Set `kinds`, `drawn`, `triggers` and `sparse`. */
+void random_choose_kinds(struct world *world);
+/* True for a template line that lists kinds of faults, and is not copied into the world. */
+bool random_lists_kinds(const struct guest *guest, const char *line);
+/* The two verbs of the template's line `membership ADD REMOVE`; false if it has no valid one. */
+bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
+
+/* ---- random_put.c ---- */
+/* Print `words`, with a random choice for each placeholder:
+ *    @  a server, by name or role     &  two processes and a direction, or both
+ *    ^  the focus                     ~  whether power is lost
+ *    [1..50]  as in guest->worlds */
+void random_put(struct world *world, const char *words);
+/* Like random_put, with each # replaced by the next of `numbers`. Returns false, and prints
+ * nothing, if the world lacks one of `kinds`. */
+bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers);
+#define NUMBERS(...) ((const uint64_t[]){__VA_ARGS__})
+void random_put_name(struct world *world, uint64_t index);
+void random_put_at(struct world *world, uint64_t at_ms);
+/* Print an event without its keyword and subject: a message, a trace event or a write. */
+void random_put_moment(struct world *world);
+/* Print " until #ms, Nth", and begin the indented line below it. */
+void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth);
+/* Set `focus` to a server, by its name or by a role. A role named `leader` is preferred. */
+void random_choose_focus(struct world *world);
+/* Move a random choice of `count` servers to the front of `order`, which gets all of them. */
+void random_choose_servers(struct world *world, uint32_t count, uint8_t order[PROCESSES_MAX]);
+
+/* The words of a fault, and the kinds that a world needs for it. */
+struct random_row {
+    uint64_t kinds;
+    const char *words;
+};
+/* One of the rows whose kinds were drawn for this world; NULL if there is none. */
+const struct random_row *random_choose_row(struct world *world, const struct random_row *rows,
+                                           uint32_t count);
+
+/* Call `put` for 1 to `most` faults, each with a random stream of its own and a time before the
+ * calm. `stream` identifies the caller. */
+typedef void random_fault(struct world *world, uint64_t at_ms);
+enum random_stream {
+    STREAM_PARTITIONS = 200,
+    STREAM_STRAGGLERS,
+    STREAM_LATE_COPIES,
+    STREAM_TRIGGERS,
+    STREAM_TORN,
+    STREAM_BURSTS,
+    STREAM_REBOOTS,
+    STREAM_DAMAGE,
+    STREAM_MINORITY,
+    STREAM_MEMBERS,
+};
+void random_repeat(struct world *world, enum random_stream stream, uint64_t most,
+                   random_fault *put);
+
+/* ---- Byzantine nodes ---- */
+struct scenario;
+/* random_byz_put.c: set `faulty`. `scenario` has the lines of the template. */
+void random_choose_faulty(struct world *world, const struct scenario *scenario);
+/* random_byz_lock.c: set `locks`, for random_choose_faulty. */
+void random_choose_lock(struct world *world);
+/* random_byz.c: the kinds that would never have an effect on this guest. */
+uint64_t random_byz_impossible(const struct guest *guest);
+
+/* ---- the parts that write faults ---- */
+void random_write_fuzz_line(struct world *world); /* random_faults.c: the `fuzz` line */
+void random_write_faults(struct world *world);    /* random_faults.c: independent faults */
+void random_write_byz(struct world *world);       /* random_byz.c */
+void random_write_network(struct world *world);   /* random_network.c */
+void random_write_events(struct world *world);    /* random_events.c */
+void random_write_damage(struct world *world);    /* random_damage.c */
+/* random_leaders.c */
+void random_write_succession(struct world *world);
+void random_write_membership(struct world *world);
+/* The role that leads: `leader`, or else the first one. NULL if the guest has no role. */
+const char *random_leading_role(const struct guest *guest);
+/* Print a partition into two halves, in which the server order[0] reaches both. It needs three
+ * servers. */
+void random_put_bridge(struct world *world, const uint8_t *order);
+
+#endif

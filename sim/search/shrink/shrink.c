@@ -1,0 +1,651 @@
+#include "sim/search/shrink/shrink_in.h"
+
+#include "base/hash.h"
+#include "base/rand.h"
+#include "sim/scenario/verbs.h"
+
+/* ---- running candidates ---- */
+
+static struct scenario *parse(struct shrink *shrink, struct span bytes)
+{
+    struct scenario *scenario = NULL;
+
+    if (scenario_parse(shrink->file, bytes, shrink->options->guests, shrink->options->guest_count,
+                       &scenario) == ERR_OK &&
+        scenario->error_count == 0) {
+        scenario->release = shrink->release;
+        return scenario;
+    }
+    shrink->memory_failed = shrink->memory_failed || scenario == NULL;
+    scenario_drop(scenario);
+    return NULL;
+}
+
+static bool may_run(struct shrink *shrink)
+{
+    struct shrink_state state = {.runs = shrink->report->runs, .lines = shrink->text.count};
+
+    if (shrink->stop || shrink->memory_failed) {
+        return false;
+    }
+    if (shrink->options->may_continue != NULL &&
+        !shrink->options->may_continue(shrink->options->context, &state)) {
+        shrink->stop = true;
+        return false;
+    }
+    shrink->report->runs++;
+    return true;
+}
+
+/* The one seed that a file names; 0: none. */
+static uint64_t seed_of(const struct scenario *scenario)
+{
+    const struct scn_arg *seeds =
+        scenario->fuzz == NULL ? NULL : &scenario->fuzz->args[SCN_FUZZ_SEEDS];
+
+    return seeds != NULL && seeds->given && seeds->number > 0 ? (uint64_t)seeds->number : 0;
+}
+
+/* What else a run shows, besides its signature. */
+struct played {
+    struct shrink_size size;
+    uint64_t fingerprint;
+    uint32_t misuses;
+    bool by_check; /* a check, an assertion or a defect ended it */
+    bool missed;   /* something that it waited for did not happen */
+};
+
+/* The number of actions about which the guest has warned, such as `forgive` of a running server. */
+static uint32_t misuses_of(const struct scenario *scenario, const struct run_report *report)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+        const struct scn_action *action =
+            noop->line == 0 ? NULL : scenario->lines[noop->line - 1].action;
+
+        count += noop->warning && action != NULL && action->verb != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+static void measure(const struct scenario *scenario, const struct run_report *report,
+                    struct played *into)
+{
+    into->size = (struct shrink_size){
+        .lines = scenario->line_count, .sim_us = report->sim_us, .events = report->counts.events};
+    into->fingerprint = report->fingerprint;
+    into->misuses = misuses_of(scenario, report);
+}
+
+/* `sim run` continues after a failed expectation, so measure such a run again to its end. */
+static void measure_whole(struct shrink *shrink, const struct scenario *scenario,
+                          struct played *played)
+{
+    struct run_options options = {.seed = seed_of(scenario)};
+    struct run *run = played->by_check ? NULL : run_make(scenario);
+    struct run_report report;
+
+    if (run == NULL) {
+        shrink->memory_failed = shrink->memory_failed || !played->by_check;
+        return;
+    }
+    run_play(run, &options, &report);
+    measure(scenario, &report, played);
+    run_drop(run);
+}
+
+static bool fits(const struct shrink *shrink, const struct shrink_size *size)
+{
+    return shrink->options->may_grow ||
+           (size->lines <= shrink->original.lines && size->events <= shrink->original.events);
+}
+
+/* Run the scenario as a standalone file would be run, with the seed that it names, if any. */
+static void play(struct shrink *shrink, const struct scenario *scenario,
+                 struct shrink_signature *signature, struct played *into, uint64_t limit_us)
+{
+    struct run_options options = {
+        .seed = seed_of(scenario), .stop_at_failure = true, .limit_us = limit_us};
+    struct run *run = run_make(scenario);
+    struct run_report report;
+
+    if (run == NULL) {
+        shrink->memory_failed = true;
+        *signature = (struct shrink_signature){.result = RUN_GOOD};
+        return;
+    }
+    run_play(run, &options, &report);
+    shrink_sign(scenario, &report, signature);
+    shrink->until_us = shrink_time(&report);
+    shrink_describe(&report, signature, shrink->report);
+    if (into != NULL) {
+        measure(scenario, &report, into);
+        into->by_check = report.found || report.result == RUN_DEFECT;
+        into->missed = !into->by_check && shrink_is_missed(&report);
+    }
+    run_drop(run);
+}
+
+struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text)
+{
+    struct scenario *scenario = parse(shrink, text);
+    struct shrink_signature signature = {.result = RUN_GOOD};
+    struct shrink_report report = *shrink->report;
+    uint64_t until_us = shrink->until_us;
+
+    if (scenario != NULL) {
+        play(shrink, scenario, &signature, NULL, 0);
+    }
+    scenario_drop(scenario);
+    *shrink->report = report;
+    shrink->until_us = until_us;
+    return signature;
+}
+
+static uint32_t warnings_of(const struct scenario *scenario)
+{
+    return scenario->problem_count - scenario->error_count;
+}
+
+/* True if a `whenever` line crashes a process that restarts within a millisecond. If the restart
+ * triggers the line again, a run takes minutes. */
+static bool may_spin(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+        const struct scn_action *action = line->action;
+
+        if (line->kind == SCN_ACTION && line->parent != SCN_NONE &&
+            scenario->lines[line->parent].kind == SCN_WHENEVER && action->fault != NULL &&
+            action->fault->fault == SCN_CRASH && action->for_us > 0 && action->for_us < 1000) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct span join(struct shrink *shrink, const struct shrink_text *text)
+{
+    bytes_clear(&shrink->bytes);
+    for (uint32_t i = 0; i < text->count; i++) {
+        bytes_raw(&shrink->bytes, text->lines[i].at, text->lines[i].len);
+        bytes_u8(&shrink->bytes, '\n');
+    }
+    shrink->memory_failed = shrink->memory_failed || shrink->bytes.failed;
+    return bytes_span(&shrink->bytes);
+}
+
+static void copy_text(struct shrink_text *to, const struct shrink_text *from)
+{
+    if (from->lines != to->lines) {
+        memcpy(to->lines, from->lines, from->count * sizeof(from->lines[0]));
+    }
+    to->count = from->count;
+}
+
+static void keep(struct shrink *shrink, const struct shrink_text *text,
+                 const struct shrink_size *size)
+{
+    copy_text(&shrink->text, text);
+    shrink->fits = fits(shrink, size);
+    if (shrink->fits) {
+        copy_text(&shrink->fitting, text);
+    }
+}
+
+/* `exact`: the run must also be identical. */
+static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool exact)
+{
+    struct shrink_report *report = shrink->report;
+    struct shrink_report before = *report;
+    uint64_t until_us = shrink->until_us;
+    struct shrink_signature signature;
+    struct played played = {0};
+    struct scenario *scenario;
+    bool same;
+
+    if (!may_run(shrink)) {
+        return false;
+    }
+    before.runs = report->runs;
+    scenario = parse(shrink, join(shrink, text));
+    if (scenario == NULL) {
+        return false;
+    }
+    /* If more lines do nothing, for example because their client was removed, it fails for another
+     * reason. */
+    same = warnings_of(scenario) <= shrink->warnings && (shrink->spins || !may_spin(scenario));
+    if (same) {
+        /* A run that lasts longer than the original is rejected below, so it need not finish. */
+        play(shrink, scenario, &signature, &played, shrink->original.sim_us + 1);
+        same = shrink_same(&signature, &shrink->signature) &&
+               (!exact || report->fingerprint == before.fingerprint) &&
+               (!shrink->frozen || shrink->until_us == until_us);
+    }
+    if (same) {
+        measure_whole(shrink, scenario, &played);
+        same = played.misuses <= shrink->misuses && played.size.sim_us <= shrink->original.sim_us &&
+               (!shrink->must_fit || fits(shrink, &played.size));
+    }
+    same = same && shrink_controls_pass(shrink, scenario, text);
+    scenario_drop(scenario);
+    if (!same) {
+        *report = before;
+        shrink->until_us = until_us;
+        return false;
+    }
+    keep(shrink, text, &played.size);
+    return true;
+}
+
+bool shrink_try(struct shrink *shrink, const struct shrink_text *text)
+{
+    return try_text(shrink, text, shrink->frozen);
+}
+
+bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text)
+{
+    return try_text(shrink, text, true);
+}
+
+bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line)
+{
+    struct shrink_text *spare = &shrink->spare;
+
+    memcpy(spare->lines, shrink->text.lines, shrink->text.count * sizeof(spare->lines[0]));
+    spare->count = shrink->text.count;
+    spare->lines[at] = bump_copy(&shrink->bump, line);
+    return spare->lines[at].at != NULL && shrink_try(shrink, spare);
+}
+
+/* ---- the initial text ---- */
+
+/* Append the lines of `bytes` to `text`, without comments, blank lines, and lines that begin with
+ * the word `but`. */
+static void text_add(struct shrink *shrink, struct shrink_text *text, struct span bytes,
+                     const char *but)
+{
+    size_t start = 0;
+
+    for (size_t i = 0; i < bytes.len; i++) {
+        struct span line;
+
+        if (bytes.at[i] != '\n') {
+            continue;
+        }
+        line = span_make(bytes.at + start, i - start);
+        start = i + 1;
+        if (shrink_word(line).len == 0 || shrink_word(line).at[0] == '#' ||
+            (but != NULL && span_is(shrink_word(line), but)) || text->count >= SCN_LINES_MAX) {
+            continue;
+        }
+        text->lines[text->count] = bump_copy(&shrink->bump, line);
+        shrink->memory_failed = shrink->memory_failed || text->lines[text->count].at == NULL;
+        text->count++;
+    }
+}
+
+/* Write the seed into the fuzz line; a text without one gets one. */
+static void name_seed(struct shrink *shrink, struct shrink_text *lines)
+{
+    char room[1024];
+    struct text text;
+    uint32_t at = 0;
+
+    while (at < lines->count && (!span_is(shrink_word(lines->lines[at]), "fuzz") ||
+                                 shrink_is_indented(lines->lines[at]))) {
+        at++;
+    }
+    if (at == SCN_LINES_MAX) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    text_str(&text, "fuzz seeds=");
+    text_u64(&text, shrink->seed);
+    if (at < lines->count) {
+        struct span line = lines->lines[at];
+
+        for (size_t from = shrink_word(line).len; from < line.len;) {
+            struct span word = shrink_word(span_make(line.at + from, line.len - from));
+
+            if (word.len > 0 && (word.len < 6 || memcmp(word.at, "seeds=", 6) != 0)) {
+                text_char(&text, ' ');
+                text_span(&text, word);
+            }
+            from = word.len == 0 ? line.len : (size_t)(word.at - line.at) + word.len;
+        }
+    }
+    if (!text.cut) {
+        lines->count += at == lines->count ? 1 : 0;
+        lines->lines[at] = bump_copy(&shrink->bump, span_make(text.at, text.len));
+        shrink->memory_failed = shrink->memory_failed || lines->lines[at].at == NULL;
+    }
+}
+
+/* Print the scenario without its `release` line and the comments at the ends of lines. */
+static void print_bare(struct scenario *scenario, struct bytes *out)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        scenario->lines[i].comment = (struct span){0};
+        if (scenario->lines[i].kind == SCN_RELEASE) {
+            scenario->lines[i].token_count = 0;
+        }
+    }
+    scenario_print(scenario, out);
+}
+
+/* ---- removing the seed ---- */
+
+/* Write a link line for each direction, with a random delay from the range of the fuzz line, so
+ * that links differ even without a seed. */
+static void spread_delays(const struct run *run, const struct scenario *from, uint64_t attempt,
+                          struct bytes *out)
+{
+    const struct scn_arg *range = &from->fuzz->args[SCN_FUZZ_DELAY];
+
+    for (uint32_t a = 0; a < run_process_count(run); a++) {
+        for (uint32_t b = 0; b < run_process_count(run); b++) {
+            uint64_t width = (uint64_t)(range->number_high - range->number) + 1;
+            char room[200];
+            struct text text;
+
+            if (a == b) {
+                continue;
+            }
+            text_init(&text, room, sizeof(room));
+            text_str(&text, "link ");
+            text_str(&text, run_process_name(run, a));
+            text_str(&text, " -> ");
+            text_str(&text, run_process_name(run, b));
+            text_str(&text, " delay=");
+            scenario_print_time(
+                &text, range->number + (int64_t)rand_scale(rand_keyed(attempt, a, b, 0), width));
+            text_char(&text, '\n');
+            bytes_raw(out, text.at, text.len);
+        }
+    }
+}
+
+#define SPREADS_FIRST 64u
+#define SPREADS_LAST  500u
+
+/* The parts of an unrolled seed, to be combined in several ways. */
+struct drawn {
+    struct run_unroll lines;
+    struct bytes links; /* for one attempt */
+    struct run *run;    /* gives the names of processes */
+    const struct scenario *scenario;
+};
+
+static bool drawn_begin(struct shrink *shrink, const struct scenario *scenario, struct drawn *drawn)
+{
+    struct run_options options = {
+        .seed = shrink->seed, .stop_at_failure = true, .unroll = &drawn->lines};
+    struct run_report report;
+
+    *drawn = (struct drawn){.run = run_make(scenario), .scenario = scenario};
+    bytes_init(&drawn->lines.world, &shrink->heap.mem);
+    bytes_init(&drawn->lines.knobs, &shrink->heap.mem);
+    bytes_init(&drawn->lines.faults, &shrink->heap.mem);
+    bytes_init(&drawn->links, &shrink->heap.mem);
+    if (drawn->run != NULL) {
+        run_play(drawn->run, &options, &report);
+    }
+    return drawn->run != NULL;
+}
+
+static void drawn_drop(struct drawn *drawn)
+{
+    run_drop(drawn->run);
+    bytes_drop(&drawn->links);
+    bytes_drop(&drawn->lines.faults);
+    bytes_drop(&drawn->lines.knobs);
+    bytes_drop(&drawn->lines.world);
+}
+
+/* Try the lines of `bare` without a seed: first with the ranges as they are (without a seed a world
+ * uses the lowest value), then with a fixed delay per direction, chosen at random in each
+ * attempt. */
+static bool without_seed(struct shrink *shrink, struct drawn *drawn, struct span bare,
+                         struct span faults, uint32_t attempts)
+{
+    bool spread = drawn->scenario->fuzz->args[SCN_FUZZ_DELAY].given;
+
+    for (uint64_t attempt = 0; attempt <= (spread ? attempts : 0); attempt++) {
+        bytes_clear(&drawn->links);
+        if (attempt > 0) {
+            spread_delays(drawn->run, drawn->scenario, attempt, &drawn->links);
+        }
+        shrink->spare.count = 0;
+        text_add(shrink, &shrink->spare, bare, "fuzz");
+        text_add(shrink, &shrink->spare, bytes_span(&drawn->lines.world), NULL);
+        text_add(shrink, &shrink->spare, bytes_span(&drawn->links), NULL);
+        text_add(shrink, &shrink->spare, faults, NULL);
+        if (shrink_try(shrink, &shrink->spare)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Write the faults as lines; the seed is then only used for records, syncs and power losses. */
+static bool with_parameters(struct shrink *shrink, struct drawn *drawn, struct span bare)
+{
+    shrink->spare.count = 0;
+    text_add(shrink, &shrink->spare, bare, "fuzz");
+    text_add(shrink, &shrink->spare, bytes_span(&drawn->lines.knobs), NULL);
+    text_add(shrink, &shrink->spare, bytes_span(&drawn->lines.world), "link");
+    text_add(shrink, &shrink->spare, bytes_span(&drawn->lines.faults), NULL);
+    name_seed(shrink, &shrink->spare);
+    return shrink_try(shrink, &shrink->spare);
+}
+
+/* ---- the whole process ---- */
+
+static bool begin(struct shrink *shrink, const struct shrink_options *options)
+{
+    bump_init(&shrink->bump);
+    mem_heap_init(&shrink->heap, UINT64_MAX);
+    bytes_init(&shrink->bytes, &shrink->heap.mem);
+    shrink->options = options;
+    shrink->seed = options->seed;
+    shrink->text.lines =
+        mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->text.lines[0]));
+    shrink->spare.lines =
+        mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->spare.lines[0]));
+    shrink->fitting.lines =
+        mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->fitting.lines[0]));
+    return shrink->text.lines != NULL && shrink->spare.lines != NULL &&
+           shrink->fitting.lines != NULL;
+}
+
+static void reduce(struct shrink *shrink)
+{
+    uint64_t before = 0;
+    struct span text = join(shrink, &shrink->text);
+    bool smaller = true;
+
+    while (smaller && hash_bytes(text, 0) != before && !shrink->stop && !shrink->memory_failed) {
+        before = hash_bytes(text, 0);
+        smaller = shrink_lines(shrink);
+        smaller = shrink_words(shrink) || smaller;
+        smaller = shrink_numbers(shrink) || smaller;
+        smaller = shrink_gaps(shrink) || smaller;
+        text = join(shrink, &shrink->text); /* one pass may enable another */
+    }
+}
+
+/* First try without the seed. If that fails, keep the seed only for single records, shrink the
+ * file, and try again without it. If even that is impossible, the fuzz line stays as it is. */
+static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struct span bare)
+{
+    const struct span nothing = {0};
+    struct drawn drawn;
+    struct span smaller;
+
+    if (!drawn_begin(shrink, scenario, &drawn)) {
+        shrink->memory_failed = true;
+    } else if (!without_seed(shrink, &drawn, bare, bytes_span(&drawn.lines.faults),
+                             SPREADS_FIRST)) {
+        (void)with_parameters(shrink, &drawn, bare);
+        reduce(shrink);
+        bytes_clear(&drawn.lines.world);
+        bytes_clear(&drawn.lines.faults);
+        smaller = join(shrink, &shrink->text);
+        bytes_raw(&drawn.lines.faults, smaller.at, smaller.len);
+        (void)without_seed(shrink, &drawn, bytes_span(&drawn.lines.faults), nothing, SPREADS_LAST);
+    }
+    drawn_drop(&drawn);
+}
+
+/* Run the given file to see how it fails; false if it does not. */
+static bool first_play(struct shrink *shrink, const struct scenario *scenario)
+{
+    struct played played = {0};
+
+    play(shrink, scenario, &shrink->signature, &played, 0);
+    shrink->report->runs++;
+    shrink->report->fails = run_is_failure(shrink->signature.result);
+    if (!shrink->report->fails) {
+        return false;
+    }
+    measure_whole(shrink, scenario, &played);
+    shrink->original = played.size;
+    shrink->misuses = played.misuses;
+    keep(shrink, &shrink->text, &played.size);
+    shrink_controls_choose(shrink, scenario, played.by_check);
+    shrink->report->frozen = played.missed && !shrink->control && !shrink->planted;
+    return true;
+}
+
+/* Continue from the last text that was not longer than the original, and keep it that way. */
+static void reduce_within_size(struct shrink *shrink)
+{
+    shrink->must_fit = true;
+    if (!shrink->fits) {
+        copy_text(&shrink->text, &shrink->fitting);
+        (void)shrink_try(shrink, &shrink->text); /* updates the report */
+        reduce(shrink);
+    }
+}
+
+/* An empty file also misses a deadline, and no control run tells the two apart. So the workload and
+ * the options stay, and only lines without any effect go. A random world must also pass without its
+ * faults, so those go as well. */
+static void reduce_frozen(struct shrink *shrink, const struct scenario *scenario)
+{
+    if (shrink->options->generated) {
+        struct span faultless =
+            bump_copy(&shrink->bump, shrink_faultless(shrink, scenario, &shrink->text));
+
+        shrink->spare.count = 0;
+        text_add(shrink, &shrink->spare, faultless, NULL);
+        (void)shrink_try(shrink, &shrink->spare);
+    }
+    shrink->frozen = true;
+    (void)shrink_lines(shrink);
+}
+
+/* `bare` is the text without comments; it must fail, too. */
+static void shrink_all(struct shrink *shrink, struct bytes *bare)
+{
+    struct scenario *scenario;
+    struct span all;
+
+    text_add(shrink, &shrink->text, bytes_span(bare), "must");
+    if (shrink->seed != 0) {
+        name_seed(shrink, &shrink->text);
+    }
+    shrink->report->lines_before = shrink->text.count;
+    bytes_clear(bare);
+    all = join(shrink, &shrink->text);
+    bytes_raw(bare, all.at, all.len);
+    scenario = parse(shrink, bytes_span(bare));
+    if (scenario == NULL) {
+        return;
+    }
+    shrink->warnings = warnings_of(scenario);
+    shrink->spins = may_spin(scenario);
+    if (first_play(shrink, scenario) && shrink->report->frozen) {
+        reduce_frozen(shrink, scenario);
+    } else if (shrink->report->fails) {
+        if (shrink->seed != 0) {
+            reduce_drawn(shrink, scenario, bytes_span(bare));
+        }
+        reduce(shrink);
+        shrink_end(shrink);
+        reduce_within_size(shrink);
+        shrink_order(shrink);
+    }
+    scenario_drop(scenario);
+}
+
+/* Print the result, and run the printed text. Returns false if it does not fail in the same way. */
+static bool finish(struct shrink *shrink, struct bytes *out)
+{
+    struct scenario *last = parse(shrink, join(shrink, &shrink->text));
+    struct shrink_signature signature = {.result = RUN_GOOD};
+    struct played played = {0};
+
+    if (last == NULL) {
+        return false;
+    }
+    bytes_clear(out);
+    scenario_print(last, out);
+    scenario_add_release(last, out);
+    scenario_drop(last);
+    last = parse(shrink, bytes_span(out));
+    if (last == NULL) {
+        return false;
+    }
+    play(shrink, last, &signature, &played, 0);
+    measure_whole(shrink, last, &played);
+    shrink->report->fingerprint = played.fingerprint;
+    shrink->report->seed = seed_of(last);
+    shrink->report->needs_seed = shrink->report->seed != 0;
+    scenario_drop(last);
+    return shrink_same(&signature, &shrink->signature);
+}
+
+static void text_again(struct shrink *shrink, struct span bare)
+{
+    shrink->text.count = 0;
+    text_add(shrink, &shrink->text, bare, NULL);
+}
+
+enum err shrink_scenario(const struct scenario *scenario, const struct shrink_options *options,
+                         struct bytes *out, struct shrink_report *report)
+{
+    struct shrink shrink = {.file = scenario->file, .release = scenario->release, .report = report};
+    struct scenario *copy = NULL;
+    struct bytes bare;
+
+    *report = (struct shrink_report){0};
+    if (!begin(&shrink, options)) {
+        bump_drop(&shrink.bump);
+        return ERR_MEMORY;
+    }
+    bytes_init(&bare, &shrink.heap.mem);
+    scenario_print(scenario, &bare);
+    copy = parse(&shrink, bytes_span(&bare));
+    if (copy != NULL) {
+        bytes_clear(&bare);
+        print_bare(copy, &bare);
+        scenario_drop(copy);
+        shrink_all(&shrink, &bare);
+    }
+    report->stopped = shrink.stop;
+    if (report->fails && !finish(&shrink, out)) {
+        /* The result must fail in the same way when it is run as a file. If it does not, return the
+         * original file. */
+        text_again(&shrink, bytes_span(&bare));
+        (void)finish(&shrink, out);
+    }
+    report->lines = shrink.text.count;
+    bytes_drop(&bare);
+    bytes_drop(&shrink.bytes);
+    bump_drop(&shrink.bump);
+    return copy == NULL || shrink.memory_failed || out->failed ? ERR_MEMORY : ERR_OK;
+}

@@ -1,0 +1,63 @@
+/* shrink.h - reduces a scenario to the smallest file that still shows the same violation.
+ *
+ * First the random faults of a seed are written out as lines (struct run_unroll), so that the file
+ * needs no seed. Then lines are removed (delta debugging: Zeller and Hildebrandt, "Simplifying and
+ * Isolating Failure-Inducing Input", 2002), then words of lines; numbers are rounded, servers
+ * removed, and waiting times shortened, until nothing more can be removed. A candidate is kept only
+ * if it fails in the same way: by the same check, expectation, assertion or waiting line. Nearly
+ * empty files violate expectations trivially, so control runs must pass (shrink_control.c).
+ * The result never has more lines, simulated time or events than the original.
+ * (docs/shrinking.md) */
+#ifndef SIM_SEARCH_SHRINK_SHRINK_H
+#define SIM_SEARCH_SHRINK_SHRINK_H
+
+#include "base/bytes.h"
+#include "base/text.h"
+#include "sim/runner/runner.h"
+
+struct shrink_state {
+    uint64_t runs;  /* so far */
+    uint32_t lines; /* of the smallest file so far */
+};
+
+struct shrink_options {
+    uint64_t seed; /* 0: the file fails without one */
+    const struct guest *const *guests;
+    uint32_t guest_count;
+    const char *const *guards; /* see struct random_maker; may be NULL */
+    bool may_grow;             /* prefer explicit faults, even if the result is longer */
+    bool generated; /* the scenario is a random world, so it should pass without its faults */
+    /* Called before each run; false: stop with the result so far. May be NULL. */
+    bool (*may_continue)(void *context, const struct shrink_state *state);
+    void *context;
+};
+
+struct shrink_report {
+    bool fails;      /* the given file does fail */
+    bool needs_seed; /* the faults as lines do not reproduce it: the result keeps its fuzz line */
+    bool stopped;    /* go_on returned false */
+    bool frozen;     /* only lines without effect could be removed safely */
+    uint64_t runs;
+    uint32_t lines_before, lines; /* without blank lines and comments, with the line for the seed */
+    uint64_t seed;                /* seed to run the result with; 0: none */
+    enum run_result result;
+    char what[256]; /* in words: the check and what it found */
+    uint64_t fingerprint;
+    struct run_claim claim; /* as in struct run_report */
+    bool lost;
+};
+
+/* A short name for the failure, equal for runs that fail in the same way: the name of the check,
+ * the assertion, the expectation, or the kind of line that waits. Empty if the run passed. */
+void shrink_name(const struct scenario *scenario, const struct run_report *report,
+                 struct text *name);
+
+/* When it failed. */
+uint64_t shrink_time(const struct run_report *report);
+
+/* Make `scenario` smaller; the text is written to `out` (canonical, without comments), which stays
+ * empty when the scenario does not fail. Errors: ERR_MEMORY. */
+enum err shrink_scenario(const struct scenario *scenario, const struct shrink_options *options,
+                         struct bytes *out, struct shrink_report *report);
+
+#endif

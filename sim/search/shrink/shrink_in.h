@@ -1,0 +1,112 @@
+/* shrink_in.h - internal declarations for the files of the shrinker. */
+#ifndef SIM_SEARCH_SHRINK_SHRINK_IN_H
+#define SIM_SEARCH_SHRINK_SHRINK_IN_H
+
+#include "base/mem.h"
+#include "sim/search/shrink/shrink.h"
+#include "sim/support/bump.h"
+
+/* How a run failed: all of this is equal for two runs that fail in the same way. */
+struct shrink_signature {
+    enum run_result result;
+    char words[256]; /* name of the check, assertion, expectation, or the line that waits */
+    char why[200];   /* of an expectation, without digits: "s is down" is not "s does not serve" */
+    /* For a guest with a claim, these must not grow. Otherwise a finding could shrink to too many
+     * faulty servers, to a stopped server that is no longer faulty, or to an endless partition. */
+    bool lost;
+    uint32_t honest_stopped; /* only if liveness was lost */
+    bool unhealed;           /* the same */
+};
+
+/* A file as lines, without line terminators. */
+struct shrink_text {
+    struct span *lines;
+    uint32_t count;
+};
+
+/* The length of a file, and of its run as `sim run` executes it. */
+struct shrink_size {
+    uint32_t lines;
+    uint64_t sim_us, events;
+};
+
+struct shrink {
+    const struct shrink_options *options;
+    struct shrink_report *report;
+    const char *file;
+    const char *release; /* of every candidate; its line is not among those that are shrunk */
+    struct bump bump;    /* lines and arrays of lines, until the end */
+    struct mem_heap heap;
+    struct bytes bytes; /* the candidate being run */
+    struct shrink_text text;
+    struct shrink_text spare; /* buffer for a candidate, with SCN_LINES_MAX lines */
+    struct shrink_signature signature;
+    uint64_t seed;
+    uint64_t until_us; /* when `text` failed */
+    uint32_t warnings; /* lines of the given file that do nothing; no candidate may have more */
+    bool spins;        /* the original already restarts a process at once, again and again */
+    uint32_t misuses;  /* the same for actions about which the guest warns during the run */
+    /* Removing a fault often adds events, and writing faults out adds lines. `text` may therefore
+     * exceed the original in these two for a while. `fitting` is the last text that did not. */
+    struct shrink_size original;
+    struct shrink_text fitting;
+    bool fits;     /* `text` does not exceed the original */
+    bool must_fit; /* nor may any candidate */
+    bool control;  /* candidates must not fail without their faults */
+    bool planted;  /* candidates must pass without their planted bugs */
+    bool frozen;   /* candidates must have the same run */
+    bool stop;
+    bool memory_failed;
+};
+
+/* shrink_name.c: the signature of a run, their comparison, and the words for the report. */
+void shrink_sign(const struct scenario *scenario, const struct run_report *report,
+                 struct shrink_signature *signature);
+/* `a` is the candidate, and `b` the original. */
+bool shrink_same(const struct shrink_signature *a, const struct shrink_signature *b);
+void shrink_describe(const struct run_report *report, const struct shrink_signature *signature,
+                     struct shrink_report *into);
+
+/* shrink_control.c. `scenario` is the parsed text. The spans are valid until the next candidate. */
+void shrink_controls_choose(struct shrink *shrink, const struct scenario *scenario, bool by_check);
+bool shrink_controls_pass(struct shrink *shrink, const struct scenario *scenario,
+                          const struct shrink_text *text);
+struct span shrink_faultless(struct shrink *shrink, const struct scenario *scenario,
+                             const struct shrink_text *text);
+/* True if the run failed because something did not happen. */
+bool shrink_is_missed(const struct run_report *report);
+
+/* Run a text that is no candidate. One that cannot be parsed passes. */
+struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text);
+/* Run the candidate `text`. If it fails in the same way, make it the current text and return
+ * true. */
+bool shrink_try(struct shrink *shrink, const struct shrink_text *text);
+/* The same for a candidate from which only lines without effect were removed: its run must be
+ * identical. */
+bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text);
+/* Try the text with `line` in place of line `at`. */
+bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line);
+
+/* Does the line state an expectation? Those are removed whole or not at all. */
+bool shrink_is_expectation(struct span line);
+bool shrink_is_indented(struct span line);
+/* True if the line repairs a fault. Expectations apply to the time after the repair, so when an
+ * expectation is violated, such lines and the ends of faults are kept if they repair something. */
+bool shrink_is_repair(struct span line);
+/* True if line `at` belongs to a block (a line with its indented actions) that has a guard word.
+ * Without its guard, a fault may violate a check even if the protocol has no bug. */
+bool shrink_is_guarded(const struct shrink *shrink, uint32_t at);
+/* The first word, without leading blanks. */
+struct span shrink_word(struct span line);
+
+/* Passes: true when they made the text smaller. */
+bool shrink_lines(struct shrink *shrink);
+bool shrink_words(struct shrink *shrink);
+bool shrink_numbers(struct shrink *shrink);
+bool shrink_gaps(struct shrink *shrink);
+/* Replace lines that only prolong the run with a single `run` line. */
+void shrink_end(struct shrink *shrink);
+/* Sort lines that begin at a given time by that time, where this changes nothing. */
+void shrink_order(struct shrink *shrink);
+
+#endif

@@ -1,0 +1,29 @@
+/* faults.h - faults that only the runner injects, beyond those of sim/sim.h. */
+#ifndef SIM_WORLD_FAULTS_H
+#define SIM_WORLD_FAULTS_H
+
+#include "sim/sim.h"
+
+/* Set the guest's sites, and the rate of each; a rate of 0 disables the site.
+ *
+ * Owns: nothing; both arrays must stay valid for the life of the world. */
+void sim_set_buggify(struct sim *sim, const char *const *sites, const uint32_t *rates_ppm,
+                     uint32_t count);
+
+/* Send a datagram as if the process had posted it: links and taps apply. Call this from a scheduled
+ * call. Does nothing if the process is down. */
+void sim_inject(struct sim *sim, uint32_t from, uint32_t to, struct span bytes);
+
+/* If set, a failed assertion in a step of `process` only makes it halt, and is no finding. */
+void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable);
+/* The nth effect from 0 that waits until a replace of `process` is durable; NULL after the last. */
+const struct effect *sim_waiting_effect(const struct sim *sim, uint32_t process, uint32_t nth);
+
+/* The arrival of the last segment that a link has lost, delayed or reset at random. */
+uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
+
+/* The number of times that `from` has dialed `to`, or that a segment of a stream was due at `to`,
+ * whether it was then delivered, held back or discarded. The count wraps around. */
+uint32_t sim_link_uses(struct sim *sim, uint32_t from, uint32_t to);
+
+#endif

@@ -1,0 +1,370 @@
+#include "base/array.h"
+#include "sim/zk/fuzz/zk_fuzz_in.h"
+
+#include <string.h>
+
+/* - Byzantine servers, and sometimes a client that sends invalid requests. The servers run the
+ * correct code, but some of their messages are altered: for all receivers or one, temporarily or
+ * permanently. Small changes are more frequent than large ones. */
+
+enum byz_value {
+    LIE_NUMBER,
+    LIE_SERVER,
+    LIE_STATE,
+    LIE_OP
+};
+struct byz_field {
+    const char *record, *field;
+    enum byz_value value;
+};
+
+/* ---- fields, by purpose ---- */
+
+static const struct byz_field vote_fields[] = {
+    {"NOTIFICATION", "leader", LIE_SERVER}, {"NOTIFICATION", "zxid", LIE_NUMBER},
+    {"NOTIFICATION", "epoch", LIE_NUMBER},  {"NOTIFICATION", "round", LIE_NUMBER},
+    {"NOTIFICATION", "state", LIE_STATE},   {"HELLO", "sid", LIE_SERVER},
+    {"NOTIFICATION", "state", LIE_NUMBER},  {"NOTIFICATION", "leader", LIE_NUMBER},
+};
+static const struct byz_field sync_fields[] = {
+    {"FOLLOWERINFO", "epoch", LIE_NUMBER}, {"FOLLOWERINFO", "sid", LIE_SERVER},
+    {"LEADERINFO", "epoch", LIE_NUMBER},   {"ACKEPOCH", "current", LIE_NUMBER},
+    {"ACKEPOCH", "counter", LIE_NUMBER},   {"ACKEPOCH", "epoch", LIE_NUMBER},
+    {"DIFF", "counter", LIE_NUMBER},       {"DIFF", "epoch", LIE_NUMBER},
+    {"TRUNC", "counter", LIE_NUMBER},      {"TRUNC", "epoch", LIE_NUMBER},
+    {"SNAP", "counter", LIE_NUMBER},       {"SNAP", "epoch", LIE_NUMBER},
+    {"NEWLEADER", "epoch", LIE_NUMBER},    {"OBSERVERINFO", "epoch", LIE_NUMBER},
+    {"OBSERVERINFO", "sid", LIE_SERVER},
+};
+static const struct byz_field txn_fields[] = {
+    {"PROPOSAL", "counter", LIE_NUMBER},
+    {"PROPOSAL", "epoch", LIE_NUMBER},
+    {"PROPOSAL", "inner", LIE_NUMBER},
+    {"PROPOSAL", "session", LIE_NUMBER},
+    {"PROPOSAL", "cxid", LIE_NUMBER},
+    {"PROPOSAL", "time", LIE_NUMBER},
+    {"PROPOSAL", "op", LIE_OP},
+    {"COMMIT", "counter", LIE_NUMBER},
+    {"COMMIT", "epoch", LIE_NUMBER},
+    {"ACK", "counter", LIE_NUMBER},
+    {"ACK", "epoch", LIE_NUMBER},
+    {"INFORM", "counter", LIE_NUMBER},
+    {"REQUEST", "session", LIE_NUMBER},
+    {"REQUEST", "cxid", LIE_NUMBER},
+    {"REQUEST", "op", LIE_OP},
+    {"REVALIDATE", "session", LIE_NUMBER},
+    {"REVALIDATE", "timeout", LIE_NUMBER},
+    {"PING", "session", LIE_NUMBER},
+    {"PING", "timeout", LIE_NUMBER},
+};
+static const struct byz_field reply_fields[] = {
+    {"REPLY", "xid", LIE_NUMBER},         {"REPLY", "zxid", LIE_NUMBER},
+    {"REPLY", "err", LIE_NUMBER},         {"EVENT", "type", LIE_NUMBER},
+    {"CONNECTED", "session", LIE_NUMBER}, {"CONNECTED", "timeout", LIE_NUMBER},
+};
+
+/* Records to withhold, replay or corrupt. */
+static const char *const records[] = {
+    "any",   "NOTIFICATION", "FOLLOWERINFO", "LEADERINFO",   "ACKEPOCH",   "DIFF",     "TRUNC",
+    "SNAP",  "SNAPSHOT",     "NEWLEADER",    "UPTODATE",     "PROPOSAL",   "PROPOSAL", "ACK",
+    "ACK",   "COMMIT",       "COMMIT",       "REQUEST",      "REVALIDATE", "SYNC",     "PING",
+    "HELLO", "INFORM",       "CONFIRM",      "OBSERVERINFO", "any",
+};
+
+/* ---- one line ---- */
+
+/* Off-by-one values test more than numbers that are obviously wrong. */
+static void put_number(struct fuzz *fuzz)
+{
+    static const char *const far[] = {"0",
+                                      "1",
+                                      "0x7fffffff",
+                                      "0xffffffff",
+                                      "0x7fffffffffffffff",
+                                      "0xffffffffffffffff",
+                                      "0x80000000",
+                                      "0xfffffffe"};
+
+    switch (fuzz_below(fuzz, 8)) {
+    case 0:
+    case 1:
+    case 2:
+        fuzz_put(fuzz, "+1");
+        return;
+    case 3:
+    case 4:
+        fuzz_put(fuzz, "-1");
+        return;
+    case 5: {
+        uint64_t distance = fuzz_spread(fuzz, 2, 1000);
+
+        fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "+#" : "-#", distance);
+        return;
+    }
+    default:
+        fuzz_put(fuzz, far[fuzz_below(fuzz, ARRAY_COUNT(far))]);
+        return;
+    }
+}
+
+static bool is_among(const char *record, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, record) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+static bool is_to_leader(const char *record)
+{
+    static const char *const names[] = {"FOLLOWERINFO", "OBSERVERINFO", "ACKEPOCH",
+                                        "ACK",          "REQUEST",      NULL};
+
+    return is_among(record, names);
+}
+
+/* Does the server send this record in the role that it probably has? Three of four others are
+ * rejected, since most lines for them would never apply. */
+static bool is_likely(struct fuzz *fuzz, const char *record, uint64_t faulty)
+{
+    static const char *const of_leaders[] = {"LEADERINFO", "DIFF",   "NEWLEADER", "UPTODATE",
+                                             "PROPOSAL",   "COMMIT", NULL};
+    static const char *const seldom[] = {"TRUNC",      "SNAP", "SNAPSHOT", "INFORM",
+                                         "REVALIDATE", "SYNC", NULL};
+    bool observes = faulty > fuzz->voters;
+    bool likely = is_among(record, of_leaders)          ? faulty == fuzz->voters
+                  : strcmp(record, "OBSERVERINFO") == 0 ? observes
+                  : strcmp(record, "FOLLOWERINFO") == 0 ? faulty < fuzz->voters
+                  : is_to_leader(record)                ? faulty != fuzz->voters
+                                                        : !is_among(record, seldom);
+
+    return likely || fuzz_one_in(fuzz, 4);
+}
+
+/* Returns the name of the record, as does put_byz. */
+static const char *put_field(struct fuzz *fuzz, const struct byz_field *fields, uint64_t count,
+                             uint64_t faulty)
+{
+    static const char *const states[] = {"looking", "following", "leading", "observing"};
+    static const char *const ops[] = {"create", "delete", "setData", "closeSession", "error"};
+    const struct byz_field *field;
+
+    do {
+        field = &fields[fuzz_below(fuzz, count)];
+    } while (!is_likely(fuzz, field->record, faulty));
+    fuzz_put(fuzz, field->record);
+    fuzz_put(fuzz, " set ");
+    fuzz_put(fuzz, field->field);
+    fuzz_put(fuzz, " ");
+    switch (field->value) {
+    case LIE_NUMBER:
+        put_number(fuzz);
+        break;
+    case LIE_SERVER:
+        fuzz_print(fuzz, "s#", fuzz_between(fuzz, 1, fuzz_servers(fuzz)));
+        break;
+    case LIE_STATE:
+        fuzz_put(fuzz, states[fuzz_below(fuzz, ARRAY_COUNT(states))]);
+        break;
+    case LIE_OP:
+        fuzz_put(fuzz, ops[fuzz_below(fuzz, ARRAY_COUNT(ops))]);
+        break;
+    }
+    return field->record;
+}
+
+static const char *put_byz(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+{
+    const char *record;
+
+    switch (kind) {
+    case KIND_LIE_VOTE:
+        return put_field(fuzz, vote_fields, ARRAY_COUNT(vote_fields), faulty);
+    case KIND_LIE_SYNC:
+        return put_field(fuzz, sync_fields, ARRAY_COUNT(sync_fields), faulty);
+    case KIND_LIE_TXN:
+        return put_field(fuzz, txn_fields, ARRAY_COUNT(txn_fields), faulty);
+    case KIND_LIE_REPLY:
+        return put_field(fuzz, reply_fields, ARRAY_COUNT(reply_fields), faulty);
+    default:
+        break;
+    }
+    do {
+        record = records[fuzz_below(fuzz, ARRAY_COUNT(records))];
+    } while (!is_likely(fuzz, record, faulty));
+    fuzz_put(fuzz, record);
+    if (kind == KIND_REPLAY) {
+        fuzz_print(fuzz, " replay #", fuzz_spread(fuzz, 1, 8) - 1);
+    } else if (kind == KIND_WITHHOLD) {
+        fuzz_put(fuzz, " withhold");
+    } else {
+        fuzz_print(fuzz, " noise #", fuzz_below(fuzz, 1000000));
+        fuzz_print(fuzz, " #ppm", fuzz_spread(fuzz, 10000, 1000000));
+    }
+    return record;
+}
+
+/* A line with " to s1 from 3s until 5s, 4th", or a part of that. */
+static void put_line(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+{
+    uint64_t from_ms = fuzz_below(fuzz, fuzz->faults_ms);
+    uint64_t until_ms = from_ms + fuzz_spread(fuzz, 200, fuzz->faults_ms);
+    uint64_t to = 1 + (faulty + fuzz_below(fuzz, fuzz_servers(fuzz) - 1)) % fuzz_servers(fuzz);
+    /* Few of these messages are sent, most of them at the start. */
+    bool rare = kind == KIND_LIE_VOTE || kind == KIND_LIE_SYNC;
+
+    fuzz_print(fuzz, "byz       s# on ", faulty);
+    if (!is_to_leader(put_byz(fuzz, kind, faulty)) && kind != KIND_LIE_REPLY &&
+        fuzz_one_in(fuzz, 2)) {
+        fuzz_print(fuzz, " to s#", to);
+    }
+    if (fuzz_one_in(fuzz, rare ? 4 : 2)) {
+        fuzz_print(fuzz, " from #ms until #ms", from_ms,
+                   until_ms < fuzz->faults_ms ? until_ms : fuzz->faults_ms);
+    } else {
+        fuzz_print(fuzz, " until #ms", fuzz->faults_ms);
+    }
+    if (fuzz_one_in(fuzz, rare ? 8 : 3)) {
+        fuzz_print(fuzz, ", #th", fuzz_between(fuzz, 4, 20));
+    }
+    fuzz_put(fuzz, "\n");
+}
+
+/* ---- twins ---- */
+
+/* Some servers see one twin, the others the other one; sometimes only for a while. */
+static void write_twin(struct fuzz *fuzz)
+{
+    fuzz_stream(fuzz, 100 + KIND_TWIN);
+    for (uint64_t i = 1; i <= fuzz_servers(fuzz); i++) {
+        if (i == fuzz->liar || fuzz_one_in(fuzz, 2)) {
+            continue;
+        }
+        fuzz_print(fuzz, "at 0s     reroute s# -> s# t#\n", i, fuzz->liar, fuzz->liar);
+        if (fuzz_one_in(fuzz, 2)) {
+            fuzz_print(fuzz, "at 0s     cut s# <-> s#", i, fuzz->liar);
+            fuzz_print(fuzz, " for #ms\n", fuzz_spread(fuzz, 200, fuzz->faults_ms));
+        }
+    }
+    if (fuzz_one_in(fuzz, 2)) {
+        fuzz_print(fuzz, "at #ms crash s#", fuzz_below(fuzz, fuzz->faults_ms), fuzz->liar);
+        fuzz_print(fuzz, " for #ms\n", fuzz_spread(fuzz, 10, 3000));
+    }
+}
+
+/* ---- a client ---- */
+
+static void write_bad_client(struct fuzz *fuzz)
+{
+    uint64_t client = (uint64_t)fuzz->clients + 1;
+
+    fuzz_stream(fuzz, 100 + KIND_BAD_CLIENT);
+    fuzz_print(fuzz, "client    c# reopen=yes order=shuffle\n", client);
+    fuzz_print(fuzz, "byz       c# on any noise #", client, fuzz_below(fuzz, 1000000));
+    fuzz_print(fuzz, " #ppm until #ms\n", fuzz_spread(fuzz, 10000, 500000), fuzz->faults_ms);
+    fuzz_put(fuzz, "at 0s\n"); /* else its requests would wait for the trigger of the last fault */
+    for (uint64_t i = 0; i < 4; i++) {
+        fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, 50, 800), fuzz->faults_ms,
+                   client);
+        fuzz_put_operation(fuzz, client);
+        fuzz_put(fuzz, "\n");
+    }
+}
+
+/* ---- the world ---- */
+
+#define KINDS_OF_LEADERS                                                                \
+    (1ull << KIND_FALSE_SNAPSHOT | 1ull << KIND_FALSE_TRUNC | 1ull << KIND_EQUIVOCATE | \
+     1ull << KIND_SKIP | 1ull << KIND_EARLY_COMMIT)
+
+void fuzz_choose_behaviours(struct fuzz *fuzz)
+{
+    const struct random_ask *ask = fuzz->ask;
+    /* An observer neither votes nor leads. */
+    const uint64_t of_observers =
+        KINDS_BEHAVIOURS & ~(1ull << KIND_TWIN | 1ull << KIND_BAD_CLIENT | KINDS_SCHEMES);
+    uint64_t from = KINDS_BEHAVIOURS;
+    uint64_t who;
+
+    fuzz_stream(fuzz, 90);
+    fuzz->kinds &= ~KINDS_LIES & ~(1ull << KIND_RECONFIG);
+    fuzz->kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RECONFIG : 0;
+    who = fuzz_below(fuzz, 10);
+    if (who == 0 && ask->faulty <= 1) {
+        fuzz->kinds |= 1ull << KIND_FAULTY_OBSERVER;
+        from = of_observers | 1ull << KIND_FALSE_SESSION | 1ull << KIND_AMNESIA;
+    } else if (who >= 8 && ask->faulty == 0 && (ask->servers == 0 || ask->servers >= 5)) {
+        fuzz->kinds |= 1ull << KIND_TWO_FAULTY;
+    }
+    for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0;) {
+        /* Later kinds are left out, so that a new one does not change the documented seeds. */
+        uint64_t kind = 1ull << fuzz_below(fuzz, KIND_FAULTY_OBSERVER + 1);
+
+        fuzz->kinds |= kind & from;
+        left -= (kind & from) != 0 ? 1 : 0;
+    }
+    fuzz->kinds |= fuzz_has(fuzz, 1ull << KIND_FALSE_CONFIG) ? 1ull << KIND_RECONFIG : 0;
+}
+
+void fuzz_choose_faulty(struct fuzz *fuzz)
+{
+    const struct random_ask *ask = fuzz->ask;
+    struct draws draws = fuzz->draws; /* the cluster line continues with its own stream */
+    uint32_t count = fuzz_has(fuzz, 1ull << KIND_TWO_FAULTY) ? 2 : 1;
+
+    count = ask->faulty != 0 ? ask->faulty : count;
+    fuzz->voters = fuzz->voters < 3 ? 3 : fuzz->voters;
+    if (ask->servers == 0 && (count > 1 || (fuzz->drawn >> KIND_TWO_FAULTY & 1) != 0)) {
+        fuzz->voters = 5;
+    }
+    fuzz->observers |= (uint32_t)(fuzz->drawn >> KIND_FAULTY_OBSERVER & 1);
+    draws_stream(&draws, 91);
+    /* The voter with the largest id is the first leader. */
+    fuzz->liar = draws_between(&draws, 1, fuzz->voters);
+    if (draws_below(&draws, 8) < ((fuzz->drawn & KINDS_OF_LEADERS) != 0 ? 7u : 2u)) {
+        fuzz->liar = fuzz->voters;
+    }
+    fuzz->liar = fuzz_has(fuzz, 1ull << KIND_FAULTY_OBSERVER) ? fuzz->voters + 1 : fuzz->liar;
+    fuzz->faulty = 1ull << fuzz->liar;
+    count = count < fuzz->voters ? count : fuzz->voters - 1; /* the checks need an honest one */
+    while ((uint32_t)__builtin_popcountll(fuzz->faulty) < count) {
+        fuzz->faulty |= 1ull << draws_between(&draws, 1, fuzz->voters);
+    }
+}
+
+static void write_behaviour(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+{
+    bool scheme = (KINDS_SCHEMES >> kind & 1) != 0;
+    uint64_t count;
+
+    fuzz_stream(fuzz, (100 + kind) << 8 | faulty);
+    count = fuzz_spread(fuzz, 1, scheme ? 2 : 6);
+    for (uint64_t i = 0; i < count; i++) {
+        if (scheme) {
+            fuzz_put_scheme(fuzz, kind, faulty);
+        } else {
+            put_line(fuzz, kind, faulty);
+        }
+    }
+}
+
+void fuzz_write_byz(struct fuzz *fuzz)
+{
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        if (!fuzz_has(fuzz, 1ull << kind & KINDS_BEHAVIOURS) || kind == KIND_TWIN ||
+            kind == KIND_BAD_CLIENT) {
+            continue;
+        }
+        for (uint64_t id = 1; id <= fuzz_servers(fuzz); id++) {
+            if (fuzz_is_faulty(fuzz, id)) {
+                write_behaviour(fuzz, (enum kind)kind, id);
+            }
+        }
+    }
+    if (fuzz_has(fuzz, 1ull << KIND_TWIN)) {
+        write_twin(fuzz);
+    }
+    if (fuzz_has(fuzz, 1ull << KIND_BAD_CLIENT)) {
+        write_bad_client(fuzz);
+    }
+}
