@@ -27,17 +27,6 @@ add_custom_command(OUTPUT ${go_versions}/${go_version}.zip
 add_custom_target(go_proxy DEPENDS ${go_versions}/${go_version}.zip)
 install(DIRECTORY ${go_proxy} DESTINATION share/terrarium/sdk)
 
-# `sim new` and the projects of release 0.2 need the Java library in the default package, which a link cannot provide. The
-# copy in examples/ is generated and ignored by git. A read-only source tree gets none, but the installation does.
-set(java_library ${sdk}/java/src/main/java/terrarium/sim/TerrariumSim.java)
-set(java_copy ${CMAKE_BINARY_DIR}/sdk/TerrariumSim.java)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${java_library})
-file(READ ${java_library} java_text)
-string(REPLACE "package terrarium.sim;\n\n" "" java_text "${java_text}")
-file(WRITE ${java_copy} "${java_text}")
-execute_process(COMMAND ${CMAKE_COMMAND} -E copy_if_different ${java_copy} ${CMAKE_SOURCE_DIR}/examples/lease/java ERROR_QUIET)
-install(FILES ${java_copy} DESTINATION share/terrarium/new/java)
-
 # The examples have symbolic links into sdk/, at the paths where release 0.2 had the libraries. Users copy these files
 # and directories into their projects, so the links are installed as regular files and directories.
 function(install_examples folder destination)
@@ -64,3 +53,29 @@ install_examples(examples/broadcast share/terrarium/examples/broadcast)
 # Its go.mod finds the SDK at ../../sdk/go, as in the source tree.
 install(DIRECTORY examples/etcd-raft DESTINATION share/terrarium/examples FILES_MATCHING
         REGEX "(\\.go|\\.scn|/go\\.mod|/go\\.sum|/Makefile)$" ${build_output})
+
+# `sim new` and the projects of release 0.2 need two libraries in a form that a link cannot provide. Their copies in
+# examples/lease/ are generated and ignored by git. A read-only source tree gets none, but the installation does.
+function(generate_library path text)
+  set(generated ${CMAKE_BINARY_DIR}/sdk/new/${path})
+  set(copy ${CMAKE_SOURCE_DIR}/examples/lease/${path})
+  file(WRITE ${generated} "${text}")
+  execute_process(COMMAND ${CMAKE_COMMAND} -E copy_if_different ${generated} ${copy} ERROR_QUIET)
+  # The next build generates the copy again if its sources change, or if it is deleted.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+  if(EXISTS ${copy})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${copy})
+  endif()
+  cmake_path(GET path PARENT_PATH folder)
+  install(FILES ${generated} DESTINATION share/terrarium/new/${folder})
+endfunction()
+
+# The Java library in the default package.
+set(java_library ${sdk}/java/src/main/java/terrarium/sim/TerrariumSim.java)
+file(READ ${java_library} java_text)
+string(REPLACE "package terrarium.sim;\n\n" "" java_text "${java_text}")
+generate_library(java/TerrariumSim.java "${java_text}" ${java_library})
+
+# The Go library as one file.
+execute_process(COMMAND sh ${sdk}/go/bundle.sh OUTPUT_VARIABLE go_text COMMAND_ERROR_IS_FATAL ANY)
+generate_library(go/terrasim/terrasim.go "${go_text}" ${sdk}/go/bundle.sh ${go_sources})

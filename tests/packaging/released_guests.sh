@@ -29,6 +29,9 @@ while read -r file; do
 done <files
 sed 1,2d "$source/sdk/java/src/main/java/terrarium/sim/TerrariumSim.java" | cmp - "$source/examples/lease/java/TerrariumSim.java" ||
     fail 'examples/lease/java/TerrariumSim.java is out of date; the build generates it'
+for copy in "$source/examples/lease" "$share/new"; do
+    "$source/sdk/go/bundle.sh" | cmp - "$copy/go/terrasim/terrasim.go" || fail "the Go library in $copy is out of date"
+done
 
 # check_guest COMMAND...: the scenario passes, and the fuzzer finds a deliberate bug.
 check_guest() {
