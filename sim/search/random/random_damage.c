@@ -8,21 +8,21 @@
 /* The file is chosen by number, since the generator does not know the names. The end of a file is
  * often the only part that is not in a snapshot, so half of the positions are near it. */
 static const char *const corruptions[] = {
-    "          rot ^ * nth=[1..12] at=#%\n",
-    "          rot ^ * nth=[1..12] at=#%\n",
-    "          rot ^ * nth=[1..12] at=#%\n",
-    "          blank ^ * nth=[1..12] at=#% bytes=[1..512]\n",
-    "          misdirect ^ * nth=[1..12]\n",
-    "          shorten ^ * nth=[1..12] at=#%\n",
-    "          lose ^ * nth=[1..12]\n",
+    "          rot <focus> * nth=[1..12] at=#%\n",
+    "          rot <focus> * nth=[1..12] at=#%\n",
+    "          rot <focus> * nth=[1..12] at=#%\n",
+    "          blank <focus> * nth=[1..12] at=#% bytes=[1..512]\n",
+    "          misdirect <focus> * nth=[1..12]\n",
+    "          shorten <focus> * nth=[1..12] at=#%\n",
+    "          lose <focus> * nth=[1..12]\n",
 };
 
 static const struct random_row losses[] = {
-    {BIT(DAMAGE), "at #ms crash ^ for [5ms..2s]\n"},
-    {BIT(DAMAGE), "at #ms crash ^ for [5ms..2s]\n"},
-    {BIT(WIPE), "at #ms crash ^ for [5ms..2s]\n          wipe ^\n"},
-    {BIT(OLD_DISK), "at #ms crash ^ for [5ms..2s]\n          restore ^\n"},
-    {BIT(SYNC_LIES), "at #ms crash ^ power for [5ms..2s]\n          repair ^\n"},
+    {BIT(DAMAGE), "at #ms crash <focus> for [5ms..2s]\n"},
+    {BIT(DAMAGE), "at #ms crash <focus> for [5ms..2s]\n"},
+    {BIT(WIPE), "at #ms crash <focus> for [5ms..2s]\n          wipe <focus>\n"},
+    {BIT(OLD_DISK), "at #ms crash <focus> for [5ms..2s]\n          restore <focus>\n"},
+    {BIT(SYNC_LIES), "at #ms crash <focus> power for [5ms..2s]\n          repair <focus>\n"},
 };
 
 /* Set the focus to a server of the world's minority. */
@@ -50,9 +50,9 @@ static void put_loss(struct world *world, uint64_t at_ms)
     earlier_ms = earlier_ms < at_ms ? at_ms - earlier_ms : at_ms / 2;
     choose_victim(world);
     if (loss->kinds == BIT(OLD_DISK)) {
-        (void)random_put_if(world, 0, "at #ms backup ^\n", &earlier_ms);
+        (void)random_put_if(world, 0, "at #ms backup <focus>\n", &earlier_ms);
     } else if (loss->kinds == BIT(SYNC_LIES)) {
-        (void)random_put_if(world, 0, "at #ms lie-fsync ^\n", &earlier_ms);
+        (void)random_put_if(world, 0, "at #ms lie-fsync <focus>\n", &earlier_ms);
     }
     (void)random_put_if(world, 0, loss->words, &at_ms);
     if (loss->kinds == BIT(DAMAGE)) {

@@ -54,7 +54,8 @@ static void put_torn(struct world *world, uint64_t at_ms)
 static void put_reboot(struct world *world, uint64_t at_ms)
 {
     world->focus = world->names[draws_below(&world->draws, world->servers)];
-    (void)random_put_if(world, 0, "at #ms crash ^ for [5ms..3s]\n          jump ^ -[1s..10m]\n",
+    (void)random_put_if(world, 0,
+                        "at #ms crash <focus> for [5ms..3s]\n          jump <focus> -[1s..10m]\n",
                         &at_ms);
 }
 
@@ -63,8 +64,8 @@ static void put_reboot(struct world *world, uint64_t at_ms)
 /* Makes the protocol send the messages of its recovery, which are rare otherwise. */
 static const struct random_row disruptions[] = {
     {BIT(CRASH), "at #ms crash all for [5ms..50ms]\n"},
-    {BIT(CRASH), "at #ms crash ^ for [5ms..1s]\n"},
-    {BIT(CUT), "at #ms partition ^ | rest for [500ms..3s]\n"},
+    {BIT(CRASH), "at #ms crash <focus> for [5ms..1s]\n"},
+    {BIT(CUT), "at #ms partition <focus> | rest for [500ms..3s]\n"},
     {BIT(PAUSE), "at #ms pause all for [500ms..3s]\n"},
 };
 
@@ -104,7 +105,8 @@ static void put_storm(struct world *world, uint64_t at_ms)
               guest->record_count == 0 || draws_one_in(&world->draws, 2)
                   ? "any"
                   : guest->records[draws_below(&world->draws, guest->record_count)].name);
-    (void)random_put_if(world, 0, " until #ms\n          crash self~ for [1ms..20ms]\n", &until_ms);
+    (void)random_put_if(world, 0, " until #ms\n          crash self<power> for [1ms..20ms]\n",
+                        &until_ms);
     if (!draws_one_in(&world->draws, 3)) {
         put_bridge(world, order, at_ms, until_ms - at_ms + 1);
     }
@@ -133,8 +135,8 @@ static void put_full_storm(struct world *world)
     random_choose_servers(world, world->servers, order);
     world->focus = world->names[order[0]];
     (void)random_put_if(world, 0,
-                        "at 0s\nwhenever optional ^ sends any until #ms\n"
-                        "          crash self~ for [1ms..5ms]\n",
+                        "at 0s\nwhenever optional <focus> sends any until #ms\n"
+                        "          crash self<power> for [1ms..5ms]\n",
                         &for_ms);
     put_bridge(world, order, 0, for_ms);
     if (world->servers > 1) {

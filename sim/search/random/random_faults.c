@@ -7,28 +7,28 @@ static const struct {
     enum kind kind;
     const char *words;
 } faults[] = {
-    {KIND_CRASH, "crash @~ for [5ms..5s]"},
-    {KIND_CRASH, "crash @~ for [5ms..5s]"},
-    {KIND_CRASH, "crash all~ for [5ms..1s]"},
-    {KIND_PAUSE, "pause @ for [5ms..5s]"},
-    {KIND_CUT, "cut & for [5ms..5s]"},
-    {KIND_CUT, "isolate @ for [5ms..5s]"},
-    {KIND_HOLD, "hold & for [5ms..5s]"},
-    {KIND_BREAK, "break &"},
-    {KIND_SLOW_LINK, "delay & [1ms..50ms]..[60ms..900ms] for [200ms..3s]"},
-    {KIND_LATE, "late & [5..40]% for [200ms..5s]"},
-    {KIND_LOSE, "drop & [5..100]% for [50ms..3s]"},
-    {KIND_DISK_ERROR, "eio @ for [5ms..2s]"},
-    {KIND_DISK_FULL, "full @ for [5ms..2s]"},
-    {KIND_DISK_STUCK, "stuck @ for [5ms..3s]"},
-    {KIND_DISK_SLOW, "slow @ [1ms..30ms]..[40ms..800ms] for [200ms..3s]"},
-    {KIND_SYNC_FAILS, "fail-fsync @ for [5ms..1s]"},
-    {KIND_CLOCK_JUMP, "jump @ +[10ms..10m]"},
-    {KIND_CLOCK_JUMP, "jump @ -[10ms..10m]"},
-    {KIND_CLOCK_DRIFT, "drift @ +[100..50000]ppm"},
-    {KIND_CLOCK_DRIFT, "drift @ -[100..50000]ppm"},
-    {KIND_CLOCK_STOPS, "freeze-clock @ for [50ms..8s]"},
-    {KIND_MEMORY, "starve @ nth=[1..300] for [500ms..5s]"},
+    {KIND_CRASH, "crash <server><power> for [5ms..5s]"},
+    {KIND_CRASH, "crash <server><power> for [5ms..5s]"},
+    {KIND_CRASH, "crash all<power> for [5ms..1s]"},
+    {KIND_PAUSE, "pause <server> for [5ms..5s]"},
+    {KIND_CUT, "cut <link> for [5ms..5s]"},
+    {KIND_CUT, "isolate <server> for [5ms..5s]"},
+    {KIND_HOLD, "hold <link> for [5ms..5s]"},
+    {KIND_BREAK, "break <link>"},
+    {KIND_SLOW_LINK, "delay <link> [1ms..50ms]..[60ms..900ms] for [200ms..3s]"},
+    {KIND_LATE, "late <link> [5..40]% for [200ms..5s]"},
+    {KIND_LOSE, "drop <link> [5..100]% for [50ms..3s]"},
+    {KIND_DISK_ERROR, "eio <server> for [5ms..2s]"},
+    {KIND_DISK_FULL, "full <server> for [5ms..2s]"},
+    {KIND_DISK_STUCK, "stuck <server> for [5ms..3s]"},
+    {KIND_DISK_SLOW, "slow <server> [1ms..30ms]..[40ms..800ms] for [200ms..3s]"},
+    {KIND_SYNC_FAILS, "fail-fsync <server> for [5ms..1s]"},
+    {KIND_CLOCK_JUMP, "jump <server> +[10ms..10m]"},
+    {KIND_CLOCK_JUMP, "jump <server> -[10ms..10m]"},
+    {KIND_CLOCK_DRIFT, "drift <server> +[100..50000]ppm"},
+    {KIND_CLOCK_DRIFT, "drift <server> -[100..50000]ppm"},
+    {KIND_CLOCK_STOPS, "freeze-clock <server> for [50ms..8s]"},
+    {KIND_MEMORY, "starve <server> nth=[1..300] for [500ms..5s]"},
 };
 
 /* The repairs at the end of the faults do not end these, so they must end by themselves. */
@@ -63,7 +63,7 @@ static void put_fault(struct world *world, enum kind kind, uint64_t at_ms)
 
     for (uint32_t i = 0; i < ARRAY_COUNT(faults); i++) {
         if (faults[i].kind == kind &&
-            (world->processes > 1 || strchr(faults[i].words, '&') == NULL)) {
+            (world->processes > 1 || strstr(faults[i].words, "<link>") == NULL)) {
             rows[count++] = i;
         }
     }
@@ -79,9 +79,10 @@ static void put_fault(struct world *world, enum kind kind, uint64_t at_ms)
 
 static void put_event(struct world *world, uint64_t at_ms)
 {
-    static const char *const blows[] = {"crash self~ for [5ms..3s]", "crash self~ for [5ms..3s]",
-                                        "crash self~ for [5ms..3s]", "pause self for [5ms..3s]",
-                                        "isolate self for [5ms..3s]"};
+    static const char *const blows[] = {"crash self<power> for [5ms..3s]",
+                                        "crash self<power> for [5ms..3s]",
+                                        "crash self<power> for [5ms..3s]",
+                                        "pause self for [5ms..3s]", "isolate self for [5ms..3s]"};
     uint64_t nth = draws_spread(&world->draws, 1, 20);
 
     random_put_at(world, at_ms);

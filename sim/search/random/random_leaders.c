@@ -22,7 +22,7 @@ const char *random_leading_role(const struct guest *guest)
 
 /* A leader that is cut off is paused, too: its messages would count as those of its successor. */
 static const struct random_row endings[] = {
-    {BIT(CRASH), "crash self~\n"},
+    {BIT(CRASH), "crash self<power>\n"},
     {BIT(CUT) | BIT(PAUSE), "cut self <-> all\n          pause self\n"},
     {BIT(CUT) | BIT(PAUSE), "cut self <-> all\n          pause self\n"},
 };
@@ -40,7 +40,7 @@ static void put_reign(struct world *world, uint64_t reign, uint64_t *last)
     if ((row->kinds & ~world->kinds) != 0) {
         return;
     }
-    (void)random_put_if(world, 0, "before    ^ as Leader# sends any to all", &reign);
+    (void)random_put_if(world, 0, "before    <focus> as Leader# sends any to all", &reign);
     random_put_until(world, world->calm_ms - 1, nth);
     if (repairs) {
         random_put(world, "heal all <-> all\n          start {peer, rest}\n"
@@ -77,7 +77,7 @@ void random_write_succession(struct world *world)
 
 static void put_change(struct world *world, const char *verb, uint64_t server)
 {
-    random_put(world, "^ ");
+    random_put(world, "<focus> ");
     draws_put(world->out, verb);
     draws_put(world->out, " ");
     random_put_name(world, server);

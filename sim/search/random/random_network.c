@@ -80,7 +80,7 @@ static void put_shape(struct world *world, enum shape shape)
         put_side(world, order, out ? few : 0, out ? listed : few, "");
     } else if (shape == SHAPE_ROLE_AND_OTHERS && few > 1) {
         draws_put(world->out, "partition ");
-        put_side(world, order, 0, few - 1, ", ^");
+        put_side(world, order, 0, few - 1, ", <focus>");
         draws_put(world->out, " | rest");
     } else if ((shape == SHAPE_BRIDGE || shape == SHAPE_THREE_SIDES) && listed > 2) {
         random_put_bridge(world, order);
@@ -94,8 +94,8 @@ static void put_shape(struct world *world, enum shape shape)
 
 static void put_partition(struct world *world, uint64_t at_ms)
 {
-    static const char *const aimed[] = {"partition ^ | rest", "partition ^ | rest", "cut ^ -> all",
-                                        "cut all -> ^"};
+    static const char *const aimed[] = {"partition <focus> | rest", "partition <focus> | rest",
+                                        "cut <focus> -> all", "cut all -> <focus>"};
     uint64_t choice;
 
     random_choose_focus(world);
@@ -113,14 +113,14 @@ static void put_partition(struct world *world, uint64_t at_ms)
 
 /* What happens to the focus while its stragglers are on their way. */
 static const struct random_row blows[] = {
-    {BIT(CUT), "at #ms partition ^ | rest for #ms\n"},
-    {BIT(CUT), "at #ms partition ^ | rest for #ms\n"},
-    {BIT(CUT), "at #ms partition ^ | rest for #ms\n"},
-    {BIT(CUT), "at #ms partition ^ | rest for #ms\n"},
-    {BIT(CUT), "at #ms cut ^ -> all for #ms\n"},
-    {BIT(CUT), "at #ms isolate ^ for #ms\n"},
-    {BIT(PAUSE), "at #ms pause ^ for #ms\n"},
-    {BIT(CRASH), "at #ms crash ^~ for #ms\n"},
+    {BIT(CUT), "at #ms partition <focus> | rest for #ms\n"},
+    {BIT(CUT), "at #ms partition <focus> | rest for #ms\n"},
+    {BIT(CUT), "at #ms partition <focus> | rest for #ms\n"},
+    {BIT(CUT), "at #ms partition <focus> | rest for #ms\n"},
+    {BIT(CUT), "at #ms cut <focus> -> all for #ms\n"},
+    {BIT(CUT), "at #ms isolate <focus> for #ms\n"},
+    {BIT(PAUSE), "at #ms pause <focus> for #ms\n"},
+    {BIT(CRASH), "at #ms crash <focus><power> for #ms\n"},
 };
 
 static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
@@ -134,7 +134,7 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
     (void)random_put_if(world, blow->kinds, blow->words, NUMBERS(at_ms, for_ms));
     /* A server whose clock stands still does not notice that it has been cut off. */
     if (blow->kinds == BIT(CUT) && draws_one_in(&world->draws, 2)) {
-        (void)random_put_if(world, BIT(CLOCK_STOPS), "at #ms freeze-clock ^ for #ms\n",
+        (void)random_put_if(world, BIT(CLOCK_STOPS), "at #ms freeze-clock <focus> for #ms\n",
                             NUMBERS(at_ms, for_ms));
     }
 }
@@ -143,8 +143,9 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
  * length of its own. Half of the episodes have both kinds of stragglers, if the world has both. */
 static void put_episode(struct world *world, uint64_t kinds, uint64_t at_ms)
 {
-    static const char *const links[] = {"everyone -> ^", "everyone -> ^", "^ -> everyone",
-                                        "^ <-> everyone", "all <-> everyone"};
+    static const char *const links[] = {"everyone -> <focus>", "everyone -> <focus>",
+                                        "<focus> -> everyone", "<focus> <-> everyone",
+                                        "all <-> everyone"};
     const char *link = links[draws_below(&world->draws, ARRAY_COUNT(links))];
     uint64_t room_ms = world->calm_ms - world->calm_ms / 6; /* roles are not filled at once */
     uint64_t most_ms = room_ms < EPISODE_MAX_MS ? room_ms : EPISODE_MAX_MS;

@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/search/random/random_world.h"
+#include "sim/search/random/template.h"
 
 /* ---- choosing processes ---- */
 
@@ -11,8 +12,9 @@ void random_put_name(struct world *world, uint64_t index)
 }
 
 /* Print a server, by its name or by a role. */
-static void put_server(struct world *world)
+static void put_server(void *context)
 {
+    struct world *world = context;
     const struct guest *guest = world->guest;
 
     if (guest->role_count > 0 && draws_one_in(&world->draws, 3)) {
@@ -22,8 +24,9 @@ static void put_server(struct world *world)
     }
 }
 
-static void put_pair(struct world *world)
+static void put_link(void *context)
 {
+    struct world *world = context;
     uint64_t first = draws_below(&world->draws, world->processes);
     uint64_t second = draws_below(&world->draws, world->servers);
 
@@ -73,31 +76,31 @@ void random_choose_servers(struct world *world, uint32_t count, uint8_t order[PR
 
 /* ---- words ---- */
 
+static void put_focus(void *context)
+{
+    struct world *world = context;
+
+    bytes_raw(world->out, world->focus.at, world->focus.len);
+}
+
+static void put_power(void *context)
+{
+    struct world *world = context;
+
+    draws_put(world->out,
+              draws_one_in(&world->draws, 2) && random_has(world, BIT(POWER)) ? " power" : "");
+}
+
 static void put_words(struct world *world, const char *words, const uint64_t *numbers)
 {
-    for (; *words != 0; words++) {
-        if (*words == '@') {
-            put_server(world);
-        } else if (*words == '&') {
-            put_pair(world);
-        } else if (*words == '^') {
-            bytes_raw(world->out, world->focus.at, world->focus.len);
-        } else if (*words == '#') {
-            ENSURE(numbers != NULL);
-            draws_put_u64(world->out, *numbers++);
-        } else if (*words == '~') {
-            bool power = draws_one_in(&world->draws, 2) && random_has(world, BIT(POWER));
+    static const struct template_placeholder placeholders[] = {{"server", put_server},
+                                                               {"link", put_link},
+                                                               {"focus", put_focus},
+                                                               {"power", put_power},
+                                                               {0}};
 
-            draws_put(world->out, power ? " power" : "");
-        } else if (*words == '[') {
-            size_t len = strcspn(words + 1, "]");
-
-            random_choose(&world->draws, span_make(words + 1, len), 0, world->out);
-            words += len + 1;
-        } else {
-            bytes_u8(world->out, (uint8_t)*words);
-        }
-    }
+    template_put(&(struct template){&world->draws, world->out, placeholders, world}, words,
+                 numbers);
 }
 
 void random_put(struct world *world, const char *words)

@@ -144,10 +144,9 @@ bool random_lists_kinds(const struct guest *guest, const char *line);
 bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 
 /* ---- random_put.c ---- */
-/* Print `words`, with a random choice for each placeholder:
- *    @  a server, by name or role     &  two processes and a direction, or both
- *    ^  the focus                     ~  whether power is lost
- *    [1..50]  as in guest->worlds */
+/* Print a template (template.h) with these placeholders:
+ *   <server>  by name or role      <link>   two processes and a direction, or both
+ *   <focus>   world->focus         <power>  " power", or nothing */
 void random_put(struct world *world, const char *words);
 /* Like random_put, with each # replaced by the next of `numbers`. Returns false, and prints
  * nothing, if the world lacks one of `kinds`. */

@@ -10,7 +10,7 @@ void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster)
 {
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms", (uint64_t)fuzz->voters,
                fuzz->tick_ms);
-    fuzz_fill(fuzz, cluster);
+    fuzz_print(fuzz, cluster);
     fuzz_put(fuzz, "\n");
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms", i, fuzz->tick_ms * 20);
@@ -19,7 +19,7 @@ void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster)
         }
         fuzz_put(fuzz, "\n");
     }
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
+    fuzz_print(fuzz, FUZZ_CALM_TIMES);
 }
 
 /* Occasional bursts of requests, with nothing else that could wake a server. The check `answered`
@@ -57,10 +57,10 @@ static void write_chains(struct fuzz *fuzz)
         fuzz_print(fuzz, "at #ms\n", 2000 + i * 1500);
         for (uint64_t link = 0; link < count; link++) {
             fuzz_print(fuzz, "at +0ms   c# ", fuzz_between(fuzz, 1, fuzz->clients));
-            fuzz_fill(fuzz, links[fuzz_below(fuzz, ARRAY_COUNT(links))]);
+            fuzz_print(fuzz, links[fuzz_below(fuzz, ARRAY_COUNT(links))]);
             fuzz_put(fuzz, "\n");
         }
-        fuzz_fill(fuzz, ends[fuzz_below(fuzz, ARRAY_COUNT(ends))]);
+        fuzz_print(fuzz, ends[fuzz_below(fuzz, ARRAY_COUNT(ends))]);
     }
     fuzz_print(fuzz, "at #ms end\nrun       400s\n", 4000 + times * 1500);
 }
@@ -88,24 +88,24 @@ static void write_maintenance(struct fuzz *fuzz)
 
     fuzz->tick_ms = 200;
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms", (uint64_t)fuzz->voters);
-    fuzz_fill(fuzz, " snapcount=[20..400] config=\"extendedTypesEnabled=true\\n"
-                    "znode.container.checkIntervalMs=[100..1500]\\n"
-                    "znode.container.maxPerMinute=[60..6000]");
-    fuzz_fill(fuzz, fuzz_one_in(fuzz, 2) ? "\\ntxnLogSizeLimitInKb=[1..64]" : "");
+    fuzz_print(fuzz, " snapcount=[20..400] config=\"extendedTypesEnabled=true\\n"
+                     "znode.container.checkIntervalMs=[100..1500]\\n"
+                     "znode.container.maxPerMinute=[60..6000]");
+    fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "\\ntxnLogSizeLimitInKb=[1..64]" : "");
     fuzz_put(fuzz,
              local ? "\\nlocalSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true" : "");
-    fuzz_fill(fuzz,
-              "\"\nclient    c1 timeout=[400..4000]ms\nclient    c2 "
-              "timeout=[400..4000]ms\n" FUZZ_CALM_TIMES "at 2ms    c1 create /x0 \"0\"\n"
-              "at 2ms    c1 create /ttl0 \"0\" ttl=1s\n"
-              "at 2ms    c1 create /zookeeper/quota/x0\n"
-              "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_limits \"count=5,bytes=9\"\n"
-              "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_stats \"count=0,bytes=0\"\n");
+    fuzz_print(fuzz,
+               "\"\nclient    c1 timeout=[400..4000]ms\nclient    c2 "
+               "timeout=[400..4000]ms\n" FUZZ_CALM_TIMES "at 2ms    c1 create /x0 \"0\"\n"
+               "at 2ms    c1 create /ttl0 \"0\" ttl=1s\n"
+               "at 2ms    c1 create /zookeeper/quota/x0\n"
+               "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_limits \"count=5,bytes=9\"\n"
+               "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_stats \"count=0,bytes=0\"\n");
     for (uint64_t i = 0; i < ARRAY_COUNT(orders); i++) {
         if (!fuzz_one_in(fuzz, 4)) {
-            fuzz_fill(fuzz, "every [20..900]ms until 14s c");
+            fuzz_print(fuzz, "every [20..900]ms until 14s c");
             fuzz_print(fuzz, "# ", fuzz_between(fuzz, 1, 2));
-            fuzz_fill(fuzz, orders[i]);
+            fuzz_print(fuzz, orders[i]);
             fuzz_put(fuzz, "\n");
         }
     }
@@ -142,9 +142,9 @@ static void put_late_answers(struct fuzz *fuzz, uint64_t begin_ms)
     } else {
         fuzz_put(fuzz, "at +0ms   hold {s1, s2} -> s3\nat +0ms   c3 sync /\n");
     }
-    fuzz_fill(fuzz, "at +[1..12]ms crash {s1, s2} for 1ms\n");
+    fuzz_print(fuzz, "at +[1..12]ms crash {s1, s2} for 1ms\n");
     fuzz_put(fuzz, "when      leader != s3\n");
-    fuzz_fill(fuzz, "at +[100..4000]us c3 sync /\nat +[3..20]ms heal\n");
+    fuzz_print(fuzz, "at +[100..4000]us c3 sync /\nat +[3..20]ms heal\n");
 }
 
 static void write_sides(struct fuzz *fuzz)
@@ -158,9 +158,9 @@ static void write_sides(struct fuzz *fuzz)
         fuzz_print(fuzz, " config=\"group.1=1:2:3\\nweight.#=#\"", fuzz_between(fuzz, 1, 3),
                    weight);
     }
-    fuzz_fill(fuzz, "\nclient    c1 timeout=4s servers=s1\nclient    c2 timeout=4s servers=s2\n"
-                    "client    c3 timeout=4s servers=s3\n" FUZZ_CALM_TIMES
-                    "at 2ms    c1 create /x0 \"0\"\n");
+    fuzz_print(fuzz, "\nclient    c1 timeout=4s servers=s1\nclient    c2 timeout=4s servers=s2\n"
+                     "client    c3 timeout=4s servers=s3\n" FUZZ_CALM_TIMES
+                     "at 2ms    c1 create /x0 \"0\"\n");
     for (uint64_t client = 1; client <= 2; client++) { /* c3 only syncs */
         fuzz_print(fuzz, "every #ms until #s c# set /x0 \"$n\"\n", fuzz_spread(fuzz, 20, 300),
                    1 + rounds * 6, client);
@@ -182,13 +182,13 @@ static void write_deaf_leader(struct fuzz *fuzz)
     fuzz->tick_ms = 2000;
     fuzz->clients = 1;
     fuzz_put_calm_world(fuzz, "");
-    fuzz_fill(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n"
-                    "at [1100..3000]ms cut followers -> L\n");
+    fuzz_print(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n"
+                     "at [1100..3000]ms cut followers -> L\n");
     if (fuzz_one_in(fuzz, 2)) {
-        fuzz_fill(fuzz, "every [50..2000]ms until 16s c1 set /x0 \"$n\"\n");
+        fuzz_print(fuzz, "every [50..2000]ms until 16s c1 set /x0 \"$n\"\n");
     }
     fuzz_put(fuzz, "within 15s expect L is looking\nwithin 2500ms expect leader != L\n");
-    fuzz_fill(fuzz, "at +[1..8000]ms heal\nwithin 70s expect converged all\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "at +[1..8000]ms heal\nwithin 70s expect converged all\n" FUZZ_CALM_END);
 }
 
 /* A formerly standalone server joins an ensemble that lacks its data, and crashes while it sets its
@@ -199,7 +199,7 @@ static void write_moved(struct fuzz *fuzz)
     uint64_t last = fuzz_between(fuzz, 1, 20);
 
     fuzz_put(fuzz, "cluster   zookeeper voters=3 start=none\n");
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
+    fuzz_print(fuzz, FUZZ_CALM_TIMES);
     fuzz_print(fuzz, "history   s# zxid=0:#\nat 0s     start {s#, s#}\nat 1s     start s#\n",
                server, last, server % 3 + 1, (server + 1) % 3 + 1, server);
     fuzz_print(fuzz, "on        s# notes overwrites\n", server);
@@ -224,7 +224,7 @@ static void write_twins(struct fuzz *fuzz)
 
     fuzz_print(fuzz, "cluster   zookeeper voters=3 twin=#\nclient    c1 servers=s#\n", twin,
                leader ? UINT64_C(3) : UINT64_C(1));
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
+    fuzz_print(fuzz, FUZZ_CALM_TIMES);
     if (leader) {
         fuzz_print(fuzz, "whenever  s# notes looking\n          reroute s3 -> s# s#\n", twin, twin,
                    twin);

@@ -9,11 +9,11 @@ void fuzz_write_backlog(struct fuzz *fuzz)
     fuzz->tick_ms = 2000;
     fuzz->clients = 1;
     fuzz_put_calm_world(fuzz, " snapcount=[4..12]");
-    fuzz_fill(fuzz, "at 1s     c1 move leader\nat +500ms c1 create /x0\n"
-                    "at +0s    c1 set /x0 \"$n\" times=[1..30]\n"
-                    "at +500ms hold followers -> leader for [1000..3000]ms\n");
+    fuzz_print(fuzz, "at 1s     c1 move leader\nat +500ms c1 create /x0\n"
+                     "at +0s    c1 set /x0 \"$n\" times=[1..30]\n"
+                     "at +500ms hold followers -> leader for [1000..3000]ms\n");
     for (uint64_t burst = fuzz_between(fuzz, 2, 5); burst > 0; burst--) {
-        fuzz_fill(fuzz, "at +[10..150]ms c1 set /x0 \"$n\" times=[8..30]\n");
+        fuzz_print(fuzz, "at +[10..150]ms c1 set /x0 \"$n\" times=[8..30]\n");
     }
     fuzz_put(fuzz, "at +8s\nwithin 1s expect converged all\n" FUZZ_CALM_END);
 }
@@ -53,7 +53,7 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
     fuzz_put(fuzz, "reconfigEnabled=true\\nskipACL=yes\\nmaxSessionTimeout=60000\"\n");
     fuzz_print(fuzz, "client    c1 timeout=40s servers=s#\nclient    c2 timeout=40s servers=s1\n",
                leader);
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES "at [1500..2000]ms pause leader");
+    fuzz_print(fuzz, FUZZ_CALM_TIMES "at [1500..2000]ms pause leader");
     fuzz_print(fuzz, " for #ms\n          c# ", pause_ms, fuzz_between(fuzz, 1, 2));
     fuzz_put(fuzz, FUZZ_PICK(fuzz, requests));
     fuzz_put(fuzz, "\n          ");
@@ -70,7 +70,7 @@ void fuzz_write_demoted(struct fuzz *fuzz)
     fuzz_put(fuzz, "cluster   zookeeper voters=3 config=\"observerMasterPort=2889\\n"
                    "reconfigEnabled=true\\nskipACL=yes");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\"\n" : "\\nlocalSessionsEnabled=true\"\n");
-    fuzz_fill(
+    fuzz_print(
         fuzz,
         "client    c1 timeout=20s servers=s1\nclient    c2 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
         "within 9s expect converged all\n"
@@ -86,7 +86,7 @@ static void put_disk_error(struct fuzz *fuzz, const char *line)
 {
     size_t before = fuzz->out->len;
 
-    fuzz_fill(fuzz, line);
+    fuzz_print(fuzz, line);
     if ((fuzz->ask->omit >> KIND_DISK_ERROR & 1) != 0) {
         fuzz->out->len = before;
     }
@@ -96,32 +96,32 @@ static void put_disk_error(struct fuzz *fuzz, const char *line)
  * other voter does not know of the change, and must not wait for them. */
 void fuzz_write_joining(struct fuzz *fuzz)
 {
-    fuzz_fill(fuzz, "cluster   zookeeper voters=2 joiners=2 tick=500ms "
-                    "config=\"reconfigEnabled=true\\nskipACL=yes\"\n"
-                    "client    c1 servers=s2 timeout=9s\n" FUZZ_CALM_TIMES
-                    "at 0s     start {s3, s4}\nwithin 9s expect converged all\n"
-                    "within 3s expect connected c1\nat +1s    hold s2 -> s1 for 100ms\n"
-                    "          c1 reconfig members=s1:observer,s2,s3,s4\n");
+    fuzz_print(fuzz, "cluster   zookeeper voters=2 joiners=2 tick=500ms "
+                     "config=\"reconfigEnabled=true\\nskipACL=yes\"\n"
+                     "client    c1 servers=s2 timeout=9s\n" FUZZ_CALM_TIMES
+                     "at 0s     start {s3, s4}\nwithin 9s expect converged all\n"
+                     "within 3s expect connected c1\nat +1s    hold s2 -> s1 for 100ms\n"
+                     "          c1 reconfig members=s1:observer,s2,s3,s4\n");
     if (fuzz_one_in(fuzz, 2)) { /* the leader logs the change, but not the write after it */
         fuzz_put(fuzz, "on        s2 syncs log.*\n          c1 create /x0\n");
     }
     fuzz_put(fuzz, "before    s2 appends log.*\n");
     put_disk_error(fuzz, "          eio s2 for [1..200]ms\n");
-    fuzz_fill(fuzz, "          crash s1 for [1..1500]ms\n"
-                    "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
-                    "within 30s expect leader ready\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "          crash s1 for [1..1500]ms\n"
+                     "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
+                     "within 30s expect leader ready\n" FUZZ_CALM_END);
 }
 
 /* A follower's snapshot fails at some step. Before its slow disk reports that, the follower
  * rejoins, and receives the leader's snapshot of the same zxid. */
 void fuzz_write_overtaken(struct fuzz *fuzz)
 {
-    fuzz_fill(fuzz, "cluster   zookeeper voters=3 config=\"forceSnapshotSync=true\"\n"
-                    "client    c1 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
-                    "within 9s expect converged all\nat +0s    c1 create /k -s times=[1..9]\n"
-                    "at +1s    slow s1 [50..300]ms\n          s1 admin snapshot\n"
-                    "before    s1 synced\n");
+    fuzz_print(fuzz, "cluster   zookeeper voters=3 config=\"forceSnapshotSync=true\"\n"
+                     "client    c1 timeout=20s servers=s3\n" FUZZ_CALM_TIMES
+                     "within 9s expect converged all\nat +0s    c1 create /k -s times=[1..9]\n"
+                     "at +1s    slow s1 [50..300]ms\n          s1 admin snapshot\n"
+                     "before    s1 synced\n");
     put_disk_error(fuzz, "          eio s1 for [1..900]us\n");
-    fuzz_fill(fuzz, "at +[1..40]ms break s1 <-> leader\n"
-                    "at +10ms\nwithin 20s expect converged all\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "at +[1..40]ms break s1 <-> leader\n"
+                     "at +10ms\nwithin 20s expect converged all\n" FUZZ_CALM_END);
 }

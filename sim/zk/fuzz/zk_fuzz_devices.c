@@ -21,8 +21,8 @@ void fuzz_write_devices(struct fuzz *fuzz)
         bool data = !fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_DECAY & 1) == 0;
 
         fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));
-        fuzz_fill(fuzz, data ? "stuck @ dir=data for [20..4000]ms\n"
-                             : "stuck @ dir=log for [20..4000]ms\n");
+        fuzz_print(fuzz, data ? "stuck <server> dir=data for [20..4000]ms\n"
+                              : "stuck <server> dir=log for [20..4000]ms\n");
     }
 }
 
@@ -34,12 +34,12 @@ void fuzz_write_calm_stall(struct fuzz *fuzz)
 
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms snapcount=#\n",
                (uint64_t)fuzz->voters, fuzz_spread(fuzz, 20, 5000));
-    fuzz_fill(fuzz, "client    c1 timeout=4s\nclient    c2 timeout=4s\n"
-                    "disk      devices=separate\n"
-                    "fuzz      delay=[50..100]us..[150..400]us sync=[50..100]us..[150..400]us\n"
-                    "at 2s     c1 create /x0 \"0\"\n"
-                    "when      leader ready as L\nwhen      converged all\n"
-                    "at +[1..500]ms stuck all dir=data for 6s\n");
+    fuzz_print(fuzz, "client    c1 timeout=4s\nclient    c2 timeout=4s\n"
+                     "disk      devices=separate\n"
+                     "fuzz      delay=[50..100]us..[150..400]us sync=[50..100]us..[150..400]us\n"
+                     "at 2s     c1 create /x0 \"0\"\n"
+                     "when      leader ready as L\nwhen      converged all\n"
+                     "at +[1..500]ms stuck all dir=data for 6s\n");
     fuzz_put(fuzz, many ? "every 1500us until 8s" : "every 20ms until 8s");
     fuzz_put(fuzz, " c1 set /x0 \"$n\"\n");
     fuzz_print(fuzz, "at #ms c1 set /x0 \"w\" as w1\nwithin 200ms expect w1 is over\n",

@@ -40,9 +40,9 @@ static void put_election_fault(struct fuzz *fuzz, uint64_t begin_ms)
     if (fuzz_one_in(fuzz, 3)) {
         fuzz_put(fuzz, "break self <-> everyone");
     } else if (fuzz_one_in(fuzz, 3)) {
-        fuzz_fill(fuzz, "crash self for [1..1000]ms");
+        fuzz_print(fuzz, "crash self for [1..1000]ms");
     } else if (fuzz_one_in(fuzz, 2)) {
-        fuzz_fill(fuzz, "pause self for [100..3000]ms");
+        fuzz_print(fuzz, "pause self for [100..3000]ms");
     } else { /* a server that may not yet know that it was elected */
         uint64_t pause_ms = fuzz_between(fuzz, 500, 3000);
 
@@ -108,7 +108,7 @@ static void put_harmless_reset(struct fuzz *fuzz, uint64_t absent)
     } else {
         fuzz_put(fuzz, "\nwithin 2s expect converged ");
         put_running(fuzz, absent);
-        fuzz_fill(fuzz, "\nat +[100..1000]ms break leader <-> all\n");
+        fuzz_print(fuzz, "\nat +[100..1000]ms break leader <-> all\n");
         fuzz_put(fuzz, "at +20ms\nwithin 600ms expect available ");
     }
     put_running(fuzz, absent);

@@ -4,24 +4,22 @@
  * and one or two changes overtake that write. Independent draws would almost never put all of this
  * on one server within a few milliseconds. These worlds have no expectations: the checks judge. */
 #include "base/array.h"
-#include "base/ensure.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-/* In these tables, ^ is the episode's server. The other placeholders are those of fuzz_fill. */
 struct episode_step {
     enum kind kind; /* `--omit` of this kind removes the step */
     const char *words;
 };
 
 static const struct episode_step delays[] = {
-    {KIND_CALM, "hold ^ -> all for [100..900]ms"},
-    {KIND_CALM, "hold ^ -> leader for [1..600]ms"},
-    {KIND_CALM, "hold ^ -> leader for [100..900]ms"},
+    {KIND_CALM, "hold <focus> -> all for [100..900]ms"},
+    {KIND_CALM, "hold <focus> -> leader for [1..600]ms"},
+    {KIND_CALM, "hold <focus> -> leader for [100..900]ms"},
     {KIND_CALM, "hold followers -> leader for [100..3000]ms"},
-    {KIND_CALM, "hold all -> ^ for [100..3000]ms"},
-    {KIND_CALM, "hold c1 -> ^ for [100..900]ms"},
-    {KIND_CALM, "pause ^ for [100..3000]ms"},
-    {KIND_CALM, "slow ^ [10..300]ms for [500..2000]ms"},
+    {KIND_CALM, "hold all -> <focus> for [100..3000]ms"},
+    {KIND_CALM, "hold c1 -> <focus> for [100..900]ms"},
+    {KIND_CALM, "pause <focus> for [100..3000]ms"},
+    {KIND_CALM, "slow <focus> [10..300]ms for [500..2000]ms"},
     {KIND_CALM, "slow all [10..100]ms for [500..2000]ms"},
 };
 
@@ -35,35 +33,25 @@ static const char *const writes[] = {
 
 #define RECONFIGURATIONS 3u /* the last rows */
 static const struct episode_step changes[] = {
-    {KIND_CALM, "c1 move @"},
-    {KIND_CALM, "c1 move @"},
-    {KIND_CALM, "c1 move @"},
+    {KIND_CALM, "c1 move <server>"},
+    {KIND_CALM, "c1 move <server>"},
+    {KIND_CALM, "c1 move <server>"},
     {KIND_CALM, "c2 set /x0 \"$n\" times=[8..30]"},
-    {KIND_CALM, "^ admin snapshot"},
-    {KIND_CALM, "break ^ <-> all"},
-    {KIND_CALM, "crash ^ for [1..1500]ms"},
-    {KIND_DISK_ERROR, "eio ^ for [1..2000]ms"},
-    {KIND_CALM, "c2 reconfig add=^:observer"},
-    {KIND_CALM, "c2 reconfig add=^:observer"},
-    {KIND_CALM, "c2 reconfig add=^"},
+    {KIND_CALM, "<focus> admin snapshot"},
+    {KIND_CALM, "break <focus> <-> all"},
+    {KIND_CALM, "crash <focus> for [1..1500]ms"},
+    {KIND_DISK_ERROR, "eio <focus> for [1..2000]ms"},
+    {KIND_CALM, "c2 reconfig add=<focus>:observer"},
+    {KIND_CALM, "c2 reconfig add=<focus>:observer"},
+    {KIND_CALM, "c2 reconfig add=<focus>"},
 };
 
-static void put_step(struct fuzz *fuzz, const char *when, struct episode_step step, uint64_t server)
+static void put_step(struct fuzz *fuzz, const char *when, struct episode_step step)
 {
     size_t before = fuzz->out->len;
-    char words[64];
-    size_t len = 0;
 
-    for (const char *at = step.words; *at != 0; at++) {
-        ENSURE(len + 2 < sizeof(words) && server < 10);
-        words[len++] = *at == '^' ? 's' : *at;
-        if (*at == '^') {
-            words[len++] = (char)('0' + server);
-        }
-    }
-    words[len] = 0;
-    fuzz_fill(fuzz, when);
-    fuzz_fill(fuzz, words);
+    fuzz_print(fuzz, when);
+    fuzz_print(fuzz, step.words);
     fuzz_put(fuzz, "\n");
     if ((fuzz->ask->omit >> step.kind & 1) != 0) { /* after the draws, so the rest stays the same */
         fuzz->out->len = before;
@@ -72,8 +60,8 @@ static void put_step(struct fuzz *fuzz, const char *when, struct episode_step st
 
 static void put_write(struct fuzz *fuzz, const char *when)
 {
-    fuzz_fill(fuzz, when);
-    fuzz_fill(fuzz, FUZZ_PICK(fuzz, writes));
+    fuzz_print(fuzz, when);
+    fuzz_print(fuzz, FUZZ_PICK(fuzz, writes));
     fuzz_put(fuzz, "\n");
 }
 
@@ -82,14 +70,15 @@ static void put_episode(struct fuzz *fuzz, bool reconfigures)
     uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
     uint64_t rows = ARRAY_COUNT(changes) - (reconfigures ? 0 : RECONFIGURATIONS);
 
+    fuzz->episode.focus = server;
     /* Some work is due only when a server has been idle for a while. */
     fuzz_print(fuzz, "at +#s    c1 move s#\n", fuzz_one_in(fuzz, 4) ? UINT64_C(9) : UINT64_C(1),
                server);
-    put_step(fuzz, "at +500ms ", FUZZ_PICK(fuzz, delays), server);
+    put_step(fuzz, "at +500ms ", FUZZ_PICK(fuzz, delays));
     put_write(fuzz, "          c1 ");
     for (uint64_t left = fuzz_between(fuzz, 1, 2); left > 0; left--) {
         put_step(fuzz, fuzz_one_in(fuzz, 2) ? "at +0ms   " : "at +[1..40]ms ",
-                 changes[fuzz_below(fuzz, rows)], server);
+                 changes[fuzz_below(fuzz, rows)]);
         put_write(fuzz, fuzz_one_in(fuzz, 2) ? "at +1ms   c1 " : "at +[1..400]ms c1 ");
     }
 }
@@ -103,7 +92,7 @@ void fuzz_write_episodes(struct fuzz *fuzz)
     fuzz->observers = (uint32_t)fuzz_below(fuzz, 3);
     fuzz_print(fuzz, "cluster   zookeeper voters=# observers=# tick=#ms", (uint64_t)fuzz->voters,
                (uint64_t)fuzz->observers, fuzz->tick_ms);
-    fuzz_fill(fuzz, fuzz_one_in(fuzz, 3) ? " snapcount=[4..12]" : "");
+    fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? " snapcount=[4..12]" : "");
     fuzz_put(fuzz, " config=\"maxSessionTimeout=60000");
     fuzz_put(fuzz, reconfigures ? "\\nreconfigEnabled=true\\nskipACL=yes" : "");
     for (uint64_t i = 0; i < ARRAY_COUNT(settings); i++) {
@@ -111,7 +100,7 @@ void fuzz_write_episodes(struct fuzz *fuzz)
     }
     fuzz_put(fuzz, "\"\nclient    c1 timeout=20s");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " renumber=yes\n" : "\n");
-    fuzz_fill(fuzz, "client    c2 timeout=20s\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
+    fuzz_print(fuzz, "client    c2 timeout=20s\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
     for (uint64_t left = fuzz_between(fuzz, 3, 8); left > 0; left--) {
         put_episode(fuzz, reconfigures);
     }

@@ -5,38 +5,38 @@
 /* - the faults of a random world, and their timing. */
 
 /* Each kind of fault has several rows, of which one is chosen at random. Placeholders stand for
- * further random choices: see fuzz_fill in zk_fuzz_in.h. */
+ * further random choices: see fuzz_print in zk_fuzz_in.h. */
 static const struct {
     enum kind kind;
     const char *words;
 } faults[] = {
-    {KIND_CRASH, "crash @! for [5..5000]ms"},
-    {KIND_SITE, "crash all! for [5..1000]ms"},
-    {KIND_PAUSE, "pause @ for [20..6000]ms"},
-    {KIND_CUT, "cut & for [20..5000]ms"},
-    {KIND_CUT, "isolate @ for [20..5000]ms"},
-    {KIND_CUT, "partition * for [20..5000]ms"},
-    {KIND_CUT, "partition * for [20..5000]ms"},
-    {KIND_CUT, "cut ? for [20..5000]ms"},
-    {KIND_CUT, "cut everyone -> @ for [20..5000]ms"},
-    {KIND_CUT, "cut @ -> everyone for [20..5000]ms"},
-    {KIND_HOLD, "hold & for [20..5000]ms"},
-    {KIND_HOLD, "hold @ <-> everyone for [20..5000]ms"},
-    {KIND_BREAK, "break &"},
-    {KIND_SLOW_LINK, "delay & [1..50]ms..[60..1500]ms for [200..5000]ms"},
-    {KIND_LATE, "late & [1..40]% for [200..8000]ms"},
-    {KIND_NARROW, "narrow & [4..500] for [200..8000]ms"},
-    {KIND_DISK_ERROR, "eio @ for [20..4000]ms"},
-    {KIND_DISK_FULL, "full @ for [20..4000]ms"},
-    {KIND_DISK_STUCK, "stuck @ for [20..4000]ms"},
-    {KIND_DISK_SLOW, "slow @ [1..30]ms..[40..800]ms for [200..5000]ms"},
-    {KIND_SYNC_FAILS, "fail-fsync @ for [5..1000]ms"},
-    {KIND_CLOCK_JUMP, "jump @ +[10..600000]ms"},
-    {KIND_CLOCK_JUMP, "jump @ -[10..600000]ms"},
-    {KIND_CLOCK_DRIFT, "drift @ +[100..100000]ppm"}, /* permanent, as in real clocks */
-    {KIND_CLOCK_DRIFT, "drift @ -[100..100000]ppm"},
-    {KIND_CLOCK_STOPS, "freeze-clock @ for [50..8000]ms"},
-    {KIND_MEMORY, "starve @ nth=[1..3000] for [500..5000]ms"},
+    {KIND_CRASH, "crash <server><power> for [5..5000]ms"},
+    {KIND_SITE, "crash all<power> for [5..1000]ms"},
+    {KIND_PAUSE, "pause <server> for [20..6000]ms"},
+    {KIND_CUT, "cut <link> for [20..5000]ms"},
+    {KIND_CUT, "isolate <server> for [20..5000]ms"},
+    {KIND_CUT, "partition <sides> for [20..5000]ms"},
+    {KIND_CUT, "partition <sides> for [20..5000]ms"},
+    {KIND_CUT, "cut <bridged> for [20..5000]ms"},
+    {KIND_CUT, "cut everyone -> <server> for [20..5000]ms"},
+    {KIND_CUT, "cut <server> -> everyone for [20..5000]ms"},
+    {KIND_HOLD, "hold <link> for [20..5000]ms"},
+    {KIND_HOLD, "hold <server> <-> everyone for [20..5000]ms"},
+    {KIND_BREAK, "break <link>"},
+    {KIND_SLOW_LINK, "delay <link> [1..50]ms..[60..1500]ms for [200..5000]ms"},
+    {KIND_LATE, "late <link> [1..40]% for [200..8000]ms"},
+    {KIND_NARROW, "narrow <link> [4..500] for [200..8000]ms"},
+    {KIND_DISK_ERROR, "eio <server> for [20..4000]ms"},
+    {KIND_DISK_FULL, "full <server> for [20..4000]ms"},
+    {KIND_DISK_STUCK, "stuck <server> for [20..4000]ms"},
+    {KIND_DISK_SLOW, "slow <server> [1..30]ms..[40..800]ms for [200..5000]ms"},
+    {KIND_SYNC_FAILS, "fail-fsync <server> for [5..1000]ms"},
+    {KIND_CLOCK_JUMP, "jump <server> +[10..600000]ms"},
+    {KIND_CLOCK_JUMP, "jump <server> -[10..600000]ms"},
+    {KIND_CLOCK_DRIFT, "drift <server> +[100..100000]ppm"}, /* permanent, as in real clocks */
+    {KIND_CLOCK_DRIFT, "drift <server> -[100..100000]ppm"},
+    {KIND_CLOCK_STOPS, "freeze-clock <server> for [50..8000]ms"},
+    {KIND_MEMORY, "starve <server> nth=[1..3000] for [500..5000]ms"},
 };
 #define FAULTS (sizeof(faults) / sizeof(faults[0]))
 
@@ -139,8 +139,8 @@ static void put_wait(struct fuzz *fuzz, uint64_t at_ms)
 void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
 {
     static const char *const crashes[] = {
-        "crash self! for [5..3000]ms", "crash self for [5..3000]ms", "crash leader for [5..3000]ms",
-        "crash peer for [5..3000]ms"};
+        "crash self<power> for [5..3000]ms", "crash self for [5..3000]ms",
+        "crash leader for [5..3000]ms", "crash peer for [5..3000]ms"};
     uint64_t moment = fuzz_below(fuzz, sizeof(moments) / sizeof(moments[0]) -
                                            (fuzz_is_byzantine_world(fuzz) ? LATER_MOMENTS : 0));
     uint64_t nth = fuzz_spread(fuzz, 1, 40);
@@ -159,7 +159,7 @@ void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
         fuzz_put(fuzz, moments[moment]);
         put_ordinal(fuzz, i == 0 ? nth : 1);
         fuzz_put(fuzz, "\n          ");
-        fuzz_fill(fuzz, words);
+        fuzz_print(fuzz, words);
         fuzz_put(fuzz, "\n");
     }
 }
@@ -173,9 +173,9 @@ static void put_abandoned_epoch(struct fuzz *fuzz, uint64_t at_ms)
 
     put_wait(fuzz, at_ms);
     for (uint64_t i = 0; i < times; i++) {
-        fuzz_fill(fuzz, "on any notes new-epoch\n          crash self for [5..100]ms\n");
+        fuzz_print(fuzz, "on any notes new-epoch\n          crash self for [5..100]ms\n");
     }
-    fuzz_fill(fuzz, "on any notes new-epoch\n          crash self for [500..5000]ms\n");
+    fuzz_print(fuzz, "on any notes new-epoch\n          crash self for [500..5000]ms\n");
 }
 
 /* Cut off the leader and one client until some time after a new leader is elected. The cut ends
@@ -237,7 +237,7 @@ static void put_torn(struct fuzz *fuzz, uint64_t at_ms)
     put_wait(fuzz, at_ms);
     fuzz_put(fuzz, "on any appends log.*");
     put_ordinal(fuzz, fuzz_spread(fuzz, 1, 40));
-    fuzz_fill(fuzz, "\n          crash self disk=tear for [5..3000]ms\n");
+    fuzz_print(fuzz, "\n          crash self disk=tear for [5..3000]ms\n");
 }
 
 /* A machine restarts with a clock that is far behind. */
@@ -360,7 +360,7 @@ static void put_client_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
     if (kind == KIND_BREAK) {
         fuzz_print(fuzz, "at #ms c# hosts s#\n", at_ms, client,
                    fuzz_between(fuzz, 1, fuzz->voters));
-        fuzz_fill(fuzz, "at +[1..3000]ms ");
+        fuzz_print(fuzz, "at +[1..3000]ms ");
         fuzz_print(fuzz, "c# hosts \"s1", client);
         for (uint64_t server = 2; server <= fuzz->voters + fuzz->observers; server++) {
             fuzz_print(fuzz, ",s#", server);
@@ -369,7 +369,7 @@ static void put_client_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         return;
     }
     fuzz_print(fuzz, kind == KIND_CRASH ? "at #ms crash c#" : "at #ms pause c#", at_ms, client);
-    fuzz_fill(fuzz, " for [5..5000]ms\n");
+    fuzz_print(fuzz, " for [5..5000]ms\n");
 }
 
 /* Change one member, sometimes two; most of these changes are possible. */
@@ -384,7 +384,7 @@ static void put_reconfig(struct fuzz *fuzz)
         return;
     case 6: /* the second change often finds the first one in flight */
         fuzz_print(fuzz, "add=s#\n", server);
-        fuzz_fill(fuzz, "at +[100..50000]us c1 reconfig remove=s[1..3]");
+        fuzz_print(fuzz, "at +[100..50000]us c1 reconfig remove=s[1..3]");
         return;
     case 0:
         fuzz_print(fuzz, "remove=s#", server);
@@ -414,7 +414,7 @@ static void put_row(struct fuzz *fuzz, enum kind kind)
         count += faults[i].kind == kind ? 1 : 0;
     }
     ENSURE(count > 0);
-    fuzz_fill(fuzz, faults[first + fuzz_below(fuzz, count)].words);
+    fuzz_print(fuzz, faults[first + fuzz_below(fuzz, count)].words);
 }
 
 /* Does the world have faults of this kind, or did it before some kinds were omitted? */

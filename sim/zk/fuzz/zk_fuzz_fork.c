@@ -9,13 +9,13 @@ static void fork_begin(struct fuzz *fuzz, uint64_t holder, uint64_t other)
 {
     fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=500ms");
     if (!fuzz_one_in(fuzz, 3)) { /* the leader soon needs SNAP */
-        fuzz_fill(fuzz, " commitlog=[1..20] config=\"snapshotSizeFactor=-1\"");
+        fuzz_print(fuzz, " commitlog=[1..20] config=\"snapshotSizeFactor=-1\"");
     }
     fuzz_print(fuzz, "\nclient    c1 servers=s# reopen=yes\nclient    c2 servers=s# reopen=yes\n",
                holder, other);
-    fuzz_fill(fuzz, "fuzz      delay=[50..500]us..[600..3000]us sync=[50..500]us..[600..5000]us\n"
-                    "at 1s     c2 create /orders \"0\"\n"
-                    "          c2 create /orders/first- \"0\" -s times=[1..20]\n");
+    fuzz_print(fuzz, "fuzz      delay=[50..500]us..[600..3000]us sync=[50..500]us..[600..5000]us\n"
+                     "at 1s     c2 create /orders \"0\"\n"
+                     "          c2 create /orders/first- \"0\" -s times=[1..20]\n");
 }
 
 /* Some of these writes leave nothing in the tree that distinguishes the two histories. */
@@ -31,7 +31,7 @@ static void fork_put_writes(struct fuzz *fuzz, uint64_t client, const char *data
     fuzz_print(fuzz, "c# ", client);
     fuzz_put(fuzz, writes[row][0]);
     fuzz_put(fuzz, data);
-    fuzz_fill(fuzz, writes[row][1]);
+    fuzz_print(fuzz, writes[row][1]);
 }
 
 static void fork_write_kept_data(struct fuzz *fuzz)

@@ -107,7 +107,7 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
-/* Network and disk latencies of calm worlds, for fuzz_fill; and their last lines. */
+/* Network and disk latencies of calm worlds, for fuzz_print; and their last lines. */
 #define FUZZ_CALM_TIMES \
     "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
 #define FUZZ_CALM_END "at +0s    end\nrun       400s\n"
@@ -129,14 +129,18 @@ struct fuzz {
     bool read_only;        /* servers without a quorum serve reads */
     uint64_t faults_ms;    /* length of the fault phase */
     uint64_t tick_ms;
-    uint64_t reader;   /* a client that writes little; 0: none */
-    bool weighted;     /* not every majority of the voters is a quorum */
-    bool few_at_once;  /* a limit on requests in progress makes clients wait */
-    bool needs_login;  /* servers disconnect clients that have not logged in with SASL */
-    bool peers_log_in; /* quorum SASL */
-    bool idle, busy;   /* the clients repeat no requests, or very many */
-    bool exact;        /* the world expects particular results at particular times */
-    bool own_members;  /* its theme chooses weights or changes the membership */
+    uint64_t reader;            /* a client that writes little; 0: none */
+    bool weighted;              /* not every majority of the voters is a quorum */
+    bool few_at_once;           /* a limit on requests in progress makes clients wait */
+    bool needs_login;           /* servers disconnect clients that have not logged in with SASL */
+    bool peers_log_in;          /* quorum SASL */
+    bool idle, busy;            /* the clients repeat no requests, or very many */
+    bool exact;                 /* the world expects particular results at particular times */
+    bool own_members;           /* its theme chooses weights or changes the membership */
+    struct fuzz_episode {       /* what several lines have in common */
+        uint64_t focus, faulty; /* ids of servers */
+        uint64_t from_ms, until_ms;
+    } episode;
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
@@ -153,21 +157,20 @@ uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high);
 bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
 
-/* ---- text ---- */
+/* ---- text: zk_fuzz_put.c ---- */
 void fuzz_put(struct fuzz *fuzz, const char *words);
-/* `words` with each # replaced by the next number, a uint64_t. */
+/* Print a template (template.h). Each # takes a uint64_t. The placeholders are:
+ *   <server>      a server, often the leader
+ *   <link>        two processes and a direction, or both directions
+ *   <sides>       two sides of a partition
+ *   <bridged>     two sides, without some servers that both can reach
+ *   <power>       how much data a crash loses, if the world has such faults
+ *   <client>      the number of the current client
+ *   <any-client>  the number of any client
+ *   <node>        the number of a znode: often the same one, so that clients contend
+ *   <calm>        the end of the fault phase
+ *   <focus>, <faulty>, <from>, <until>  those of the episode, and <others> its other servers */
 void fuzz_print(struct fuzz *fuzz, const char *words, ...);
-/* Print `words`, replacing each placeholder with a random choice:
- *   [1..50]  a number, spread over orders of magnitude
- *   @        a server, often the leader
- *   &        two processes and a direction, or both directions
- *   *        two sides of a partition
- *   ?        two sides, and servers that both can reach
- *   !        how much data a crash loses, if the world has such faults
- *   ~        the current client
- *   %        any client's number
- *   ^        a znode: often the same one, so that clients contend */
-void fuzz_fill(struct fuzz *fuzz, const char *words);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
 
 /* These worlds always have a steady load, because a Byzantine server needs messages to alter. The
@@ -256,11 +259,11 @@ void fuzz_write_episodes(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
 void fuzz_write_recoveries(struct fuzz *fuzz);
 /* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has
- * further options, with placeholders as in fuzz_fill. */
+ * further options, with placeholders as in fuzz_print. */
 void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster);
 /* Choose observers, and print the cluster line up to the middle of its config= text. */
 void fuzz_put_ensemble(struct fuzz *fuzz);
-/* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_fill. */
+/* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_print. */
 void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in);
 /* In some worlds, rounds of random requests on a few znodes: zk_fuzz_mixed.c. */
 void fuzz_write_mixed(struct fuzz *fuzz);

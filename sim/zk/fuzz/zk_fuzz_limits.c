@@ -20,22 +20,23 @@ void fuzz_write_burst(struct fuzz *fuzz)
     fuzz_print(fuzz, "client    c3 timeout=#ms servers=s#\n", fuzz->tick_ms * 20,
                how == 2 || how == 3 ? (uint64_t)fuzz->voters : fuzz_between(fuzz, 1, fuzz->voters));
     fuzz_put(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n");
-    fuzz_fill(fuzz, "every [50..400]ms until 6s c1 set /x0 \"$n\"\n"
-                    "every [50..400]ms until 6s c2 get /x0\nat 1500ms ");
+    fuzz_print(fuzz, "every [50..400]ms until 6s c1 set /x0 \"$n\"\n"
+                     "every [50..400]ms until 6s c2 get /x0\nat 1500ms ");
     if (how == 0) { /* each sync takes nearly as long as a server may be silent */
         fuzz_print(fuzz, "slow all #ms for 5s",
                    fuzz_between(fuzz, limit_ms / 2, limit_ms * 9 / 10));
     } else if (how == 1) {
-        fuzz_fill(fuzz, "slow all [5..100]ms for [500..4000]ms");
+        fuzz_print(fuzz, "slow all [5..100]ms for [500..4000]ms");
     } else if (how <= 3) {
-        fuzz_fill(fuzz, "crash follower 1 for [500..3000]ms\n          slow all [5..100]ms for 5s");
+        fuzz_print(fuzz,
+                   "crash follower 1 for [500..3000]ms\n          slow all [5..100]ms for 5s");
     } else {
-        fuzz_fill(fuzz, "slow follower 1 [900..4000]ms for [2000..6000]ms");
+        fuzz_print(fuzz, "slow follower 1 [900..4000]ms for [2000..6000]ms");
     }
-    fuzz_fill(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
-                    "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
-                    "within 60s expect converged all\n" FUZZ_CALM_END
-                    "always    expect leader == L\nnever     expect halted\n");
+    fuzz_print(fuzz, "\nat +[1..500]ms c3 set /x0 \"$n,\" bytes=[35000..65000] times=[70..140]\n"
+                     "at 9s     c1 create /end \"1\" as w1\nwithin 60s expect w1 is over\n"
+                     "within 60s expect converged all\n" FUZZ_CALM_END
+                     "always    expect leader == L\nnever     expect halted\n");
 }
 
 /* Many clients request large values and do not read the responses; the others do read theirs. */
@@ -46,15 +47,16 @@ void fuzz_write_crowd(struct fuzz *fuzz)
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 5, CROWD);
     fuzz_put_calm_world(fuzz, " memory=[8..16] config=\"terrarium.bufferBytes=4000000\"");
-    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
+    fuzz_print(fuzz,
+               "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "          c2 move s1\n");
     for (uint64_t i = 3; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
         fuzz_put(fuzz, changes ? "at +20ms  c1 set /x0 \"0\" bytes=400000\nat +30ms\n" : "");
     }
-    fuzz_fill(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
-                    "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END
-                    "never     expect halted\n");
+    fuzz_print(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s expect r1 is over\n"
+                     "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s expect r2 is over\n" FUZZ_CALM_END
+                     "never     expect halted\n");
 }
 
 /* Clients list, watch and read more than a step may handle, while others change those nodes. */
@@ -71,24 +73,24 @@ void fuzz_write_slices(struct fuzz *fuzz)
         "create /x0/e$n -e times=[1..10]",
         "delete /x0/k$n times=[1..4]",
         "set /x0 \"$n,\" bytes=[1..60000]",
-        "move @",
+        "move <server>",
         "sync /",
     };
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 2, 4);
     fuzz_put_calm_world(fuzz, " config=\"" SMALL_BUDGET "\\nterrarium.stepWork=[1..60]\"");
-    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[1..60000]\n"
-                    "at 1s     c1 create /x0/k$n times=[20..200]\n"
-                    "every [3..30]ms until 2s c1 delete /x0/k$n\n"
-                    "every [3..100]ms until 2s c2 ls /x0\n");
+    fuzz_print(fuzz, "at 1s     c1 create /x0 \"0\" bytes=[1..60000]\n"
+                     "at 1s     c1 create /x0/k$n times=[20..200]\n"
+                     "every [3..30]ms until 2s c1 delete /x0/k$n\n"
+                     "every [3..100]ms until 2s c2 ls /x0\n");
     for (uint64_t left = fuzz_between(fuzz, 3, 9); left > 0; left--) {
-        fuzz_fill(fuzz, "every [10..400]ms until 2s c");
+        fuzz_print(fuzz, "every [10..400]ms until 2s c");
         fuzz_print(fuzz, "# ", fuzz_between(fuzz, 1, fuzz->clients));
-        fuzz_fill(fuzz, FUZZ_PICK(fuzz, orders));
+        fuzz_print(fuzz, FUZZ_PICK(fuzz, orders));
         fuzz_put(fuzz, "\n");
     }
     if (fuzz_one_in(fuzz, 2)) {
-        fuzz_fill(fuzz, "at +[100..900]ms crash @ for [1..500]ms\n");
+        fuzz_print(fuzz, "at +[100..900]ms crash <server> for [1..500]ms\n");
     }
     fuzz_put(fuzz, "at 20s\nwithin 60s expect converged all\n" FUZZ_CALM_END);
 }
@@ -103,8 +105,8 @@ void fuzz_write_pipeline(struct fuzz *fuzz)
     fuzz->tick_ms = 2000;
     fuzz->clients = 1;
     fuzz_put_calm_world(fuzz, " config=\"" SMALL_BUDGET "\"");
-    fuzz_fill(fuzz, "at 1s     c1 create /x0 \"$n,\" bytes=[8000..60000]\n"
-                    "at +0s    delay all -> c1 [1..20]ms\nat 1500ms ");
+    fuzz_print(fuzz, "at 1s     c1 create /x0 \"$n,\" bytes=[8000..60000]\n"
+                     "at +0s    delay all -> c1 [1..20]ms\nat 1500ms ");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, delays));
     fuzz_print(fuzz, " for #ms\n", pile_ms);
     fuzz_print(fuzz, "every #ms until #ms c1 get /x0\n", fuzz_between(fuzz, 15, 40),
@@ -125,17 +127,17 @@ void fuzz_write_throttled(struct fuzz *fuzz)
                                          "globalOutstandingLimit=[1..6]"};
 
     fuzz_print(fuzz, "cluster   zookeeper voters=# config=\"", (uint64_t)fuzz->voters);
-    fuzz_fill(fuzz, FUZZ_PICK(fuzz, limits));
-    fuzz_fill(fuzz,
-              "\\nthrottled_op_wait_time=[1..30]\"\nclient    c1 timeout=20s\n"
-              "client    c2 timeout=20s servers=s1\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
+    fuzz_print(fuzz, FUZZ_PICK(fuzz, limits));
+    fuzz_print(fuzz,
+               "\\nthrottled_op_wait_time=[1..30]\"\nclient    c1 timeout=20s\n"
+               "client    c2 timeout=20s servers=s1\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
     for (uint64_t round = fuzz_between(fuzz, 1, 4); round > 0; round--) {
         fuzz_put(fuzz, "at +500ms c1 ");
         fuzz_put(fuzz, FUZZ_PICK(fuzz, watches));
-        fuzz_fill(fuzz, "\nat +100ms c2 create /q- -s times=[10..60]\n"
-                        "at +[1..3000]us c1 move s1\n"
-                        "at +1s    c2 multi \"set /x0 A; create /x0/k\"\n"
-                        "at +200ms c2 delete /x0/k\nat +200ms c1 sync /\n");
+        fuzz_print(fuzz, "\nat +100ms c2 create /q- -s times=[10..60]\n"
+                         "at +[1..3000]us c1 move s1\n"
+                         "at +1s    c2 multi \"set /x0 A; create /x0/k\"\n"
+                         "at +200ms c2 delete /x0/k\nat +200ms c1 sync /\n");
     }
     fuzz_put(fuzz, "at +1s    end\nrun       400s\nnever     expect session c1 expired\n");
 }
@@ -144,14 +146,14 @@ void fuzz_write_throttled(struct fuzz *fuzz)
  * follower uses its connection numbers again. It must rejoin promptly each time. */
 void fuzz_write_flapping(struct fuzz *fuzz)
 {
-    fuzz_fill(fuzz,
-              "cluster   zookeeper voters=3 tick=2s config=\"" SMALL_BUDGET
-              "\\nsnapshotSizeFactor=1000\"\nclient    c1 timeout=40s servers=s3\n" FUZZ_CALM_TIMES
-              "at 1s     crash s1\n"
-              "          c1 create /x0\n"
-              "          c1 set /x0 bytes=[50000..65000] times=[8..16]\n"
-              "at 1600ms slow s1 [200..600]ms\n          start s1\n"
-              "at +[200..900]ms repair s1\n");
+    fuzz_print(fuzz,
+               "cluster   zookeeper voters=3 tick=2s config=\"" SMALL_BUDGET
+               "\\nsnapshotSizeFactor=1000\"\nclient    c1 timeout=40s servers=s3\n" FUZZ_CALM_TIMES
+               "at 1s     crash s1\n"
+               "          c1 create /x0\n"
+               "          c1 set /x0 bytes=[50000..65000] times=[8..16]\n"
+               "at 1600ms slow s1 [200..600]ms\n          start s1\n"
+               "at +[200..900]ms repair s1\n");
     for (uint64_t left = fuzz_between(fuzz, 60, 80); left > 0; left--) {
         fuzz_put(fuzz, "          break s1 <-> {s2, s3}\nat +300ms\n"
                        "within 3s expect converged all\n");

@@ -3,57 +3,57 @@
 
 /* - the client operations of a random world. */
 
-/* Placeholders as in fuzz_fill. Half of the operations come from the first rows and use a few
+/* Placeholders as in fuzz_print. Half of the operations come from the first rows and use a few
  * shared znodes. The other rows add coverage, or are meant to be rejected. */
 static const char *const usual[] = {
-    "create /c~-$n \"$n\"",
-    "create /c~-$n \"$n\"",
-    "create /c~-$n \"$n\"",
-    "create /e~-$n \"$n\" -e",
+    "create /c<client>-$n \"$n\"",
+    "create /c<client>-$n \"$n\"",
+    "create /c<client>-$n \"$n\"",
+    "create /e<client>-$n \"$n\" -e",
     "create /q- \"$n\" -s",
-    "create /x^/e- \"$n\" -e -s",
-    "create /x^ \"$n\"",
-    "delete /x^",
-    "delete /c~-$n",
-    "set /x^ \"$n\"",
-    "set /x^ \"$n\"",
-    "set /x^ \"$n\" version=0",
-    "set /x^ \"$n\" version=[1..3]",
-    "get /x^ -w",
-    "exists /c%-$n -w",
+    "create /x<node>/e- \"$n\" -e -s",
+    "create /x<node> \"$n\"",
+    "delete /x<node>",
+    "delete /c<client>-$n",
+    "set /x<node> \"$n\"",
+    "set /x<node> \"$n\"",
+    "set /x<node> \"$n\" version=0",
+    "set /x<node> \"$n\" version=[1..3]",
+    "get /x<node> -w",
+    "exists /c<any-client>-$n -w",
     "ls / -w",
-    "ls /x^ -w",
-    "ls2 /x^",
+    "ls /x<node> -w",
+    "ls2 /x<node>",
     "sync /",
-    "multi \"create /m~-$n $n; set /x^ $n; check /x^ version=0\"",
-    "multi \"create /m~-$n $n; set /x^ $n\"",
-    "addwatch /x^ -r",
-    "create /x^/k$n bytes=[1..4000]",
-    "setacl /x^ \"world:anyone:cdrwa,ip:10.0.0.[1..4]:r\"",
+    "multi \"create /m<client>-$n $n; set /x<node> $n; check /x<node> version=0\"",
+    "multi \"create /m<client>-$n $n; set /x<node> $n\"",
+    "addwatch /x<node> -r",
+    "create /x<node>/k$n bytes=[1..4000]",
+    "setacl /x<node> \"world:anyone:cdrwa,ip:10.0.0.[1..4]:r\"",
     "getephemerals",
-    "multiread \"get /x^; ls /\"",
+    "multiread \"get /x<node>; ls /\"",
 };
 static const char *const unusual[] = {
-    "create2 /c~-$n \"$n\"",
-    "create2 /x^ \"$n\"",
-    "create /box^ \"$n\" -c",
-    "create /box^/k$n \"$n\"",
-    "delete /box^/k$n",
-    "create /t^ \"$n\" ttl=[100..9000]ms",
-    "addwatch /x^",
-    "addwatch /x^",
-    "getacl /x^",
-    "setacl /x^ auth::cdrwa",
-    "create /locked^ \"$n\" acl=world:anyone:r",
-    "set /locked^ \"$n\"",
-    "getallchildrennumber /x^",
-    "checkwatches /x^",
-    "removewatches /x^",
+    "create2 /c<client>-$n \"$n\"",
+    "create2 /x<node> \"$n\"",
+    "create /box<node> \"$n\" -c",
+    "create /box<node>/k$n \"$n\"",
+    "delete /box<node>/k$n",
+    "create /t<node> \"$n\" ttl=[100..9000]ms",
+    "addwatch /x<node>",
+    "addwatch /x<node>",
+    "getacl /x<node>",
+    "setacl /x<node> auth::cdrwa",
+    "create /locked<node> \"$n\" acl=world:anyone:r",
+    "set /locked<node> \"$n\"",
+    "getallchildrennumber /x<node>",
+    "checkwatches /x<node>",
+    "removewatches /x<node>",
     "whoami",
-    "create /alive~ \"$n\" -e",
-    "create /alive~/k \"$n\"",
-    "exists /x^",
-    "create /x^/k$n/deep \"$n\"",
+    "create /alive<client> \"$n\" -e",
+    "create /alive<client>/k \"$n\"",
+    "exists /x<node>",
+    "create /x<node>/k$n/deep \"$n\"",
 };
 
 /* Some clients do only one kind of thing, so that rare combinations occur. */
@@ -62,7 +62,7 @@ static const char *const watcher[] = {
     "exists /x0 -w", "addwatch /x0",    "removewatches /x0",
 };
 static const char *const reader[] = {"sync /", "get /x0", "get /x1", "ls /", "exists /x0"};
-static const char *const visitor[] = {"close", "reopen", "create /e~-$n \"$n\" -e"};
+static const char *const visitor[] = {"close", "reopen", "create /e<client>-$n \"$n\" -e"};
 static const struct {
     const char *const *rows;
     uint64_t count;
@@ -74,9 +74,9 @@ void fuzz_put_operation(struct fuzz *fuzz, uint64_t client)
 {
     fuzz->client = client;
     if (fuzz_one_in(fuzz, 3)) {
-        fuzz_fill(fuzz, unusual[fuzz_below(fuzz, ARRAY_COUNT(unusual))]);
+        fuzz_print(fuzz, unusual[fuzz_below(fuzz, ARRAY_COUNT(unusual))]);
     } else {
-        fuzz_fill(fuzz, usual[fuzz_below(fuzz, ARRAY_COUNT(usual))]);
+        fuzz_print(fuzz, usual[fuzz_below(fuzz, ARRAY_COUNT(usual))]);
     }
 }
 
@@ -130,7 +130,7 @@ static void put_orders(struct fuzz *fuzz, uint64_t client)
                    fuzz->faults_ms + 1000, client);
         if (task < ARRAY_COUNT(tasks)) {
             fuzz->client = client;
-            fuzz_fill(fuzz, tasks[task].rows[(first + i) % tasks[task].count]);
+            fuzz_print(fuzz, tasks[task].rows[(first + i) % tasks[task].count]);
         } else {
             fuzz_put_operation(fuzz, client);
         }
@@ -232,14 +232,14 @@ static void put_recipe(struct fuzz *fuzz, uint64_t client, uint64_t recipe)
         fuzz_put(fuzz, "members /r/m");
         return;
     case FUZZ_WAITING:
-        fuzz_fill(fuzz, "members /r/m -w wait=[1..2000]ms");
+        fuzz_print(fuzz, "members /r/m -w wait=[1..2000]ms");
         return;
     case FUZZ_WAITING + 1:
-        fuzz_fill(fuzz, "waitbarrier /r/gate wait=[1..4000]ms");
+        fuzz_print(fuzz, "waitbarrier /r/gate wait=[1..4000]ms");
         return;
     case FUZZ_WAITING + 2:
-        fuzz_fill(fuzz, "enter /r/double [1..3] wait=[1..4000]ms as k~");
-        fuzz_fill(fuzz, "\nevery [300..3000]ms until 6s c~ release k~");
+        fuzz_print(fuzz, "enter /r/double [1..3] wait=[1..4000]ms as k<client>");
+        fuzz_print(fuzz, "\nevery [300..3000]ms until 6s c<client> release k<client>");
         return;
     default:
         fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "setbarrier /r/gate" : "removebarrier /r/gate");

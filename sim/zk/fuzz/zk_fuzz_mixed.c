@@ -241,7 +241,7 @@ static void put_limits(const struct mix *mix)
         " \"count=[1..3],bytes=-1=;byteHardLimit=[4..60]\"",
     };
 
-    fuzz_fill(mix->fuzz, FUZZ_PICK(mix->fuzz, limits));
+    fuzz_print(mix->fuzz, FUZZ_PICK(mix->fuzz, limits));
 }
 
 static void put_quota_node(const struct mix *mix, const char *verb, const char *path,
@@ -295,7 +295,7 @@ static void put_request(const struct mix *mix, uint64_t client)
     if (uses(mix, SESSIONS, 10)) {
         /* An unknown scheme also ends the session for its client. */
         fuzz_put(fuzz, uses(mix, ACLS, 4) ? "auth nis \"ann\"" : "close");
-        fuzz_fill(fuzz, "\nat +[1..100]ms ");
+        fuzz_print(fuzz, "\nat +[1..100]ms ");
         fuzz_print(fuzz, "c# reopen", client);
     } else if (uses(mix, ACLS, 5)) {
         fuzz_put(fuzz, "setacl");
@@ -417,9 +417,9 @@ static void put_round(struct mix *mix, uint64_t at_ms)
     fuzz_put(fuzz, "at +40ms\n");
     for (uint64_t left = fuzz_between(fuzz, 2, 12); left > 0; left--) {
         client = fuzz_one_in(fuzz, 2) ? draw_client(fuzz) : client;
-        fuzz_fill(fuzz, spaced                 ? "at +[5..30]ms "
-                        : fuzz_one_in(fuzz, 2) ? "at +0ms "
-                                               : "at +[50..3000]us ");
+        fuzz_print(fuzz, spaced                 ? "at +[5..30]ms "
+                         : fuzz_one_in(fuzz, 2) ? "at +0ms "
+                                                : "at +[50..3000]us ");
         fuzz_print(fuzz, "c# ", client);
         put_request(mix, client);
     }

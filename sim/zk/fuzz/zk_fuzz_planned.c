@@ -24,16 +24,16 @@ static void put_hand_over(struct fuzz *fuzz, uint64_t at_ms)
         enum kind kind;
         const char *words;
     } faults[] = {
-        {KIND_CRASH, "at +[50..20000]us crash @ for [5..3000]ms\n"},
-        {KIND_PAUSE, "at +[50..20000]us pause @ for [20..3000]ms\n"},
-        {KIND_BREAK, "at +[50..20000]us break &\n"},
-        {KIND_CUT, "at +[50..20000]us isolate @ for [20..3000]ms\n"},
+        {KIND_CRASH, "at +[50..20000]us crash <server> for [5..3000]ms\n"},
+        {KIND_PAUSE, "at +[50..20000]us pause <server> for [20..3000]ms\n"},
+        {KIND_BREAK, "at +[50..20000]us break <link>\n"},
+        {KIND_CUT, "at +[50..20000]us isolate <server> for [20..3000]ms\n"},
     };
     uint64_t fault = fuzz_below(fuzz, 2ull * ARRAY_COUNT(faults));
 
     fuzz_print(fuzz, "at #ms leader hand-over\n", at_ms);
     if (fault < ARRAY_COUNT(faults) && fuzz_has(fuzz, 1ull << faults[fault].kind)) {
-        fuzz_fill(fuzz, faults[fault].words);
+        fuzz_print(fuzz, faults[fault].words);
     }
 }
 
@@ -57,7 +57,8 @@ void fuzz_write_planned(struct fuzz *fuzz)
             put_shutdown(fuzz, at_ms);
         } else if (what == 1) {
             fuzz_print(fuzz, "at #ms ", at_ms);
-            fuzz_fill(fuzz, fuzz_one_in(fuzz, 2) ? "@ shed\n" : "@ shed [25..100]%\n");
+            fuzz_print(fuzz,
+                       fuzz_one_in(fuzz, 2) ? "<server> shed\n" : "<server> shed [25..100]%\n");
         } else {
             put_hand_over(fuzz, at_ms);
         }
@@ -118,7 +119,7 @@ static void put_stalled_follower(struct fuzz *fuzz, uint64_t round)
     const char *stall = stalls[fuzz_below(fuzz, ARRAY_COUNT(stalls))];
 
     fuzz_print(fuzz, stall, fuzz_between(fuzz, 1, fuzz->voters - 1));
-    fuzz_fill(fuzz, "\nat +[1..900]ms ");
+    fuzz_print(fuzz, "\nat +[1..900]ms ");
     fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? "L# shutdown\n" : "L# hand-over\n", round);
     fuzz_print(fuzz, "within 1s expect leader != L#\nat +3s    start all\n", round);
 }
@@ -133,7 +134,7 @@ static void put_dying_follower(struct fuzz *fuzz, uint64_t round)
         fuzz_print(fuzz, "crash follower #\n          ", fuzz_between(fuzz, 1, followers));
         followers--;
     }
-    fuzz_fill(fuzz, "c1 set /x0 \"0\"\nat +[100..900]ms ");
+    fuzz_print(fuzz, "c1 set /x0 \"0\"\nat +[100..900]ms ");
     fuzz_print(fuzz, "L# hand-over\non        L# notes retired\n", round, round);
     fuzz_print(fuzz, "          start all\n          crash follower # for 3s\n",
                fuzz_between(fuzz, 1, followers));

@@ -9,7 +9,7 @@ void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uin
     for (size_t i = 0; i < count; i++) {
         if (fuzz_one_in(fuzz, one_in)) {
             fuzz_put(fuzz, "\\n");
-            fuzz_fill(fuzz, rows[i]);
+            fuzz_print(fuzz, rows[i]);
         }
     }
 }
@@ -70,18 +70,18 @@ void fuzz_write_contention(struct fuzz *fuzz)
     fuzz->tick_ms = 2000;
     fuzz->voters = fuzz->ask->servers == 0 && fuzz->voters == 5 ? 3 : fuzz->voters;
     fuzz_put_ensemble(fuzz);
-    fuzz_fill(fuzz, "\\nznode.container.checkIntervalMs=[10..300]");
+    fuzz_print(fuzz, "\\nznode.container.checkIntervalMs=[10..300]");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "\\nenforceQuota=true");
     fuzz_put(fuzz, local < 3 ? "\\nlocalSessionsEnabled=true" : "");
     fuzz_put(fuzz, local < 2 ? "\\nlocalSessionsUpgradingEnabled=true" : "");
     fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 4);
     fuzz_put_some(fuzz, rare_settings, ARRAY_COUNT(rare_settings), 8);
-    fuzz_fill(fuzz, "\" snapcount=[16..40] commitlog=[4..100]\n");
+    fuzz_print(fuzz, "\" snapcount=[16..40] commitlog=[4..100]\n");
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=10s reopen=yes order=shuffle", i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? " renumber=yes\n" : "\n");
     }
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
+    fuzz_print(fuzz, FUZZ_CALM_TIMES);
     if (fuzz_one_in(fuzz, 8)) { /* counters of zxids near the limits of 32 bits */
         uint64_t counter = (fuzz_between(fuzz, 1, 2) << 31) - 6;
 
@@ -160,7 +160,7 @@ void fuzz_write_sessions(struct fuzz *fuzz)
         fuzz_print(fuzz, "client    c# timeout=#ms", i, fuzz_between(fuzz, 2000, SESSION_MAX_MS));
         fuzz_print(fuzz, " servers=s#\n", draw_server(fuzz));
     }
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES);
+    fuzz_print(fuzz, FUZZ_CALM_TIMES);
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         if (i == 1 ? !stays_local : !fuzz_one_in(fuzz, 3)) {
             fuzz_print(fuzz, "at #ms c# create /e# -e\n", fuzz_between(fuzz, 1500, 2000), i, i);
@@ -171,8 +171,8 @@ void fuzz_write_sessions(struct fuzz *fuzz)
         }
     }
     if (changes_leader) {
-        fuzz_fill(fuzz, fuzz_one_in(fuzz, 2) ? "at [2300..2600]ms leader hand-over\n"
-                                             : "at [2300..2600]ms crash leader for [1..300]ms\n");
+        fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "at [2300..2600]ms leader hand-over\n"
+                                              : "at [2300..2600]ms crash leader for [1..300]ms\n");
     }
     fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 2300, 3500) + (changes_leader ? 3000 : 0));
     timeout_ms = timeout_ms < SESSION_MAX_MS ? timeout_ms : SESSION_MAX_MS;
@@ -208,7 +208,7 @@ void fuzz_write_read_only(struct fuzz *fuzz)
                "client    c2 timeout=4s servers=s#,s2 readonly=yes start=6s\n"
                "client    c3 timeout=4s servers=s# start=6s\n",
                timeout_s, alone, alone, alone);
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES "at 1500ms c1 create /x0 \"1\"\nat [2000..2500]ms ");
+    fuzz_print(fuzz, FUZZ_CALM_TIMES "at 1500ms c1 create /x0 \"1\"\nat [2000..2500]ms ");
     if (crash) {
         fuzz_print(fuzz, "crash {s2, s#}\n", 4 - alone);
     } else {
@@ -220,9 +220,9 @@ void fuzz_write_read_only(struct fuzz *fuzz)
     fuzz_put(fuzz, FUZZ_PICK(fuzz, writes));
     fuzz_put(fuzz, " as w1\nwithin 1s expect answered w1 NOTREADONLY\n"
                    "within 1ms expect not connected c3\n");
-    fuzz_fill(fuzz, crash ? "at +[1..1000]ms start all\nwithin 5s expect converged all\nat +3s\n"
-                          : "at +[1..1000]ms heal c2 <-> s2\n"
-                            "within 10s expect connected c2 to s2\n");
+    fuzz_print(fuzz, crash ? "at +[1..1000]ms start all\nwithin 5s expect converged all\nat +3s\n"
+                           : "at +[1..1000]ms heal c2 <-> s2\n"
+                             "within 10s expect connected c2 to s2\n");
     fuzz_put(fuzz, "at +0s    c2 set /x0 \"3\" as w2\nwithin 3s expect w2 is acknowledged\n"
                    "within 1s expect fired c2 /x0 1\n" FUZZ_CALM_END);
 }
@@ -315,10 +315,10 @@ void fuzz_write_members(struct fuzz *fuzz)
              "cluster   zookeeper voters=3 joiners=2 tick=2s config=\"reconfigEnabled=true\\n");
     fuzz_put(fuzz, super ? FUZZ_SUPER_DIGEST : "skipACL=yes");
     fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 4);
-    fuzz_fill(fuzz,
-              "\" snapcount=[4..100]\nclient    c1 timeout=30s order=shuffle\n"
-              "client    c2 timeout=30s order=shuffle\n" FUZZ_CALM_TIMES
-              "at 0s     start all\nwithin 5s expect converged all\nwhen      connected c1\n");
+    fuzz_print(fuzz,
+               "\" snapcount=[4..100]\nclient    c1 timeout=30s order=shuffle\n"
+               "client    c2 timeout=30s order=shuffle\n" FUZZ_CALM_TIMES
+               "at 0s     start all\nwithin 5s expect converged all\nwhen      connected c1\n");
     fuzz_put(fuzz, super ? "at +0s    c1 reconfig add=s4 as r1\nwithin 1s expect r1 is failed\n"
                            "at +0s    c1 auth digest \"super:root\"\n"
                          : "");
@@ -331,18 +331,18 @@ void fuzz_write_members(struct fuzz *fuzz)
             fuzz_put(fuzz, FUZZ_PICK(fuzz, refused));
             fuzz_put(fuzz, "\n");
         }
-        fuzz_fill(fuzz, "at +0s    c2 set / \"$n\" times=[1..4]\n");
+        fuzz_print(fuzz, "at +0s    c2 set / \"$n\" times=[1..4]\n");
         put_change(fuzz, now, next);
         if (fuzz_one_in(fuzz, 3)) { /* it is refused, or changes nothing */
             put_change(fuzz, now, next);
         }
-        fuzz_fill(fuzz, "at +[100..9000]us c2 create /m -s times=[1..4]\n");
+        fuzz_print(fuzz, "at +[100..9000]us c2 create /m -s times=[1..4]\n");
         now = next;
         put_members_expected(fuzz, now);
         if (fuzz_one_in(fuzz, 2)) {
             fuzz_put(fuzz, "at +0s    ");
-            fuzz_fill(fuzz, FUZZ_PICK(fuzz, faults));
-            fuzz_fill(fuzz, "\nat +[1..500]ms start all\n");
+            fuzz_print(fuzz, FUZZ_PICK(fuzz, faults));
+            fuzz_print(fuzz, "\nat +[1..500]ms start all\n");
             put_members_expected(fuzz, now);
         }
     }

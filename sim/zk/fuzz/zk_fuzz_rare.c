@@ -13,7 +13,7 @@
 #define TEN_TIMES(text) text text text text text text text text text text
 #define LONG_NAME       TEN_TIMES(TEN_TIMES("-long-name"))
 
-/* Each row is a workload: the lines of one client (~). The lines of `often` are printed several
+/* Each row is a workload: the lines of one <client>. The lines of `often` are printed several
  * times, with different times. */
 static const struct {
     const char *cluster; /* added to the cluster line */
@@ -24,43 +24,49 @@ static const struct {
     /* a write, a sync and a write in one segment */
     {"", "",
      "create /burst- \"$n\" -s times=[1..40]\n"
-     "at +0ms c~ sync /\nat +0ms c~ set /x^ \"$n\" times=[1..10]\nat +0ms c~ get /x^"},
-    {"", "", "set /x^ \"$n\" times=[20..400]\nat +0ms c~ sync /\nat +0ms c~ get /x^"},
-    {"", "", "get /x^ times=[20..400]\nat +0ms c~ create /burst- \"$n\" -s"},
+     "at +0ms c<client> sync /\nat +0ms c<client> set /x<node> \"$n\" times=[1..10]\nat +0ms "
+     "c<client> get /x<node>"},
+    {"", "",
+     "set /x<node> \"$n\" times=[20..400]\nat +0ms c<client> sync /\nat +0ms c<client> get "
+     "/x<node>"},
+    {"", "", "get /x<node> times=[20..400]\nat +0ms c<client> create /burst- \"$n\" -s"},
     /* large values, and clients that request them but do not read */
-    {LARGE_TREE, "", "set /x^ \"$n,\" bytes=[20000..1000000] times=[1..3]"},
-    {LARGE_TREE, "", "set /x^ \"$n,\" bytes=[1000..40000] times=[10..60]"},
+    {LARGE_TREE, "", "set /x<node> \"$n,\" bytes=[20000..1000000] times=[1..3]"},
+    {LARGE_TREE, "", "set /x<node> \"$n,\" bytes=[1000..40000] times=[10..60]"},
     {LARGE_LOAD, "at 5ms    c1 create /large \"$n\" bytes=[200000..1000000]\n",
-     "get /large times=[2..8]\n          deaf c~ for [100..9000]ms"},
+     "get /large times=[2..8]\n          deaf c<client> for [100..9000]ms"},
     {LARGE_LOAD, "at 5ms    c1 create /large \"$n\" bytes=[200000..1000000]\n",
      "get /large times=[2..8]\n          deaf clients for [100..9000]ms"},
     {LARGE_LOAD, CROWD,
-     "get /x^\n          clients get /large times=[2..6]\n          deaf {c11, c12, c13, c14, c15, "
+     "get /x<node>\n          clients get /large times=[2..6]\n          deaf {c11, c12, c13, c14, "
+     "c15, "
      "c16} for [1000..9000]ms"},
     /* more writes than the disks (all, or one) can handle */
     {LARGE_WAIT, "",
-     "set /x^ \"$n,\" bytes=[10000..300000] times=[20..60]\n          slow all [5..100]ms for 3s"},
+     "set /x<node> \"$n,\" bytes=[10000..300000] times=[20..60]\n          slow all [5..100]ms for "
+     "3s"},
     {LARGE_WAIT, "",
-     "set /x^ \"$n,\" bytes=[10000..300000] times=[20..60]\n          slow follower 1 "
+     "set /x<node> \"$n,\" bytes=[10000..300000] times=[20..60]\n          slow follower 1 "
      "[900..3000]ms "
      "for 4s"},
     /* TTL nodes and containers, and writes that keep them alive */
     {"",
-     "every [200..1500]ms until 9s c~ create /ttl^ \"$n\" ttl=[100..4000]ms\n"
-     "every [50..900]ms until 9s c~ set /ttl^ \"$n\"\n"
-     "every [50..900]ms until 9s c~ create /ttl^/k \"$n\"\n",
-     "delete /ttl^/k"},
+     "every [200..1500]ms until 9s c<client> create /ttl<node> \"$n\" ttl=[100..4000]ms\n"
+     "every [50..900]ms until 9s c<client> set /ttl<node> \"$n\"\n"
+     "every [50..900]ms until 9s c<client> create /ttl<node>/k \"$n\"\n",
+     "delete /ttl<node>/k"},
     {"",
-     "every [100..1500]ms until 9s c~ create /box0 \"$n\" -c\n"
-     "every [50..900]ms until 9s c~ create /box0/k \"$n\"\n"
-     "every [50..900]ms until 9s c~ delete /box0/k\n",
-     "create /box^/k \"$n\""},
+     "every [100..1500]ms until 9s c<client> create /box0 \"$n\" -c\n"
+     "every [50..900]ms until 9s c<client> create /box0/k \"$n\"\n"
+     "every [50..900]ms until 9s c<client> delete /box0/k\n",
+     "create /box<node>/k \"$n\""},
     /* more distinct ACLs than a word has bits */
-    {"", "every [5..40]ms until 5s c~ setacl /x^ \"world:anyone:cdrwa,digest:u$n:x=:r\"\n",
+    {"",
+     "every [5..40]ms until 5s c<client> setacl /x<node> \"world:anyone:cdrwa,digest:u$n:x=:r\"\n",
      "create /listed- \"$n\" -s acl=world:anyone:cdrwa,digest:v$n:x=:r times=[60..90]"},
     /* more watches than one setWatches request holds */
-    {"", "at 300ms  c~ exists /w$n" LONG_NAME " -w times=[130..160]\n",
-     "move @\nat +[1..500]ms c1 create /w$n" LONG_NAME " times=[1..160]"},
+    {"", "at 300ms  c<client> exists /w$n" LONG_NAME " -w times=[130..160]\n",
+     "move <server>\nat +[1..500]ms c1 create /w$n" LONG_NAME " times=[1..160]"},
     /* a quota, enforced or only counted */
     {"",
      "at 2ms    c1 create /zookeeper/quota/x0\n"
@@ -119,10 +125,10 @@ void fuzz_write_rare_load(struct fuzz *fuzz)
     /* One round of large values already fills the buffers, and costs as much as several worlds. */
     times = fuzz_between(fuzz, 1, workloads[row].cluster[0] == '\0' ? 4 : 2);
     fuzz->client = fuzz_between(fuzz, 1, fuzz->clients);
-    fuzz_fill(fuzz, workloads[row].once);
+    fuzz_print(fuzz, workloads[row].once);
     for (uint64_t i = 0; i < times; i++) {
         fuzz_print(fuzz, "at #ms c# ", fuzz_between(fuzz, 300, fuzz->faults_ms), fuzz->client);
-        fuzz_fill(fuzz, workloads[row].often);
+        fuzz_print(fuzz, workloads[row].often);
         fuzz_put(fuzz, "\n");
     }
 }

@@ -13,7 +13,7 @@ static void put_transactions(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, "at +0s    c1 reopen\nat +300ms\nwithin 5s expect connected c1\n");
     if (fuzz_one_in(fuzz, 2)) {
-        fuzz_fill(fuzz, "at +0s    c1 create /k \"$n\" -s times=[1..6]\n");
+        fuzz_print(fuzz, "at +0s    c1 create /k \"$n\" -s times=[1..6]\n");
     }
     fuzz_put(fuzz, "at +100ms c1 close\nat +200ms\n");
 }
@@ -110,17 +110,17 @@ void fuzz_write_recoveries(struct fuzz *fuzz)
     /* After a power loss, corruption could look like a torn write, so a world has only one. */
     bool power = fuzz_one_in(fuzz, 4);
 
-    fuzz_fill(fuzz, "cluster   zookeeper voters=3 tick=500ms commitlog=[1..8] "
-                    "config=\"snapshotSizeFactor=-1\"\n"
-                    "client    c1 timeout=10s order=shuffle\n" FUZZ_CALM_TIMES CONVERGED
-                    "within 5s expect connected c1\nat +0s    c1 close\nat +200ms\n");
+    fuzz_print(fuzz, "cluster   zookeeper voters=3 tick=500ms commitlog=[1..8] "
+                     "config=\"snapshotSizeFactor=-1\"\n"
+                     "client    c1 timeout=10s order=shuffle\n" FUZZ_CALM_TIMES CONVERGED
+                     "within 5s expect connected c1\nat +0s    c1 close\nat +200ms\n");
     for (uint64_t round = fuzz_between(fuzz, 1, 4); round > 0; round--) {
         if (fuzz_one_in(fuzz, 2)) {
             put_new_epoch(fuzz);
         }
         put_transactions(fuzz);
         (power ? put_failed_sync : FUZZ_PICK(fuzz, corruptions))(fuzz, victim);
-        fuzz_fill(fuzz, "at +[1..100]ms start all\nat +10ms\n" CONVERGED);
+        fuzz_print(fuzz, "at +[1..100]ms start all\nat +10ms\n" CONVERGED);
     }
     fuzz_put(fuzz, FUZZ_CALM_END "never     expect halted\n");
 }

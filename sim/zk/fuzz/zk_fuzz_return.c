@@ -48,7 +48,7 @@ static void put_failure(struct fuzz *fuzz, uint64_t round)
     /* A leader allows initLimit until a follower has acknowledged UPTODATE. */
     fuzz_print(fuzz, "at +#ms\nwithin 1ms expect leader ready as L#\n", fuzz_spread(fuzz, 30, 1500),
                round);
-    fuzz_fill(fuzz, "at +0s    clients set /x0 \"$n\" times=[1..6]\nat +[100..20000]us ");
+    fuzz_print(fuzz, "at +0s    clients set /x0 \"$n\" times=[1..6]\nat +[100..20000]us ");
     if (what < 3) {
         fuzz_print(fuzz, "crash L#\nwithin 1900ms expect leader != L#\n", round, round);
     } else if (what == 3) { /* the old leader and its observers notice within two ticks */
@@ -56,13 +56,13 @@ static void put_failure(struct fuzz *fuzz, uint64_t round)
     } else if (what == 4) {
         put_silence(fuzz, round);
     } else {
-        fuzz_fill(fuzz, what == 5 || fuzz->observers == 0 ? "crash follower [1..2]\n"
-                                                          : "crash observer 1\n");
+        fuzz_print(fuzz, what == 5 || fuzz->observers == 0 ? "crash follower [1..2]\n"
+                                                           : "crash observer 1\n");
     }
     fuzz_put(fuzz, "at +100ms\nwithin 1900ms expect leader ready\n");
     fuzz_print(fuzz, "at +0s    clients set /x0 \"0\" as w#\nwithin 5s expect w# is over\n", round,
                round);
-    fuzz_fill(fuzz, "at +[1..1000]ms start all\nwithin 1900ms expect converged all\n");
+    fuzz_print(fuzz, "at +[1..1000]ms start all\nwithin 1900ms expect converged all\n");
     if (what > 4) {
         fuzz_print(fuzz, "within 1ms expect leader == L#\n", round);
     }
@@ -81,12 +81,12 @@ void fuzz_write_failover(struct fuzz *fuzz)
     put_hierarchy(fuzz);
     fuzz_put(fuzz, leader_serves ? "" : "\\nleaderServes=no");
     fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 4);
-    fuzz_fill(fuzz, "\" snapcount=[4..200] commitlog=[4..100]\n"
-                    "client    c1 timeout=40s order=shuffle\n"
-                    "client    c2 timeout=40s order=shuffle renumber=yes\n" FUZZ_CALM_TIMES
-                    "within 5s expect converged all\n"
-                    "at +1ms   c1 create /x0 \"0\" -e as e1\nat +0s    c2 addwatch /x0\n"
-                    "within 5s expect e1 is acknowledged\n");
+    fuzz_print(fuzz, "\" snapcount=[4..200] commitlog=[4..100]\n"
+                     "client    c1 timeout=40s order=shuffle\n"
+                     "client    c2 timeout=40s order=shuffle renumber=yes\n" FUZZ_CALM_TIMES
+                     "within 5s expect converged all\n"
+                     "at +1ms   c1 create /x0 \"0\" -e as e1\nat +0s    c2 addwatch /x0\n"
+                     "within 5s expect e1 is acknowledged\n");
     for (uint64_t round = fuzz_between(fuzz, 3, 6); round > 0; round--) {
         put_failure(fuzz, round);
     }
@@ -133,10 +133,10 @@ static void put_interruption(struct fuzz *fuzz, uint64_t server, uint64_t at_ms)
     fuzz_print(fuzz, "at #ms\non s# ", at_ms, server);
     fuzz_put(fuzz, moments[moment]);
     fuzz_print(fuzz, " until #ms, #th\n", at_ms + 1000, moment < 4 ? fuzz_between(fuzz, 1, 5) : 1);
-    fuzz_fill(fuzz, fuzz_one_in(fuzz, 2) ? "          " : "at +[100..10000]us ");
+    fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "          " : "at +[100..10000]us ");
     fuzz_print(fuzz, "crash s#", server);
     fuzz_put(fuzz, FUZZ_PICK(fuzz, losses));
-    fuzz_fill(fuzz, " for [1..100]ms\n");
+    fuzz_print(fuzz, " for [1..100]ms\n");
 }
 
 /* The server misses writes. If it was the leader, it may also have some that the others lack. */
@@ -146,17 +146,17 @@ static void put_absence(struct fuzz *fuzz, uint64_t at_ms)
 
     fuzz_print(fuzz, "at #ms c1 move s#\n", at_ms, server);
     fuzz_print(fuzz, "at +100ms hold s# -> all for 100ms\n", server);
-    fuzz_fill(fuzz, "at +0s    c1 set /x0 \"$n\" times=[1..8]\n");
+    fuzz_print(fuzz, "at +0s    c1 set /x0 \"$n\" times=[1..8]\n");
     fuzz_print(fuzz, "at +50ms  break s# <-> all\nat +0s    crash s#\n", server, server);
     if (!fuzz_one_in(fuzz, 4)) {
-        fuzz_fill(fuzz, "at +700ms c2 create /k \"$n\" -s bytes=[1..2000] times=[1..30]\n");
+        fuzz_print(fuzz, "at +700ms c2 create /k \"$n\" -s bytes=[1..2000] times=[1..30]\n");
     }
     if (!fuzz_one_in(fuzz, 4)) {
         put_interruption(fuzz, server, at_ms + 1199);
     }
     fuzz_print(fuzz, "at #ms start s#\n", at_ms + 1200, server);
     fuzz_print(fuzz, "at #ms\nwithin 1500ms expect converged all\n", at_ms + 2400);
-    fuzz_fill(fuzz, "at +0s    c2 set /x0 \"$n\" times=[1..4]\n");
+    fuzz_print(fuzz, "at +0s    c2 set /x0 \"$n\" times=[1..4]\n");
     if (fuzz_one_in(fuzz, 2)) {
         fuzz_print(fuzz,
                    fuzz_one_in(fuzz, 2) ? "at +100ms crash s# for 1ms\n"
@@ -178,10 +178,10 @@ void fuzz_write_catch_up(struct fuzz *fuzz)
     fuzz->tick_ms = CATCH_UP_TICK_MS;
     fuzz_put_ensemble(fuzz);
     fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 3);
-    fuzz_fill(fuzz, "\" init=20 snapcount=[6..200] commitlog=[2..40]\n"
-                    "client    c1 timeout=4s reopen=yes\n"
-                    "client    c2 timeout=4s reopen=yes order=shuffle\n" FUZZ_CALM_TIMES
-                    "at 1ms    c1 create /x0 \"0\"\n");
+    fuzz_print(fuzz, "\" init=20 snapcount=[6..200] commitlog=[2..40]\n"
+                     "client    c1 timeout=4s reopen=yes\n"
+                     "client    c2 timeout=4s reopen=yes order=shuffle\n" FUZZ_CALM_TIMES
+                     "at 1ms    c1 create /x0 \"0\"\n");
     if (fuzz_one_in(fuzz, 3)) {
         put_slow_transfer(fuzz,
                           fuzz->observers > 0 && fuzz_one_in(fuzz, 2) ? fuzz_servers(fuzz) : 2);

@@ -22,15 +22,15 @@ static const char *const acls[] = {
     "sasl:anyuser:cdrwa,sasl:admin2:rw",
 };
 
-/* Placeholders as in fuzz_fill. */
+/* Placeholders as in fuzz_print. */
 static const char *const operations[] = {
     "get /s[1..4] -w",
     "set /s[1..4] \"$n\"",
     "set /s[1..4] \"$n\"",
     "ls /s[1..4] -w",
     "create /s[1..4]/k \"$n\" acl=auth::cdrwa",
-    "create /own^ \"$n\" acl=auth::cdrwa",
-    "get /own^ -w",
+    "create /own<node> \"$n\" acl=auth::cdrwa",
+    "get /own<node> -w",
     "delete /s[1..4]/k",
     "exists /s[1..4]/k -w",
     "getacl /s[1..4]",
@@ -112,7 +112,7 @@ static void put_operations(struct fuzz *fuzz, uint64_t client)
     for (uint64_t i = 0; i < lines; i++) {
         fuzz_print(fuzz, "every #ms until #ms c# ", fuzz_spread(fuzz, 100, 2000),
                    fuzz->faults_ms + 1000, client);
-        fuzz_fill(fuzz, FUZZ_PICK(fuzz, operations));
+        fuzz_print(fuzz, FUZZ_PICK(fuzz, operations));
         fuzz_put(fuzz, "\n");
     }
 }
@@ -153,17 +153,17 @@ static void put_change(struct fuzz *fuzz, uint64_t client)
         if (fuzz_one_in(fuzz, 2)) {
             return;
         }
-        fuzz_fill(fuzz, "at +[100..2000000]us ");
+        fuzz_print(fuzz, "at +[100..2000000]us ");
     } else if (what != 1) { /* otherwise it may be the second login of its connection */
         put_move(fuzz, client);
         fuzz_put(fuzz, "at +0s    ");
         if (client == VISITOR) {
             put_login(fuzz, client, FUZZ_PICK(fuzz, impostors));
-            fuzz_fill(fuzz, "at +[100..3000]ms ");
+            fuzz_print(fuzz, "at +[100..3000]ms ");
         }
     }
     put_login(fuzz, client, FUZZ_PICK(fuzz, users));
-    fuzz_fill(fuzz, "at +[100..2000]ms "); /* a failed login has ended the session */
+    fuzz_print(fuzz, "at +[100..2000]ms "); /* a failed login has ended the session */
     fuzz_print(fuzz, "c# reopen\n", client);
 }
 

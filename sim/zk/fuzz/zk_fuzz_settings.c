@@ -11,7 +11,7 @@
 #define SMALL_FRAMES   128u /* the server may reject a full setWatches request */
 #define VISIBLE        256u /* clients get other results, or get them later */
 
-/* Lines of zoo.cfg, with placeholders as in fuzz_fill. */
+/* Lines of zoo.cfg, with placeholders as in fuzz_print. */
 static const struct {
     uint32_t flags;
     const char *words;
@@ -139,7 +139,7 @@ void fuzz_put_settings(struct fuzz *fuzz)
         if (row != before && setting_fits(fuzz, settings[row].flags, chosen) &&
             fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
             fuzz_put(fuzz, "\\n");
-            fuzz_fill(fuzz, settings[row].words);
+            fuzz_print(fuzz, settings[row].words);
             fuzz->weighted = fuzz->weighted || (settings[row].flags & CUSTOM_QUORUMS) != 0;
             fuzz->few_at_once = fuzz->few_at_once || (settings[row].flags & FEW_AT_ONCE) != 0;
             chosen |= settings[row].flags;

@@ -14,9 +14,9 @@ static void put_holders(struct fuzz *fuzz, uint64_t timeout_ms)
         fuzz_put_pings(fuzz, i);
         fuzz_put(fuzz, "\n");
     }
-    fuzz_fill(fuzz, "client    c99 timeout=40s order=shuffle\n"
-                    "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
-                    "at 1s     c99 create /x0 \"0\"\n");
+    fuzz_print(fuzz, "client    c99 timeout=40s order=shuffle\n"
+                     "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
+                     "at 1s     c99 create /x0 \"0\"\n");
     fuzz_print(fuzz, "every #ms until 60s c99 set /x0 \"$n\"\n",
                fuzz_between(fuzz, timeout_ms / 8, timeout_ms));
     for (uint64_t i = 1; i <= fuzz->voters + fuzz->observers; i++) {
@@ -93,7 +93,7 @@ void fuzz_write_late_locks(struct fuzz *fuzz)
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms servers=s1\n", i, timeout_ms);
     }
-    fuzz_fill(fuzz, FUZZ_CALM_TIMES "at [2000..4000]ms");
+    fuzz_print(fuzz, FUZZ_CALM_TIMES "at [2000..4000]ms");
     fuzz_print(fuzz, " hold leader -> s1 for #ms\n", held_ms);
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "at +#ms c# create /lock# -e\n", timeout_ms / (fuzz->clients + 1), i, i);
@@ -116,8 +116,8 @@ void fuzz_write_holder(struct fuzz *fuzz)
     fuzz_print(fuzz, " config=\"terrarium.sendQueueBytes=65536\"\nclient    c1 timeout=#ms",
                timeout_ms);
     fuzz_put_pings(fuzz, 1);
-    fuzz_fill(fuzz, " order=shuffle\nclient    c2 timeout=40s order=shuffle\n" FUZZ_CALM_TIMES
-                    "at 1s     c1 create /lock -e\nat 1s     c1 addwatch / -r\n");
+    fuzz_print(fuzz, " order=shuffle\nclient    c2 timeout=40s order=shuffle\n" FUZZ_CALM_TIMES
+                     "at 1s     c1 create /lock -e\nat 1s     c1 addwatch / -r\n");
     fuzz_print(fuzz, "at #ms\n", 8 * fuzz->tick_ms);
     for (uint64_t left = fuzz_between(fuzz, 2, 8); left > 0; left--) {
         fuzz_print(fuzz, "at +0ms   c1 exists /lock\nat +#ms c2 create /q- -s\nat +#ms\n",
@@ -144,11 +144,11 @@ void fuzz_write_cut_holder(struct fuzz *fuzz)
         return;
     }
     fuzz_stream(fuzz, 20);
-    fuzz_fill(fuzz, "client    c90 timeout=[1000..4000]ms order=shuffle");
+    fuzz_print(fuzz, "client    c90 timeout=[1000..4000]ms order=shuffle");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, timers));
     fuzz_put_sasl_login(fuzz, 90);
     fuzz_put(fuzz, "\nat 0s\nwhen      connected c90\n          c90 create /held -e\n");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "          c90 addwatch /x0\n" : "");
-    fuzz_fill(fuzz, "within 9s await present /held at leader\nat +[20..3000]ms ");
+    fuzz_print(fuzz, "within 9s await present /held at leader\nat +[20..3000]ms ");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, cuts));
 }
