@@ -69,6 +69,7 @@ static void arrive_offer_later(struct sim *sim, struct sim_end *end)
     struct sim_scheduled *scheduled =
         sim_scheduled_make(sim, SCHEDULED_OFFER, end->process, span_make(NULL, 0));
 
+    ENSURE(!end->offering);
     scheduled->id = end->number;
     end->offering = true;
     sim_scheduled_send(sim, scheduled, sim->now_us);
@@ -146,6 +147,8 @@ static void arrive_give(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct sim_end *end = &conn->ends[1 - side];
     struct input in;
 
+    ENSURE(end->open);
+    ENSURE(flow->start <= flow->taken); /* the buffer keeps what was not consumed */
     in.kind = IN_BYTES;
     in.bytes.conn = end->number;
     in.bytes.span =
@@ -179,6 +182,8 @@ static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct sim_process *p = sim->processes[conn->ends[1 - side].process];
     uint64_t shown = flow->withheld ? flow->withheld_from : flow->arrived;
 
+    ENSURE(flow->segment_count > 0);
+    ENSURE(sim_flow_segment(flow, 0)->due_us <= sim->now_us);
     do {
         flow->arrived = sim_flow_segment(flow, 0)->end;
         p->input_delay_us = sim->now_us - sim_flow_segment(flow, 0)->sent_us;
@@ -196,9 +201,11 @@ static void arrive_mark(struct sim *sim, struct sim_conn *conn, uint32_t side,
 {
     switch (mark) {
     case SEGMENT_ACCEPT:
+        ENSURE(side == 0);
         sim_stream_opened(sim, conn, 1);
         return;
     case SEGMENT_OPEN:
+        ENSURE(side == 1);
         sim_stream_opened(sim, conn, 0);
         return;
     case SEGMENT_REFUSED:
@@ -238,6 +245,7 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct sim_pair *pair = sim_pair_at(sim, conn->ends[side].process, end->process);
     enum segment_mark mark;
 
+    ENSURE(conn->live);
     flow->token = 0;
     if (flow->segment_count == 0) {
         return;

@@ -207,6 +207,8 @@ void sim_post_due(struct sim *sim, struct sim_scheduled *scheduled)
     struct input in = {.kind = IN_POST, .post = {.from = from, .span = bytes}};
     enum sim_verdict verdict = SIM_GO;
 
+    ENSURE(!p->starting);
+    ENSURE(sim_takes_input(p));
     if (sim_pair_at(sim, scheduled->id, p->index)->link.cut && !scheduled->straggler) {
         return;
     }

@@ -86,6 +86,8 @@ void sim_file_link(struct sim *sim, struct sim_store *disk, struct sim_file *fil
     uint32_t at = directory_seek(disk, file->dir, span_make(file->name, file->name_len));
 
     ENSURE(!file->linked);
+    ENSURE(at == disk->count || directory_compare(disk->files[at], file->dir,
+                                                  span_make(file->name, file->name_len)) > 0);
     if (disk->count == disk->room) {
         uint32_t room = disk->room == 0 ? 8 : disk->room * 2;
         struct sim_file **grown = sim_get(sim, room * sizeof(struct sim_file *));
@@ -110,6 +112,7 @@ void sim_file_unlink(struct sim_store *disk, struct sim_file *file)
     uint32_t at = directory_seek(disk, file->dir, span_make(file->name, file->name_len));
 
     ENSURE(file->linked && disk->files[at] == file);
+    ENSURE(file->refs > 0);
     disk->count--;
     memmove(&disk->files[at], &disk->files[at + 1], (disk->count - at) * sizeof(struct sim_file *));
     disk->last = NULL;
@@ -121,6 +124,7 @@ void sim_file_unlink(struct sim_store *disk, struct sim_file *file)
 static void directory_forget(struct sim *sim, struct sim_file *file)
 {
     if (file != NULL) {
+        ENSURE(file->refs > 0);
         file->refs--;
         sim_file_free(sim, file);
     }

@@ -98,6 +98,7 @@ void sim_get_disk(const struct sim *sim, uint32_t process, struct sim_disk *disk
 /* ---- content ---- */
 static void disk_reserve(struct sim *sim, struct sim_file *file, uint64_t size)
 {
+    ENSURE(file->size <= file->room);
     if (size > file->room) {
         uint64_t room = file->room == 0 ? DISK_ROOM_FIRST : file->room;
         uint8_t *grown;
@@ -129,6 +130,7 @@ void sim_file_resize(struct sim *sim, struct sim_file *file, uint64_t size)
 
 void sim_file_settle(struct sim *sim, struct sim_file *file, uint64_t mark)
 {
+    ENSURE(mark <= file->writes.tail);
     file->lied = false;
     while (file->writes.head < mark && ring_count(&file->writes) > 0) {
         const struct sim_write *write = ring_at(&file->writes, 0);
@@ -265,6 +267,7 @@ static void disk_append(struct sim *sim, struct sim_process *p, const struct eff
         file->broken = err != ERR_OK;
     }
     if (file != NULL && err == ERR_OK) {
+        ENSURE(effect->offset == file->size);
         disk_reserve(sim, file, file->size + effect->bytes.len);
         if (effect->bytes.len > 0) {
             memcpy(file->at + file->size, effect->bytes.at, effect->bytes.len);
@@ -479,6 +482,7 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
     if (job->kind == FX_SYNC || job->kind == FX_TRUNCATE) {
         sim_file_settle(sim, job->file, job->mark);
     } else if (job->kind == FX_RENAME || job->kind == FX_REPLACE || job->kind == FX_REMOVE) {
+        ENSURE(job->mark <= journal->moves.tail);
         sim_moves_settle(sim, journal, job->mark);
         if (job->file != NULL) {
             job->file->entry_durable = true;
@@ -531,6 +535,8 @@ void sim_lane_due(struct sim *sim, struct sim_process *p, uint32_t index)
         return;
     }
     job = *(const struct sim_job *)ring_at(&lane->jobs, 0);
+    ENSURE(job.due_us <= sim->now_us);
+    ENSURE(job.asked_us >= lane->done_us); /* loss_done relies on the order of a lane */
     ring_pop(&lane->jobs);
     lane->done_us = job.asked_us;
     disk_arm(sim, p, index);
@@ -542,6 +548,7 @@ void sim_lane_due(struct sim *sim, struct sim_process *p, uint32_t index)
         sim_put(sim, job.bytes, job.len);
     }
     if (job.file != NULL) {
+        ENSURE(job.file->refs > 0);
         job.file->refs--;
         sim_file_free(sim, job.file);
     }

@@ -9,6 +9,8 @@ static void effect_wait(struct sim *sim, struct sim_process *p, struct fx *fx, u
 {
     struct fx *rest = sim_get(sim, sizeof(*rest));
 
+    ENSURE(p->rest == NULL);
+    ENSURE(next <= fx->count);
     *rest = *fx;
     fx_init(fx, sim->mem);
     p->rest = rest;

@@ -14,6 +14,7 @@ static void event_push(struct sim *sim, uint64_t *token, uint64_t due_us, uint64
 {
     struct heap_item item = {.due = due_us, .tie = ++sim->tie, .payload = payload};
 
+    ENSURE(due_us >= sim->now_us);
     *token = item.tie;
     if (heap_push(&sim->heap, item) != ERR_OK) {
         sim_full(sim);
@@ -32,6 +33,7 @@ void sim_hold(struct sim *sim, struct sim_process *p, uint64_t *token, enum sim_
 {
     struct sim_held *held = sim_ring_push(sim, &p->held);
 
+    ENSURE(!sim_takes_input(p));
     *token = ++sim->tie;
     held->token = *token;
     held->payload = event_payload(source, index);
@@ -106,6 +108,7 @@ static struct sim_scheduled *scheduled_new(struct sim *sim)
 
     if (sim->scheduled_free != SCHEDULED_NONE) {
         scheduled = sim->scheduled[sim->scheduled_free];
+        ENSURE(scheduled->token == 0); /* no entry of the heap refers to a free event */
         sim->scheduled_free = scheduled->next_free;
         return scheduled;
     }
@@ -160,6 +163,7 @@ void sim_scheduled_send(struct sim *sim, struct sim_scheduled *scheduled, uint64
 
 void sim_scheduled_drop(struct sim *sim, struct sim_scheduled *scheduled)
 {
+    ENSURE(sim->scheduled_free != scheduled->index);
     scheduled->token = 0;
     if (scheduled->room > SCHEDULED_KEEP_BYTES) {
         sim_put(sim, scheduled->bytes, scheduled->room);
@@ -241,6 +245,8 @@ void sim_scheduled_due(struct sim *sim, struct sim_scheduled *scheduled)
     }
     p = sim->processes[scheduled->process];
     if (scheduled->released) {
+        ENSURE(scheduled->kind == SCHEDULED_ASK);
+        ENSURE(p->released_asks > 0);
         scheduled->released = false;
         p->released_asks--;
     } else if (scheduled->kind == SCHEDULED_ASK && p->released_asks > 0) {

@@ -108,6 +108,7 @@ static inline void flow_queue(struct sim *sim, struct sim_conn *conn, uint32_t s
 {
     struct sim_flow *flow = &conn->flows[side];
 
+    ENSURE(end <= flow->sent);
     want.end = end;
     want.sent_us = sim->now_us;
     if (want.due_us < flow->last_due_us) {
@@ -161,6 +162,8 @@ static void flow_reserve(struct sim *sim, struct sim_flow *flow, size_t len)
     if (flow->sent - flow->start + len <= flow->room) {
         return;
     }
+    ENSURE(keep >= flow->start);
+    ENSURE(keep <= flow->sent);
     if ((live + len) * 2 <= flow->room) {
         memmove(flow->at, sim_flow_byte(flow, keep), live);
     } else {
@@ -235,6 +238,8 @@ void sim_flow_remove(struct sim_flow *flow, uint64_t from, uint64_t end)
 {
     uint64_t len = end - from;
 
+    ENSURE(from <= end);
+    ENSURE(end <= flow->sent);
     memmove(sim_flow_byte(flow, from), sim_flow_byte(flow, end), flow->sent - end);
     flow->sent -= len;
     flow->cut -= flow->cut >= end ? len : 0;
@@ -303,6 +308,8 @@ static uint64_t flow_replace(struct sim *sim, struct sim_flow *flow, uint64_t fr
 {
     uint64_t to = from + bytes.len;
 
+    ENSURE(flow->arrived <= from);
+    ENSURE(end <= flow->sent);
     if (to > end) {
         flow_reserve(sim, flow, (size_t)(to - end));
     }
@@ -328,6 +335,7 @@ static void flow_release(struct sim *sim, struct sim_conn *conn, uint32_t side, 
     struct sim_flow *flow = &conn->flows[side];
     uint64_t from = flow->cut;
 
+    ENSURE(to <= flow->sent);
     flow->cut = to;
     if (sim->options.seed != 0) {
         sim->counts.messages++;
@@ -449,6 +457,7 @@ void sim_flow_send(struct sim *sim, struct sim_conn *conn, uint32_t side, struct
     struct sim_flow *flow = &conn->flows[side];
     const struct sim_end *peer = &conn->ends[1 - side];
 
+    ENSURE(conn->ends[side].open);
     if (conn->accepted && !peer->open && !peer->vanished && !conn->severed) {
         return;
     }
@@ -456,6 +465,7 @@ void sim_flow_send(struct sim *sim, struct sim_conn *conn, uint32_t side, struct
         return;
     }
     flow_reserve(sim, flow, bytes.len);
+    ENSURE(flow->sent - flow->start + bytes.len <= flow->room);
     memcpy(sim_flow_byte(flow, flow->sent), bytes.at, bytes.len);
     flow->sent += bytes.len;
     sim->counts.message_bytes += bytes.len;

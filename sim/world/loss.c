@@ -31,6 +31,8 @@ static void loss_undo(struct sim *sim, struct sim_file *file)
     struct sim_write write =
         *(const struct sim_write *)ring_at(&file->writes, ring_count(&file->writes) - 1);
 
+    ENSURE(write.truncates == (write.saved != NULL));
+    ENSURE(file->size == write.offset + (write.truncates ? 0 : write.len));
     ring_pop_back(&file->writes);
     sim_file_resize(sim, file, write.offset);
     if (write.truncates) {
@@ -86,6 +88,7 @@ static void loss_kill_file(struct sim *sim, const struct sim_process *p, struct 
 static void loss_write(struct sim *sim, struct sim_file *file, const struct loss_redo *redo,
                        uint64_t from, uint64_t end)
 {
+    ENSURE(end <= redo->len);
     if (end > from) {
         if (file->size < redo->offset + end) {
             sim_file_resize(sim, file, redo->offset + end);
@@ -252,6 +255,7 @@ static void loss_jobs(struct sim *sim, struct sim_store *disk)
                 sim_put(sim, job.bytes, job.len);
             }
             if (job.file != NULL) {
+                ENSURE(job.file->refs > 0);
                 job.file->refs--;
                 sim_file_free(sim, job.file);
             }
@@ -276,6 +280,7 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
 {
     struct sim_store *disk = &p->disk;
 
+    ENSURE(!p->up);
     loss_jobs(sim, disk);
     for (uint32_t device = 0; device <= sim_device(disk, DIR_CONF); device++) {
         loss_moves(sim, p, kind, device);

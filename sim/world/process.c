@@ -122,6 +122,7 @@ static void process_step_guarded(struct sim *sim, struct sim_process *p, const s
 
 void sim_feed(struct sim *sim, struct sim_process *p, const struct input *in)
 {
+    ENSURE(sim->stepping == NULL); /* steps share sim->fx, so they cannot nest */
     sim->counts.events++;
     sim->counts.inputs++;
     sim_mix(sim, (uint32_t)in->kind, p->index, process_content(in));
@@ -149,6 +150,8 @@ void sim_feed(struct sim *sim, struct sim_process *p, const struct input *in)
 
 void sim_step(struct sim *sim, struct sim_process *p, struct input *in, struct sim_end *end)
 {
+    ENSURE(p->up);
+    ENSURE(!p->barrier);
     in->mono_us = sim_clock_mono(p, sim->now_us);
     in->wall_ms = sim_clock_wall_ms(p, in->mono_us);
     sim_feed(sim, p, in);
@@ -220,6 +223,8 @@ void sim_replace_done(struct sim *sim, struct sim_process *p, enum err err)
     struct fx *rest = p->rest;
     uint64_t tag = p->rest_tag;
 
+    ENSURE(p->barrier);
+    ENSURE(rest != NULL);
     if (p->paused) {
         p->replaced = true;
         p->replace_err = err;
@@ -284,6 +289,7 @@ static void process_crash(struct sim *sim, struct sim_process *p, enum sim_crash
 {
     bool reborn = p->reborn;
 
+    ENSURE(sim->current != p); /* its effects may point into its memory */
     sim->counts.crashes++;
     sim->counts.events++;
     sim_mix(sim, 100 + (uint32_t)kind, p->index, 0);
@@ -395,6 +401,7 @@ void sim_boot(struct sim *sim, struct sim_process *p)
     struct file_view *views = NULL;
     uint32_t count;
 
+    ENSURE(p->starting); /* each incarnation boots once */
     /* As in the live driver: the files that a process finds at boot are durable. */
     if (!p->disk.set.lie) {
         sim_moves_settle_all(sim, &p->disk);

@@ -39,6 +39,7 @@ static void numbers_insert(struct sim_numbers *numbers, struct sim_number item)
 {
     uint32_t i = numbers_slot(numbers, item.number);
 
+    ENSURE(numbers->count < numbers->room);
     while (numbers->slots[i].value != 0) {
         i = (i + 1) & (numbers->room - 1);
     }
@@ -70,6 +71,7 @@ static void numbers_take(struct sim_numbers *numbers, struct sim_number *slot)
     uint32_t mask = numbers->room - 1;
     uint32_t hole = (uint32_t)(slot - numbers->slots);
 
+    ENSURE(numbers->count > 0);
     for (uint32_t i = (hole + 1) & mask; numbers->slots[i].value != 0; i = (i + 1) & mask) {
         uint32_t home = numbers_slot(numbers, numbers->slots[i].number);
 
@@ -92,6 +94,7 @@ struct sim_end *sim_end_find(struct sim *sim, struct sim_process *p, uint32_t nu
     }
     *conn = sim->conns[(slot->value - 1) / 2];
     *side = (slot->value - 1) % 2;
+    ENSURE((*conn)->ends[*side].open);
     return &(*conn)->ends[*side];
 }
 
@@ -117,6 +120,7 @@ static struct sim_conn *conn_make(struct sim *sim)
         conn->index = sim->conn_count;
         sim->conns[sim->conn_count++] = conn;
     }
+    ENSURE(!conn->live);
     memset(conn->ends, 0, sizeof(conn->ends));
     list_init(&conn->ends[0].link);
     list_init(&conn->ends[1].link);
@@ -141,6 +145,8 @@ static void end_open(struct sim *sim, struct sim_conn *conn, uint32_t side, stru
 {
     struct sim_end *end = &conn->ends[side];
 
+    ENSURE(!end->open);
+    ENSURE((number >= CONN_ACCEPTED) == (side == 1)); /* sim_conn_of relies on this */
     end->process = p->index;
     end->number = number;
     end->open = true;
@@ -366,6 +372,7 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
     uint32_t listener = 0;
     bool told = false;
 
+    ENSURE(!conn->accepted);
     if (stream_cut(sim, from, p->index) || p->power_off) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, conn->dial_us + conn->limit_us);
         sim_flow_clear(&conn->flows[0]);
@@ -436,6 +443,7 @@ void sim_stream_opened(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct input in = {.kind = IN_OPENED};
     uint32_t incarnation = p->incarnation;
 
+    ENSURE(!end->usable); /* an end gets IN_OPENED once */
     stream_tell(sim, SIM_AT_OPENED, conn, side);
     if (!p->up || p->incarnation != incarnation || !conn->live || !end->open) {
         return;
@@ -581,6 +589,7 @@ void sim_stream_died(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         }
         sim_end_shut(sim, conn, side);
     }
+    ENSURE(p->numbers.count == 0);
     p->deaf = false;
 }
 

@@ -428,6 +428,7 @@ static void world_events(struct sim *sim, uint64_t until_us, uint64_t limit)
         }
         (void)heap_pop(&sim->heap, &item);
         if (item.due != sim->now_us) {
+            ENSURE(item.due > sim->now_us); /* time never goes back */
             sim->now_us = item.due;
             sim->instant_start = sim->tie;
         }
