@@ -86,6 +86,7 @@ static void election_add_receiver(struct election *election, int64_t to)
 static void election_remind(struct election *election, struct election_slot *slot,
                             const struct vote *heard, uint64_t now_us)
 {
+    ENSURE(election->state == VOTE_LOOKING);
     if (now_us < slot->reminded_until_us && election_is_same(&slot->reminded_of, heard)) {
         return;
     }
@@ -204,6 +205,8 @@ static void election_count(struct election *election, uint64_t now_us)
     } else if (!membership_has_quorum(election->ensemble.committed, acks.committed)) {
         election->grace_until_us = WAKE_NEVER;
     } else if (election->grace_until_us == WAKE_NEVER) {
+        /* New voters may not know yet that they vote. Deciding without them is safe, because the
+         * leader needs the promises of both quorums before it acts. */
         election->grace_until_us = now_us + SETTLE_WAITS_MAX * election->timing.settle_us;
     }
 }
@@ -237,6 +240,7 @@ static void election_finish(struct election *election, struct fx *fx, uint64_t n
     ENSURE(election->state == VOTE_LOOKING);
     ENSURE(election_find(election, vote->leader) != NULL);
     ENSURE(!election->resting);
+    ENSURE(!election->decided);
     if (vote->leader == election->sid) {
         election->state = VOTE_LEADING;
     } else {
@@ -291,6 +295,7 @@ static void election_clear_round(struct election *election)
 static void election_join_round(struct election *election, struct fx *fx, const struct vote *vote)
 {
     ENSURE(vote->round > election->round || election_is_undecided(election));
+    ENSURE(election->settle_at_us == WAKE_NEVER); /* the quorum of the old round is void */
     election->round = vote->round;
     election->rounds_joined++;
     election_clear_round(election);
@@ -354,6 +359,7 @@ static bool election_on_looking(struct election *election, struct fx *fx, uint64
             election_remind(election, slot, vote, now_us);
         }
     }
+    ENSURE(vote->round == election->round); /* only votes of one round are counted together */
     slot->current = (struct ballot){.present = true, .state = VOTE_LOOKING, .vote = *vote};
     return true;
 }
@@ -392,6 +398,7 @@ static void election_on_established(struct election *election, struct fx *fx, ui
     const struct vote *vote = &ballot->vote;
 
     ENSURE(ballot->state == VOTE_FOLLOWING || ballot->state == VOTE_LEADING);
+    ENSURE(election->state == VOTE_LOOKING);
     if (vote->round == election->round) {
         slot->current = *ballot;
         slot->current.version = 0;
@@ -714,6 +721,8 @@ static void election_decide(struct election *election, struct fx *fx, uint64_t n
     election_finish(election, fx, now_us, &vote, span_make(why, text.len));
 }
 
+/* Safety does not depend on the wait, so a wrong `absent` is harmless. An election only decides
+ * which server tries to lead; that server still needs a quorum that is not ahead of it. */
 void election_try_early(struct election *election, struct fx *fx, uint64_t now_us,
                         bool (*absent)(void *context, int64_t sid), void *context)
 {

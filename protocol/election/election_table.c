@@ -10,6 +10,8 @@ const struct election_timing election_timing_default = {
 
 /* -- comparing -- */
 
+/* The epoch counts before the zxid. A server has joined an epoch only with the history that the
+ * epoch began with, so a longer log of an older epoch adds nothing that was committed. */
 bool election_is_better(const struct membership *membership, const struct vote *a,
                         const struct vote *b)
 {

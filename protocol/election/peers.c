@@ -113,6 +113,7 @@ static void peers_connect(struct peers *peers, struct fx *fx, uint64_t now_us, s
         return;
     }
     ENSURE(peer->conn == 0);
+    ENSURE(peer->sid != peers->settings.sid);
     peer->conn = peers_take_conn(peers);
     peer->state = PEER_DIALING;
     fx_dial_within(fx, peer->conn, peer_address(peer), peers->settings.connect_us);
@@ -511,6 +512,7 @@ void peers_send(struct peers *peers, struct fx *fx, uint64_t now_us, int64_t sid
     if (peer == NULL) {
         return;
     }
+    /* An unsent message may be replaced, because each notification carries the whole vote. */
     bytes_clear(&peer->message);
     bytes_raw(&peer->message, frame.at, frame.len);
     if (peer->message.failed) {

@@ -36,6 +36,7 @@ uint32_t peers_find_waiting(const struct peers *peers, uint32_t conn)
 
 void peers_forget_waiting(struct peers *peers, uint32_t index)
 {
+    ENSURE(index < peers->waiting_count);
     peers->waiting_count--;
     for (uint32_t i = index; i < peers->waiting_count; i++) {
         peers->waiting[i] = peers->waiting[i + 1];
@@ -154,6 +155,7 @@ struct peer *peers_add_stranger(struct peers *peers, int64_t sid)
 {
     uint32_t first = peers->count - peers->strangers;
 
+    ENSURE(peers->strangers <= peers->count);
     if (peers->strangers == PEERS_STRANGERS_MAX) {
         uint32_t gone = first;
 

@@ -103,6 +103,7 @@ enum err history_push(struct history *history, struct span bytes, struct history
     if (!zxid_follows(history_last_zxid(history), head.zxid)) {
         return ERR_ORDER;
     }
+    ENSURE(head.zxid > history->commit_zxid);
     made = mem_get(history->mem, sizeof(*made) + bytes.len);
     if (made == NULL) {
         return ERR_MEMORY;
@@ -247,6 +248,7 @@ void history_trim(struct history *history, uint64_t floor)
             return;
         }
         first = history_get(history, history->ring.head);
+        ENSURE(first->zxid <= history->commit_zxid); /* proposals are never trimmed */
         history->base_zxid = first->zxid;
         history_retire(history, first);
         ring_pop(&history->ring);

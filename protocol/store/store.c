@@ -391,6 +391,8 @@ static void store_write(struct store *store, struct fx *fx)
     struct span span;
 
     ENSURE(batch != NULL && !store_is_writing(store));
+    ENSURE(batch->count > 0);
+    ENSURE(batch->first_zxid > store->durable_zxid);
     if (store->log != NULL && (store->roll || store_log_is_long(store))) {
         store->log = NULL; /* complete and durable: nothing is in flight */
     }
@@ -450,6 +452,8 @@ static void store_log_is_durable(struct store *store, struct fx *fx, uint64_t to
     uint64_t ms = metrics_ms_since(store->config.metrics, store->write_us);
 
     ENSURE(store->log != NULL);
+    ENSURE(store->state == STORE_READY);
+    ENSURE(store->flying.last_zxid <= store->appended_zxid);
     ENSURE(store->flying.last_zxid > store->durable_zxid);
     store->log->durable = store->log->size;
     store->durable_zxid = store->flying.last_zxid;
@@ -468,6 +472,8 @@ static void store_log_is_durable(struct store *store, struct fx *fx, uint64_t to
     store_snap_log_grew(store, fx);
 }
 
+/* A failed fsync is never retried. The kernel reports the error only once, so a second fsync could
+ * succeed although the data is not on disk. */
 static void store_log_answer(struct store *store, const struct input *in, struct fx *fx)
 {
     bool write = in->done.tag == store->write_tag;

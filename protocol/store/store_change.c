@@ -60,6 +60,8 @@ static struct store_file *change_file_behind(struct store *store, enum store_kin
 
 static void change_begin(struct store *store, struct fx *fx, enum store_state state, int64_t zxid)
 {
+    ENSURE(store->job.load == LOAD_NONE);
+    ENSURE(store->job.change == CHANGE_NONE);
     store_snap_cancel(store, fx);
     store_scans_break(store);
     store->purge.phase = PURGE_NONE;
@@ -211,6 +213,8 @@ void store_installed(struct store *store)
 {
     struct store_job *job = &store->job;
 
+    ENSURE(store->state == STORE_INSTALLING);
+    ENSURE(store->appended_zxid >= job->zxid);
     job->change = CHANGE_NONE;
     store->replacing_zxid = -1;
     store->durable_zxid = job->zxid;

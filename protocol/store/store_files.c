@@ -292,6 +292,7 @@ static void store_lower_mark(struct store *store, struct fx *fx)
 static void store_emit_removal(struct store *store, struct fx *fx, struct store_file *file,
                                uint64_t tag)
 {
+    ENSURE(file != store->log);
     if (file->kind != FILE_SCRAP) { /* an abandoned install has changed nothing yet */
         store_lower_mark(store, fx);
     }
@@ -312,6 +313,7 @@ void store_sweep(struct store *store, struct fx *fx, struct store_file *file)
 {
     struct store_job *job = &store->job;
 
+    ENSURE(job->sweep < STORE_SWEEP_MAX);
     if (job->sweep == 0) {
         job->tag = store_tag(store);
         job->file = file;
@@ -351,6 +353,7 @@ uint64_t store_emit_cut(struct store *store, struct fx *fx, struct store_file *f
 {
     uint64_t tag;
 
+    ENSURE(file != store->log);
     store_lower_mark(store, fx);
     tag = store_tag(store);
     file->repair = REPAIR_CUT;

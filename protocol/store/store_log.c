@@ -97,6 +97,7 @@ static void log_suspect_damage(struct log_reader *reader, const char *what)
 
 static enum log_next log_finish(struct log_reader *reader, enum log_tail tail)
 {
+    ENSURE(reader->tail == LOG_TAIL_OPEN);
     reader->tail = tail;
     reader->pos = reader->rest.len;
     return LOG_NEXT_END;
@@ -203,6 +204,7 @@ static void log_step(struct log_reader *reader, size_t count, bool zero)
     uint64_t from = log_here(reader);
     uint64_t border = (from + count) / LOG_SECTOR_BYTES * LOG_SECTOR_BYTES;
 
+    ENSURE(count <= log_left(reader));
     reader->pos += count;
     if (!zero) {
         reader->last_byte = from + count;

@@ -166,6 +166,8 @@ static struct store_mark mark_now(struct store *store)
     return mark;
 }
 
+/* Nothing waits for the fsync of this line. It is written after the log is durable, so losing it
+ * leaves a mark that is too low, never one that claims more than the log has. */
 void store_mark_append(struct store *store, struct fx *fx)
 {
     struct store_mark mark;

@@ -168,6 +168,7 @@ static bool replay_apply(struct store *store, struct fx *fx, const struct log_re
     struct txn txn;
     enum err err = txn_decode(record->txn, &txn);
 
+    ENSURE(record->zxid > job->last_zxid); /* no transaction is applied twice */
     if (err != ERR_OK) {
         store_lose(store, fx, job->file->name, record->offset, "a transaction cannot be decoded");
         return false;

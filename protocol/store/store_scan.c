@@ -80,6 +80,7 @@ static enum scan_result scan_read(struct store *store, struct store_scan *scan, 
     struct store_file *file = store_file_find(store, FILE_LOG, scan->file_zxid);
     uint64_t offset = log_reader_offset(&scan->log);
 
+    ENSURE(scan->tag == 0);
     if (file == NULL) {
         return scan_break(scan);
     }

@@ -61,6 +61,7 @@ enum err store_snap_begin(struct store *store, struct fx *fx, enum snap_purpose 
     enum err err;
 
     ENSURE(snap->phase == SNAP_NONE);
+    ENSURE(snap->writer == NULL);
     options.form = IMAGE_FILE;
     err = image_writer_make(*store->tree, &options, &writer);
     if (err != ERR_OK) {
@@ -117,6 +118,7 @@ static void snap_write(struct store *store, struct fx *fx)
     struct store_snap *snap = &store->snap;
     enum err err = ERR_OK;
 
+    ENSURE(snap->phase == SNAP_WRITE);
     bytes_clear(&snap->piece);
     while (err == ERR_OK && !snap->written && snap->piece.len == 0) {
         err = snap_next_piece(snap);
@@ -175,6 +177,7 @@ static void snap_synced(struct store *store, struct fx *fx)
 {
     struct store_snap *snap = &store->snap;
 
+    ENSURE(snap->written); /* only a complete image may get the final name */
     image_writer_drop(snap->writer);
     snap->writer = NULL;
     snap->phase = SNAP_WAIT; /* `gzip` still says which form the file has */
@@ -266,6 +269,8 @@ void store_snap_go(struct store *store, const struct input *in, struct fx *fx)
     UNREACHABLE();
 }
 
+/* A snapshot gets its name only when the log is durable up to its zxid. Otherwise a crash could
+ * leave a gap before it, and an older snapshot could not replace it if it becomes corrupt. */
 void store_snap_log_grew(struct store *store, struct fx *fx)
 {
     struct store_snap *snap = &store->snap;
@@ -386,6 +391,8 @@ static bool purge_remove(struct store *store, struct fx *fx)
     if (file == NULL || file->zxid >= limit || file == store->log) {
         return false;
     }
+    ENSURE(store->state == STORE_READY);
+    ENSURE(purge->found > 0); /* a valid snapshot remains */
     purge->file = file;
     purge->tag = store_emit_remove(store, fx, file);
     return true;

@@ -84,6 +84,8 @@ static struct acks broadcast_bits(const struct zab_leader *leader, int64_t zxid)
 {
     struct acks bits = {0};
 
+    /* The leader counts only with its durable log. A quorum of followers may commit without it:
+     * every later leader needs the promise of one of them. */
     if (leader->logged >= zxid) {
         bits = leader->own_bits;
     }
@@ -238,6 +240,7 @@ static bool broadcast_commit_to(struct zab_leader *leader, struct fx *fx, int64_
     ENSURE(target > leader->committed);
     ENSURE(target <= leader->proposed);
     ENSURE(!leader->handing_over);
+    ENSURE(leader->phase == LEADER_BROADCAST);
     while (leader->committed < target && reconfig == NULL) {
         struct history_txn *txn;
         enum err err = history_commit(history, leader->committed + 1, &txn);
@@ -350,6 +353,7 @@ void zab_broadcast_on_ack(struct zab_leader *leader, struct fx *fx, struct zab_p
     if (peer->observer || zxid <= peer->acked) {
         return;
     }
+    /* A follower logs in order, so this ACK covers all earlier proposals. */
     peer->acked = zxid;
     (void)zab_backlog_reach(&leader->backlog, &peer->place, zxid);
     zab_figures_on_ack(leader, peer);
@@ -503,6 +507,7 @@ void zab_broadcast_on_pong(struct zab_leader *leader, struct fx *fx, struct zab_
 uint64_t zab_leader_request_round(struct zab_leader *leader, struct fx *fx)
 {
     ENSURE(!leader->observer_master);
+    ENSURE(leader->round_done <= leader->round);
     /* A round in flight began before this call: its answers prove nothing about the present. */
     uint64_t round = leader->round + 1;
 

@@ -339,6 +339,8 @@ static void leader_try_epoch(struct zab_leader *leader, struct fx *fx, uint64_t 
     }
 }
 
+/* A voter that had accepted the epoch before sends -1. Its promise may have gone to another leader
+ * that chose the same number, and counting it could give one epoch two leaders. */
 bool zab_peer_has_promised(const struct zab_peer *peer)
 {
     return peer->phase >= ZAB_PEER_ACKED && peer->state_epoch != -1 && peer->state_zxid != -1;
@@ -372,6 +374,7 @@ static void leader_try_epoch_acks(struct zab_leader *leader, struct fx *fx, uint
         return;
     }
     ENSURE(leader->proposed == zxid_make(leader->epoch, 0));
+    ENSURE(leader->epoch > leader->state_epoch);
     if (!overlap) {
         store_set_current_epoch(leader->deps.store, fx, leader->epoch);
     }
@@ -454,6 +457,7 @@ static void leader_try_establish(struct zab_leader *leader, struct fx *fx, uint6
     }
     ENSURE(leader->proposed == zxid_make(leader->epoch, 0)); /* nothing is proposed before this */
     ENSURE(leader->committed == leader->proposed);
+    ENSURE(leader->logged == leader->proposed);
     ENSURE(history_pending_count(leader->deps.history) == 0);
     leader->phase = LEADER_BROADCAST;
     /* The trace event comes first: the leader is established, even if it crashes before any
@@ -547,6 +551,8 @@ static void leader_register(struct zab_leader *leader, struct fx *fx, struct zab
     ENSURE(peer->sid != leader->deps.sid); /* the leader counts only once in a quorum */
     ENSURE(!peer->observer || peer->bits.committed == 0);
     leader_drop_twin(leader, fx, peer);
+    /* Any two quorums share a voter, so an epoch above those that a quorum has accepted is above
+     * every epoch that was ever established. */
     if (leader->phase == LEADER_DISCOVERY) {
         if (voter && peer->accepted_epoch >= leader->epoch) {
             leader->epoch = peer->accepted_epoch + 1;
@@ -581,6 +587,8 @@ static void leader_on_ackepoch(struct zab_leader *leader, struct fx *fx, struct 
     }
     peer->state_epoch = epoch;
     peer->state_zxid = packet->zxid;
+    /* A later history may hold committed transactions, so its promise must not help this leader.
+     * Once a quorum has promised, the leader has them all, and a later history can be truncated. */
     peer->ahead = leader->phase == LEADER_EPOCH_ACK && epoch != -1 &&
                   (epoch > leader->state_epoch ||
                    (epoch == leader->state_epoch && packet->zxid > leader->state_zxid));

@@ -256,6 +256,9 @@ static void learner_on_leaderinfo(struct zab_learner *learner, struct fx *fx,
         learner_leave(learner, REASON_LEADER_EPOCH_IMPLAUSIBLE);
         return;
     }
+    /* An epoch is promised only once, since two leaders may choose the same number. A repeated
+     * LEADERINFO is answered with -1, which lets this server join but does not count as a
+     * promise. */
     if (epoch > store_accepted_epoch(store)) {
         current = learner_state_epoch(store);
         store_set_accepted_epoch(store, fx, epoch); /* durable before the ACKEPOCH below leaves */
@@ -275,6 +278,7 @@ static void learner_begin_stream(struct zab_learner *learner, int64_t zxid)
     struct tree **tree = learner->deps.tree;
 
     ENSURE(learner->stream == NULL);
+    ENSURE(zxid >= 0);
     ENSURE(zxid_epoch(zxid) <= learner->epoch);
     store_await_tree(learner->deps.store);
     tree_drop(*tree);
@@ -520,6 +524,7 @@ static void learner_ack(struct zab_learner *learner, struct fx *fx)
     out = fx_out(fx);
     for (uint64_t i = history_after(history, learner->acked);
          (entry = history_at(history, i)) != NULL && entry->zxid <= durable; i++) {
+        ENSURE(entry->zxid > learner->acked);
         wire_packet_put(out, PACKET_ACK, entry->zxid, span_make(NULL, 0));
         metrics_spread_since(learner->deps.metrics, METRIC_ACK_CREATION_MS, entry->time_ms);
         learner->acked = entry->zxid;
@@ -537,6 +542,7 @@ static void learner_try_flushed(struct zab_learner *learner, struct fx *fx, uint
     struct bytes *out;
 
     ENSURE(learner->phase == LEARNER_FLUSH);
+    ENSURE(!learner->tree_broken);
     ENSURE(learner->flush_zxid == history_last_zxid(learner->deps.history));
     if (store_state(store) != STORE_READY ||
         (!learner->memory_only && store_durable_zxid(store) < learner->flush_zxid)) {

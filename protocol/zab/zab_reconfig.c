@@ -207,6 +207,7 @@ int64_t zab_reconfig_commit(struct zab_leader *leader, struct fx *fx,
     int64_t designated;
 
     ENSURE(next != NULL && next->version == (uint64_t)entry->zxid);
+    ENSURE(entry->zxid == leader->committed); /* later proposals need the new quorum */
     designated = reconfig_designate(leader, next, entry->zxid);
     members_commit_seen(leader->deps.members, fx, designated);
     reconfig_update_bits(leader);

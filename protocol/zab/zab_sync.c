@@ -200,6 +200,7 @@ static void sync_from_history(struct zab_leader *leader, struct fx *fx, struct z
     const struct history_txn *before = after > 0 ? history_at(history, after - 1) : NULL;
     int64_t floor = before != NULL ? before->zxid : history->base_zxid;
 
+    ENSURE(floor <= peer->state_zxid); /* TRUNC never names a zxid beyond the learner's last one */
     peer->next = after;
     if (floor == peer->state_zxid || zxid_counter(peer->state_zxid) == 0) {
         sync_head(leader, peer, fx, PACKET_DIFF, history_commit_zxid(history));
@@ -238,6 +239,8 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
         peer->next = history_after(history, max);
         sync_finish(leader, fx, peer);
     } else if (last > max && zxid_counter(last) != 0) {
+        /* The leader has every committed transaction, so nothing after `max` is committed. A
+         * proposal that is still in flight is sent again. */
         sync_warn(leader, fx, peer);
         sync_head(leader, peer, fx, PACKET_TRUNC, max);
         peer->next = history_after(history, max);
@@ -296,6 +299,8 @@ static bool sync_scan_decide(const struct zab_leader *leader, struct zab_peer *p
 {
     int64_t floor = store_scan_floor(peer->scan);
 
+    ENSURE(floor <= peer->state_zxid);
+    ENSURE(zxid > peer->state_zxid);
     if (floor == peer->state_zxid || zxid_counter(peer->state_zxid) == 0) {
         sync_head(leader, peer, fx, PACKET_DIFF, max);
     } else if (floor > 0 && zxid_epoch(zxid) == zxid_epoch(peer->state_zxid)) {
