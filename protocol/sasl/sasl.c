@@ -165,18 +165,6 @@ const char *sasl_mechanism_name(enum sasl_mechanism mechanism)
     UNREACHABLE();
 }
 
-const char *sasl_failure_word(enum sasl_failure failure)
-{
-    static const char *const words[] = {
-#define X(name, word, text) word,
-        SASL_FAILURE_MAP(X)
-#undef X
-    };
-
-    ENSURE(failure < SASL_FAILURE_COUNT);
-    return words[failure];
-}
-
 const char *sasl_failure_text(enum sasl_failure failure)
 {
     static const char *const texts[] = {
