@@ -142,8 +142,7 @@ static enum guest_truth ask_any(struct run *run, const struct guest_condition *f
         guest_set_add(any, p);
         if (found->ask(&run->face, values, &one) == GUEST_HOLDS) {
             answer->process = one.process == SIM_NONE ? p : one.process;
-            text_str(answer->why, "it is true for ");
-            text_str(answer->why, run_process_name(run, p));
+            text_format(answer->why, "it is true for %s", run_process_name(run, p));
             return GUEST_HOLDS;
         }
     }

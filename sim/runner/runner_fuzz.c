@@ -139,9 +139,7 @@ static void unroll_clock(const struct run *run, uint32_t process)
         scenario_print_time(&text, clock->offset_ms * 1000);
     }
     if (clock->rate_ppm != 0) {
-        text_str(&text, clock->rate_ppm > 0 ? " rate=+" : " rate=");
-        text_i64(&text, clock->rate_ppm);
-        text_str(&text, "ppm");
+        text_format(&text, "%s%dppm", clock->rate_ppm > 0 ? " rate=+" : " rate=", clock->rate_ppm);
     }
     unroll_end(&run->options.unroll->world, &text);
 }

@@ -216,9 +216,7 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
         text_str(&text, ": ");
     }
     text_span(&text, op->words);
-    text_str(&text, ": ");
-    text_str(&text, fates[op->fate]);
-    text_str(&text, " after ");
+    text_format(&text, ": %s after ", fates[op->fate]);
     tell_time(&text, op->end_us - op->begin_us);
     if (result.len > 0) {
         text_str(&text, ", ");

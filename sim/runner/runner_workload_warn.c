@@ -69,9 +69,10 @@ static void warn_unmeasured(struct run *run, const struct scn_line *line,
     } else if (kind == SCN_MEASURE_ELECTIONS) {
         text_str(&text, "the run ended at that instant; add or lengthen the `run` line");
     } else {
-        text_str(&text, kind == SCN_MEASURE_GAP ? "no later write was acknowledged"
-                                                : "no later operation finished");
-        text_str(&text, "; lengthen the run and the workload, or exclude the fault with `until`");
+        text_format(&text,
+                    "%s; lengthen the run and the workload, or exclude the fault with `until`",
+                    kind == SCN_MEASURE_GAP ? "no later write was acknowledged"
+                                            : "no later operation finished");
     }
     run_warn(run, line, "unmeasured-fault", room);
 }

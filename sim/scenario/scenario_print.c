@@ -1,5 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
+#include <inttypes.h>
+
 /* prints the canonical form: the first words end at column 10, single spaces, no spaces inside
  * parentheses and braces, times in the largest unit that fits, comments after two spaces, single
  * blank lines. */
@@ -19,11 +21,9 @@ void scenario_print_time(struct text *out, int64_t time_us)
         text_i64(out, time_us / 1000000);
         text_char(out, 's');
     } else if (time_us % 1000 == 0) {
-        text_i64(out, time_us / 1000);
-        text_str(out, "ms");
+        text_format(out, "%" PRId64 "ms", time_us / 1000);
     } else {
-        text_i64(out, time_us);
-        text_str(out, "us");
+        text_format(out, "%" PRId64 "us", time_us);
     }
 }
 

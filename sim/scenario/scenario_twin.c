@@ -4,6 +4,8 @@
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
 
+#include <inttypes.h>
+
 #define TWIN_NAME_MAX 31u
 
 const struct guest_field *scn_round_field(const struct guest *guest,
@@ -299,8 +301,7 @@ void scn_explain_round(const struct scenario *scenario, const struct scn_line *l
         text_i64(&text, round->low);
     }
     if (round->low != round->high) {
-        text_str(&text, " to ");
-        text_i64(&text, round->high);
+        text_format(&text, " to %" PRId64, round->high);
     }
     if (round->from_us > 0) {
         text_str(&text, ", from ");

@@ -101,9 +101,7 @@ bool scn_expected(struct scn_parse *parse, const char *what, const struct neares
         return false;
     }
     text_init(&text, problem->text, sizeof(problem->text));
-    text_str(&text, "expected ");
-    text_str(&text, what);
-    text_str(&text, ", found ");
+    text_format(&text, "expected %s, found ", what);
     if (token == NULL) {
         text_str(&text, "the end of the line");
     } else {

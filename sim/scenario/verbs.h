@@ -76,13 +76,17 @@ struct scn_verb {
     const char *help; /* {1} and {2}: the roles; {->}: the arrow in words */
 };
 
+static inline bool scn_repairs(enum scn_fault fault)
+{
+    return fault == SCN_HEAL || fault == SCN_START || fault == SCN_RESUME || fault == SCN_REPAIR;
+}
+
 extern const struct scn_verb scn_verbs[];
 extern const uint32_t scn_verb_count;
 /* False for the verbs that repair, prepare or end something. */
 static inline bool scn_breaks(enum scn_fault fault)
 {
-    return fault != SCN_HEAL && fault != SCN_START && fault != SCN_RESUME && fault != SCN_REPAIR &&
-           fault != SCN_BACKUP && fault != SCN_END;
+    return !scn_repairs(fault) && fault != SCN_BACKUP && fault != SCN_END;
 }
 
 /* Tables of set-up lines; the order is the order of scn_line.args. */

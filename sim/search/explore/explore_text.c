@@ -5,6 +5,8 @@
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
 
+#include <inttypes.h>
+
 #define FAULT_LINES    4u
 #define FUZZ_LENGTH_US 30000000u /* of a seeded run without a `run` line */
 #define INDENT         "          "
@@ -215,8 +217,7 @@ static void write_limits(struct explore *explore)
     put_time(out, "run       ", run_us, "\n");
     if (explore->options.seed != 0) {
         text_init(&text, room, sizeof(room));
-        text_str(&text, "fuzz      seeds=");
-        text_u64(&text, explore->options.seed);
+        text_format(&text, "fuzz      seeds=%" PRIu64, explore->options.seed);
         put(out, room);
         if (scenario->fuzz != NULL) {
             put_fuzz_options(explore, run_us, out);

@@ -4,6 +4,8 @@
 #include "base/rand.h"
 #include "sim/scenario/verbs.h"
 
+#include <inttypes.h>
+
 /* ---- running candidates ---- */
 
 static struct scenario *parse(struct shrink *shrink, struct span bytes)
@@ -185,10 +187,28 @@ static void copy_text(struct shrink_text *to, const struct shrink_text *from)
     to->count = from->count;
 }
 
+static void set_text(struct shrink *shrink, const struct shrink_text *text)
+{
+    copy_text(&shrink->text, text);
+    scenario_drop(shrink->parsed);
+    shrink->parsed = NULL;
+}
+
+const struct scn_line *shrink_line(struct shrink *shrink, uint32_t at)
+{
+    static const struct scn_line blank = {.kind = SCN_BLANK};
+
+    if (shrink->parsed == NULL) {
+        shrink->parsed = parse(shrink, join(shrink, &shrink->text));
+    }
+    return shrink->parsed == NULL || at >= shrink->parsed->line_count ? &blank
+                                                                      : &shrink->parsed->lines[at];
+}
+
 static void keep(struct shrink *shrink, const struct shrink_text *text,
                  const struct shrink_size *size)
 {
-    copy_text(&shrink->text, text);
+    set_text(shrink, text);
     shrink->fits = fits(shrink, size);
     if (shrink->fits) {
         copy_text(&shrink->fitting, text);
@@ -302,8 +322,7 @@ static void name_seed(struct shrink *shrink, struct shrink_text *lines)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, "fuzz seeds=");
-    text_u64(&text, shrink->seed);
+    text_format(&text, "fuzz seeds=%" PRIu64, shrink->seed);
     if (at < lines->count) {
         struct span line = lines->lines[at];
 
@@ -355,11 +374,8 @@ static void spread_delays(const struct run *run, const struct scenario *from, ui
                 continue;
             }
             text_init(&text, room, sizeof(room));
-            text_str(&text, "link ");
-            text_str(&text, run_process_name(run, a));
-            text_str(&text, " -> ");
-            text_str(&text, run_process_name(run, b));
-            text_str(&text, " delay=");
+            text_format(&text, "link %s -> %s delay=", run_process_name(run, a),
+                        run_process_name(run, b));
             scenario_print_time(
                 &text, range->number + (int64_t)rand_scale(rand_keyed(attempt, a, b, 0), width));
             text_char(&text, '\n');
@@ -525,7 +541,7 @@ static void reduce_within_size(struct shrink *shrink)
 {
     shrink->must_fit = true;
     if (!shrink->fits) {
-        copy_text(&shrink->text, &shrink->fitting);
+        set_text(shrink, &shrink->fitting);
         (void)shrink_try(shrink, &shrink->text); /* updates the report */
         reduce(shrink);
     }
@@ -644,6 +660,7 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
         (void)finish(&shrink, out);
     }
     report->lines = shrink.text.count;
+    scenario_drop(shrink.parsed);
     bytes_drop(&bare);
     bytes_drop(&shrink.bytes);
     bump_drop(&shrink.bump);

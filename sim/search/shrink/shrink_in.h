@@ -39,6 +39,7 @@ struct shrink {
     struct mem_heap heap;
     struct bytes bytes; /* the candidate being run */
     struct shrink_text text;
+    struct scenario *parsed;  /* `text`; NULL until shrink_line needs it */
     struct shrink_text spare; /* buffer for a candidate, with SCN_LINES_MAX lines */
     struct shrink_signature signature;
     uint64_t seed;
@@ -87,15 +88,12 @@ bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text);
 /* Try the text with `line` in place of line `at`. */
 bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line);
 
-/* Does the line state an expectation? Those are removed whole or not at all. */
-bool shrink_is_expectation(struct span line);
+/* Line `at` of the text, as the parser reads it. Valid until the text changes. */
+const struct scn_line *shrink_line(struct shrink *shrink, uint32_t at);
 bool shrink_is_indented(struct span line);
-/* True if the line repairs a fault. Expectations apply to the time after the repair, so when an
- * expectation is violated, such lines and the ends of faults are kept if they repair something. */
-bool shrink_is_repair(struct span line);
 /* True if line `at` belongs to a block (a line with its indented actions) that has a guard word.
  * Without its guard, a fault may violate a check even if the protocol has no bug. */
-bool shrink_is_guarded(const struct shrink *shrink, uint32_t at);
+bool shrink_is_guarded(struct shrink *shrink, uint32_t at);
 /* The first word, without leading blanks. */
 struct span shrink_word(struct span line);
 

@@ -1,6 +1,7 @@
 #include "sim/search/shrink/shrink_in.h"
 
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/verbs.h"
 
 /* removes lines: first in ever smaller chunks, then each line with the indented ones below it, then
  * one by one. */
@@ -25,41 +26,27 @@ bool shrink_is_indented(struct span line)
     return line.len > 0 && line.at[0] == ' ';
 }
 
-bool shrink_is_expectation(struct span line)
-{
-    static const char *const words[] = {"within",  "always",    "never",
-                                        "finally", "sometimes", "must"};
-
-    for (uint32_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (span_is(shrink_word(line), words[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* `words` is ended by NULL. */
-static bool has_word(struct span line, const char *const *words)
+static bool has_word(const struct scn_line *line, const char *const *words)
 {
-    struct span rest = line;
-
-    for (struct span word = shrink_word(rest); word.len > 0; word = shrink_word(rest)) {
-        for (uint32_t i = 0; words[i] != NULL; i++) {
-            if (span_is(word, words[i])) {
+    for (uint32_t at = 0; at < line->token_count; at++) {
+        for (uint32_t i = 0; line->tokens[at].kind == SCN_WORD && words[i] != NULL; i++) {
+            if (span_is(line->tokens[at].text, words[i])) {
                 return true;
             }
         }
-        rest = span_make(word.at + word.len, (size_t)(line.at + line.len - word.at) - word.len);
     }
     return false;
 }
 
-bool shrink_is_repair(struct span line)
+/* Expectations apply to the time after a repair, so a violated one keeps the lines that repair
+ * something. `at end` keeps the faults above it from following the repairs. */
+static bool is_repair(const struct scn_line *line)
 {
-    static const char *const words[] = {"heal", "repair", "start", "resume", "restart", NULL};
+    const struct scn_verb *verb = line->action == NULL ? NULL : line->action->fault;
 
-    /* `at end` keeps the faults above it from following the repairs. */
-    return has_word(line, words) || (line.len > 7 && memcmp(line.at, "at end ", 7) == 0);
+    return line->ending ||
+           (verb != NULL && (scn_repairs(verb->fault) || verb->fault == SCN_RESTART));
 }
 
 /* Length of the block that begins at `at`: a line and its indented actions. */
@@ -73,7 +60,7 @@ static uint32_t block_length(const struct shrink_text *text, uint32_t at)
     return end - at;
 }
 
-bool shrink_is_guarded(const struct shrink *shrink, uint32_t at)
+bool shrink_is_guarded(struct shrink *shrink, uint32_t at)
 {
     const struct shrink_text *text = &shrink->text;
 
@@ -84,7 +71,7 @@ bool shrink_is_guarded(const struct shrink *shrink, uint32_t at)
         at--;
     }
     for (uint32_t end = at + block_length(text, at); at < end; at++) {
-        if (has_word(text->lines[at], shrink->options->guards)) {
+        if (has_word(shrink_line(shrink, at), shrink->options->guards)) {
             return true;
         }
     }
@@ -92,14 +79,14 @@ bool shrink_is_guarded(const struct shrink *shrink, uint32_t at)
 }
 
 /* Would a cut before line `at` go through a guarded block? */
-static bool splits_guarded(const struct shrink *shrink, uint32_t at)
+static bool splits_guarded(struct shrink *shrink, uint32_t at)
 {
     return at < shrink->text.count && shrink_is_indented(shrink->text.lines[at]) &&
            shrink_is_guarded(shrink, at);
 }
 
 /* Is the line a guard that may protect a fault in another line? */
-static bool is_lone_guard(const struct shrink *shrink, uint32_t at)
+static bool is_lone_guard(struct shrink *shrink, uint32_t at)
 {
     return !shrink_is_indented(shrink->text.lines[at]) && block_length(&shrink->text, at) == 1 &&
            shrink_is_guarded(shrink, at);
@@ -109,7 +96,7 @@ static bool is_lone_guard(const struct shrink *shrink, uint32_t at)
 static bool try_without(struct shrink *shrink, uint32_t at, uint32_t count)
 {
     struct shrink_text *spare = &shrink->spare;
-    uint32_t mending = 0;
+    uint32_t repairs = 0;
 
     if ((shrink->frozen && at == 0) /* the options of the `cluster` line may cause the failure */ ||
         splits_guarded(shrink, at) || splits_guarded(shrink, at + count)) {
@@ -121,14 +108,14 @@ static bool try_without(struct shrink *shrink, uint32_t at, uint32_t count)
             spare->lines[spare->count++] = shrink->text.lines[i];
         } else if (shrink_is_guarded(shrink, i)
                        ? is_lone_guard(shrink, i)
-                       : shrink->control && shrink_is_repair(shrink->text.lines[i])) {
-            mending++;
+                       : shrink->control && is_repair(shrink_line(shrink, i))) {
+            repairs++;
         }
     }
-    if (spare->count == shrink->text.count || (mending > 0 && mending < count)) {
+    if (spare->count == shrink->text.count || (repairs > 0 && repairs < count)) {
         return false;
     }
-    return mending > 0 ? shrink_try_idle(shrink, spare) : shrink_try(shrink, spare);
+    return repairs > 0 ? shrink_try_idle(shrink, spare) : shrink_try(shrink, spare);
 }
 
 static bool remove_chunks(struct shrink *shrink, uint32_t size)

@@ -15,36 +15,29 @@ struct words {
     uint32_t count;
 };
 
-/* Split the line at spaces, except inside quotes, parentheses and braces. */
-static void split(struct span line, struct words *words)
+/* A word is a run of the parser's tokens without a space, or a whole set or list in brackets. */
+static void split(struct shrink *shrink, uint32_t at, struct words *words)
 {
-    size_t i = 0;
+    const struct scn_line *line = shrink_line(shrink, at);
+    struct span text = shrink->text.lines[at];
+    uint32_t depth = 0;
 
     words->count = 0;
-    while (i < line.len && words->count < WORDS_MAX) {
-        size_t start;
-        uint32_t depth = 0;
-        bool quoted = false;
+    for (uint32_t i = 0; i < line->token_count && words->count < WORDS_MAX; i++) {
+        const struct scn_token *token = &line->tokens[i];
+        const uint8_t *from = text.at + token->column - 1;
 
-        while (i < line.len && line.at[i] == ' ') {
-            i++;
-        }
-        start = i;
-        for (; i < line.len && (line.at[i] != ' ' || quoted || depth > 0); i++) {
-            uint8_t c = line.at[i];
+        if (i == 0 || (depth == 0 && from[-1] == ' ')) {
+            if (i > 0) {
+                struct span *last = &words->at[words->count - 1];
 
-            if (quoted && c == '\\' && i + 1 < line.len) {
-                i++;
-            } else if (c == '"') {
-                quoted = !quoted;
-            } else if (!quoted && (c == '(' || c == '{')) {
-                depth++;
-            } else if (!quoted && (c == ')' || c == '}') && depth > 0) {
-                depth--;
+                *last = text_trim(span_make(last->at, (size_t)(from - last->at)));
             }
+            words->at[words->count++] = span_make(from, (size_t)(text.at + text.len - from));
         }
-        if (i > start) {
-            words->at[words->count++] = span_make(line.at + start, i - start);
+        if (token->kind == SCN_SIGN) {
+            depth += *from == '(' || *from == '{' ? 1 : 0;
+            depth -= (*from == ')' || *from == '}') && depth > 0 ? 1 : 0;
         }
     }
 }
@@ -119,20 +112,23 @@ static uint32_t option_at(const struct words *words, uint32_t at)
                                                                                               : 0;
 }
 
-static bool is_editable(const struct shrink *shrink, uint32_t line)
+static bool is_editable(struct shrink *shrink, uint32_t at)
 {
-    return !shrink_is_expectation(shrink->text.lines[line]) && !shrink_is_guarded(shrink, line);
+    const struct scn_line *line = shrink_line(shrink, at);
+    bool expects = (line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES) ||
+                   (line->kind == SCN_WHEN && line->optional);
+
+    return !expects && !shrink_is_guarded(shrink, at);
 }
 
 /* Expectations apply to the time after the faults, so the end of a fault is kept for them. */
-static bool ends_fault(const struct shrink *shrink, struct span line, struct span word)
+static bool ends_fault(struct shrink *shrink, uint32_t line, struct span word)
 {
-    if (!shrink->control) {
-        return false;
-    }
-    return span_is(word, "for") ||
-           (span_is(word, "until") && span_is(shrink_word(line), "round")) ||
-           (span_is(word, "until=heal") && span_is(shrink_word(line), "fuzz"));
+    enum scn_kind kind = shrink_line(shrink, line)->kind;
+
+    return shrink->control &&
+           (span_is(word, "for") || (span_is(word, "until") && kind == SCN_ROUND) ||
+            (span_is(word, "until=heal") && kind == SCN_FUZZ));
 }
 
 static bool line_options(struct shrink *shrink, uint32_t line)
@@ -144,12 +140,12 @@ static bool line_options(struct shrink *shrink, uint32_t line)
     for (;;) {
         uint32_t count;
 
-        split(shrink->text.lines[line], &words);
+        split(shrink, line, &words);
         if (at >= words.count || shrink->stop) {
             return any;
         }
         count = option_at(&words, at);
-        if (count > 0 && !ends_fault(shrink, shrink->text.lines[line], words.at[at]) &&
+        if (count > 0 && !ends_fault(shrink, line, words.at[at]) &&
             try_words(shrink, line, &words, at, count, (struct span){0})) {
             any = true;
         } else {
@@ -201,7 +197,7 @@ static bool try_simpler_byz(struct shrink *shrink, uint32_t line)
 {
     struct words words;
 
-    split(shrink->text.lines[line], &words);
+    split(shrink, line, &words);
     for (uint32_t at = 1; at < words.count && !shrink->stop; at++) {
         struct span word = words.at[at];
         const uint8_t *tests =
@@ -225,8 +221,7 @@ bool shrink_words(struct shrink *shrink)
     for (uint32_t line = 0; line < shrink->text.count && !shrink->stop; line++) {
         if (is_editable(shrink, line)) {
             any = line_options(shrink, line) || any;
-            while (span_is(shrink_word(shrink->text.lines[line]), "byz") &&
-                   try_simpler_byz(shrink, line)) {
+            while (shrink_line(shrink, line)->kind == SCN_BYZ && try_simpler_byz(shrink, line)) {
                 any = true;
             }
         }
@@ -360,7 +355,7 @@ static bool try_quantity(struct shrink *shrink, uint32_t line, uint32_t at,
     uint32_t count = choices(quantity, values);
     struct words words;
 
-    split(shrink->text.lines[line], &words);
+    split(shrink, line, &words);
     for (uint32_t i = 0; i < count && !shrink->stop; i++) {
         char room[256];
         struct span word;
@@ -371,7 +366,7 @@ static bool try_quantity(struct shrink *shrink, uint32_t line, uint32_t at,
             continue;
         }
         /* With a timeout of 0, a protocol may spin at one instant for the whole time limit. */
-        if (quantity->is_time && values[i] == 0 && span_is(words.at[0], "cluster")) {
+        if (quantity->is_time && values[i] == 0 && shrink_line(shrink, line)->kind == SCN_CLUSTER) {
             continue;
         }
         word = word_with(words.at[at], quantity, values[i], room);
@@ -390,7 +385,7 @@ static bool try_range(struct shrink *shrink, uint32_t line, uint32_t at)
     size_t from;
     char room[256];
 
-    split(shrink->text.lines[line], &words);
+    split(shrink, line, &words);
     word = words.at[at];
     from = value_start(word);
     for (size_t i = from; i + 2 < word.len; i++) {
@@ -414,7 +409,7 @@ static bool line_numbers(struct shrink *shrink, uint32_t line)
     bool any = false;
     struct words words;
 
-    split(shrink->text.lines[line], &words);
+    split(shrink, line, &words);
     for (uint32_t at = 1; at < words.count && !shrink->stop; at++) {
         struct quantity quantity;
 
@@ -424,7 +419,7 @@ static bool line_numbers(struct shrink *shrink, uint32_t line)
         }
         any = try_range(shrink, line, at) || any;
         for (;;) {
-            split(shrink->text.lines[line], &words);
+            split(shrink, line, &words);
             if (at >= words.count ||
                 !quantity_at(words.at[at], value_start(words.at[at]), &quantity) ||
                 !try_quantity(shrink, line, at, &quantity)) {
@@ -432,7 +427,7 @@ static bool line_numbers(struct shrink *shrink, uint32_t line)
             }
             any = true;
         }
-        split(shrink->text.lines[line], &words);
+        split(shrink, line, &words);
     }
     return any;
 }
@@ -452,12 +447,16 @@ bool shrink_numbers(struct shrink *shrink)
 /* ---- pauses: move all lines after a time to an earlier one ---- */
 
 /* The absolute time of an `at` line; false for others. */
-static bool time_of(struct span line, struct words *words, struct quantity *quantity)
+static bool time_of(struct shrink *shrink, uint32_t at, struct words *words,
+                    struct quantity *quantity)
 {
-    split(line, words);
-    return words->count > 1 && !shrink_is_indented(line) &&
-           (span_is(words->at[0], "at") || span_is(words->at[0], "run")) &&
-           words->at[1].at[0] != '+' && quantity_at(words->at[1], 0, quantity) && quantity->is_time;
+    const struct scn_line *line = shrink_line(shrink, at);
+
+    if ((line->kind != SCN_AT && line->kind != SCN_RUN) || line->relative || line->block != NULL) {
+        return false;
+    }
+    split(shrink, at, words);
+    return words->count > 1 && quantity_at(words->at[1], 0, quantity) && quantity->is_time;
 }
 
 static bool shift(struct shrink *shrink, int64_t from_us, int64_t by_us)
@@ -473,7 +472,7 @@ static bool shift(struct shrink *shrink, int64_t from_us, int64_t by_us)
         char room[LINE_ROOM];
 
         spare->lines[i] = line;
-        if (time_of(line, &words, &quantity) && quantity.value >= from_us) {
+        if (time_of(shrink, i, &words, &quantity) && quantity.value >= from_us) {
             struct span word = word_with(words.at[1], &quantity, quantity.value - by_us, number);
 
             spare->lines[i] = bump_copy(&shrink->bump, with(line, &words, 1, 1, word, room));
@@ -483,7 +482,7 @@ static bool shift(struct shrink *shrink, int64_t from_us, int64_t by_us)
 }
 
 /* The next time after `above_us` at which a line begins; INT64_MAX: none. */
-static int64_t next_time(const struct shrink *shrink, int64_t above_us)
+static int64_t next_time(struct shrink *shrink, int64_t above_us)
 {
     int64_t least = INT64_MAX;
 
@@ -491,7 +490,7 @@ static int64_t next_time(const struct shrink *shrink, int64_t above_us)
         struct words words;
         struct quantity quantity;
 
-        if (time_of(shrink->text.lines[i], &words, &quantity) && quantity.value > above_us &&
+        if (time_of(shrink, i, &words, &quantity) && quantity.value > above_us &&
             quantity.value < least) {
             least = quantity.value;
         }
@@ -548,9 +547,8 @@ void shrink_order(struct shrink *shrink)
             struct quantity first;
             struct quantity second;
 
-            if (time_of(shrink->text.lines[i], &words, &first) &&
-                time_of(shrink->text.lines[i + 1], &words, &second) && second.value < first.value &&
-                !shrink_is_guarded(shrink, i + 1)) {
+            if (time_of(shrink, i, &words, &first) && time_of(shrink, i + 1, &words, &second) &&
+                second.value < first.value && !shrink_is_guarded(shrink, i + 1)) {
                 swapped = swap_times(shrink, i) || swapped;
             }
         }

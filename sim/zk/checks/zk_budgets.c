@@ -7,6 +7,8 @@
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 #define STEP_PIECES 5u
 
 struct holdings {
@@ -24,12 +26,8 @@ static void compare(struct zk_run *zk, uint32_t process, const char *what, uint6
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " counts ");
-    text_u64(&text, counted);
-    text_str(&text, what);
-    text_str(&text, " against its budget, but holds ");
-    text_u64(&text, held);
+    text_format(&text, "%s counts %" PRIu64 "%s against its budget, but holds %" PRIu64,
+                sim_name(zk->run->sim, process), counted, what, held);
     zk_fail(zk, ZK_CHECK_BUDGETS, &text);
 }
 

@@ -288,9 +288,10 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
         return;
     }
     text_begin(zk, &text, room, client);
-    text_str(&text, " has lost its connection to ");
-    text_str(&text, sim_name(zk->run->sim, client->server));
-    text_str(&text, ", although that server still serves clients and there was no recent fault");
+    text_format(&text,
+                " has lost its connection to %s, although that server still serves clients and "
+                "there was no recent fault",
+                sim_name(zk->run->sim, client->server));
     zk_fail(zk, ZK_CHECK_IN_TURN, &text);
 }
 
@@ -309,9 +310,8 @@ static void check_taken(struct zk_run *zk, const struct zk_client *client, uint3
     text_begin(zk, &text, room, client);
     text_str(&text, " has seen zxid ");
     zk_text_zxid(&text, client->seen_zxid);
-    text_str(&text, ", but its connection is accepted by ");
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, ", which is only at ");
+    text_format(&text, ", but its connection is accepted by %s, which is only at ",
+                sim_name(zk->run->sim, process));
     zk_text_zxid(&text, tree_zxid(view.tree));
     zk_fail(zk, ZK_CHECK_SESSION_ORDER, &text);
 }
@@ -385,8 +385,7 @@ static void on_session_closed(struct zk_run *zk, uint32_t process, const struct 
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " has closed session ");
+    text_format(&text, "%s has closed session ", sim_name(zk->run->sim, process));
     zk_text_session(zk, &text, session);
     text_str(&text, ", but still has one of its ephemeral nodes");
     zk_fail(zk, ZK_CHECK_EPHEMERALS, &text);
@@ -415,9 +414,7 @@ void zk_clients_committed(struct zk_run *zk, const struct zk_txn *txn)
         text_init(&text, room, sizeof(room));
         text_str(&text, "zxid ");
         zk_text_zxid(&text, txn->zxid);
-        text_str(&text, ", a ");
-        text_str(&text, zk_op_name(txn->type));
-        text_str(&text, ", belongs to session ");
+        text_format(&text, ", a %s, belongs to session ", zk_op_name(txn->type));
         zk_text_session(zk, &text, txn->session);
         text_str(&text, ", which was closed by zxid ");
         zk_text_zxid(&text, session->closed_zxid);
@@ -427,9 +424,7 @@ void zk_clients_committed(struct zk_run *zk, const struct zk_txn *txn)
         text_init(&text, room, sizeof(room));
         text_str(&text, "zxid ");
         zk_text_zxid(&text, txn->zxid);
-        text_str(&text, ", a ");
-        text_str(&text, zk_op_name(txn->type));
-        text_str(&text, " of session ");
+        text_format(&text, ", a %s of session ", zk_op_name(txn->type));
         zk_text_session(zk, &text, txn->session);
         text_str(&text, ", was requested on a connection that the client had already replaced");
         zk_fail(zk, ZK_CHECK_SESSION_ORDER, &text);
@@ -462,8 +457,7 @@ static void check_ephemeral(struct zk_run *zk, uint32_t process, const struct se
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " at zxid ");
+    text_format(&text, "%s at zxid ", sim_name(zk->run->sim, process));
     zk_text_zxid(&text, now);
     text_str(&text,
              wanted ? " does not have the ephemeral node " : " still has the ephemeral node ");
@@ -534,9 +528,7 @@ static void check_acknowledged(struct zk_run *zk, struct zk_client *client, cons
         return;
     }
     text_begin(zk, &text, room, client);
-    text_str(&text, ": a ");
-    text_str(&text, zk_op_name(op->op));
-    text_str(&text, " is acknowledged as zxid ");
+    text_format(&text, ": a %s is acknowledged as zxid ", zk_op_name(op->op));
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
     zk_fail(zk, ZK_CHECK_ACKNOWLEDGED, &text);

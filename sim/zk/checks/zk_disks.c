@@ -16,8 +16,7 @@ void zk_disks_replace(struct zk_run *zk, uint32_t process, const struct effect *
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " serves clients, but is blocked until ");
+    text_format(&text, "%s serves clients, but is blocked until ", sim_name(zk->run->sim, process));
     text_span(&text, effect->name);
     text_str(&text, " is durable");
     zk_fail(zk, ZK_CHECK_UNBLOCKED, &text);

@@ -3,6 +3,8 @@
 #include "protocol/wire/wire_quorum.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 /* A correct learner leaves one leader at most 21 times in this period. The rest is for fast
  * clocks. */
 #define REJOINS_PERIOD_US 2000000u
@@ -108,9 +110,8 @@ static void check_has(struct zk_run *zk, uint32_t process, struct zk_witness now
         return;
     }
     text_begin(zk, &text, room, process);
-    text_str(&text, zk_is_server(zk, process) ? " serves epoch " : " has written in epoch ");
-    text_i64(&text, now.epoch);
-    text_str(&text, " without zxid ");
+    text_format(&text, "%s%" PRId64 " without zxid ",
+                zk_is_server(zk, process) ? " serves epoch " : " has written in epoch ", now.epoch);
     zk_text_zxid(&text, before.zxid);
     text_str(&text, zk_is_server(zk, witness) ? ", which was served as committed by "
                                               : ", which was acknowledged to ");
@@ -171,9 +172,7 @@ void zk_faulty_served(struct zk_run *zk, uint32_t process, struct zk_txn *txn, u
         text_begin(zk, &text, room, process);
         text_str(&text, " serves a different transaction at zxid ");
         zk_text_zxid(&text, txn->zxid);
-        text_str(&text, " than ");
-        text_str(&text, sim_name(zk->run->sim, txn->served_by));
-        text_str(&text, " did");
+        text_format(&text, " than %s did", sim_name(zk->run->sim, txn->served_by));
         zk_fail(zk, ZK_CHECK_AGREEMENT, &text);
     }
 }
@@ -190,8 +189,8 @@ void zk_faulty_check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
     text_begin(zk, &text, room, process);
     text_str(&text, " skips zxid ");
     zk_text_zxid(&text, skipped);
-    text_str(&text, ", which was served as committed by ");
-    text_str(&text, sim_name(zk->run->sim, txn->served_by));
+    text_format(&text, ", which was served as committed by %s",
+                sim_name(zk->run->sim, txn->served_by));
     zk_fail(zk, ZK_CHECK_COMMITTED_KEPT, &text);
 }
 
@@ -272,9 +271,7 @@ void zk_faulty_check_blame(struct zk_run *zk, uint32_t process, const struct eff
         return;
     }
     text_begin(zk, &text, room, process);
-    text_str(&text, " names the honest server ");
-    text_str(&text, sim_name(zk->run->sim, blamed));
-    text_str(&text, " as faulty: ");
+    text_format(&text, " names the honest server %s as faulty: ", sim_name(zk->run->sim, blamed));
     text_span(&text, effect->bytes);
     zk_fail(zk, ZK_CHECK_BLAME, &text);
 }

@@ -35,8 +35,8 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
     zk_identity_text_begin(zk, &text, room, op->client);
     text_format(&text, "%s ", zk_op_name(part->op));
     text_quoted(&text, part->path);
-    text_str(&text, code == ZK_OK ? " succeeds" : " fails with NOAUTH");
-    text_str(&text, ", although the ACL of ");
+    text_format(&text, "%s, although the ACL of ",
+                code == ZK_OK ? " succeeds" : " fails with NOAUTH");
     text_quoted(&text, zk_places_path(&zk->judge.oracle.model.places, need.place));
     text_str(&text, code == ZK_OK ? " does not permit it" : " permits it");
     zk_identity_fail(zk, &text, users);

@@ -156,11 +156,9 @@ static void compare_tree(struct zk_run *zk, uint32_t process, const struct tree 
         what = node_differs(node, tree_find(tree, path), &stat);
         if (what != NULL) {
             text_init(&text, room, sizeof(room));
-            text_str(&text, sim_name(zk->run->sim, process));
-            text_str(&text, " serves zxid ");
+            text_format(&text, "%s serves zxid ", sim_name(zk->run->sim, process));
             zk_text_zxid(&text, zxid);
-            text_str(&text, ", but ");
-            text_str(&text, what);
+            text_format(&text, ", but %s", what);
             text_quoted(&text, path);
             zk_fail(zk, ZK_CHECK_HISTORY, &text);
             return;

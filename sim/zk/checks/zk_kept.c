@@ -33,9 +33,7 @@ static void kept_print_standalone(struct span config, struct text *text)
         }
         config = span_make(config.at + len, config.len - len);
     }
-    text_str(text, "clientPort=");
-    text_u64(text, ZK_PORT_CLIENT);
-    text_char(text, '\n');
+    text_format(text, "clientPort=%u\n", ZK_PORT_CLIENT);
 }
 
 enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)

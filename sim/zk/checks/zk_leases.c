@@ -5,6 +5,8 @@
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 /* The bounds within which the guarantee holds (docs/session.md, "One lock holder"). */
 #define DRIFT_MAX_PPM 10000
 #define DELAY_MAX_US  1000000u
@@ -244,8 +246,8 @@ void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
     text_init(&text, room, sizeof(room));
     text_str(&text, "session ");
     zk_text_session(zk, &text, session->id);
-    text_str(&text, " has expired, but its client still considers itself connected to ");
-    text_str(&text, sim_name(zk->run->sim, client->server));
+    text_format(&text, " has expired, but its client still considers itself connected to %s",
+                sim_name(zk->run->sim, client->server));
     zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
 }
 
@@ -273,11 +275,9 @@ void zk_leases_check_released(struct zk_run *zk, uint32_t process)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " has been unable to join leader ");
+    text_format(&text, "%s has been unable to join leader ", sim_name(zk->run->sim, process));
     zk_text_server(zk, &text, server->joins);
-    text_str(&text, " for ");
-    text_u64(&text, waited_us / 1000u);
-    text_str(&text, " ms, and has not disconnected its clients");
+    text_format(&text, " for %" PRIu64 " ms, and has not disconnected its clients",
+                waited_us / 1000u);
     zk_fail(zk, ZK_CHECK_CLIENTS_RELEASED, &text);
 }

@@ -126,9 +126,9 @@ enum guest_truth zk_ask_expendable(struct guest_run *run, const struct guest_val
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (!zk_is_server(zk, p) || (parts && !would_show(zk)) ||
             (zk_may_count(zk, p) && !is_expendable(zk, who, p, parts))) {
-            text_str(answer->why,
-                     "no quorum of the other servers has all the data on the disk of ");
-            text_str(answer->why, sim_name(run->sim, p));
+            text_format(answer->why,
+                        "no quorum of the other servers has all the data on the disk of %s",
+                        sim_name(run->sim, p));
             return GUEST_NOT_YET;
         }
         answer->process = p;
@@ -166,8 +166,8 @@ enum guest_truth zk_ask_voteless(struct guest_run *run, const struct guest_value
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (!zk_is_server(zk, p) || zk->servers[p].role != ROLE_LOOKING || !zk_view(zk, p, &view) ||
             view.trusted) {
-            text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, " may vote, or is not looking for a leader");
+            text_format(answer->why, "%s may vote, or is not looking for a leader",
+                        sim_name(run->sim, p));
             return GUEST_NOT_YET;
         }
         answer->process = p;
@@ -264,9 +264,9 @@ void zk_check_leader_kept(struct zk_run *zk, uint32_t process)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " stops following ");
-    text_str(&text, sim_name(zk->run->sim, leader));
-    text_str(&text, ", although that server is still the leader and there was no recent fault");
+    text_format(&text,
+                "%s stops following %s, although that server is still the leader and there was no "
+                "recent fault",
+                sim_name(zk->run->sim, process), sim_name(zk->run->sim, leader));
     zk_fail(zk, ZK_CHECK_LEADER_KEPT, &text);
 }

@@ -5,6 +5,8 @@
 #include "tree/node.h"
 #include "tree/tree.h"
 
+#include <inttypes.h>
+
 #define SNAPSHOT_US 2000000u /* deadline for a snapshot that is due */
 #define MINUTE_US   60000000u
 #define REMOVAL_US  2000000u /* allowed in addition to two passes over the tree */
@@ -54,11 +56,9 @@ static void fail_overdue(struct zk_run *zk, uint32_t process)
     struct text text;
 
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " has logged ");
-    text_u64(&text, zk->servers[process].unsnapped);
-    text_str(&text, " transactions since its last snapshot; snapCount is ");
-    text_i64(&text, zk->config.snap_count);
+    text_format(
+        &text, "%s has logged %u transactions since its last snapshot; snapCount is %" PRId64,
+        sim_name(zk->run->sim, process), zk->servers[process].unsnapped, zk->config.snap_count);
     zk_fail(zk, ZK_CHECK_UPKEEP, &text);
 }
 
@@ -162,8 +162,8 @@ void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct
             bytes_init(&path, zk->run->mem);
             node_path(node, true, &path);
             text_init(&text, room, sizeof(room));
-            text_str(&text, sim_name(zk->run->sim, process));
-            text_str(&text, " is the leader, but has not removed the container ");
+            text_format(&text, "%s is the leader, but has not removed the container ",
+                        sim_name(zk->run->sim, process));
             text_quoted(&text, bytes_span(&path));
             text_str(&text, ", whose last child was deleted long ago");
             zk_fail(zk, ZK_CHECK_UPKEEP, &text);

@@ -3,6 +3,8 @@
 #include "protocol/wire/wire_vote.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 struct zk_offer {
     int64_t sid, zxid, epoch;
 };
@@ -62,13 +64,11 @@ void zk_offers_check(struct zk_run *zk, uint32_t process)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " votes for ");
+    text_format(&text, "%s votes for ", sim_name(zk->run->sim, process));
     zk_text_server(zk, &text, server->votes_for);
     text_str(&text, " with zxid ");
     zk_text_zxid(&text, server->vote_zxid);
-    text_str(&text, " of epoch ");
-    text_i64(&text, server->vote_epoch);
-    text_str(&text, ", but that candidate has never reported this history");
+    text_format(&text, " of epoch %" PRId64 ", but that candidate has never reported this history",
+                server->vote_epoch);
     zk_fail(zk, ZK_CHECK_VOTE_TRUTH, &text);
 }

@@ -252,13 +252,9 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, event->process));
-    text_str(&text, " sends ");
-    text_str(&text, sim_name(zk->run->sim, event->peer));
-    text_str(&text, " a ");
-    text_str(&text, wire_packet_name(packet->type));
-    text_str(&text, " that an Apache server could not handle: ");
-    text_str(&text, rule);
+    text_format(&text, "%s sends %s a %s that an Apache server could not handle: %s",
+                sim_name(zk->run->sim, event->process), sim_name(zk->run->sim, event->peer),
+                wire_packet_name(packet->type), rule);
     zk_fail(zk, ZK_CHECK_PACKET_ORDER, &text);
 }
 

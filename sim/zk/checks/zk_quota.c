@@ -5,6 +5,8 @@
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 
+#include <inttypes.h>
+
 static const char quota_top[] = "/zookeeper/quota";
 static const char limits_name[] = "/zookeeper_limits";
 static const char stats_name[] = "/zookeeper_stats";
@@ -42,17 +44,10 @@ static void judge(struct zk_run *zk, uint32_t process, struct span path, struct 
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " counts ");
-    text_i64(&text, told.count);
-    text_str(&text, " nodes and ");
-    text_i64(&text, told.bytes);
-    text_str(&text, " bytes for the quota of ");
+    text_format(&text, "%s counts %" PRId64 " nodes and %" PRId64 " bytes for the quota of ",
+                sim_name(zk->run->sim, process), told.count, told.bytes);
     text_quoted(&text, path);
-    text_str(&text, ", but its tree has ");
-    text_i64(&text, is.count);
-    text_str(&text, " and ");
-    text_i64(&text, is.bytes);
+    text_format(&text, ", but its tree has %" PRId64 " and %" PRId64, is.count, is.bytes);
     zk_fail(zk, ZK_CHECK_QUOTA, &text);
 }
 

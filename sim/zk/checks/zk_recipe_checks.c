@@ -118,8 +118,7 @@ void zk_recipes_check_held(struct zk_run *zk, uint64_t tag)
 
         if (why != NULL) {
             text_init(&text, room, sizeof(room));
-            text_str(&text, name_of(zk, now));
-            text_str(&text, " has acquired ");
+            text_format(&text, "%s has acquired ", name_of(zk, now));
             text_quoted(&text, now->path);
             text_str(&text, why);
             text_str(&text, name_of(zk, other));
@@ -144,8 +143,7 @@ static void check_told(struct zk_run *zk)
 
         if (is_turn(op->op) && is_told_held(op) && knows) {
             text_init(&text, room, sizeof(room));
-            text_str(&text, name_of(zk, op));
-            text_str(&text, " was never notified that it has lost ");
+            text_format(&text, "%s was never notified that it has lost ", name_of(zk, op));
             text_quoted(&text, op->path);
             zk_fail(zk, ZK_CHECK_ONE_HOLDER, &text);
             return;
@@ -177,11 +175,8 @@ static void check_orphans(struct zk_run *zk, const struct zk_client *client,
     }
     if (nodes > claims) {
         text_init(&text, room, sizeof(room));
-        text_str(&text, sim_name(zk->run->sim, client->process));
-        text_str(&text, " has ");
-        text_u64(&text, nodes);
-        text_str(&text, " lock nodes in the tree, but knows of only ");
-        text_u64(&text, claims);
+        text_format(&text, "%s has %u lock nodes in the tree, but knows of only %u",
+                    sim_name(zk->run->sim, client->process), nodes, claims);
         zk_fail(zk, ZK_CHECK_NO_ORPHAN, &text);
     }
 }

@@ -1,6 +1,8 @@
 /* zk_servers.c - roles, epochs and disks of servers, and the checks of leadership and recovery. */
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 static void text_begin(struct zk_run *zk, struct text *text, char *room, uint32_t process)
 {
     text_init(text, room, ZK_WORDS_MAX);
@@ -130,10 +132,7 @@ static void epoch_fail(struct zk_run *zk, uint32_t process, const char *what, in
     struct text text;
 
     text_begin(zk, &text, room, process);
-    text_str(&text, what);
-    text_i64(&text, from);
-    text_str(&text, " to ");
-    text_i64(&text, to);
+    text_format(&text, "%s%" PRId64 " to %" PRId64, what, from, to);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
 
@@ -244,11 +243,8 @@ static void epoch_led(struct zk_run *zk, uint32_t process, int64_t number)
     }
     if (epoch->is_led && epoch->leader != process) {
         text_begin(zk, &text, room, process);
-        text_str(&text, " leads epoch ");
-        text_i64(&text, number);
-        text_str(&text, ", which ");
-        text_str(&text, sim_name(zk->run->sim, epoch->leader));
-        text_str(&text, " has led already");
+        text_format(&text, " leads epoch %" PRId64 ", which %s has led already", number,
+                    sim_name(zk->run->sim, epoch->leader));
         zk_fail(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), &text);
     }
     epoch->is_led = true;
@@ -270,9 +266,8 @@ static void check_promises(struct zk_run *zk, uint32_t process, int64_t epoch)
         return;
     }
     text_begin(zk, &text, room, process);
-    text_str(&text, " proceeds as the leader of epoch ");
-    text_i64(&text, epoch);
-    text_str(&text, ", which no quorum has accepted");
+    text_format(&text, " proceeds as the leader of epoch %" PRId64 ", which no quorum has accepted",
+                epoch);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
 
@@ -330,12 +325,9 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     text_begin(zk, &text, room, process);
     text_str(&text, " votes for itself with zxid ");
     zk_text_zxid(&text, zxid);
-    text_str(&text, " of epoch ");
-    text_i64(&text, epoch);
-    text_str(&text, ", but its disk has ");
+    text_format(&text, " of epoch %" PRId64 ", but its disk has ", epoch);
     zk_text_zxid(&text, server->durable);
-    text_str(&text, " of epoch ");
-    text_i64(&text, server->current);
+    text_format(&text, " of epoch %" PRId64, server->current);
     zk_fail(zk, ZK_CHECK_VOTE_TRUTH, &text);
 }
 
@@ -398,14 +390,12 @@ static void on_vote(struct zk_run *zk, uint32_t process, const struct effect *ef
         zk_text_server(zk, &text, server->votes_for);
         text_str(&text, " with zxid ");
         zk_text_zxid(&text, server->vote_zxid);
-        text_str(&text, " of epoch ");
-        text_i64(&text, server->vote_epoch);
-        text_str(&text, " to a candidate that is no better: ");
+        text_format(&text,
+                    " of epoch %" PRId64 " to a candidate that is no better: ", server->vote_epoch);
         zk_text_server(zk, &text, leader);
         text_str(&text, ", which has ");
         zk_text_zxid(&text, zxid);
-        text_str(&text, " of epoch ");
-        text_i64(&text, epoch);
+        text_format(&text, " of epoch %" PRId64, epoch);
         zk_fail(zk, ZK_CHECK_VOTE_TRUTH, &text);
     }
     server->votes_for = leader;
@@ -484,9 +474,7 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
     text_begin(zk, &text, room, leader);
     text_str(&text, ", whose history ends with ");
     zk_text_zxid(&text, view.last_zxid);
-    text_str(&text, ", sends DIFF to ");
-    text_str(&text, sim_name(zk->run->sim, learner));
-    text_str(&text, ", which has ");
+    text_format(&text, ", sends DIFF to %s, which has ", sim_name(zk->run->sim, learner));
     zk_text_zxid(&text, zxid);
     zk_fail(zk, ZK_CHECK_SYNC_CHOICE, &text);
 }
@@ -507,13 +495,10 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     }
     if (zxid != server->durable || epoch != server->current_durable) {
         text_begin(zk, &text, room, process);
-        text_str(&text, " acknowledges epoch ");
-        text_i64(&text, epoch);
-        text_str(&text, " with zxid ");
+        text_format(&text, " acknowledges epoch %" PRId64 " with zxid ", epoch);
         zk_text_zxid(&text, zxid);
-        text_str(&text, ", but its disk has epoch ");
-        text_i64(&text, server->current_durable);
-        text_str(&text, " and zxid ");
+        text_format(&text, ", but its disk has epoch %" PRId64 " and zxid ",
+                    server->current_durable);
         zk_text_zxid(&text, server->durable);
         zk_fail(zk, ZK_CHECK_ACK_DURABLE, &text);
     }
@@ -526,9 +511,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     if (server->raised && zxid_epoch(server->current_with) < epoch &&
         !zk_ledger_contains(&zk->ledger, server->current_with, zxid)) {
         text_begin(zk, &text, room, process);
-        text_str(&text, " set currentEpoch to ");
-        text_i64(&text, epoch);
-        text_str(&text, " with only zxid ");
+        text_format(&text, " set currentEpoch to %" PRId64 " with only zxid ", epoch);
         zk_text_zxid(&text, server->current_with);
         text_str(&text, " on its disk, but the epoch begins with ");
         zk_text_zxid(&text, zxid);
@@ -545,9 +528,7 @@ static void established_fail(struct zk_run *zk, uint32_t process, enum zk_check 
     struct text text;
 
     text_begin(zk, &text, room, process);
-    text_str(&text, " begins epoch ");
-    text_i64(&text, number);
-    text_str(&text, " with zxid ");
+    text_format(&text, " begins epoch %" PRId64 " with zxid ", number);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
     zk_fail(zk, check, &text);
@@ -676,8 +657,7 @@ static void on_mismatch(struct zk_run *zk, uint32_t process, int64_t zxid)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " has a digest mismatch at zxid ");
+    text_format(&text, "%s has a digest mismatch at zxid ", sim_name(zk->run->sim, process));
     zk_text_zxid(&text, zxid);
     text_str(&text, ": its tree does not match the digest in the transaction");
     zk_fail(zk, ZK_CHECK_DIGEST, &text);

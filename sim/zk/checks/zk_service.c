@@ -8,6 +8,8 @@
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
+#include <inttypes.h>
+
 #define ANSWER_US 150000u  /* allowed in addition to link and disk delays */
 #define UNREAD_US 2000000u /* see shared_budget_us */
 #define SAMPLED   8u       /* see sample_guards */
@@ -168,13 +170,11 @@ static void check_waits(struct zk_run *zk, const struct zk_client *client)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, client->process));
-    text_str(&text, " has received no response for ");
-    text_u64(&text, (now_us - client->waits_us) / 1000);
-    text_str(&text, " ms from ");
-    text_str(&text, sim_name(zk->run->sim, client->server));
-    text_str(&text, ", although that server is healthy; pending requests: ");
-    text_u64(&text, client->waits);
+    text_format(&text,
+                "%s has received no response for %" PRIu64
+                " ms from %s, although that server is healthy; pending requests: %u",
+                sim_name(zk->run->sim, client->process), (now_us - client->waits_us) / 1000,
+                sim_name(zk->run->sim, client->server), client->waits);
     zk_fail(zk, ZK_CHECK_ANSWERED, &text);
 }
 
@@ -221,14 +221,11 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, client->process));
-    text_str(&text, ": a sync is answered by ");
-    text_str(&text, sim_name(zk->run->sim, client->server));
-    text_str(&text, " in epoch ");
-    text_i64(&text, server->serves_epoch);
-    text_str(&text, ", although epoch ");
-    text_i64(&text, op->epoch);
-    text_str(&text, " had begun before the client sent it");
+    text_format(&text,
+                "%s: a sync is answered by %s in epoch %" PRId64 ", although epoch %" PRId64
+                " had begun before the client sent it",
+                sim_name(zk->run->sim, client->process), sim_name(zk->run->sim, client->server),
+                server->serves_epoch, op->epoch);
     zk_fail(zk, ZK_CHECK_SYNC, &text);
 }
 
@@ -342,8 +339,7 @@ static void check_not_byzantine(struct zk_run *zk, uint32_t process, int64_t oth
     for (; *reasons != REASON_NONE; reasons++) {
         if (reason == *reasons) {
             text_init(&text, room, sizeof(room));
-            text_str(&text, sim_name(zk->run->sim, process));
-            text_str(&text, " disconnects from ");
+            text_format(&text, "%s disconnects from ", sim_name(zk->run->sim, process));
             zk_text_server(zk, &text, other);
             text_str(&text, " because of a protocol error, although no process is Byzantine: ");
             text_span(&text, why);

@@ -374,9 +374,8 @@ static void digest_fail(struct zk_run *zk, uint32_t process, int64_t zxid, uint3
     struct text text;
 
     text_init(&text, room, sizeof(room));
-    text_str(&text, ", but its tree differs from that of ");
-    text_str(&text, other == SIM_NONE ? "the set-up lines" : sim_name(zk->run->sim, other));
-    text_str(&text, " at the same zxid");
+    text_format(&text, ", but its tree differs from that of %s at the same zxid",
+                other == SIM_NONE ? "the set-up lines" : sim_name(zk->run->sim, other));
     fail_zxid(zk, ZK_CHECK_DIGEST, process, " is at zxid ", zxid, room);
 }
 

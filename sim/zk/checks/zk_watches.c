@@ -268,9 +268,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
         return; /* the client has restored a consumed watch beside a new one, and both fire */
     }
     text_begin(zk, &text, room, client);
-    text_str(&text, " receives the watch event ");
-    text_str(&text, zk_event_name(type));
-    text_char(&text, ' ');
+    text_format(&text, " receives the watch event %s ", zk_event_name(type));
     text_quoted(&text, path);
     text_str(&text, ", but no longer has a watch on that znode");
     zk_fail(zk, ZK_CHECK_WATCH_ONCE, &text);

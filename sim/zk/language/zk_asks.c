@@ -5,6 +5,8 @@
 #include "sim/zk/zk_tables.h"
 #include "tree/code.h"
 
+#include <inttypes.h>
+
 static const struct zk_client *client_in(struct guest_run *run, const struct guest_value *value,
                                          struct guest_answer *answer)
 {
@@ -59,8 +61,8 @@ static enum guest_truth ask_local(struct zk_run *zk, int64_t session, struct gue
             why = "";
         }
         if (view.tree != NULL && tree_session_find(view.tree, session, &timeout_ms)) {
-            text_str(answer->why, sim_name(zk->run->sim, p));
-            text_str(answer->why, " has it in its table of global sessions");
+            text_format(answer->why, "%s has it in its table of global sessions",
+                        sim_name(zk->run->sim, p));
             return GUEST_NOT_YET;
         }
     }
@@ -133,9 +135,9 @@ enum guest_truth zk_ask_connected(struct guest_run *run, const struct guest_valu
         return GUEST_NOT_YET;
     }
     if (values[2].given && !guest_set_has(&values[2].set, client->server)) {
-        text_str(answer->why, "the client is connected to ");
-        text_str(answer->why, client->server == SIM_NONE ? "an unknown server"
-                                                         : sim_name(run->sim, client->server));
+        text_format(answer->why, "the client is connected to %s",
+                    client->server == SIM_NONE ? "an unknown server"
+                                               : sim_name(run->sim, client->server));
         return GUEST_NOT_YET;
     }
     answer->process = client->server;
@@ -167,8 +169,7 @@ enum guest_truth zk_ask_ephemerals(struct guest_run *run, const struct guest_val
             continue;
         }
         if (!zk_view(zk, p, &view) || view.tree == NULL) {
-            text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, " is down or loading");
+            text_format(answer->why, "%s is down or loading", sim_name(run->sim, p));
             return GUEST_NOT_YET;
         }
         for (const struct node *node = tree_ephemeral_first(view.tree, client->session);
@@ -177,9 +178,7 @@ enum guest_truth zk_ask_ephemerals(struct guest_run *run, const struct guest_val
         }
         asked = true;
         if (count != values[1].number) {
-            text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, " has ");
-            text_i64(answer->why, count);
+            text_format(answer->why, "%s has %" PRId64, sim_name(run->sim, p), count);
             return GUEST_NOT_YET;
         }
     }
@@ -223,8 +222,7 @@ enum guest_truth zk_ask_fired(struct guest_run *run, const struct guest_value *v
     if (count == values[2].number) {
         return GUEST_HOLDS;
     }
-    text_str(answer->why, "the number of matching watch events is ");
-    text_i64(answer->why, count);
+    text_format(answer->why, "the number of matching watch events is %" PRId64, count);
     return count > values[2].number ? GUEST_VIOLATED : GUEST_NOT_YET;
 }
 
@@ -291,8 +289,7 @@ enum guest_truth zk_ask_returned(struct guest_run *run, const struct guest_value
         return GUEST_NOT_YET;
     }
     if (op->code != ZK_OK && op->result.len == 0) {
-        text_str(answer->why, "the operation returned ");
-        text_str(answer->why, zk_code_name(op->code));
+        text_format(answer->why, "the operation returned %s", zk_code_name(op->code));
         return GUEST_VIOLATED;
     }
     if (is_list(op->op) ? same_names(op->result, values[1].text)
@@ -324,8 +321,7 @@ enum guest_truth zk_ask_answered(struct guest_run *run, const struct guest_value
     if (span_is(values[1].text, zk_code_name(op->code))) {
         return GUEST_HOLDS;
     }
-    text_str(answer->why, "the operation returned ");
-    text_str(answer->why, zk_code_name(op->code));
+    text_format(answer->why, "the operation returned %s", zk_code_name(op->code));
     return GUEST_VIOLATED;
 }
 
@@ -372,12 +368,7 @@ static bool stat_field(const struct guest_value *value, const char *name, int64_
     if (!value->given || wanted == is) {
         return true;
     }
-    text_str(answer->why, "its ");
-    text_str(answer->why, name);
-    text_str(answer->why, " is ");
-    text_i64(answer->why, is);
-    text_str(answer->why, ", not ");
-    text_i64(answer->why, wanted);
+    text_format(answer->why, "its %s is %" PRId64 ", not %" PRId64, name, is, wanted);
     return false;
 }
 

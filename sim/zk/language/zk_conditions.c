@@ -9,6 +9,8 @@
 #include "sim/zk/zk_guest.h"
 #include "sim/zk/zk_tables.h"
 
+#include <inttypes.h>
+
 static void why_process(const struct zk_run *zk, struct guest_answer *answer, uint32_t process,
                         const char *what)
 {
@@ -116,10 +118,7 @@ static bool same_number(struct text *why, const char *what, int64_t is, int64_t 
     if (is == wanted) {
         return true;
     }
-    text_str(why, "has ");
-    text_str(why, what);
-    text_char(why, ' ');
-    text_i64(why, is);
+    text_format(why, "has %s %" PRId64, what, is);
     return false;
 }
 
@@ -148,8 +147,7 @@ static enum guest_truth ask_epoch(struct guest_run *run, const struct guest_valu
         answer->process = zk->leader;
         return GUEST_HOLDS;
     }
-    text_str(answer->why, "the newest established epoch is ");
-    text_i64(answer->why, zk->epoch);
+    text_format(answer->why, "the newest established epoch is %" PRId64, zk->epoch);
     return zk->epoch > values[0].number ? GUEST_VIOLATED : GUEST_NOT_YET;
 }
 
@@ -310,8 +308,7 @@ static enum guest_truth ask_halted(struct guest_run *run, const struct guest_val
     for (uint32_t p = 0; p < zk->server_count; p++) {
         if (zk->servers[p].ever_halted) {
             answer->process = p;
-            text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, " has exited");
+            text_format(answer->why, "%s has exited", sim_name(run->sim, p));
             return GUEST_HOLDS;
         }
     }

@@ -1,6 +1,8 @@
 /* zk_reconfig.c - verbs that change the members, and conditions about them. */
 #include "sim/zk/language/zk_verbs.h"
 
+#include <inttypes.h>
+
 /* ---- reconfig ---- */
 
 /* The id in "s4"; false when it is not a server. */
@@ -32,9 +34,7 @@ static bool put_line(const struct guest_run *run, struct span item, struct bytes
         return false;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, "server.");
-    text_i64(&text, sid);
-    text_char(&text, '=');
+    text_format(&text, "server.%" PRId64 "=", sid);
     text_span(&text, name);
     text_str(&text, ":2888:3888:");
     text_span(&text, role);

@@ -104,9 +104,7 @@ static enum guest_truth ask_files(struct guest_run *run, const struct guest_valu
     }
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (!any_file(run, p, test, values[0].text)) {
-            text_str(answer->why, "no file of ");
-            text_str(answer->why, sim_name(run->sim, p));
-            text_str(answer->why, predicate);
+            text_format(answer->why, "no file of %s%s", sim_name(run->sim, p), predicate);
             return GUEST_NOT_YET;
         }
         answer->process = p;

@@ -235,8 +235,7 @@ static void check_life(struct zk_check *check, const struct zk_commit *txn,
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, zk_op_name(txn->op));
-    text_str(&text, " at ");
+    text_format(&text, "%s at ", zk_op_name(txn->op));
     zk_oracle_text_zxid(&text, txn->moment.zxid);
     if (session->closed != 0 && txn->op != OP_CLOSE_SESSION) {
         text_str(&text, ": its session was closed at ");
@@ -308,8 +307,7 @@ static void commit_all(struct zk_check *check)
 static void answer_text(struct text *text, char *room, const struct check_operation *operation)
 {
     text_init(text, room, WORDS_MAX);
-    text_str(text, zk_op_name(operation->call.op));
-    text_str(text, " is answered at ");
+    text_format(text, "%s is answered at ", zk_op_name(operation->call.op));
     zk_oracle_text_zxid(text, operation->zxid);
 }
 

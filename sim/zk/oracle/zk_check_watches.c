@@ -183,8 +183,7 @@ void check_watches_answer(struct zk_check *check, const struct check_operation *
             expect(check, client, watch, kind);
         } else if (!may_be_hidden(check, watch->place, watch->due[kind])) {
             text_init(&text, room, sizeof(room));
-            text_str(&text, zk_op_name(operation->call.op));
-            text_str(&text, " is answered at ");
+            text_format(&text, "%s is answered at ", zk_op_name(operation->call.op));
             zk_oracle_text_zxid(&text, operation->zxid);
             text_str(&text, " before the watch event for ");
             text_quoted(&text, zk_places_path(&check->oracle.model.places, watch->place));

@@ -199,8 +199,8 @@ static void do_recorded(struct zk_oracle *oracle, const struct zk_commit *commit
         }
         if (judge && !zk_places_is_unknown(&oracle->model.places, place, commit->moment.zxid)) {
             oracle_text_begin(&text, room, &part, commit->moment.zxid);
-            text_str(&text, "it is committed, but should have failed with ");
-            text_str(&text, zk_code_name(code));
+            text_format(&text, "it is committed, but should have failed with %s",
+                        zk_code_name(code));
             oracle_found(oracle, ZK_PROMISE_EFFECT, commit->line, &text);
         }
         zk_places_mark_unknown(&oracle->model.places, place, commit->moment.zxid);
@@ -216,11 +216,9 @@ static void refusal_wrong(struct zk_oracle *oracle, const struct zk_commit *comm
     struct text text;
 
     oracle_text_begin(&text, room, part, commit->moment.zxid);
-    text_str(&text,
-             commit->bare ? "the response has the result " : "the transaction has the result ");
-    text_str(&text, zk_code_name(recorded));
-    text_str(&text, ", but the earlier commits imply ");
-    text_str(&text, zk_code_name(call->expected));
+    text_format(&text, "%s%s, but the earlier commits imply %s",
+                commit->bare ? "the response has the result " : "the transaction has the result ",
+                zk_code_name(recorded), zk_code_name(call->expected));
     oracle_found(oracle, ZK_PROMISE_RESULT, call->line, &text);
 }
 
@@ -291,10 +289,8 @@ static void commit_close(struct zk_oracle *oracle, const struct zk_commit *commi
     text_init(&text, room, sizeof(room));
     text_str(&text, "closeSession at ");
     zk_oracle_text_zxid(&text, commit->moment.zxid);
-    text_str(&text, ": it removes ");
-    text_u64(&text, commit->part_count);
-    text_str(&text, " ephemeral nodes, but the session has ");
-    text_u64(&text, count);
+    text_format(&text, ": it removes %u ephemeral nodes, but the session has %u",
+                commit->part_count, count);
     oracle_found(oracle, ZK_PROMISE_EFFECT, commit->line, &text);
 }
 

@@ -1,6 +1,8 @@
 /* zk_oracle_answers.c - compares responses with the model at the zxid of the reply. */
 #include "sim/zk/oracle/zk_oracle_in.h"
 
+#include <inttypes.h>
+
 #define TWICE_PARTS_MAX 32u
 
 void zk_oracle_ask(const struct zk_oracle *oracle, struct zk_call *call)
@@ -26,11 +28,7 @@ static bool differs(struct text *why, const char *name, int64_t is, int64_t want
     if (is == wanted) {
         return false;
     }
-    text_str(why, name);
-    text_str(why, " is ");
-    text_i64(why, is);
-    text_str(why, ", expected ");
-    text_i64(why, wanted);
+    text_format(why, "%s is %" PRId64 ", expected %" PRId64, name, is, wanted);
     return true;
 }
 
@@ -39,8 +37,7 @@ static bool differs_zxid(struct text *why, const char *name, int64_t is, int64_t
     if (is == wanted) {
         return false;
     }
-    text_str(why, name);
-    text_str(why, " is ");
+    text_format(why, "%s is ", name);
     zk_oracle_text_zxid(why, is);
     text_str(why, ", expected ");
     zk_oracle_text_zxid(why, wanted);
@@ -87,9 +84,8 @@ static bool read_differs(const struct zk_oracle *oracle, const struct zk_part *p
         return false;
     }
     if (found->code != (node == NULL ? ZK_NONODE : ZK_OK)) {
-        text_str(why, "it returned ");
-        text_str(why, zk_code_name(found->code));
-        text_str(why, node == NULL ? ", but the znode does not exist" : ", but the znode exists");
+        text_format(why, "it returned %s%s", zk_code_name(found->code),
+                    node == NULL ? ", but the znode does not exist" : ", but the znode exists");
         return true;
     }
     if (node == NULL) {
@@ -282,10 +278,8 @@ static void answer_write(struct zk_oracle *oracle, const struct zk_call *call, i
         int32_t code = code_of(call, i);
 
         if (found[i].code != code) {
-            text_str(&why, "it returned ");
-            text_str(&why, zk_code_name(found[i].code));
-            text_str(&why, ", but its transaction has the result ");
-            text_str(&why, zk_code_name(code));
+            text_format(&why, "it returned %s, but its transaction has the result %s",
+                        zk_code_name(found[i].code), zk_code_name(code));
         } else if (call->expected_at < call->part_count ||
                    !done_differs(oracle, call, i, &found[i], &why)) {
             continue;

@@ -177,8 +177,7 @@ static const char *trace_name(uint32_t kind, struct text *name)
 #undef X
     };
 
-    text_str(name, "note ");
-    text_str(name, words[kind]);
+    text_format(name, "note %s", words[kind]);
     switch (kind) {
     case TRACE_NONE:
         return "this is not a real trace event";
@@ -227,9 +226,7 @@ static const char *event_name(uint32_t event, struct text *name)
     uint32_t watch = event / EVENT_TYPES;
     int32_t type = (int32_t)(event % EVENT_TYPES) + EVENT_CREATED;
 
-    text_str(name, zk_event_name(type));
-    text_str(name, " for a watch of ");
-    text_str(name, watch_names[watch]);
+    text_format(name, "%s for a watch of %s", zk_event_name(type), watch_names[watch]);
     return (watch_hears[watch] >> type & 1) != 0 ? NULL
                                                  : "this event does not trigger this type of watch";
 }
@@ -257,16 +254,14 @@ const char *zk_probe_name(uint32_t probe, struct text *name)
         return pair_name(probe - AT_PAIRS, name);
     }
     if (probe < AT_ASKS) {
-        text_str(name, "damage ");
-        text_str(name, fault_names[FAULTS + probe - AT_DAMAGE]);
+        text_format(name, "damage %s", fault_names[FAULTS + probe - AT_DAMAGE]);
         return NULL;
     }
     if (probe < AT_CODES) {
         return ask_name(probe - AT_ASKS, name);
     }
     if (probe < AT_EVENTS) {
-        text_str(name, "code ");
-        text_str(name, zk_code_name(codes[probe - AT_CODES].code));
+        text_format(name, "code %s", zk_code_name(codes[probe - AT_CODES].code));
         return codes[probe - AT_CODES].rare;
     }
     if (probe < AT_MILESTONES) {

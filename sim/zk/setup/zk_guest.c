@@ -19,6 +19,8 @@
 #include "sim/zk/zk_sasl.h"
 #include "sim/zk/zk_tables.h"
 
+#include <inttypes.h>
+
 #define LOGIN_MAX 1024u
 
 /* ---- options ---- */
@@ -193,11 +195,8 @@ static void config_line(struct text *text, const char *key, int64_t value)
 
 static void config_server(struct text *text, int64_t sid, bool observer)
 {
-    text_str(text, "server.");
-    text_i64(text, sid);
-    text_str(text, "=s");
-    text_i64(text, sid);
-    text_str(text, observer ? ":2888:3888:observer;2181\n" : ":2888:3888;2181\n");
+    text_format(text, "server.%" PRId64 "=s%" PRId64 "%s", sid, sid,
+                observer ? ":2888:3888:observer;2181\n" : ":2888:3888;2181\n");
 }
 
 /* The lines of zoo.cfg that all servers have. */
@@ -457,9 +456,7 @@ static enum err add_client(struct guest_run *run, const char *name,
         return ERR_RANGE;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, "timeout=");
-    text_i64(&text, values[ZK_CLIENT_TIMEOUT].number / 1000);
-    text_str(&text, "\norder=");
+    text_format(&text, "timeout=%" PRId64 "\norder=", values[ZK_CLIENT_TIMEOUT].number / 1000);
     text_span(&text, values[ZK_CLIENT_ORDER].text);
     text_str(&text, "\nreopen=");
     text_span(&text, values[ZK_CLIENT_REOPEN].text);
@@ -469,9 +466,7 @@ static enum err add_client(struct guest_run *run, const char *name,
     text_span(&text, values[ZK_CLIENT_RENUMBER].text);
     text_str(&text, "\npings=");
     text_span(&text, values[ZK_CLIENT_PINGS].text);
-    text_str(&text, "\nxid=");
-    text_u64(&text, (uint32_t)xid);
-    text_str(&text, "\nhosts=");
+    text_format(&text, "\nxid=%u\nhosts=", (uint32_t)xid);
     err = hosts_print(run,
                       values[ZK_CLIENT_SERVERS].given ? values[ZK_CLIENT_SERVERS].text
                                                       : span_make(all, servers.len),

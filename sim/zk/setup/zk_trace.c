@@ -90,8 +90,7 @@ static void check_exit(struct zk_run *zk, const struct sim_event *event)
         return;
     }
     text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, event->process));
-    text_str(&text, " exits: ");
+    text_format(&text, "%s exits: ", sim_name(zk->run->sim, event->process));
     text_span(&text, event->effect->bytes);
     zk_fail(zk, ZK_CHECK_NO_EXIT, &text);
 }
