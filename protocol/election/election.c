@@ -194,7 +194,11 @@ static void election_count(struct election *election, uint64_t now_us)
     struct acks acks;
 
     ENSURE(election->state == VOTE_LOOKING);
-    if (election->settle_at_us != WAKE_NEVER || election->proposal.leader == VOTE_OF_OBSERVER) {
+    if (election->proposal.leader == VOTE_OF_OBSERVER) {
+        election->grace_until_us = WAKE_NEVER; /* a new round has left nothing to decide for */
+        return;
+    }
+    if (election->settle_at_us != WAKE_NEVER) {
         return;
     }
     candidate.vote.round = election->round;

@@ -795,6 +795,53 @@ START_TEST(test_a_new_voter_wins_by_its_history_alone)
 }
 END_TEST
 
+/* The wait for new voters belongs to a proposal. An observer has none after a new round begins with
+ * a vote that cannot win. */
+START_TEST(test_an_observer_without_a_proposal_does_not_decide)
+{
+    struct mem_heap heap;
+    struct membership old;
+    struct membership new;
+    struct config_error error;
+    struct fx fx;
+    struct election election;
+    struct wire_vote vote = {.form = VOTE_FULL,
+                             .state = VOTE_LOOKING,
+                             .leader = 2,
+                             .zxid = 5,
+                             .election_epoch = 1,
+                             .peer_epoch = 1,
+                             .version = WIRE_VOTE_VERSION};
+
+    mem_heap_init(&heap, UINT64_MAX);
+    fx_init(&fx, &heap.mem);
+    ck_assert(membership_parse(&old, &heap.mem,
+                               span_text("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
+                                         "server.4=d:1:2:observer\ngroup.1=1:2:3\nweight.3=0"),
+                               &error) == ERR_OK);
+    ck_assert(membership_parse(&new, &heap.mem,
+                               span_text("server.1=a:1:2\nserver.5=e:1:2\nserver.6=f:1:2\n"
+                                         "server.4=d:1:2:observer\nversion=100000005"),
+                               &error) == ERR_OK);
+    ck_assert(election_init(&election, &heap.mem, &(struct ensemble){&old, &new}, 4) == ERR_OK);
+    election_start(&election, &fx, 0, &(struct vote){.leader = 4, .zxid = 5, .epoch = 1});
+    election_on_notification(&election, &fx, 1, 1, &vote);
+    election_on_notification(&election, &fx, 2, 2, &vote);
+    ck_assert(election.grace_until_us != WAKE_NEVER);
+
+    vote.leader = 3;
+    vote.election_epoch = 2;
+    election_on_notification(&election, &fx, 3, 3, &vote);
+    election_on_time(&election, &fx, 3 * SECOND);
+
+    ck_assert(election.state == VOTE_LOOKING);
+    election_drop(&election);
+    membership_drop(&old);
+    membership_drop(&new);
+    fx_drop(&fx);
+}
+END_TEST
+
 Suite *suite_election(void);
 Suite *suite_election(void)
 {
@@ -835,6 +882,7 @@ Suite *suite_election(void)
     tcase_add_loop_test(tcase, test_votes_that_come_early_are_heard, 0, 3);
     tcase_add_test(tcase, test_two_memberships_need_both_quorums);
     tcase_add_test(tcase, test_a_new_voter_wins_by_its_history_alone);
+    tcase_add_test(tcase, test_an_observer_without_a_proposal_does_not_decide);
     suite_add_tcase(suite, tcase);
     return suite;
 }
