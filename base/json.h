@@ -59,44 +59,88 @@ bool json_unescape(struct span text, struct bytes *out);
  * is missing. False: `object` is malformed, or the member is a list or a map. */
 bool json_find(struct span object, const char *key, struct span *value);
 
-/* ---- strings for compact output: json_write.c ---- */
-/* A string with its quotes. Bytes that are not valid UTF-8 are written as if they were Latin-1, so
- * that none is lost. */
-void json_quote(struct bytes *out, struct span text);
-/* Return the next piece of `rest`, escaped for use between quotes. The piece points into `room` or
- * into `rest`. Returns false at the end. */
-bool json_escape(struct span *rest, char room[8], struct span *piece);
-
-/* ---- indented output, byte for byte as Apache's AdminServer writes it: json_write.c ----
+/* ---- writing: json_write.c ----
  *
- * Each entry of a map has its own line, indented by two blanks per level; a list is one line. Bytes
- * that are not UTF-8 become U+FFFD. */
+ * A writer is compact or indented. The constructor decides, and the other functions serve both:
+ *
+ *     struct json json = json_begin(out);
+ *
+ *     json_put_str(&json, "name", "a");
+ *     json_put_list(&json, "at");
+ *     json_put_seconds(&json, NULL, 1500000);
+ *     json_list_end(&json);
+ *     json_end_line(&json);                       {"name":"a","at":[1.500000]}
+ *
+ * A writer holds no output back, so the caller may write to the same destination between calls. */
 struct json {
-    struct bytes *out;
+    struct bytes *out; /* NULL: the output goes to `print` (see command/json.h) */
+    void (*print)(void *context, struct span piece);
+    void *context;
     uint32_t depth; /* of maps */
     bool filled;    /* the current map or list has an entry */
+    bool indented;
+    bool spaced; /* compact, but with a blank after each comma and colon */
 };
 
+/* Append a string with its quotes, as a compact writer does. Bytes that are not valid UTF-8 are
+ * written as if they were Latin-1, so that none is lost. */
+void json_quote(struct bytes *out, struct span text);
+
+/* A compact writer that has begun a map at the end of `out`. */
+struct json json_begin(struct bytes *out);
+/* A compact writer that adds to the members or items in `out`, which has no brackets around them.
+ * json_put_raw inserts them into a document. */
+struct json json_entries(struct bytes *out);
+/* An indented writer, byte for byte like Apache's AdminServer. Each entry of a map has its own
+ * line, indented by two blanks per level; a list is one line. Bytes that are not UTF-8 become
+ * U+FFFD. */
 void json_init(struct json *json, struct bytes *out);
+
 void json_map_begin(struct json *json);
 void json_map_end(struct json *json);
+/* End the outermost map, and the line. */
+void json_end_line(struct json *json);
 void json_list_begin(struct json *json);
 void json_list_end(struct json *json);
-/* An entry of a map begins; its value follows. */
-void json_key(struct json *json, const char *key);
-void json_key_span(struct json *json, struct span key);
-void json_key_i64(struct json *json, int64_t key);
+/* Compact only: the next entry, which must follow, begins a new line. Returns `json`. */
+struct json *json_break(struct json *json);
+
 /* An item of a list begins; its value follows. */
 void json_item(struct json *json);
+/* An entry of a map begins; its value follows. A compact writer escapes only the key of
+ * json_key_span, so all other keys must be plain words. */
+void json_key_span(struct json *json, struct span key);
+void json_key(struct json *json, const char *key);
+void json_key_i64(struct json *json, int64_t key);
 
 void json_text(struct json *json, struct span text);
 void json_i64(struct json *json, int64_t value);
 void json_bool(struct json *json, bool value);
 void json_null(struct json *json);
 
-/* A key and its value. */
+/* A key and its value, or an item of a list if `key` is NULL. */
 void json_put_text(struct json *json, const char *key, struct span text);
+void json_put_str(struct json *json, const char *key, const char *text);
 void json_put_i64(struct json *json, const char *key, int64_t value);
+void json_put_u64(struct json *json, const char *key, uint64_t value);
+/* `value` / 10^`decimals`, with exactly that many decimals (1 to 19). */
+void json_put_fixed(struct json *json, const char *key, uint64_t value, uint32_t decimals);
+void json_put_seconds(struct json *json, const char *key, uint64_t us);
+/* The bits of a zxid or a session ID, as a string: "0x1f". */
+void json_put_id(struct json *json, const char *key, int64_t id);
+/* A string of at least `digits` (1 to 16) hexadecimal digits, without a prefix. */
+void json_put_hex(struct json *json, const char *key, uint64_t value, uint32_t digits);
 void json_put_bool(struct json *json, const char *key, bool value);
+/* Like json_put_bool, but false is left out. */
+void json_put_flag(struct json *json, const char *key, bool value);
+void json_put_null(struct json *json, const char *key);
+/* Text that is JSON already. Without a key, it may be any number of members or items, or none. */
+void json_put_raw(struct json *json, const char *key, struct span raw);
+/* These begin a value, which json_map_end, json_list_end or json_string_end ends. The caller writes
+ * the characters of the string to the destination itself, and they must need no escapes. */
+void json_put_map(struct json *json, const char *key);
+void json_put_list(struct json *json, const char *key);
+void json_put_string(struct json *json, const char *key);
+void json_string_end(struct json *json);
 
 #endif

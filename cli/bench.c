@@ -1,5 +1,6 @@
 #include "cli/cli.h"
 #include "command/files.h"
+#include "command/json.h"
 #include "harness/load/bench_history.h"
 #include "tree/code.h"
 
@@ -167,15 +168,18 @@ static void print_machine(const char *workload, const struct bench_plan *plan,
 
     figures_of(result, &figures);
     if (json) {
-        printf("{\"workload\": \"%s\"", workload);
+        struct json line = json_begin_file(stdout);
+
+        line.spaced = true;
+        json_put_str(&line, "workload", workload);
         for (size_t i = 0; i < count; i++) {
-            printf(", \"%s\": %" PRIu64, rows[i].name, rows[i].value);
+            json_put_u64(&line, rows[i].name, rows[i].value);
         }
-        printf(", \"per_second\": %" PRIu64, figures.per_second);
+        json_put_u64(&line, "per_second", figures.per_second);
         for (size_t i = 0; i < LATENCY_COUNT; i++) {
-            printf(", \"%s\": %" PRIu64, latency_names[i], figures.latency_us[i]);
+            json_put_u64(&line, latency_names[i], figures.latency_us[i]);
         }
-        printf("}\n");
+        json_end_line(&line);
         return;
     }
     printf("workload");

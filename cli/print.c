@@ -2,7 +2,6 @@
 
 #include "base/codec/sums.h"
 #include "base/text.h"
-#include "command/json.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -21,17 +20,6 @@ void print_base64(FILE *out, struct span data)
         size = data.len - at < 66 ? data.len - at : 66;
         fwrite(text, 1, sums_base64(span_make(data.at + at, size), text), out);
     }
-}
-
-void print_json_data(FILE *out, struct txn_data data)
-{
-    if (data.is_null) {
-        fputs("null", out);
-        return;
-    }
-    fputc('"', out);
-    print_base64(out, data.span);
-    fputc('"', out);
 }
 
 static void plain_up_to(FILE *out, struct span text, bool quoted)
@@ -161,7 +149,7 @@ void print_acl(FILE *out, struct acl_list list)
     acl_with(out, list, print_plain);
 }
 
-void print_json_acl(FILE *out, struct acl_list list)
+void print_acl_member(struct json *json, struct acl_list list)
 {
     char *text = NULL;
     size_t len = 0;
@@ -171,7 +159,7 @@ void print_json_acl(FILE *out, struct acl_list list)
         acl_with(memory, list, print_raw);
         fclose(memory);
     }
-    print_json(out, span_make(text, len));
+    json_put_text(json, "acl", span_make(text, len));
     free(text);
 }
 

@@ -3,6 +3,7 @@
 #ifndef CLI_PRINT_H
 #define CLI_PRINT_H
 
+#include "base/json.h"
 #include "base/span.h"
 #include "cli/cli.h"
 #include "tree/acl.h"
@@ -11,8 +12,6 @@
 #include <stdio.h>
 
 void print_base64(FILE *out, struct span data);
-/* Bytes as base64, in quotes; null for null. */
-void print_json_data(FILE *out, struct txn_data data);
 /* Text for people: valid UTF-8 as it is, control characters and invalid bytes as escapes. */
 void print_plain(FILE *out, struct span text);
 /* Like print_plain, but backslashes are not doubled, so a valid path is printed unchanged. */
@@ -26,8 +25,8 @@ void print_time(FILE *out, int64_t wall_ms);
 void print_date(FILE *out, int64_t wall_ms);
 /* world:anyone:cdrwa,digest:bob:...:r */
 void print_acl(FILE *out, struct acl_list list);
-/* The same as a JSON string. */
-void print_json_acl(FILE *out, struct acl_list list);
+/* The same as the member "acl" of a JSON object. */
+void print_acl_member(struct json *json, struct acl_list list);
 
 /* Print one transaction to standard output, in the format of `terrarium log`. */
 void print_txn(const struct txn *txn);

@@ -1,13 +1,26 @@
 #include "command/json.h"
 
-void print_json(FILE *out, struct span text)
+/* fwrite is slow for a few bytes. No lock is needed, because only one thread prints JSON. */
+static void json_print(void *file, struct span piece)
 {
-    struct span piece;
-    char room[8];
-
-    fputc('"', out);
-    while (json_escape(&text, room, &piece)) {
-        fwrite(piece.at, 1, piece.len, out);
+    if (piece.len > 16) {
+        fwrite(piece.at, 1, piece.len, file);
+        return;
     }
-    fputc('"', out);
+    for (size_t i = 0; i < piece.len; i++) {
+        putc_unlocked(piece.at[i], file);
+    }
+}
+
+struct json json_to_file(FILE *file)
+{
+    return (struct json){.print = json_print, .context = file};
+}
+
+struct json json_begin_file(FILE *file)
+{
+    struct json json = json_to_file(file);
+
+    json_map_begin(&json);
+    return json;
 }

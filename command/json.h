@@ -1,4 +1,4 @@
-/* json.h - prints JSON. */
+/* json.h - connects the JSON writer of base/json.h to a FILE. */
 #ifndef COMMAND_JSON_H
 #define COMMAND_JSON_H
 
@@ -6,7 +6,9 @@
 
 #include <stdio.h>
 
-/* A JSON string. Text that is not UTF-8 is written as if it were Latin-1: no byte is lost. */
-void print_json(FILE *out, struct span text);
+/* A compact writer that prints to `file`, and allocates nothing. */
+struct json json_to_file(FILE *file);
+/* The same, and it has begun a map. */
+struct json json_begin_file(FILE *file);
 
 #endif

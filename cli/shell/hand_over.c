@@ -1,6 +1,6 @@
-#include "base/json.h"
 #include "base/text.h"
 #include "cli/cli.h"
+#include "command/json.h"
 #include "harness/link/resolve.h"
 #include "live/http.h"
 
@@ -170,8 +170,14 @@ static int hand_over_run(const struct hand_over *self)
     admin_copy(&answer, "leader_id", leader, sizeof leader);
     admin_copy(&answer, "leader_ip", host, sizeof host);
     if (self->json) {
-        printf("{\"leader_id\":%s,\"leader_ip\":\"%s\",\"took_us\":%llu}\n", leader, host,
-               (unsigned long long)took_us);
+        struct json json = json_begin_file(stdout);
+
+        json_put_raw(&json, "leader_id", span_text(leader));
+        json_put_string(&json, "leader_ip");
+        fputs(host, stdout); /* the server has escaped it */
+        json_string_end(&json);
+        json_put_u64(&json, "took_us", took_us);
+        json_end_line(&json);
     } else {
         printf("server %s on %s is now the leader; the transfer took %.1f ms\n", leader, host,
                (double)took_us / 1000);

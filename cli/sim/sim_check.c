@@ -176,36 +176,43 @@ static void print_report(const struct check_run *run, const struct zk_check_repo
 static void print_object(const struct check_run *run, const struct zk_check_report *report,
                          uint64_t wall_us)
 {
-    printf("{\"verdict\":\"%s\",\"operations\":%llu,\"transactions\":%llu,\"unsettled\":%llu,"
-           "\"found\":%llu,\"wall_seconds\":%llu.%06llu,\"findings\":[",
-           report->found == 0 ? "holds" : "VIOLATED", (unsigned long long)report->operations,
-           (unsigned long long)report->transactions, (unsigned long long)report->unsettled,
-           (unsigned long long)report->found, (unsigned long long)(wall_us / 1000000),
-           (unsigned long long)(wall_us % 1000000));
+    struct json json = json_begin_file(stdout);
+
+    json_put_str(&json, "verdict", report->found == 0 ? "holds" : "VIOLATED");
+    json_put_u64(&json, "operations", report->operations);
+    json_put_u64(&json, "transactions", report->transactions);
+    json_put_u64(&json, "unsettled", report->unsettled);
+    json_put_u64(&json, "found", report->found);
+    json_put_seconds(&json, "wall_seconds", wall_us);
+    json_put_list(&json, "findings");
     for (uint32_t i = 0; i < report->finding_count; i++) {
         const struct zk_check_finding *finding = &report->findings[i];
 
-        printf("%s{\"file\":", i == 0 ? "" : ",");
-        print_json(stdout, span_text(run->files[finding->file]));
-        printf(",\"line\":%u,\"check\":\"%s\",\"why\":", finding->line,
-               zk_promise_name(finding->promise));
-        print_json(stdout, finding->why);
-        putchar('}');
+        json_put_map(&json, NULL);
+        json_put_str(&json, "file", run->files[finding->file]);
+        json_put_u64(&json, "line", finding->line);
+        json_put_str(&json, "check", zk_promise_name(finding->promise));
+        json_put_text(&json, "why", finding->why);
+        json_map_end(&json);
     }
-    printf("],\"checked\":%llu,\"warnings\":[", (unsigned long long)report->checked);
-    for (uint32_t i = 0, printed = 0; i < ZK_CHECK_WARNINGS; i++) {
+    json_list_end(&json);
+    json_put_u64(&json, "checked", report->checked);
+    json_put_list(&json, "warnings");
+    for (uint32_t i = 0; i < ZK_CHECK_WARNINGS; i++) {
         const struct zk_check_warning *warning = &report->warnings[i];
 
         if (warning->times > 0) {
-            printf("%s{\"file\":", printed++ == 0 ? "" : ",");
-            print_json(stdout, span_text(run->files[warning->file]));
-            printf(",\"line\":%u,\"code\":\"%s\",\"times\":%llu,\"why\":", warning->line,
-                   warning->code, (unsigned long long)warning->times);
-            print_json(stdout, span_text(warning->why));
-            putchar('}');
+            json_put_map(&json, NULL);
+            json_put_str(&json, "file", run->files[warning->file]);
+            json_put_u64(&json, "line", warning->line);
+            json_put_str(&json, "code", warning->code);
+            json_put_u64(&json, "times", warning->times);
+            json_put_str(&json, "why", warning->why);
+            json_map_end(&json);
         }
     }
-    printf("]}\n");
+    json_list_end(&json);
+    json_end_line(&json);
 }
 
 /* ---- running ---- */

@@ -208,13 +208,20 @@ static void log_print_summary(const struct log_file *file, const struct log_read
                               uint64_t size)
 {
     if (file->view->json) {
-        fputs("{\"summary\":true,\"file\":", stdout);
-        print_json(stdout, span_text(file->path));
-        printf(",\"transactions\":%" PRIu64 ",\"first\":\"0x%" PRIx64 "\",\"last\":\"0x%" PRIx64
-               "\",\"bytes\":%" PRIu64 ",\"used\":%" PRIu64 ",\"dbid\":%" PRId64
-               ",\"version\":%" PRId32 ",\"end\":\"%s\",\"problems\":%" PRIu64 "}\n",
-               file->count, (uint64_t)file->first, (uint64_t)file->last, size, reader->end,
-               file->dbid, file->version, log_tail_text(reader->tail), file->bad);
+        struct json json = json_begin_file(stdout);
+
+        json_put_bool(&json, "summary", true);
+        json_put_str(&json, "file", file->path);
+        json_put_u64(&json, "transactions", file->count);
+        json_put_id(&json, "first", file->first);
+        json_put_id(&json, "last", file->last);
+        json_put_u64(&json, "bytes", size);
+        json_put_u64(&json, "used", reader->end);
+        json_put_i64(&json, "dbid", file->dbid);
+        json_put_i64(&json, "version", file->version);
+        json_put_str(&json, "end", log_tail_text(reader->tail));
+        json_put_u64(&json, "problems", file->bad);
+        json_end_line(&json);
         return;
     }
     printf("%s: %" PRIu64 " transactions", file->path, file->count);

@@ -160,17 +160,29 @@ static const char *recover_why_not(const struct recover_set *set, const struct r
     return NULL;
 }
 
+static struct json recover_json(const char *kind)
+{
+    struct json json = json_begin_file(stdout);
+
+    json_put_str(&json, "kind", kind);
+    return json;
+}
+
 static void recover_show_set(const struct recover_place *place, const struct recover_set *set,
                              const struct recover_words *words)
 {
     const char *why_not = recover_why_not(set, words);
 
     if (words->json) {
-        printf("{\"kind\":\"replaced\",\"number\":%" PRIu32 ",\"last\":\"0x%" PRIx64
-               "\",\"time\":%" PRId64 ",\"files\":%" PRIu32 ",\"bytes\":%" PRIu64
-               ",\"complete\":%s}\n",
-               set->number, (uint64_t)set->last_zxid, set->wall_ms, set->files, set->bytes,
-               set->moving ? "false" : "true");
+        struct json json = recover_json("replaced");
+
+        json_put_u64(&json, "number", set->number);
+        json_put_id(&json, "last", set->last_zxid);
+        json_put_i64(&json, "time", set->wall_ms);
+        json_put_u64(&json, "files", set->files);
+        json_put_u64(&json, "bytes", set->bytes);
+        json_put_bool(&json, "complete", !set->moving);
+        json_end_line(&json);
         return;
     }
     printf("replaced-%" PRIu32 ": data up to zxid 0x%" PRIx64 ", set aside", set->number,
@@ -232,12 +244,15 @@ static void recover_show_loss(const struct recover_state *state, const struct re
                               const struct recover_words *words)
 {
     if (words->json) {
-        fputs("{\"kind\":\"damage\",\"why\":", stdout);
-        print_json(stdout, span_text(state->why));
-        printf(",\"whole\":\"0x%" PRIx64 "\",\"last\":\"0x%" PRIx64 "\",\"readable\":%" PRIu64
-               ",\"missing\":%" PRId64 ",\"hopeless\":%s}\n",
-               (uint64_t)state->last_zxid, (uint64_t)lost->known, lost->readable,
-               (int64_t)lost->missing, state->unusable ? "true" : "false");
+        struct json json = recover_json("damage");
+
+        json_put_str(&json, "why", state->why);
+        json_put_id(&json, "whole", state->last_zxid);
+        json_put_id(&json, "last", lost->known);
+        json_put_u64(&json, "readable", lost->readable);
+        json_put_i64(&json, "missing", (int64_t)lost->missing);
+        json_put_bool(&json, "hopeless", state->unusable);
+        json_end_line(&json);
         return;
     }
     if (lost->readable > RECOVER_SHOWN) {
@@ -348,7 +363,10 @@ static int recover_check(struct recover_place *place, const struct recover_words
         return recover_show_damage(place, &state, words);
     }
     if (words->json) {
-        printf("{\"kind\":\"whole\",\"last\":\"0x%" PRIx64 "\"}\n", (uint64_t)state.last_zxid);
+        struct json json = recover_json("whole");
+
+        json_put_id(&json, "last", state.last_zxid);
+        json_end_line(&json);
     } else if (recover_newest(place, "snapshot.") < 0 && recover_newest(place, "log.") < 0) {
         printf("%s contains no snapshot or transaction log.\n", place->paths[DIR_DATA]);
     } else {
@@ -363,7 +381,10 @@ static int recover_check(struct recover_place *place, const struct recover_words
 static int recover_done(const struct recover_words *words, const char *what, uint32_t kept)
 {
     if (words->json) {
-        printf("{\"kind\":\"done\",\"kept\":%" PRIu32 "}\n", kept);
+        struct json json = recover_json("done");
+
+        json_put_u64(&json, "kept", kept);
+        json_end_line(&json);
     } else if (kept != 0) {
         printf("%s The previous files are kept as replaced-%" PRIu32 ".*\n", what, kept);
     } else {

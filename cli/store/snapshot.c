@@ -111,22 +111,29 @@ static void json_node(const struct node *node, struct span path)
                                         [NODE_EPHEMERAL] = "ephemeral",
                                         [NODE_CONTAINER] = "container",
                                         [NODE_TTL] = "ttl"};
+    struct json json = json_begin_file(stdout);
 
-    fputs("{\"path\":", stdout);
-    print_json(stdout, path);
-    fputs(",\"data\":", stdout);
-    print_json_data(stdout,
-                    (struct txn_data){.span = node_data(node), .is_null = node_data_null(node)});
-    fputs(",\"acl\":", stdout);
-    print_json_acl(stdout, node_acl(node));
-    printf(",\"czxid\":\"0x%" PRIx64 "\",\"mzxid\":\"0x%" PRIx64 "\",\"pzxid\":\"0x%" PRIx64
-           "\",\"ctime\":%" PRId64 ",\"mtime\":%" PRId64,
-           (uint64_t)node->czxid, (uint64_t)node->mzxid, (uint64_t)node_pzxid(node), node->ctime,
-           node->mtime);
-    printf(",\"version\":%" PRId32 ",\"cversion\":%" PRId32 ",\"aversion\":%" PRId32
-           ",\"owner\":\"0x%" PRIx64 "\",\"kind\":\"%s\",\"children\":%" PRIu32 "}\n",
-           node->version, node_cversion(node), node_aversion(node), (uint64_t)node_owner(node),
-           kinds[node_kind(node)], node_child_count(node));
+    json_put_text(&json, "path", path);
+    if (node_data_null(node)) {
+        json_put_null(&json, "data");
+    } else {
+        json_put_string(&json, "data");
+        print_base64(stdout, node_data(node));
+        json_string_end(&json);
+    }
+    print_acl_member(&json, node_acl(node));
+    json_put_id(&json, "czxid", node->czxid);
+    json_put_id(&json, "mzxid", node->mzxid);
+    json_put_id(&json, "pzxid", node_pzxid(node));
+    json_put_i64(&json, "ctime", node->ctime);
+    json_put_i64(&json, "mtime", node->mtime);
+    json_put_i64(&json, "version", node->version);
+    json_put_i64(&json, "cversion", node_cversion(node));
+    json_put_i64(&json, "aversion", node_aversion(node));
+    json_put_id(&json, "owner", node_owner(node));
+    json_put_str(&json, "kind", kinds[node_kind(node)]);
+    json_put_u64(&json, "children", node_child_count(node));
+    json_end_line(&json);
 }
 
 /* ---- the whole file ---- */
@@ -160,11 +167,17 @@ static void show_sessions(const struct snapshot_view *view, const struct tree *t
     while (tree_next_session(tree, &walk, &session, &timeout_ms)) {
         uint64_t ephemerals = count_ephemerals(tree, session);
 
-        printf(view->json ? "{\"session\":\"0x%" PRIx64 "\",\"timeout\":%" PRId32
-                            ",\"ephemerals\":%" PRIu64 "}\n"
-               : view->apache ? "0x%014" PRIx64 ", %" PRId32 ", %" PRIu64 "\n"
-                              : "0x%" PRIx64 ", %" PRId32 ", %" PRIu64 "\n",
-               (uint64_t)session, timeout_ms, ephemerals);
+        if (view->json) {
+            struct json json = json_begin_file(stdout);
+
+            json_put_id(&json, "session", session);
+            json_put_i64(&json, "timeout", timeout_ms);
+            json_put_u64(&json, "ephemerals", ephemerals);
+            json_end_line(&json);
+        } else {
+            printf("0x%0*" PRIx64 ", %" PRId32 ", %" PRIu64 "\n", view->apache ? 14 : 1,
+                   (uint64_t)session, timeout_ms, ephemerals);
+        }
     }
 }
 
@@ -225,13 +238,18 @@ static void show_summary(const struct snapshot_view *view, const struct snapshot
     const struct tree *tree = file->tree;
 
     if (view->json) {
-        fputs("{\"summary\":true,\"file\":", stdout);
-        print_json(stdout, span_text(file->path));
-        printf(",\"nodes\":%" PRIu64 ",\"ephemerals\":%" PRIu64 ",\"sessions\":%" PRIu64
-               ",\"bytes\":%" PRIu64 ",\"zxid\":\"0x%" PRIx64 "\",\"digest\":\"%" PRIx64
-               "\",\"digest_in_file\":\"%s\"}\n",
-               tree_node_count(tree), tree_ephemeral_count(tree), tree_session_count(tree),
-               file->bytes, (uint64_t)tree_zxid(tree), tree_digest(tree), digest_verdict(file));
+        struct json json = json_begin_file(stdout);
+
+        json_put_bool(&json, "summary", true);
+        json_put_str(&json, "file", file->path);
+        json_put_u64(&json, "nodes", tree_node_count(tree));
+        json_put_u64(&json, "ephemerals", tree_ephemeral_count(tree));
+        json_put_u64(&json, "sessions", tree_session_count(tree));
+        json_put_u64(&json, "bytes", file->bytes);
+        json_put_id(&json, "zxid", tree_zxid(tree));
+        json_put_hex(&json, "digest", tree_digest(tree), 1);
+        json_put_str(&json, "digest_in_file", digest_verdict(file));
+        json_end_line(&json);
         return;
     }
     printf("%s: last zxid 0x%" PRIx64 ", %" PRIu64 " znodes, %" PRIu64

@@ -8,6 +8,7 @@
 #define HARNESS_TESTSERVER_TESTING_H
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "harness/testserver/testing_record.h"
@@ -315,8 +316,8 @@ bool testing_do(struct testing *testing, struct span line, struct text *why);
 /* ---- testing_main.c ---- */
 /* Has a stop signal arrived, or has the parent process exited? */
 bool testing_is_over(const struct testing *testing);
-/* Write the servers' addresses and the leader as a JSON object. */
-void testing_describe(const struct testing *testing, uint16_t control, struct text *text);
+/* Write the servers' addresses and the leader as members of a JSON object. */
+void testing_describe(const struct testing *testing, uint16_t control, struct json *json);
 
 /* ---- the HTTP API: testing_http.c ---- */
 struct testing_http;

@@ -1,7 +1,6 @@
 #include "harness/testserver/testing_line.h"
 
-#include <inttypes.h>
-#include <string.h>
+#include <stdio.h>
 
 /* testing_clients.c - network faults of one client, such as "isolate c1 for 5s".
  *
@@ -303,21 +302,22 @@ bool testing_client_order(struct testing *testing, struct span line, struct text
 
 void testing_clients_print(const struct testing *testing, struct bytes *out)
 {
-    char room[200];
-    struct text text;
+    struct json json = json_begin(out);
 
-    bytes_raw(out, "{\"clients\":[", strlen("{\"clients\":["));
+    json_put_list(&json, "clients");
     for (uint32_t i = 0; i < testing->session_count; i++) {
         const struct testing_session *session = &testing->sessions[i];
+        char name[16];
 
-        text_init(&text, room, sizeof(room));
-        text_format(&text,
-                    "%s{\"name\":\"c%u\",\"session\":\"0x%" PRIx64
-                    "\",\"server\":\"%s\",\"timeout_ms\":%u,\"ended\":%s}",
-                    i == 0 ? "" : ",", i + 1, session->id, sim_name(testing->sim, session->server),
-                    session->timeout_ms,
-                    testing_session_is_live(testing, session->id) ? "false" : "true");
-        bytes_raw(out, text.at, text.len);
+        snprintf(name, sizeof(name), "c%u", i + 1);
+        json_put_map(&json, NULL);
+        json_put_str(&json, "name", name);
+        json_put_id(&json, "session", (int64_t)session->id);
+        json_put_str(&json, "server", sim_name(testing->sim, session->server));
+        json_put_u64(&json, "timeout_ms", session->timeout_ms);
+        json_put_bool(&json, "ended", !testing_session_is_live(testing, session->id));
+        json_map_end(&json);
     }
-    bytes_raw(out, "]}\n", 3);
+    json_list_end(&json);
+    json_end_line(&json);
 }

@@ -1,10 +1,8 @@
-#include "base/json.h"
 #include "command/command.h"
 #include "command/json.h"
 #include "harness/testserver/testing.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 /* testing_faults.c - the list of injected faults with how often each has fired, and the warnings.
  * A test whose fault never fired has tested nothing. The list therefore survives a restore, and an
@@ -93,56 +91,49 @@ void testing_faults_clear(struct testing *testing)
 
 /* ---- reports ---- */
 
-static void put(struct bytes *out, const char *words)
-{
-    bytes_raw(out, words, strlen(words));
-}
-
 /* The commands that never fired or, with `partly`, that fired less often than planned. */
-static void put_unfired(const struct testing *testing, bool partly, struct bytes *out)
+static void put_unfired(const struct testing *testing, bool partly, struct json *json)
 {
-    const char *comma = "";
-
+    json_put_list(json, partly ? "partly_fired" : "unfired");
     for (uint32_t i = 0; i < testing->faults.count; i++) {
         const struct testing_fault *fault = &testing->faults.list[i];
 
         if (fault->fired < fault->planned && (fault->fired > 0) == partly) {
-            put(out, comma);
-            json_quote(out, command_of(testing, fault));
-            comma = ",";
+            json_put_text(json, NULL, command_of(testing, fault));
         }
     }
+    json_list_end(json);
 }
 
 void testing_faults_print(const struct testing *testing, struct bytes *out)
 {
     const struct testing_faults *faults = &testing->faults;
-    char room[160];
+    struct json json = json_begin(out);
 
-    put(out, "{\"faults\":[");
+    json_put_list(&json, "faults");
     for (uint32_t i = 0; i < faults->count; i++) {
         const struct testing_fault *fault = &faults->list[i];
 
-        snprintf(room, sizeof(room), "%s{\"id\":%" PRIu64 ",\"command\":", i == 0 ? "" : ",",
-                 faults->cleared + i + 1);
-        put(out, room);
-        json_quote(out, command_of(testing, fault));
-        snprintf(room, sizeof(room),
-                 ",\"planned\":%" PRIu64 ",\"fired\":%" PRIu64 ",\"state\":\"%s\"}", fault->planned,
-                 fault->fired, state_names[fault->state]);
-        put(out, room);
+        json_put_map(&json, NULL);
+        json_put_u64(&json, "id", faults->cleared + i + 1);
+        json_put_text(&json, "command", command_of(testing, fault));
+        json_put_u64(&json, "planned", fault->planned);
+        json_put_u64(&json, "fired", fault->fired);
+        json_put_str(&json, "state", state_names[fault->state]);
+        json_map_end(&json);
     }
-    put(out, "],\"unfired\":[");
-    put_unfired(testing, false, out);
-    put(out, "],\"partly_fired\":[");
-    put_unfired(testing, true, out);
-    put(out, "],\"warnings\":[");
-    bytes_raw(out, faults->warnings.at, faults->warnings.len);
-    put(out, "]}\n");
+    json_list_end(&json);
+    put_unfired(testing, false, &json);
+    put_unfired(testing, true, &json);
+    json_put_list(&json, "warnings");
+    json_put_raw(&json, NULL, bytes_span(&faults->warnings));
+    json_list_end(&json);
+    json_end_line(&json);
 }
 
 bool testing_faults_complain(const struct testing *testing)
 {
+    struct json json = json_to_file(stderr);
     bool any = false;
 
     for (uint32_t i = 0; i < testing->faults.count; i++) {
@@ -160,7 +151,7 @@ bool testing_faults_complain(const struct testing *testing)
                     "this fault fired only %" PRIu64 " of %" PRIu64 " times: ", fault->fired,
                     fault->planned);
         }
-        print_json(stderr, command_of(testing, fault));
+        json_text(&json, command_of(testing, fault));
         fputc('\n', stderr);
     }
     return any;
@@ -169,14 +160,14 @@ bool testing_faults_complain(const struct testing *testing)
 bool testing_warn(struct testing *testing, struct text *why)
 {
     struct bytes *warnings = &testing->faults.warnings;
+    struct json json = json_entries(warnings);
 
     if (testing->strict) {
         return false;
     }
     fprintf(cli_message(), "warning: %s\n", why->at);
     if (warnings->len < WARNINGS_BYTES) {
-        put(warnings, warnings->len == 0 ? "" : ",");
-        json_quote(warnings, span_make(why->at, why->len));
+        json_put_text(&json, NULL, span_make(why->at, why->len));
     }
     text_init(why, why->at, why->room);
     return true;

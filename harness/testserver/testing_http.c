@@ -192,6 +192,22 @@ static enum MHD_Result print_faults(struct testing *testing, struct MHD_Connecti
     return result;
 }
 
+static enum MHD_Result print_servers(struct testing *testing, uint16_t control,
+                                     struct MHD_Connection *connection)
+{
+    enum MHD_Result result;
+    struct bytes out;
+    struct json json;
+
+    bytes_init(&out, &testing->heap.mem);
+    json = json_begin(&out);
+    testing_describe(testing, control, &json);
+    json_end_line(&json);
+    result = answer(connection, MHD_HTTP_OK, bytes_span(&out));
+    bytes_drop(&out);
+    return result;
+}
+
 static enum MHD_Result print_clients(struct testing *testing, struct MHD_Connection *connection)
 {
     enum MHD_Result result;
@@ -320,8 +336,7 @@ static enum MHD_Result serve(struct testing_http *http, struct MHD_Connection *c
     if (strcmp(url, "/clients") == 0) {
         return print_clients(testing, connection);
     }
-    testing_describe(testing, testing_http_port(http), &text);
-    return answer(connection, MHD_HTTP_OK, span_make(text.at, text.len));
+    return print_servers(testing, testing_http_port(http), connection);
 }
 
 /* MHD_AccessHandlerCallback: called for the headers, for each chunk of the body, and at its end. */

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* ppoll */
 #include "harness/testserver/testing_main.h"
 #include "command/files.h"
+#include "command/json.h"
 #include "harness/testserver/testing.h"
 #include "sim/load/options.h"
 #include "sim/scenario/scenario.h"
@@ -126,36 +127,41 @@ static void put_control(const struct testing *testing, uint16_t port, struct tex
     text_u64(text, port);
 }
 
-void testing_describe(const struct testing *testing, uint16_t control, struct text *text)
-{
-    text_str(text, "{\"connect\":\"");
-    put_hosts(testing, text);
-    text_str(text, "\",\"control\":\"");
-    put_control(testing, control, text);
-    text_str(text, "\",\"leader\":");
-    if (testing_leader(testing) == SIM_NONE) {
-        text_str(text, "null}\n");
-    } else {
-        text_format(text, "\"%s\"}\n", sim_name(testing->sim, testing_leader(testing)));
-    }
-}
-
-static void print_where(const struct testing *testing, const struct testing_http *http, bool json)
+void testing_describe(const struct testing *testing, uint16_t control, struct json *json)
 {
     char room[800];
     struct text text;
 
     text_init(&text, room, sizeof(room));
-    if (json) {
-        testing_describe(testing, testing_http_port(http), &text);
+    put_hosts(testing, &text);
+    json_put_str(json, "connect", room);
+    text_init(&text, room, sizeof(room));
+    put_control(testing, control, &text);
+    json_put_str(json, "control", room);
+    if (testing_leader(testing) == SIM_NONE) {
+        json_put_null(json, "leader");
     } else {
-        text_str(&text, "connect  ");
+        json_put_str(json, "leader", sim_name(testing->sim, testing_leader(testing)));
+    }
+}
+
+static void print_where(const struct testing *testing, const struct testing_http *http, bool json)
+{
+    if (json) {
+        struct json line = json_begin_file(stdout);
+
+        testing_describe(testing, testing_http_port(http), &line);
+        json_end_line(&line);
+    } else {
+        char room[800];
+        struct text text;
+
+        text_init(&text, room, sizeof(room));
         put_hosts(testing, &text);
         text_str(&text, "\ncontrol  ");
         put_control(testing, testing_http_port(http), &text);
-        text_char(&text, '\n');
+        printf("connect  %s\n", room);
     }
-    fwrite(text.at, 1, text.len, stdout);
     fflush(stdout);
 }
 

@@ -23,41 +23,6 @@ static struct {
 
 /* ---- responses ---- */
 
-static void put(const char *words)
-{
-    bytes_raw(&page.answer, words, strlen(words));
-}
-
-static void put_text(const char *key, const char *text)
-{
-    put(key);
-    json_quote(&page.answer, span_text(text));
-}
-
-static void put_number(const char *key, uint64_t value)
-{
-    char room[24];
-    struct text text;
-
-    put(key);
-    text_init(&text, room, sizeof(room));
-    text_u64(&text, value);
-    bytes_raw(&page.answer, text.at, text.len);
-}
-
-static void put_fingerprint(uint64_t value)
-{
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_hex(&text, value);
-    put("\",\"fingerprint\":\"");
-    bytes_raw(&page.answer, "0000000000000000", 16 - text.len);
-    bytes_raw(&page.answer, text.at, text.len);
-    put("\"");
-}
-
 static const struct browser_answer *answer(void)
 {
     static const union {
@@ -85,65 +50,60 @@ static void answer_begin(void)
 
 /* ---- a scenario that cannot be run ---- */
 
-static void put_problem(const struct scn_problem *problem)
+static void put_problems(const struct scn_problem *problems, uint32_t count)
 {
-    put_number("{\"line\":", problem->line);
-    put_number(",\"column\":", problem->column);
-    put_text(",\"text\":", problem->text);
-    put(problem->warning ? ",\"warning\":true}" : ",\"warning\":false}");
-}
+    struct json json = json_begin(&page.answer);
 
-static void put_problems(const struct scenario *scenario)
-{
-    put("{\"problems\":[");
-    for (uint32_t i = 0; i < scenario->problem_count; i++) {
-        put(i == 0 ? "" : ",");
-        put_problem(&scenario->problems[i]);
+    json_put_list(&json, "problems");
+    for (uint32_t i = 0; i < count; i++) {
+        json_put_map(&json, NULL);
+        json_put_u64(&json, "line", problems[i].line);
+        json_put_u64(&json, "column", problems[i].column);
+        json_put_str(&json, "text", problems[i].text);
+        json_put_bool(&json, "warning", problems[i].warning);
+        json_map_end(&json);
     }
-    put("]}");
-}
-
-static void put_refusal(const struct scn_problem *problem)
-{
-    put("{\"problems\":[");
-    put_problem(problem);
-    put("]}");
+    json_list_end(&json);
+    json_map_end(&json);
 }
 
 /* ---- a run ---- */
 
 static void put_report(const struct run_report *report)
 {
+    struct json json = json_begin(&page.answer);
     struct run_found found;
 
-    put("{\"result\":\"");
-    put(run_result_word(report->result));
-    put_fingerprint(report->fingerprint);
-    put_number(",\"end\":", report->sim_us);
-    put_number(",\"events_played\":", report->counts.events);
+    json_put_str(&json, "result", run_result_word(report->result));
+    json_put_hex(&json, "fingerprint", report->fingerprint, 16);
+    json_put_u64(&json, "end", report->sim_us);
+    json_put_u64(&json, "events_played", report->counts.events);
     if (run_get_found(report, &found)) {
-        put_text(",\"finding\":{\"check\":", found.check);
-        put_text(",\"why\":", found.why);
-        put_number(",\"at\":", found.at_us);
-        put("}");
+        json_put_map(&json, "finding");
+        json_put_str(&json, "check", found.check);
+        json_put_str(&json, "why", found.why);
+        json_put_u64(&json, "at", found.at_us);
+        json_map_end(&json);
     }
     if (report->result == RUN_UNDECIDED) {
-        put_text(",\"undecided\":", report->undecided.why);
+        json_put_str(&json, "undecided", report->undecided.why);
     }
     if (report->defect[0] != '\0') {
-        put_text(",\"defect\":", report->defect);
+        json_put_str(&json, "defect", report->defect);
     }
-    put(",\"verdicts\":[");
+    json_put_list(&json, "verdicts");
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         const struct run_verdict *verdict = &report->verdicts[i];
 
-        put_number(i == 0 ? "{\"line\":" : ",{\"line\":", verdict->line->number);
-        put_text(",\"mark\":", run_mark_word(verdict->mark));
-        put_number(",\"at\":", verdict->at_us);
-        put_text(",\"why\":", verdict->why);
-        put("}");
+        json_put_map(&json, NULL);
+        json_put_u64(&json, "line", verdict->line->number);
+        json_put_str(&json, "mark", run_mark_word(verdict->mark));
+        json_put_u64(&json, "at", verdict->at_us);
+        json_put_str(&json, "why", verdict->why);
+        json_map_end(&json);
     }
-    put("]}");
+    json_list_end(&json);
+    json_map_end(&json);
 }
 
 static void judge(struct run *run, const struct run_options *options)
@@ -206,7 +166,7 @@ static const struct browser_answer *play_text(struct span text, uint64_t seed, p
     system_begin();
     answer_begin();
     if (page.guests == NULL && !take_guests(&problem)) {
-        put_refusal(&problem);
+        put_problems(&problem, 1);
         return answer();
     }
     (void)scenario_parse("scenario", text, page.guests, page.guest_count, &scenario);
@@ -214,12 +174,12 @@ static const struct browser_answer *play_text(struct span text, uint64_t seed, p
     if (run != NULL && run_builds(run, &problem)) {
         how(run, &options);
     } else if (run != NULL) {
-        put_refusal(&problem);
+        put_problems(&problem, 1);
     } else if (scenario != NULL) {
-        put_problems(scenario);
+        put_problems(scenario->problems, scenario->problem_count);
     } else {
-        put("{\"problems\":[{\"line\":1,\"column\":1,\"text\":\"out of "
-            "memory\",\"warning\":false}]}");
+        problem = (struct scn_problem){.line = 1, .column = 1, .text = "out of memory"};
+        put_problems(&problem, 1);
     }
     run_drop(run);
     scenario_drop(scenario);
@@ -247,8 +207,11 @@ const struct browser_answer *terrarium_judge(const uint8_t *text, uint32_t len, 
 
 const struct browser_answer *terrarium_why(void)
 {
+    struct json json;
+
     answer_begin();
-    put_text("{\"defect\":", system_said());
-    put("}");
+    json = json_begin(&page.answer);
+    json_put_str(&json, "defect", system_said());
+    json_map_end(&json);
     return answer();
 }

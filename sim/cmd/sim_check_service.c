@@ -211,44 +211,49 @@ static void judged_print(const struct judged *judged)
            judged->wall_us % 1000);
 }
 
-static void judged_print_finding(const struct judged *judged)
+static void judged_put_finding(struct json *json, const struct judged *judged)
 {
     const struct history_result *result = &judged->result;
 
-    printf("{\"file\":");
-    print_json(stdout, span_text(judged->path));
-    printf(",\"line\":%u,\"check\":\"linearizable\",\"anomaly\":\"%s\",\"time_us\":%" PRIu64
-           ",\"earliest\":%s,\"why\":",
-           history_line_of(judged->text, result->event), result->anomaly, result->moment_us,
-           result->earliest ? "true" : "false");
-    print_json(stdout, span_text(result->why));
-    printf(",\"conflict\":[");
+    json_put_map(json, NULL);
+    json_put_str(json, "file", judged->path);
+    json_put_u64(json, "line", history_line_of(judged->text, result->event));
+    json_put_str(json, "check", "linearizable");
+    json_put_str(json, "anomaly", result->anomaly);
+    json_put_u64(json, "time_us", result->moment_us);
+    json_put_bool(json, "earliest", result->earliest);
+    json_put_str(json, "why", result->why);
+    json_put_list(json, "conflict");
     for (uint32_t i = 0; i < result->conflict_count; i++) {
-        printf("%s%u", i == 0 ? "" : ",", judged_line(judged, result->conflict[i]));
+        json_put_u64(json, NULL, judged_line(judged, result->conflict[i]));
     }
-    printf("]}");
+    json_list_end(json);
+    json_map_end(json);
 }
 
 static void judged_print_json(const struct judged *judged)
 {
     const struct history_result *result = &judged->result;
+    struct json json = json_begin_file(stdout);
 
-    printf("{\"verdict\":\"%s\",\"file\":", history_verdict_name(result->verdict));
-    print_json(stdout, span_text(judged->path));
-    printf(",\"service\":\"%s\",\"operations\":%u,\"ok\":%u,\"failed\":%u,\"unknown\":%u,"
-           "\"steps\":%" PRIu64 ",\"wall_seconds\":%" PRIu64 ".%06" PRIu64 ",",
-           history_service_name(judged->history.service), judged->history.op_count,
-           judged->outcomes[HISTORY_OK], judged->outcomes[HISTORY_FAILED],
-           judged->outcomes[HISTORY_UNKNOWN], result->steps, judged->wall_us / 1000000,
-           judged->wall_us % 1000000);
+    json_put_str(&json, "verdict", history_verdict_name(result->verdict));
+    json_put_str(&json, "file", judged->path);
+    json_put_str(&json, "service", history_service_name(judged->history.service));
+    json_put_u64(&json, "operations", judged->history.op_count);
+    json_put_u64(&json, "ok", judged->outcomes[HISTORY_OK]);
+    json_put_u64(&json, "failed", judged->outcomes[HISTORY_FAILED]);
+    json_put_u64(&json, "unknown", judged->outcomes[HISTORY_UNKNOWN]);
+    json_put_u64(&json, "steps", result->steps);
+    json_put_seconds(&json, "wall_seconds", judged->wall_us);
     if (result->verdict == HISTORY_UNDECIDED) {
-        printf("\"out_of\":\"%s\",", result->out_of_memory ? "memory" : "steps");
+        json_put_str(&json, "out_of", result->out_of_memory ? "memory" : "steps");
     }
-    printf("\"findings\":[");
+    json_put_list(&json, "findings");
     if (result->verdict == HISTORY_VIOLATED) {
-        judged_print_finding(judged);
+        judged_put_finding(&json, judged);
     }
-    printf("]}\n");
+    json_list_end(&json);
+    json_end_line(&json);
 }
 
 static int judged_check(struct judged *judged, const struct cli_check *judge)

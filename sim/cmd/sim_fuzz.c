@@ -1,6 +1,7 @@
 #include "sim/search/campaign/world.h"
 
 #include "base/mem.h"
+#include "command/json.h"
 #include "sim/cmd/sim_fuzz_options.h"
 #include "sim/load/options.h"
 #include "sim/report/campaign/html.h"
@@ -173,38 +174,38 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
 
 static void print_outcome(const struct fuzz_outcome *outcome, bool evidence)
 {
-    printf("{\"seed\":%llu,\"verdict\":\"%s\",\"exit\":%u,\"events\":%llu,\"messages\":%llu,"
-           "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"cpu_seconds\":%llu.%06llu",
-           (unsigned long long)outcome->seed, fuzz_verdict_word(outcome), outcome->result,
-           (unsigned long long)outcome->events, (unsigned long long)outcome->messages,
-           (unsigned long long)(outcome->sim_us / 1000000),
-           (unsigned long long)(outcome->sim_us % 1000000),
-           (unsigned long long)(outcome->wall_us / 1000000),
-           (unsigned long long)(outcome->wall_us % 1000000),
-           (unsigned long long)(outcome->cpu_us / 1000000),
-           (unsigned long long)(outcome->cpu_us % 1000000));
-    printf("%s%s", fuzz_was(outcome, EVIDENCE_CUT_SHORT) ? ",\"cut_short\":true" : "",
-           fuzz_was(outcome, EVIDENCE_UNTRIGGERED) ? ",\"untriggered\":true" : "");
+    struct json json = json_begin_file(stdout);
+
+    json_put_u64(&json, "seed", outcome->seed);
+    json_put_str(&json, "verdict", fuzz_verdict_word(outcome));
+    json_put_u64(&json, "exit", outcome->result);
+    json_put_u64(&json, "events", outcome->events);
+    json_put_u64(&json, "messages", outcome->messages);
+    json_put_seconds(&json, "sim_seconds", outcome->sim_us);
+    json_put_seconds(&json, "wall_seconds", outcome->wall_us);
+    json_put_seconds(&json, "cpu_seconds", outcome->cpu_us);
+    json_put_flag(&json, "cut_short", fuzz_was(outcome, EVIDENCE_CUT_SHORT));
+    json_put_flag(&json, "untriggered", fuzz_was(outcome, EVIDENCE_UNTRIGGERED));
     if (outcome->result != RUN_GOOD && outcome->needs != FUZZ_NEEDS_UNKNOWN) {
-        printf(",\"needs\":\"");
+        json_put_string(&json, "needs");
         fuzz_kinds_print(stdout, outcome->needs, " ");
-        printf("\"");
+        json_string_end(&json);
     }
     if (outcome->result != RUN_GOOD) {
-        printf(",\"check\":");
-        fuzz_name_json(outcome->name, outcome->lost);
+        fuzz_name_json(&json, outcome->name, outcome->lost);
     }
     if (outcome->only != FUZZ_ROW_SEVERAL) {
-        printf(",\"only\":\"%s\"", fuzz_only_name(outcome->only));
+        json_put_str(&json, "only", fuzz_only_name(outcome->only));
     }
     if (outcome->claim.faulty > 0 || outcome->claim.misdeeds > 0) {
-        printf(",\"faulty\":%u,\"tolerated\":%u,\"misbehaved\":%s", outcome->claim.faulty,
-               outcome->claim.tolerated, outcome->claim.misdeeds > 0 ? "true" : "false");
+        json_put_u64(&json, "faulty", outcome->claim.faulty);
+        json_put_u64(&json, "tolerated", outcome->claim.tolerated);
+        json_put_bool(&json, "misbehaved", outcome->claim.misdeeds > 0);
     }
     if (evidence) {
-        cli_evidence_json(stdout, fuzz_guest(), &outcome->evidence);
+        cli_evidence_json(&json, fuzz_guest(), &outcome->evidence);
     }
-    printf("}\n");
+    json_end_line(&json);
 }
 
 static bool take(void *context, uint64_t task, void *room, const char *death)

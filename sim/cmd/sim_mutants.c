@@ -43,14 +43,15 @@ static void print_row(const struct settings *settings, const char *with,
     bool found = outcome->result != RUN_GOOD;
 
     if (settings->json) {
-        printf("{\"fault\":");
-        print_json(stdout, span_text(with));
-        printf(",\"found\":%s,\"worlds\":%llu,\"seed\":%llu,\"cpu_seconds\":%llu.%06llu,\"check\":",
-               found ? "true" : "false", (unsigned long long)worlds,
-               found ? (unsigned long long)outcome->seed : 0,
-               (unsigned long long)(cpu_us / 1000000), (unsigned long long)(cpu_us % 1000000));
-        print_json(stdout, span_text(outcome->name));
-        printf("}\n");
+        struct json json = json_begin_file(stdout);
+
+        json_put_str(&json, "fault", with);
+        json_put_bool(&json, "found", found);
+        json_put_u64(&json, "worlds", worlds);
+        json_put_u64(&json, "seed", found ? outcome->seed : 0);
+        json_put_seconds(&json, "cpu_seconds", cpu_us);
+        json_put_str(&json, "check", outcome->name);
+        json_end_line(&json);
     } else if (found) {
         printf("%-24s found in world %llu, after %llu.%llu s: %s\n", with,
                (unsigned long long)worlds, (unsigned long long)(cpu_us / 1000000),

@@ -79,7 +79,7 @@ static void history_print(void *context, struct span lines)
 
 /* After a failure with `seed`: report an earlier release with whose defaults the file holds. */
 static void compare_releases(const struct sim_run *settings, const struct scenario *scenario,
-                             uint64_t seed)
+                             uint64_t seed, struct cli_json_sum *sum)
 {
     struct cli_earlier earlier;
 
@@ -88,8 +88,7 @@ static void compare_releases(const struct sim_run *settings, const struct scenar
     if (earlier.release != NULL && !settings->json) {
         cli_earlier_print(stdout, &earlier);
     } else if (earlier.release != NULL) {
-        fputs(ftell(settings->earlier) > 0 ? "," : "", settings->earlier);
-        cli_earlier_json(settings->earlier, scenario->file, &earlier);
+        cli_earlier_json(&sum->earlier, scenario->file, &earlier);
     }
 }
 
@@ -184,7 +183,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     }
     if (result != CLI_OK && result != CLI_USAGE && sum != NULL &&
         may_compare(settings, scenario, false)) {
-        compare_releases(settings, scenario, seed);
+        compare_releases(settings, scenario, seed, sum);
     }
     if (!settings->json) {
         cli_report_closing(stdout, scenario->file, &report, wall_us);
@@ -327,7 +326,8 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     code = cli_worse(code, show_failed(settings, run, &result));
     if (result.failed + result.unseen > 0 && result.death[0] == 0 &&
         may_compare(settings, scenario, !settings->seeds_given)) {
-        compare_releases(settings, scenario, result.failed > 0 ? result.first_failed : first);
+        compare_releases(settings, scenario, result.failed > 0 ? result.first_failed : first,
+                         &settings->sum);
     }
     if (!settings->json && result.broken == NULL) {
         print_seeds(stdout, &seeds, &result);
@@ -454,24 +454,13 @@ static void print_count(const struct sim_run *settings, struct scenario *const *
     printf("\n");
 }
 
-static void print_summary(struct sim_run *settings, const struct outcomes *outcomes,
-                          const char *earlier)
+static void print_summary(struct sim_run *settings, const struct outcomes *outcomes)
 {
-    struct bytes members;
-    char room[160];
-    int len = snprintf(room, sizeof(room),
-                       ",\"files\":%u,\"files_passed\":%u,\"files_failed\":%u,\"files_not_run\":%u,"
-                       "\"earlier_releases\":[",
-                       settings->files.count + settings->not_run,
-                       outcomes->count - outcomes->failed, outcomes->failed, settings->not_run);
-
-    bytes_init(&members, &settings->heap.mem);
-    bytes_raw(&members, room, (size_t)len);
-    bytes_raw(&members, earlier, strlen(earlier));
-    bytes_raw(&members, "]", sizeof("]"));
-    settings->sum.members = members.failed ? NULL : (const char *)members.at;
+    settings->sum.files = settings->files.count + settings->not_run;
+    settings->sum.files_passed = outcomes->count - outcomes->failed;
+    settings->sum.files_failed = outcomes->failed;
+    settings->sum.files_not_run = settings->not_run;
     cli_json_summary(stdout, &settings->sum, stop_asked());
-    bytes_drop(&members);
 }
 
 /* ---- all files ---- */
@@ -565,26 +554,21 @@ static int play_files(struct sim_run *settings, struct scenario *const *scenario
 {
     struct outcomes outcomes = {.codes = calloc(settings->files.count + 1, sizeof(int))};
     bool has_folder = settings->not_run > 0;
-    char *earlier = NULL;
-    size_t earlier_len = 0;
     int result = CLI_DEFECT;
 
     for (uint32_t i = 0; i < settings->files.count; i++) {
         has_folder = has_folder || settings->files.in_folder[i];
     }
-    settings->earlier = outcomes.codes == NULL ? NULL : open_memstream(&earlier, &earlier_len);
-    if (settings->earlier == NULL) {
+    if (outcomes.codes == NULL) {
         cli_error("sim run", "out of memory");
     } else {
         result = play_in_order(settings, scenarios, &outcomes);
-        fclose(settings->earlier);
         if (settings->json) {
-            print_summary(settings, &outcomes, earlier == NULL ? "" : earlier);
+            print_summary(settings, &outcomes);
         } else if (has_folder) {
             print_count(settings, scenarios, &outcomes);
         }
     }
-    free(earlier);
     free(outcomes.codes);
     return result;
 }
@@ -615,11 +599,13 @@ int sim_run_files(struct sim_run *settings)
     }
     mem_heap_init(&settings->heap, UINT64_MAX);
     bytes_init(&settings->sum.findings, &settings->heap.mem);
+    bytes_init(&settings->sum.earlier, &settings->heap.mem);
     result = play_files(settings, scenarios);
     if (settings->realnet != NULL) {
         cli_host.realnet->drop(settings->realnet);
     }
     bytes_drop(&settings->sum.findings);
+    bytes_drop(&settings->sum.earlier);
     cli_scenarios_drop(scenarios, settings->files.count);
     return result;
 }

@@ -24,7 +24,6 @@ struct sim_run {
     struct realnet *realnet; /* real processes; NULL: a simulated world */
     struct cli_json_sum sum;
     struct mem_heap heap;
-    FILE *earlier; /* with --json: collects the objects of the summary's "earlier_releases" */
 };
 
 /* Load and run settings->files, and return the exit code. */

@@ -171,16 +171,19 @@ static void print_summary(const struct settings *settings, const struct shrink_r
                           uint64_t wall_us)
 {
     if (settings->json) {
-        printf("{\"file\":");
-        print_json(stdout, span_text(settings->out));
-        printf(",\"lines_before\":%u,\"lines\":%u,\"runs\":%llu,\"seed\":%llu,"
-               "\"needs_seed\":%s,\"stopped\":%s,%s\"wall_seconds\":%llu.%06llu,"
-               "\"fingerprint\":\"%016llx\"}\n",
-               report->lines_before, report->lines, (unsigned long long)report->runs,
-               (unsigned long long)report->seed, report->needs_seed ? "true" : "false",
-               report->stopped ? "true" : "false", stop_asked() ? "\"interrupted\":true," : "",
-               (unsigned long long)(wall_us / 1000000), (unsigned long long)(wall_us % 1000000),
-               (unsigned long long)report->fingerprint);
+        struct json json = json_begin_file(stdout);
+
+        json_put_str(&json, "file", settings->out);
+        json_put_u64(&json, "lines_before", report->lines_before);
+        json_put_u64(&json, "lines", report->lines);
+        json_put_u64(&json, "runs", report->runs);
+        json_put_u64(&json, "seed", report->seed);
+        json_put_bool(&json, "needs_seed", report->needs_seed);
+        json_put_bool(&json, "stopped", report->stopped);
+        json_put_flag(&json, "interrupted", stop_asked());
+        json_put_seconds(&json, "wall_seconds", wall_us);
+        json_put_hex(&json, "fingerprint", report->fingerprint, 16);
+        json_end_line(&json);
         return;
     }
     fprintf(stderr, "%s: ", settings->file);

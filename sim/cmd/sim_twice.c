@@ -148,13 +148,15 @@ static int twice_file(const struct scenario *scenario, uint64_t first, uint64_t 
     run_drop(run);
     wall_us = cli_wall_us() - start_us;
     if (json) {
-        printf("{\"file\":");
-        print_json(stdout, span_text(scenario->file));
-        printf(",%s\"deterministic\":%s,\"seeds\":%llu,\"events\":%llu,\"wall_"
-               "seconds\":%llu.%06llu}\n",
-               stop_asked() ? "\"interrupted\":true," : "", result == CLI_OK ? "true" : "false",
-               (unsigned long long)sum.seeds, (unsigned long long)sum.events,
-               (unsigned long long)(wall_us / 1000000), (unsigned long long)(wall_us % 1000000));
+        struct json line = json_begin_file(stdout);
+
+        json_put_str(&line, "file", scenario->file);
+        json_put_flag(&line, "interrupted", stop_asked());
+        json_put_bool(&line, "deterministic", result == CLI_OK);
+        json_put_u64(&line, "seeds", sum.seeds);
+        json_put_u64(&line, "events", sum.events);
+        json_put_seconds(&line, "wall_seconds", wall_us);
+        json_end_line(&line);
     } else if (result == CLI_OK && sum.seeds == 0) {
         printf("%s interrupted before the first comparison finished\n", scenario->file);
     } else if (result == CLI_OK) {

@@ -78,7 +78,7 @@ struct span pipe_shorten(struct span text, size_t len_max);
 struct pipe_writer {
     struct bytes out;
     bool binary;
-    bool filled; /* the innermost list or object has an entry */
+    struct json json; /* writes to `out` unless binary */
     uint32_t depth;
     struct {
         size_t at; /* the offset of its content */

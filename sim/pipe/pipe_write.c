@@ -42,11 +42,11 @@ static void frame_close(struct bytes *out, size_t from)
 
 /* ---- text ---- */
 
-/* True if the text needs no escapes and no conversion in either framing. */
-static inline bool is_plain(struct span text)
+/* True if the text needs no conversion to UTF-8. */
+static inline bool is_ascii(struct span text)
 {
     for (size_t i = 0; i < text.len; i++) {
-        if (text.at[i] < ' ' || text.at[i] > '~' || text.at[i] == '"' || text.at[i] == '\\') {
+        if (text.at[i] >= 0x80) {
             return false;
         }
     }
@@ -57,17 +57,6 @@ static void put_latin1(struct bytes *out, uint8_t byte)
 {
     bytes_u8(out, (uint8_t)(0xc0 | byte >> 6));
     bytes_u8(out, (uint8_t)(0x80 | (byte & 0x3f)));
-}
-
-static void put_quoted(struct bytes *out, struct span text)
-{
-    if (!is_plain(text)) {
-        json_quote(out, text);
-        return;
-    }
-    bytes_u8(out, '"');
-    bytes_raw(out, text.at, text.len);
-    bytes_u8(out, '"');
 }
 
 static void put_utf8(struct bytes *out, struct span text)
@@ -104,13 +93,20 @@ static void put_byte(struct bytes *out, uint8_t byte)
 
 /* ---- values ---- */
 
-/* Separate a member or an item of JSON from the one before it. */
-static void separate(struct pipe_writer *writer)
+/* A writer may have been copied or zeroed, so its JSON writer is pointed at `out` for each use. */
+static struct json *json_of(struct pipe_writer *writer)
 {
-    if (writer->filled) {
-        bytes_u8(&writer->out, ',');
+    writer->json.out = &writer->out;
+    return &writer->json;
+}
+
+/* The same, ready for a value. */
+static struct json *json_for_value(struct pipe_writer *writer)
+{
+    if (writer->depth > 0 && writer->open[writer->depth - 1].list) {
+        json_item(json_of(writer));
     }
-    writer->filled = false;
+    return json_of(writer);
 }
 
 void pipe_write_name(struct pipe_writer *writer, struct span name)
@@ -121,18 +117,14 @@ void pipe_write_name(struct pipe_writer *writer, struct span name)
         bytes_raw(&writer->out, name.at, name.len);
         return;
     }
-    separate(writer);
-    put_quoted(&writer->out, name);
-    bytes_u8(&writer->out, ':');
+    json_key_span(json_of(writer), name);
 }
 
 void pipe_write_text(struct pipe_writer *writer, struct span text)
 {
     if (!writer->binary) {
-        separate(writer);
-        put_quoted(&writer->out, text);
-        writer->filled = true;
-    } else if (is_plain(text)) {
+        json_text(json_for_value(writer), text);
+    } else if (is_ascii(text)) {
         frame_span(&writer->out, 's', text);
     } else {
         size_t from = writer->out.len + 5;
@@ -149,13 +141,11 @@ void pipe_write_bytes(struct pipe_writer *writer, struct span bytes)
         frame_span(&writer->out, 'b', bytes);
         return;
     }
-    separate(writer);
-    bytes_u8(&writer->out, '"');
+    bytes_u8(json_for_value(writer)->out, '"');
     for (size_t i = 0; i < bytes.len; i++) {
         put_byte(&writer->out, bytes.at[i]);
     }
     bytes_u8(&writer->out, '"');
-    writer->filled = true;
 }
 
 void pipe_write_json(struct pipe_writer *writer, struct span json)
@@ -164,24 +154,17 @@ void pipe_write_json(struct pipe_writer *writer, struct span json)
         frame_span(&writer->out, 'j', json);
         return;
     }
-    separate(writer);
-    bytes_raw(&writer->out, json.at, json.len);
-    writer->filled = true;
+    bytes_raw(json_for_value(writer)->out, json.at, json.len);
 }
 
 void pipe_write_number(struct pipe_writer *writer, int64_t number)
 {
-    char room[24];
-    struct text text;
-
     if (writer->binary) {
         bytes_u8(&writer->out, 'i');
         bytes_raw(&writer->out, &number, sizeof(number));
         return;
     }
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, number);
-    pipe_write_json(writer, span_make(text.at, text.len));
+    json_i64(json_for_value(writer), number);
 }
 
 void pipe_write_open(struct pipe_writer *writer, bool list)
@@ -190,8 +173,7 @@ void pipe_write_open(struct pipe_writer *writer, bool list)
     if (writer->binary) {
         (void)frame_value(&writer->out, list ? 'l' : 'o', 0);
     } else {
-        separate(writer);
-        bytes_u8(&writer->out, list ? '[' : '{');
+        (list ? json_list_begin : json_map_begin)(json_for_value(writer));
     }
     writer->open[writer->depth].at = writer->out.len;
     writer->open[writer->depth++].list = list;
@@ -204,7 +186,6 @@ void pipe_write_close(struct pipe_writer *writer)
     if (writer->binary) {
         frame_close(&writer->out, writer->open[writer->depth].at);
     } else {
-        bytes_u8(&writer->out, writer->open[writer->depth].list ? ']' : '}');
-        writer->filled = writer->depth > 0;
+        (writer->open[writer->depth].list ? json_list_end : json_map_end)(json_of(writer));
     }
 }

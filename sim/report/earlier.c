@@ -1,7 +1,7 @@
 #include "sim/report/earlier.h"
 
+#include "base/json.h"
 #include "command/command.h"
-#include "command/json.h"
 #include "sim/load/release.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
@@ -129,21 +129,25 @@ void cli_earlier_print(FILE *out, const struct cli_earlier *earlier)
     }
 }
 
-void cli_earlier_json(FILE *out, const char *file, const struct cli_earlier *earlier)
+void cli_earlier_json(struct bytes *items, const char *file, const struct cli_earlier *earlier)
 {
-    fprintf(out, "{\"file\":");
-    print_json(out, span_text(file));
-    fprintf(out, ",\"release\":\"%s\",\"settings\":[", earlier->release);
+    struct json json = json_entries(items);
+    char line[64];
+
+    json_put_map(&json, NULL);
+    json_put_str(&json, "file", file);
+    json_put_str(&json, "release", earlier->release);
+    json_put_list(&json, "settings");
     for (const char *at = earlier->settings; *at != 0; at += strspn(at, "\n")) {
         size_t len = strcspn(at, "\n");
 
-        fputs(at == earlier->settings ? "" : ",", out);
-        print_json(out, span_make(at, len));
+        json_put_text(&json, NULL, span_make(at, len));
         at += len;
     }
-    fprintf(out, "]");
+    json_list_end(&json);
     if (!earlier->bug) {
-        fprintf(out, ",\"add_line\":\"release %s\"", earlier->release);
+        snprintf(line, sizeof(line), "release %s", earlier->release);
+        json_put_str(&json, "add_line", line);
     }
-    fprintf(out, "}");
+    json_map_end(&json);
 }

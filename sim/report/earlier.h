@@ -2,6 +2,7 @@
 #ifndef SIM_REPORT_EARLIER_H
 #define SIM_REPORT_EARLIER_H
 
+#include "base/bytes.h"
 #include "sim/scenario/scenario.h"
 
 #include <stdio.h>
@@ -18,6 +19,7 @@ struct cli_earlier {
 void cli_earlier_find(const struct scenario *scenario, uint64_t seed, uint32_t jobs,
                       struct cli_earlier *earlier);
 void cli_earlier_print(FILE *out, const struct cli_earlier *earlier);
-void cli_earlier_json(FILE *out, const char *file, const struct cli_earlier *earlier);
+/* Append an item of the summary's "earlier_releases" to those in `items`. */
+void cli_earlier_json(struct bytes *items, const char *file, const struct cli_earlier *earlier);
 
 #endif

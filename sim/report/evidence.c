@@ -3,7 +3,6 @@
 #include "sim/report/evidence.h"
 #include "base/json.h"
 #include "command/command.h"
-#include "command/json.h"
 #include "sim/report/junit.h"
 
 #include <string.h>
@@ -73,44 +72,45 @@ void cli_evidence_print(FILE *out, const struct guest *guest, const struct evide
 
 /* ---- JSON ---- */
 
-static void json_checks(FILE *out, const struct guest *guest, const struct evidence *evidence)
+static void json_checks(struct json *json, const struct guest *guest,
+                        const struct evidence *evidence)
 {
-    const char *comma = "";
-
+    json_put_map(json, "judged");
     for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
         if (evidence->judged[i].all + evidence->excused[i] > 0) {
-            fputs(comma, out);
-            print_json(out, span_text(guest->checks[i].name));
-            fprintf(out, ":{\"all\":%llu,\"late\":%llu,\"excused\":%llu}",
-                    (llu)evidence->judged[i].all, (llu)evidence->judged[i].late,
-                    (llu)evidence->excused[i]);
-            comma = ",";
+            json_key_span(json, span_text(guest->checks[i].name));
+            json_map_begin(json);
+            json_put_u64(json, "all", evidence->judged[i].all);
+            json_put_u64(json, "late", evidence->judged[i].late);
+            json_put_u64(json, "excused", evidence->excused[i]);
+            json_map_end(json);
         }
     }
+    json_map_end(json);
 }
 
-void cli_evidence_json(FILE *out, const struct guest *guest, const struct evidence *evidence)
+void cli_evidence_json(struct json *json, const struct guest *guest,
+                       const struct evidence *evidence)
 {
-    const char *comma = "";
-
-    fputs(",\"evidence\":{", out);
+    json_put_map(json, "evidence");
     for (uint32_t i = EVIDENCE_STARTS; i < EVIDENCE_KINDS; i++) {
-        fprintf(out, "\"%s\":{\"all\":%llu", evidence_kind_name(i), (llu)evidence->counts[i].all);
+        json_put_map(json, evidence_kind_name(i));
+        json_put_u64(json, "all", evidence->counts[i].all);
         if (i >= EVIDENCE_OPERATIONS) {
-            fprintf(out, ",\"late\":%llu", (llu)evidence->counts[i].late);
+            json_put_u64(json, "late", evidence->counts[i].late);
         }
-        fputs("},", out);
+        json_map_end(json);
     }
-    fprintf(out, "\"traced\":\"%llx\",\"faults\":{", (llu)evidence->traced);
+    json_put_hex(json, "traced", evidence->traced, 1);
+    json_put_map(json, "faults");
     for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
         if (evidence->faults[i] > 0) {
-            fprintf(out, "%s\"%s\":%llu", comma, evidence_fault_name(i), (llu)evidence->faults[i]);
-            comma = ",";
+            json_put_u64(json, evidence_fault_name(i), evidence->faults[i]);
         }
     }
-    fputs("},\"judged\":{", out);
-    json_checks(out, guest, evidence);
-    fputs("}}", out);
+    json_map_end(json);
+    json_checks(json, guest, evidence);
+    json_map_end(json);
 }
 
 struct json_value cli_json_member(const struct json_value *object, const char *name)

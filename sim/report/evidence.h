@@ -12,9 +12,10 @@
 void cli_conclude(const struct verdict_facts *facts, const char *subject, struct verdict *verdict);
 /* Print what the runs did, and how much each check judged. */
 void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence);
-/* Print the member "evidence" of a JSON object, after a comma; and read its value. It lacks the
- * counts of runs, which a summary has as members of its own. */
-void cli_evidence_json(FILE *out, const struct guest *guest, const struct evidence *evidence);
+/* Write the member "evidence" of a JSON object, and read its value. It lacks the counts of runs,
+ * which a summary has as members of its own. */
+void cli_evidence_json(struct json *json, const struct guest *guest,
+                       const struct evidence *evidence);
 void cli_evidence_read(const struct json_value *object, const struct guest *guest,
                        struct evidence *evidence);
 /* A member of a JSON object: empty, or 0, if there is none. */

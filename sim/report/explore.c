@@ -293,38 +293,36 @@ static void print_finding(FILE *out, const struct explore_search *search, const 
     }
 }
 
-static void json_member(const char *before, const char *words)
-{
-    fputs(before, stdout);
-    print_json(stdout, span_text(words));
-}
-
-static void json_finding(const struct explore_search *search, const struct shown *shown)
+static void json_finding(struct json *json, const struct explore_search *search,
+                         const struct shown *shown)
 {
     const struct explore_finding *finding = shown->finding;
 
-    printf("{\"outcome\":\"%s\",\"runs\":%llu,\"reproduced\":%s", outcome_words[finding->outcome],
-           ULL(finding->runs), shown->reproduced ? "true" : "false");
-    json_member(",\"check\":", shown->found.check == NULL ? "" : shown->found.check);
-    json_member(",\"why\":", shown->found.why);
-    fputs(",\"faults\":[", stdout);
+    json_put_map(json, NULL);
+    json_put_str(json, "outcome", outcome_words[finding->outcome]);
+    json_put_u64(json, "runs", finding->runs);
+    json_put_bool(json, "reproduced", shown->reproduced);
+    json_put_str(json, "check", shown->found.check == NULL ? "" : shown->found.check);
+    json_put_str(json, "why", shown->found.why);
+    json_put_list(json, "faults");
     for (uint32_t i = 0; i < finding->depth; i++) {
         char room[512];
         struct text text;
 
         text_init(&text, room, sizeof(room));
         explore_describe(search->explore, &finding->faults[i], &text);
-        json_member(i == 0 ? "" : ",", room);
+        json_put_str(json, NULL, room);
     }
-    fputs("]", stdout);
+    json_list_end(json);
     if (shown->path[0] != 0) {
-        json_member(",\"file\":", shown->path);
+        json_put_str(json, "file", shown->path);
     }
-    fputs("}", stdout);
+    json_map_end(json);
 }
 
-/* False if a file could not be written. */
-static bool report_findings(const struct explore_search *search, const struct explore_tally *sum)
+/* Print them as text if `json` is NULL. False if a file could not be written. */
+static bool report_findings(const struct explore_search *search, const struct explore_tally *sum,
+                            struct json *json)
 {
     bool good = true;
 
@@ -335,9 +333,8 @@ static bool report_findings(const struct explore_search *search, const struct ex
         if (search->settings->save != NULL) {
             good = save(search, &shown) && good;
         }
-        if (search->settings->json) {
-            fputs(i == 0 ? "" : ",", stdout);
-            json_finding(search, &shown);
+        if (json != NULL) {
+            json_finding(json, search, &shown);
         } else {
             print_finding(stdout, search, &shown);
         }
@@ -360,14 +357,14 @@ static void print_time(const char *before, uint64_t time_us)
     printf("%s%s", before, room);
 }
 
-static void print_kinds(uint32_t kinds, const char *quote, const char *separator)
+static void print_kinds(uint32_t kinds)
 {
     const char *before = "";
 
     for (uint32_t kind = 0; kind < EXPLORE_KINDS; kind++) {
         if ((kinds >> kind & 1) != 0) {
-            printf("%s%s%s%s", before, quote, explore_kind_names[kind], quote);
-            before = separator;
+            printf("%s%s", before, explore_kind_names[kind]);
+            before = ", ";
         }
     }
 }
@@ -393,7 +390,7 @@ static void print_scope(const struct explore_search *search)
         printf(", with seed %llu", ULL(options->seed));
     }
     fputs("\n  faults:  ", stdout);
-    print_kinds(options->kinds, "", ", ");
+    print_kinds(options->kinds);
     for (uint32_t i = 0; i < options->duration_count; i++) {
         print_time(i == 0 ? "; each for " : ", ", options->durations_us[i]);
     }
@@ -403,7 +400,7 @@ static void print_scope(const struct explore_search *search)
     }
     if (settings->excepted != 0) {
         fputs("\n  omitted: ", stdout);
-        print_kinds(settings->excepted, "", ", ");
+        print_kinds(settings->excepted);
         fputs(" (the protocol's `except` line)", stdout);
     }
     if (explore_get_plan(search->explore)->relaxed > 0) {
@@ -429,68 +426,119 @@ static void print_stage(const struct explore_stage *stage, const char *name)
            ULL(stage->wall_us % 1000000 / 100000));
 }
 
-static void json_seconds(const char *before, uint64_t time_us)
-{
-    printf("%s%llu.%06llu", before, ULL(time_us / 1000000), ULL(time_us % 1000000));
-}
-
-static void json_stage(const struct explore_stage *stage, const char *name)
+static void json_stage(struct json *json, const struct explore_stage *stage, const char *name)
 {
     const struct explore_tally *tally = &stage->tally;
 
-    printf(",\"%s\":{\"complete\":%s,\"points\":%llu,\"runs\":%llu,\"equivalent\":%llu,"
-           "\"inapplicable\":%llu,\"no_effect\":%llu,\"unfinished\":%llu,\"copied\":%llu,"
-           "\"violated\":%llu,\"beyond_promise\":%llu,\"undecided\":%llu,"
-           "\"fingerprint\":\"%016llx\"",
-           name, stage->done == stage->units ? "true" : "false", ULL(tally->points),
-           ULL(tally->runs), ULL(tally->equivalent), ULL(tally->inapplicable),
-           ULL(tally->no_effect), ULL(tally->unfinished), ULL(tally->copied),
-           ULL(tally->outcomes[EXPLORE_VIOLATED]), ULL(tally->outcomes[EXPLORE_BEYOND]),
-           ULL(tally->outcomes[EXPLORE_UNDECIDED]), ULL(tally->fingerprint));
-    json_seconds(",\"wall_seconds\":", stage->wall_us);
-    fputs("}", stdout);
+    json_put_map(json, name);
+    json_put_bool(json, "complete", stage->done == stage->units);
+    json_put_u64(json, "points", tally->points);
+    json_put_u64(json, "runs", tally->runs);
+    json_put_u64(json, "equivalent", tally->equivalent);
+    json_put_u64(json, "inapplicable", tally->inapplicable);
+    json_put_u64(json, "no_effect", tally->no_effect);
+    json_put_u64(json, "unfinished", tally->unfinished);
+    json_put_u64(json, "copied", tally->copied);
+    json_put_u64(json, "violated", tally->outcomes[EXPLORE_VIOLATED]);
+    json_put_u64(json, "beyond_promise", tally->outcomes[EXPLORE_BEYOND]);
+    json_put_u64(json, "undecided", tally->outcomes[EXPLORE_UNDECIDED]);
+    json_put_hex(json, "fingerprint", tally->fingerprint, 16);
+    json_put_seconds(json, "wall_seconds", stage->wall_us);
+    json_map_end(json);
 }
 
-static void json_scope(const struct explore_search *search, const struct verdict *verdict)
+static void json_scope(struct json *json, const struct explore_search *search)
 {
-    const struct explore_settings *settings = search->settings;
-    const struct explore_options *options = &settings->options;
+    const struct explore_options *options = &search->settings->options;
 
-    json_member("{\"file\":", settings->file);
-    printf(",\"verdict\":\"%s\",\"exit\":%d", verdict->word, verdict->exit_code);
-    json_member(",\"why\":", verdict->why);
-    printf(",\"interrupted\":%s,\"timed_out\":%s,\"seed\":%llu,\"events\":%llu,\"faults\":[",
-           search->end == EXPLORE_INTERRUPTED ? "true" : "false",
-           search->end == EXPLORE_TIMED_OUT ? "true" : "false", ULL(options->seed),
-           ULL(explore_get_plan(search->explore)->events));
-    print_kinds(options->kinds, "\"", ",");
-    for (uint32_t i = 0; i < options->duration_count; i++) {
-        json_seconds(i == 0 ? "],\"for_seconds\":[" : ",", options->durations_us[i]);
-    }
-    json_seconds("],\"window_seconds\":[", options->from_us);
-    json_seconds(",", window_end_us(search));
-    fputs("]", stdout);
-    if (settings->depth > 1 && options->gap_us != UINT64_MAX) {
-        json_seconds(",\"gap_seconds\":", options->gap_us);
-    }
-}
-
-static void report_checks_off(const struct explore_search *search, const struct explore_tally *sum)
-{
-    bool json = search->settings->json;
-    uint32_t count = 0;
-
-    fputs(json ? ",\"checks_off\":[" : "", stdout);
-    for (uint32_t i = 0; i < search->guest->check_count; i++) {
-        const char *name = search->guest->checks[i].name;
-
-        if (was_off(sum, i) && json) {
-            json_member(count++ == 0 ? "" : ",", name);
-        } else if (was_off(sum, i)) {
-            printf("%s%s", count++ == 0 ? "  checks that were off in every run: " : ", ", name);
+    json_put_u64(json, "seed", options->seed);
+    json_put_u64(json, "events", explore_get_plan(search->explore)->events);
+    json_put_list(json, "faults");
+    for (uint32_t kind = 0; kind < EXPLORE_KINDS; kind++) {
+        if ((options->kinds >> kind & 1) != 0) {
+            json_put_str(json, NULL, explore_kind_names[kind]);
         }
     }
-    fputs(json ? "]" : count > 0 ? "\n" : "", stdout);
+    json_list_end(json);
+    if (options->duration_count > 0) {
+        json_put_list(json, "for_seconds");
+        for (uint32_t i = 0; i < options->duration_count; i++) {
+            json_put_seconds(json, NULL, options->durations_us[i]);
+        }
+        json_list_end(json);
+    }
+    json_put_list(json, "window_seconds");
+    json_put_seconds(json, NULL, options->from_us);
+    json_put_seconds(json, NULL, window_end_us(search));
+    json_list_end(json);
+    if (search->settings->depth > 1 && options->gap_us != UINT64_MAX) {
+        json_put_seconds(json, "gap_seconds", options->gap_us);
+    }
+}
+
+/* This and report_text return false if a file could not be written. */
+static bool report_json(const struct explore_search *search, const struct explore_tally *sum,
+                        const struct verdict *verdict, bool searched)
+{
+    struct json json = json_begin_file(stdout);
+    bool saved;
+
+    json_put_str(&json, "file", search->settings->file);
+    json_put_str(&json, "verdict", verdict->word);
+    json_put_i64(&json, "exit", verdict->exit_code);
+    json_put_str(&json, "why", verdict->why);
+    json_put_bool(&json, "interrupted", search->end == EXPLORE_INTERRUPTED);
+    json_put_bool(&json, "timed_out", search->end == EXPLORE_TIMED_OUT);
+    json_scope(&json, search);
+    if (searched) {
+        for (uint32_t i = 0; i < search->settings->depth; i++) {
+            json_stage(&json, &search->stages[i], stage_names[i]);
+        }
+        json_put_list(&json, "checks_off");
+        for (uint32_t i = 0; i < search->guest->check_count; i++) {
+            if (was_off(sum, i)) {
+                json_put_str(&json, NULL, search->guest->checks[i].name);
+            }
+        }
+        json_list_end(&json);
+        json_put_u64(&json, "expectations_not_tested", explore_get_plan(search->explore)->relaxed);
+        cli_evidence_json(&json, search->guest, &sum->evidence);
+    }
+    json_put_list(&json, "findings");
+    saved = report_findings(search, sum, &json);
+    json_list_end(&json);
+    json_end_line(&json);
+    return saved;
+}
+
+static bool report_text(const struct explore_search *search, const struct explore_tally *sum,
+                        const struct verdict *verdict, bool searched)
+{
+    const struct explore_settings *settings = search->settings;
+    uint32_t off = 0;
+    bool saved;
+
+    if (searched) {
+        print_scope(search);
+        for (uint32_t i = 0; i < settings->depth; i++) {
+            print_stage(&search->stages[i], stage_names[i]);
+        }
+        for (uint32_t i = 0; i < search->guest->check_count; i++) {
+            if (was_off(sum, i)) {
+                printf("%s%s", off++ == 0 ? "  checks that were off in every run: " : ", ",
+                       search->guest->checks[i].name);
+            }
+        }
+        fputs(off > 0 ? "\n" : "", stdout);
+    }
+    saved = report_findings(search, sum, NULL);
+    if (sum->finding_count > 0 && settings->save == NULL) {
+        fputs("  --save DIR writes each finding as a scenario file\n", stdout);
+    }
+    printf("%s: %s%s%s: %s\n", settings->file,
+           cli_colour(stdout, verdict->exit_code == CLI_OK ? CLI_GREEN : CLI_RED), verdict->word,
+           cli_colour(stdout, CLI_PLAIN), verdict->why);
+    return saved;
 }
 
 int explore_report(const struct explore_search *search)
@@ -508,33 +556,7 @@ int explore_report(const struct explore_search *search)
     }
     decide(search, &sum, &conclusion);
     verdict = conclusion.verdict;
-    if (settings->json) {
-        json_scope(search, &verdict);
-    } else if (searched) {
-        print_scope(search);
-    }
-    for (uint32_t i = 0; searched && i < settings->depth; i++) {
-        (settings->json ? json_stage : print_stage)(&search->stages[i], stage_names[i]);
-    }
-    if (searched) {
-        report_checks_off(search, &sum);
-    }
-    if (searched && settings->json) {
-        printf(",\"expectations_not_tested\":%u", plan->relaxed);
-        cli_evidence_json(stdout, search->guest, &sum.evidence);
-    }
-    fputs(settings->json ? ",\"findings\":[" : "", stdout);
-    saved = report_findings(search, &sum);
-    if (settings->json) {
-        fputs("]}\n", stdout);
-    } else {
-        if (sum.finding_count > 0 && settings->save == NULL) {
-            fputs("  --save DIR writes each finding as a scenario file\n", stdout);
-        }
-        printf("%s: %s%s%s: %s\n", settings->file,
-               cli_colour(stdout, verdict.exit_code == CLI_OK ? CLI_GREEN : CLI_RED), verdict.word,
-               cli_colour(stdout, CLI_PLAIN), verdict.why);
-    }
+    saved = (settings->json ? report_json : report_text)(search, &sum, &verdict, searched);
     junit_case(settings->file, verdict.exit_code, verdict.why, cli_wall_us() - search->start_us);
     return saved ? verdict.exit_code : cli_worse(verdict.exit_code, CLI_USAGE);
 }

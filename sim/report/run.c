@@ -1,6 +1,5 @@
 #include "sim/report/run.h"
 #include "base/ensure.h"
-#include "base/json.h"
 #include "command/command.h"
 #include "command/json.h"
 #include "sim/report/evidence.h"
@@ -8,7 +7,6 @@
 #include "sim/report/workload.h"
 #include "sim/world/abandon.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 typedef unsigned long long llu;
@@ -298,11 +296,6 @@ void cli_report_seeds(FILE *out, const char *name, const struct cli_seeds *seeds
 
 /* ---- JSON ---- */
 
-static void json_seconds(FILE *out, const char *name, uint64_t us)
-{
-    fprintf(out, ",\"%s\":%llu.%06llu", name, (llu)(us / 1000000), (llu)(us % 1000000));
-}
-
 static uint64_t per_second(uint64_t count, uint64_t wall_us)
 {
     return wall_us == 0 ? 0 : count * 1000000 / wall_us;
@@ -318,7 +311,7 @@ static const struct run_verdict *first_failed(const struct run_report *report)
     return NULL;
 }
 
-static void json_finding(FILE *out, const char *name, const struct run_report *report)
+static void json_finding(struct json *json, const char *name, const struct run_report *report)
 {
     const struct run_verdict *failed = first_failed(report);
     const char *kind = "expectation";
@@ -352,129 +345,139 @@ static void json_finding(FILE *out, const char *name, const struct run_report *r
         check = span_text("must fail");
         why = "it did not";
     }
-    fprintf(out, "{\"kind\":\"%s\",\"check\":", kind);
-    print_json(out, check);
-    fprintf(out, ",\"seed\":%llu,\"file\":", (llu)report->seed);
-    print_json(out, span_text(name));
+    json_put_map(json, NULL);
+    json_put_str(json, "kind", kind);
+    json_put_text(json, "check", check);
+    json_put_u64(json, "seed", report->seed);
+    json_put_str(json, "file", name);
     if (report->found) {
-        json_seconds(out, "at", report->finding.at_us);
+        json_put_seconds(json, "at", report->finding.at_us);
     }
     if (line != 0) {
-        fprintf(out, ",\"line\":%u", line);
+        json_put_u64(json, "line", line);
     }
     if (why[0] != 0) {
-        fprintf(out, ",\"why\":");
-        print_json(out, span_text(why));
+        json_put_str(json, "why", why);
     }
-    fprintf(out, "}");
+    json_map_end(json);
 }
 
-static void json_claim(FILE *out, const struct run_report *report)
+static void json_claim(struct json *json, const struct run_report *report)
 {
     const struct run_claim *claim = &report->claim;
 
     if (!claim->made && claim->faulty == 0) {
         return;
     }
-    fprintf(out, ",\"byzantine\":{\"servers\":%u,\"faulty\":%u,\"tolerated\":", claim->servers,
-            claim->faulty);
+    json_put_map(json, "byzantine");
+    json_put_u64(json, "servers", claim->servers);
+    json_put_u64(json, "faulty", claim->faulty);
     if (claim->made) {
-        fprintf(out, "%u", claim->tolerated);
+        json_put_u64(json, "tolerated", claim->tolerated);
     } else {
-        fputs("null", out);
+        json_put_null(json, "tolerated");
     }
-    fprintf(out, ",\"misbehaved\":%s,\"expected_loss\":%s,\"violations\":[",
-            claim->misdeeds > 0 ? "true" : "false", report->lost ? "true" : "false");
+    json_put_bool(json, "misbehaved", claim->misdeeds > 0);
+    json_put_bool(json, "expected_loss", report->lost);
+    json_put_list(json, "violations");
     for (uint32_t i = 0; i < report->violation_count; i++) {
-        fprintf(out, "%s{\"check\":", i == 0 ? "" : ",");
-        print_json(out, span_text(report->violations[i].check));
-        json_seconds(out, "at", report->violations[i].at_us);
-        fprintf(out, ",\"why\":");
-        print_json(out, span_text(report->violations[i].why));
-        fputc('}', out);
+        json_put_map(json, NULL);
+        json_put_str(json, "check", report->violations[i].check);
+        json_put_seconds(json, "at", report->violations[i].at_us);
+        json_put_str(json, "why", report->violations[i].why);
+        json_map_end(json);
     }
-    fputs("]}", out);
+    json_list_end(json);
+    json_map_end(json);
+}
+
+static void json_expectation(struct json *json, const struct run_verdict *verdict)
+{
+    json_put_map(json, NULL);
+    json_put_u64(json, "line", verdict->line->number);
+    json_put_str(json, "verdict", mark_word(verdict->mark));
+    json_put_text(json, "condition", verdict->line->condition.words);
+    json_put_seconds(json, "at", verdict->at_us);
+    json_put_map(json, "evaluations");
+    json_put_u64(json, "all", verdict->evaluations.all);
+    json_put_u64(json, "late", verdict->evaluations.late);
+    json_map_end(json);
+    if (verdict->why[0] != 0) {
+        json_put_str(json, "why", verdict->why);
+    }
+    json_map_end(json);
 }
 
 void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_report *report,
                   uint64_t wall_us)
 {
-    const char *name = scenario->file;
+    struct json json = json_begin_file(out);
 
-    fprintf(out, "{\"file\":");
-    print_json(out, span_text(name));
-    fprintf(out, ",\"verdict\":\"%s\",\"exit\":%d,\"seed\":%llu,\"events\":%llu,\"messages\":%llu",
-            result_word(report), (int)report->result, (llu)report->seed, (llu)report->counts.events,
-            (llu)report->counts.messages);
-    json_seconds(out, "sim_seconds", report->sim_us);
-    json_seconds(out, "wall_seconds", wall_us);
-    fprintf(out, ",\"events_per_second\":%llu,\"fingerprint\":\"%016llx\",\"expectations\":[",
-            (llu)per_second(report->counts.events, wall_us), (llu)report->fingerprint);
+    json_put_str(&json, "file", scenario->file);
+    json_put_str(&json, "verdict", result_word(report));
+    json_put_i64(&json, "exit", report->result);
+    json_put_u64(&json, "seed", report->seed);
+    json_put_u64(&json, "events", report->counts.events);
+    json_put_u64(&json, "messages", report->counts.messages);
+    json_put_seconds(&json, "sim_seconds", report->sim_us);
+    json_put_seconds(&json, "wall_seconds", wall_us);
+    json_put_u64(&json, "events_per_second", per_second(report->counts.events, wall_us));
+    json_put_hex(&json, "fingerprint", report->fingerprint, 16);
+    json_put_list(&json, "expectations");
     for (uint32_t i = 0; i < report->verdict_count; i++) {
-        const struct run_verdict *verdict = &report->verdicts[i];
-
-        fprintf(out, "%s{\"line\":%u,\"verdict\":\"%s\",\"condition\":", i == 0 ? "" : ",",
-                verdict->line->number, mark_word(verdict->mark));
-        print_json(out, verdict->line->condition.words);
-        json_seconds(out, "at", verdict->at_us);
-        fprintf(out, ",\"evaluations\":{\"all\":%llu,\"late\":%llu}", (llu)verdict->evaluations.all,
-                (llu)verdict->evaluations.late);
-        if (verdict->why[0] != 0) {
-            fprintf(out, ",\"why\":");
-            print_json(out, span_text(verdict->why));
-        }
-        fprintf(out, "}");
+        json_expectation(&json, &report->verdicts[i]);
     }
-    fputc(']', out);
-    cli_json_warnings(out, report);
-    fprintf(out, ",\"findings\":[");
+    json_list_end(&json);
+    cli_json_warnings(&json, report);
+    json_put_list(&json, "findings");
     if (report->found || report->result != RUN_GOOD) {
-        json_finding(out, name, report);
+        json_finding(&json, scenario->file, report);
     }
-    fprintf(out, "]");
-    json_claim(out, report);
-    cli_json_workload(out, &report->workload);
-    cli_evidence_json(out, scenario->guest, &report->evidence);
-    fprintf(out, "}\n");
+    json_list_end(&json);
+    json_claim(&json, report);
+    cli_json_workload(&json, &report->workload);
+    cli_evidence_json(&json, scenario->guest, &report->evidence);
+    json_end_line(&json);
 }
 
 void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
                   uint64_t wall_us)
 {
-    char *text = NULL;
-    size_t len = 0;
-    FILE *memory;
+    struct json findings = json_entries(&sum->findings);
 
     sum->seeds++;
     sum->events += report->counts.events;
     sum->messages += report->counts.messages;
     sum->sim_us += report->sim_us;
     sum->wall_us += wall_us;
-    if (report->result == RUN_GOOD) {
-        return;
+    if (report->result != RUN_GOOD) {
+        json_finding(&findings, name, report);
     }
-    memory = open_memstream(&text, &len);
-    if (memory == NULL) {
-        return;
-    }
-    json_finding(memory, name, report);
-    fclose(memory);
-    if (sum->findings.len > 0) {
-        bytes_u8(&sum->findings, ',');
-    }
-    bytes_raw(&sum->findings, text, len);
-    free(text);
 }
 
 void cli_json_summary(FILE *out, const struct cli_json_sum *sum, bool interrupted)
 {
-    fprintf(out, "{\"summary\":true,%s\"seeds\":%llu,\"events\":%llu,\"messages\":%llu",
-            interrupted ? "\"interrupted\":true," : "", (llu)sum->seeds, (llu)sum->events,
-            (llu)sum->messages);
-    json_seconds(out, "sim_seconds", sum->sim_us);
-    json_seconds(out, "wall_seconds", sum->wall_us);
-    fputs(sum->members == NULL ? "" : sum->members, out);
-    fprintf(out, ",\"events_per_second\":%llu,\"findings\":[%.*s],\"probes\":[]}\n",
-            (llu)per_second(sum->events, sum->wall_us), (int)sum->findings.len,
-            (const char *)sum->findings.at);
+    struct json json = json_begin_file(out);
+
+    json_put_bool(&json, "summary", true);
+    json_put_flag(&json, "interrupted", interrupted);
+    json_put_u64(&json, "seeds", sum->seeds);
+    json_put_u64(&json, "events", sum->events);
+    json_put_u64(&json, "messages", sum->messages);
+    json_put_seconds(&json, "sim_seconds", sum->sim_us);
+    json_put_seconds(&json, "wall_seconds", sum->wall_us);
+    json_put_u64(&json, "files", sum->files);
+    json_put_u64(&json, "files_passed", sum->files_passed);
+    json_put_u64(&json, "files_failed", sum->files_failed);
+    json_put_u64(&json, "files_not_run", sum->files_not_run);
+    json_put_list(&json, "earlier_releases");
+    json_put_raw(&json, NULL, bytes_span(&sum->earlier));
+    json_list_end(&json);
+    json_put_u64(&json, "events_per_second", per_second(sum->events, sum->wall_us));
+    json_put_list(&json, "findings");
+    json_put_raw(&json, NULL, bytes_span(&sum->findings));
+    json_list_end(&json);
+    json_put_list(&json, "probes");
+    json_list_end(&json);
+    json_end_line(&json);
 }

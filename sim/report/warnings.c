@@ -1,6 +1,5 @@
 #include "sim/report/warnings.h"
 #include "command/command.h"
-#include "command/json.h"
 #include "sim/report/junit.h"
 #include "sim/search/stop.h"
 
@@ -23,28 +22,27 @@ void cli_report_warnings(FILE *out, const struct run_report *report)
     }
 }
 
-static void json_list(FILE *out, const struct run_report *report, bool warnings)
+static void json_noops(struct json *json, const struct run_report *report, bool warnings)
 {
-    const char *comma = "";
-
-    fprintf(out, ",\"%s\":[", warnings ? "warnings" : "no_effect");
+    json_put_list(json, warnings ? "warnings" : "no_effect");
     for (uint32_t i = 0; i < report->noop_count; i++) {
         const struct run_noop *noop = &report->noops[i];
 
         if (noop->warning == warnings) {
-            fprintf(out, "%s{\"line\":%u,\"why\":", comma, noop->line);
-            print_json(out, span_text(noop->why));
-            fprintf(out, ",\"code\":\"%s\"}", noop->code);
-            comma = ",";
+            json_put_map(json, NULL);
+            json_put_u64(json, "line", noop->line);
+            json_put_str(json, "why", noop->why);
+            json_put_str(json, "code", noop->code);
+            json_map_end(json);
         }
     }
-    fputc(']', out);
+    json_list_end(json);
 }
 
-void cli_json_warnings(FILE *out, const struct run_report *report)
+void cli_json_warnings(struct json *json, const struct run_report *report)
 {
-    json_list(out, report, false);
-    json_list(out, report, true);
+    json_noops(json, report, false);
+    json_noops(json, report, true);
 }
 
 /* `seed` is the seed to name, or 0. */

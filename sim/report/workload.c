@@ -1,8 +1,6 @@
 /* workload.c - prints the summary of a run's workload, as text and as JSON. */
 #include "sim/report/workload.h"
 
-typedef unsigned long long llu;
-
 static const char *const rank_names[WORKLOAD_RANKS] = {
 #define X(name, ppm) name,
     WORKLOAD_RANK_MAP(X)
@@ -54,39 +52,42 @@ void cli_report_workload(FILE *out, const struct workload_summary *summary)
     print_latencies(out, summary);
 }
 
-static void json_seconds(FILE *out, const char *before, const char *name, uint64_t us)
+static void json_time(struct json *json, const char *key, uint64_t us)
 {
-    fprintf(out, "%s\"%s\":", before, name);
     if (us == WORKLOAD_NEVER) {
-        fprintf(out, "null");
+        json_put_null(json, key);
     } else {
-        fprintf(out, "%llu.%06llu", (llu)(us / 1000000), (llu)(us % 1000000));
+        json_put_seconds(json, key, us);
     }
 }
 
-void cli_json_workload(FILE *out, const struct workload_summary *summary)
+void cli_json_workload(struct json *json, const struct workload_summary *summary)
 {
     const struct workload_counts *counts = &summary->counts;
 
     if (counts->operations == 0) {
         return;
     }
-    fprintf(out,
-            ",\"workload\":{\"operations\":%u,\"acknowledged\":%u,\"failed\":%u,\"unknown\":%u,"
-            "\"pending\":%u",
-            counts->operations, counts->acknowledged, counts->failed, counts->unknown,
-            counts->pending);
+    json_put_map(json, "workload");
+    json_put_u64(json, "operations", counts->operations);
+    json_put_u64(json, "acknowledged", counts->acknowledged);
+    json_put_u64(json, "failed", counts->failed);
+    json_put_u64(json, "unknown", counts->unknown);
+    json_put_u64(json, "pending", counts->pending);
     if (summary->has_elections) {
-        fprintf(out, ",\"elections\":%u", summary->elections);
+        json_put_u64(json, "elections", summary->elections);
     }
     if (summary->has_writes) {
-        json_seconds(out, ",\"write_gap\":{", "seconds", summary->gap.to_us - summary->gap.from_us);
-        json_seconds(out, ",", "from", summary->gap.from_us);
-        fprintf(out, ",\"open\":%s}", summary->gap.open ? "true" : "false");
+        json_put_map(json, "write_gap");
+        json_time(json, "seconds", summary->gap.to_us - summary->gap.from_us);
+        json_time(json, "from", summary->gap.from_us);
+        json_put_bool(json, "open", summary->gap.open);
+        json_map_end(json);
     }
+    json_put_map(json, "latency_seconds");
     for (uint32_t i = 0; i < WORKLOAD_RANKS; i++) {
-        json_seconds(out, i == 0 ? ",\"latency_seconds\":{" : ",", rank_names[i],
-                     summary->latency_us[i]);
+        json_time(json, rank_names[i], summary->latency_us[i]);
     }
-    fprintf(out, "}}");
+    json_map_end(json);
+    json_map_end(json);
 }

@@ -2,12 +2,13 @@
 #ifndef SIM_REPORT_WORKLOAD_H
 #define SIM_REPORT_WORKLOAD_H
 
+#include "base/json.h"
 #include "sim/runner/workload.h"
 
 #include <stdio.h>
 
 void cli_report_workload(FILE *out, const struct workload_summary *summary);
-/* The member "workload" of a JSON object, with a comma before it. */
-void cli_json_workload(FILE *out, const struct workload_summary *summary);
+/* Write the member "workload" of a JSON object. */
+void cli_json_workload(struct json *json, const struct workload_summary *summary);
 
 #endif

@@ -5,6 +5,7 @@
 #ifndef SIM_CMD_SIM_FUZZ_BYZANTINE_H
 #define SIM_CMD_SIM_FUZZ_BYZANTINE_H
 
+#include "base/json.h"
 #include "sim/search/campaign/world.h"
 
 #define FUZZ_GROUPS_MAX 1024u
@@ -64,6 +65,6 @@ void fuzz_put_method(const struct fuzz_byzantine *sum, struct text *text);
 void fuzz_byzantine_print(const struct fuzz_report *report);
 /* The member "byzantine" of the summary, with a comma after it. Only a Byzantine profile or a
  * protocol with a claim has it, so that all shards of a campaign agree. */
-void fuzz_byzantine_json(const struct fuzz_byzantine *sum);
+void fuzz_byzantine_json(struct json *json, const struct fuzz_byzantine *sum);
 
 #endif

@@ -1,7 +1,6 @@
 /* byzantine_table.c - prints the Byzantine part of a campaign's report, as text and as JSON. */
 #include "sim/report/campaign/byzantine.h"
 
-#include "command/json.h"
 #include "sim/byzantine.h"
 #include "sim/load/options.h"
 #include "sim/report/campaign/summary.h"
@@ -157,64 +156,74 @@ void fuzz_byzantine_print(const struct fuzz_report *report)
 
 /* ---- JSON ---- */
 
-static void json_groups(const struct fuzz_byzantine *sum)
+static void json_groups(struct json *json, const struct fuzz_byzantine *sum)
 {
+    json_put_list(json, "groups");
     for (uint32_t i = 0; i < sum->group_count; i++) {
         const struct fuzz_group *group = &sum->groups[i];
 
-        printf("%s{\"servers\":%llu,\"faulty\":%llu,\"tolerated\":%llu,\"worlds\":%llu,"
-               "\"tested\":%llu,\"findings\":%llu,\"expected_losses\":%llu}",
-               i == 0 ? "" : ",", (llu)group->servers, (llu)group->faulty, (llu)group->tolerated,
-               (llu)group->worlds, (llu)group->tested, (llu)group->findings, (llu)group->losses);
+        json_put_map(json, NULL);
+        json_put_u64(json, "servers", group->servers);
+        json_put_u64(json, "faulty", group->faulty);
+        json_put_u64(json, "tolerated", group->tolerated);
+        json_put_u64(json, "worlds", group->worlds);
+        json_put_u64(json, "tested", group->tested);
+        json_put_u64(json, "findings", group->findings);
+        json_put_u64(json, "expected_losses", group->losses);
+        json_map_end(json);
     }
+    json_list_end(json);
 }
 
-static void json_violations(const struct fuzz_byzantine *sum)
+static void json_violations(struct json *json, const struct fuzz_byzantine *sum)
 {
-    const char *before = "";
-
+    json_put_list(json, "violations");
     for (uint32_t i = 0; i < FUZZ_CHECKS_MAX && i < fuzz_guest()->check_count; i++) {
         if (sum->violations[i].count > 0) {
-            printf("%s{\"check\":", before);
-            print_json(stdout, span_text(fuzz_guest()->checks[i].name));
-            printf(",\"count\":%llu,\"seed\":%llu}", (llu)sum->violations[i].count,
-                   (llu)sum->violations[i].seed);
-            before = ",";
+            json_put_map(json, NULL);
+            json_put_str(json, "check", fuzz_guest()->checks[i].name);
+            json_put_u64(json, "count", sum->violations[i].count);
+            json_put_u64(json, "seed", sum->violations[i].seed);
+            json_map_end(json);
         }
     }
+    json_list_end(json);
 }
 
-static void json_cells(const struct fuzz_byzantine *sum)
+static void json_cells(struct json *json, const struct fuzz_byzantine *sum)
 {
-    const char *before = "";
-
+    json_put_list(json, "table");
     for (uint32_t row = 0; row < FUZZ_ROWS; row++) {
         for (uint32_t effect = FUZZ_NEVER_FIRED; effect < FUZZ_EFFECTS; effect++) {
             const struct fuzz_cell *cell = &sum->cells[row][effect];
 
             if (cell->count > 0) {
-                printf("%s{\"behaviour\":\"%s\",\"outcome\":\"%s\",\"count\":%llu,\"seed\":%llu}",
-                       before, fuzz_row_name(row), fuzz_columns[effect].key, (llu)cell->count,
-                       (llu)cell->seed);
-                before = ",";
+                json_put_map(json, NULL);
+                json_put_str(json, "behaviour", fuzz_row_name(row));
+                json_put_str(json, "outcome", fuzz_columns[effect].key);
+                json_put_u64(json, "count", cell->count);
+                json_put_u64(json, "seed", cell->seed);
+                json_map_end(json);
             }
         }
     }
+    json_list_end(json);
 }
 
-void fuzz_byzantine_json(const struct fuzz_byzantine *sum)
+void fuzz_byzantine_json(struct json *json, const struct fuzz_byzantine *sum)
 {
     if (!sum->wanted && !guest_has_claim(fuzz_guest())) {
         return;
     }
-    printf("\"byzantine\":{\"claim\":%s,\"wanted\":%s,\"misbehaved\":%llu,\"groups\":[",
-           guest_has_claim(fuzz_guest()) ? "true" : "false", sum->wanted ? "true" : "false",
-           (llu)sum->misbehaved);
-    json_groups(sum);
-    printf("],\"without_safety\":%llu,\"without_liveness\":%llu,\"violations\":[",
-           (llu)sum->without_safety, (llu)sum->without_liveness);
-    json_violations(sum);
-    printf("],\"table_worlds\":%llu,\"table\":[", (llu)sum->tried);
-    json_cells(sum);
-    printf("]},");
+    json_put_map(json, "byzantine");
+    json_put_bool(json, "claim", guest_has_claim(fuzz_guest()));
+    json_put_bool(json, "wanted", sum->wanted);
+    json_put_u64(json, "misbehaved", sum->misbehaved);
+    json_groups(json, sum);
+    json_put_u64(json, "without_safety", sum->without_safety);
+    json_put_u64(json, "without_liveness", sum->without_liveness);
+    json_violations(json, sum);
+    json_put_u64(json, "table_worlds", sum->tried);
+    json_cells(json, sum);
+    json_map_end(json);
 }

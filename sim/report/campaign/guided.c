@@ -173,29 +173,25 @@ static void finding(struct guided_report *report, const struct guided_slot *slot
     }
 }
 
-static void print_seconds(const char *name, uint64_t time_us)
-{
-    printf(",\"%s\":%llu.%06llu", name, (unsigned long long)(time_us / 1000000),
-           (unsigned long long)(time_us % 1000000));
-}
-
 static void print_world(const struct guided_report *report, const struct guided_slot *slot,
                         uint64_t hash, uint32_t fresh)
 {
     const struct fuzz_outcome *outcome = &slot->outcome;
+    struct json json = json_begin_file(stdout);
 
-    printf("{\"world\":%llu,\"hash\":\"%016llx\",\"origin\":\"%s\",\"verdict\":\"%s\",\"exit\":%u,"
-           "\"new_features\":%u,\"events\":%llu,\"cost\":%llu",
-           (unsigned long long)report->sum.worlds, (unsigned long long)hash,
-           slot->origin == NULL ? "corpus" : slot->origin, fuzz_verdict_word(outcome),
-           outcome->result, fresh, (unsigned long long)outcome->events,
-           (unsigned long long)outcome->cost);
-    print_seconds("cpu_seconds", outcome->cpu_us);
+    json_put_u64(&json, "world", report->sum.worlds);
+    json_put_hex(&json, "hash", hash, 16);
+    json_put_str(&json, "origin", slot->origin == NULL ? "corpus" : slot->origin);
+    json_put_str(&json, "verdict", fuzz_verdict_word(outcome));
+    json_put_u64(&json, "exit", outcome->result);
+    json_put_u64(&json, "new_features", fresh);
+    json_put_u64(&json, "events", outcome->events);
+    json_put_u64(&json, "cost", outcome->cost);
+    json_put_seconds(&json, "cpu_seconds", outcome->cpu_us);
     if (outcome->result != RUN_GOOD) {
-        printf(",\"check\":");
-        fuzz_name_json(outcome->name, outcome->lost);
+        fuzz_name_json(&json, outcome->name, outcome->lost);
     }
-    printf("}\n");
+    json_end_line(&json);
 }
 
 void guided_report_take(struct guided_report *report, const struct guided_slot *slot, uint64_t hash,
@@ -284,37 +280,40 @@ static void print_summary(const struct guided_report *report)
 static void print_summary_json(const struct guided_report *report)
 {
     const struct fuzz_report *sum = &report->sum;
+    struct json json = json_begin_file(stdout);
 
-    printf("{\"summary\":true,\"guided\":true,\"commit\":\"%s\",\"guest\":", cli_program.commit);
-    print_json(stdout, span_text(fuzz_guest()->name));
-    printf(",\"options\":");
-    print_json(stdout, span_text(sum->world));
-    printf(",\"worlds\":%llu,\"replayed\":%llu,\"losses\":%llu,\"cut_short\":%llu,\"cost\":%llu,"
-           "\"edges\":%u,\"states\":%u,\"probes\":%u,\"minimal\":%u,\"interrupted\":%s,"
-           "\"timed_out\":%s",
-           (unsigned long long)sum->worlds, (unsigned long long)report->replayed,
-           (unsigned long long)report->losses,
-           (unsigned long long)evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT),
-           (unsigned long long)report->cost, report->reached.edges, report->reached.states,
-           report->reached.probes, report->minimal, sum->interrupted ? "true" : "false",
-           sum->timed_out ? "true" : "false");
-    print_seconds("cpu_seconds", report->cpu_us);
-    print_seconds("wall_seconds", sum->wall_us);
-    printf(",\"findings\":[");
+    json_put_bool(&json, "summary", true);
+    json_put_bool(&json, "guided", true);
+    json_put_str(&json, "commit", cli_program.commit);
+    json_put_str(&json, "guest", fuzz_guest()->name);
+    json_put_str(&json, "options", sum->world);
+    json_put_u64(&json, "worlds", sum->worlds);
+    json_put_u64(&json, "replayed", report->replayed);
+    json_put_u64(&json, "losses", report->losses);
+    json_put_u64(&json, "cut_short", evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT));
+    json_put_u64(&json, "cost", report->cost);
+    json_put_u64(&json, "edges", report->reached.edges);
+    json_put_u64(&json, "states", report->reached.states);
+    json_put_u64(&json, "probes", report->reached.probes);
+    json_put_u64(&json, "minimal", report->minimal);
+    json_put_bool(&json, "interrupted", sum->interrupted);
+    json_put_bool(&json, "timed_out", sum->timed_out);
+    json_put_seconds(&json, "cpu_seconds", report->cpu_us);
+    json_put_seconds(&json, "wall_seconds", sum->wall_us);
+    json_put_list(&json, "findings");
     for (uint32_t i = 0; i < sum->kind_count; i++) {
-        printf("%s{\"check\":", i == 0 ? "" : ",");
-        fuzz_name_json(sum->kinds[i].name, false);
-        printf(",\"world\":%llu,\"count\":%llu,\"exit\":%u,\"file\":",
-               (unsigned long long)sum->kinds[i].first_seed,
-               (unsigned long long)sum->kinds[i].count, sum->kinds[i].result);
-        print_json(stdout, span_text(sum->kinds[i].file));
-        printf(",\"shrunk\":");
-        print_json(stdout, span_text(report->findings[i].shrunk));
-        printf("}");
+        json_put_map(&json, NULL);
+        fuzz_name_json(&json, sum->kinds[i].name, false);
+        json_put_u64(&json, "world", sum->kinds[i].first_seed);
+        json_put_u64(&json, "count", sum->kinds[i].count);
+        json_put_u64(&json, "exit", sum->kinds[i].result);
+        json_put_str(&json, "file", sum->kinds[i].file);
+        json_put_str(&json, "shrunk", report->findings[i].shrunk);
+        json_map_end(&json);
     }
-    printf("]");
-    cli_evidence_json(stdout, fuzz_guest(), &sum->evidence);
-    printf("}\n");
+    json_list_end(&json);
+    cli_evidence_json(&json, fuzz_guest(), &sum->evidence);
+    json_end_line(&json);
 }
 
 int guided_report_end(struct guided_report *report)

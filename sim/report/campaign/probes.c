@@ -1,8 +1,6 @@
 /* probes.c - prints which probes the worlds of a campaign have reached. */
 #include "sim/report/campaign/summary.h"
 
-#include "command/json.h"
-
 #include <inttypes.h>
 #include <string.h>
 
@@ -45,22 +43,21 @@ void fuzz_probes_print(FILE *out, const fuzz_probes *probes, bool all)
     }
 }
 
-void fuzz_probes_json(FILE *out, const fuzz_probes *probes)
+void fuzz_probes_json(struct json *json, const fuzz_probes *probes)
 {
     char name[100];
 
-    fprintf(out, "[");
+    json_put_list(json, "probes");
     for (uint32_t i = 0; i < fuzz_guest()->probe_count; i++) {
         const char *rare = probe_name(i, name, sizeof(name));
 
-        fprintf(out, "%s{\"name\":", i == 0 ? "" : ",");
-        print_json(out, span_text(name));
-        fprintf(out, ",\"worlds\":%llu", (unsigned long long)probes[i]);
+        json_put_map(json, NULL);
+        json_put_str(json, "name", name);
+        json_put_u64(json, "worlds", probes[i]);
         if (rare != NULL) {
-            fprintf(out, ",\"rare\":");
-            print_json(out, span_text(rare));
+            json_put_str(json, "rare", rare);
         }
-        fprintf(out, "}");
+        json_map_end(json);
     }
-    fprintf(out, "]");
+    json_list_end(json);
 }

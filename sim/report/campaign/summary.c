@@ -52,7 +52,7 @@ bool fuzz_shard_take(const struct fuzz_shard *shard, uint64_t *first, uint64_t *
 
 /* ---- kinds ---- */
 
-void fuzz_name_json(const char *name, bool lost)
+void fuzz_name_json(struct json *json, const char *name, bool lost)
 {
     char room[FUZZ_NAME_BYTES + sizeof(FUZZ_LOSS_IN_JSON)];
 
@@ -60,7 +60,7 @@ void fuzz_name_json(const char *name, bool lost)
         snprintf(room, sizeof(room), FUZZ_LOSS_IN_JSON "%s", name + strlen(FUZZ_LOSS));
         name = room;
     }
-    print_json(stdout, span_text(name));
+    json_put_str(json, "check", name);
 }
 
 void fuzz_options_again(const char *world, uint32_t only, char *room)
@@ -277,80 +277,83 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
 
 /* ---- JSON ---- */
 
-static void json_kind(const struct fuzz_kind *kind)
+static void json_failure(struct json *json, const struct fuzz_kind *kind)
 {
-    printf("{\"kind\":\"%s\",\"check\":", kind->result == RUN_DEFECT      ? "defect"
-                                          : kind->result == RUN_GOOD      ? "loss"
-                                          : kind->result == RUN_UNDECIDED ? "undecided"
-                                                                          : "check");
-    fuzz_name_json(kind->name, kind->result == RUN_GOOD);
+    json_put_map(json, NULL);
+    json_put_str(json, "kind",
+                 kind->result == RUN_DEFECT      ? "defect"
+                 : kind->result == RUN_GOOD      ? "loss"
+                 : kind->result == RUN_UNDECIDED ? "undecided"
+                                                 : "check");
+    fuzz_name_json(json, kind->name, kind->result == RUN_GOOD);
     if (kind->only != FUZZ_ROW_SEVERAL) {
-        printf(",\"only\":\"%s\"", fuzz_only_name(kind->only));
+        json_put_str(json, "only", fuzz_only_name(kind->only));
     }
-    printf(",\"seed\":%llu,\"count\":%llu,\"exit\":%u,\"needs\":\"",
-           (unsigned long long)kind->first_seed, (unsigned long long)kind->count, kind->result);
+    json_put_u64(json, "seed", kind->first_seed);
+    json_put_u64(json, "count", kind->count);
+    json_put_u64(json, "exit", kind->result);
+    json_put_string(json, "needs");
     fuzz_kinds_print(stdout, kind->needs, ",");
-    printf("\",\"file\":");
-    print_json(stdout, span_text(kind->file));
-    printf("}");
+    json_string_end(json);
+    json_put_str(json, "file", kind->file);
+    json_map_end(json);
 }
 
 /* A `sometimes` line that no world of this shard has seen may be true in another shard. */
-static void json_warnings(const struct fuzz_report *report)
+static void json_warnings(struct json *json, const struct fuzz_report *report)
 {
-    const char *comma = "";
-
-    printf(",\"warned\":%s,\"failed\":%s,\"sometimes\":[", report->warned ? "true" : "false",
-           report->failed || report->missing ? "true" : "false");
+    json_put_bool(json, "warned", report->warned);
+    json_put_bool(json, "failed", report->failed || report->missing);
+    json_put_list(json, "sometimes");
     for (uint32_t bit = 0; bit < 64; bit++) {
         if (report->unseen[bit][0] != 0 || (report->seen >> bit & 1) != 0) {
-            printf("%s{\"bit\":%u,\"seen\":%u,\"condition\":", comma, bit,
-                   (unsigned)(report->seen >> bit & 1));
-            print_json(stdout, span_text(report->unseen[bit]));
-            printf("}");
-            comma = ",";
+            json_put_map(json, NULL);
+            json_put_u64(json, "bit", bit);
+            json_put_u64(json, "seen", report->seen >> bit & 1);
+            json_put_str(json, "condition", report->unseen[bit]);
+            json_map_end(json);
         }
     }
-    printf("]");
+    json_list_end(json);
 }
 
 void fuzz_report_json(const struct fuzz_report *report)
 {
-    printf("{\"summary\":true,\"commit\":\"%s\",\"guest\":", cli_program.commit);
-    print_json(stdout, span_text(fuzz_guest()->name));
-    printf(",\"release\":\"%s\",\"world\":",
-           cli_release() == NULL ? RELEASE_CURRENT : cli_release());
-    print_json(stdout, span_text(report->world));
-    printf(",\"first\":%llu,\"last\":%llu,", (unsigned long long)report->first,
-           (unsigned long long)report->last);
+    struct json json = json_begin_file(stdout);
+
+    json_put_bool(&json, "summary", true);
+    json_put_str(&json, "commit", cli_program.commit);
+    json_put_str(&json, "guest", fuzz_guest()->name);
+    json_put_str(&json, "release", cli_release() == NULL ? RELEASE_CURRENT : cli_release());
+    json_put_str(&json, "world", report->world);
+    json_put_u64(&json, "first", report->first);
+    json_put_u64(&json, "last", report->last);
     if (report->shard.of > 0) {
-        printf("\"shard\":%llu,\"shards\":%llu,", (unsigned long long)report->shard.nth,
-               (unsigned long long)report->shard.of);
+        json_put_u64(&json, "shard", report->shard.nth);
+        json_put_u64(&json, "shards", report->shard.of);
     }
     if (report->interrupted || report->timed_out) {
-        printf("\"%s\":true,\"next\":%llu,", report->interrupted ? "interrupted" : "timed_out",
-               (unsigned long long)report->next);
+        json_put_bool(&json, report->interrupted ? "interrupted" : "timed_out", true);
+        json_put_u64(&json, "next", report->next);
     }
-    printf("\"cut_short\":%llu,\"untriggered\":%llu,\"checked\":%llu,", COUNT(report, CUT_SHORT),
-           COUNT(report, UNTRIGGERED), COUNT(report, CHECKED));
-    fuzz_byzantine_json(&report->byzantine);
-    printf("\"broken\":%s,\"seeds\":%llu,\"events\":%llu,\"messages\":%llu,"
-           "\"sim_seconds\":%llu.%06llu,\"wall_seconds\":%llu.%06llu,\"events_per_second\":%llu,"
-           "\"findings\":[",
-           report->broken ? "true" : "false", (unsigned long long)report->worlds,
-           (unsigned long long)report->events, (unsigned long long)report->messages,
-           (unsigned long long)(report->sim_us / 1000000),
-           (unsigned long long)(report->sim_us % 1000000),
-           (unsigned long long)(report->wall_us / 1000000),
-           (unsigned long long)(report->wall_us % 1000000),
-           (unsigned long long)(report->events * 1000 / (report->wall_us / 1000 + 1)));
+    json_put_u64(&json, "cut_short", COUNT(report, CUT_SHORT));
+    json_put_u64(&json, "untriggered", COUNT(report, UNTRIGGERED));
+    json_put_u64(&json, "checked", COUNT(report, CHECKED));
+    fuzz_byzantine_json(&json, &report->byzantine);
+    json_put_bool(&json, "broken", report->broken);
+    json_put_u64(&json, "seeds", report->worlds);
+    json_put_u64(&json, "events", report->events);
+    json_put_u64(&json, "messages", report->messages);
+    json_put_seconds(&json, "sim_seconds", report->sim_us);
+    json_put_seconds(&json, "wall_seconds", report->wall_us);
+    json_put_u64(&json, "events_per_second", report->events * 1000 / (report->wall_us / 1000 + 1));
+    json_put_list(&json, "findings");
     for (uint32_t i = 0; i < report->kind_count; i++) {
-        printf("%s", i == 0 ? "" : ",");
-        json_kind(&report->kinds[i]);
+        json_failure(&json, &report->kinds[i]);
     }
-    printf("],\"probes\":");
-    fuzz_probes_json(stdout, report->probes);
-    json_warnings(report);
-    cli_evidence_json(stdout, fuzz_guest(), &report->evidence);
-    printf("}\n");
+    json_list_end(&json);
+    fuzz_probes_json(&json, report->probes);
+    json_warnings(&json, report);
+    cli_evidence_json(&json, fuzz_guest(), &report->evidence);
+    json_end_line(&json);
 }

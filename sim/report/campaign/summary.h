@@ -3,6 +3,7 @@
 #ifndef SIM_CMD_SIM_FUZZ_REPORT_H
 #define SIM_CMD_SIM_FUZZ_REPORT_H
 
+#include "base/json.h"
 #include "sim/report/campaign/byzantine.h"
 #include "sim/search/campaign/settings.h"
 
@@ -57,12 +58,12 @@ struct fuzz_coverage fuzz_coverage(const fuzz_probes *probes);
 /* List the probes that were never reached; with `all` also the others, with counts. */
 void fuzz_probes_print(FILE *out, const fuzz_probes *probes, bool all);
 /* [{"name":"leading + crash","worlds":7}, ...]; with "rare" if it need not be reached. */
-void fuzz_probes_json(FILE *out, const fuzz_probes *probes);
+void fuzz_probes_json(struct json *json, const fuzz_probes *probes);
 
 /* Scripts know expected losses in JSON by this beginning of "check", instead of FUZZ_LOSS. */
 #define FUZZ_LOSS_IN_JSON "lost to a liar: "
-/* Print the name of a failure as a JSON string. */
-void fuzz_name_json(const char *name, bool lost);
+/* Write the name of a failure as the member "check". */
+void fuzz_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `room` has FUZZ_AGAIN_BYTES. */
 void fuzz_options_again(const char *world, uint32_t only, char *room);
 

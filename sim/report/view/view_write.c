@@ -1,3 +1,4 @@
+/* view_write.c - writes the recording as JSON (docs/formats/run-recording.md). */
 #include "sim/report/view/view_in.h"
 
 #include "base/ensure.h"
@@ -5,36 +6,10 @@
 #include "sim/support/release.h"
 #include "sim/world/twin.h"
 
-/* writes the recording as JSON. */
-
-/* ---- numbers and members ---- */
-
-static void put_str(struct bytes *out, const char *text)
+/* Times are signed in a recording, so that UINT64_MAX appears as -1. */
+static void put_time(struct json *json, const char *key, uint64_t us)
 {
-    bytes_raw(out, text, strlen(text));
-}
-
-static void put_number(struct bytes *out, int64_t number)
-{
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, number);
-    bytes_raw(out, room, text.len);
-}
-
-/* `key` comes with its comma, quotes and colon. */
-static void put_member(struct bytes *out, const char *key, struct span text)
-{
-    put_str(out, key);
-    json_quote(out, text);
-}
-
-static void put_count(struct bytes *out, const char *key, uint64_t number)
-{
-    put_str(out, key);
-    put_number(out, (int64_t)number);
+    json_put_i64(json, key, (int64_t)us);
 }
 
 /* ---- fields of records ---- */
@@ -152,113 +127,117 @@ int32_t view_state(const struct guest *guest, uint32_t state)
                                                  : state);
 }
 
-static void put_states(struct bytes *out, const struct guest *guest)
+static void put_state(struct json *json, const char *name, const char *colour)
 {
-    put_str(out, ",\n\"states\":[");
-    for (uint32_t i = 0; i < guest->state_count; i++) {
-        put_member(out, i == 0 ? "{\"name\":" : ",{\"name\":", span_text(guest->states[i].name));
-        put_member(out, ",\"colour\":", span_text(guest->states[i].colour));
-        put_str(out, "}");
-    }
-    put_str(out, guest->state_count == 0 ? "" : ",");
-    put_str(out, "{\"name\":\"down\",\"colour\":\"#d9d9d9\"},"
-                 "{\"name\":\"paused\",\"colour\":\"#bdbdbd\"}]");
+    json_put_map(json, NULL);
+    json_put_str(json, "name", name);
+    json_put_str(json, "colour", colour);
+    json_map_end(json);
 }
 
-static void put_colours(struct bytes *out, const char *const *colours)
+static void put_states(struct json *json, const struct guest *guest)
+{
+    json_put_list(json_break(json), "states");
+    for (uint32_t i = 0; i < guest->state_count; i++) {
+        put_state(json, guest->states[i].name, guest->states[i].colour);
+    }
+    put_state(json, "down", "#d9d9d9");
+    put_state(json, "paused", "#bdbdbd");
+    json_list_end(json);
+}
+
+static void put_colours(struct json *json, const char *const *colours)
 {
     if (colours == NULL) {
         return;
     }
-    put_str(out, ",\n\"colours\":[");
+    json_put_list(json_break(json), "colours");
     for (uint32_t i = 0; colours[i] != NULL; i++) {
-        put_str(out, i == 0 ? "" : ",");
-        json_quote(out, span_text(colours[i]));
+        json_put_str(json, NULL, colours[i]);
     }
-    put_str(out, "]");
+    json_list_end(json);
 }
 
 /* ---- verdicts ---- */
 
-static void put_verdicts(struct bytes *out, const struct run_report *report)
+static void put_verdicts(struct json *json, const struct run_report *report)
 {
     char room[400];
     struct text text;
 
-    put_str(out, ",\n\"verdicts\":[");
+    json_put_list(json_break(json), "verdicts");
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         const struct run_verdict *verdict = &report->verdicts[i];
 
         text_init(&text, room, sizeof(room));
         run_put_expectation(verdict->line, &text);
-        put_count(out, i == 0 ? "{\"line\":" : ",{\"line\":", verdict->line->number);
-        put_member(out, ",\"text\":", span_make(text.at, text.len));
-        put_member(out, ",\"mark\":", span_text(run_mark_word(verdict->mark)));
-        put_count(out, ",\"at\":", verdict->at_us);
-        put_member(out, ",\"why\":", span_text(verdict->why));
-        put_str(out, "}");
+        json_put_map(json, NULL);
+        json_put_u64(json, "line", verdict->line->number);
+        json_put_text(json, "text", span_make(text.at, text.len));
+        json_put_str(json, "mark", run_mark_word(verdict->mark));
+        put_time(json, "at", verdict->at_us);
+        json_put_str(json, "why", verdict->why);
+        json_map_end(json);
     }
-    put_str(out, "]");
+    json_list_end(json);
 }
 
-static void put_found(struct bytes *out, const struct run_report *report)
+static void put_found(struct json *json, const struct run_report *report)
 {
     struct run_found found;
 
     if (!run_get_found(report, &found)) {
-        put_str(out, ",\n\"finding\":null");
+        json_put_null(json_break(json), "finding");
         return;
     }
-    put_member(out, ",\n\"finding\":{\"check\":", span_text(found.check));
-    put_member(out, ",\"why\":", span_text(found.why));
-    put_count(out, ",\"at\":", found.at_us);
-    put_count(out, ",\"from\":", found.from_us);
-    put_count(out, ",\"to\":", found.to_us);
-    put_str(out, ",\"process\":");
-    put_number(out, found.process >= GUEST_PROCESS_MAX ? -1 : (int64_t)found.process);
-    put_count(out, ",\"line\":", found.line);
-    put_str(out, "}");
+    json_put_map(json_break(json), "finding");
+    json_put_str(json, "check", found.check);
+    json_put_str(json, "why", found.why);
+    put_time(json, "at", found.at_us);
+    put_time(json, "from", found.from_us);
+    put_time(json, "to", found.to_us);
+    json_put_i64(json, "process", found.process >= GUEST_PROCESS_MAX ? -1 : (int64_t)found.process);
+    json_put_u64(json, "line", found.line);
+    json_map_end(json);
 }
 
-static void put_claim(struct bytes *out, const struct run_report *report)
+static void put_claim(struct json *json, const struct run_report *report)
 {
     if (report->claim.faulty == 0) {
         return;
     }
-    put_count(out, ",\n\"byzantine\":{\"faulty\":", report->claim.faulty);
-    put_count(out, ",\"servers\":", report->claim.servers);
-    put_count(out, ",\"tolerated\":", report->claim.made ? report->claim.tolerated : 0);
-    put_str(out, report->lost ? ",\"expected_loss\":true}" : ",\"expected_loss\":false}");
+    json_put_map(json_break(json), "byzantine");
+    json_put_u64(json, "faulty", report->claim.faulty);
+    json_put_u64(json, "servers", report->claim.servers);
+    json_put_u64(json, "tolerated", report->claim.made ? report->claim.tolerated : 0);
+    json_put_bool(json, "expected_loss", report->lost);
+    json_map_end(json);
 }
 
 /* ---- the rest ---- */
 
-static void put_head(struct bytes *out, const struct scenario *scenario,
+static void put_head(struct json *json, const struct scenario *scenario,
                      const struct run_report *report)
 {
     char room[24];
-    struct text text;
+    struct text seed;
 
-    put_member(out, "{\"version\":1,\n\"name\":", span_text(scenario->file));
-    put_member(out, ",\n\"text\":", scenario->text);
-    text_init(&text, room, sizeof(room));
+    text_init(&seed, room, sizeof(room));
     if (report->seed != 0) {
-        text_u64(&text, report->seed);
+        text_u64(&seed, report->seed);
     }
-    put_member(out, ",\n\"seed\":", span_make(text.at, text.len));
-    put_member(out, ",\n\"guest\":", span_text(scenario->guest->name));
+    json_put_u64(json, "version", 1);
+    json_put_str(json_break(json), "name", scenario->file);
+    json_put_text(json_break(json), "text", scenario->text);
+    json_put_str(json_break(json), "seed", room);
+    json_put_str(json_break(json), "guest", scenario->guest->name);
     if (scenario_takes_release(scenario)) {
-        put_member(out,
-                   ",\n\"release\":", span_text(release_names[release_index(scenario->release)]));
+        json_put_str(json_break(json), "release", release_names[release_index(scenario->release)]);
     }
-    put_member(out, ",\n\"result\":", span_text(run_result_word(report->result)));
-    put_count(out, ",\n\"end\":", report->sim_us);
-    put_count(out, ",\n\"events_played\":", report->counts.events);
-    text_init(&text, room, sizeof(room));
-    for (int shift = 60; shift >= 0; shift -= 4) {
-        text_char(&text, "0123456789abcdef"[report->fingerprint >> shift & 15]);
-    }
-    put_member(out, ",\n\"fingerprint\":", span_make(text.at, text.len));
+    json_put_str(json_break(json), "result", run_result_word(report->result));
+    put_time(json_break(json), "end", report->sim_us);
+    json_put_u64(json_break(json), "events_played", report->counts.events);
+    json_put_hex(json_break(json), "fingerprint", report->fingerprint, 16);
 }
 
 static void put_seconds(struct text *text, uint64_t us)
@@ -270,7 +249,7 @@ static void put_seconds(struct text *text, uint64_t us)
 }
 
 /* Add a note for the reader if the recording does not cover the whole run. */
-static void put_note(struct bytes *out, const struct view *view, const struct run_report *report)
+static void put_note(struct json *json, const struct view *view, const struct run_report *report)
 {
     char room[160];
     struct text text;
@@ -284,21 +263,23 @@ static void put_note(struct bytes *out, const struct view *view, const struct ru
     text_str(&text, " to ");
     put_seconds(&text, view->until_us == 0 ? report->sim_us : view->until_us);
     text_str(&text, " were recorded.");
-    put_member(out, ",\n\"note\":", span_make(text.at, text.len));
+    json_put_str(json_break(json), "note", room);
 }
 
-static void put_processes(struct bytes *out, const struct run *run, const struct guest_run *face)
+static void put_processes(struct json *json, const struct run *run, const struct guest_run *face)
 {
-    put_str(out, ",\n\"processes\":[");
+    json_put_list(json_break(json), "processes");
     for (uint32_t i = 0; i < run_process_count(run); i++) {
-        put_member(out, i == 0 ? "{\"name\":" : ",{\"name\":", span_text(run_process_name(run, i)));
-        put_str(out, run_process_is_client(run, i) ? ",\"client\":true" : ",\"client\":false");
+        json_put_map(json, NULL);
+        json_put_str(json, "name", run_process_name(run, i));
+        json_put_bool(json, "client", run_process_is_client(run, i));
         if (face != NULL && sim_is_twin(face->sim, i)) {
-            put_count(out, ",\"twin_of\":", sim_original(face->sim, i));
+            json_put_u64(json, "twin_of", sim_original(face->sim, i));
         }
-        put_str(out, face != NULL && guest_lies(face, i) ? ",\"faulty\":true}" : "}");
+        json_put_flag(json, "faulty", face != NULL && guest_lies(face, i));
+        json_map_end(json);
     }
-    put_str(out, "]");
+    json_list_end(json);
 }
 
 static uint32_t more_count(enum view_kind kind)
@@ -322,11 +303,11 @@ static uint32_t more_count(enum view_kind kind)
     UNREACHABLE();
 }
 
-static void put_events(struct bytes *out, struct view *view, uint64_t end_us)
+static void put_events(struct json *json, struct view *view, uint64_t end_us)
 {
     uint64_t now_us = 0;
 
-    put_str(out, ",\n\"events\":[");
+    json_put_list(json_break(json), "events");
     for (uint32_t i = 0; i < view->event_count; i++) {
         struct view_event *event = &view->events[i];
 
@@ -334,19 +315,17 @@ static void put_events(struct bytes *out, struct view *view, uint64_t end_us)
             event->at_us + (uint64_t)event->more[3] < end_us) {
             event->more[3] = -1; /* its connection broke, or it was dropped */
         }
-        put_str(out, i == 0 ? "\n[" : ",\n[");
-        put_number(out, event->kind);
-        put_count(out, ",", event->at_us - now_us);
-        put_str(out, ",");
-        put_number(out, event->process);
+        json_put_list(json_break(json), NULL);
+        json_put_i64(json, NULL, event->kind);
+        json_put_i64(json, NULL, (int64_t)(event->at_us - now_us));
+        json_put_i64(json, NULL, event->process);
         for (uint32_t k = 0; k < more_count(event->kind); k++) {
-            put_str(out, ",");
-            put_number(out, event->more[k]);
+            json_put_i64(json, NULL, event->more[k]);
         }
-        put_str(out, "]");
+        json_list_end(json);
         now_us = event->at_us;
     }
-    put_str(out, "]");
+    json_list_end(json);
 }
 
 void view_add(struct view *view, struct span members)
@@ -359,27 +338,26 @@ void view_write(struct view *view, const struct run *run, const struct run_repor
                 struct bytes *out)
 {
     const struct scenario *scenario = run_scenario(run);
+    struct json json = json_begin(out);
 
     view_trim(view);
-    put_head(out, scenario, report);
-    put_note(out, view, report);
-    put_found(out, report);
-    put_claim(out, report);
+    put_head(&json, scenario, report);
+    put_note(&json, view, report);
+    put_found(&json, report);
+    put_claim(&json, report);
     if (view->members.len > 0) {
-        put_str(out, ",\n");
-        bytes_raw(out, view->members.at, view->members.len);
+        json_put_raw(json_break(&json), NULL, view->members);
     }
-    put_processes(out, run, view->run == NULL ? NULL : run_face(view->run));
-    put_states(out, scenario->guest);
-    put_colours(out, scenario->guest->record_colours);
-    put_verdicts(out, report);
-    put_str(out, ",\n\"strings\":[");
+    put_processes(&json, run, view->run == NULL ? NULL : run_face(view->run));
+    put_states(&json, scenario->guest);
+    put_colours(&json, scenario->guest->record_colours);
+    put_verdicts(&json, report);
+    json_put_list(json_break(&json), "strings");
     for (uint32_t i = 0; i < view->string_count; i++) {
-        put_str(out, i == 0 ? "" : ",");
-        json_quote(out, view->strings[i]);
+        json_put_text(&json, NULL, view->strings[i]);
     }
-    put_str(out, "]");
-    put_events(out, view, report->sim_us);
-    put_str(out, "}\n");
+    json_list_end(&json);
+    put_events(&json, view, report->sim_us);
+    json_end_line(&json);
     out->failed = out->failed || view->failed;
 }

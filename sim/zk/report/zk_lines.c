@@ -6,90 +6,58 @@
 
 /* ---- values ---- */
 
-static void put(struct bytes *out, const char *words)
+static void put_data(struct json *json, struct span data, bool is_null)
 {
-    bytes_raw(out, words, strlen(words));
-}
+    struct bytes *out = json->out;
 
-static void put_i64(struct bytes *out, const char *key, int64_t value)
-{
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, value);
-    put(out, key);
-    bytes_raw(out, text.at, text.len);
-}
-
-/* Zxids and sessions, as strings. */
-static void put_hex(struct bytes *out, const char *key, int64_t value)
-{
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_str(&text, "\"0x");
-    text_hex(&text, (uint64_t)value);
-    text_char(&text, '"');
-    put(out, key);
-    bytes_raw(out, text.at, text.len);
-}
-
-static void put_data(struct bytes *out, struct span data, bool is_null)
-{
-    put(out, ",\"data\":");
     if (is_null) {
-        put(out, "null");
+        json_put_null(json, "data");
         return;
     }
-    bytes_u8(out, '"');
+    json_put_string(json, "data");
     if (bytes_reserve(out, 4 * ((data.len + 2) / 3) + 1)) {
         out->len += sums_base64(data, (char *)out->at + out->len);
     }
-    bytes_u8(out, '"');
+    json_string_end(json);
 }
 
-static void put_acl(struct bytes *out, struct acl_list acl)
+static void put_acl(struct json *json, struct acl_list acl)
 {
     struct bytes text;
 
-    bytes_init(&text, out->mem);
+    bytes_init(&text, json->out->mem);
     zk_acl_text(&text, acl);
-    put(out, ",\"acl\":");
-    json_quote(out, bytes_span(&text));
+    json_put_text(json, "acl", bytes_span(&text));
     bytes_drop(&text);
 }
 
-static void put_names(struct bytes *out, const char *key, struct wire_vector names)
+static void put_names(struct json *json, struct wire_vector names)
 {
     struct span name;
-    bool first = true;
 
-    put(out, key);
+    json_put_list(json, "names");
     while (wire_next_string(&names, &name)) {
-        put(out, first ? "" : ",");
-        json_quote(out, name);
-        first = false;
+        json_put_text(json, NULL, name);
     }
-    bytes_u8(out, ']');
+    json_list_end(json);
 }
 
 /* In the order of the wire format. */
-static void put_stat(struct bytes *out, const struct zk_stat *stat)
+static void put_stat(struct json *json, const struct zk_stat *stat)
 {
-    put_hex(out, ",\"stat\":[", stat->czxid);
-    put_hex(out, ",", stat->mzxid);
-    put_i64(out, ",", stat->ctime);
-    put_i64(out, ",", stat->mtime);
-    put_i64(out, ",", stat->version);
-    put_i64(out, ",", stat->cversion);
-    put_i64(out, ",", stat->aversion);
-    put_hex(out, ",", stat->ephemeral_owner);
-    put_i64(out, ",", stat->data_length);
-    put_i64(out, ",", stat->num_children);
-    put_hex(out, ",", stat->pzxid);
-    bytes_u8(out, ']');
+    json_put_list(json, "stat");
+    json_put_id(json, NULL, stat->czxid);
+    json_put_id(json, NULL, stat->mzxid);
+    json_put_i64(json, NULL, stat->ctime);
+    json_put_i64(json, NULL, stat->mtime);
+    json_put_i64(json, NULL, stat->version);
+    json_put_i64(json, NULL, stat->cversion);
+    json_put_i64(json, NULL, stat->aversion);
+    json_put_id(json, NULL, stat->ephemeral_owner);
+    json_put_i64(json, NULL, stat->data_length);
+    json_put_i64(json, NULL, stat->num_children);
+    json_put_id(json, NULL, stat->pzxid);
+    json_list_end(json);
 }
 
 /* ---- operations ---- */
@@ -100,58 +68,52 @@ static bool is_create(int32_t op)
 }
 
 /* The members of the object, beginning with "op". */
-static void put_request(struct bytes *out, const struct wire_request *request, int32_t type)
+static void put_request(struct json *json, const struct wire_request *request, int32_t type)
 {
-    put(out, "\"op\":\"");
-    put(out, zk_op_name(type));
-    bytes_u8(out, '"');
+    json_put_str(json, "op", zk_op_name(type));
     if (request->path.len > 0) {
-        put(out, ",\"path\":");
-        json_quote(out, request->path);
+        json_put_text(json, "path", request->path);
     }
     if (is_create(type) || type == OP_SET_DATA) {
-        put_data(out, request->data, wire_is_null(request->data));
+        put_data(json, request->data, wire_is_null(request->data));
     }
     if ((is_create(type) || type == OP_SET_ACL) && !span_equal(request->acl.raw, acl_open().raw)) {
-        put_acl(out, request->acl);
+        put_acl(json, request->acl);
     }
     if (request->flags != 0) {
-        put_i64(out, ",\"flags\":", request->flags);
+        json_put_i64(json, "flags", request->flags);
     }
     if ((type == OP_SET_DATA || type == OP_DELETE || type == OP_SET_ACL || type == OP_CHECK) &&
         request->version != -1) {
-        put_i64(out, ",\"version\":", request->version);
+        json_put_i64(json, "version", request->version);
     }
-    if (request->watch) {
-        put(out, ",\"watch\":true");
-    }
+    json_put_flag(json, "watch", request->watch);
 }
 
-static void put_reply(struct bytes *out, const struct wire_reply *reply)
+static void put_reply(struct json *json, const struct wire_reply *reply)
 {
     switch (reply->type) {
     case OP_CREATE:
     case OP_CREATE2:
     case OP_CREATE_CONTAINER:
     case OP_CREATE_TTL:
-        put(out, ",\"created\":");
-        json_quote(out, reply->path);
+        json_put_text(json, "created", reply->path);
         if (reply->type == OP_CREATE) {
             return;
         }
         break;
     case OP_GET_DATA:
-        put_data(out, reply->data, wire_is_null(reply->data));
+        put_data(json, reply->data, wire_is_null(reply->data));
         break;
     case OP_GET_ACL:
-        put_acl(out, reply->acl);
+        put_acl(json, reply->acl);
         break;
     case OP_GET_CHILDREN:
     case OP_GET_EPHEMERALS:
-        put_names(out, ",\"names\":[", reply->strings);
+        put_names(json, reply->strings);
         return;
     case OP_GET_CHILDREN2:
-        put_names(out, ",\"names\":[", reply->strings);
+        put_names(json, reply->strings);
         break;
     case OP_EXISTS:
     case OP_SET_DATA:
@@ -160,107 +122,98 @@ static void put_reply(struct bytes *out, const struct wire_reply *reply)
     default:
         return;
     }
-    put_stat(out, &reply->stat);
-}
-
-static void put_code(struct bytes *out, int32_t code)
-{
-    put(out, ",\"code\":\"");
-    put(out, zk_code_name(code));
-    bytes_u8(out, '"');
+    put_stat(json, &reply->stat);
 }
 
 /* The parts of a multi, each with its result. */
-static void put_parts(struct bytes *out, const struct zk_line_operation *operation)
+static void put_parts(struct json *json, const struct zk_line_operation *operation)
 {
     const struct client_answer *answer = operation->answer;
     struct wire_multi ops = operation->request->multi;
     struct wire_multi results = {0};
     struct wire_request op;
     struct wire_result result;
-    bool first = true;
 
     if (answer != NULL && answer->has_reply) {
         results = answer->reply.multi;
     }
-    put(out, ",\"ops\":[");
+    json_put_list(json, "ops");
     while (wire_multi_next(&ops, &op)) {
-        put(out, first ? "{" : ",{");
-        put_request(out, &op,
+        json_put_map(json, NULL);
+        put_request(json, &op,
                     operation->request->type == OP_MULTI ? wire_multi_type(&op) : op.type);
         if (wire_result_next(&results, &result)) {
             if (result.type == OP_ERROR) {
-                put_code(out, result.err);
+                json_put_str(json, "code", zk_code_name(result.err));
             } else {
-                put_reply(out, &result.reply);
+                put_reply(json, &result.reply);
             }
         }
-        bytes_u8(out, '}');
-        first = false;
+        json_map_end(json);
     }
-    bytes_u8(out, ']');
+    json_list_end(json);
 }
 
 void zk_line_operation(struct bytes *out, const struct zk_line_operation *operation)
 {
     const struct client_answer *answer = operation->answer;
     int32_t type = operation->request->type;
+    struct json json = json_begin(out);
 
-    bytes_u8(out, '{');
-    put_request(out, operation->request, type);
-    put(out, ",\"client\":");
-    json_quote(out, operation->client);
-    put_hex(out, ",\"session\":", operation->session);
-    put_i64(out, ",\"xid\":", operation->xid);
-    put_i64(out, ",\"invoke\":", (int64_t)operation->invoke_us);
+    put_request(&json, operation->request, type);
+    json_put_text(&json, "client", operation->client);
+    json_put_id(&json, "session", operation->session);
+    json_put_i64(&json, "xid", operation->xid);
+    json_put_i64(&json, "invoke", (int64_t)operation->invoke_us);
     if (answer != NULL) {
-        put_i64(out, ",\"return\":", (int64_t)operation->return_us);
-        put_code(out, answer->code);
+        json_put_i64(&json, "return", (int64_t)operation->return_us);
+        json_put_str(&json, "code", zk_code_name(answer->code));
         if (answer->zxid > 0) {
-            put_hex(out, ",\"zxid\":", answer->zxid);
+            json_put_id(&json, "zxid", answer->zxid);
         }
         if (answer->has_reply && answer->code == ZK_OK) {
-            put_reply(out, &answer->reply);
+            put_reply(&json, &answer->reply);
         }
     }
     if (type == OP_MULTI || type == OP_MULTI_READ) {
-        put_parts(out, operation);
+        put_parts(&json, operation);
     }
-    put(out, operation->read_only ? ",\"readonly\":true}\n" : "}\n");
+    json_put_flag(&json, "readonly", operation->read_only);
+    json_end_line(&json);
 }
 
 /* ---- the rest ---- */
 
 void zk_line_heading(struct bytes *out, bool exact, struct span under)
 {
-    put(out, "{\"history\":1,\"zxid\":");
-    put(out, exact ? "\"exact\"" : "\"bound\"");
+    struct json json = json_begin(out);
+
+    json_put_u64(&json, "history", 1);
+    json_put_str(&json, "zxid", exact ? "exact" : "bound");
     if (under.len > 0) {
-        put(out, ",\"under\":");
-        json_quote(out, under);
+        json_put_text(&json, "under", under);
     }
-    put(out, "}\n");
+    json_end_line(&json);
 }
 
-static void put_news(struct bytes *out, const struct zk_line_news *news)
+static void put_news(struct json *json, const struct zk_line_news *news)
 {
-    put(out, "\",\"client\":");
-    json_quote(out, news->client);
-    put_hex(out, ",\"session\":", news->session);
-    put_i64(out, ",\"at\":", (int64_t)news->at_us);
+    json_put_text(json, "client", news->client);
+    json_put_id(json, "session", news->session);
+    json_put_i64(json, "at", (int64_t)news->at_us);
 }
 
 void zk_line_event(struct bytes *out, const struct zk_line_news *news, int32_t type, int64_t zxid)
 {
-    put(out, "{\"event\":\"");
-    put(out, zk_event_name(type));
-    put_news(out, news);
-    put(out, ",\"path\":");
-    json_quote(out, news->text);
+    struct json json = json_begin(out);
+
+    json_put_str(&json, "event", zk_event_name(type));
+    put_news(&json, news);
+    json_put_text(&json, "path", news->text);
     if (zxid > 0) {
-        put_hex(out, ",\"zxid\":", zxid);
+        json_put_id(&json, "zxid", zxid);
     }
-    put(out, "}\n");
+    json_end_line(&json);
 }
 
 void zk_line_state(struct bytes *out, const struct zk_line_news *news, enum client_state state)
@@ -269,33 +222,32 @@ void zk_line_state(struct bytes *out, const struct zk_line_news *news, enum clie
                                         [CLIENT_CONNECTED] = "connected",
                                         [CLIENT_EXPIRED] = "expired",
                                         [CLIENT_CLOSED] = "closed"};
+    struct json json = json_begin(out);
 
-    put(out, "{\"state\":\"");
-    put(out, names[state]);
-    put_news(out, news);
-    put(out, ",\"server\":");
-    json_quote(out, news->text);
-    put(out, "}\n");
+    json_put_str(&json, "state", names[state]);
+    put_news(&json, news);
+    json_put_text(&json, "server", news->text);
+    json_end_line(&json);
 }
 
 /* ---- transactions ---- */
 
-static void put_create(struct bytes *out, const struct txn *txn)
+static void put_create(struct json *json, const struct txn *txn)
 {
     const struct txn_create *create = &txn->create;
 
-    put_data(out, create->data.span, create->data.is_null);
-    put_acl(out, create->acl);
-    put(out, create->ephemeral ? ",\"ephemeral\":true" : "");
+    put_data(json, create->data.span, create->data.is_null);
+    put_acl(json, create->acl);
+    json_put_flag(json, "ephemeral", create->ephemeral);
     if (!create->old_form) {
-        put_i64(out, ",\"parent_cversion\":", create->parent_cversion);
+        json_put_i64(json, "parent_cversion", create->parent_cversion);
     }
     if (txn->header.type == OP_CREATE_TTL) {
-        put_i64(out, ",\"ttl\":", create->ttl);
+        json_put_i64(json, "ttl", create->ttl);
     }
 }
 
-static void put_close(struct bytes *out, const struct txn *txn)
+static void put_close(struct json *json, const struct txn *txn)
 {
     struct txn_paths rest = txn->close.paths;
     struct span path;
@@ -303,51 +255,47 @@ static void put_close(struct bytes *out, const struct txn *txn)
     if (txn->close.absent) {
         return;
     }
-    put(out, ",\"paths\":[");
-    for (bool first = true; txn_paths_next(&rest, &path); first = false) {
-        put(out, first ? "" : ",");
-        json_quote(out, path);
+    json_put_list(json, "paths");
+    while (txn_paths_next(&rest, &path)) {
+        json_put_text(json, NULL, path);
     }
-    bytes_u8(out, ']');
+    json_list_end(json);
 }
 
 /* The members of the object, beginning with "type". */
-static void put_txn(struct bytes *out, const struct txn *txn)
+static void put_txn(struct json *json, const struct txn *txn)
 {
-    put(out, "\"type\":\"");
-    put(out, zk_op_name(txn->header.type));
-    bytes_u8(out, '"');
+    json_put_str(json, "type", zk_op_name(txn->header.type));
     if (txn_path(txn).len > 0) {
-        put(out, ",\"path\":");
-        json_quote(out, txn_path(txn));
+        json_put_text(json, "path", txn_path(txn));
     }
     switch (txn->header.type) {
     case OP_CREATE:
     case OP_CREATE2:
     case OP_CREATE_CONTAINER:
     case OP_CREATE_TTL:
-        put_create(out, txn);
+        put_create(json, txn);
         return;
     case OP_SET_DATA:
     case OP_RECONFIG:
-        put_data(out, txn->set.data.span, txn->set.data.is_null);
-        put_i64(out, ",\"version\":", txn->set.version);
+        put_data(json, txn->set.data.span, txn->set.data.is_null);
+        json_put_i64(json, "version", txn->set.version);
         return;
     case OP_SET_ACL:
-        put_acl(out, txn->set_acl.acl);
-        put_i64(out, ",\"version\":", txn->set_acl.version);
+        put_acl(json, txn->set_acl.acl);
+        json_put_i64(json, "version", txn->set_acl.version);
         return;
     case OP_CHECK:
-        put_i64(out, ",\"version\":", txn->check.version);
+        json_put_i64(json, "version", txn->check.version);
         return;
     case OP_CREATE_SESSION:
-        put_i64(out, ",\"timeout\":", txn->timeout_ms);
+        json_put_i64(json, "timeout", txn->timeout_ms);
         return;
     case OP_CLOSE_SESSION:
-        put_close(out, txn);
+        put_close(json, txn);
         return;
     case OP_ERROR:
-        put_i64(out, ",\"error\":", txn->error);
+        json_put_i64(json, "error", txn->error);
         return;
     default:
         return;
@@ -357,37 +305,30 @@ static void put_txn(struct bytes *out, const struct txn *txn)
 void zk_line_txn(struct bytes *out, const struct txn *txn, uint64_t offset)
 {
     const struct txn_header *header = &txn->header;
+    struct json json = json_begin(out);
 
-    put_hex(out, "{\"zxid\":", header->zxid);
-    put_hex(out, ",\"session\":", header->client_id);
-    put_i64(out, ",\"cxid\":", header->cxid);
-    put_i64(out, ",\"time_ms\":", header->time);
+    json_put_id(&json, "zxid", header->zxid);
+    json_put_id(&json, "session", header->client_id);
+    json_put_i64(&json, "cxid", header->cxid);
+    json_put_i64(&json, "time_ms", header->time);
     if (offset != UINT64_MAX) {
-        put_i64(out, ",\"offset\":", (int64_t)offset);
+        json_put_i64(&json, "offset", (int64_t)offset);
     }
-    bytes_u8(out, ',');
-    put_txn(out, txn);
+    put_txn(&json, txn);
     if (header->type == OP_MULTI) {
         struct txn_multi rest = txn->multi;
         struct txn sub;
 
-        put(out, ",\"ops\":[");
-        for (bool first = true; txn_multi_next(&rest, txn, &sub); first = false) {
-            put(out, first ? "{" : ",{");
-            put_txn(out, &sub);
-            bytes_u8(out, '}');
+        json_put_list(&json, "ops");
+        while (txn_multi_next(&rest, txn, &sub)) {
+            json_put_map(&json, NULL);
+            put_txn(&json, &sub);
+            json_map_end(&json);
         }
-        bytes_u8(out, ']');
+        json_list_end(&json);
     }
     if (txn->has_digest) {
-        char room[24];
-        struct text text;
-
-        text_init(&text, room, sizeof(room));
-        text_hex(&text, txn->digest);
-        put(out, ",\"digest\":\"");
-        bytes_raw(out, text.at, text.len);
-        bytes_u8(out, '"');
+        json_put_hex(&json, "digest", txn->digest, 1);
     }
-    put(out, "}\n");
+    json_end_line(&json);
 }
