@@ -260,8 +260,11 @@ int cli_next(struct cli_parse *parse, const char **value)
         return CLI_HELP;
     }
     for (uint32_t i = 0; i < parse->command->option_count; i++) {
-        if (parse->command->options[i].letter == word[1] && word[2] == 0) {
-            return option_take(parse, (int)i, NULL, value);
+        const struct cli_option *option = &parse->command->options[i];
+
+        if (option->letter == word[1] &&
+            (word[2] == 0 || (option->value != NULL && word[2] >= '0' && word[2] <= '9'))) {
+            return option_take(parse, (int)i, word[2] == 0 ? NULL : word + 2, value); /* -j4 */
         }
     }
     return option_unknown(parse, word);

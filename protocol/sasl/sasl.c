@@ -168,7 +168,7 @@ const char *sasl_mechanism_name(enum sasl_mechanism mechanism)
 const char *sasl_failure_text(enum sasl_failure failure)
 {
     static const char *const texts[] = {
-#define X(name, word, text) text,
+#define X(name, text) text,
         SASL_FAILURE_MAP(X)
 #undef X
     };

@@ -69,51 +69,48 @@ struct sasl_options {
     uint64_t seed, now_us;
 };
 
-/* Why a login failed. X(NAME, "word for traces", "cause and remedy, for the log") */
+/* Why a login failed. X(NAME, "cause and remedy, for the log") */
 #define SASL_FAILURE_MAP(X)                                                                        \
-    X(OK, "ok", "the login succeeded")                                                             \
-    X(MALFORMED, "malformed",                                                                      \
+    X(OK, "the login succeeded")                                                                   \
+    X(MALFORMED,                                                                                   \
       "the peer's token is not valid: check which SASL library the peer uses, and its settings")   \
-    X(MECHANISM, "mechanism",                                                                      \
+    X(MECHANISM,                                                                                   \
       "the two sides use different mechanisms: both JAAS sections need Krb5LoginModule (GSSAPI), " \
       "or both DigestLoginModule (DIGEST-MD5)")                                                    \
-    X(UNKNOWN_USER, "unknown-user",                                                                \
+    X(UNKNOWN_USER,                                                                                \
       "the user is unknown: correct the peer's username, or add user_NAME=\"PASSWORD\" to this "   \
       "server's JAAS section and restart it")                                                      \
-    X(WRONG_PASSWORD, "wrong-password",                                                            \
+    X(WRONG_PASSWORD,                                                                              \
       "the password is wrong: the peer's password must equal the option user_NAME in this "        \
       "server's JAAS section")                                                                     \
-    X(WRONG_PROOF, "wrong-proof",                                                                  \
+    X(WRONG_PROOF,                                                                                 \
       "the server did not prove that it knows the password: check that the address belongs to "    \
       "the intended ensemble, and that its JAAS file has a section for this login")                \
-    X(WRONG_SERVICE, "wrong-service",                                                              \
+    X(WRONG_SERVICE,                                                                               \
       "the peer logs in to another service: a client must use the service zookeeper and the host " \
       "zk-sasl-md5")                                                                               \
-    X(REPLAY, "replay",                                                                            \
+    X(REPLAY,                                                                                      \
       "the token belongs to another login: each connection must log in from the beginning")        \
-    X(LAYER, "layer",                                                                              \
+    X(LAYER,                                                                                       \
       "the peer requires a SASL security layer, which ZooKeeper does not have: set its quality "   \
       "of protection to auth, and use TLS")                                                        \
-    X(AUTHORIZATION, "authorization",                                                              \
+    X(AUTHORIZATION,                                                                               \
       "the peer wants to act under another name than its own: remove its authorization id")        \
-    X(TOO_LONG, "too-long",                                                                        \
+    X(TOO_LONG,                                                                                    \
       "a token or name is too long, or the login has too many steps: check the peer's settings")   \
-    X(UNMAPPED, "unmapped",                                                                        \
-      "no rule maps this principal to a name: add a RULE for its realm to "                        \
-      "security.auth_to_local")                                                                    \
+    X(UNMAPPED, "no rule maps this principal to a name: add a RULE for its realm to "              \
+                "security.auth_to_local")                                                          \
     /* The result's detail has the driver's explanation of these three. */                         \
-    X(KERBEROS, "kerberos", "Kerberos refused the login")                                          \
-    X(UNUSABLE, "unusable", "this side cannot use Kerberos")                                       \
-    X(UNAVAILABLE, "unavailable", "Kerberos is unavailable for now")                               \
-    X(BUSY, "busy", "too many logins are in progress, or memory is short: try again")              \
-    X(REPEATED, "repeated",                                                                        \
-      "this connection has already tried to log in: reconnect for another login")                  \
-    X(NO_SECTION, "no-section",                                                                    \
-      "this server has no JAAS section for clients, and accepts no logins: set "                   \
-      "java.security.auth.login.config, or disable SASL in the client")
+    X(KERBEROS, "Kerberos refused the login")                                                      \
+    X(UNUSABLE, "this side cannot use Kerberos")                                                   \
+    X(UNAVAILABLE, "Kerberos is unavailable for now")                                              \
+    X(BUSY, "too many logins are in progress, or memory is short: try again")                      \
+    X(REPEATED, "this connection has already tried to log in: reconnect for another login")        \
+    X(NO_SECTION, "this server has no JAAS section for clients, and accepts no logins: set "       \
+                  "java.security.auth.login.config, or disable SASL in the client")
 
 enum sasl_failure {
-#define X(name, word, text) SASL_FAILURE_##name,
+#define X(name, text) SASL_FAILURE_##name,
     SASL_FAILURE_MAP(X)
 #undef X
     SASL_FAILURE_COUNT
@@ -163,7 +160,6 @@ bool sasl_failure_is_temporary(enum sasl_failure failure);
 void sasl_failure_print(const struct sasl_result *result, struct text *out);
 
 const char *sasl_mechanism_name(enum sasl_mechanism mechanism); /* "DIGEST-MD5" */
-const char *sasl_failure_word(enum sasl_failure failure);
 const char *sasl_failure_text(enum sasl_failure failure);
 
 #endif

@@ -1,6 +1,7 @@
 #include "sim/search/likely/likely.h"
 
 #include "base/ensure.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "base/rand.h"
 #include "sim/runner/runner.h"
@@ -406,30 +407,21 @@ bool likely_at(const struct likely *likely, uint64_t *at_us)
 
 void likely_write(const struct likely *likely, struct bytes *out)
 {
+    struct json json = json_entries(out);
     uint64_t at_us;
-    char room[80];
-    struct text text;
 
+    json_put_list(&json, "likelihood");
     for (uint32_t i = 0; i < likely->point_count; i++) {
-        uint32_t share = likely->points[i].failed * 1000 / likely->copies;
-
-        text_init(&text, room, sizeof(room));
-        text_str(&text, i == 0 ? "\"likelihood\":[[" : ",[");
-        text_u64(&text, time_of(likely, i));
-        text_str(&text, share == 1000 ? ",1." : ",0.");
-        text_padded(&text, share % 1000, 3);
-        text_char(&text, ',');
-        text_u64(&text, likely->copies);
-        text_char(&text, ']');
-        bytes_raw(out, text.at, text.len);
+        json_put_list(&json, NULL);
+        json_put_u64(&json, NULL, time_of(likely, i));
+        json_put_fixed(&json, NULL, likely->points[i].failed * 1000 / likely->copies, 3);
+        json_put_u64(&json, NULL, likely->copies);
+        json_list_end(&json);
     }
-    text_init(&text, room, sizeof(room));
-    text_char(&text, ']');
+    json_list_end(&json);
     if (likely_at(likely, &at_us)) {
-        text_str(&text, ",\"likely_at\":");
-        text_u64(&text, at_us);
+        json_put_u64(&json, "likely_at", at_us);
     }
-    bytes_raw(out, text.at, text.len);
 }
 
 /* The timeline's description of one instant. A fault is preferred to a role change, and a role
