@@ -11,22 +11,16 @@ znode whose create was acknowledged.
 The columns are the longest time in which no session got a response, and the longest time in which any one session got none.
 """
 import glob
-import os
 import random
 import selectors
-import shutil
-import signal
 import socket
 import statistics
 import struct
-import subprocess
 import sys
 import tempfile
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(0, ROOT + "/tests/live")
-from help_ports import free_ports  # noqa: E402
+from servers import APACHE, ROOT, Ensemble
 
 KILLS = int(sys.argv[1]) if len(sys.argv) > 1 else 20
 TURN = 5
@@ -225,64 +219,6 @@ class Asker:
         return names
 
 
-class Ensemble:
-    def __init__(self, system):
-        self.system = system
-        self.work = tempfile.mkdtemp(prefix="failover.")
-        ports = free_ports(9)
-        self.ports = ports[:3]
-        self.processes = [None] * 3
-        lines = "".join("server.%d=127.0.0.1:%d:%d\n" % (i + 1, ports[3 + i], ports[6 + i]) for i in range(3))
-        for i in range(3):
-            data = "%s/%d" % (self.work, i)
-            os.mkdir(data)
-            with open(data + "/myid", "w", encoding="ascii") as file:
-                file.write("%d\n" % (i + 1))
-            with open(data + ".cfg", "w", encoding="ascii") as file:
-                file.write("tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=%s\nclientPort=%d\nmaxClientCnxns=0\n"
-                           "admin.enableServer=false\n%s" % (data, self.ports[i], lines))
-            self.start(i)
-
-    def start(self, i):
-        config = "%s/%d.cfg" % (self.work, i)
-        command = [ROOT + "/build-shipped/terrarium", "server", config]
-        if self.system == "apache":
-            command = ["java", "-cp", "/usr/share/java/zookeeper.jar:/usr/share/java/*",
-                       "org.apache.zookeeper.server.quorum.QuorumPeerMain", config]
-        with open("%s/%d.log" % (self.work, i), "a", encoding="utf-8") as log:
-            self.processes[i] = subprocess.Popen(command, stdout=log, stderr=log)
-
-    def mode(self, i):
-        try:
-            with socket.create_connection(("127.0.0.1", self.ports[i]), 5) as conn:
-                conn.sendall(b"srvr")
-                text = b""
-                while part := conn.recv(4096):
-                    text += part
-        except OSError:
-            return ""
-        return text.partition(b"Mode: ")[2].partition(b"\n")[0].decode()
-
-    def wait_served(self, meanwhile):
-        """Do all three servers lead or follow?"""
-        until = time.monotonic() + PATIENCE_S
-        while not all(self.mode(i) in ("leader", "follower") for i in range(3)):
-            meanwhile(0.2)
-            if time.monotonic() > until:
-                sys.exit("failover: %s is not serving requests; see the logs in %s" % (self.system, self.work))
-
-    def kill_leader(self):
-        leader = [self.mode(i) for i in range(3)].index("leader")
-        self.processes[leader].send_signal(signal.SIGKILL)
-        return leader
-
-    def stop(self):
-        for process in self.processes:
-            process.kill()
-            process.wait()
-        shutil.rmtree(self.work)
-
-
 def check(load):
     """Check that every server has every acknowledged node."""
     for port in load.ports:
@@ -296,9 +232,10 @@ def check(load):
 
 def turn(system, first, kills, pauses):
     """Kills in one ensemble; returns how many creates were acknowledged."""
-    ensemble = Ensemble(system)
+    command = APACHE if system == "apache" else [f"{ROOT}/build-shipped/terrarium", "server"]
+    ensemble = Ensemble(command, 3, tempfile.gettempdir())
     try:
-        ensemble.wait_served(time.sleep)
+        ensemble.start_all()
         asker = Asker(ensemble.ports[0])
         for number in range(SESSIONS):
             asker.ask(OP_CREATE, ustring(b"/%d" % number) + ustring(b"") + OPEN_ACL + struct.pack(">i", 0))
@@ -306,13 +243,14 @@ def turn(system, first, kills, pauses):
         for kill in range(first, first + kills):
             load.run(3)
             load.pause = load.worst = 0.0
-            dead = ensemble.kill_leader()
+            dead = ensemble.leader()
+            ensemble.process(dead).kill()  # the load continues while the process exits
             load.run_each(AFTER)
             pauses.append(load.pause * 1000)
             print("%s\t%d\t%.0f\t%.0f" % (system, kill, load.pause * 1000, load.worst * 1000), flush=True)
-            ensemble.processes[dead].wait()
+            ensemble.process(dead).wait()
             ensemble.start(dead)
-            ensemble.wait_served(load.run)
+            ensemble.wait_served(load.run, 0.2)
         load.finish()
         check(load)
         return sum(len(session.acked) for session in load.sessions)

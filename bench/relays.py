@@ -4,7 +4,8 @@ import socket
 import struct
 import threading
 
-from servers import Ensemble, free_ports
+from servers import Ensemble
+from support.ports import free_ports
 
 QUORUM, ELECTION = 0, 1
 HELLO_BYTES = 20  # protocol version, server id, length of the address

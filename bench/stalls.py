@@ -20,7 +20,8 @@ from pathlib import Path
 from typing import Callable
 
 import raw
-from servers import Ensemble, default_place, free_ports
+from servers import Ensemble, default_place
+from support.ports import free_ports
 
 BATCH = 5000
 BUDGET = 64 << 20
@@ -206,7 +207,7 @@ def run_herd(options: argparse.Namespace) -> bool:
     ensemble.configure(0, f'terrarium.bufferBytes={BUDGET}\n')
     try:
         ensemble.start_all()
-        server = ensemble.processes[0]
+        server = ensemble.process(0)
         assert server is not None
         clients = raw.connect_many(ensemble.ports[0], options.sessions // 4)
         clients[0].call(raw.CREATE, raw.create(b'/conf', bytes(200000)))

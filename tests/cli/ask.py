@@ -1,5 +1,5 @@
 """Tests `terrarium cli` and `terrarium word` in scripts: only the value on stdout, hints on stderr, and exit codes.
-usage: /usr/bin/python3 ask.py PROGRAM SOURCE-DIRECTORY"""
+usage: /usr/bin/python3 ask.py PROGRAM"""
 import os
 import pty
 import re
@@ -8,9 +8,9 @@ import subprocess
 import sys
 import threading
 
-SOURCE = os.path.abspath(sys.argv[2])
-sys.path.insert(0, SOURCE + "/tests/live")
-import help_live as live  # noqa: E402
+from support.checks import PATIENCE_S, Failure, complain, run
+from support.launcher import Server
+from support.ports import free_ports
 
 NOTES = re.compile(r"^(Connecting to .*|Welcome to ZooKeeper!|JLine support is disabled|WATCHER::|WatchedEvent .*|)$")
 
@@ -20,16 +20,14 @@ class Asker:
 
     def __init__(self, program):
         self.program = program
-        self.failed = []
 
     def expect(self, code, out, err, *words, lines=None, prefix=()):
         """`out` is the whole of standard output, `err` a pattern for standard error, "" if there must be nothing."""
-        done = subprocess.run([*prefix, self.program, *words], input=lines, capture_output=True, text=True, timeout=live.PATIENCE_S, check=False)
+        done = subprocess.run([*prefix, self.program, *words], input=lines, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         good = done.returncode == code and (out is None or done.stdout == out)
         if not good or (re.search(err, done.stderr, re.M) is None if err else done.stderr != ""):
-            self.failed.append(words)
-            print("terrarium %s: exit code %d, %r, %r; not %d, %r, %r" %
-                  (" ".join(words), done.returncode, done.stdout, done.stderr, code, out, err))
+            complain("terrarium %s: exit code %d, %r, %r; not %d, %r, %r" %
+                     (" ".join(words), done.returncode, done.stdout, done.stderr, code, out, err))
         return done.stdout
 
 
@@ -104,7 +102,7 @@ def slow(asker, port):
     own, other = pty.openpty()
     silent = mock(None)
     with subprocess.Popen([asker.program, "cli", "-timeout", "4000", "-server", silent, "ls", "/"], stderr=other) as process:
-        process.wait(live.PATIENCE_S)
+        process.wait(PATIENCE_S)
     said = os.read(own, 4096).decode()
     if process.returncode != 1 or "no server has responded yet; waiting up to" not in said:
         asker.failed.append("slow")
@@ -139,16 +137,14 @@ def words(asker, port):
 
 def main(program, directory):
     asker = Asker(program)
-    server = live.Server(program, directory + "/alone", live.free_ports(1)[0])
+    server = Server(program, directory + "/alone", free_ports(1)[0])
     if server.script("start")[0] != 0:
-        raise live.Failure("zkServer.sh start failed")
+        raise Failure("zkServer.sh start failed")
     try:
         for check in (one_command, advice, slow, words):
             check(asker, server.port)
     finally:
         server.script("stop")
-    if asker.failed:
-        raise live.Failure("%d of the above" % len(asker.failed))
 
 
-live.run(main)
+run(main)

@@ -15,13 +15,12 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import urllib.parse
 from xml.etree import ElementTree
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "live"))
-from help_live import Failure, cannot_run, run, wait_until  # noqa: E402
-from help_ports import free_ports  # noqa: E402
+from support.checks import Failure, cannot_run, expect, run, wait_until
+from support.launcher import mode
+from support.ports import free_ports
 
 try:
     from kazoo.client import KazooClient
@@ -36,11 +35,6 @@ CONTROL = ["a\nFORGED=1\tb\r\x1b[2J", "\"\nsystem 'touch was-run'\n#"]
 MALFORMED = [os.fsdecode(b"\xff\xc3(\xef\xbf\xbf")]
 AWKWARD = PRINTABLE + CONTROL + MALFORMED
 SCENARIO = "# %s\ncluster zookeeper voters=1\nclient c1\nwhen connected c1\nat +1ms c1 create /a %s\n%srun 300ms\n"
-
-
-def expect(what, found, wanted=True):
-    if found != wanted:
-        raise Failure("%s: expected %r, found %r" % (what, wanted, found))
 
 
 def call(*command, code=0):
@@ -218,8 +212,7 @@ def check_server(program):
     expect_plain_lines("server --settings", call(program, "server", "--settings", "zoo.cfg"))
     with subprocess.Popen([program, "server", "--log-file", "server.log", "zoo.cfg"]) as server:
         try:
-            wait_until("the server", lambda: subprocess.run([program, "word", "srvr", "127.0.0.1:%d" % port], capture_output=True,
-                                                            check=False).stdout.count(b"Mode:"))
+            wait_until("the server", lambda: mode(port))
             with client_with_znodes("127.0.0.1:%d" % port):
                 expect_admin_outputs(admin, metrics, base)
                 for text in PRINTABLE:

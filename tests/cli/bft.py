@@ -12,6 +12,8 @@ import sys
 import tempfile
 import urllib.parse
 
+from support.checks import finish, verify_run
+
 PROGRAM = os.path.realpath(sys.argv[1])
 
 # Four nodes vote for the value 1 again and again. A node accepts a value that two nodes have sent, so one faulty
@@ -63,7 +65,6 @@ CLUSTER = 'cluster g nodes=4'
 DONE = 'within 2s expect done'
 WORLDS = [CLUSTER, 'run 500ms', 'except late slow-link straggler late-dup', DONE]
 CLAIM = {'tolerates': 'third'}
-failures = []
 guests = []
 
 
@@ -86,12 +87,6 @@ def write(path, text):
 def sim(words):
     return subprocess.run([PROGRAM, 'sim', *shlex.split(words)], capture_output=True, text=True,
                           stdin=subprocess.DEVNULL)
-
-
-def check(name, good, done):
-    if not good:
-        failures.append(name)
-        print(f'{name}: exit {done.returncode}: {shlex.join(done.args)}\n{done.stdout[-2500:]}{done.stderr[-1500:]}')
 
 
 def summary(done):
@@ -129,16 +124,16 @@ def verdicts():
         options = guest([*lines, 'run 100ms'], **declared)
         write('row.scn', '\n'.join(lines) + '\n')
         done = sim(f'run {options} --json row.scn')
-        check(name, done.returncode == (verdict != 'holds') and
-              json.loads(done.stdout.splitlines()[0])['byzantine']['expected_loss'] == (verdict == 'loss'), done)
+        verify_run(name, done.returncode == (verdict != 'holds') and
+                   json.loads(done.stdout.splitlines()[0])['byzantine']['expected_loss'] == (verdict == 'loss'), done)
         done = sim(f'fuzz {options} --profile quiet --seeds 1 -j 1 --json --plain')
         kinds = {'holds': [], 'finding': ['check'], 'loss': ['loss']}[verdict]
-        check(name, done.returncode == (verdict == 'finding') and
-              [kind['kind'] for kind in summary(done)['findings']] == kinds, done)
+        verify_run(name, done.returncode == (verdict == 'finding') and
+                   [kind['kind'] for kind in summary(done)['findings']] == kinds, done)
         if declared.get('byzantine', CLAIM) is not None:
             group, = summary(done)['byzantine']['groups']
-            check(name, group['findings'] == (verdict == 'finding') and
-                  group['expected_losses'] == (verdict == 'loss'), done)
+            verify_run(name, group['findings'] == (verdict == 'finding') and
+                       group['expected_losses'] == (verdict == 'loss'), done)
 
 
 def errors():
@@ -146,7 +141,7 @@ def errors():
                              ('asserts', 'byz n2 on VOTE withhold', 70), ('exits', 'byz n1 on VOTE withhold', 70)]:
         write('row.scn', f'{CLUSTER}\n{line}\nat 20ms\n{DONE}\n')
         done = sim(f'run {guest(mode=mode)} row.scn')
-        check(f'n1 {mode}, with {line}', done.returncode == code, done)
+        verify_run(f'n1 {mode}, with {line}', done.returncode == code, done)
 
 
 def untested():
@@ -169,7 +164,7 @@ def untested():
         ('an unknown risk', f'{fuzz} {guest(byzantine={"risks": ["clam"]})}', 2, 'calm'),
     ]:
         done = sim(words)
-        check(name, done.returncode == code and word in ' '.join((done.stdout + done.stderr).split()), done)
+        verify_run(name, done.returncode == code and word in ' '.join((done.stdout + done.stderr).split()), done)
 
 
 def caveats():
@@ -179,16 +174,16 @@ def caveats():
     for options, wanted in [(guest(), set()), (guest(WORLDS[:-1]), {'LIVENESS'}), (guest(mode='quiet'), {'SAFETY'}),
                             (guest([*WORLDS, 'at +0s crash honest']), {'not running'})]:
         done = sim(f'{fuzz} {options}')
-        check(f'caveats {wanted}', done.returncode == 0 and
-              {word for word in caveats if word in done.stdout + done.stderr} == wanted, done)
+        verify_run(f'caveats {wanted}', done.returncode == 0 and
+                   {word for word in caveats if word in done.stdout + done.stderr} == wanted, done)
     options = guest(WORLDS[:-1])
     shard = sim(f'{fuzz} --json {options}').stdout
     for text, code, word in [(shard, 0, 'LIVENESS'), (shard.replace('"broken":false', '"broken":true'), 70, 'INCOMPLETE')]:
         write('shards', text)
         done = sim(f'fuzz --merge shards {options}')
-        check(f'merged: {word}', done.returncode == code and word in done.stdout, done)
+        verify_run(f'merged: {word}', done.returncode == code and word in done.stdout, done)
     done = sim(f'fuzz --profile quiet --seeds 1 {guest([*WORLDS, *faulty(1, "withhold")], None)}')
-    check('no verdict without a claim or a Byzantine profile', done.returncode == 0 and 'faulty' not in done.stdout, done)
+    verify_run('no verdict without a claim or a Byzantine profile', done.returncode == 0 and 'faulty' not in done.stdout, done)
 
 
 def table_of(done):
@@ -202,35 +197,35 @@ def outcomes_of(done, behaviour=None):
 def table():
     fuzz = 'fuzz --profile mutation --json --quiet --plain --table 99'
     done = sim(f'{fuzz} --seeds 1..6 -j 1 --omit amnesia {guest(mode="mute")}')
-    check('never fired is not no effect', outcomes_of(done) == {'never_fired'}, done)
+    verify_run('never fired is not no effect', outcomes_of(done) == {'never_fired'}, done)
     done = sim(f'{fuzz} --seeds 1..6 -j 1 {guest(WORLDS[:-1], mode="deaf")}')
-    check('ignored messages have no effect', outcomes_of(done) - {'never_fired'} == {'no_effect'}, done)
+    verify_run('ignored messages have no effect', outcomes_of(done) - {'never_fired'} == {'no_effect'}, done)
     done = sim(f'{fuzz} --seeds 1..6 -j 1 {guest([*WORLDS, "at 10ms crash all"], mode="fragile")}')
-    check('a failure without behaviours is not theirs', outcomes_of(done) == {'unclear'}, done)
+    verify_run('a failure without behaviours is not theirs', outcomes_of(done) == {'unclear'}, done)
     for name, outcome, declared in [('a risk', 'at_risk', {'risks': ['calm']}),
                                     ('a liveness check', 'unavailable', {'liveness': ['calm']}),
                                     ('any other check', 'safety_lost', {})]:
         done = sim(f'{fuzz} --seeds 1..12 -j 1 --only alter {guest(WORLDS[:-1], declared, mode="wary")}')
-        check(name, outcomes_of(done) - {'never_fired', 'no_effect'} == {outcome} and done.returncode == 0, done)
+        verify_run(name, outcomes_of(done) - {'never_fired', 'no_effect'} == {outcome} and done.returncode == 0, done)
 
     options = f'{guest()} --with bug=trusts'
     whole = sim(f'{fuzz} --seeds 1..12 -j 1 {options}')
-    check('a behaviour is not blamed for another', 'safety_lost' in outcomes_of(whole, 'alter') and
-          outcomes_of(whole, 'withhold') and 'safety_lost' not in outcomes_of(whole, 'withhold'), whole)
+    verify_run('a behaviour is not blamed for another', 'safety_lost' in outcomes_of(whole, 'alter') and
+               outcomes_of(whole, 'withhold') and 'safety_lost' not in outcomes_of(whole, 'withhold'), whole)
     write('shards', ''.join(sim(f'{fuzz} --seeds 1..12 --shard {i}/2 -j 3 {options}').stdout for i in (1, 0)))
     done = sim(f'fuzz --merge shards --json {options.split(" --with")[0]}')
-    check('jobs and shards do not matter',
-          done.returncode == 1 and summary(done)['byzantine'] == summary(whole)['byzantine'], done)
+    verify_run('jobs and shards do not matter',
+               done.returncode == 1 and summary(done)['byzantine'] == summary(whole)['byzantine'], done)
     seed = table_of(whole)['alter', 'safety_lost']['seed']
     done = sim(f'fuzz --profile mutation --only alter --seeds {seed} --plain {options}')
-    check('the seed of a cell reproduces it', done.returncode == 1 and 'violates valid' in done.stdout, done)
+    verify_run('the seed of a cell reproduces it', done.returncode == 1 and 'violates valid' in done.stdout, done)
 
 
 def long_deadline():
     options = guest([CLUSTER, 'run 100ms', 'within 1ms expect n3 is up',
                      'within [5m|6m] expect n4 is down'], mode='mute')
     done = sim(f'fuzz --profile quiet --seeds 1 --plain --json {options}')
-    check('a deadline is not cut off', done.returncode == 1 and summary(done)['sim_seconds'] > 300, done)
+    verify_run('a deadline is not cut off', done.returncode == 1 and summary(done)['sim_seconds'] > 300, done)
 
 
 def shrinking():
@@ -239,7 +234,7 @@ def shrinking():
     write('seven.scn', '\n'.join(['cluster g nodes=7 bug=waits', *faulty(1, 'withhold'), 'at 20ms', DONE, '']))
     sim(f'shrink {options} seven.scn -o small.scn')
     done = sim(f'run {options} small.scn')
-    check('a shrunk finding stays a finding', done.returncode == 1 and 'finding: 1 of' in done.stdout, done)
+    verify_run('a shrunk finding stays a finding', done.returncode == 1 and 'finding: 1 of' in done.stdout, done)
 
 
 class Page(html.parser.HTMLParser):
@@ -262,11 +257,11 @@ def report():
     page = Page('a #b.html')
     wanted = {f'a #b-files/{row}-{outcome}.{ending}' for row, outcome in table_of(done) for ending in ('scn', 'html')
               if outcome != 'never_fired'}
-    check('each cell has its files', done.returncode == 1 and wanted < page.links and
-          all(map(os.path.isfile, page.links)), done)
-    check('text stays text', 'valid' not in page.tags and '<b>another' not in page.text and 'another' in page.text, done)
+    verify_run('each cell has its files', done.returncode == 1 and wanted < page.links and
+               all(map(os.path.isfile, page.links)), done)
+    verify_run('text stays text', 'valid' not in page.tags and '<b>another' not in page.text and 'another' in page.text, done)
     done = sim(f'run {options} "a #b-files/alter-safety_lost.scn"')
-    check('the scenario of a cell fails', done.returncode == 1 and 'finding: 1 of 4' in done.stdout, done)
+    verify_run('the scenario of a cell fails', done.returncode == 1 and 'finding: 1 of 4' in done.stdout, done)
 
 
 def mutants():
@@ -275,11 +270,11 @@ def mutants():
 
     hunt = 'mutants --json --seeds 1..12'
     done = sim(f'{hunt} --profile mutation {guest()}')
-    check('mutants, found', found(done), done)
+    verify_run('mutants, found', found(done), done)
     done = sim(f'{hunt} --profile mutation --faulty 2 {guest()}')
-    check('mutants, an expected loss does not count', not found(done) and 'expected loss' in done.stderr, done)
+    verify_run('mutants, an expected loss does not count', not found(done) and 'expected loss' in done.stderr, done)
     done = sim(f'mutants --json --seeds 1..3 --profile network --omit cut --with nodes=5 {guest()}')
-    check('mutants, without Byzantine nodes', not found(done), done)
+    verify_run('mutants, without Byzantine nodes', not found(done), done)
 
 
 with tempfile.TemporaryDirectory() as directory:
@@ -287,4 +282,4 @@ with tempfile.TemporaryDirectory() as directory:
     write('guest.py', GUEST)
     for test in (verdicts, errors, untested, caveats, table, long_deadline, shrinking, report, mutants):
         test()
-sys.exit(1 if failures else 0)
+finish()

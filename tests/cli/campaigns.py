@@ -10,6 +10,8 @@ import subprocess
 import sys
 import tempfile
 
+from support.checks import finish, verify_run
+
 PROGRAM = os.path.realpath(sys.argv[1])
 
 # A guest whose declaration is the JSON in its argument. `ping` sends a message to n2 and back. The check `kept` fails at
@@ -40,7 +42,6 @@ CLUSTER = 'cluster g nodes=2'
 PING = ['at +1s n1 ping as w1', 'within 1s expect w1 is acknowledged']
 KEPT = {'kept': 'nothing is lost'}
 BUG = [{'name': 'bug', 'kind': 'choice', 'words': 'none|crash', 'standard': 'none', 'planted': True}]
-failures = []
 guests = []
 
 
@@ -54,12 +55,6 @@ def guest(worlds, **more):
 def sim(words):
     return subprocess.run([PROGRAM, 'sim', *shlex.split(words)], capture_output=True, text=True,
                           stdin=subprocess.DEVNULL)
-
-
-def check(name, good, done):
-    if not good:
-        failures.append(name)
-        print(f'{name}: exit {done.returncode}: {shlex.join(done.args)}\n{done.stdout[-1500:]}{done.stderr[-1500:]}')
 
 
 def summary(done):
@@ -123,7 +118,7 @@ def exit_codes():
         rows += [(name, words, 0, option), (f'{name}, strict', f'{words} --strict', 2, option)]
     for name, words, code, word in rows:
         done = sim(words)
-        check(name, done.returncode == code and word in done.stderr, done)
+        verify_run(name, done.returncode == code and word in done.stderr, done)
 
 
 def verdicts_agree():
@@ -132,30 +127,30 @@ def verdicts_agree():
         done = sim(f'fuzz {options} -j 1 --seeds 1..12 --json')
         worlds = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
         waiting = [world['seed'] for world in worlds if world.get('untriggered')]
-        check('untriggered faults are counted', waiting and summary(done)['untriggered'] == len(waiting), done)
+        verify_run('untriggered faults are counted', waiting and summary(done)['untriggered'] == len(waiting), done)
         for seed in waiting[:2]:
             write('world.scn', sim(f'fuzz {options} --seeds {seed} --print').stdout)
             done = sim(f'run world.scn --seed {seed} --json')
             verdicts = {line['verdict'] for line in json.loads(done.stdout.splitlines()[0])['expectations']}
-            check('the printed world passes', done.returncode == 0 and verdicts == {'held'}, done)
+            verify_run('the printed world passes', done.returncode == 0 and verdicts == {'held'}, done)
 
 
 def needs():
     fragile = f'fuzz -j 1 --seeds 1..20 --omit event --findings 1 {guest([CLUSTER], checks=KEPT, broken=True)}'
     done = sim(f'{fragile} --json')
-    check('needs', summary(done)['findings'][0]['needs'] == 'crash', done)
+    verify_run('needs', summary(done)['findings'][0]['needs'] == 'crash', done)
     done = sim(f'{fragile} --plain --json')
-    check('needs is unknown with --plain', summary(done)['findings'][0]['needs'] == '?', done)
+    verify_run('needs is unknown with --plain', summary(done)['findings'][0]['needs'] == '?', done)
     done = sim(f'{fragile} --plain')
-    check('--plain prints no needs', done.returncode == 1 and 'needs' not in done.stdout, done)
+    verify_run('--plain prints no needs', done.returncode == 1 and 'needs' not in done.stdout, done)
 
 
 def summaries():
     done = sim('fuzz --guest twophase -j 1 --seeds 1..900000000 --budget 1s --json -q')
-    check('the time limit is reported',
-          summary(done).get('timed_out') and summary(done)['next'] == summary(done)['seeds'] + 1, done)
+    verify_run('the time limit is reported',
+               summary(done).get('timed_out') and summary(done)['next'] == summary(done)['seeds'] + 1, done)
     done = sim('''fuzz --seeds 1 -j 1 --profile quiet --json -q --with 'config="maxCnxns=99"' ''')
-    check('--with is escaped in JSON', 'maxCnxns' in summary(done)['world'], done)
+    verify_run('--with is escaped in JSON', 'maxCnxns' in summary(done)['world'], done)
 
     shard = summary(sim('fuzz --guest paxos -j 1 --seeds 1..2 --shard 0/1 --json -q'))
     found = {'kind': 'check', 'check': 'agreement', 'seed': 2, 'count': 1, 'exit': 1, 'needs': '', 'file': ''}
@@ -169,17 +164,17 @@ def summaries():
     ]:
         write('shards', ''.join(json.dumps({**shard, **change}) + '\n' for change in changes))
         done = sim('fuzz --guest paxos --merge shards')
-        check(f'merge, {name}', done.returncode == code, done)
+        verify_run(f'merge, {name}', done.returncode == code, done)
 
 
 def shrinking():
     """The shrinker avoids actions that cause a warning, so a misuse of `forgive` must cause one."""
     write('forgive.scn', 'cluster zookeeper\nat 1s forgive s1\nfinally expect s1 is up\n')
     done = sim('run --strict forgive.scn')
-    check('forgive of a running server', done.returncode == 2, done)
+    verify_run('forgive of a running server', done.returncode == 2, done)
     write('seeds.scn', 'cluster twophase\nfuzz seeds=1..900000000 delay=1ms..2ms\nrun 1s\nfinally expect all are up\n')
     done = sim('shrink seeds.scn --budget 1s')
-    check('the time limit ends the search for a seed', done.returncode == 1 and '--budget' in done.stderr, done)
+    verify_run('the time limit ends the search for a seed', done.returncode == 1 and '--budget' in done.stderr, done)
 
 
 with tempfile.TemporaryDirectory() as work:
@@ -187,4 +182,4 @@ with tempfile.TemporaryDirectory() as work:
     write('guest.py', GUEST)
     for part in [exit_codes, verdicts_agree, needs, summaries, shrinking]:
         part()
-sys.exit(1 if failures else 0)
+finish()

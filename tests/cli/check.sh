@@ -2,10 +2,10 @@
 # Tests that `server --check` finds configuration errors before startup and says how to fix them.
 # usage: check.sh PROGRAM
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$1
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-failed=0
+make_work
 mkdir "$work/data"
 
 # Three free ports in a row, and one that is in use as long as descriptor 3 is open.
@@ -15,7 +15,7 @@ import socket, sys
 first = int(sys.argv[2])
 with socket.create_server(("127.0.0.1", first + 3)):
     print(first, first + 3, flush=True)
-    open(sys.argv[1]).read()' "$work/hold" "$(/usr/bin/python3 "$(dirname "$0")/../live/help_ports.py" --in-a-row 4)" >"$work/ports" &
+    open(sys.argv[1]).read()' "$work/hold" "$(/usr/bin/python3 "$(dirname "$0")/../support/ports.py" --in-a-row 4)" >"$work/ports" &
 holder=$!
 exec 3>"$work/hold"
 trap 'exec 3>&-; wait $holder; rm -rf "$work"' EXIT
@@ -40,19 +40,12 @@ expect() { # EXIT_CODE PATTERN [OTHER_CONFIG...]: a line of the output must matc
     pattern=$2
     shift 2
     # shellcheck disable=SC2086
-    "$program" server --check $settings "$work/zoo.cfg" "$@" >"$work/out" 2>&1
-    got=$?
-    if [ $got -ne "$code" ] || ! grep -q -e "$pattern" "$work/out"; then
-        echo "exit $got, not $code, or no line like: $pattern"
-        sed 's/^/    /' "$work/zoo.cfg" "$work/out"
-        failed=1
-    fi
+    expect_output "$code" "$pattern" "$program" server --check $settings "$work/zoo.cfg" "$@" || sed 's/^/    /' "$work/zoo.cfg"
 }
 
 silent() { # PATTERN: no line of the output may match
     if "$program" server --check "$work/zoo.cfg" 2>&1 | grep -e "$1"; then
-        echo "... and nothing should say: $1"
-        failed=1
+        complain "... and nothing should say: $1"
     fi
 }
 

@@ -2,41 +2,35 @@
 # Tests fuzzer shards and their merged summary. It also runs the scheduler examples locally, one task at a time.
 # usage: fleet.sh PROGRAM SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$1
 source=$2
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-failed=0
-fail() { echo "$*"; failed=1; }
+make_work
 
 # merge CODE PATTERN FILE...: the exit code, and a line of the output (both streams) that must match.
 merge() {
     code=$1
     pattern=$2
     shift 2
-    "$program" sim fuzz --merge "$@" >"$work/out" 2>&1
-    got=$?
-    if [ $got -ne "$code" ] || ! grep -q -e "$pattern" "$work/out"; then
-        fail "merge $*: exit $got, not $code, or no line like: $pattern"
-        head -n 20 "$work/out"
-    fi
+    expect_output "$code" "$pattern" "$program" sim fuzz --merge "$@"
 }
 
 # The sizes of shards differ by one at most, and together they are the whole range.
 firsts=$(for nth in 0 1 2; do "$program" sim fuzz --seeds 11..20 --shard $nth/3 --print | sed -n '1s/.*seed \([0-9]*\):.*/\1/p'; done)
 [ "$firsts" = "11
 15
-18" ] || fail "the shards of 11..20 begin with $firsts"
+18" ] || complain "the shards of 11..20 begin with $firsts"
 
 # The merged summary equals that of one process with the whole range, except for times.
 same() { sed 's/"wall_seconds":[0-9.]*,"events_per_second":[0-9]*,//' "$1"; }
 for nth in 0 1 2; do
-    "$program" sim fuzz --profile network --seeds 1..20 --shard $nth/3 --jobs 1 --json >"$work/$nth" || fail "shard $nth fails"
+    "$program" sim fuzz --profile network --seeds 1..20 --shard $nth/3 --jobs 1 --json >"$work/$nth" || complain "shard $nth fails"
 done
 "$program" sim fuzz --profile network --seeds 1..20 --json -q >"$work/whole"
 "$program" sim fuzz --merge --json "$work/2" "$work/0" "$work/1" >"$work/sum"
 same "$work/whole" >"$work/wanted"
-same "$work/sum" | cmp -s - "$work/wanted" || fail "the sum of the shards is not the whole"
+same "$work/sum" | cmp -s - "$work/wanted" || complain "the sum of the shards is not the whole"
 
 # The output of a scheduler: all in one file, with foreign lines, a task that was run twice, and one that never ended.
 { echo 'terrarium: noise'; cat "$work/0" "$work/1" "$work/1"; } >"$work/log"
@@ -69,12 +63,12 @@ merge 1 ': 20 worlds, 5 findings' "$work/found"
 sed -n '/^ *- |$/,/^ *env:$/p' "$source/packaging/fleet/kubernetes.yaml" | sed '1d;$d' >"$work/pod.sh"
 for nth in 0 1; do
     TERRARIUM=$program PROFILE=quiet WORLDS=5 SLURM_ARRAY_JOB_ID=4711 SLURM_ARRAY_TASK_ID=$((nth + 1)) SLURM_ARRAY_TASK_MIN=1 \
-        SLURM_ARRAY_TASK_COUNT=2 SLURM_CPUS_PER_TASK=1 sh "$source/packaging/fleet/slurm.sh" >"$work/slurm-$nth" || fail "slurm.sh fails"
+        SLURM_ARRAY_TASK_COUNT=2 SLURM_CPUS_PER_TASK=1 sh "$source/packaging/fleet/slurm.sh" >"$work/slurm-$nth" || complain "slurm.sh fails"
     PATH=$(dirname "$program"):$PATH PROFILE=quiet WORLDS=5 SHARDS=2 BUDGET=1m JOBS=1 JOB_NAME=terrarium-fuzz-29432160 \
-        JOB_COMPLETION_INDEX=$nth sh "$work/pod.sh" >"$work/pod-$nth" || fail "the pod of kubernetes.yaml fails"
+        JOB_COMPLETION_INDEX=$nth sh "$work/pod.sh" >"$work/pod-$nth" || complain "the pod of kubernetes.yaml fails"
 done
 merge 0 '^fuzz --profile quiet: 5 worlds, 0 findings' "$work/slurm-0" "$work/slurm-1"
 merge 0 '^fuzz --profile quiet: 5 worlds, 0 findings' "$work/pod-0" "$work/pod-1"
-grep -q '"first":471100000001,"last":471100000005,"shard":1,"shards":2,' "$work/slurm-1" || fail "slurm.sh: other seeds"
-grep -q '"first":20439000000001,"last":20439000000005,"shard":1,"shards":2,' "$work/pod-1" || fail "kubernetes.yaml: other seeds"
+grep -q '"first":471100000001,"last":471100000005,"shard":1,"shards":2,' "$work/slurm-1" || complain "slurm.sh: other seeds"
+grep -q '"first":20439000000001,"last":20439000000005,"shard":1,"shards":2,' "$work/pod-1" || complain "kubernetes.yaml: other seeds"
 exit $failed

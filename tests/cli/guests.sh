@@ -64,17 +64,16 @@ expect 2 'nothing.so: ' run --guest nothing.so "$scenario"
 # --- sim new ---
 expect 0 'mine/: . files' new mine --lang python
 if [ ! -s mine/mine.py ] || grep -rqi '\<lease' mine; then
-    echo 'sim new leaves the name of its example'
-    failed=1
+    complain 'sim new leaves the name of its example'
 fi
 expect 0 'lock/: . files' new lock
-grep -q 'CMAKE_BUILD_TYPE Release' lock/CMakeLists.txt || { echo 'sim new renames a part of the word Release'; failed=1; }
+grep -q 'CMAKE_BUILD_TYPE Release' lock/CMakeLists.txt || complain 'sim new renames a part of the word Release'
 expect 0 'needs the Python package terrarium-sdk' new bare --lang python --sdk
-[ ! -e bare/terrarium_sim.py ] || { echo 'sim new --sdk copies the library'; failed=1; }
+[ ! -e bare/terrarium_sim.py ] || complain 'sim new --sdk copies the library'
 expect 0 'rusty/: .* files' new rusty --lang rust
-if [ -L rusty/terrarium-sim ] || [ ! -f rusty/terrarium-sim/src/lib.rs ]; then echo 'sim new does not copy the Rust crate'; failed=1; fi
+if [ -L rusty/terrarium-sim ] || [ ! -f rusty/terrarium-sim/src/lib.rs ]; then complain 'sim new does not copy the Rust crate'; fi
 expect 0 'cargo add --path' new unbundled --lang rust --sdk
-if [ -e unbundled/terrarium-sim ] || grep -q terrarium-sim unbundled/Cargo.toml; then echo 'sim new --sdk keeps the Rust crate'; failed=1; fi
+if [ -e unbundled/terrarium-sim ] || grep -q terrarium-sim unbundled/Cargo.toml; then complain 'sim new --sdk keeps the Rust crate'; fi
 expect 2 'needs --lang python, go, java or rust' new other --sdk
 expect 2 'already exists; nothing was written' new mine
 expect 2 'expected a name of at most 30 lowercase letters and digits' new My-lock

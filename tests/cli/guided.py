@@ -12,6 +12,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from support.checks import finish, verify_run
+
 PROGRAM = os.path.realpath(sys.argv[1])
 COUNTED = os.path.join(os.path.dirname(PROGRAM), 'terrarium-guided')
 
@@ -45,18 +47,11 @@ LOCK = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py')
 DYING = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py dies')
 SLOW = '--guest ' + shlex.quote(f'{sys.executable} -S lock.py slow')
 PAXOS = 'fuzz --guided --guest paxos'
-failures = []
 
 
 def sim(words, program=PROGRAM, **more):
     return subprocess.run([program, 'sim', *shlex.split(words)], capture_output=True, text=True, stdin=subprocess.DEVNULL,
                           timeout=600, **more)
-
-
-def check(name, good, done):
-    if not good:
-        failures.append(name)
-        print(f'{name}: exit {done.returncode}: {shlex.join(done.args)}\n{done.stdout[-1500:]}{done.stderr[-1500:]}')
 
 
 def summary(done):
@@ -77,28 +72,28 @@ def reached(done):
 
 def learns():
     done = sim(f'fuzz --guided {LOCK} --profile quiet --seeds 1..20000 --findings 1 --jobs 1 --json --quiet --save saved')
-    check('guided search opens the lock', done.returncode == 1 and len(summary(done)['findings']) == 1, done)
+    verify_run('guided search opens the lock', done.returncode == 1 and len(summary(done)['findings']) == 1, done)
     count = summary(done)['worlds']
     for name in ('file', 'shrunk'):
         again = sim(f'run {LOCK} {summary(done)["findings"][0][name]}')
-        check(f'the {name} fails without options', again.returncode == 1 and 'the lock is open' in again.stdout, again)
+        verify_run(f'the {name} fails without options', again.returncode == 1 and 'the lock is open' in again.stdout, again)
     done = sim(f'fuzz {LOCK} --profile quiet --seeds 1..{count} --jobs 1 --json --quiet')
-    check('as many random worlds do not open it', done.returncode == 0 and summary(done)['seeds'] == count, done)
+    verify_run('as many random worlds do not open it', done.returncode == 0 and summary(done)['seeds'] == count, done)
 
 
 def keeps_findings():
     done = sim(f'fuzz --guided {DYING} --profile quiet --seeds 1..25 --jobs 1 --json --quiet')
     found = summary(done).get('findings', [{}])[0]
-    check('a crash is a finding, and the search continues', done.returncode == 70 and summary(done)['worlds'] == 25, done)
-    check('the crash has a file', found['file'].startswith('findings/') and 'd0=3' in Path(found['file']).read_text(), done)
+    verify_run('a crash is a finding, and the search continues', done.returncode == 70 and summary(done)['worlds'] == 25, done)
+    verify_run('the crash has a file', found['file'].startswith('findings/') and 'd0=3' in Path(found['file']).read_text(), done)
     done = sim(f'{PAXOS} --with forget=value --seeds 1..4000 --findings 9 --corpus several')
     kinds = [path.name.split('-')[0] for path in Path('several/findings').glob('*-world.scn')]
-    check('later findings of a kind are saved too', len(kinds) == 9 and len(set(kinds)) < 9, done)
+    verify_run('later findings of a kind are saved too', len(kinds) == 9 and len(set(kinds)) < 9, done)
     done = sim(f'{PAXOS} --with forget=value --seeds 1..2000 --findings 1 --corpus buggy')
     command = [line for line in done.stdout.splitlines() if line.strip().startswith('terrarium sim run')]
-    check('a finding is saved in the corpus directory', done.returncode == 1 and 'buggy/findings/' in ''.join(command), done)
+    verify_run('a finding is saved in the corpus directory', done.returncode == 1 and 'buggy/findings/' in ''.join(command), done)
     again = sim(command[0].strip().removeprefix('terrarium sim '))
-    check('the printed command reproduces it', again.returncode == 1, again)
+    verify_run('the printed command reproduces it', again.returncode == 1, again)
 
 
 def survives_an_unwritable_directory():
@@ -106,11 +101,11 @@ def survives_an_unwritable_directory():
     Path('blocked/findings').touch()
     words = f'{PAXOS} --with forget=value --findings 1 --json --seeds'
     done = sim(f'{words} 1..2000 --corpus blocked')
-    check('a finding without a file is printed', done.returncode == 1 and 'was not saved' in done.stderr, done)
+    verify_run('a finding without a file is printed', done.returncode == 1 and 'was not saved' in done.stderr, done)
     Path('rescued').mkdir()
     Path('rescued/finding.world').write_text(done.stderr.partition('--corpus DIR\n')[2])
     again = sim(f'{words} 1..1 --corpus rescued')
-    check('the printed lines reproduce it', again.returncode == 1 and worlds(again)[0]['hash'] == worlds(done)[-1]['hash'], again)
+    verify_run('the printed lines reproduce it', again.returncode == 1 and worlds(again)[0]['hash'] == worlds(done)[-1]['hash'], again)
 
 
 def needs_time_for_its_corpus():
@@ -118,30 +113,30 @@ def needs_time_for_its_corpus():
     for seed in range(1, 41):
         Path(f'slow/{seed}.world').write_text(f'terrarium-world 1\nguest lock\nhash 0\ncost 1\nseed {seed}\nbase {seed}\nend\n')
     done = sim(f'fuzz --guided {SLOW} --profile quiet --jobs 1 --budget 1s --corpus slow')
-    check('a search that never began is no pass', done.returncode == 3 and 'did not begin' in done.stderr, done)
+    verify_run('a search that never began is no pass', done.returncode == 3 and 'did not begin' in done.stderr, done)
 
 
 def repeats():
     one = sim(f'{PAXOS} --seeds 1..150 --json --jobs 1 --corpus one')
     three = sim(f'{PAXOS} --seeds 1..150 --json --jobs 3 --corpus three')
-    check('worlds are mutated', one.returncode == 0 and {'value', 'splice'} <= {w['origin'] for w in worlds(one)}, one)
-    check('the number of jobs changes nothing', worlds(one) == worlds(three) and files('one') == files('three'), three)
+    verify_run('worlds are mutated', one.returncode == 0 and {'value', 'splice'} <= {w['origin'] for w in worlds(one)}, one)
+    verify_run('the number of jobs changes nothing', worlds(one) == worlds(three) and files('one') == files('three'), three)
     other = sim(f'{PAXOS} --seeds 1..300 --shard 1/2 --json --corpus other')
-    check('another shard runs other worlds', not {w['hash'] for w in worlds(one)} & {w['hash'] for w in worlds(other)}, other)
+    verify_run('another shard runs other worlds', not {w['hash'] for w in worlds(one)} & {w['hash'] for w in worlds(other)}, other)
     resumed = sim(f'{PAXOS} --seeds 1..40 --json --corpus three')
     new = {w['hash'] for w in worlds(resumed) if w['origin'] != 'corpus'}
-    check('a resumed search runs the corpus first', summary(resumed)['replayed'] == len(files('one')), resumed)
-    check('a resumed search runs new worlds', len(new) == 40 and not new & {w['hash'] for w in worlds(one)}, resumed)
+    verify_run('a resumed search runs the corpus first', summary(resumed)['replayed'] == len(files('one')), resumed)
+    verify_run('a resumed search runs new worlds', len(new) == 40 and not new & {w['hash'] for w in worlds(one)}, resumed)
 
     Path('one/notes.txt').write_text('mine')
     before = files('one')
     small = sim(f'{PAXOS} --json --merge --corpus small one')
-    check('minimising only reads', small.returncode == 0 and files('one') == before, small)
-    check('the result is smaller', 0 < len(files('small')) == summary(small)['minimal'] < len(before) - 1, small)
+    verify_run('minimising only reads', small.returncode == 0 and files('one') == before, small)
+    verify_run('the result is smaller', 0 < len(files('small')) == summary(small)['minimal'] < len(before) - 1, small)
     again = sim(f'{PAXOS} --json --merge --corpus again small')
-    check('the result reaches as much', reached(again) == reached(one), again)
+    verify_run('the result reaches as much', reached(again) == reached(one), again)
     both = sim(f'{PAXOS} --json --merge --corpus both one other')
-    check('a merge reaches more than its parts', summary(both)['states'] > max(summary(one)['states'], summary(other)['states']), both)
+    verify_run('a merge reaches more than its parts', summary(both)['states'] > max(summary(one)['states'], summary(other)['states']), both)
 
 
 def distrusts_files():
@@ -156,10 +151,10 @@ def distrusts_files():
     os.mkfifo('mixed/pipe.world')
     done = sim(f'{PAXOS} --json --merge --corpus tidy mixed')
     causes = ['cut.world: warning', 'only format 1', 'protocol pbft', '64 KiB', 'not a regular file', '5 of the corpus files']
-    check('unusable files are named and skipped', done.returncode == 0 and all(cause in done.stderr for cause in causes), done)
-    check('a copy runs once', summary(done)['worlds'] == 1 and 'another version' not in done.stderr, done)
+    verify_run('unusable files are named and skipped', done.returncode == 0 and all(cause in done.stderr for cause in causes), done)
+    verify_run('a copy runs once', summary(done)['worlds'] == 1 and 'another version' not in done.stderr, done)
     done = sim(f'{PAXOS} --with nodes=7 --merge --corpus seven mixed')
-    check('changed worlds are evaluated again', done.returncode == 0 and '2 of 2 corpus files come from' in done.stderr, done)
+    verify_run('changed worlds are evaluated again', done.returncode == 0 and '2 of 2 corpus files come from' in done.stderr, done)
 
 
 def exit_codes():
@@ -182,7 +177,7 @@ def exit_codes():
         ('mutants --guest pbft --profile byzantine --faulty 60', 2, 'more than the number of servers'),
     ]:
         done = sim(words)
-        check(words, done.returncode == code and message in done.stderr, done)
+        verify_run(words, done.returncode == code and message in done.stderr, done)
 
 
 def counts_edges():
@@ -190,17 +185,17 @@ def counts_edges():
     os.makedirs('prefix/bin')
     alone = shutil.copy(PROGRAM, 'prefix/bin')
     done = sim(f'{words} 1', alone)
-    check('without the second program', done.returncode == 0 and reached(done)[0] == 0 and 'is missing' in done.stderr, done)
+    verify_run('without the second program', done.returncode == 0 and reached(done)[0] == 0 and 'is missing' in done.stderr, done)
     if sys.argv[2:] != ['counted']:
         return
     one = sim(f'{words} 1')
-    check('edges are counted', one.returncode == 0 and reached(one)[0] > 1000 and one.stderr == '', one)
+    verify_run('edges are counted', one.returncode == 0 and reached(one)[0] > 1000 and one.stderr == '', one)
     os.makedirs('prefix/libexec/terrarium')
     os.symlink(COUNTED, 'prefix/libexec/terrarium/terrarium-guided')
     two = sim(f'{words} 2', alone)
-    check('edges depend on neither the worker nor the place', worlds(one) == worlds(two), two)
+    verify_run('edges depend on neither the worker nor the place', worlds(one) == worlds(two), two)
     done = sim(f'{words} 1', COUNTED, env={**os.environ, 'TERRARIUM_GUIDED_CALLER': 'another commit'})
-    check('a program of another build is refused', done.returncode == 2 and 'same build' in done.stderr, done)
+    verify_run('a program of another build is refused', done.returncode == 2 and 'same build' in done.stderr, done)
 
 
 with tempfile.TemporaryDirectory() as work:
@@ -209,4 +204,4 @@ with tempfile.TemporaryDirectory() as work:
     for part in (learns, keeps_findings, survives_an_unwritable_directory, needs_time_for_its_corpus, repeats, distrusts_files,
                  exit_codes, counts_edges):
         part()
-sys.exit(1 if failures else 0)
+finish()

@@ -2,29 +2,21 @@
 # Helpers for the tests of `terrarium sim`, which source this file with their arguments PROGRAM SOURCE_DIR. It changes to an
 # empty directory.
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$(realpath "$1")
 source=$(realpath "$2")
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+make_work
 cd "$work" || exit 70
-failed=0
-
-complain() {
-    echo "$1"
-    sed 's/^/    /' out | cut -c1-300 | head -20
-    failed=1
-}
+test_output=out
+show_output=yes
 
 # expect CODE PATTERN ARGUMENTS...: the exit code, and a line of the output (both streams) that must match.
 expect() {
     code=$1
     pattern=$2
     shift 2
-    "$program" sim "$@" >out 2>&1 </dev/null
-    got=$?
-    if [ $got -ne "$code" ] || ! grep -q -e "$pattern" out; then
-        complain "sim $*: exit $got, not $code, or no line like: $pattern"
-    fi
+    expect_output "$code" "$pattern" "$program" sim "$@" </dev/null
 }
 
 # unpack PAGE: the recording in a page.

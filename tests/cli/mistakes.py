@@ -12,6 +12,8 @@ import subprocess
 import sys
 import tempfile
 
+from support.checks import complain, finish
+
 PROGRAM, SOURCE = map(os.path.realpath, sys.argv[1:3])
 HOLDS, WARNS, VIOLATED, INVALID = (0, 0), (0, 2), (1, 1), (2, 2)  # the exit codes without and with --strict
 
@@ -187,8 +189,6 @@ LOSSY = {
 ONCE_WRONG = ("container/ttl_across_failover", "watch/missed_deletion_twice", "recipes/elected", "readonly/watch_goes_over",
               "kept/refused_late", "kept/xids_used_again", "found/answered_by_an_old_write", "found/hidden_creation_is_reported_later")
 
-failures = []
-
 
 def write(name, content):
     with open(name, "wb") as file:
@@ -205,10 +205,10 @@ def expect(what, arguments, outcome, name):
         done = subprocess.run([PROGRAM, "sim", *arguments, flag], capture_output=True, text=True, check=False)
         output += done.stdout + done.stderr
         if done.returncode != code:
-            failures.append("%.200r: exit code %d with %s, not %d\n%s" % (what, done.returncode, flag, code, output))
+            complain("%.200r: exit code %d with %s, not %d\n%s" % (what, done.returncode, flag, code, output))
             return
     if name not in output or "DEFECT" in output:
-        failures.append("%.200r: %r is missing, or a defect is reported\n%s" % (what, name, output))
+        complain("%.200r: %r is missing, or a defect is reported\n%s" % (what, name, output))
 
 
 def expect_guest(first, request, response, outcome, name, scenario=SCENARIO, command=("run",)):
@@ -306,9 +306,9 @@ def check_correct_histories():
         passed += done.returncode == 0
         untested = done.returncode == 2 and "nothing was checked" in done.stderr
         if done.returncode != (1 if name in LOSSY else 2 if untested and name not in ONCE_WRONG else 0):
-            failures.append("%s: sim check exits with %d\n%.600s" % (name, done.returncode, done.stdout + done.stderr))
+            complain("%s: sim check exits with %d\n%.600s" % (name, done.returncode, done.stdout + done.stderr))
     if passed < 30:
-        failures.append("only %d histories of scenarios were checked" % passed)
+        complain("only %d histories of scenarios were checked" % passed)
 
 
 def check_recordings():
@@ -341,5 +341,4 @@ with tempfile.TemporaryDirectory() as work:
     check_converged()
     check_histories()
     check_correct_histories()
-print(*failures, "mistakes: %d failed" % len(failures), sep="\n")
-sys.exit(1 if failures else 0)
+finish()

@@ -11,6 +11,8 @@ import subprocess
 import sys
 import tempfile
 
+from support.checks import finish, verify
+
 PROGRAM = os.path.realpath(sys.argv[1])
 GUEST = "'%s' -S -B '%s' script.py" % (sys.executable, os.path.join(os.path.dirname(os.path.realpath(__file__)), "pipe_guest.py"))
 ABOUT = {"guest": "g", "processes": "n", "verbs": {"go": {"params": [{"name": "text", "kind": "text", "optional": True}]}},
@@ -19,13 +21,6 @@ ABOUT = {"guest": "g", "processes": "n", "verbs": {"go": {"params": [{"name": "t
 CHECKED = {**ABOUT, "checks": {"c": "a check"}}
 SERVICE = {**ABOUT, "service": {"kind": "kv"}}
 GO = "cluster g nodes=2\nat 1ms n1 go\nrun 10ms\n"
-failures = []
-
-
-def check(good, *what):
-    if not good:
-        failures.append("line %d: %.1500s" % (sys._getframe(1).f_lineno, " ".join(map(str, what))))
-        print(failures[-1])
 
 
 def script(about, body):
@@ -58,7 +53,7 @@ def both(scenario, *words):
     """The exit code, the output and the requests, which must not depend on the framing."""
     results = [(*sim(scenario, "--pipe", framing, *words), requests()) for framing in ("json", "binary")]
     for ours, theirs in zip(*results):
-        check(ours == theirs, "the framings differ:", ours, "\n", theirs)
+        verify(ours == theirs, "the framings differ:", ours, "\n", theirs)
     return results[1]
 
 
@@ -82,23 +77,23 @@ def test_inputs_and_effects():
                 'run 2s\n')
     answering(CHECKED, {"do": effects})
     code, output, seen = both(scenario, "--trace", "messages")
-    check(code == 0 and "P term=1 index=9" in output and "P term=2 index=1" in output and "t a=2: \U0001f331" in output, output)
-    check(seen[0] == {"world": "0", "options": {"nodes": 2}, "buggify": {"y": 250000}}, seen[0])
-    check(inputs(seen, "ask")[0]["ask"] == {"verb": "go", "text": "ÿ\n"}, seen)
-    check(inputs(seen, "packet") == [
+    verify(code == 0 and "P term=1 index=9" in output and "P term=2 index=1" in output and "t a=2: \U0001f331" in output, output)
+    verify(seen[0] == {"world": "0", "options": {"nodes": 2}, "buggify": {"y": 250000}}, seen[0])
+    verify(inputs(seen, "ask")[0]["ask"] == {"verb": "go", "text": "ÿ\n"}, seen)
+    verify(inputs(seen, "packet") == [
         {"process": "n2", "from": "n1", "type": "P", "fields": {"index": 9, "term": 1, "z": -2**63}, "bytes": every_byte},
         {"process": "n2", "from": "n1", "type": "", "fields": {}, "bytes": ""}], seen)
-    check(inputs(seen, "message")[0]["message"] == effects[1]["message"] and inputs(seen, "done")[0]["tag"] == 5, seen)
-    check(inputs(seen, "boot")[-1]["files"] == [{"folder": "log", "file": "a\\\"é", "size": len(large), "bytes": large}], "files")
+    verify(inputs(seen, "message")[0]["message"] == effects[1]["message"] and inputs(seen, "done")[0]["tag"] == 5, seen)
+    verify(inputs(seen, "boot")[-1]["files"] == [{"folder": "log", "file": "a\\\"é", "size": len(large), "bytes": large}], "files")
 
     effects[0]["fields"] = dict(reversed(effects[0]["fields"].items()))
     answering(CHECKED, {"do": [dict(reversed(one.items())) for one in effects]})
-    check(sim(scenario, "--trace", "messages") == (code, output), "the order of members changes the run")
+    verify(sim(scenario, "--trace", "messages") == (code, output), "the order of members changes the run")
 
     answering(ABOUT, effect("packet", to="n2", type="P", bytes="yes"))
     code, output, seen = both('cluster g nodes=2\nbyz n1 on P swap "yes" "no!"\nat 1ms n1 go\nrun 10ms\n')
-    check(not inputs(seen, "packet") and [one["garbage"][-3:] for one in inputs(seen, "message")] == ["no!"], output, seen)
-    check("buggify" not in seen[0], seen[0])
+    verify(not inputs(seen, "packet") and [one["garbage"][-3:] for one in inputs(seen, "message")] == ["no!"], output, seen)
+    verify("buggify" not in seen[0], seen[0])
 
 
 def test_mistakes():
@@ -124,14 +119,14 @@ def test_mistakes():
             (SERVICE, effect("packet", to="n3"), 2, "no-such-process")]:  # c1 is the third process
         answering(about, response)
         code, output, _ = both(GO.replace("\n", "\nclient c1\n", 1) if about is SERVICE else GO, "--strict", "--json")
-        check(code == wanted and json.dumps(text, ensure_ascii=False)[1:-1] in output, response, code, output)
+        verify(code == wanted and json.dumps(text, ensure_ascii=False)[1:-1] in output, response, code, output)
     for change, text in [({"service": {}}, '"kind" is missing'), ({"service": {"kind": "kvs"}}, 'nearest: "kv"'),
                          ({"service": {"kind": "kv", "timeout": "soon"}}, "soon"), ({"probes": ["a", "a"]}, "twice"),
                          ({"conditions": {"c%d" % i: {} for i in range(17)}}, "16 conditions"), ({"buggify": ["a b"]}, "a b"),
                          ({"options": [{"name": "x" * 256}]}, "255 bytes"), ({"framings": ["binnary"]}, "binnary")]:
         script({**ABOUT, **change}, "pass")
         code, output = sim(GO, "--strict")
-        check(code == 2 and text in output, change, output)
+        verify(code == 2 and text in output, change, output)
 
 
 def test_garbage_in_frames():
@@ -157,7 +152,7 @@ def test_garbage_in_frames():
             (r"frame(encode({'do': [{'do': 'send', 'to': 'n1', 'massage': {}}]}).replace(b'mass', b'mess'))", "type 'j'")]:
         answering(ABOUT, response)
         code, output = sim(GO)
-        check(code == 2 and text in output, response, output)
+        verify(code == 2 and text in output, response, output)
     # The program floods its output instead of reading a request that is larger than the pipe.
     script(ABOUT, """
 if kind == 'ask':
@@ -168,7 +163,7 @@ if kind == 'ask':
     select.select([0], [], [])
     while True: sink.write(b'x' * 65536)""")
     code, output = sim(GO)
-    check(code == 2 and "does not read its input" in output, output)
+    verify(code == 2 and "does not read its input" in output, output)
 
 
 def test_invalid_text():
@@ -176,9 +171,9 @@ def test_invalid_text():
 if kind == 'ask': return {'do': [{'do': 'trace', 'name': 't', 'a': 1, 'text': 'a\udcffb' + 'é' * 200}]}
 if r.get('saw') == 't': return {'fail': 'c', 'why': 'x' + r['text']}""")
     code, output, seen = both(GO, "--json", "--view", "page.html")
-    check(code == 1 and [one["text"][:4] for one in seen if "text" in one] == ["a\ufffdbé"], output, seen)
-    check("xa\ufffdbéé" in output and "Ã" not in output and "\\u00c3" not in output, output)
-    check("xa\ufffdbéé" in page(), "the page")
+    verify(code == 1 and [one["text"][:4] for one in seen if "text" in one] == ["a\ufffdbé"], output, seen)
+    verify("xa\ufffdbéé" in output and "Ã" not in output and "\\u00c3" not in output, output)
+    verify("xa\ufffdbéé" in page(), "the page")
 
 
 def page():
@@ -197,24 +192,24 @@ if 'look' in r: return {'fields': [{'group': 'one', 'name': 'count', 'value': 70
     script({**ABOUT, "looks": True}, counter)
     head = "cluster g nodes=2\nrun 10ms\n"
     code, output, seen = both(head + "at 1ms n2 go\nwhen above 0 as X\nat +1ms crash X\nfinally expect n2 is down\nfinally expect above 0\n")
-    check(code == 1 and re.search(r"held .* n2 is down", output) and "all are small" in output and seen[-1]["up"] == ["n1"], output, seen)
+    verify(code == 1 and re.search(r"held .* n2 is down", output) and "all are small" in output and seen[-1]["up"] == ["n1"], output, seen)
     # The condition is true only between two steps, and no trace event announces it.
     code, output, _ = both(head + "never expect above 0\nat 1ms n2 go\nat +1ms crash n2\n", "--view", "page.html")
-    check(code == 1 and "at 0.001000" in output, output)
-    check(all(word in page() for word in ("one count", "two k", '"701"')), page())
+    verify(code == 1 and "at 0.001000" in output, output)
+    verify(all(word in page() for word in ("one count", "two k", '"701"')), page())
     for test, response, text in [("test", {}, '"holds" is missing'), ("test", {"error": "KeyError"}, "KeyError"),
                                  ("test", {"holds": 7}, "true or false, not 7"),
                                  ("test", {"holds": True, "process": "n3"}, "not n3"), ("look", {"fields": [{"name": ""}]}, "empty"),
                                  ("look", {"fields": [{"name": "a", "valu": 1}]}, 'nearest: "value"')]:
         answering({**ABOUT, "looks": True}, response, "%r in r" % test)
         code, output, _ = both(GO + ("finally expect above 0\n" if test == "test" else ""), "--view", "page.html")
-        check(code == 2 and text in output, response, output)
+        verify(code == 2 and text in output, response, output)
 
 
 def test_probes():
     answering({**CHECKED, "worlds": ["cluster g", "run 1s"]}, effect("probe", name="rare"), "kind == 'boot'")
     code, output = sim("", "--seeds", "1..2", "--jobs", "1", "--json", command="fuzz")
-    check(code == 0 and '{"name":"rare","worlds":2},{"name":"never","worlds":0}' in output, output)
+    verify(code == 0 and '{"name":"rare","worlds":2},{"name":"never","worlds":0}' in output, output)
 
 
 def test_batches():
@@ -230,20 +225,20 @@ if kind in ('boot', 'wake'):
         os.remove("batched")
         script(CHECKED, ticking + "if r.get('a') == 7: return %r" % response)
         results = [sim("cluster g nodes=2\nrun 10ms\n", "--json", "--seed", "3", "--pipe", framing) for framing in ("json", "binary")]
-        check(results[0] == results[1] and results[0][0] == wanted and os.path.exists("batched"), results)
+        verify(results[0] == results[1] and results[0][0] == wanted and os.path.exists("batched"), results)
     # A scenario line fails while the violation still waits for its frame.
     script(CHECKED, "if r.get('saw') == 'crash': return {'fail': 'c', 'why': 'crashed'}")
     results = [sim("cluster g\nalways expect n1 is up\nat 1ms crash n1\nrun 1s\n", "--json", "--pipe", framing) for framing in ("json", "binary")]
-    check(results[0] == results[1] and "crashed" in results[0][1], results)
+    verify(results[0] == results[1] and "crashed" in results[0][1], results)
     # The repeated world does not fail, because the guest is not deterministic.
     script(CHECKED, ticking + "if r.get('a') == 7 and ABOUT.pop('guest', None): return {'fail': 'c', 'why': 'only once'}")
     code, output = sim("cluster g\nrun 10ms\n", "--json")
-    check(code == 1 and "only once (not reproduced" in output, output)
+    verify(code == 1 and "only once (not reproduced" in output, output)
     code, output = sim("cluster g\nrun 10ms\n", "--seeds", "1..2", "--jobs", "1")
-    check(code == 1 and "seed 1 failed, but passed" in output, output)
+    verify(code == 1 and "seed 1 failed, but passed" in output, output)
     answering(CHECKED, {"fail": "c"}, "r.get('saw') == 'end'")
     code, output = sim(GO, "--view", "page.html", "--copies", "5")
-    check(code == 1 and "cannot be copied" in output, output)
+    verify(code == 1 and "cannot be copied" in output, output)
 
 
 def test_lookahead():
@@ -267,21 +262,21 @@ if kind:
         results = [sim(lines, "--json", "--seed", "5", "--pipe", framing) for framing in ("json", "binary")]
         seen = requests()
         ahead = sum("until" in one and "in" in other for one, other in zip(seen, seen[1:]))
-        check(results[0] == results[1] and results[0][0] == wanted and ahead > 0, results, ahead)
-        check(worlds in (None, sum("world" in one for one in seen)), "the world was not run", worlds, "times")
+        verify(results[0] == results[1] and results[0][0] == wanted and ahead > 0, results, ahead)
+        verify(worlds in (None, sum("world" in one for one in seen)), "the world was not run", worlds, "times")
     # An expectation fails before a wrong prediction, and holds in the repeated world.
     script({**CHECKED, "lookahead": True},
            "if kind == 'boot' and ABOUT.pop('guest', None): return {'do': [{'do': 'halt'}]}" + gossip.replace("FAILS", "0"))
     with open("script.py", "a") as file:
         file.write("IGNORES_UNTIL = True\n")
     code, output = sim("cluster g nodes=3\nalways expect n1 is up\nrun 80ms\n", "--json")
-    check(code == 2 and "line 2 failed" in output and "not deterministic" in output, output)
+    verify(code == 2 and "line 2 failed" in output and "not deterministic" in output, output)
     # The response to an offered step is not an object.
     script({**ABOUT, "lookahead": True}, """
 if kind == 'boot': return {'wake': r['now'] + 1000}
 if 'until' in r and not s: return s.setdefault('sent', frame(encode({}) + sized(b'j', b'?')))""")
     code, output = sim("cluster g nodes=2\nrun 10ms\n", "--json")
-    check(code == 2 and "more than one response" in output, output)
+    verify(code == 2 and "more than one response" in output, output)
 
 
 def test_service():
@@ -298,17 +293,17 @@ if kind == 'request':
     code, output, seen = both(scenario)
     served = [{**one, "id": 0} for one in inputs(seen, "request") if one["process"] == "n3"]
     common = {"process": "n3", "client": "c1", "id": 0, "key": "x"}
-    check(code == 0 and served == [{**common, "op": "put", "value": 5}, {**common, "op": "cas", "expected": 5, "value": 6},
-                                   {**common, "op": "get"}], output, seen)
-    check(all(one.get("process") != "c1" for one in seen), seen)
+    verify(code == 0 and served == [{**common, "op": "put", "value": 5}, {**common, "op": "cas", "expected": 5, "value": 6},
+                                    {**common, "op": "get"}], output, seen)
+    verify(all(one.get("process") != "c1" for one in seen), seen)
     script(about, store % "min(old, 5)")
     code, output, _ = both(scenario)
-    check(code == 1 and "linearizable" in output, output)
+    verify(code == 1 and "linearizable" in output, output)
     for values, wanted in (([7], 0), ([8], 1)):
         script({**ABOUT, "service": {"kind": "set"}}, "if kind == 'request': return {'do': [{'do': 'reply', 'client': r['client'], "
                "'id': r['id'], 'values': %s if r['op'] == 'read' else None}]}" % values)
         code, output, _ = both("cluster g\nclient c1\nat 1ms c1 add 7\nat +1s c1 read\nrun 2s\n")
-        check(code == wanted, output)
+        verify(code == wanted, output)
 
 
 def test_processors():
@@ -323,11 +318,11 @@ def test_processors():
     script(ABOUT, "if kind == 'ask': print('step', sorted(__import__('os').sched_getaffinity(0)), file=__import__('sys').stderr)")
     guest = "'%s' -S launcher.py %s" % (sys.executable, GUEST)
     output = sim(GO, "--plot", "a.svg", guest=guest, PATH=os.getcwd(), TERRARIUM_PIN="")[1]
-    check("launcher %d" % len(allowed) in output and "gnuplot %d" % len(allowed) in output, output)
-    check(any("step [%d]" % one in output for one in allowed) or not os.path.exists("/proc/self/task/%d/children" % os.getpid()), output)
-    check("step %s" % sorted(allowed) in sim(GO, TERRARIUM_PIN="0")[1], "TERRARIUM_PIN=0 has no effect")
+    verify("launcher %d" % len(allowed) in output and "gnuplot %d" % len(allowed) in output, output)
+    verify(any("step [%d]" % one in output for one in allowed) or not os.path.exists("/proc/self/task/%d/children" % os.getpid()), output)
+    verify("step %s" % sorted(allowed) in sim(GO, TERRARIUM_PIN="0")[1], "TERRARIUM_PIN=0 has no effect")
     os.sched_setaffinity(0, {max(allowed)})
-    check("step [%d]" % max(allowed) in sim(GO)[1], "the affinity mask is ignored")
+    verify("step [%d]" % max(allowed) in sim(GO)[1], "the affinity mask is ignored")
     os.sched_setaffinity(0, allowed)
 
 
@@ -351,29 +346,29 @@ def test_altered_messages():
             (["copy votes.1.value", "drop signers.*"], {"votes": [votes[0], {**votes[1], "value": "a"}], "signers": []})):
         code, output, seen = both(go + "".join("byz {n1, n3} on P %s\n" % line for line in lines), "--strict")
         wanted = {**sent, **change, "seal": ["n1", "n2", ["n1", "n3"]]}
-        check(code == 0 and [one["message"] for one in inputs(seen, "message")] == [wanted], lines, output, seen)
-        check(sum("resign" in one for one in seen) == 1, seen)
+        verify(code == 0 and [one["message"] for one in inputs(seen, "message")] == [wanted], lines, output, seen)
+        verify(sum("resign" in one for one in seen) == 1, seen)
     code, output, seen = both(go + "byz n2 on P echo\n")
-    check(inputs(seen, "message")[1] == {"process": "n1", "from": "n2", "message": {
+    verify(inputs(seen, "message")[1] == {"process": "n1", "from": "n2", "message": {
         **sent, "from": "n2", "seal": ["n2", "n1", ["n2"]]}}, output, seen)
     code, output, seen = both(go + "byz n1 on P noise 1\n")
-    check(not any("resign" in one for one in seen), seen)
+    verify(not any("resign" in one for one in seen), seen)
 
     for response, wanted, text in (({}, 0, "becomes"), ({"mesage": 1}, 2, 'nearest: "message"'), ({"error": "no key"}, 2, "no key")):
         script(SIGNED, "if 'resign' in r: return %a\nif kind == 'ask': return %a" % (response, effect("send", to="n2", message=sent)))
         code, output = sim(go + "byz n1 on P set digest -1\n")
-        check(code == wanted and text in output, response, output)
+        verify(code == wanted and text in output, response, output)
 
 
 def test_altered_packets():
     packet = "if kind == 'ask': return %a" % effect("packet", to="n2", type="P", fields={"term": 4, "z": 1}, bytes="4")
     script(SIGNED, "if 'resign' in r: return {'bytes': '%s>%d\\xff' % (r['bytes'], r['fields']['term'])}\n" + packet)
     code, output, seen = both(GO + "byz n1 on P set term +1\n", "--strict")
-    check(code == 0 and inputs(seen, "packet") == [
+    verify(code == 0 and inputs(seen, "packet") == [
         {"process": "n2", "from": "n1", "type": "P", "fields": {"term": 5, "z": 1}, "bytes": "4>5\xff"}], output, seen)
-    check("only to an integer" in sim(GO + "byz n1 on P set term null\n")[1], "no warning")
+    verify("only to an integer" in sim(GO + "byz n1 on P set term null\n")[1], "no warning")
     script(ABOUT, packet)
-    check("but not its bytes" in sim(GO + "byz n1 on P set term +1\n")[1], "no warning")
+    verify("but not its bytes" in sim(GO + "byz n1 on P set term +1\n")[1], "no warning")
 
 
 def test_wrong_parts():
@@ -385,17 +380,17 @@ def test_wrong_parts():
                         ({"P": {"a": 1}}, "must be a kind"), ({"P": {"a": deep}}, "more than 8 steps")):
         script({**ABOUT, "byzantine": {"parts": parts}}, "pass")
         code, output = sim(GO)
-        check(code == 2 and text in output, parts, output)
+        verify(code == 2 and text in output, parts, output)
 
 
 def test_options():
     script({**ABOUT, "framings": []}, "pass")
     for words, wanted, text in (((), 0, "holds"), (("--pipe=binary",), 2, "does not offer"), (("--pipe", "jsno"), 2, 'nearest: "json"')):
         code, output = sim(GO, *words)
-        check(code == wanted and text in output, words, output)
+        verify(code == wanted and text in output, words, output)
     script(ABOUT, "if kind == 'ask': return {'error': 'seed=' + __import__('os').environ['PYTHONHASHSEED']}")
     for given, wanted in (("random", "0"), ("", "0"), ("42", "42")):
-        check("seed=" + wanted in sim(GO, PYTHONHASHSEED=given)[1], given)
+        verify("seed=" + wanted in sim(GO, PYTHONHASHSEED=given)[1], given)
 
 
 with tempfile.TemporaryDirectory() as work:
@@ -403,5 +398,4 @@ with tempfile.TemporaryDirectory() as work:
     for name, function in list(globals().items()):
         if name.startswith("test_"):
             function()
-print("pipe: %d failed" % len(failures))
-sys.exit(1 if failures else 0)
+finish()

@@ -12,7 +12,11 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
+
+from released_names import C_KINDS, broken_names, declared_names
+from support.checks import PATIENCE_S, check
+from support.launcher import Server, mode
+from support.ports import free_ports
 
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--names"], ["--update"]):
@@ -20,10 +24,6 @@ if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--names"], ["--update"]):
 BUILD = os.path.abspath(sys.argv[1])
 PROGRAM = BUILD + "/terrarium"
 LIST = SOURCE + "/tests/cli/released.txt"
-sys.path.insert(0, SOURCE + "/tests/live")
-from help_live import PATIENCE_S  # noqa: E402
-from help_ports import free_ports  # noqa: E402
-from released_names import C_KINDS, broken_names, declared_names  # noqa: E402
 
 
 def run(*arguments):
@@ -58,36 +58,24 @@ def keys_of(value, path):
 def metrics():
     """What a server tells of itself: lines of mntr and Prometheus, names in answers of the AdminServer."""
     client, admin, prometheus = free_ports(3)
-    with tempfile.TemporaryDirectory() as work:
-        with open(work + "/zoo.cfg", "w", encoding="ascii") as config:
-            config.write("dataDir=%s/data\nclientPort=%d\nadmin.serverPort=%d\n4lw.commands.whitelist=*\n"
-                         "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n"
-                         "metricsProvider.httpPort=%d\n" % (work, client, admin, prometheus))
-        with open(work + "/log", "wb") as log:
-            server = subprocess.Popen([PROGRAM, "server", work + "/zoo.cfg"], stdout=log, stderr=log)
-        try:
-            end = time.monotonic() + PATIENCE_S
-            while "Mode: standalone" not in run("word", "srvr", "127.0.0.1:%d" % client)[1]:
-                if time.monotonic() > end or server.poll() is not None:
-                    sys.exit("the server does not serve: " + open(work + "/log", encoding="utf-8").read())
-                time.sleep(0.05)
+    lines = ["admin.serverPort=%d" % admin, "4lw.commands.whitelist=*", "metricsProvider.httpPort=%d" % prometheus,
+             "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"]
 
-            def get(port, path):
-                connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-                connection.request("GET", path)
-                return connection.getresponse().read().decode()
+    def get(port, path):
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
+        connection.request("GET", path)
+        return connection.getresponse().read().decode()
 
-            for line in run("word", "mntr", "127.0.0.1:%d" % client)[1].splitlines():
-                yield "mntr " + line.split()[0]
-            for name in re.findall(r"^(\w+)", get(prometheus, "/metrics"), re.M):
-                yield "metric " + name
-            for command in re.findall(r"/commands/(\w+)", get(admin, "/commands")):
-                yield "json " + command
-                if command not in ("snapshot", "restore", "shed_connections", "hand_over"):
-                    yield from keys_of(json.loads(get(admin, "/commands/" + command)), "json " + command)
-        finally:
-            server.terminate()
-            server.wait()
+    with tempfile.TemporaryDirectory() as work, Server(PROGRAM, work, client, lines, base="") as server:
+        check(server.starts() and mode(client) == "standalone", "the server does not serve: " + server.log())
+        for line in run("word", "mntr", "127.0.0.1:%d" % client)[1].splitlines():
+            yield "mntr " + line.split()[0]
+        for name in re.findall(r"^(\w+)", get(prometheus, "/metrics"), re.M):
+            yield "metric " + name
+        for command in re.findall(r"/commands/(\w+)", get(admin, "/commands")):
+            yield "json " + command
+            if command not in ("snapshot", "restore", "shed_connections", "hand_over"):
+                yield from keys_of(json.loads(get(admin, "/commands/" + command)), "json " + command)
 
 
 def unknown_keys(keys):

@@ -5,14 +5,10 @@ set -eu
 program=$(realpath "$1")
 release=$2
 cd "$(dirname "$0")/../.."
+. tests/support/lib.sh
 source=$PWD
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-
-fail() {
-    echo "release $release: $1"
-    exit 1
-}
+make_work
+test_name="release $release"
 
 # Each corrected file must still fail, so that the list has no stale entry. It is then removed from the folder.
 check_corrections() { # OPTION...

@@ -1,24 +1,18 @@
 #!/bin/sh
 # Tests the exit codes and messages of the command line. usage: run.sh PROGRAM SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$1
 source=$2
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-failed=0
+make_work
 
 # expect CODE PATTERN ARGUMENTS...: the exit code, and a line of the output (both streams) that must match.
 expect() {
     code=$1
     pattern=$2
     shift 2
-    "$program" "$@" >"$work/out" 2>&1 </dev/null
-    got=$?
-    if [ $got -ne "$code" ] || { [ -n "$pattern" ] && ! grep -q -e "$pattern" "$work/out"; }; then
-        echo "terrarium $*: exit $got, not $code, or no line like: $pattern"
-        sed 's/^/    /' "$work/out" | head -20
-        failed=1
-    fi
+    expect_output "$code" "$pattern" "$program" "$@" </dev/null
 }
 
 samples=$source/tests/sim/samples
@@ -58,8 +52,7 @@ if [ -w /dev/full ]; then # what is lost is not a success
         # shellcheck disable=SC2086
         "$program" $words $file >/dev/full 2>"$work/out"
         if [ $? != 2 ] || ! grep -q '^terrarium: standard output: ' "$work/out"; then
-            echo "$words: a full disk goes unnoticed"
-            failed=1
+            complain "$words: a full disk goes unnoticed"
         fi
     done
 fi
@@ -186,7 +179,7 @@ expect 0 'only the first' sim run "$work/range.scn" --view "$work/range.json"
 expect 0 'drawn.scn holds seed 7,' sim run "$work/drawn.scn" --history "$work/drawn.jsonl"
 expect 2 'window requires --plot' sim run "$work/good.scn" --window 1s..2s
 expect 2 'ends in .svg or .png' sim run "$work/good.scn" --plot "$work/x.gif"
-[ "$(wc -l <"$work/out")" = 1 ] || { echo "sim run --plot x.gif plays before it looks at the name"; failed=1; }
+[ "$(wc -l <"$work/out")" = 1 ] || complain "sim run --plot x.gif plays before it looks at the name"
 expect 0 'good.scn holds seed -, 0.200000 s simulated, [0-9]* events, [0-9.]* ms, fingerprint [0-9a-f]\{16\}$' \
     sim run "$work/good.scn"
 expect 0 '0.200000  p1   leads' sim run "$work/good.scn"
@@ -203,14 +196,14 @@ expect 0 'misspelt.scn:2:15: warning: this line has no effect: no line defines t
 expect 2 'no line defines the name "p9"' sim run "$work/misspelt.scn" --strict
 expect 0 'good.scn holds' sim run "$work/good.scn" --strict
 expect 2 'expected text, found a control byte' sim run "$work/binary.scn"
-[ "$(wc -l <"$work/out")" = 1 ] || { echo "sim run has more than one message for what is no text"; failed=1; }
+[ "$(wc -l <"$work/out")" = 1 ] || complain "sim run has more than one message for what is no text"
 expect 1 'good.scn holds' sim run "$work/good.scn" "$work/violated.scn" "$work/stuck.scn"
 expect 0 'holds seeds 1..3 (0 failed)' sim run "$samples/standing.scn" --seeds 1..3
 expect 0 'holds seeds 1..9 (0 failed)' sim run "$samples/standing.scn" --seeds 1..9 --jobs 3
 printf 'cluster pulse\nrun 2s\nfuzz seeds=1..40 crash=0..1\nfinally expect all are up\n' >"$work/seeds.scn"
 "$program" sim run "$work/seeds.scn" -q | grep '^again' >"$work/one"
 "$program" sim run "$work/seeds.scn" -q -j 3 | grep '^again' >"$work/three"
-cmp -s "$work/one" "$work/three" || { echo "the first failing seed depends on --jobs"; failed=1; }
+cmp -s "$work/one" "$work/three" || complain "the first failing seed depends on --jobs"
 # Neither does the answer for all of them, whichever job is faster.
 for jobs in 1 2 2 3 3 7 7 7 7; do
     "$program" sim run "$work/seeds.scn" -q -j "$jobs" | sed -n 's/, [0-9.]* ms,/,/; s/^.* seeds /seeds /p'
@@ -227,8 +220,8 @@ expect 0 'same twice, 3 worlds' sim twice "$samples/standing.scn" --seeds 1..3
 expect 0 'must become true within 1s' sim explain "$work/good.scn"
 expect 0 '^run       1s$' sim format "$work/untidy.scn"
 expect 1 'untidy.scn' sim format --check "$work/untidy.scn"
-expect 0 '' sim format -i "$work/untidy.scn"
-expect 0 '' sim format --check "$work/untidy.scn"
+expect_exit 0 "$program" sim format -i "$work/untidy.scn"
+expect_exit 0 "$program" sim format --check "$work/untidy.scn"
 
 # Files of Apache, undamaged and damaged. flip FILE OFFSET: changes one bit of a copy in $work.
 disk=$source/tests/vectors/disk
@@ -272,7 +265,7 @@ for file in "$work/log.quoted" "$disk/log.1" "$disk/snapshot.18"; do
     command=log
     [ "$file" = "$disk/snapshot.18" ] && command=snapshot
     "$program" $command --json "$file" | /usr/bin/python3 -c 'import json, sys; [json.loads(line) for line in sys.stdin]' ||
-        { echo "$command --json $file: no JSON"; failed=1; }
+        complain "$command --json $file: no JSON"
 done
 expect 0 'acl=world:a"b\\\\\\xffc:cdrwa' log "$work/log.quoted"
 expect 0 '^  data = Y2hhbmdlZA==$' snapshot -d "$disk/snapshot.18"
@@ -297,12 +290,12 @@ expect 1 'snapshot.18: before offset 1400: the file is truncated' snapshot "$wor
 
 if command -v gnuplot >/dev/null 2>&1; then
     expect 0 'holds' sim run "$work/good.scn" --plot "$work/x.svg"
-    grep -q '<svg' "$work/x.svg" || { echo "--plot wrote no SVG"; failed=1; }
+    grep -q '<svg' "$work/x.svg" || complain "--plot wrote no SVG"
     # What went wrong is the title, and drawn; of a long run its part is.
     printf 'cluster pulse servers=3\nat 9s crash p1\nwithin 1s expect p1 is up\nrun 20s\n' >"$work/long.scn"
     expect 1 'VIOLATED' sim run "$work/long.scn" --plot "$work/x.svg"
     for words in 'Expectation failed at 10.000 s' '>violation<' '7.000 s to 10.375 s of 20.000 s'; do
-        grep -q "$words" "$work/x.svg" || { echo "--plot of a run that fails has no words like $words"; failed=1; }
+        grep -q "$words" "$work/x.svg" || complain "--plot of a run that fails has no words like $words"
     done
 else
     echo 'skipped: --plot, because gnuplot is not installed (Debian: gnuplot-nox)'

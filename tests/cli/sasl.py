@@ -14,9 +14,10 @@ import time
 import unittest
 import urllib.request
 
+from support.launcher import spawn
+from support.ports import free_ports
+
 PROGRAM, SOURCE = (os.path.abspath(path) for path in sys.argv[1:3])
-sys.path.insert(0, SOURCE + "/tests/live")
-from help_ports import free_ports  # noqa: E402
 
 SECRET = "hunter2"
 KEY = "java.security.auth.login.config"
@@ -103,8 +104,8 @@ class Jaas(unittest.TestCase):
         return self.server.poll() is None
 
     def start(self, *command, **options):
-        with open(f"{self.folder}/log", "wb") as log:
-            self.server = subprocess.Popen(command or (PROGRAM, "server", self.config), stdout=log, stderr=log, **options)
+        self.write("log", "")
+        self.server = spawn(command or (PROGRAM, "server", self.config), f"{self.folder}/log", **options)
         self.addCleanup(self.server.wait)
         self.addCleanup(self.server.kill)
         return self.wait_for("server state is now")

@@ -2,34 +2,28 @@
 # Tests that the scripts in bin/ are compatible with ZooKeeper's: variables, settings files, output and exit codes.
 # usage: scripts.sh PROGRAM SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 TERRARIUM=$(readlink -f "$1")
 source=$(readlink -f "$2")
 export TERRARIUM TZ=UTC LC_ALL=C.UTF-8
 unset JVMFLAGS SERVER_JVMFLAGS CLIENT_JVMFLAGS ZOOCFGDIR ZOOCFG ZOOPIDFILE ZOO_DATADIR_AUTOCREATE_DISABLE
-work=$(mktemp -d)
+make_work
+test_output=out
+show_output=yes
 export ZOO_LOG_DIR=$work/logs
 cd "$work" || exit 70
-failed=0
 trap '"$source/bin/zkServer.sh" --config "$work" stop >/dev/null 2>&1; rm -rf "$work"' EXIT
 
 # run CODE SCRIPT ARGUMENTS...: its output is in `out`, both streams.
 run() {
-    local wanted=$1 name=$2 got
-    shift 2
-    "$source/bin/$name" --config "$work" "$@" >out 2>&1 </dev/null
-    got=$?
-    [ $got = "$wanted" ] || complain "$name $*: exit code $got, not $wanted"
-}
-complain() {
-    echo "scripts: $*"
-    sed 's/^/    /' out | head -n 20
-    failed=1
+    expect_exit "$1" "$source/bin/$2" --config "$work" "${@:3}" </dev/null
 }
 expect() { grep -qE -e "$1" out || complain "no line like: $1"; }
 refuse() { if grep -qE -e "$1" out; then complain "there is a line like: $1"; fi; }
 asked() { "$TERRARIUM" word "$1" "127.0.0.1:$port" >out 2>&1; }
 
-read -r port secure < <(/usr/bin/python3 "$source/tests/live/help_ports.py" 2 | tr '\n' ' ')
+read -r port secure < <(/usr/bin/python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
 printf 'dataDir=%s/data\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n' "$work" "$port" >plain.cfg
 cp plain.cfg zoo.cfg
 

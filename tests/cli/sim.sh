@@ -18,7 +18,7 @@ expect 0 '^failover/behind_diff  *A follower that missed a few transactions gets
 expect 0 '^failover/behind_diff$' list --names
 expect 1 'no scenario has all of these words' list no-such-word
 [ "$("$program" sim list --names | wc -l)" = "$(find "$source/scenarios" -name '*.scn' | wc -l)" ] ||
-    { echo 'sim list --names does not name all'; failed=1; }
+    complain 'sim list --names does not name all'
 # What was typed comes first, when it is there.
 printf 'cluster zookeeper\nwithin 1ms expect leader ready\n' >behind_diff.scn
 expect 1 '^behind_diff.scn VIOLATED' run behind_diff.scn

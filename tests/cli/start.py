@@ -11,14 +11,14 @@ import sys
 import tempfile
 import time
 
+from support.checks import PATIENCE_S, complain, finish
+from support.launcher import spawn
+from support.ports import free_ports
+
 PROGRAM, SOURCE = os.path.abspath(sys.argv[1]), os.path.abspath(sys.argv[2])
 SCRIPTS = SOURCE + "/bin"
-sys.path.insert(0, SOURCE + "/tests/live")
-from help_live import PATIENCE_S  # noqa: E402
-from help_ports import free_ports  # noqa: E402
 
 NOBODY = 65534
-FAILED = []
 
 
 def write(path, text, mode=0o644):
@@ -43,8 +43,7 @@ def read_bytes(path):
 def expect(what, text, *patterns):
     for pattern in patterns:
         if not re.search(pattern, text, re.M):
-            FAILED.append(what)
-            print("%s: no line like: %s\n    %s" % (what, pattern, "\n    ".join(text.splitlines()[:20])))
+            complain("%s: no line like: %s\n    %s" % (what, pattern, "\n    ".join(text.splitlines()[:20])))
 
 
 class Server:
@@ -53,12 +52,10 @@ class Server:
     def __init__(self, *arguments, **options):
         self.log = tempfile.mktemp(dir=".")
         environment = dict(os.environ, **options.pop("environment", {}))
-        with open(self.log, "wb") as log:
-            if options.pop("journal", False):
-                status = os.fstat(log.fileno())
-                environment["JOURNAL_STREAM"] = "%d:%d" % (status.st_dev, status.st_ino)
-            self.process = subprocess.Popen([PROGRAM, "server"] + list(arguments), stderr=log, stdout=log,
-                                            env=environment, **options)
+        if options.pop("journal", False):
+            status = os.stat(write(self.log, ""))
+            environment["JOURNAL_STREAM"] = "%d:%d" % (status.st_dev, status.st_ino)
+        self.process = spawn([PROGRAM, "server", *arguments], self.log, env=environment, **options)
 
     def wait(self, pattern, path=None):
         """Wait for such a line in the log; returns its text."""
@@ -86,8 +83,7 @@ def refuse(code, patterns, *arguments, **options):
         server.end(signal.SIGKILL)
     text = read(server.log)
     if got != code:
-        FAILED.append(arguments)
-        print("server %s: exit code %s, not %s\n%s" % (arguments, got, code, text))
+        complain("server %s: exit code %s, not %s\n%s" % (arguments, got, code, text))
     expect("server %s" % (arguments,), text, *patterns)
 
 
@@ -146,8 +142,7 @@ def check_given(port):
     expect("audit", read("given/audit.log"), "serverStart")
     owners = {os.path.join(base, name): os.stat(os.path.join(base, name)).st_uid for base, _, names in os.walk("given") for name in names}
     if set(owners.values()) != {NOBODY}:
-        FAILED.append("owners")
-        print("not all files are nobody's: %s\n%s" % (owners, done.stdout))
+        complain("not all files are nobody's: %s\n%s" % (owners, done.stdout))
 
 
 def check_damaged(port):
@@ -208,9 +203,9 @@ def check_windows(port):
            r"INFO  terrarium [0-9.]+ \(commit .*, process %d, configuration /.*/zoo.cfg" % server.process.pid,
            r"listening on 0.0.0.0:%d \(client port\)" % port)
     if "terrarium.fact" in text:
-        FAILED.append("a server complains of what it wrote itself")
+        complain("a server complains of what it wrote itself")
     if server.end(signal.SIGINT) != 0:
-        FAILED.append("SIGINT")
+        complain("SIGINT")
 
 
 def check_settings(port):
@@ -224,7 +219,7 @@ def check_settings(port):
            r"WARN  --set \(or JVMFLAGS\): nio.numWorkerThreads has no effect")
     server.end()
     if not os.path.exists("prüfung/version-2"):
-        FAILED.append("--set drops letters beyond ASCII")
+        complain("--set drops letters beyond ASCII")
     config(port)
     refuse(2, [r"--set \(or JVMFLAGS\): maxCnxns: is not a number: \"many\""], "--set", "maxCnxns=many", "zoo.cfg")
     refuse(2, ["is not valid UTF-8"], "--set", b"dataLogDir=pr\xfcfung", "zoo.cfg")
@@ -261,13 +256,13 @@ def check_awaited(port):
     server.end()
     expect("the log", read("quiet"), *awaited)
     if "binding" in read(server.log):
-        FAILED.append("standard output without --announce")
+        complain("standard output without --announce")
     server = Server("--announce", "--log-file", "file", "zoo.cfg")
     expect("standard output", server.wait("Started AdminServer"), *awaited)
     server.wait("serving clients", "file")
     server.end()
     if len(read(server.log).splitlines()) != 2:
-        FAILED.append("--announce writes other lines, too")
+        complain("--announce writes other lines, too")
 
 
 def expect_silent_peer(port, *lines):
@@ -341,7 +336,7 @@ def check_restart(port):
         client = socket.create_connection(("127.0.0.1", port))
         client.sendall(b"\0")
         if server.end(signal.SIGKILL) != -signal.SIGKILL:
-            FAILED.append("SIGKILL")
+            complain("SIGKILL")
     server = Server("zoo.cfg")
     server.wait("serving clients")
     server.end()
@@ -359,8 +354,7 @@ def check_rotation(port):
     os.truncate("log", 0)
     server.end()
     if not re.match(r"20..-..-.. \S+ INFO  stopping on signal 15", read("log")):
-        FAILED.append("copytruncate")
-        print("after the log was cut off it begins: %r" % read("log")[:80])
+        complain("after the log was cut off it begins: %r" % read("log")[:80])
 
 
 def check_systemd(port):
@@ -392,7 +386,7 @@ def check_systemd(port):
         pass
     time.sleep(0.5)
     if select.select([listener], [], [], 0)[0]:
-        FAILED.append("WATCHDOG=1 from a server that hangs")
+        complain("WATCHDOG=1 from a server that hangs")
     listener.settimeout(PATIENCE_S)
     server.process.send_signal(signal.SIGCONT)
     told("WATCHDOG=1")
@@ -400,7 +394,7 @@ def check_systemd(port):
     server.process.send_signal(signal.SIGHUP)
     begun = re.fullmatch(r"RELOADING=1\nMONOTONIC_USEC=(\d+)", told("RELOADING=1"))
     if begun is None or not before <= int(begun[1]) <= time.monotonic_ns() // 1000:
-        FAILED.append("RELOADING=1 without the time")
+        complain("RELOADING=1 without the time")
     told("READY=1")
     server.end()
     expect("the journal", read(server.log), "^<4>/.*tickTme is an unknown key", "^<6>serving clients", "^<6>stopping")
@@ -423,7 +417,7 @@ def check_script(port):
     text = script("start")
     expect("a second failure", text, "^exit code 1$", "FAILED TO START", 'tickTime: is not a number: "often"')
     if "many" in text:
-        FAILED.append("zkServer.sh shows the errors of an earlier start")
+        complain("zkServer.sh shows the errors of an earlier start")
     config(port, "maxClientCnxns=9")
     write("java.env", 'SERVER_JVMFLAGS="-Xmx1g -Dzookeeper.4lw.commands.whitelist=* -Dzookeeper.maxClientCnxns=5 '
           '-Dzookeeper.log.dir=/x -Dzookeeper.minSessionTimeout=77 -Dzookeeper.minSessionTimeout=78"\n')
@@ -481,7 +475,7 @@ def check_stale_pid(port):
             write("data/zookeeper_server.pid", str(other.pid))
         expect("zkServer.sh " + command, script(command), wanted)
     if other.poll() is not None:
-        FAILED.append("zkServer.sh killed a process that is no server")
+        complain("zkServer.sh killed a process that is no server")
     other.kill()
     other.wait()
 
@@ -491,15 +485,13 @@ def check_help():
     overview = subprocess.run([PROGRAM, "--help"], capture_output=True, text=True, check=True).stdout
     commands = re.findall(r"^  (sim \w+|\w+) ", overview, re.M)
     if len(commands) < 13 or max(map(len, overview.splitlines())) > 100:
-        FAILED.append("overview")
-        print(overview)
+        complain("overview:", overview)
     for command in commands:
         text = subprocess.run([PROGRAM] + command.split() + ["--help"], capture_output=True, text=True, check=True).stdout
         expect(command + " --help", text, "^usage: terrarium " + command, "^example: terrarium " + command)
         for path in re.findall(r"scenarios/[\w/]+\.scn", text):
             if not os.path.exists(os.path.join(SOURCE, path)):
-                FAILED.append(path)
-                print("%s --help: there is no %s" % (command, path))
+                complain("%s --help: there is no %s" % (command, path))
 
 
 def main():
@@ -516,7 +508,7 @@ def main():
             check(port)
         check_help()
         os.chdir("/")
-    sys.exit(1 if FAILED else 0)
+    finish()
 
 
 main()

@@ -12,6 +12,8 @@ import tempfile
 from pathlib import Path
 from xml.etree import ElementTree
 
+from support.checks import finish, verify_run
+
 PROGRAM = os.path.realpath(sys.argv[1])
 SOURCE = Path(sys.argv[2]).resolve()
 
@@ -68,7 +70,6 @@ C_DEFECT = """if (in->boot.seed % 23 == 0) {
 }"""
 PYTHON = '--guest ' + shlex.quote(f'{sys.executable} -S -B g.py')
 ZOOKEEPER = 'cluster zookeeper; client c1 servers=s1 timeout=30s; when leader ready as L; when connected c1; '
-failures = []
 
 
 def sim(words, bug=''):
@@ -77,15 +78,9 @@ def sim(words, bug=''):
                           stdin=subprocess.DEVNULL, check=False)
 
 
-def check(name, good, done):
-    if not good:
-        failures.append(name)
-        print(f'{name}: exit {done.returncode}: {shlex.join(done.args)}\n{done.stdout[-1500:]}{done.stderr[-1500:]}')
-
-
 def expect(words, code, text='', bug=''):
     done = sim(words, bug)
-    check(f'{bug} {text}', done.returncode == code and text in done.stdout + done.stderr, done)
+    verify_run(f'{bug} {text}', done.returncode == code and text in done.stdout + done.stderr, done)
     return done
 
 
@@ -134,11 +129,11 @@ def crashes_are_findings():
     subprocess.run([os.environ.get('CC', 'cc'), '-w', '-shared', '-fPIC', f'-I{SOURCE}', f'-I{folder}', 'lease.c',
                     folder / 'lease_guest.c', '-o', 'lease.so'], check=True)
     for bug in ['segmentation fault', 'abort']:
-        for search in ['-j 1', '-j 2', '--guided']:
+        for search in ['-j 1', '-j2', '--guided']:
             found = Path(tempfile.mkdtemp(dir='.'))
             done = expect(f'fuzz --guest ./lease.so --seeds 1..40 --findings 1 {search} --save {found}', 70, bug=bug)
             saved = sorted(found.glob('*.scn'))
-            check('the crash is saved', saved, done)
+            verify_run('the crash is saved', saved, done)
             for path in saved:
                 expect(f'run --guest ./lease.so {path}', 70, 'crash', bug)
                 expect(f'run --guest ./lease.so {path}', 0, bug='none')
@@ -149,7 +144,7 @@ def crashes_are_findings():
 def findings_are_regression_tests():
     done = expect(f'fuzz --profile quiet --seeds 1..1 --save missed {PYTHON}', 1, bug='never decides')
     saved = sorted(Path('missed').glob('*.scn'))
-    check('a missed deadline is saved', saved, done)
+    verify_run('a missed deadline is saved', saved, done)
     for path in saved:
         expect(f'run {path} {PYTHON}', 1, 'done', 'never decides')
         expect(f'run {path} {PYTHON}', 0)
@@ -157,7 +152,7 @@ def findings_are_regression_tests():
                     'finally expect write-gap <= 5s; run 21s')
     expect(f'run {file} --plot cause.svg', 1)
     done = expect(f'run {file} --plot end.svg --window 18s..21s', 1)
-    check('the plot shows the cause', Path('cause.svg').read_text() != Path('end.svg').read_text(), done)
+    verify_run('the plot shows the cause', Path('cause.svg').read_text() != Path('end.svg').read_text(), done)
 
 
 def shards_keep_warnings():
@@ -179,7 +174,7 @@ def junit():
             done = sim(f'{words} --strict --junit out.xml {PYTHON}', bug)
             root = ElementTree.parse('out.xml').getroot()
             failed = root.findall('.//failure') + root.findall('.//error')
-            check(f'junit {bug}', root.findall('.//testcase') and bool(failed) == bool(bug) == bool(done.returncode), done)
+            verify_run(f'junit {bug}', root.findall('.//testcase') and bool(failed) == bool(bug) == bool(done.returncode), done)
     expect('fuzz --seeds 1..1 --junit missing/out.xml', 2, 'missing/out.xml')
 
 
@@ -187,7 +182,7 @@ def evidence():
     file = scenario(ZOOKEEPER + 'at +1s crash L; at +5s c1 create /a as w1; within 5s expect w1 is acknowledged')
     done = sim(f'run --json {file}')
     record = json.loads(done.stdout.splitlines()[0])['evidence']
-    check('evidence', record['faults'] == {'crash': 1} and record['acknowledged'] == {'all': 1, 'late': 1}, done)
+    verify_run('evidence', record['faults'] == {'crash': 1} and record['acknowledged'] == {'all': 1, 'late': 1}, done)
 
 
 with tempfile.TemporaryDirectory() as work:
@@ -196,5 +191,4 @@ with tempfile.TemporaryDirectory() as work:
     for test in [broken_guests, ineffective_scenarios, crashes_are_findings, findings_are_regression_tests,
                  shards_keep_warnings, junit, evidence]:
         test()
-print('verdicts:', f'{len(failures)} failed' if failures else 'ok')
-sys.exit(1 if failures else 0)
+finish()

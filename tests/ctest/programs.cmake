@@ -82,7 +82,7 @@ program_test(cli.sasl fast 2 memory COMMAND ${python} tests/cli/sasl.py ${progra
 program_test(cli.without_kerberos fast 1 memory COMMAND tests/cli/without_kerberos.sh <build>/tests/terrarium_without_kerberos)
 program_test(cli.scripts servers 15 memory SERVERS COMMAND tests/cli/scripts.sh ${program} ${source})
 program_test(cli.start servers 15 memory SERVERS COMMAND ${python} tests/cli/start.py ${program} ${source})
-program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${program} ${source})
+program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${program})
 program_test(cli.check servers 5 memory SERVERS COMMAND tests/cli/check.sh ${program})
 program_test(cli.fleet servers 5 memory SERVERS COMMAND tests/cli/fleet.sh ${program} ${source})
 

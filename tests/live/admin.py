@@ -2,6 +2,7 @@
 
 Both must return the same keys and types for every command, and the same values unless those depend on the time or
 the environment. EXCEPT lists the intended differences, with reasons."""
+import contextlib
 import glob
 import http.client
 import json
@@ -13,14 +14,15 @@ import subprocess
 import sys
 import tempfile
 import time
-import traceback
 
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.security import make_acl, make_digest_acl
 
-from help_live import BRIEF_JVM, PATIENCE_S
-from help_ports import free_ports
+from support import launcher
+from support.checks import PATIENCE_S, Failure, check, finish, verify, wait_until
+from support.launcher import APACHE_MAIN, BRIEF_JVM, NO_ADMIN, STANDARD
+from support.ports import free_ports
 
 COMMANDS = {
     "configuration": ["conf", "config"], "connection_stat_reset": ["crst"], "connections": ["cons"], "dirs": [], "dump": [],
@@ -40,74 +42,47 @@ EXCEPT = {
     # Named by clients, or about a queue that our server does not have (docs/admin.md).
     "monitor": re.compile(r"(avg|min|max|cnt|sum|p50|p95|p99|p999)_.*(_(read|write)_per_namespace|learner_handler_qp_(size|time_ms))|.*_ack_latency$"),
 }
-failures = []
+started = []
 work = tempfile.mkdtemp(prefix="admin.")
 
 
-def expect(true, *what):
-    if not true:
-        failures.append(" ".join(str(part) for part in what)[:600])
-        print("admin:", failures[-1], flush=True)
+class Server(launcher.Server):
+    """A running server of kind "ours" or "apache". With `logs`, Apache's has a logger."""
 
-
-class Server:
-    """A server process of kind "ours" or "apache"."""
-
-    def __init__(self, kind, lines=(), members=(), number=0, admin=True, **ports):
+    def __init__(self, kind, lines=(), members=(), number=None, admin=True, admin_port=None, logs=False):
         self.kind = kind
-        self.port, self.admin, self.metrics = free_ports(3)
-        self.admin = ports.get("admin_port", self.admin)
-        self.logs = ports.get("logs", False)
-        self.directory = tempfile.mkdtemp(dir=work)
-        self.log = os.path.join(self.directory, "log")
-        os.mkdir(os.path.join(self.directory, "data"))
-        text = ["tickTime=2000", "initLimit=10", "syncLimit=5", "dataDir=%s/data" % self.directory,
-                "clientPort=%d" % self.port, "admin.serverPort=%d" % self.admin, "4lw.commands.whitelist=*"]
-        if not admin:
-            text.append("admin.enableServer=false")
+        port, free, self.metrics = free_ports(3)
+        self.admin = admin_port or free
+        own = ["admin.serverPort=%d" % self.admin, "4lw.commands.whitelist=*"]
         if kind == "ours":
-            text += ["terrarium.compat=3.8", "metricsProvider.className=x.PrometheusMetricsProvider",
-                     "metricsProvider.httpPort=%d" % self.metrics]
-        text += list(lines) + list(members)
-        if number:
-            with open(self.directory + "/data/myid", "w") as file:
-                file.write("%d\n" % number)
-        with open(self.directory + "/zoo.cfg", "w") as file:
-            file.write("\n".join(text) + "\n")
+            own += ["terrarium.compat=3.8", "metricsProvider.className=x.PrometheusMetricsProvider",
+                    "metricsProvider.httpPort=%d" % self.metrics]
+        super().__init__(sys.argv[1], tempfile.mkdtemp(dir=work), port, [*own, *lines, *members], number,
+                         STANDARD + ("" if admin else NO_ADMIN))
+        if kind == "apache":
+            self.command = self.java(logs)
         self.start()
+        started.append(self)
 
-    def start(self):
-        config = self.directory + "/zoo.cfg"
-        if self.kind == "ours":
-            command = [sys.argv[1], "server", config]
-        else:
-            jars = ["/usr/share/java/zookeeper.jar"] + glob.glob("/usr/share/java/*.jar")
-            options = []
-            if self.logs:  # slf4j-nop would win
-                jars = [jar for jar in jars if not re.search("slf4j-(?!api|log4j12)|over-slf4j|/logback", jar)]
-                with open(self.directory + "/log4j.properties", "w") as file:
-                    file.write("log4j.rootLogger=WARN, C\nlog4j.appender.C=org.apache.log4j.ConsoleAppender\n"
-                               "log4j.appender.C.encoding=UTF-8\nlog4j.appender.C.layout=org.apache.log4j.PatternLayout\n"
-                               "log4j.appender.C.layout.ConversionPattern=%d{ISO8601} %p %c{2}: %m%n\n"
-                               "log4j.logger.org.apache.zookeeper.audit=INFO\n")
-                options = ["-Dlog4j.configuration=file:%s/log4j.properties" % self.directory]
-            command = ["java", *BRIEF_JVM, "-Xmx256m", "-Dfile.encoding=UTF-8"] + options + ["-cp", ":".join(jars),
-                       "org.apache.zookeeper.server.quorum.QuorumPeerMain", config]
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+    def java(self, logs):
+        """Apache's AdminServer needs Jetty, so the class path has all of Debian's jars."""
+        jars = ["/usr/share/java/zookeeper.jar"] + glob.glob("/usr/share/java/*.jar")
+        options = []
+        if logs:  # slf4j-nop would win
+            jars = [jar for jar in jars if not re.search("slf4j-(?!api|log4j12)|over-slf4j|/logback", jar)]
+            with open(self.directory + "/log4j.properties", "w") as file:
+                file.write("log4j.rootLogger=WARN, C\nlog4j.appender.C=org.apache.log4j.ConsoleAppender\n"
+                           "log4j.appender.C.encoding=UTF-8\nlog4j.appender.C.layout=org.apache.log4j.PatternLayout\n"
+                           "log4j.appender.C.layout.ConversionPattern=%d{ISO8601} %p %c{2}: %m%n\n"
+                           "log4j.logger.org.apache.zookeeper.audit=INFO\n")
+            options = ["-Dlog4j.configuration=file:%s/log4j.properties" % self.directory]
+        return ["java", *BRIEF_JVM, "-Xmx256m", "-Dfile.encoding=UTF-8", *options, "-cp", ":".join(jars), APACHE_MAIN]
 
     def stop(self):
-        self.process.terminate()
-        return self.process.wait(20)
-
-    def said(self):
-        with open(self.log, errors="replace") as file:
-            return file.read()
+        return super().stop(20)
 
     def word(self, word):
-        with socket.create_connection(("127.0.0.1", self.port), 5) as s:
-            s.sendall(word.encode())
-            return b"".join(iter(lambda: s.recv(65536), b"")).decode()
+        return launcher.word(self.port, word)
 
     def request(self, path, method="GET", port=None):
         connection = http.client.HTTPConnection("127.0.0.1", port or self.admin, timeout=PATIENCE_S)
@@ -119,23 +94,22 @@ class Server:
 
     def ask(self, command):
         response, body = self.request("/commands/" + command)
-        expect(response.status == 200, self.kind, command, "answers with status", response.status)
-        expect(response.getheader("Content-Type", "").startswith("application/json"), self.kind, command,
+        verify(response.status == 200, self.kind, command, "answers with status", response.status)
+        verify(response.getheader("Content-Type", "").startswith("application/json"), self.kind, command,
                response.getheader("Content-Type"))
         return json.loads(body)
 
     def wait_for(self, what, test, seconds=PATIENCE_S):
-        until = time.monotonic() + seconds
-        while time.monotonic() < until:
-            try:
+        def reached():
+            with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
                 if test():
-                    return
-            except (OSError, ValueError, http.client.HTTPException):
-                pass
-            if self.process.poll() is not None:
-                break
-            time.sleep(0.05)
-        raise SystemExit("admin: %s: %s does not come:\n%s" % (self.kind, what, self.said()[-3000:]))
+                    return True
+            check(self.process.poll() is None, "the server has exited")
+            return False
+        try:
+            wait_until(what, reached, seconds)
+        except Failure as failure:
+            raise Failure("%s: %s\n%s" % (self.kind, failure, self.log()[-3000:])) from None
 
     def wait_serving(self):
         self.wait_for("service", lambda: self.ask("ruok")["error"] is None)
@@ -168,14 +142,14 @@ def without(command, keys):
 
 
 def compare(command, apache, ours, sessions, servers):
-    expect(without(command, apache) == without(command, ours), command, "keys that differ:",
+    verify(without(command, apache) == without(command, ours), command, "keys that differ:",
            without(command, apache) ^ without(command, ours))
     for key in without(command, apache) & set(ours):
-        expect(shape(apache[key]) == shape(ours[key]), command, key, "apache:", shape(apache[key]), "ours:", shape(ours[key]))
+        verify(shape(apache[key]) == shape(ours[key]), command, key, "apache:", shape(apache[key]), "ours:", shape(ours[key]))
     if command in EQUAL:
         a, b = (masked(json.dumps(answer, sort_keys=True), server, session)
                 for answer, server, session in zip((apache, ours), servers, sessions))
-        expect(a == b, command, "apache:", a, "ours:", b)
+        verify(a == b, command, "apache:", a, "ours:", b)
 
 
 def use(server):
@@ -213,42 +187,42 @@ def test_standalone():
     compare("nosuch", *[server.ask("nosuch") for server in servers], sessions, servers)
     for command, names in COMMANDS.items():
         for name in names:
-            expect(servers[1].ask(name).get("command") == command, name, "is not", command)
+            verify(servers[1].ask(name).get("command") == command, name, "is not", command)
     for path in ("/commands", "/commands/"):
         pages = [server.request(path)[1].replace(b"\r", b"") for server in servers]
-        expect(pages[0] == pages[1], path, pages)
+        verify(pages[0] == pages[1], path, pages)
     apache_hash, our_hash = [[d["zxid"] for d in server.ask("hash")["digests"]] for server in servers]
-    expect(apache_hash == our_hash and len(our_hash) > 0, "hash", apache_hash, our_hash)
+    verify(apache_hash == our_hash and len(our_hash) > 0, "hash", apache_hash, our_hash)
     check_methods(servers)
     check_metrics(servers)
     for client in clients:
         client.stop()
-    expect([server.stop() for server in servers][1] == 0, "ours does not stop well")
+    verify([server.stop() for server in servers][1] == 0, "ours does not stop well")
 
 
 def check_methods(servers):
     for method, path in (("POST", "/commands/ruok"), ("TRACE", "/commands/ruok"), ("HEAD", "/commands/ruok"), ("GET", "/"),
                          ("GET", "/commandsx"), ("OPTIONS", "/commands/ruok"), ("DELETE", "/commands/ruok")):
         statuses = [server.request(path, method)[0].status for server in servers]
-        expect(statuses[0] == statuses[1], method, path, "apache and ours:", statuses)
+        verify(statuses[0] == statuses[1], method, path, "apache and ours:", statuses)
 
 
 def metrics_of(server):
     response, body = server.request("/metrics", port=server.metrics)
-    expect(response.getheader("Content-Type", "").startswith("text/plain; version=0.0.4"), response.getheader("Content-Type"))
+    verify(response.getheader("Content-Type", "").startswith("text/plain; version=0.0.4"), response.getheader("Content-Type"))
     samples, types = {}, {}
     for line in body.decode().splitlines():
         match = re.fullmatch(r"# TYPE ([a-z0-9_]+) (gauge|counter|summary)", line)
         if match:
-            expect(match[1] not in types, "two types of", match[1])
+            verify(match[1] not in types, "two types of", match[1])
             types[match[1]] = match[2]
             continue
         if line.startswith("# HELP "):
             continue
         match = re.fullmatch(r"([a-zA-Z_][a-zA-Z0-9_]*)(\{(?:[a-z]+=\"(?:[^\"\\]|\\.)*\",)+\})? (-?\d+\.\d+(?:E-?\d+)?)", line)
-        expect(match, "metrics: no sample:", line)
+        verify(match, "metrics: no sample:", line)
         if match:
-            expect((match[1], match[2]) not in samples, "twice:", line)
+            verify((match[1], match[2]) not in samples, "twice:", line)
             samples[match[1], match[2]] = float(match[3])
     return samples, types
 
@@ -261,12 +235,12 @@ def check_metrics(servers):
             continue
         part = re.match(r"(avg|min|max|cnt|sum|p50|p95|p99|p999)_(.*)", name)
         if part and part[2] + "_count" in names:
-            expect(types[part[2]] == "summary" and (part[2], '{quantile="0.5",}') in samples, "metrics:", part[2])
+            verify(types[part[2]] == "summary" and (part[2], '{quantile="0.5",}') in samples, "metrics:", part[2])
         else:
-            expect(name in names, "metrics:", name, "is missing")
-    expect(samples.get(("quota_count_limit_per_namespace", '{key="quota",}')) == 100, "quota", samples.get(("quota_count_limit_per_namespace", '{key="quota",}')))
-    expect(samples["process_resident_memory_bytes", None] > 1e6, "no memory of the process")
-    expect(samples["znode_count", None] == servers[1].ask("monitor")["znode_count"], "znode_count")
+            verify(name in names, "metrics:", name, "is missing")
+    verify(samples.get(("quota_count_limit_per_namespace", '{key="quota",}')) == 100, "quota", samples.get(("quota_count_limit_per_namespace", '{key="quota",}')))
+    verify(samples["process_resident_memory_bytes", None] > 1e6, "no memory of the process")
+    verify(samples["znode_count", None] == servers[1].ask("monitor")["znode_count"], "znode_count")
     before = samples["updatelatency_count", None]
     client = KazooClient("127.0.0.1:%d" % servers[1].port, timeout=10)
     client.start(timeout=PATIENCE_S)
@@ -274,7 +248,7 @@ def check_metrics(servers):
         client.set("/a", b"z")
     client.stop()
     after = metrics_of(servers[1])[0]["updatelatency_count", None]
-    expect(after >= before + 10, "updatelatency_count", before, after)
+    verify(after >= before + 10, "updatelatency_count", before, after)
 
 
 def test_ensemble():
@@ -298,7 +272,7 @@ def test_ensemble():
     sessions = [client.client_id[0] for client in clients]
     roles = [{(i + 1 if i == 3 else server.ask("monitor")["server_state"]): server for i, server in enumerate(servers)}
              for servers in groups]
-    expect(set(roles[0]) == set(roles[1]) == {"leader", "follower", 4}, "roles", roles)
+    verify(set(roles[0]) == set(roles[1]) == {"leader", "follower", 4}, "roles", roles)
     for role in ("leader", "follower", 4):
         pair = [role_of[role] for role_of in roles]
         for command in sorted(COMMANDS, key=lambda name: name in RESETS):
@@ -308,15 +282,15 @@ def test_ensemble():
                 # Null in Apache's; who leads, and whom the client asked, is chance. Of the rest keys count.
                 for answer in answers:
                     flatten_chance(command, answer)
-                expect(shape(answers[0]) == shape(answers[1]), role, command, shape(answers[0]), shape(answers[1]))
+                verify(shape(answers[0]) == shape(answers[1]), role, command, shape(answers[0]), shape(answers[1]))
             elif command not in EQUAL or command == "configuration":
                 for answer in answers:
                     answer.pop("server_id", None)
                 compare(command, *answers, sessions, [Masked(server) for server in pair])
             else:
-                expect(shape(answers[0]) == shape(answers[1]), role, command, answers)
-    expect(roles[1]["leader"].ask("leader")["is_leader"] is True, "the leader does not know it")
-    expect(roles[1]["follower"].ask("zabstate")["zabstate"] == "broadcast", "zabstate of a follower")
+                verify(shape(answers[0]) == shape(answers[1]), role, command, answers)
+    verify(roles[1]["leader"].ask("leader")["is_leader"] is True, "the leader does not know it")
+    verify(roles[1]["follower"].ask("zabstate")["zabstate"] == "broadcast", "zabstate of a follower")
     for client in clients:
         client.stop()
     for server in groups[0]:
@@ -347,21 +321,21 @@ def check_alone(servers):
     """One of our servers without the others: it reports that, and its counters continue."""
     last = servers[0]
     for server in servers[1:]:
-        expect(server.stop() == 0, "does not stop well")
+        verify(server.stop() == 0, "does not stop well")
     last.wait_for("the end of its service", lambda: last.ask("ruok")["error"] is not None)
     for command in COMMANDS:
         error = last.ask(command)["error"]
         if command in ("environment", "get_trace_mask", "system_properties", "zabstate"):
-            expect(error is None, command, error)
+            verify(error is None, command, error)
         elif command != "set_trace_mask":
-            expect(error == "This ZooKeeper instance is not currently serving requests", command, error)
+            verify(error == "This ZooKeeper instance is not currently serving requests", command, error)
     # It may just have begun to follow the second one, which is stopped now.
     last.wait_for("an election", lambda: last.ask("zabstate")["zabstate"] == "election")
     state = last.ask("zabstate")
-    expect(state["zabstate"] == "election" and state["voting"] is True and state["myid"] == 1, state)
+    verify(state["zabstate"] == "election" and state["voting"] is True and state["myid"] == 1, state)
     samples = metrics_of(last)[0]
-    expect(("looking_count", None) in samples and ("znode_count", None) not in samples, "metrics without service")
-    expect(last.stop() == 0, "does not stop well")
+    verify(("looking_count", None) in samples and ("znode_count", None) not in samples, "metrics without service")
+    verify(last.stop() == 0, "does not stop well")
 
 
 def test_http():
@@ -374,21 +348,21 @@ def test_http():
         one.wait_for("service", lambda one=one: "Mode: standalone" in one.word("srvr"))
     twin = Server("ours", ["admin.serverAddress=127.0.0.1"], admin_port=server.admin)
     twin.wait_for("service", lambda: "Mode: standalone" in twin.word("srvr"))
-    expect("cannot listen" in twin.said(), "two servers share a port:", twin.said())
+    verify("cannot listen" in twin.log(), "two servers share a port:", twin.log())
     twin.stop()
-    expect("cannot listen" in without_port.said(), "a taken port is not told:", without_port.said())
+    verify("cannot listen" in without_port.log(), "a taken port is not told:", without_port.log())
     try:
         switched_off.request("/commands/ruok")
-        expect(False, "admin.enableServer=false serves")
+        verify(False, "admin.enableServer=false serves")
     except OSError:
         pass
-    expect(json.loads(server.request("/ask/me/ruok")[1])["error"] is None, "admin.commandURL")
-    expect(b'href="/ask/me/ruok"' in server.request("/ask/me")[1], "links of the index", server.request("/ask/me")[1][:200])
-    expect(server.request("/commands/ruok")[0].status == 404, "the default path is served as well")
+    verify(json.loads(server.request("/ask/me/ruok")[1])["error"] is None, "admin.commandURL")
+    verify(b'href="/ask/me/ruok"' in server.request("/ask/me")[1], "links of the index", server.request("/ask/me")[1][:200])
+    verify(server.request("/commands/ruok")[0].status == 404, "the default path is served as well")
 
     began = time.monotonic()
     with socket.create_connection(("127.0.0.1", server.admin), 25) as silent:  # the default is 30 s
-        expect(silent.recv(1) == b"" and time.monotonic() - began > 0.5, "admin.idleTimeout: closed after",
+        verify(silent.recv(1) == b"" and time.monotonic() - began > 0.5, "admin.idleTimeout: closed after",
                time.monotonic() - began)
     for rubbish in (b"\x00\xff" * 500 + b"\r\n\r\n", b"GET /ask/me/ruok\r\n\r\n", b"GET " + b"x" * 200000,
                     b"POST /ask/me/ruok HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999999999999999\r\n\r\n",
@@ -402,17 +376,17 @@ def test_http():
             except ConnectionError:
                 pass
     many = [socket.create_connection(("127.0.0.1", server.admin), 10) for _ in range(200)]
-    expect(server.word("ruok") == "imok", "clients suffer")
+    verify(server.word("ruok") == "imok", "clients suffer")
     for s in many:
         s.close()
     server.wait_for("room for connections", lambda: server.request("/ask/me/ruok")[0].status == 200)
     kept = http.client.HTTPConnection("127.0.0.1", server.admin, timeout=PATIENCE_S)  # the body is ignored, the connection stays open
     for _ in range(50):
         kept.request("GET", "/ask/me/monitor", body=b"z" * 1000)
-        expect(json.loads(kept.getresponse().read())["command"] == "monitor", "requests on one connection")
+        verify(json.loads(kept.getresponse().read())["command"] == "monitor", "requests on one connection")
     kept.close()
     for one in (server, without_port, switched_off):
-        expect(one.stop() == 0, "does not stop well:", one.said()[-500:])
+        verify(one.stop() == 0, "does not stop well:", one.log()[-500:])
     server.start()  # even while connections of the last one are still closing
     server.wait_for("the same port", lambda: server.request("/ask/me/ruok")[0].status == 200, 10)
     server.stop()
@@ -425,8 +399,8 @@ def test_whitelist():
         server.wait_serving()
     for word in ("ruok", "isro", "mntr", "stat", "dump", "envi", "wchs", "gtmk"):
         answers = [server.word(word) for server in servers]
-        expect(answers[0] == answers[1], "whitelist:", word, answers)
-    expect(servers[1].word("srvr").startswith("Zookeeper version: "), "srvr is always there")
+        verify(answers[0] == answers[1], "whitelist:", word, answers)
+    verify(servers[1].word("srvr").startswith("Zookeeper version: "), "srvr is always there")
     for server in servers:
         server.stop()
 
@@ -436,7 +410,7 @@ def refused(call, *arguments, **options):
         call(*arguments, **options)
     except KazooException:
         return
-    expect(False, call.__name__, arguments, "was not refused")
+    verify(False, call.__name__, arguments, "was not refused")
 
 
 def change_everything(client):
@@ -500,13 +474,13 @@ def test_audit():
         session = client.client_id[0]
         change_everything(client)
         client.stop()
-        server.wait_for("the end of ephemerals", lambda server=server: "znode=/es" in server.said().rsplit("ephemeralZNode", 1)[-1])
+        server.wait_for("the end of ephemerals", lambda server=server: "znode=/es" in server.log().rsplit("ephemeralZNode", 1)[-1])
         server.stop()
-        told.append(audit_lines(server.said(), session))
-    expect(len(told[0]) > 25, "audit:", len(told[0]), "lines of Apache")
+        told.append(audit_lines(server.log(), session))
+    verify(len(told[0]) > 25, "audit:", len(told[0]), "lines of Apache")
     for apache, ours in zip(*told):
-        expect(apache == ours, "audit: apache:", apache, "ours:", ours)
-    expect(len(told[0]) == len(told[1]), "audit: lines:", len(told[0]), len(told[1]))
+        verify(apache == ours, "audit: apache:", apache, "ours:", ours)
+    verify(len(told[0]) == len(told[1]), "audit: lines:", len(told[0]), len(told[1]))
 
     # A file of its own, which is renamed; names with line breaks; nothing is logged twice.
     path = os.path.join(work, "audit.log")
@@ -526,10 +500,10 @@ def test_audit():
         old = file.read()
     with open(path) as file:
         new = file.read()
-    expect(old.count("znode=/first\t") == 1 and old.count("\n") == 2, "audit file:", old)
-    expect("znode=/x\\x0a2026-01-01 00:00:00,000 INFO  audit: user=root\\x09operation=delete\t" in new, "escapes:", new[:500])
-    expect("znode=/long" + "x" * 5000 + "\t" in new and new.count("\n") == 3, "long lines:", new[-300:])
-    expect("audit: session" not in server.said(), "audit lines in the log as well")
+    verify(old.count("znode=/first\t") == 1 and old.count("\n") == 2, "audit file:", old)
+    verify("znode=/x\\x0a2026-01-01 00:00:00,000 INFO  audit: user=root\\x09operation=delete\t" in new, "escapes:", new[:500])
+    verify("znode=/long" + "x" * 5000 + "\t" in new and new.count("\n") == 3, "long lines:", new[-300:])
+    verify("audit: session" not in server.log(), "audit lines in the log as well")
 
 
 def test_secure():
@@ -552,9 +526,9 @@ def test_secure():
     for command in ("connections", "stats"):
         answer = server.ask(command)
         ports = [[item["remote_socket_address"] for item in answer[kind]] for kind in ("connections", "secure_connections")]
-        expect(len(ports[0]) == 1 and len(ports[1]) == 1, command, ports)
-        expect(shape(answer["connections"]) == shape(answer["secure_connections"]), command, answer)
-    expect(server.ask("connections")["secure_connections"][0]["session_id"] == secure.client_id[0], "the session of TLS")
+        verify(len(ports[0]) == 1 and len(ports[1]) == 1, command, ports)
+        verify(shape(answer["connections"]) == shape(answer["secure_connections"]), command, answer)
+    verify(server.ask("connections")["secure_connections"][0]["session_id"] == secure.client_id[0], "the session of TLS")
     for client in (plain, secure):
         client.stop()
     server.stop()
@@ -562,10 +536,10 @@ def test_secure():
     forced.wait_for("service", lambda: "Mode: standalone" in forced.word("srvr"))
     try:
         forced.request("/commands/ruok")
-        expect(False, "admin.forceHttps=true serves in the clear")
+        verify(False, "admin.forceHttps=true serves in the clear")
     except OSError:
         pass
-    expect(any("WARN" in line and "admin.forceHttps" in line for line in forced.said().splitlines()), forced.said())
+    verify(any("WARN" in line and "admin.forceHttps" in line for line in forced.log().splitlines()), forced.log())
     forced.stop()
 
 
@@ -580,18 +554,11 @@ def main():
             began = time.monotonic()
             test()
             print("admin: %s, %.1f s" % (test.__name__, time.monotonic() - began), flush=True)
-    except Exception:
-        traceback.print_exc()
-        failures.append("exception")
     finally:
-        for line in subprocess.run(["ps", "-o", "pid=", "--ppid", str(os.getpid())], stdout=subprocess.PIPE, text=True).stdout.split():
-            try:
-                os.kill(int(line), 9)
-            except OSError:
-                pass
+        for server in started:
+            server.kill()
         shutil.rmtree(work, ignore_errors=True)
-    print("admin: %d failures" % len(failures) if failures else "admin: all agree")
-    sys.exit(1 if failures else 0)
+    finish()
 
 
 main()

@@ -11,8 +11,9 @@ import socket
 import subprocess
 import sys
 
-from help_live import Failure, run, wait_until
-from help_ports import free_ports
+from support import launcher
+from support.checks import expect, run, run_checks, wait_until
+from support.ports import free_ports
 
 ELSEWHERE = "192.0.2.7"
 ISOLATED = "ADMIN_ACCESS_ISOLATED"
@@ -23,11 +24,6 @@ FROM_PAGES = ({"Origin": "https://site.invalid"}, {"origin": "null"}, {"Sec-Fetc
               {"Sec-Fetch-Site": "same-site"})
 FOREIGN_HOSTS = ("site.invalid", "localhost.site.invalid:80", "127.0.0.1.site.invalid", ELSEWHERE, "")
 LOCAL_HOSTS = ("localhost", "LocalHost:9", "127.0.0.1:9", "[::1]:9")
-
-
-def expect(what, found, wanted=True):
-    if found != wanted:
-        raise Failure("%s: expected %r, found %r" % (what, wanted, found))
 
 
 def request(address, port, method, path, headers=None, body=None):
@@ -45,39 +41,26 @@ def accepts(address, port):
     return True
 
 
-class Server(contextlib.AbstractContextManager):
+class Server(launcher.Server):
     def __init__(self, program, directory, *lines):
-        self.program = program
-        self.client, self.admin, self.metrics = free_ports(3)
-        base = "%s/%d" % (directory, self.client)
-        self.log_path = base + ".out"
-        with open(base + ".cfg", "w", encoding="utf-8") as file:
-            file.write("\n".join([
-                "dataDir=" + base, "clientPort=%d" % self.client, "clientPortAddress=127.0.0.1", "forceSync=no",
-                "admin.serverPort=%d" % self.admin, "admin.rateLimiterIntervalInMS=0",
-                "metricsProvider.className=PrometheusMetricsProvider", "metricsProvider.httpPort=%d" % self.metrics,
-                *lines, ""]))
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([program, "server", base + ".cfg"], stderr=log)
+        port, self.admin, self.metrics = free_ports(3)
+        super().__init__(program, "%s/%d" % (directory, port), port, [
+            "clientPortAddress=127.0.0.1", "forceSync=no", "admin.serverPort=%d" % self.admin, "admin.rateLimiterIntervalInMS=0",
+            "metricsProvider.className=PrometheusMetricsProvider", "metricsProvider.httpPort=%d" % self.metrics, *lines], base="")
 
-    def __enter__(self):
+    def start(self):
+        super().start()
         self.shell("ls", "/")
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
 
     def shell(self, *words):
-        subprocess.run([self.program, "cli", "-server", "127.0.0.1:%d" % self.client, "-waitforconnection", *words],
+        subprocess.run([self.program, "cli", "-server", "127.0.0.1:%d" % self.port, "-waitforconnection", *words],
                        check=True, capture_output=True)
 
     def ask(self, method, command, headers=None, body=None, address="127.0.0.1"):
         return request(address, self.admin, method, "/commands/" + command, headers, body)
 
     def log_lines(self, *words):
-        with open(self.log_path, encoding="utf-8") as file:
-            return [line for line in file if all(word in line for word in words)]
+        return [line for line in self.log().split("\n") if all(word in line for word in words)]
 
     def digest(self, credentials):
         return subprocess.run([self.program, "digest", credentials], check=True, capture_output=True, text=True).stdout.strip()
@@ -211,15 +194,7 @@ def main(program, directory):
             print("skipped: IPv6, which this machine lacks")
     else:
         print("skipped: requests from other machines and IPv6, because no network namespace can be created")
-    failed = []
-    for check in checks:
-        try:
-            check(program, directory)
-            print("ok     " + check.__name__, flush=True)
-        except Failure as failure:
-            print("FAILED %s: %s" % (check.__name__, failure), flush=True)
-            failed.append(check.__name__)
-    expect("failed checks", failed, [])
+    run_checks(checks, program, directory)
 
 
 def isolate():

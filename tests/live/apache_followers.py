@@ -11,8 +11,8 @@ import socket
 import struct
 import time
 
-from help_ensemble import Ensemble, apache_command
-from help_live import PATIENCE_S, Failure, cannot_run, class_path, compat, run, wait_until
+from support.checks import PATIENCE_S, Failure, cannot_run, run, wait_until
+from support.launcher import Ensemble, apache_command, class_path, compat
 
 LEADER, OBSERVER = 3, 4
 APACHE = (1, 2, OBSERVER)
@@ -162,10 +162,6 @@ def work(number, ports, acknowledged):
     return done
 
 
-def mode(ensemble, server):
-    return ensemble.ask('word', 'srvr', ensemble.host(server)).partition('Mode: ')[2].partition('\n')[0]
-
-
 def start(ensemble):
     for server in ensemble.servers:
         with open(ensemble.config(server), 'r+', encoding='ascii') as file:
@@ -177,7 +173,7 @@ def start(ensemble):
     for wanted in ({1: 'follower', LEADER: 'leader'}, {2: 'follower', OBSERVER: 'observer'}):
         for server in set(wanted) & set(APACHE):
             ensemble.start(server, command=apache_command() + [ensemble.config(server)])
-        wait_until(f'the modes {wanted}', lambda modes=wanted: all(mode(ensemble, server) == modes[server] for server in modes))
+        wait_until(f'the modes {wanted}', lambda modes=wanted: all(ensemble.mode(server) == modes[server] for server in modes))
 
 
 def main(program, directory):

@@ -4,15 +4,10 @@
 # If a dependency is missing, the script prints its name and exits with code 77.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
-program=$(realpath "${1:-${TERRARIUM:-build/terrarium}}")
-[ -x "$program" ] || { echo "clients: $program: build it first"; exit 2; }
+. tests/support/lib.sh
+need_program "${1:-}"
 jars=/usr/share/java
-missing() { echo "clients: cannot run here: $1 is missing (Debian: apt-get install $2)"; exit 77; }
-python=
-for candidate in /usr/bin/python3 python3; do
-    "$candidate" -c 'import kazoo' 2>/dev/null && python=$candidate && break
-done
-[ -n "$python" ] || missing 'the Python module kazoo' python3-kazoo
+need_kazoo
 [ -f /usr/include/zookeeper/zookeeper.h ] || missing "Apache's C client" libzookeeper-mt-dev
 command -v javac >/dev/null || missing javac default-jdk-headless
 classpath=
@@ -21,13 +16,10 @@ for jar in curator-recipes curator-framework curator-client guava zookeeper zook
     [ -f "$jars/$jar.jar" ] || missing "$jar.jar" 'libcurator-recipes-java libzookeeper-java'
     classpath=$classpath:$jars/$jar.jar
 done
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work
 cc -DTHREADED -Wall -Wextra -O1 tests/live/clients/apache.c -o "$work/apache" -lzookeeper_mt -lpthread || exit 1
 javac -d "$work" -cp "$classpath" tests/live/clients/CuratorRecipes.java tests/live/clients/CuratorLine.java || exit 1
 cc -Wall -Wextra -O1 -Iclient tests/live/clients/line.c build/libterrarium.a -o "$work/line" -lpthread || exit 1
-failed=0
 against() { "$python" tests/live/clients/ensemble.py "$program" "$@" || failed=1; }
 against "$work/apache" @hosts @pids
 against "$python" tests/live/clients/recipes.py @hosts

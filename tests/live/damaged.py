@@ -8,8 +8,8 @@ import glob
 import logging
 import os
 
-from help_ensemble import Ensemble
-from help_live import Failure, cannot_run, run, wait_until
+from support.checks import Failure, cannot_run, run, wait_until
+from support.launcher import Ensemble
 
 try:
     from kazoo.client import KazooClient

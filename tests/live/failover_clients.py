@@ -34,8 +34,8 @@ import threading
 import time
 
 from help_admin import Admins
-from help_ensemble import QUICK, Ensemble, apache_command
-from help_live import PATIENCE_S, ROOT, cannot_run, class_path, wait_until
+from support.checks import PATIENCE_S, ROOT, cannot_run, wait_until
+from support.launcher import QUICK, Ensemble, apache_command, class_path
 
 try:
     from kazoo.client import KazooClient

@@ -6,26 +6,17 @@
 # Apache server. If one is missing, the exit code is 77.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 export LC_ALL=C.UTF-8 TZ=UTC
-program=$(realpath "${1:-${TERRARIUM:-build/terrarium}}")
+need_program "${1:-}"
 jars=/usr/share/java
-failed=0
 
-missing() {
-    echo "formatters: cannot run here: $1 is missing (Debian: apt-get install $2)"
-    exit 77
-}
 command -v java >/dev/null 2>&1 || missing java 'default-jre-headless libzookeeper-java'
 for jar in zookeeper:libzookeeper-java commons-cli:libcommons-cli-java slf4j-api:libslf4j-java slf4j-nop:libslf4j-java \
     snappy-java:libsnappy-java metrics-core:libdropwizard-metrics-java commons-io:libcommons-io-java; do
     [ -f "$jars/${jar%%:*}.jar" ] || missing "$jars/${jar%%:*}.jar" "${jar#*:}"
 done
-python=
-for candidate in /usr/bin/python3 python3; do
-    "$candidate" -c 'import kazoo' 2>/dev/null && python=$candidate && break
-done
-[ -n "$python" ] || missing 'the Python module kazoo' python3-kazoo
-[ -x "$program" ] || { echo "formatters: $program: build it first"; exit 2; }
+need_kazoo
 
 classes=$(find "$jars" -name 'netty*.jar' | tr '\n' ':')
 for name in zookeeper commons-cli commons-io slf4j-api slf4j-nop snappy-java metrics-core; do
@@ -45,12 +36,7 @@ stop_server() {
 trap 'stop_server; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
-complain() {
-    echo "formatters: $*"
-    failed=1
-}
-
-free_port() { "$python" tests/live/help_ports.py; }
+free_port() { "$python" tests/support/ports.py; }
 
 # ask PORT WORD: the answer to a four-letter word; empty if there is none.
 ask() {

@@ -11,18 +11,13 @@ import subprocess
 import time
 
 from help_admin import Admins
-from help_ensemble import Ensemble
-from help_live import Failure, run, wait_until
+from support.checks import check, run, wait_until
+from support.launcher import Ensemble
 
 TIMES = 20
 LIMITS = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'  # a leader gives up handing over after a tick
 LATE = 'still waiting for replies'  # a warning of the driver
 SUPER = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n'  # super:test
-
-
-def check(good, what):
-    if not good:
-        raise Failure(what)
 
 
 def request(host, method, path, body=None, user='ip'):

@@ -1,6 +1,7 @@
 """help_admin.py - helpers for querying an ensemble's AdminServers and finding its leader."""
-from help_live import Failure, wait_until
-from help_ports import free_ports
+
+from support.checks import Failure, wait_until
+from support.ports import free_ports
 
 
 class Admins:
@@ -10,8 +11,7 @@ class Admins:
         self.ensemble = ensemble
         self.ports = dict(zip(ensemble.servers, free_ports(len(ensemble.servers))))
         for server, port in self.ports.items():
-            with open(ensemble.config(server), 'a', encoding='ascii') as file:
-                file.write(f'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={port}\n')
+            ensemble.configure(server, f'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort={port}\n')
 
     def host(self, server):
         return f'127.0.0.1:{self.ports[server]}'
@@ -28,8 +28,8 @@ class Admins:
         servers = self.ensemble.running
 
         def find():
-            modes = {server: self.ensemble.ask('word', 'srvr', self.ensemble.host(server)) for server in list(servers)}
-            leaders = [server for server, mode in modes.items() if 'Mode: leader' in mode]
-            followers = [server for server, mode in modes.items() if 'Mode: follower' in mode]
+            modes = {server: self.ensemble.mode(server) for server in list(servers)}
+            leaders = [server for server in modes if modes[server] == 'leader']
+            followers = [server for server in modes if modes[server] == 'follower']
             return leaders[0] if len(leaders) == 1 and 1 + len(followers) == (count or len(servers)) else None
         return wait_until('all servers to serve', find)

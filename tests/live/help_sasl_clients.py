@@ -12,9 +12,11 @@ import struct
 import subprocess
 from dataclasses import dataclass
 
-from help_live import PATIENCE_S, ROOT, Shell, cannot_run, class_path, wait_until
 from help_migration import JAVA, digest_section, jaas_flag
 from help_tls import Client, sized
+from support.checks import PATIENCE_S, ROOT, cannot_run, wait_until
+from support.console import Shell
+from support.launcher import class_path
 
 try:
     import kerberos  # noqa: F401 (pure-sasl needs it for GSSAPI)

@@ -6,26 +6,7 @@ import struct
 import subprocess
 import tempfile
 
-from help_live import Failure
-
-
-def expect(what, found, wanted=True):
-    if found != wanted:
-        raise Failure("%s: expected %r, found %r" % (what, wanted, found))
-
-
-def run_checks(checks, *arguments):
-    """A check that fails does not hide the others."""
-    failed = []
-    for check in checks:
-        try:
-            check(*arguments)
-            print("ok     " + check.__name__, flush=True)
-        except (Failure, OSError, ValueError) as error:
-            failed.append(check.__name__)
-            print("FAILED %s: %r" % (check.__name__, error), flush=True)
-    if failed:
-        raise Failure(", ".join(failed))
+from support.checks import Failure, expect
 
 
 class TestServer:

@@ -6,8 +6,9 @@ import struct
 import subprocess
 import warnings
 
-from help_live import PATIENCE_S, Failure, class_path, wait_until
-from help_ports import free_ports
+from support.checks import PATIENCE_S, Failure
+from support.launcher import Server
+from support.ports import free_ports
 
 EC = 'ec -pkeyopt ec_paramgen_curve:P-256'
 LOOPBACK = 'subjectAltName=IP:127.0.0.1'
@@ -48,51 +49,16 @@ def sized(data):
     return struct.pack('>i', len(data)) + data
 
 
-class Node:
+class Node(Server):
     """A server, Apache's if `program` is None. `lines` follow a configuration that has no TLS; SECURE is a free port."""
 
     def __init__(self, program, lines):
-        self.program = program
         self.plain, self.secure, quorum, self.election, self.spare = free_ports(5)
-        self.directory = os.path.abspath(f'server-{self.plain}')
-        self.config = self.directory + '/zoo.cfg'
-        self.process = None
-        os.makedirs(self.directory)
-        write(self.directory + '/myid', '1\n')
-        write(self.config,
-              f'tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir={self.directory}\nstandaloneEnabled=false\n'
-              f'clientPort={self.plain}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n'
-              f'server.1=127.0.0.1:{quorum}:{self.election}\n4lw.commands.whitelist=srvr\n'
-              + ('' if program else 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n')
-              + lines.replace('SECURE', str(self.secure)).replace('SPARE', str(self.spare)) + '\n')
-
-    def __enter__(self):
-        line = [self.program, 'server'] if self.program else [
-            'java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', class_path(),
-            'org.apache.zookeeper.server.quorum.QuorumPeerMain']
-        with open(self.directory + '/server.out', 'wb') as log:
-            self.process = subprocess.Popen(line + [self.config], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-
-    def log(self):
-        return read(self.directory + '/server.out')
-
-    def serves(self):
-        try:
-            with socket.create_connection(('127.0.0.1', self.plain), PATIENCE_S) as link:
-                link.sendall(b'srvr')
-                return b'Mode: ' in link.makefile('rb').read()
-        except OSError:
-            return False
-
-    def starts(self):
-        """Wait until the server serves (True) or exits (False)."""
-        wait_until('the server to serve or exit', lambda: self.process.poll() is not None or self.serves())
-        return self.process.poll() is None
+        super().__init__(program, os.path.abspath(f'server-{self.plain}'), self.plain, [
+            'standaloneEnabled=false', 'clientPortAddress=127.0.0.1', f'server.1=127.0.0.1:{quorum}:{self.election}',
+            '4lw.commands.whitelist=srvr',
+            *([] if program else ['serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory']),
+            lines.replace('SECURE', str(self.secure)).replace('SPARE', str(self.spare))], 1)
 
 
 class Client:

@@ -20,92 +20,66 @@ import sys
 import tempfile
 import time
 
-from help_live import BRIEF_JVM, ROOT, cannot_run, class_path, wait_until
-from help_ports import free_ports
+from support.checks import ROOT, cannot_run, wait_until
+from support.launcher import QUICK, Ensemble, apache_command, class_path, try_word
 
 PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium"))
 KINDS = sys.argv[1] if len(sys.argv) > 1 else "ooo"
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 15
 FORCE_SNAP = sys.argv[3:] == ["snap"]
-SERVERS = range(3)
-PORTS = free_ports(9)
+SERVERS = range(1, 4)
 OURS = "a" not in KINDS
-HOSTS = ["127.0.0.1:%d" % PORTS[server] for server in SERVERS]
+HOSTS = {}  # the server at each client address
 NAMES = {"o": "Terrarium", "a": "Apache", "r": "the earlier release"}
 WRITES = ("setData", "multi", "create", "delete", "closeSession")
 leaders = {}  # the server that was seen to lead each epoch
 saved_directories = []  # the files of each server before each restart
 
 
-def configure(work, server):
-    directory = "%s/s%d" % (work, server)
-    os.makedirs(directory)
-    with open(directory + "/myid", "w", encoding="ascii") as file:
-        file.write("%d\n" % (server + 1))
-    with open(directory + "/zoo.cfg", "w", encoding="ascii") as file:
-        file.write("tickTime=500\ninitLimit=20\nsyncLimit=10\ndataDir=%s\nclientPort=%d\nadmin.enableServer=false\n"
-                   "4lw.commands.whitelist=*\nmaxClientCnxns=0\n" % (directory, PORTS[server]))
-        if FORCE_SNAP:
-            file.write("forceSnapshotSync=true\n")
-        for other in SERVERS:
-            file.write("server.%d=127.0.0.1:%d:%d\n" % (other + 1, PORTS[3 + other], PORTS[6 + other]))
+def data_directory(ensemble, server):
+    return ensemble.directory(server) + "/version-2/"
 
 
-def data_directory(work, server):
-    return "%s/s%d/version-2/" % (work, server)
-
-
-def save_files(work, server):
+def save_files(ensemble, server):
     """A SNAP removes a server's logs, and every server may receive one. Hard links keep them without delaying the restart."""
-    saved = "%s/saved-%d-s%d/" % (work, len(saved_directories), server)
-    shutil.copytree(data_directory(work, server), saved, copy_function=os.link)
+    saved = "%s/saved-%d-s%d/" % (ensemble.work, len(saved_directories), server)
+    shutil.copytree(data_directory(ensemble, server), saved, copy_function=os.link)
     saved_directories.append(saved)
 
 
-def start(work, server):
-    directory = "%s/s%d" % (work, server)
-    if os.path.exists(data_directory(work, server)):
-        save_files(work, server)
-    command = [os.environ["TERRARIUM_RELEASE"] if KINDS[server] == "r" else PROGRAM, "server"]
-    if KINDS[server] == "a":
-        command = ["java", *BRIEF_JVM, "-Dzookeeper.admin.enableServer=false", "-cp", class_path(),
-                   "org.apache.zookeeper.server.quorum.QuorumPeerMain"]
-    with open(directory + "/out", "a", encoding="ascii") as out:
-        return subprocess.Popen(command + [directory + "/zoo.cfg"], stdout=out, stderr=out, stdin=subprocess.DEVNULL)
+def start(ensemble, server):
+    if os.path.exists(data_directory(ensemble, server)):
+        save_files(ensemble, server)
+    kind = KINDS[server - 1]
+    command = apache_command() if kind == "a" else [os.environ["TERRARIUM_RELEASE"] if kind == "r" else PROGRAM, "server"]
+    ensemble.start(server, command=command + [ensemble.config(server)])
 
 
-def serves(server, mode=""):
-    word = subprocess.run([PROGRAM, "word", "srvr", HOSTS[server]], capture_output=True, text=True, check=False)
-    if "Mode: leader" in word.stdout:
+def serves(ensemble, server, mode=""):
+    text = try_word(ensemble.port(server), "srvr")
+    if "Mode: leader" in text:
         # The first report counts, because a new leader may report the last zxid of the previous epoch.
-        leaders.setdefault(int(re.search(r"Zxid: (\w+)", word.stdout).group(1), 16) >> 32, server)
-    return "Mode: " + mode in word.stdout
+        leaders.setdefault(int(re.search(r"Zxid: (\w+)", text).group(1), 16) >> 32, server)
+    return "Mode: " + mode in text
 
 
-def find_leader():
-    return next((server for server in SERVERS if serves(server, "leader")), None)
+def find_leader(ensemble):
+    return next((server for server in SERVERS if serves(ensemble, server, "leader")), None)
 
 
-def kill(processes, server):
-    processes[server].kill()
-    processes[server].wait()
-
-
-def kill_all_at_once(work, processes):
+def kill_all_at_once(ensemble):
     """The leader falls last: its log may then end with what no other server has, which TRUNC must remove."""
-    leader = find_leader()
-    leader = 2 if leader is None else leader
+    leader = find_leader(ensemble) or 3
     others = [server for server in SERVERS if server != leader]
-    for server in others:
-        kill(processes, server)
+    ensemble.kill(*others)
     time.sleep(0.05)
-    kill(processes, leader)
+    ensemble.kill(leader)
     for server in others:
-        processes[server] = start(work, server)
-    wait_until("two servers to serve again", lambda: all(serves(server) for server in others))
+        start(ensemble, server)
+    wait_until("two servers to serve again", lambda: all(serves(ensemble, server) for server in others))
     time.sleep(0.5) # the clients write something that the leader of before lacks
-    processes[leader] = start(work, leader)
-    wait_until("server %d to serve again" % leader, lambda: serves(leader))
+    start(ensemble, leader)
+    wait_until("server %d to serve again" % leader, lambda: serves(ensemble, leader))
 
 
 def log_of(directory):
@@ -136,7 +110,7 @@ def read_history(history):
     servers = {}
     for number, line in enumerate(lines, 1):
         if "server" in line and line["server"] in HOSTS:
-            servers[line["client"]] = HOSTS.index(line["server"])
+            servers[line["client"]] = HOSTS[line["server"]]
         line.update(number=number, server=servers.get(line.get("client")))
     return lines
 
@@ -152,14 +126,14 @@ def explain(history, number):
     states = [line for line in own if "state" in line]
     shown = {line["number"]: line for line in own[-5:] + states[-2:] + writes[-4:] + lines[max(number - 4, 0):number + 2]}
     for _, line in sorted(shown.items()):
-        server = "" if line["server"] is None else " at %d (%s)" % (line["server"], NAMES[KINDS[line["server"]]])
+        server = "" if line["server"] is None else " at %d (%s)" % (line["server"], NAMES[KINDS[line["server"] - 1]])
         fields = {key: value for key, value in line.items() if key not in ("number", "server", "session", "data", "names")}
         print("%s %d%s: %s" % (">" if line is wrong else " ", line["number"], server,
                                json.dumps(fields, separators=(",", ":"))[:330]))
     print("leaders by epoch: %s" % leaders)
 
 
-def fail(history, number, why):
+def fail_keeping_files(history, number, why):
     if number is not None:
         explain(history, number)
     kept = tempfile.mkdtemp(prefix="history-") # with the files of the servers: they tell what went wrong
@@ -178,12 +152,12 @@ def check_syncs(history):
         zxid, floor = int(line["zxid"], 16), seen[bisect.bisect_left(times, line["invoke"])]
         if line["op"] != "sync" or line["code"] != "OK" or zxid >= floor or zxid >> 32 != floor >> 32:
             continue
-        if KINDS[line["server"]] != "a" or leaders.get(zxid >> 32, line["server"]) != line["server"]:
-            fail(history, line["number"], "a sync misses 0x%x, and its server is not an Apache leader" % floor)
+        if KINDS[line["server"] - 1] != "a" or leaders.get(zxid >> 32, line["server"]) != line["server"]:
+            fail_keeping_files(history, line["number"], "a sync misses 0x%x, and its server is not an Apache leader" % floor)
         print("line %d: Apache's leader answered a sync at 0x%x, after a client had seen 0x%x" % (line["number"], zxid, floor))
 
 
-def check(history, logs=None):
+def check_history(history, logs=None):
     """The closing line of sim check; ends the test when something is found."""
     command = [PROGRAM, "sim", "check", "--sync", "strict" if OURS else "weak", history]
     done = subprocess.run(command + (["-"] if logs else []), input=logs, capture_output=True, check=False)
@@ -193,7 +167,7 @@ def check(history, logs=None):
         return
     print("\n".join(lines[:-1][:8] + lines[-1:] + done.stderr.decode().splitlines()[:4]))
     first = re.search(re.escape(history) + r":(\d+): ", done.stdout.decode())
-    fail(history, int(first.group(1)) if first else None, " ".join(command[1:]))
+    fail_keeping_files(history, int(first.group(1)) if first else None, " ".join(command[1:]))
 
 
 def logs_reaching(zxid, logs):
@@ -207,36 +181,35 @@ def committed_until(history, zxid, logs):
         return []
     reaching = logs_reaching(zxid, logs) or logs_reaching(zxid, saved_logs())
     if not reaching:
-        fail(history, None, "no log has the transactions up to 0x%x" % zxid)
+        fail_keeping_files(history, None, "no log has the transactions up to 0x%x" % zxid)
     log, sent = min(reaching, key=lambda pair: pair[1])
     return committed_until(history, sent, logs) + [entry for entry in log if sent < entry[0] <= zxid]
 
 
-def whole_log(work, server, zxid):
+def whole_log(ensemble, server, zxid):
     """The result of log_of, as soon as it reaches the zxid. A server outside the fastest quorum logs it later."""
     def reached():
-        log, sent = log_of(data_directory(work, server))
+        log, sent = log_of(data_directory(ensemble, server))
         return (log, sent) if max(sent, *(other for other, _ in log), 0) >= zxid else None
     return wait_until("server %d to log 0x%x" % (server, zxid), reached)
 
 
-def check_logs(work, history):
+def check_logs(ensemble, history):
     last = max(int(line.get("zxid", "0"), 16) for line in read_history(history) if line.get("op") in WRITES)
-    logs = [whole_log(work, server, last) for server in SERVERS]
-    for server, (log, sent) in enumerate(logs):
+    logs = [whole_log(ensemble, server, last) for server in SERVERS]
+    for server, (log, sent) in zip(SERVERS, logs):
         if sent != 0:
             print("server %d was sent the tree of 0x%x: judged by its log from there on" % (server, sent))
             log = committed_until(history, sent, logs) + [entry for entry in log if entry[0] > sent]
-        check(history, b"".join(line + b"\n" for _, line in log))
+        check_history(history, b"".join(line + b"\n" for _, line in log))
 
 
-def check_only_snaps(work, history):
+def check_only_snaps(ensemble, history):
     modes = set()
     for server in SERVERS:
-        with open("%s/s%d/out" % (work, server), encoding="utf-8") as file:
-            modes.update(re.findall(r"synchronising server \d+ with (\w+)", file.read()))
+        modes.update(re.findall(r"synchronising server \d+ with (\w+)", ensemble.log(server)))
     if modes != {"SNAP"}:
-        fail(history, None, "expected only SNAP, but the leaders logged %s" % sorted(modes))
+        fail_keeping_files(history, None, "expected only SNAP, but the leaders logged %s" % sorted(modes))
 
 
 def clients_work(history):
@@ -255,36 +228,35 @@ def name_exact(history):
         file.write(heading.replace(b'"bound"', b'"exact"'))
 
 
-def run(work, processes):
-    history = work + "/history.jsonl"
+def play(ensemble):
+    history = ensemble.work + "/history.jsonl"
     for server in SERVERS:
-        configure(work, server)
-        processes[server] = start(work, server)
+        start(ensemble, server)
     for server in SERVERS:
-        wait_until("server %d to serve" % server, lambda: serves(server))
+        wait_until("server %d to serve" % server, lambda: serves(ensemble, server))
     hosts = ",".join(HOSTS)
     with subprocess.Popen([PROGRAM, "bench", "mixed", "--hosts", hosts, "--sessions", "8", "--size", "20", "--seconds",
-                           str(SECONDS), "--history", history], stdout=subprocess.DEVNULL) as load:
+                           str(SECONDS), "--history", history], stdout=subprocess.DEVNULL):
         wait_until("the clients to begin", lambda: clients_work(history))
         end = time.monotonic() + SECONDS - 6
-        victim = 0
+        victim = 1
         while time.monotonic() < end:
             time.sleep(1)
-            find_leader()
-            kill(processes, victim)
+            find_leader(ensemble)
+            ensemble.kill(victim)
             time.sleep(0.3)
-            processes[victim] = start(work, victim)
-            wait_until("server %d to serve again" % victim, lambda: serves(victim))
-            victim = (victim + 1) % 3
-        kill_all_at_once(work, processes)
-        find_leader()
+            start(ensemble, victim)
+            wait_until("server %d to serve again" % victim, lambda: serves(ensemble, victim))
+            victim = victim % 3 + 1
+        kill_all_at_once(ensemble)
+        find_leader(ensemble)
     if OURS:
         name_exact(history)
-    check(history)
+    check_history(history)
     check_syncs(history)
-    check_logs(work, history)
+    check_logs(ensemble, history)
     if FORCE_SNAP:
-        check_only_snaps(work, history)
+        check_only_snaps(ensemble, history)
 
 
 def main():
@@ -292,16 +264,10 @@ def main():
         sys.exit("history: expected `snap` after SECONDS, found: " + " ".join(sys.argv[3:]))
     if not OURS and class_path() is None:
         cannot_run("Apache ZooKeeper", "zookeeper default-jre-headless")
-    processes = [None] * 3
-    work = tempfile.mkdtemp()
-    try:
-        run(work, processes)
-    finally:
-        for process in processes:
-            if process is not None:
-                process.kill()
-                process.wait()
-        shutil.rmtree(work, ignore_errors=True)
+    lines = QUICK + "4lw.commands.whitelist=*\nmaxClientCnxns=0\n" + ("forceSnapshotSync=true\n" if FORCE_SNAP else "")
+    with tempfile.TemporaryDirectory() as work, Ensemble(work, PROGRAM, lines=lines) as ensemble:
+        HOSTS.update({ensemble.host(server): server for server in SERVERS})
+        play(ensemble)
 
 
 main()

@@ -11,22 +11,17 @@ import struct
 import subprocess
 import threading
 
-from help_ensemble import QUICK, Ensemble, apache_command
-from help_live import cannot_run, class_path, run, wait_until
+from support.checks import cannot_run, run, wait_until
+from support.launcher import QUICK, Ensemble, apache_command, class_path
 
 LINES = QUICK + '4lw.commands.whitelist=*\n'
 SNAP = LINES + 'forceSnapshotSync=true\n'
 
 
-def mode(ensemble, server):
-    lines = ensemble.ask('word', 'srvr', ensemble.host(server)).splitlines()
-    return next((line.split()[1] for line in lines if line.startswith('Mode: ')), None)
-
-
 def start(ensemble, *servers):
     ensemble.start(*servers)
     for server in servers:
-        wait_until(f'server {server} serves', lambda server=server: mode(ensemble, server))
+        wait_until(f'server {server} serves', lambda server=server: ensemble.mode(server))
 
 
 def metric(ensemble, server, name):
@@ -66,7 +61,7 @@ def wiped_member(ensemble):
     start(ensemble, 1, 2, 3)
     shell(ensemble, 1, ['create /orders'])
     ensemble.stop(1)
-    wait_until('two servers go on', lambda: {mode(ensemble, 2), mode(ensemble, 3)} == {'leader', 'follower'})
+    wait_until('two servers go on', lambda: {ensemble.mode(2), ensemble.mode(3)} == {'leader', 'follower'})
     shell(ensemble, 3, ['create -s /orders/n- precious'] * 20)
     wait_for_commit_mark(ensemble, 3)
     ensemble.stop(2, 3)
@@ -84,7 +79,7 @@ def scaled_down_and_up(ensemble):
     before = len(ensemble.log(1))
     ensemble.start(1, command=[ensemble.program, 'server', '--set', 'admin.enableServer=false', str(ensemble.port(1)),
                                ensemble.directory(1)])
-    wait_until('it serves alone', lambda: mode(ensemble, 1) == 'standalone')
+    wait_until('it serves alone', lambda: ensemble.mode(1) == 'standalone')
     shell(ensemble, 1, ['create /alone precious'])
     ensemble.stop(1)
     assert any('WARN' in line and 'currentEpoch' in line for line in ensemble.log(1)[before:].splitlines()), 'no warning'
@@ -99,10 +94,10 @@ def lagging_leaders(ensemble):
     start(ensemble, 1, 2, 3)
     shell(ensemble, 1, ['create /hot'])
     for _ in range(3):
-        leader = next(server for server in ensemble.servers if mode(ensemble, server) == 'leader')
+        leader = next(server for server in ensemble.servers if ensemble.mode(server) == 'leader')
         others = [server for server in ensemble.servers if server != leader]
         ensemble.kill(leader)
-        wait_until('a new leader', lambda others=others: {mode(ensemble, server) for server in others} == {'leader', 'follower'})
+        wait_until('a new leader', lambda others=others: {ensemble.mode(server) for server in others} == {'leader', 'follower'})
         shell(ensemble, others[0], ['set /hot x'] * 10)
         start(ensemble, leader)
     for server in ensemble.servers:
@@ -163,7 +158,7 @@ def follow_apache(ensemble):
     """Apache streams its tree while it applies writes, so the first digests after a snapshot cannot match."""
     ensemble.start(3, command=apache_command() + [ensemble.config(3)])
     start(ensemble, 2)
-    assert mode(ensemble, 2) == 'follower'
+    assert ensemble.mode(2) == 'follower'
     # Large znodes make the stream last, and the small ones between them change meanwhile.
     shell(ensemble, 2, [f'create /large{number} ' + 'x' * 200000 for number in range(100)] + [f'create /small{number}' for number in range(20)])
     done = threading.Event()

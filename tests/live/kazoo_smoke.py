@@ -6,10 +6,7 @@ import threading
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, NoNodeError, NodeExistsError, NotEmptyError
 
-
-def check(what, good):
-    if not good:
-        sys.exit("kazoo_smoke: " + what)
+from support.checks import check
 
 
 def refused(error, call, *arguments, **options):
@@ -31,24 +28,24 @@ for client in clients:
 one, two, three = clients
 
 one.create("/smoke/a", b"x", makepath=True)
-check("a created node exists", one.exists("/smoke/a") is not None)
-check("creating twice is refused", refused(NodeExistsError, one.create, "/smoke/a"))
+check(one.exists("/smoke/a") is not None, "a created node exists")
+check(refused(NodeExistsError, one.create, "/smoke/a"), "creating twice is refused")
 two.sync("/smoke/a")
 data, stat = two.get("/smoke/a")
-check("another server has the data", data == b"x" and stat.version == 0)
-check("a wrong version is refused", refused(BadVersionError, two.set, "/smoke/a", b"y", version=7))
-check("set counts versions", two.set("/smoke/a", b"y").version == 1)
-check("a full node is kept", refused(NotEmptyError, one.delete, "/smoke"))
-check("a missing node is missing", refused(NoNodeError, one.get, "/smoke/none"))
+check(data == b"x" and stat.version == 0, "another server has the data")
+check(refused(BadVersionError, two.set, "/smoke/a", b"y", version=7), "a wrong version is refused")
+check(two.set("/smoke/a", b"y").version == 1, "set counts versions")
+check(refused(NotEmptyError, one.delete, "/smoke"), "a full node is kept")
+check(refused(NoNodeError, one.get, "/smoke/none"), "a missing node is missing")
 first = one.create("/smoke/s-", sequence=True)
 second = two.create("/smoke/s-", sequence=True)
-check("sequence numbers grow", first < second)
+check(first < second, "sequence numbers grow")
 
 fired = threading.Event()
 three.sync("/smoke/a")
 three.get("/smoke/a", watch=lambda event: fired.set())
 one.set("/smoke/a", b"z")
-check("a watch fires", fired.wait(10))
+check(fired.wait(10), "a watch fires")
 
 seen = []
 changed = threading.Condition()
@@ -63,13 +60,11 @@ def on_children(names):
 
 one.create("/smoke/late", ephemeral=True)
 with changed:
-    check("a children watch sees a new node",
-          changed.wait_for(lambda: seen and "late" in seen[-1], timeout=10))
+    check(changed.wait_for(lambda: seen and "late" in seen[-1], timeout=10), "a children watch sees a new node")
 transaction = one.transaction()
 transaction.create("/smoke/t1")
 transaction.delete("/smoke/none")
-check("a transaction is all or nothing",
-      not isinstance(transaction.commit()[0], str) and one.exists("/smoke/t1") is None)
+check(not isinstance(transaction.commit()[0], str) and one.exists("/smoke/t1") is None, "a transaction is all or nothing")
 
 count = 0
 guard = threading.Lock()
@@ -80,7 +75,7 @@ def add(client):
     for _ in range(10):
         with client.Lock("/smoke/lock", "me"):
             with guard:
-                check("a lock has one holder", count % 2 == 0)
+                check(count % 2 == 0, "a lock has one holder")
                 count += 1
             with guard:
                 count += 1
@@ -91,20 +86,19 @@ for thread in threads:
     thread.start()
 for thread in threads:
     thread.join(60)
-check("every holder had its turn", count == 60)
+check(count == 60, "every holder had its turn")
 
 one.stop()
 with changed:
-    check("ephemerals go with their session",
-          changed.wait_for(lambda: "late" not in seen[-1], timeout=15))
+    check(changed.wait_for(lambda: "late" not in seen[-1], timeout=15), "ephemerals go with their session")
 counter = two.Counter("/smoke/counter")
 counter += 2
 counter -= 1
-check("a counter counts", counter.value == 1)
+check(counter.value == 1, "a counter counts")
 queue = three.Queue("/smoke/queue")
 queue.put(b"first")
 queue.put(b"second")
-check("a queue keeps its order", queue.get() == b"first" and queue.get() == b"second")
+check(queue.get() == b"first" and queue.get() == b"second", "a queue keeps its order")
 two.delete("/smoke", recursive=True)
 for client in clients:
     client.stop()

@@ -10,8 +10,8 @@ import os
 import shutil
 import subprocess
 
-from help_live import PATIENCE_S, Failure, cannot_run, wait_until
-from help_ports import free_ports, listens
+from support.checks import PATIENCE_S, Failure, cannot_run, wait_until
+from support.ports import free_ports, listens
 
 REALM = "TERRARIUM.TEST"
 PATH = os.environ.get("PATH", "") + ":/usr/sbin"

@@ -7,9 +7,9 @@ outlasts the test. Exit code 77 means that a dependency is missing.
 import signal
 import time
 
-from help_ensemble import Ensemble, apache_command
-from help_live import Failure, cannot_run, class_path, run, wait_until
-from help_ports import listens
+from support.checks import Failure, cannot_run, run, wait_until
+from support.launcher import Ensemble, apache_command, class_path
+from support.ports import listens
 
 LEADER, FOLLOWER = 3, 2
 LATE_S = 1.5
@@ -27,7 +27,7 @@ def play(ensemble):
     time.sleep(LATE_S)
     ensemble.running[LEADER].send_signal(signal.SIGCONT)
     woken = time.monotonic()
-    wait_until('the follower serves', lambda: 'Mode: follower' in ensemble.ask('word', 'srvr', ensemble.host(FOLLOWER)))
+    wait_until('the follower serves', lambda: ensemble.mode(FOLLOWER) == 'follower')
     took = time.monotonic() - woken
     return took if GIVEN_UP in ensemble.log(FOLLOWER) else None
 

@@ -6,8 +6,8 @@ and the next write must succeed. Exit code 77 means that a dependency is missing
 import socket
 import struct
 
-from help_ensemble import Ensemble, apache_command
-from help_live import PATIENCE_S, Failure, cannot_run, class_path, run, wait_until
+from support.checks import PATIENCE_S, Failure, cannot_run, run, wait_until
+from support.launcher import Ensemble, apache_command, class_path
 
 LEADER, FOLLOWER = 3, 2
 MARSHALLING_ERROR = -5
@@ -71,7 +71,7 @@ def main(program, directory):
     with Ensemble(directory, program) as ensemble:
         ensemble.start(LEADER, command=apache_command() + [ensemble.config(LEADER)])
         ensemble.start(FOLLOWER)
-        wait_until('our server follows', lambda: 'Mode: follower' in ensemble.ask('word', 'srvr', ensemble.host(FOLLOWER)))
+        wait_until('our server follows', lambda: ensemble.mode(FOLLOWER) == 'follower')
         client = Client(ensemble.port(FOLLOWER))
         for number, (what, kind, record) in enumerate(MALFORMED):
             code = client.ask(kind, record)

@@ -15,7 +15,10 @@ import sys
 import tempfile
 import time
 
-from help_ports import free_ports
+from support import launcher
+from support.checks import check, complain, finish
+from support.launcher import APACHE_MAIN, NO_ADMIN, mode, try_word
+from support.ports import free_ports
 
 PROGRAM, ZNODES = sys.argv[1], int(sys.argv[2])
 BATCH = 500  # creates in a multi
@@ -25,13 +28,7 @@ WORLD = struct.pack(">ii", 1, 31) + b"\0\0\0\5world\0\0\0\6anyone"
 DIGEST = struct.pack(">ii", 2, 31) + b"\0\0\0\6digest" + struct.pack(">i", 32) + b"bob:" + b"x" * 28 + \
     struct.pack(">i", 1) + b"\0\0\0\5world\0\0\0\6anyone"
 work = tempfile.mkdtemp(prefix="million.")
-failed = False
-
-
-def complain(*what):
-    global failed
-    failed = True
-    print("million:", *what, flush=True)
+started = []
 
 
 def java():
@@ -39,36 +36,21 @@ def java():
     return ["java", "-Xmx%dm" % max(512, ZNODES // 500), "-Dfile.encoding=UTF-8", "-cp", ":".join(jars)]
 
 
-class Server:
-    def __init__(self, kind, directory):
-        self.port, = free_ports(1)
-        self.kind = kind
-        self.directory = directory
-        self.log = os.path.join(work, kind + ".log")
-        config = os.path.join(work, "zoo.cfg")
-        with open(config, "w") as file:
-            file.write("tickTime=20000\ndataDir=%s\nclientPort=%d\nadmin.enableServer=false\nsnapCount=%d\n"
-                       "4lw.commands.whitelist=*\nterrarium.compat=3.8\n" % (directory, self.port, SNAP_COUNT))
-        command = [PROGRAM, "server", config]
-        if kind == "apache":
-            command = java() + ["org.apache.zookeeper.server.quorum.QuorumPeerMain", config]
-        with open(self.log, "w") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
-        until = time.monotonic() + 120
-        # Apache never answers on a connection that it accepts shortly before it is ready.
-        while "Mode: standalone" not in self.word("srvr", 3):
-            if self.process.poll() is not None or time.monotonic() > until:
-                with open(self.log) as log:
-                    sys.exit("million: %s does not come up:\n%s" % (kind, log.read()[-3000:]))
-            time.sleep(0.1)
+class Server(launcher.Server):
+    """A running server of kind "ours" or "apache", on the files that the last one left in `directory`."""
 
-    def word(self, word, seconds=60):
-        try:
-            with socket.create_connection(("127.0.0.1", self.port), seconds) as s:
-                s.sendall(word.encode())
-                return b"".join(iter(lambda: s.recv(1 << 20), b"")).decode()
-        except OSError:
-            return ""
+    def __init__(self, kind, directory):
+        super().__init__(PROGRAM, directory, free_ports(1)[0], ["snapCount=%d" % SNAP_COUNT, "4lw.commands.whitelist=*",
+                                                                "terrarium.compat=3.8"], base="tickTime=20000\n" + NO_ADMIN)
+        self.kind = kind
+        if kind == "apache":
+            self.command = java() + [APACHE_MAIN]
+        self.start()
+        started.append(self)
+        check(self.starts() and mode(self.port) == "standalone", "%s does not start:\n%s" % (kind, self.log()[-3000:]))
+
+    def word(self, word):
+        return try_word(self.port, word, 60)
 
     def figure(self, name):
         return int(re.search(r"^zk_%s\t(\d+)$" % name, self.word("mntr"), re.M)[1])
@@ -78,8 +60,7 @@ class Server:
         return int(found[1]) & (2**64 - 1) if found else None
 
     def stop(self):
-        self.process.terminate()
-        self.process.wait(60)
+        return super().stop(60)
 
 
 class Client:
@@ -176,7 +157,7 @@ def load(port):
 
 
 def snapshots(directory):
-    return sorted(glob.glob(directory + "/version-2/snapshot.*"), key=lambda path: int(path.rsplit(".", 1)[1], 16))
+    return sorted(glob.glob(directory + "/data/version-2/snapshot.*"), key=lambda path: int(path.rsplit(".", 1)[1], 16))
 
 
 def added_up(path):
@@ -220,7 +201,6 @@ def check_reader(server, zxid):
 
 def one_way(writer, reader):
     directory = os.path.join(work, writer)
-    os.mkdir(directory)
     began = time.monotonic()
     server = Server(writer, directory)
     zxid = load(server.port)
@@ -259,15 +239,10 @@ def main():
         one_way("ours", "apache")
         one_way("apache", "ours")
     finally:
-        for line in subprocess.run(["ps", "-o", "pid=", "--ppid", str(os.getpid())], stdout=subprocess.PIPE,
-                                   text=True).stdout.split():
-            try:
-                os.kill(int(line), 9)
-            except OSError:
-                pass
+        for server in started:
+            server.kill()
         shutil.rmtree(work, ignore_errors=True)
-    print("million: failed" if failed else "million: all agree")
-    sys.exit(1 if failed else 0)
+    finish()
 
 
 main()

@@ -10,8 +10,8 @@ import subprocess
 import sys
 import time
 
-from help_ensemble import Ensemble, apache_command
-from help_live import PATIENCE_S, ROOT, cannot_run, class_path, run, wait_until
+from support.checks import PATIENCE_S, ROOT, cannot_run, run, wait_until
+from support.launcher import STANDARD, Ensemble, apache_command, class_path
 
 BOTH = '::1 127.0.0.1'
 SLOW_S = 5  # a resolver asks the second name server after so long
@@ -23,19 +23,14 @@ class Named(Ensemble):
     """Servers 1 to `count` at hosts zk1, zk2 ...; `kinds` has an o for each of ours, an a for each of Apache's."""
 
     def __init__(self, directory, program, kinds, lines=''):
-        super().__init__(directory, program, len(kinds), 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n4lw.commands.whitelist=*\n' + lines)
+        super().__init__(directory, program, len(kinds), STANDARD + '4lw.commands.whitelist=*\n' + lines)
         self.kinds = kinds
         self.library = directory + '/resolver.so'
         self.names = directory + '/names'
         subprocess.run(['cc', '-shared', '-fPIC', '-o', self.library, ROOT + '/tests/live/resolver.c'], check=True)
-        for server in self.servers:
-            path = self.config(server)
-            with open(path, encoding='ascii') as file:
-                text = file.read()
-            for other in self.servers:
-                text = text.replace(f'server.{other}=127.0.0.1:', f'server.{other}=zk{other}:')
-            with open(path, 'w', encoding='ascii') as file:
-                file.write(text)
+
+    def member(self, server):
+        return super().member(server, f'zk{server}')
 
     def answer(self, **names):
         """Say how names are found: milliseconds and addresses."""
@@ -47,10 +42,6 @@ class Named(Ensemble):
         for server in servers:
             command = apache_command() if self.kinds[server - 1] == 'a' else [self.program, 'server']
             self.start(server, command=['env', f'LD_PRELOAD={self.library}', f'TEST_NAMES={self.names}', *variables, *command, self.config(server)])
-
-    def mode(self, server):
-        done = subprocess.run([self.program, 'word', 'srvr', self.host(server)], capture_output=True, text=True, timeout=60, check=False)
-        return next((line[6:] for line in done.stdout.splitlines() if line.startswith('Mode: ')), None)
 
     def wait(self, what, servers):
         """Wait until all of them serve, one as the leader."""

@@ -5,131 +5,130 @@ import os
 import re
 import subprocess
 
-import help_live as live
+from support import console
+from support.checks import ROOT, cannot_run, expect, run
+from support.launcher import JARS, Server, class_path
+from support.ports import free_ports
 
 STAT = ["cZxid = 0x", "ctime = ", "mZxid = 0x", "mtime = ", "pZxid = 0x", "cversion = ", "dataVersion = ", "aclVersion = ",
         "ephemeralOwner = 0x", "dataLength = ", "numChildren = "]
 
 
-def expect(found, wanted, what):
-    if found != wanted:
-        raise live.Failure("%s: %r, not %r" % (what, found, wanted))
-
-
 def expect_stat(lines, what):
-    expect([bool(line.startswith(start)) for line, start in zip(lines, STAT)], [True] * len(STAT), what)
+    expect(what, [bool(line.startswith(start)) for line, start in zip(lines, STAT)], [True] * len(STAT))
 
 
 def stand_alone(program, directory):
-    server = live.Server(program, directory + "/alone", live.free_ports(1)[0])
+    server = Server(program, directory + "/alone", free_ports(1)[0])
     try:
         code, out, err = server.script("start")
-        expect((code, out), (0, "Starting zookeeper ... STARTED\n"), "start")
-        expect(err.split(":")[0], "Using config", "start")
-        expect(server.script("status")[1].split("\n")[:2],
-               ["Client port found: %d. Client address: localhost. Client SSL: false." % server.port, "Mode: standalone"],
-               "status")
-        expect(server.script("start")[0], 1, "a second start")
+        expect("start", (code, out), (0, "Starting zookeeper ... STARTED\n"))
+        expect("start", err.split(":")[0], "Using config")
+        expect("status", server.script("status")[1].split("\n")[:2],
+               ["Client port found: %d. Client address: localhost. Client SSL: false." % server.port, "Mode: standalone"])
+        expect("a second start", server.script("start")[0], 1)
     finally:
-        expect(server.script("stop")[1], "Stopping zookeeper ... STOPPED\n", "stop")
-    expect(server.script("status")[0], 1, "status of a stopped server")
-    expect(server.script("upgrade")[0], 1, "upgrade")
+        expect("stop", server.script("stop")[1], "Stopping zookeeper ... STOPPED\n")
+    expect("status of a stopped server", server.script("status")[0], 1)
+    expect("upgrade", server.script("upgrade")[0], 1)
 
 
 def start_in_turn(servers):
     for server in servers:
-        expect(server.script("start")[:2], (0, "Starting zookeeper ... STARTED\n"), "start")
+        expect("start", server.script("start")[:2], (0, "Starting zookeeper ... STARTED\n"))
         if server is servers[0]:
             code, _, complaint = server.script("status")
-            expect((code, "is running but has no quorum" in complaint), (1, True), "status without a quorum")
+            expect("status without a quorum", (code, "is running but has no quorum" in complaint), (1, True))
         else:
             server.wait_mode("leader", "follower")
     modes = [server.wait_mode("leader", "follower") for server in servers]
-    expect(modes, ["follower", "leader", "follower"], "modes of servers started in turn")
+    expect("modes of servers started in turn", modes, ["follower", "leader", "follower"])
 
 
 def shell_session(command):
-    shell = live.Shell(command)
+    shell = console.Shell(command)
     shell.wait_events(1)
-    expect(shell.ask("ls /")[0], ["[zookeeper]"], "ls")
+    expect("ls", shell.ask("ls /")[0], ["[zookeeper]"])
     lines = shell.ask("ls -s /")[0]
-    expect(lines[0], "[zookeeper]", "ls -s")
+    expect("ls -s", lines[0], "[zookeeper]")
     expect_stat(lines[1:], "ls -s")
-    expect(shell.ask('create /user "tom"')[1], ["Created /user"], "create")
-    expect(shell.ask('create /user/other "jack"')[1], ["Created /user/other"], "create")
-    expect(shell.ask("get /user")[0], ["tom"], "get")
+    expect("create", shell.ask('create /user "tom"')[1], ["Created /user"])
+    expect("create", shell.ask('create /user/other "jack"')[1], ["Created /user/other"])
+    expect("get", shell.ask("get /user")[0], ["tom"])
     lines = shell.ask("get -s /user/other")[0]
-    expect(lines[0], "jack", "get -s")
+    expect("get -s", lines[0], "jack")
     expect_stat(lines[1:], "get -s")
-    expect(lines[10:], ["dataLength = 4", "numChildren = 0"], "get -s")
-    expect(shell.ask('set /user "luck"'), ([], []), "set")
+    expect("get -s", lines[10:], ["dataLength = 4", "numChildren = 0"])
+    expect("set", shell.ask('set /user "luck"'), ([], []))
     lines = shell.ask("get -s /user")[0]
-    expect([lines[0], lines[6], lines[7], lines[11]], ["luck", "cversion = 1", "dataVersion = 1", "numChildren = 1"], "get -s")
-    expect(shell.ask("deleteall /user"), ([], []), "deleteall")
+    expect("get -s", [lines[0], lines[6], lines[7], lines[11]],
+           ["luck", "cversion = 1", "dataVersion = 1", "numChildren = 1"])
+    expect("deleteall", shell.ask("deleteall /user"), ([], []))
     numbers = []
     for name in ["/user", "/user", "/name", "/name"]:
         made = shell.ask('create -s %s "tom"' % name)[1][0]
         numbers.append(int(re.fullmatch("Created " + name + r"(\d{10})", made).group(1)))
-    expect([number - numbers[0] for number in numbers], [0, 1, 2, 3], "sequence numbers under one parent")
-    expect(shell.ask('create -e /nick "tom"')[1], ["Created /nick"], "create -e")
+    expect("sequence numbers under one parent", [number - numbers[0] for number in numbers], [0, 1, 2, 3])
+    expect("create -e", shell.ask('create -e /nick "tom"')[1], ["Created /nick"])
     made = shell.ask('create -e -s /nick "tom"')[1][0]
-    expect(made, "Created /nick%010d" % (numbers[3] + 2), "create -e -s")
+    expect("create -e -s", made, "Created /nick%010d" % (numbers[3] + 2))
     shell.feed("sync /")
     shell.feed("quit")
-    expect(shell.end(), 0, "quit")
+    expect("quit", shell.end(), 0)
     return ["name%010d" % n for n in numbers[2:]] + ["user%010d" % n for n in numbers[:2]] + ["zookeeper"]
 
 
 def watches(command):
-    one, other = live.Shell(command), live.Shell(command)
+    one, other = console.Shell(command), console.Shell(command)
     one.wait_events(1)
     other.wait_events(1)
     other.ask("create /user")
-    expect(one.ask("ls -w /user")[0], ["[]"], "ls -w")
+    expect("ls -w", one.ask("ls -w /user")[0], ["[]"])
     other.ask('create /user/name "tom"')
     other.ask('create /user/name2 "jack"')
     one.wait_events(2)
-    expect(one.ask("sync /")[0], ["Sync is OK"], "sync")
-    expect(one.ask("get -w /user/name")[0], ["tom"], "get -w")
+    expect("sync", one.ask("sync /")[0], ["Sync is OK"])
+    expect("get -w", one.ask("get -w /user/name")[0], ["tom"])
     other.ask('set /user/name "tom2"')
     other.ask('set /user/name "tom3"')
     one.wait_events(3)
     one.ask("sync /")
-    expect(one.events()[1:], ["WatchedEvent state:SyncConnected type:NodeChildrenChanged path:/user",
-                              "WatchedEvent state:SyncConnected type:NodeDataChanged path:/user/name"], "each watch once")
+    expect("each watch once", one.events()[1:],
+           ["WatchedEvent state:SyncConnected type:NodeChildrenChanged path:/user",
+            "WatchedEvent state:SyncConnected type:NodeDataChanged path:/user/name"])
     for shell in [one, other]:
         shell.feed("quit")
         shell.end()
 
 
 def compile_programs(directory):
-    jars = [live.class_path()] + ["%s/%s.jar" % (live.JARS, name) for name in
-                                  ["curator-client", "curator-framework", "curator-recipes", "guava"]]
+    jars = [class_path()] + ["%s/%s.jar" % (JARS, name) for name in
+                             ["curator-client", "curator-framework", "curator-recipes", "guava"]]
     path = ":".join(jars)
-    done = subprocess.run(["javac", "-nowarn", "-d", directory, "-cp", path, live.ROOT + "/tests/live/notes/Notes.java"],
+    done = subprocess.run(["javac", "-nowarn", "-d", directory, "-cp", path, ROOT + "/tests/live/notes/Notes.java"],
                           capture_output=True, text=True, check=False)
-    expect(done.returncode, 0, "javac: " + done.stderr)
+    expect("javac: " + done.stderr, done.returncode, 0)
     return ["java", "-XX:TieredStopAtLevel=1", "-cp", directory + ":" + path, "Notes"]
 
 
 def programs(java, command, hosts):
-    lock = live.Shell(java + ["lock", hosts])
-    shell = live.Shell(command)
+    lock = console.Shell(java + ["lock", hosts])
+    shell = console.Shell(command)
     shell.wait_events(1)
     shell.ask("create /notes")
     shell.ask("create /servers")
-    raw = live.Shell(java + ["raw", hosts])
+    raw = console.Shell(java + ["raw", hosts])
     raw.wait_out("^not exist$")
     raw.wait_out(r"^children \[name0000000000, name0000000001\]$")
-    expect([line for line in raw.out if "created" in line or "exist" in line],
-           ["created /notes/name0000000000", "created /notes/name0000000001", "exist", "not exist"], "the raw client")
+    expect("the raw client", [line for line in raw.out if "created" in line or "exist" in line],
+           ["created /notes/name0000000000", "created /notes/name0000000001", "exist", "not exist"])
     shell.ask("create /notes/more")
     raw.wait_out(r"^children \[more, name0000000000, name0000000001\]$")
     raw.end()
 
-    follower = live.Shell(java + ["watch", hosts])
+    follower = console.Shell(java + ["watch", hosts])
     follower.wait_out("^online$")
-    registry = live.Shell(java + ["register", hosts])
+    registry = console.Shell(java + ["register", hosts])
     follower.wait_out("^online server01:111 server02:111 server03:111$")
     start = len(follower.out)
     registry.end()
@@ -140,27 +139,27 @@ def programs(java, command, hosts):
     lock.end()
     first, second = [line for line in lock.out if line.endswith("has the lock")]
     steps = [line for line in lock.out if line.startswith("thread")]
-    expect([line.split()[1] for line in steps], [first.split()[1]] * 4 + [second.split()[1]] * 4, "one holder at a time")
+    expect("one holder at a time", [line.split()[1] for line in steps], [first.split()[1]] * 4 + [second.split()[1]] * 4)
     shell.feed("quit")
     shell.end()
 
 
 def main(program, directory):
-    if live.class_path() is None or not os.path.exists(live.JARS + "/curator-recipes.jar") or not os.path.exists("/usr/bin/javac"):
-        live.cannot_run("java, javac or a jar", "libzookeeper-java libcurator-recipes-java default-jdk-headless")
+    if class_path() is None or not os.path.exists(JARS + "/curator-recipes.jar") or not os.path.exists("/usr/bin/javac"):
+        cannot_run("java, javac or a jar", "libzookeeper-java libcurator-recipes-java default-jdk-headless")
     java = compile_programs(directory)
     stand_alone(program, directory)
-    ports = live.free_ports(9)
+    ports = free_ports(9)
     lines = ["server.%d=127.0.0.1:%d:%d" % (i + 1, ports[3 + i], ports[6 + i]) for i in range(3)]
-    servers = [live.Server(program, "%s/%d" % (directory, i + 1), ports[i], lines, i + 1) for i in range(3)]
+    servers = [Server(program, "%s/%d" % (directory, i + 1), ports[i], lines, i + 1) for i in range(3)]
     hosts = ",".join("127.0.0.1:%d" % port for port in ports[:3])
     command = [program, "cli", "-server", hosts]
     try:
         start_in_turn(servers)
         print("started in turn")
         left = shell_session(command)
-        again = live.Shell(command)
-        expect(again.ask("ls /")[0][-1:], ["[" + ", ".join(left) + "]"], "ephemeral nodes after quit")
+        again = console.Shell(command)
+        expect("ephemeral nodes after quit", again.ask("ls /")[0][-1:], ["[" + ", ".join(left) + "]"])
         again.end()
         print("the shell")
         watches(command)
@@ -172,4 +171,4 @@ def main(program, directory):
             server.script("stop")
 
 
-live.run(main)
+run(main)

@@ -9,22 +9,17 @@ import subprocess
 
 from kazoo.client import KazooClient
 
-from help_ensemble import QUICK, Ensemble
-from help_live import Failure, run, wait_until
+from support.checks import check, run, wait_until
+from support.launcher import QUICK, Ensemble
 
 NOBODY = ['setpriv', '--reuid', '65534', '--regid', '65534', '--clear-groups'] if os.getuid() == 0 else []
-
-
-def check(good, what):
-    if not good:
-        raise Failure(what)
 
 
 def start(ensemble, *servers):
     for server in servers:
         ensemble.start(server, command=[*NOBODY, ensemble.program, 'server', f'{ensemble.work}/conf/{server}.cfg'])
     for server in servers:
-        wait_until('a server to serve', lambda host=ensemble.host(server): 'Mode' in ensemble.ask('word', 'srvr', host))
+        wait_until('a server to serve', lambda server=server: ensemble.mode(server))
 
 
 def with_client(ensemble, server, action):

@@ -8,16 +8,16 @@ import json
 import os
 import subprocess
 
-from help_ensemble import QUICK, Ensemble, apache_command
-from help_live import cannot_run, class_path, run, wait_until
-from help_ports import listens
+from support.checks import cannot_run, run, wait_until
+from support.launcher import QUICK, Ensemble, apache_command, class_path
+from support.ports import listens
 
 LINES = QUICK + '4lw.commands.whitelist=*\n'
 
 
 def wait_serving(ensemble, *servers):
     for server in servers:
-        wait_until(f'server {server} serves', lambda server=server: 'Mode: ' in ensemble.ask('word', 'srvr', ensemble.host(server)))
+        wait_until(f'server {server} serves', lambda server=server: ensemble.mode(server))
 
 
 def start_alone(ensemble, server):

@@ -9,15 +9,16 @@ Values that cannot be equal are masked, see MASKS. DIFFERENCES lists intended di
 
 usage: /usr/bin/python3 replies_same.py [PROGRAM [STEPS [SEED [SERVERS]]]]; exit code 77 without Apache's jars. With SERVERS=3
 there are two ensembles, and each session uses another server."""
-import os
 import random
 import re
 import socket
 import struct
-import subprocess
 import sys
 
-import help_live as live
+from support import launcher
+from support.checks import Failure, cannot_run, run, wait_until
+from support.launcher import NO_ADMIN, Server, apache_command, class_path
+from support.ports import free_ports
 
 MASKS = {
     "session": "session ids and their passwords: a letter for each session, equal for both",
@@ -403,7 +404,7 @@ class Connection:
             try:
                 more = self.socket.recv(65536)
             except socket.timeout:
-                raise live.Failure("%s says nothing for %d s" % (self.side.name, SILENCE_S)) from None
+                raise Failure("%s says nothing for %d s" % (self.side.name, SILENCE_S)) from None
             except OSError:
                 more = b""
             if not more:
@@ -486,7 +487,7 @@ class Both:
             for side, answer in zip(self.sides, answers):
                 lines.append("%s:" % side.name)
                 lines += ["  %r" % (one,) for one in (answer if isinstance(answer, list) else [answer])]
-            raise live.Failure("\n".join(lines))
+            raise Failure("\n".join(lines))
 
     def open(self, index, make=lambda one: greeting()):
         """Open a connection on both; `make` makes the connect request from the state of the session."""
@@ -607,12 +608,8 @@ class Both:
         return more
 
     def word(self, side, word):
-        with socket.create_connection(("127.0.0.1", side.port), SILENCE_S) as one:
-            one.sendall(word)
-            answer = b""
-            while more := one.recv(65536):
-                answer += more
-        return re.sub("0x([0-9a-f]+)", lambda found: str(side.letter(int(found.group(1), 16))), answer.decode("utf-8", "replace"))
+        answer = launcher.word(side.port, word.decode(), SILENCE_S)
+        return re.sub("0x([0-9a-f]+)", lambda found: str(side.letter(int(found.group(1), 16))), answer)
 
     def ephemerals(self, side):
         """Sessions and paths of `dump`; Apache also lists sessions without ephemerals."""
@@ -648,36 +645,10 @@ class Both:
         self.compare("dump", [self.ephemerals(side) for side in self.sides])
 
 
+BASE = "tickTime=2000\n" + NO_ADMIN
 SETTINGS = ["extendedTypesEnabled=true", "enforceQuota=true", "DigestAuthenticationProvider.superDigest=" + SUPER_DIGEST,
             "4lw.commands.whitelist=*", "maxClientCnxns=0",
             "minSessionTimeout=3600000", "maxSessionTimeout=7200000"]  # no session expires
-
-
-class Ours:
-    def __init__(self, program, directory, port, lines, server_id):
-        os.makedirs(directory + "/data")
-        with open(directory + "/data/myid", "w", encoding="ascii") as file:
-            file.write("%d\n" % server_id)
-        with open(directory + "/zoo.cfg", "w", encoding="ascii") as file:
-            file.write("tickTime=2000\ndataDir=%s/data\nclientPort=%d\nadmin.enableServer=false\n"
-                       "terrarium.compat=3.8\nznode.container.checkIntervalMs=1000000000\n" % (directory, port))
-            file.writelines(line + "\n" for line in lines)
-        with open(directory + "/server.out", "w", encoding="ascii") as out:
-            self.process = subprocess.Popen([program, "server", directory + "/zoo.cfg"], stdout=out, stderr=out,
-                                            stdin=subprocess.DEVNULL)
-
-    def stop(self):
-        self.process.kill()
-        self.process.wait()
-
-
-def is_up(port):
-    try:
-        with socket.create_connection(("127.0.0.1", port), 5) as one:
-            one.sendall(b"srvr")
-            return b"Mode:" in one.recv(65536)
-    except OSError:
-        return False
 
 
 def members(ports, count):
@@ -689,33 +660,37 @@ def members(ports, count):
 def main(program, directory):
     steps = int(sys.argv[2]) if len(sys.argv) > 2 else 4000
     seed = int(sys.argv[3]) if len(sys.argv) > 3 else 1
-    if live.class_path() is None:
-        live.cannot_run("Apache's ZooKeeper", "libzookeeper-java default-jre-headless")
+    if class_path() is None:
+        cannot_run("Apache's ZooKeeper", "libzookeeper-java default-jre-headless")
     count = int(sys.argv[4]) if len(sys.argv) > 4 else 1
-    ports = [live.free_ports(3 * count), live.free_ports(3 * count)]
+    ports = [free_ports(3 * count), free_ports(3 * count)]
     servers = []
     both = None
     try:
         for i in range(count):
             lines = [SETTINGS + members(side, count) for side in ports]
-            servers.append(Ours(program, "%s/ours%d" % (directory, i), ports[0][i], lines[0], i + 1))
-            servers.append(live.Apache("%s/apache%d" % (directory, i), ports[1][i], lines[1] + ["forceSync=no"],
-                                       ["-Dznode.container.checkIntervalMs=1000000000"], i + 1))
+            containers = "znode.container.checkIntervalMs=1000000000"
+            ours = Server(program, "%s/ours%d" % (directory, i), ports[0][i], ["terrarium.compat=3.8", containers, *lines[0]], i + 1, BASE)
+            apache = Server(None, "%s/apache%d" % (directory, i), ports[1][i], [*lines[1], "forceSync=no"], i + 1, BASE)
+            apache.command = apache_command("-D" + containers)
+            for server in (ours, apache):
+                server.start()
+                servers.append(server)
         for port in ports[0][:count] + ports[1][:count]:
-            live.wait_until("server on port %d" % port, lambda port=port: is_up(port))
+            wait_until("server on port %d" % port, lambda port=port: launcher.mode(port))
         both = Both([side[:count] for side in ports], seed)
         for step in range(1, steps + 1):
             both.step()
             if step % 500 == 0:
                 both.figures(both.tree())
         both.figures(both.tree())
-    except live.Failure as failure:
-        raise live.Failure("seed %d, after %d requests: %s" % (seed, both.requests if both else 0, failure)) from None
+    except Failure as failure:
+        raise Failure("seed %d, after %d requests: %s" % (seed, both.requests if both else 0, failure)) from None
     finally:
         for server in servers:
-            server.stop()
+            server.kill()
     print("%d requests to both servers, equal replies (seed %d)" % (both.requests, seed))
 
 
 if __name__ == "__main__":
-    live.run(main)
+    run(main)

@@ -4,13 +4,12 @@
 # TERRARIUM names the program (default: build-sanitize/terrarium). Exit code 77 means that a dependency is missing.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 TERRARIUM=$(realpath "${TERRARIUM:-build-sanitize/terrarium}")
 export TERRARIUM
 "$TERRARIUM" version >/dev/null || exit 2
 nm "$TERRARIUM" | grep -q __asan_init || { echo "sanitized: $TERRARIUM was built without AddressSanitizer"; exit 2; }
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work
 export ASAN_OPTIONS="log_path=$work/report" UBSAN_OPTIONS="print_stacktrace=1:log_path=$work/report"
 case $1 in
 *.py) /usr/bin/python3 "tests/live/$1" ;;

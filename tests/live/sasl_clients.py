@@ -9,10 +9,11 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
-from help_live import Failure, cannot_run, compat, run
 from help_migration import APACHE, SASL_PROVIDER, TERRARIUM, Hosts, digest_section, jaas_flag
 from help_sasl_clients import ENDLESS, REFUSED, JavaClient, Kazoo, Login, TerrariumShell, client_flags, send_bad_token
 from kdc import REALM, Kdc
+from support.checks import Failure, cannot_run, run
+from support.launcher import compat
 
 PASSWORDS = {'alice': 'alice-secret', 'bob': 'two words, = and ;', 'admin': 'admin-secret', 'backup': 'backup-secret',
              'super': 'overridden-secret'}

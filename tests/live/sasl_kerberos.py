@@ -17,10 +17,10 @@ import subprocess
 import sys
 import time
 
-from help_ensemble import QUICK, Ensemble
-from help_live import PATIENCE_S, ROOT, Failure, Shell, cannot_run, run, wait_until
-from help_ports import listens
 from kdc import MODULE, REALM, Kdc
+from support.checks import PATIENCE_S, ROOT, cannot_run, expect, expect_text, run, wait_until
+from support.console import Shell
+from support.launcher import QUICK, Ensemble, mode
 
 try:
     import kerberos
@@ -36,16 +36,6 @@ QUORUM = "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquor
 DIGEST = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="s3 cret"; };\n'
 AUTHFAILED = -115
 LIFE_S = 10  # of short tickets
-
-
-def expect(what, found, wanted):
-    if found != wanted:
-        raise Failure(f"{what}: expected {wanted!r}, found {found!r}")
-
-
-def expect_text(what, text, pattern):
-    if not re.search(pattern, text):
-        raise Failure(f"{what}: expected {pattern!r} in {text!r}")
 
 
 def write(path, text):
@@ -157,16 +147,8 @@ class Lab(contextlib.ExitStack):
     def serve(self, variables=(), **options):
         servers = self.start(self.configure(**options), variables=variables)
         for server in servers.servers:
-            wait_until(f"server {server} to serve", lambda port=servers.port(server): self.mode(port))
+            wait_until(f"server {server} to serve", lambda port=servers.port(server): mode(port, PATIENCE_S))
         return servers
-
-    def mode(self, port):
-        if not listens(port):
-            return None
-        with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as word:
-            word.sendall(b"srvr")
-            found = re.search(r"Mode: (\w+)", word.makefile(encoding="ascii").read())
-        return found and found.group(1)
 
     def cli(self, servers, *words, code=0, script=None, last=("whoami",)):
         """Run the command `last` in the shell, or in zkCli.sh with the flags `script`. Returns both streams."""
@@ -332,7 +314,7 @@ def case_digest_clients(lab):
 
     strict = lab.configure(jaas=DIGEST)
     write(strict.config(1), read(strict.config(1)).decode() + "sessionRequireClientSASLAuth=true\n")
-    wait_until("the strict server", lambda port=lab.start(strict).port(1): lab.mode(port))
+    wait_until("the strict server", lambda port=lab.start(strict).port(1): mode(port, PATIENCE_S))
     expect_text("no login", lab.cli(strict, code=1, last=("ls", "/")), "the server requires a login: use -user")
 
     stranger = lab.library(servers.host(1), "digest", "bob", "hunter2")
@@ -438,7 +420,7 @@ def case_stopped_kdc(lab):
     library = lab.library(hosts, "keytab", lab.alice)
     expect("the C client", library.tell("whoami"), "OK " + ALICE)
     Login()  # puts a ticket into the cache
-    leader, = (server for server in servers.servers if lab.mode(servers.port(server)) == "leader")
+    leader, = (server for server in servers.servers if mode(servers.port(server), PATIENCE_S) == "leader")
     follower = 2 if leader == 3 else 3
 
     lab.kdc.stop()
@@ -459,7 +441,7 @@ def case_stopped_kdc(lab):
     expect_log(servers, "log(ging)? ?in.* cannot get a ticket .* the KDC cannot be reached: check", follower)
 
     lab.kdc.start()
-    wait_until("the follower to return", lambda: lab.mode(servers.port(follower)))
+    wait_until("the follower to return", lambda: mode(servers.port(follower), PATIENCE_S))
     expect("the C client that waited", (patient.tell("whoami"), patient.tell("why")), ("OK " + ALICE, ""))
 
 
@@ -467,7 +449,7 @@ def case_silent_kdc(lab):
     """The library waits for such a KDC for more than 20 s."""
     lab.kdc.admin("modprinc", "-maxlife", "4s", PEER)
     servers = lab.serve(count=2)
-    follower, = (server for server in servers.servers if lab.mode(servers.port(server)) == "follower")
+    follower, = (server for server in servers.servers if mode(servers.port(server), PATIENCE_S) == "follower")
     Login()  # puts a ticket into the cache
     lab.kdc.process.send_signal(signal.SIGSTOP)  # the kernel still accepts its connections
     expect_text("the shell", lab.cli(servers, "-keytab", lab.alice, code=1), "the KDC has not responded .* check")
@@ -485,7 +467,7 @@ def case_new_key_between_servers(lab):
     servers.kill(1)
     lab.start(servers, 1)
     expect_log(servers, "different keys or key versions")
-    wait_until("the quorum to return", lambda: lab.mode(servers.port(1)))
+    wait_until("the quorum to return", lambda: mode(servers.port(1), PATIENCE_S))
 
 
 CASES = {name[5:]: case for name, case in globals().items() if name.startswith("case_")}

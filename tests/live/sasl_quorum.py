@@ -21,10 +21,10 @@ import sys
 import tempfile
 import time
 
-from help_ensemble import Ensemble
-from help_live import PATIENCE_S, Failure, cannot_run, class_path, wait_until
-from help_ports import free_ports
 from kdc import Kdc
+from support.checks import PATIENCE_S, Failure, cannot_run, wait_until
+from support.launcher import APACHE_MAIN, Ensemble, class_path, mode
+from support.ports import free_ports
 
 PROGRAM = os.path.abspath(sys.argv[1])
 TIMING = 'tickTime=1000\ninitLimit=30\nsyncLimit=20\n4lw.commands.whitelist=srvr\n'
@@ -61,34 +61,29 @@ class Servers(Ensemble):
         super().__init__(directory, PROGRAM, count, TIMING + lines)
         self.properties = properties
         self.tls = tls
-        for server in self.servers:
-            with open(self.config(server), encoding='ascii') as file:
-                text = re.sub(r'server\.(\d)=127\.0\.0\.1', r'server.\1=127.0.0.\1', file.read())
-            write(self.config(server), re.sub(r'(server\.4=.*)', r'\1:observer', text) + ('peerType=observer\n' if server == 4 else ''))
+        if count >= 4:
+            self.configure(4, 'peerType=observer\n')
+
+    def member(self, server):
+        return super().member(server, f'127.0.0.{server}') + (':observer' if server == 4 else '')
 
     def run(self, kind, server, jaas):
         """Start a server with an empty log."""
         write(self.directory(server) + '/server.out', '')
         properties = [*self.properties, f'java.security.auth.login.config={jaas}']
         if kind == 'Apache':
-            command = [*JAVA, *('-D' + pair for pair in properties), '-cp', class_path(), 'org.apache.zookeeper.server.quorum.QuorumPeerMain']
+            command = [*JAVA, *('-D' + pair for pair in properties), '-cp', class_path(), APACHE_MAIN]
         else:
             command = [PROGRAM, 'server', *(word for pair in properties for word in ('--set', pair))]
         self.start(server, command=[*command, self.config(server)])
 
     def mode(self, server):
         """The server's role, or None if it does not serve."""
-        if self.running[server].poll() is not None:
-            raise Failure(f'server {server} has exited')
-        try:
-            with socket.create_connection(('127.0.0.1', self.port(server)), PATIENCE_S) as link:
-                link.sendall(b'srvr')
-                found = re.search(rb'^Mode: (\w+)', link.makefile('rb').read(), re.MULTILINE)
-        except OSError:
-            found = None
+        self.check_alive(server)
+        found = mode(self.port(server), PATIENCE_S)
         if found is None:
             time.sleep(0.1)  # Polling must not starve a JVM that is starting.
-        return found and found.group(1).decode()
+        return found
 
     def await_mode(self, server, *modes):
         wait_until(f'server {server} to be {" or ".join(modes)}', lambda: self.mode(server) in modes)
@@ -103,7 +98,7 @@ class Servers(Ensemble):
 
     def answers_without_login(self, leader):
         """Whether the leader responds to an OBSERVERINFO that no login precedes."""
-        with socket.create_connection((f'127.0.0.{leader}', self.ports[len(self.servers) + leader - 1]), PATIENCE_S) as plain:
+        with socket.create_connection((f'127.0.0.{leader}', self.quorum_port(leader)), PATIENCE_S) as plain:
             with self.tls.wrap_socket(plain) if self.tls else plain as link:
                 link.sendall(struct.pack('>iqiqiqi', 16, 0, 20, 9, 0x10000, 0, -1))
                 try:

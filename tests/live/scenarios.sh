@@ -4,13 +4,11 @@
 # usage: scenarios.sh [PROGRAM]; exit code 77: this machine does not permit namespaces.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 program=$(realpath "${1:-build/terrarium}")
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+make_work
 mkdir "$work/tmp" "$work/out"
 export TMPDIR="$work/tmp"
-failed=0
-fail() { echo "$*"; failed=1; }
 
 # Files written for `--live`, and some others.
 files="$(echo scenarios/live/*.scn)
@@ -52,11 +50,11 @@ for file in $files; do
     verdicts "$out.glass" >"$out.wanted"
     verdicts "$out.live" >"$out.found"
     if [ ! -s "$out.wanted" ] || [ "$code" != "$(cat "$out.code")" ] || ! diff "$out.wanted" "$out.found"; then
-        fail "$file: exit code $(cat "$out.code") on real processes, $code under glass"
+        complain "$file: exit code $(cat "$out.code") on real processes, $code under glass"
         tail -n 60 "$out.live"
     fi
     tail -n 1 "$out.live"
-    /usr/bin/python3 - "$out.json" <<'END_OF_PYTHON' || fail "$file: the recording of the real run is not whole"
+    /usr/bin/python3 - "$out.json" <<'END_OF_PYTHON' || complain "$file: the recording of the real run is not whole"
 import json, sys
 with open(sys.argv[1], encoding="utf-8") as file:
     events = json.load(file)["events"]
@@ -73,7 +71,7 @@ done
 printf 'cluster zookeeper\nat 1s eio s1\n' >"$work/eio.scn"
 "$program" sim run --live "$work/eio.scn" >"$work/refused" 2>&1
 if [ $? != 2 ] || ! grep 'eio.scn:2:7: "eio" is not supported with --live' "$work/refused"; then
-    fail 'a disk fault is not refused:'
+    complain 'a disk fault is not refused:'
     cat "$work/refused"
 fi
 
@@ -81,7 +79,7 @@ fi
 printf 'cluster zookeeper\nat 1s\nfor each server as S\n at +1s S shutdown\n' >"$work/shutdown.scn"
 "$program" sim run --live "$work/shutdown.scn" >"$work/refused" 2>&1
 if [ $? != 2 ] || ! grep 'shutdown.scn:4:11: "shutdown" is not supported with --live' "$work/refused"; then
-    fail 'an operator action is not refused:'
+    complain 'an operator action is not refused:'
     cat "$work/refused"
 fi
 
@@ -94,10 +92,10 @@ until grep -q 'c1 .*is connected' "$work/long" || [ $waited = 1200 ]; do
     sleep 0.1
     waited=$((waited + 1))
 done
-[ $waited -lt 1200 ] || fail 'nobody connects'
+[ $waited -lt 1200 ] || complain 'nobody connects'
 kill -TERM $running
 wait $running
-[ $? = 143 ] || fail 'SIGTERM does not end it'
-[ -z "$(ls "$work/tmp")" ] || fail "files are left: $(ls "$work/tmp")"
-pgrep -f "$work/tmp" && fail 'processes are left'
+[ $? = 143 ] || complain 'SIGTERM does not end it'
+[ -z "$(ls "$work/tmp")" ] || complain "files are left: $(ls "$work/tmp")"
+pgrep -f "$work/tmp" && complain 'processes are left'
 exit $failed

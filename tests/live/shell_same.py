@@ -6,7 +6,10 @@ usage: /usr/bin/python3 shell_same.py [PROGRAM]; exit code 77 without Apache's j
 import os
 import re
 
-import help_live as live
+from support import console
+from support.checks import Failure, cannot_run, run
+from support.launcher import Server, class_path, compat
+from support.ports import free_ports
 
 SCRIPT = """
 help
@@ -234,7 +237,7 @@ def normal(lines):
 
 def session(command, port):
     """Standard output, standard error and exit code of the whole script."""
-    shell = live.Shell(command + ["-server", "127.0.0.1:%d" % port])
+    shell = console.Shell(command + ["-server", "127.0.0.1:%d" % port])
     count = 1
     shell.wait_events(count)
     for line in SCRIPT.strip().split("\n"):
@@ -260,20 +263,22 @@ def differences(one, other):
 
 
 def main(program, directory):
-    path = live.class_path()
+    path = class_path()
     if path is None:
-        live.cannot_run("Apache's client or java", "libzookeeper-java default-jre-headless")
-    ports = live.free_ports(4)
+        cannot_run("Apache's client or java", "libzookeeper-java default-jre-headless")
+    ports = free_ports(4)
     settings = ["extendedTypesEnabled=true", "4lw.commands.whitelist=*"]
     java = ["java", "-XX:TieredStopAtLevel=1", "-cp", path, "org.apache.zookeeper.ZooKeeperMain"]
     ours = [program, "cli"]
-    apaches = [live.Apache("%s/apache%d" % (directory, i), ports[i], settings) for i in range(2)]
-    servers = [live.Server(program, "%s/ours%d" % (directory, i), ports[2 + i], settings + [live.compat()])
+    apaches = [Server(None, "%s/apache%d" % (directory, i), ports[i], settings, 1) for i in range(2)]
+    servers = [Server(program, "%s/ours%d" % (directory, i), ports[2 + i], settings + [compat()])
                for i in range(2)]
+    for apache in apaches:
+        apache.start()
     try:
         for server in servers:
             if server.script("start")[0] != 0:
-                raise live.Failure("zkServer.sh start failed")
+                raise Failure("zkServer.sh start failed")
         expected = session(java, ports[0])
         print("%d lines of output, %d of complaints, exit code %d" % (len(expected[0]), len(expected[1]), expected[2]))
         for name, command, port in [("our shell, our server", ours, ports[2]), ("our shell, Apache's server", ours, ports[1]),
@@ -284,15 +289,15 @@ def main(program, directory):
             for stream in range(2):
                 wrong = differences(expected[stream], found[stream])
                 if wrong is not None:
-                    raise live.Failure("%s: %s, %s" % (name, ["output", "complaints"][stream], wrong))
+                    raise Failure("%s: %s, %s" % (name, ["output", "complaints"][stream], wrong))
             if found[2] != expected[2]:
-                raise live.Failure("%s: exit code %d, not %d" % (name, found[2], expected[2]))
+                raise Failure("%s: exit code %d, not %d" % (name, found[2], expected[2]))
             print("%s: equal" % name)
     finally:
         for apache in apaches:
-            apache.stop()
+            apache.kill()
         for server in servers:
             server.script("stop")
 
 
-live.run(main)
+run(main)

@@ -10,7 +10,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / 'bench'))
 import raw  # noqa: E402
-from servers import Ensemble, default_place, free_ports  # noqa: E402
+from servers import Ensemble, default_place  # noqa: E402
+from support.ports import free_ports  # noqa: E402
 
 CLIENTS, WATCHES = 30, 40
 

@@ -12,17 +12,12 @@ import subprocess
 from kazoo.client import KazooClient
 from kazoo.handlers.threading import KazooTimeoutError
 
-from help_ensemble import Ensemble
-from help_live import ROOT, Failure, run, wait_until
+from support.checks import ROOT, Failure, check, run, wait_until
+from support.launcher import Ensemble
 
 LIMITS = 'tickTime=2000\ninitLimit=30\nsyncLimit=30\n'
 ANSWER_S = 20
 MARK_BYTES = 65536  # above this, syncedZxid is started again
-
-
-def check(good, what):
-    if not good:
-        raise Failure(what)
 
 
 def answer(result, what):
@@ -38,7 +33,7 @@ def start(ensemble, top, *options):
                                         f'STALL_SYNCS={top}/syncs', ensemble.program, 'server', *options,
                                         ensemble.config(server)])
     for server in ensemble.servers:
-        wait_until('a server to serve', lambda host=ensemble.host(server): 'Mode' in ensemble.ask('word', 'srvr', host))
+        wait_until('a server to serve', lambda server=server: ensemble.mode(server))
 
 
 @contextlib.contextmanager

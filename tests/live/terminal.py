@@ -6,7 +6,9 @@ import select
 import subprocess
 import time
 
-import help_live as live
+from support.checks import PATIENCE_S, ROOT, Failure, run
+from support.launcher import Server
+from support.ports import free_ports
 
 
 class Terminal:
@@ -19,17 +21,17 @@ class Terminal:
 
     def wait(self, wanted, start=0):
         """Read until `wanted` comes after the character `start`."""
-        end = time.monotonic() + live.PATIENCE_S
+        end = time.monotonic() + PATIENCE_S
         while wanted not in self.text[start:]:
             if time.monotonic() > end:
-                raise live.Failure("the terminal does not show %r but %r" % (wanted, self.text[start:]))
+                raise Failure("the terminal does not show %r but %r" % (wanted, self.text[start:]))
             if select.select([self.descriptor], [], [], 0.1)[0]:
                 try:
                     self.text += os.read(self.descriptor, 65536).decode("utf-8", "replace")
                 except OSError:
                     break
         if wanted not in self.text[start:]:
-            raise live.Failure("the terminal ended without %r" % wanted)
+            raise Failure("the terminal ended without %r" % wanted)
 
     def type(self, keys, wanted):
         start = len(self.text)
@@ -57,36 +59,36 @@ def prompt_at(program, port, directory):
     terminal.type("\x15quit\r", "WatchedEvent state:Closed type:None path:null")
     code = os.waitstatus_to_exitcode(os.waitpid(terminal.process, 0)[1])
     if code != 0:
-        raise live.Failure("the shell ended with %d" % code)
+        raise Failure("the shell ended with %d" % code)
     with open(directory + "/.terrarium_history", encoding="utf-8") as file:
         kept = file.read()
     if "create" not in kept or "secret" in kept:
-        raise live.Failure("the history holds %r" % kept)
+        raise Failure("the history holds %r" % kept)
 
 
 def ensemble(program, directory):
     environment = dict(os.environ, ENSEMBLE_DIR=directory + "/ensemble", TERRARIUM=program,
-                       ENSEMBLE_PORTS=" ".join(str(port) for port in live.free_ports(9)))
+                       ENSEMBLE_PORTS=" ".join(str(port) for port in free_ports(9)))
 
     def call(word):
-        done = subprocess.run([live.ROOT + "/tools/ensemble", word], env=environment, capture_output=True, text=True, check=False)
+        done = subprocess.run([ROOT + "/tools/ensemble", word], env=environment, capture_output=True, text=True, check=False)
         return done.returncode, done.stdout + done.stderr
 
     try:
         code, text = call("up")
         if code != 0 or "The ensemble is running" not in text:
-            raise live.Failure("ensemble up: %d, %s" % (code, text))
+            raise Failure("ensemble up: %d, %s" % (code, text))
         code, text = call("status")
         if code != 0 or text.count("Mode: follower") != 2 or text.count("Mode: leader") != 1:
-            raise live.Failure("ensemble status: %d, %s" % (code, text))
+            raise Failure("ensemble status: %d, %s" % (code, text))
     finally:
         code, text = call("down")
     if code != 0 or text.count("STOPPED") != 3 or call("status")[0] != 1:
-        raise live.Failure("ensemble down: %d, %s" % (code, text))
+        raise Failure("ensemble down: %d, %s" % (code, text))
 
 
 def main(program, directory):
-    server = live.Server(program, directory + "/alone", live.free_ports(1)[0])
+    server = Server(program, directory + "/alone", free_ports(1)[0])
     try:
         server.script("start")
         prompt_at(program, server.port, directory)
@@ -97,4 +99,4 @@ def main(program, directory):
     print("an ensemble")
 
 
-live.run(main)
+run(main)

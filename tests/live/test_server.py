@@ -15,8 +15,8 @@ import subprocess
 import sys
 import time
 
-from help_live import PATIENCE_S, ROOT, Failure, cannot_run, run, wait_until
-from help_ports import free_ports
+from support.checks import PATIENCE_S, ROOT, Failure, cannot_run, expect, run, wait_until
+from support.ports import free_ports
 
 sys.path.insert(0, ROOT + "/sdk/python/src")
 from terrarium_zk import Ensemble, Refused  # noqa: E402 # needs the path above
@@ -28,11 +28,6 @@ try:
     logging.getLogger("kazoo").setLevel(logging.CRITICAL)  # of every connection that breaks
 except ImportError:
     cannot_run("the Python module kazoo", "python3-kazoo")
-
-
-def expect(what, found, wanted=True):
-    if found != wanted:
-        raise Failure("%s: expected %r, found %r" % (what, wanted, found))
 
 
 def raises(kind, call, *arguments, **options):

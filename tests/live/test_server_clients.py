@@ -12,8 +12,8 @@ import struct
 import subprocess
 import time
 
-from help_live import cannot_run, run, wait_until
-from help_test_server import Session, TestServer, create, expect, frame, handshake, multi, read, run_checks, string
+from help_test_server import Session, TestServer, create, frame, handshake, multi, read, string
+from support.checks import cannot_run, expect, run, run_checks, wait_until
 
 try:
     from kazoo.client import KazooClient, KazooState

@@ -7,8 +7,7 @@ import sys
 import warnings
 import xml.etree.ElementTree as xml
 
-from help_live import ROOT, Failure, run
-from help_test_server import expect, run_checks
+from support.checks import ROOT, Failure, expect, run, run_checks
 
 sys.path.insert(0, ROOT + "/sdk/python/src")
 from terrarium_zk import Ensemble  # noqa: E402 # needs the path above

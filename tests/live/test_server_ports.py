@@ -4,11 +4,11 @@ import os
 import signal
 import socket
 import struct
-import subprocess
 
-from help_live import Server, run, wait_until
-from help_ports import free_ports
-from help_test_server import Session, TestServer, expect, frame, handshake, read, run_checks
+from help_test_server import Session, TestServer, frame, handshake, read
+from support.checks import expect, run, run_checks, wait_until
+from support.launcher import Server
+from support.ports import free_ports
 
 SETTINGS = ("4lw.commands.whitelist=ruok,isro,srvr,gtmk,stmk", "jute.maxbuffer=4096")
 
@@ -18,13 +18,9 @@ def real_server(program, directory, lines=(), peers=False):
     port, *others = free_ports(7)
     if peers:  # the other two never start
         lines += tuple("server.%d=127.0.0.1:%d:%d" % (i + 1, others[2 * i], others[2 * i + 1]) for i in range(3))
-    server = Server(program, "%s/real%d" % (directory, port), port, lines, 1 if peers else None)
-    with subprocess.Popen([program, "server", server.directory + "/zoo.cfg"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        try:
-            wait_until("the real server", lambda: b"" != outcome(port, b"srvr")[0] and (peers or b"Mode" in outcome(port, b"srvr")[0]))
-            yield port, process
-        finally:
-            process.kill()
+    with Server(program, "%s/real%d" % (directory, port), port, lines, 1 if peers else None) as server:
+        wait_until("the real server", lambda: b"" != outcome(port, b"srvr")[0] and (peers or b"Mode" in outcome(port, b"srvr")[0]))
+        yield port, server.process
 
 
 def rest(link):

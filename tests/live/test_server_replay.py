@@ -12,8 +12,8 @@ import struct
 import subprocess
 import tempfile
 
-from help_live import run, wait_until
-from help_test_server import Session, TestServer, create, expect, frame, handshake, multi, read, run_checks, string
+from help_test_server import Session, TestServer, create, frame, handshake, multi, read, string
+from support.checks import expect, run, run_checks, wait_until
 
 CREATE, DELETE, EXISTS, GET, SET, GET_ACL, LIST, MULTI, AUTH, CLOSE = 1, 2, 3, 4, 5, 6, 12, 14, 100, -11
 

@@ -5,8 +5,8 @@ import os
 import re
 import subprocess
 
-from help_live import run
-from help_test_server import Session, TestServer, create, expect, read, run_checks, string
+from help_test_server import Session, TestServer, create, read, string
+from support.checks import expect, run, run_checks
 
 
 def refused(program, name, *options):

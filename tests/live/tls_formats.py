@@ -7,8 +7,9 @@ import os
 import re
 import subprocess
 
-from help_live import ROOT, Failure, cannot_run, class_path, run
 from help_tls import AUTHORITY, LOOPBACK, Client, Node, certify, command, keytool, read, stores, write
+from support.checks import ROOT, Failure, cannot_run, run
+from support.launcher import class_path
 
 SECRET = {'password': 'secret'}
 

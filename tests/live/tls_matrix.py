@@ -8,8 +8,9 @@ import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from help_live import Failure, cannot_run, class_path, compat, run
 from help_tls import AUTHORITY, LOOPBACK, Client, Node, certify, command, keytool, read, stores, write
+from support.checks import Failure, cannot_run, run
+from support.launcher import class_path, compat
 
 ACCEPT, REFUSE = True, False
 SESSION, AUTH, VOTE = Client.session, Client.add_auth, Client.vote

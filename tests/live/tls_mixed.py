@@ -5,14 +5,13 @@ usage: tls_mixed.py PROGRAM. APACHE_JARS names a directory with an Apache releas
 Prints how long each ensemble took until all three servers were serving.
 """
 import os
-import re
 import subprocess
 import sys
 import tempfile
 import time
 
-from help_ensemble import QUICK, Ensemble, apache_command
-from help_live import PATIENCE_S, cannot_run, class_path
+from support.checks import PATIENCE_S, cannot_run
+from support.launcher import QUICK, Ensemble, apache_command, class_path
 
 PROGRAM = os.path.abspath(sys.argv[1])
 # Apache 3.8 checks the names of hosts unless it is told not to, 3.9 does not.
@@ -41,12 +40,7 @@ def make_keys(directory):
 
 def modes(ensemble):
     """What each server says that it is; '-': nothing yet."""
-    found = []
-    for server in ensemble.servers:
-        answer = subprocess.run([PROGRAM, 'word', 'srvr', ensemble.host(server)], capture_output=True, text=True, check=False).stdout
-        mode = re.search('^Mode: (.*)', answer, re.MULTILINE)
-        found.append(mode.group(1) if mode else '-')
-    return found
+    return [ensemble.mode(server) or '-' for server in ensemble.servers]
 
 
 def run(directory, keys, apache):

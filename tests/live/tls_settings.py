@@ -11,8 +11,8 @@ import socket
 import ssl
 import subprocess
 
-from help_live import PATIENCE_S, Failure, run, wait_until
 from help_tls import AUTHORITY, LOOPBACK, Client, Node, certify, command, read, stores, write
+from support.checks import PATIENCE_S, check, run, run_checks, wait_until
 
 ERROR, WARNING, SILENT = 'error', 'warning', None
 SECURE = 'secureClientPort=SECURE\nsecureClientPortAddress=127.0.0.1\n'
@@ -20,11 +20,6 @@ PROVIDERS = 'org.apache.zookeeper.server.auth.'
 EXPORTER = ('metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n'
             'metricsProvider.httpHost=127.0.0.1\n')
 ADMIN = 'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=SPARE\n'
-
-
-def expect(condition, what):
-    if not condition:
-        raise Failure(what)
 
 
 def verdicts():
@@ -88,23 +83,23 @@ def check_verdicts(program):
     wrong = []
     for lines, level, key in verdicts():
         node = Node(program, lines)
-        check = subprocess.run([program, 'server', '--check', node.config], capture_output=True, text=True, check=False)
+        done = subprocess.run([program, 'server', '--check', node.config], capture_output=True, text=True, check=False)
         with node:
             node.starts()
-            found = (check.returncode, level_of(check.stdout, key, ': error: ', ': warning: '),
+            found = (done.returncode, level_of(done.stdout, key, ': error: ', ': warning: '),
                      node.process.poll(), level_of(node.log(), key, ' ERROR ', ' WARN '))
         if found != ((1, level, 2, level) if level == ERROR else (0, level, None, level)):
             wrong.append(f'{key}: expected {level}; --check and start-up gave {found} for\n{lines}\n')
-    expect(not wrong, '\n'.join(wrong))
+    check(not wrong, '\n'.join(wrong))
 
 
 def check_lists(program):
     """A long list counts to its end, and a trailing comment does not count."""
     suites = 'TLS_AES_256_GCM_SHA384,' * 60 + ' TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 # not TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'
     with Node(program, SECURE + stores('ssl.') + 'ssl.ciphersuites=' + suites) as node:
-        expect(node.starts(), 'a long list of cipher suites is refused')
-        expect(Client('member', '1.2', 'ECDHE-ECDSA-AES256-GCM-SHA384').session(node), 'the end of a long list is ignored')
-        expect(not Client('member', '1.2', 'ECDHE-ECDSA-AES128-GCM-SHA256').session(node), 'a suite in a comment is offered')
+        check(node.starts(), 'a long list of cipher suites is refused')
+        check(Client('member', '1.2', 'ECDHE-ECDSA-AES256-GCM-SHA384').session(node), 'the end of a long list is ignored')
+        check(not Client('member', '1.2', 'ECDHE-ECDSA-AES128-GCM-SHA256').session(node), 'a suite in a comment is offered')
 
 
 def check_host_names(program):
@@ -114,8 +109,8 @@ def check_host_names(program):
         stores(prefix) + prefix + 'clientHostnameVerification=true\n' for prefix in ('ssl.', 'ssl.quorum.')))
     write(node.config, read(node.config).replace('server.1=127.0.0.1', 'server.1=localhost'))
     with node:
-        expect(node.starts() and Client('member').session(node), 'a client with a certificate for its address is refused')
-        expect(not Client('named').session(node), 'a client is admitted by the host name of a server')
+        check(node.starts() and Client('member').session(node), 'a client with a certificate for its address is refused')
+        check(not Client('named').session(node), 'a client is admitted by the host name of a server')
 
 
 def check_roles(program):
@@ -127,20 +122,20 @@ def check_roles(program):
     members = ''.join(f'server.{index + 1}=127.0.0.1:{node.spare}:{node.election}\n' for index, node in enumerate(nodes))
     for index, node in enumerate(nodes):
         write(node.config, re.sub('server.1=.*\n', members, read(node.config)))
-        write(node.directory + '/myid', f'{index + 1}\n')
+        write(node.data + '/myid', f'{index + 1}\n')
     with nodes[0], nodes[1]:
-        expect(nodes[0].starts() and nodes[1].starts(), 'no ensemble with one certificate for each role')
+        check(nodes[0].starts() and nodes[1].starts(), 'no ensemble with one certificate for each role')
 
 
 def check_added_port(program):
     """A secure port that a reconfiguration adds has no certificate. It must refuse clients, and the server must survive."""
     with Node(program, 'reconfigEnabled=true\nskipACL=yes') as node:
-        expect(node.starts(), 'no start with reconfigEnabled')
+        check(node.starts(), 'no start with reconfigEnabled')
         member = re.search('server.1=.*?:\\d+:\\d+', subprocess.run(
             [program, 'cli', '-server', f'127.0.0.1:{node.plain}', 'config'], capture_output=True, text=True, check=True).stdout).group()
         command(f'{program} cli -server 127.0.0.1:{node.plain} reconfig -members {member};127.0.0.1:{node.plain};127.0.0.1:{node.secure}')
         wait_until('the new port', lambda: f':{node.secure}' in node.log())
-        expect(not Client('member').session(node) and node.starts(), 'the added port serves, or the server has died')
+        check(not Client('member').session(node) and node.starts(), 'the added port serves, or the server has died')
 
 
 def mount(version, server, authority, password):
@@ -160,22 +155,22 @@ def check_reload(program):
         for prefix in ('ssl.', 'ssl.quorum.'))
     member, stranger = Client('member'), Client('stranger')
     with Node(program, lines + 'client.certReload=true') as one, Node(program, lines + 'sslQuorumReloadCertFiles=true') as other:
-        expect(one.starts() and other.starts(), 'no start with the keys for reloading')
+        check(one.starts() and other.starts(), 'no start with the keys for reloading')
         with member.connect(one.secure) as link:
             mount('v2', 'renewed', 'other_ca', 'second')
             wait_until('the new trust stores', lambda: stranger.session(one) and stranger.vote(other))
             link.sendall(Client.CONNECT)
-            expect(link.recv(4) != b'', 'a reload has closed a connection')
-        expect(not member.session(one) and not member.vote(other), 'the old authority is still trusted')
-        expect(stranger.shown(one.secure) == stranger.shown(other.election) == read('renewed.crt'), 'the old certificate is shown')
-        expect(member.vote(one) and member.session(other), 'stores were reloaded without their key')
+            check(link.recv(4) != b'', 'a reload has closed a connection')
+        check(not member.session(one) and not member.vote(other), 'the old authority is still trusted')
+        check(stranger.shown(one.secure) == stranger.shown(other.election) == read('renewed.crt'), 'the old certificate is shown')
+        check(member.vote(one) and member.session(other), 'stores were reloaded without their key')
         write('secret/trust.crt', read('ca.crt')[:200])
         wait_until('an error about the corrupt file', lambda: re.search(' ERROR .*ssl.trustStore.location', one.log()))
-        expect(stranger.session(one) and not member.session(one), 'a corrupt trust store has replaced a good one')
+        check(stranger.session(one) and not member.session(one), 'a corrupt trust store has replaced a good one')
         write('secret/trust.crt', read('ca.crt'))
         wait_until('the repaired trust store', lambda: member.session(one))
         one.process.terminate()
-        expect(one.process.wait() == 0, 'a server that watches files does not stop cleanly')
+        check(one.process.wait() == 0, 'a server that watches files does not stop cleanly')
 
 
 def check_handshake_queue(program):
@@ -201,10 +196,10 @@ def check_handshake_queue(program):
 
     lines = 'secureClientPort=SECURE\n' + stores('ssl.', 'rsa.pem')
     with Node(program, lines) as node, Node(program, lines + 'netty.server.outstandingHandshake.limit=2') as small:
-        expect(node.starts() and small.starts(), 'the servers do not start')
-        expect(count_answers(node, leave=False) == 40, 'a waiting handshake was not answered')
-        expect(count_answers(node, leave=True) == 0, 'the handshake of a client that had left was answered')
-        expect(2 <= count_answers(small, leave=False) < 40, 'the queue is not limited')
+        check(node.starts() and small.starts(), 'the servers do not start')
+        check(count_answers(node, leave=False) == 40, 'a waiting handshake was not answered')
+        check(count_answers(node, leave=True) == 0, 'the handshake of a client that had left was answered')
+        check(2 <= count_answers(small, leave=False) < 40, 'the queue is not limited')
         wait_until('the limit in the log', lambda: 'netty.server.outstandingHandshake.limit' in small.log())
 
 
@@ -216,10 +211,8 @@ def main(program, directory):
         certify(name, issuer)
     certify('rsa', 'ca', key='rsa:2048')
     certify('sha1', 'ca', options='-days 90 -sha1')
-    for check in (check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload,
-                  check_handshake_queue):
-        check(program)
-        print(check.__name__, 'ok', flush=True)
+    run_checks((check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload,
+                check_handshake_queue), program)
 
 
 run(main)

@@ -2,22 +2,19 @@
 # Tests the container's entry point with settings from public compose files for the official ZooKeeper image.
 # usage: container.sh PROGRAM SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 TERRARIUM=$(readlink -f "$1")
 source=$(readlink -f "$2")
 export TERRARIUM
 work=$(mktemp -d)
 cd "$work" || exit 70
 pid=
-failed=0
 leave() {
     [ -z "$pid" ] || { kill "$pid" && wait "$pid"; } 2>/dev/null
     rm -rf "$work"
 }
 trap leave EXIT
-complain() {
-    echo "container: $*"
-    failed=1
-}
 has() { grep -qxF -e "$1" "conf/zoo.cfg" || complain "zoo.cfg has no line $1"; }
 
 # enter VARIABLES... -- COMMAND...: this shell, a copy, becomes a new container. With `kept` set, it has the volumes of the last one.
@@ -73,7 +70,7 @@ echo 5 >kept/myid
 grep -q 'ignoring ZOO_MY_ID=6, because .*myid already contains 5' out || complain "a number that has no effect is not told: $(cat out)"
 
 # It serves, with the words that were asked for, and is healthy by the check of the image.
-read -r port admin < <(/usr/bin/python3 "$source/tests/live/help_ports.py" 2 | tr '\n' ' ')
+read -r port admin < <(/usr/bin/python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
 serve() {
     enter ZOO_SERVERS="server.1=localhost:2888:3888;$port" ZOO_4LW_COMMANDS_WHITELIST='*' JVMFLAGS='-Xmx1g -Dzookeeper.minSessionTimeout=77' \
         ZOO_CFG_EXTRA="admin.serverAddress=127.0.0.1 admin.serverPort=$admin" -- "$source/bin/zkServer.sh" start-foreground >out 2>err &
@@ -110,7 +107,7 @@ wait $pid
 pid=
 
 # An ensemble for tests in a container, as docs/test-server.md starts it.
-base=$(/usr/bin/python3 "$source/tests/live/help_ports.py" --in-a-row 4)
+base=$(/usr/bin/python3 "$source/tests/support/ports.py" --in-a-row 4)
 enter -- "$TERRARIUM" test-server --host localhost --control "$base" --port-base $((base + 1)) >out 2>err &
 pid=$!
 for _ in $(seq 100); do

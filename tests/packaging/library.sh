@@ -5,15 +5,12 @@
 # --whole adds the project from a git URL, which compiles the simulator again, and the WebAssembly library.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 source=$(pwd)
 build=$(cd "${1:-build}" && pwd) || exit 70
 whole=${2:-}
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/library.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work_on_disk
 export LC_ALL=C.UTF-8 HOME="$work"
-failed=0
-complain() { echo "library: $*"; failed=1; }
 
 prefix=$work/prefix
 cmake --install "$build" --prefix "$prefix" >"$work/install.log" 2>&1 || { cat "$work/install.log"; exit 1; }

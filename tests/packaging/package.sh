@@ -5,11 +5,8 @@ set -u
 [ -f "$1" ] || { echo "package: cannot run here: $1 was not built"; exit 77; }
 package=$(realpath "$1")
 cd "$(dirname "$0")/../.." || exit 70
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/package.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-failed=0
-complain() { echo "package: $*"; failed=1; }
+. tests/support/lib.sh
+make_work_on_disk
 
 dpkg-deb -f "$package" Depends | grep -q 'adduser, libc6 .*libssl3 .*libuv1 ' || complain "dependencies: $(dpkg-deb -f "$package" Depends)"
 dpkg-deb -x "$package" "$work/unpacked"
@@ -20,7 +17,7 @@ grep -qx 'admin.serverAddress=127.0.0.1' "$work/unpacked/etc/terrarium/zoo.cfg" 
 
 # serve ROOT: does the program in that directory serve, with the configuration of the package, except for ports and paths?
 serve() {
-    port=$(/usr/bin/python3 tests/live/help_ports.py)
+    port=$(/usr/bin/python3 tests/support/ports.py)
     sed "s|^dataDir=.*|dataDir=$work/data|; s|^clientPort=.*|clientPort=$port|" "$1/etc/terrarium/zoo.cfg" >"$work/zoo.cfg"
     echo 'admin.enableServer=false' >>"$work/zoo.cfg"
     "$1/usr/bin/terrarium" server "$work/zoo.cfg" >"$work/log" 2>&1 &

@@ -2,12 +2,11 @@
 # Tests the web pages of an installation: a page that the installed program writes, and the installed tour. Called by
 # prefix.sh and package.sh. usage: pages.sh PREFIX
 set -eu
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 prefix=$(realpath "$1")
 source=$(realpath "$(dirname "$0")/../..")
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-fail() { echo "pages: $*"; exit 1; }
+make_work
 cd "$work"
 
 tour=$prefix/share/doc/terrarium/tour

@@ -5,15 +5,12 @@
 # --whole adds FetchContent, which compiles the library again, and the parts that a lean build lacks.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 source=$(pwd)
 build=$(cd "${1:-build}" && pwd) || exit 70
 whole=${2:-}
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/prefix.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work_on_disk
 export LC_ALL=C.UTF-8 HOME="$work"
-failed=0
-complain() { echo "prefix: $*"; failed=1; }
 
 prefix=$work/prefix
 examples=$prefix/share/doc/terrarium/examples

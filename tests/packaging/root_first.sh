@@ -2,6 +2,8 @@
 # Root runs the scripts in another user's clone, and that user then continues without root. No file except root's own log may
 # remain owned by root. usage: root_first.sh PROGRAM SOURCE_DIR (as root)
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 [ "$(id -u)" = 0 ] || { echo 'root_first: cannot run here: it needs root'; exit 77; }
 source=$(readlink -f "$2")
 work=$(mktemp -d "${TMPDIR:-/var/tmp}/root_first.XXXXXX")
@@ -11,11 +13,10 @@ export TERRARIUM
 unset ZOOCFGDIR ZOOCFG ZOO_LOG_DIR ZOOPIDFILE
 cd "$work" || exit 70
 trap 'bin/zkServer.sh stop >/dev/null 2>&1; rm -rf "$work"' EXIT
-failed=0
 
 cp -r "$source/bin" .
 mkdir conf
-port=$(/usr/bin/python3 "$source/tests/live/help_ports.py")
+port=$(/usr/bin/python3 "$source/tests/support/ports.py")
 printf 'dataDir=%s/data/of-server\ndataLogDir=%s/logged\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n' \
     "$work" "$work" "$port" >conf/zoo.cfg
 chown -R nobody:nogroup "$work"
@@ -36,5 +37,5 @@ for round in 1 2; do
     try "${user[@]}" bin/zkServer.sh stop
 done
 left=$(find . -user root ! -name out ! -name 'zookeeper-root-*.out')
-[ -z "$left" ] || { echo "root_first: these are still root's: $left"; failed=1; }
+[ -z "$left" ] || complain "root_first: these are still root's: $left"
 exit $failed

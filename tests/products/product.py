@@ -6,9 +6,9 @@ import select
 import shutil
 import subprocess
 
-from help_live import ROOT, Failure
 from help_migration import JAVA, PATIENCE_S
 from help_tls import read, write
+from support.checks import ROOT, Failure
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LOG4J = '''log4j.rootLogger=WARN,console

@@ -10,12 +10,13 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'live'))
 
-from help_live import Failure, cannot_run, compat, run
 from help_migration import APACHE, SASL_PROVIDER, TERRARIUM, Hosts, digest_section, jaas_flag
-from help_ports import free_ports
 from help_tls import AUTHORITY, LOOPBACK, certify, command, stores, write
 from kdc import Kdc
 from product import Product
+from support.checks import Failure, cannot_run, run
+from support.launcher import compat
+from support.ports import free_ports
 
 LEADER_KILLS = 3
 QUORUM_SASL = 'quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\nquorum.auth.serverRequireSasl=true\n'

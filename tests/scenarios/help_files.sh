@@ -3,10 +3,9 @@
 # canaries (files that must fail). The other scripts in this folder source it.
 build=$(realpath "$1")
 cd "$(dirname "$0")/../.." || exit 70
+. tests/support/lib.sh
 jobs=$(nproc)
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work
 large_scenarios='larger_than_usual|same_children_elsewhere|many_observers|large_node_read_often'
 export jobs large_scenarios
 

@@ -3,9 +3,10 @@
 # that root must run; the demo builds only the program. The install and build tools are mocks that record their arguments.
 # usage: dev.sh SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 source=$(cd "$1" && pwd)
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+make_work
 mkdir -p "$work/clone/tools" "$work/clone/tests/runner" "$work/bin" || exit 70
 cp "$source/dev" "$work/clone/"
 cp "$source/tools/progress" "$work/clone/tools/"
@@ -15,7 +16,6 @@ cd "$work/clone" || exit 70
 for tool in sh awk cat date dirname env find fold getconf grep id mkdir paste realpath rm sed sort stat tail; do
     ln -s "$(command -v $tool)" "$work/bin/$tool"
 done
-failed=0
 
 stand_in() { # NAME LINE: a command that is written down, and then does LINE
     rm -f "$work/bin/$1"
@@ -30,13 +30,7 @@ expect() {
     called=$3
     shift 3
     : >"$work/called"
-    PATH=$work/bin ./dev "$@" >"$work/out" 2>&1
-    got=$?
-    if [ $got != "$code" ] || ! grep -q -e "$pattern" "$work/out"; then
-        echo "./dev $*: exit code $got, not $code, or no line like: $pattern"
-        sed 's/^/    /' "$work/out"
-        failed=1
-    fi
+    expect_output "$code" "$pattern" env PATH="$work/bin" ./dev "$@"
     if [ "$called" = - ] && [ -s "$work/called" ] || { [ "$called" != - ] && ! grep -q -e "$called" "$work/called"; }; then
         echo "./dev $*: expected to be called: $called; but it was:"
         sed 's/^/    /' "$work/called"
@@ -70,19 +64,19 @@ expect 2 'test --changed: nowhere: not a commit' - test --changed nowhere
 expect 2 'ensemble: unexpected argument: now' - ensemble up now
 for command in demo lint released format packages package bare clean; do expect 2 "$command: unexpected argument: please" - $command please; done
 expect 0 '^  ensemble up|status|down' - ensemble --help
-grep -q "expected one of: $(sed -n "s/^benchmarks='\(.*\)'/\1/p" dev)\"" "$source/bench/run" || { echo 'dev and bench/run know different benchmarks'; failed=1; }
+grep -q "expected one of: $(sed -n "s/^benchmarks='\(.*\)'/\1/p" dev)\"" "$source/bench/run" || complain 'dev and bench/run know different benchmarks'
 
 # Somebody who is not root. Nothing is tried that needs it, and the whole line for root is there.
 stand_in id 'echo 1000'
 expect 1 '^  apt-get update && apt-get install -y --no-install-recommends gcc .* libssl-dev ' 'dpkg-query .* gcc$' demo
-grep -q 'sudo is not available' "$work/out" || { echo 'it does not say why it ends'; failed=1; }
-! grep -q '^apt-get\|^cmake' "$work/called" || { echo 'it went on without packages'; failed=1; }
-[ ! -e build ] || { echo 'a refusal leaves files'; failed=1; }
+grep -q 'sudo is not available' "$work/out" || complain 'it does not say why it ends'
+! grep -q '^apt-get\|^cmake' "$work/called" || complain 'it went on without packages'
+[ ! -e build ] || complain 'a refusal leaves files'
 
 stand_in sudo 'exec "$@"'
 stand_in apt-get 'echo "E: no network"; exit 100'
 expect 1 '^E: no network' '^sudo apt-get update' demo
-grep -q '^  apt-get update && apt-get install' "$work/out" || { echo 'it does not say what root can do'; failed=1; }
+grep -q '^  apt-get update && apt-get install' "$work/out" || complain 'it does not say what root can do'
 
 # With all packages nothing needs root, and only the program is built.
 stand_in dpkg-query 'echo installed'
@@ -90,8 +84,8 @@ stand_in cmake 'case "$*" in --preset*) : >build/CMakeCache.txt ;; *) echo "[7/9
 printf '#!/bin/sh\necho a story\n' >tools/demo
 chmod +x tools/demo
 expect 0 '^a story$' '^cmake --preset release$' demo
-grep -q '^cmake --build --preset release -j [0-9]* --target terrarium$' "$work/called" || { echo 'the demo builds more than the program'; failed=1; }
-! grep -q '^sudo\|^apt-get' "$work/called" || { echo 'root is needed for nothing'; failed=1; }
+grep -q '^cmake --build --preset release -j [0-9]* --target terrarium$' "$work/called" || complain 'the demo builds more than the program'
+! grep -q '^sudo\|^apt-get' "$work/called" || complain 'root is needed for nothing'
 expect 0 '^built build/terrarium$' '^cmake --preset release$' build
 
 # The commands that lead to web pages install the tools for the WebAssembly simulator, and report a build without it.
@@ -106,7 +100,7 @@ for words in tour 'install prefix' package; do
 done
 echo module >build/terrarium.wasm
 expect 0 '^a story$' '^apt-get install .* wasi-libc$' tour
-! grep -q 'no WebAssembly simulator' "$work/out" || { echo 'it misses a simulator that is there'; failed=1; }
+! grep -q 'no WebAssembly simulator' "$work/out" || complain 'it misses a simulator that is there'
 stand_in apt-get 'exit 100'
 expect 0 'continuing without wasi-libc, which could not be installed' '^cmake --build' tour
 rm "$work/bin/sudo"

@@ -2,11 +2,11 @@
 # The lessons of docs/tour name only what their runs show, and tools/tour notices one that does not.
 # usage: tour.sh PROGRAM SOURCE_DIR
 set -u
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$(realpath "$1")
 source=$(realpath "$2")
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-failed=0
+make_work
 
 "$source/tools/tour" --program "$program" --check || failed=1
 
@@ -33,10 +33,9 @@ refuse 'expected step 2, but found step 3' 's/^2\. /3. /'
 # The site has a page for each lesson, and an index with a picture of each. Comments become highlights, not text.
 "$source/tools/tour" --program "$program" --output "$work/site" >/dev/null || failed=1
 [ "$(grep -c '<svg.*<circle' "$work/site/index.html")" = "$(grep -c '^| [0-9]' "$source/docs/tour/README.md")" ] ||
-    { echo 'the index lacks a picture'; failed=1; }
+    complain 'the index lacks a picture'
 if ! grep -q '"targets": \["vote s1"\]' "$work/site/first-election.html" || grep -q 'show:' "$work/site/first-election.html"; then
-    echo 'the highlights of a step are not read'
-    failed=1
+    complain 'the highlights of a step are not read'
 fi
 
 exit $failed

@@ -3,12 +3,11 @@
 # With TERRARIUM_LONG, every search starts at seed 1, and 5,000 worlds have network faults.
 # usage: dbft.sh TERRARIUM
 set -eu
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$(realpath "$1")
 cd "$(dirname "$0")/../../examples/dbft"
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/dbft.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-fail() { echo "dbft: $*"; exit 1; }
+make_work_on_disk
 sim() { "$program" sim "$@" --guest "$work/dbft"; }
 planted() { "$program" sim "$@" --guest "$work/dbft-planted"; }
 

@@ -3,12 +3,11 @@
 # With TERRARIUM_LONG, every search starts at seed 1, each finding is shrunk again, and 20,000 worlds must be clean.
 # usage: etcd_raft.sh TERRARIUM
 set -eu
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$(realpath "$1")
 cd "$(dirname "$0")/../../examples/etcd-raft"
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/etcd-raft.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-fail() { echo "etcd_raft: $*"; exit 1; }
+make_work_on_disk
 sim() { "$program" sim "$@" --guest "$work/etcd-raft"; }
 check_length() { [ "$(grep -cvE '^(#|$)' "$1")" -le 12 ] || fail "$1 has more than 12 lines"; }
 

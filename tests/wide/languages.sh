@@ -3,11 +3,11 @@
 # finds the program through the variable TERRARIUM. sdk.sh runs `make test` on the same sources.
 # usage: languages.sh TERRARIUM LANGUAGE...
 set -eu
+# shellcheck source=tests/support/lib.sh
+. "$(dirname "$0")/../support/lib.sh"
 program=$(realpath "$1")
 shift
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/languages.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
+make_work_on_disk
 export TERRARIUM="$program" GOFLAGS='-buildvcs=false' GOTOOLCHAIN=local
 cd "$work"
 for language in "$@"; do

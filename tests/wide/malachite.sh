@@ -5,12 +5,10 @@
 set -eu
 program=$(realpath "$1")
 cd "$(dirname "$0")/../.."
+. tests/support/lib.sh
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$PWD/build/cargo}"
 cd examples/malachite
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/malachite.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-fail() { echo "malachite: $*"; exit 1; }
+make_work_on_disk
 
 cargo build --quiet --locked
 copy=$(./plant.py)

@@ -5,13 +5,11 @@
 set -eu
 build=$(realpath "$1")
 cd "$(dirname "$0")/../.."
+. tests/support/lib.sh
 source=$PWD
 release=86608249
 git cat-file -e "$release^{commit}" 2>/dev/null || { echo "this clone does not have commit $release"; exit 77; }
-work=$(mktemp -d "${TMPDIR:-/var/tmp}/sdk.XXXXXX")
-trap 'rm -rf "$work"' EXIT
-trap 'exit 130' INT TERM
-fail() { echo "sdk: $*"; exit 1; }
+make_work_on_disk
 
 cmake --install "$build" --prefix "$work/prefix" >"$work/install.log"
 cd "$work"

@@ -11,22 +11,15 @@ from kazoo.recipe.lease import MultiNonBlockingLease
 from kazoo.recipe.partitioner import SetPartitioner
 from kazoo.recipe.watchers import PatientChildrenWatch
 
+from support.checks import check, wait_until
+
 HOSTS = sys.argv[1].split(',')
 WAIT_S = 60
 done = []
 
 
-def check(what, good):
-    if not good:
-        sys.exit('recipes.py: not so: ' + what)
-
-
 def until(what, condition):
-    end = time.monotonic() + WAIT_S
-    while not condition():
-        if time.monotonic() > end:
-            sys.exit(f'recipes.py: not within {WAIT_S} s: {what}')
-        time.sleep(0.01)
+    wait_until(what, condition, WAIT_S)
 
 
 def client(number):
@@ -50,7 +43,7 @@ def threads(calls):
         one.start()
     for one in all_of_them:
         one.join(WAIT_S)
-        check('a thread ended in time', not one.is_alive())
+        check(not one.is_alive(), 'a thread ended in time')
     if errors:
         raise errors[0]
 
@@ -71,36 +64,36 @@ def locks():
                 turns.append(1)
 
     threads([lambda zk=zk: work(zk) for zk in clients])
-    check('a lock has one holder and everybody had a turn', max(most) == 1 and len(turns) == 15)
+    check(max(most) == 1 and len(turns) == 15, 'a lock has one holder and everybody had a turn')
     with a.Lock('/lock', 'holder'):
-        check('contenders are listed', b.Lock('/lock').contenders() == ['holder'])
+        check(b.Lock('/lock').contenders() == ['holder'], 'contenders are listed')
         try:
             b.Lock('/lock').acquire(timeout=0.3)
-            check('a held lock cannot be had', False)
+            check(False, 'a held lock cannot be had')
         except LockTimeout:
             pass
-        check('without waiting it cannot be had either', not c.Lock('/lock').acquire(blocking=False))
+        check(not c.Lock('/lock').acquire(blocking=False), 'without waiting it cannot be had either')
 
 
 def read_write_locks():
     one, two, writer = a.ReadLock('/rw'), b.ReadLock('/rw'), c.WriteLock('/rw')
     one.acquire(timeout=WAIT_S)
     two.acquire(timeout=WAIT_S)
-    check('a writer waits for readers', not writer.acquire(blocking=False))
+    check(not writer.acquire(blocking=False), 'a writer waits for readers')
     one.release()
     two.release()
-    check('a writer gets it then', writer.acquire(timeout=WAIT_S))
-    check('readers wait for a writer', not a.ReadLock('/rw').acquire(blocking=False))
+    check(writer.acquire(timeout=WAIT_S), 'a writer gets it then')
+    check(not a.ReadLock('/rw').acquire(blocking=False), 'readers wait for a writer')
     writer.release()
 
 
 def semaphores():
     held = [zk.Semaphore('/sem', max_leases=2) for zk in clients]
-    check('two leases', held[0].acquire() and held[1].acquire())
-    check('no third', not held[2].acquire(blocking=False))
-    check('holders are listed', len(a.Semaphore('/sem', max_leases=2).lease_holders()) == 2)
+    check(held[0].acquire() and held[1].acquire(), 'two leases')
+    check(not held[2].acquire(blocking=False), 'no third')
+    check(len(a.Semaphore('/sem', max_leases=2).lease_holders()) == 2, 'holders are listed')
     held[0].release()
-    check('a free one goes on', held[2].acquire(timeout=WAIT_S))
+    check(held[2].acquire(timeout=WAIT_S), 'a free one goes on')
     held[1].release()
     held[2].release()
 
@@ -111,16 +104,16 @@ def barriers():
     passed = threading.Event()
 
     def wait():
-        check('a barrier opens', b.Barrier('/barrier').wait(WAIT_S))
+        check(b.Barrier('/barrier').wait(WAIT_S), 'a barrier opens')
         passed.set()
 
     waiter = threading.Thread(target=wait, daemon=True)
     waiter.start()
     until('somebody waits', lambda: b.exists('/barrier') is not None)
-    check('a barrier holds', not passed.is_set())
+    check(not passed.is_set(), 'a barrier holds')
     barrier.remove()
     waiter.join(WAIT_S)
-    check('a barrier opened', passed.is_set())
+    check(passed.is_set(), 'a barrier opened')
     entered, left = [], []
 
     def both(zk):
@@ -132,7 +125,7 @@ def barriers():
         left.append(len(entered))
 
     threads([lambda zk=zk: both(zk) for zk in clients])
-    check('a double barrier gathers all', left == [3, 3, 3])
+    check(left == [3, 3, 3], 'a double barrier gathers all')
 
 
 def counters():
@@ -143,10 +136,10 @@ def counters():
 
     threads([lambda zk=zk: add(zk) for zk in clients])
     a.sync('/counter')
-    check('no addition is lost', a.Counter('/counter').value == 30)
+    check(a.Counter('/counter').value == 30, 'no addition is lost')
     floating = b.Counter('/floating', default=1.5)
     floating -= 0.5
-    check('a counter of fractions', floating.value == 1.0)
+    check(floating.value == 1.0, 'a counter of fractions')
 
 
 def elections():
@@ -154,13 +147,13 @@ def elections():
 
     def lead(name):
         leading.append(name)
-        check('one leads at a time', len(leading) == 1)
+        check(len(leading) == 1, 'one leads at a time')
         led.append(name)
         leading.remove(name)
 
     threads([lambda zk=zk, i=i: zk.Election('/election', str(i)).run(lead, str(i))
              for i, zk in enumerate(clients)])
-    check('everybody led once', sorted(led) == ['0', '1', '2'])
+    check(sorted(led) == ['0', '1', '2'], 'everybody led once')
 
 
 def parties():
@@ -182,14 +175,14 @@ def queues():
         queue.put(value, priority)
     b.sync('/queue')
     other = b.Queue('/queue')
-    check('a queue has its order', [other.get() for _ in range(3)] == [b'first', b'second', b'late'])
-    check('an empty queue', other.get() is None and len(other) == 0)
+    check([other.get() for _ in range(3)] == [b'first', b'second', b'late'], 'a queue has its order')
+    check(other.get() is None and len(other) == 0, 'an empty queue')
     locking = a.LockingQueue('/locking')
     locking.put_all([b'1', b'2'])
     taker = b.LockingQueue('/locking')
-    check('an entry is locked', taker.get(WAIT_S) == b'1' and taker.holds_lock())
-    check('another taker has the next', c.LockingQueue('/locking').get(WAIT_S) == b'2')
-    check('consumed', taker.consume())
+    check(taker.get(WAIT_S) == b'1' and taker.holds_lock(), 'an entry is locked')
+    check(c.LockingQueue('/locking').get(WAIT_S) == b'2', 'another taker has the next')
+    check(taker.consume(), 'consumed')
 
 
 def watches():
@@ -209,10 +202,10 @@ def watches():
     c.sync('/patient')
     result = PatientChildrenWatch(c, '/patient', time_boundary=0.2).start()
     children, changed = result.get(timeout=WAIT_S)
-    check('a patient watch', children == ['x'] and not patient)
+    check(children == ['x'] and not patient, 'a patient watch')
     a.create('/patient/y', b'')
     changed.wait(WAIT_S)
-    check('a patient watch hears of a change', changed.ready())
+    check(changed.ready(), 'a patient watch hears of a change')
 
 
 def caches():
@@ -222,7 +215,7 @@ def caches():
     cache.listen(lambda event: events.append(event))
     cache.start()
     until('a cache is filled', lambda: any(e.event_type == TreeEvent.INITIALIZED for e in events))
-    check('a cache has data', cache.get_data('/tree/one').data == b'1')
+    check(cache.get_data('/tree/one').data == b'1', 'a cache has data')
     a.create('/tree/one/two', b'2')
     a.set('/tree/one', b'3')
     until('a cache follows', lambda: cache.get_data('/tree/one/two', None) is not None and
@@ -247,22 +240,22 @@ def partitions():
                 time.sleep(0.01)
             elif part.allocating:
                 part.wait_for_acquire(1)
-            check('a partition does not fail', not part.failed)
-        check('a partition settles', False)
+            check(not part.failed, 'a partition does not fail')
+        check(False, 'a partition settles')
 
     threads([lambda part=part: settle(part) for part in parts])
-    check('a set is shared out', sorted(sum((list(part) for part in parts), [])) == list('123456'))
+    check(sorted(sum((list(part) for part in parts), [])) == list('123456'), 'a set is shared out')
     for part in parts:
         part.finish()
 
 
 def leases():
     lease = a.NonBlockingLease('/lease', datetime.timedelta(seconds=60), identifier='a')
-    check('a lease', bool(lease))
-    check('no second lease', not b.NonBlockingLease('/lease', datetime.timedelta(seconds=60), identifier='b'))
+    check(bool(lease), 'a lease')
+    check(not b.NonBlockingLease('/lease', datetime.timedelta(seconds=60), identifier='b'), 'no second lease')
     many = [bool(MultiNonBlockingLease(zk, 2, '/leases', datetime.timedelta(seconds=60), identifier=str(i)))
             for i, zk in enumerate(clients)]
-    check('two of three leases', many == [True, True, False])
+    check(many == [True, True, False], 'two of three leases')
 
 
 for recipe in (locks, read_write_locks, semaphores, barriers, counters, elections, parties, queues, watches, caches,
