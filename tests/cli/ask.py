@@ -5,7 +5,6 @@ import pty
 import re
 import socket
 import subprocess
-import sys
 import threading
 
 from support.checks import PATIENCE_S, Failure, complain, run
