@@ -241,6 +241,18 @@ static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_ki
     }
 }
 
+static void loss_free_job(struct sim *sim, const struct sim_job *job)
+{
+    if (job->bytes != NULL) {
+        sim_put(sim, job->bytes, job->len);
+    }
+    if (job->file != NULL) {
+        ENSURE(job->file->refs > 0);
+        job->file->refs--;
+        sim_file_free(sim, job->file);
+    }
+}
+
 /* Pending jobs never complete. */
 static void loss_jobs(struct sim *sim, struct sim_store *disk)
 {
@@ -251,14 +263,7 @@ static void loss_jobs(struct sim *sim, struct sim_store *disk)
             struct sim_job job = *(const struct sim_job *)ring_at(&lane->jobs, 0);
 
             ring_pop(&lane->jobs);
-            if (job.bytes != NULL) {
-                sim_put(sim, job.bytes, job.len);
-            }
-            if (job.file != NULL) {
-                ENSURE(job.file->refs > 0);
-                job.file->refs--;
-                sim_file_free(sim, job.file);
-            }
+            loss_free_job(sim, &job);
         }
         lane->token = 0;
         lane->waiting = false;

@@ -103,7 +103,9 @@ static void run_alone(struct explore *explore)
     for (uint32_t i = 0; i < report.noop_count && plan->warning[0] == 0; i++) {
         text_init(&why, plan->warning, sizeof(plan->warning));
         if (!report.noops[i].optional) {
-            text_format(&why, report.noops[i].line == 0 ? "" : "line %u: ", report.noops[i].line);
+            if (report.noops[i].line != 0) {
+                text_format(&why, "line %u: ", report.noops[i].line);
+            }
             text_str(&why, report.noops[i].why);
         }
     }
