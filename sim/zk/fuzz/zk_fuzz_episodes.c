@@ -77,8 +77,9 @@ static void put_episode(struct fuzz *fuzz, bool reconfigures)
     put_step(fuzz, "at +500ms ", FUZZ_PICK(fuzz, delays));
     put_write(fuzz, "          c1 ");
     for (uint64_t left = fuzz_between(fuzz, 1, 2); left > 0; left--) {
-        put_step(fuzz, fuzz_one_in(fuzz, 2) ? "at +0ms   " : "at +[1..40]ms ",
-                 changes[fuzz_below(fuzz, rows)]);
+        struct episode_step change = changes[fuzz_below(fuzz, rows)];
+
+        put_step(fuzz, fuzz_one_in(fuzz, 2) ? "at +0ms   " : "at +[1..40]ms ", change);
         put_write(fuzz, fuzz_one_in(fuzz, 2) ? "at +1ms   c1 " : "at +[1..400]ms c1 ");
     }
 }

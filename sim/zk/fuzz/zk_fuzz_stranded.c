@@ -86,6 +86,7 @@ void fuzz_write_late_locks(struct fuzz *fuzz)
 {
     uint64_t timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 2, 4);
     uint64_t held_ms = timeout_ms + fuzz_below(fuzz, 2 * fuzz->tick_ms);
+    uint64_t slow_ms;
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, 4);
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms sync=10\n", (uint64_t)fuzz->voters,
@@ -98,8 +99,9 @@ void fuzz_write_late_locks(struct fuzz *fuzz)
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "at +#ms c# create /lock# -e\n", timeout_ms / (fuzz->clients + 1), i, i);
     }
-    fuzz_print(fuzz, "at +#ms slow all #ms for #ms\n", fuzz_below(fuzz, timeout_ms / 4),
-               fuzz_between(fuzz, fuzz->tick_ms, 3 * fuzz->tick_ms), 2 * timeout_ms);
+    slow_ms = fuzz_between(fuzz, fuzz->tick_ms, 3 * fuzz->tick_ms);
+    fuzz_print(fuzz, "at +#ms slow all #ms for #ms\n", fuzz_below(fuzz, timeout_ms / 4), slow_ms,
+               2 * timeout_ms);
     fuzz_print(fuzz, "at +#ms\nwithin 90s expect converged all\n" FUZZ_CALM_END, 3 * timeout_ms);
 }
 
