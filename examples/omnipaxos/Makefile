@@ -1,5 +1,5 @@
 # `make` builds the guest. `make test` runs its scenarios and some random worlds, and finds its deliberate bugs.
-RUN = cargo run --quiet --strict --locked --
+RUN = cargo run --quiet --locked --
 WORLDS = 200
 
 build:

@@ -1,6 +1,6 @@
 # `make test` runs all tests. Use it in CI.
 # `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in found/.
-RUN = cargo run --quiet --strict --
+RUN = cargo run --quiet --
 
 build:
 	cargo build
