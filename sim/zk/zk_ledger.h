@@ -41,6 +41,7 @@ struct zk_epoch {
     uint32_t leader;  /* process */
     bool established; /* a quorum acknowledged NEWLEADER */
     uint64_t established_us;
+    bool promised; /* its (prospective) leader has durably accepted the epoch */
 };
 
 struct zk_ledger {

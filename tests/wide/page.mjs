@@ -196,7 +196,7 @@ async function whatIf () {
   const played = () => text('#played'), press = words => page.locator('#moment-body .actions button', { hasText: words }).click()
   await press('if s4 crashed here')
   const parted = await played(), then = await text('#outcome-words')
-  check('the new leader dies, too: another run stands below the first one', parted === 'The runs diverge at 141.89 ms.' &&
+  check('the new leader dies, too: another run stands below the first one', parted === 'The runs diverge at 139.89 ms.' &&
     /s4 is down/.test(then), `${parted} ${then}`)
   await page.screenshot({ path: `${pictures}/what-if.png`, fullPage: true })
   await page.locator('#link').click()

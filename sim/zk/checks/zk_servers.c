@@ -136,6 +136,43 @@ static void epoch_fail(struct zk_run *zk, uint32_t process, const char *what, in
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
 
+/* May the leader's own write of the epoch still be in progress, or have been lost in a crash? */
+static bool is_overlapped(const struct zk_run *zk, uint32_t leader, int64_t number)
+{
+    struct server_view view;
+
+    return zk->config.overlap_epochs && (leader == SIM_NONE || !guest_lies(zk->run, leader) ||
+                                         zk->servers[leader].role != ROLE_LEADING ||
+                                         !zk_view(zk, leader, &view) || view.accepted == number);
+}
+
+/* A leader announces only an epoch that it accepts itself. */
+static void check_announced(struct zk_run *zk, uint32_t process, int64_t number)
+{
+    const struct zk_server *server = &zk->servers[process];
+    struct zk_epoch *epoch;
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (server->role == ROLE_LEADING) {
+        epoch = zk_ledger_put_epoch(&zk->ledger, number);
+        if (epoch != NULL) {
+            epoch->promised = true;
+        }
+        return;
+    }
+    epoch = zk_ledger_epoch(&zk->ledger, number);
+    if (server->role == ROLE_LOADING || (epoch != NULL && epoch->promised) ||
+        is_overlapped(zk, zk_leader_of(zk, process), number)) {
+        return;
+    }
+    text_begin(zk, &text, room, process);
+    text_format(&text, " receives the new epoch %" PRId64 " from ", number);
+    zk_text_server(zk, &text, server->follows);
+    text_str(&text, ", which has not accepted that epoch itself");
+    zk_fail(zk, ZK_CHECK_EPOCHS, &text);
+}
+
 static void on_accepted(struct zk_run *zk, uint32_t process, int64_t epoch)
 {
     struct zk_server *server = &zk->servers[process];
@@ -146,6 +183,7 @@ static void on_accepted(struct zk_run *zk, uint32_t process, int64_t epoch)
         epoch_fail(zk, process, ": acceptedEpoch falls below currentEpoch, from ", server->current,
                    epoch);
     }
+    check_announced(zk, process, epoch);
     server->accepted = epoch;
     server->accepted_durable = epoch;
 }
