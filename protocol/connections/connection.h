@@ -269,6 +269,7 @@ struct connections_work {
     uint64_t spent;      /* in this step */
     uint64_t most;       /* in any step so far */
     uint64_t next_us;    /* the next slice of waiting work does not begin earlier */
+    uint64_t slices;     /* of waiting work, so far */
     struct list turns;   /* connections whose next read waits for its turn */
     struct list listers; /* those that wait for the end of the tree's listing */
 };

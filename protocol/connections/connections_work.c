@@ -81,6 +81,7 @@ bool connections_work_is_due(struct connections *connections, const struct input
         return false;
     }
     connections->work.next_us = in->mono_us + WORK_GAP_US;
+    connections->work.slices++;
     return true;
 }
 

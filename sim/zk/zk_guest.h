@@ -326,6 +326,7 @@ struct zk_heard {
 /* How often a server has made requests and responses wait for memory. */
 struct zk_memory_waits {
     uint64_t requests, responses;
+    uint64_t slices; /* of work, which frees that memory only bit by bit */
 };
 
 struct zk_client {

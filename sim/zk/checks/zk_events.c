@@ -133,13 +133,14 @@ static bool is_due_once(const struct zk_run *zk, const struct zk_client *client,
 }
 
 /* Must a persistent watch have fired? It misses the changes while its client is disconnected. In
- * ZooKeeper 3.8, events have no zxid and a later watch can replace it. */
+ * ZooKeeper 3.8, events have no zxid and a later watch can replace it. With SASL users, the
+ * model cannot tell which of two equal changes in a multi an ACL has hidden. */
 static bool is_due_always(const struct zk_run *zk, const struct zk_client *client,
                           const struct zk_armed *armed, const struct zk_heard *event)
 {
     return !client->restoring && zk->config.compat != CONFIG_COMPAT_38 &&
            zk_watches_kept(armed, event->path, event->type) != 0 &&
-           !(is_unordered(zk, event->zxid) && was_heard(client, event));
+           !((is_unordered(zk, event->zxid) || zk->identity != NULL) && was_heard(client, event));
 }
 
 static void pass_change(struct zk_run *zk, struct zk_client *client, const struct change *change,

@@ -129,14 +129,16 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
     uint64_t left_us = time_left_us(zk, session->id);
     char room[ZK_WORDS_MAX];
     struct text text;
+    struct sim_timing timing;
 
     if (left_us >= timeout_us * 2u / 3u || session->closing || !zk->config.confirm_heartbeats ||
         !zk_is_modelled(zk) || guest_set_count(&zk->run->liars) > 0 ||
         !is_owner(zk, session, zk->servers[process].applied)) {
         return;
     }
-    if (!servers_keep_time(zk, session, 2u * timeout_us)) {
-        return;
+    sim_get_timing(zk->run->sim, process, &timing);
+    if (timing.suspended || !servers_keep_time(zk, session, 2u * timeout_us)) {
+        return; /* suspended: it waited for its disk after the step, which is a delivery delay */
     }
     text_init(&text, room, sizeof(room));
     text_format(&text, "%s sends %s to session ", sim_name(zk->run->sim, process), record);

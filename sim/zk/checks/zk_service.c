@@ -90,16 +90,20 @@ static struct zk_memory_waits memory_waits(const struct zk_run *zk, uint32_t pro
     return server == NULL || !server->booted
                ? (struct zk_memory_waits){0}
                : (struct zk_memory_waits){server->connections->flow.throttled,
-                                          server->connections->unread.waits};
+                                          server->connections->unread.waits,
+                                          server->connections->work.slices};
 }
 
 /* For how long a client that a fault keeps from reading may hold memory for which others have
  * waited: that for responses until the server disconnects it, and that for requests until its
- * session expires (docs/pipeline.md). */
+ * session expires (docs/pipeline.md). Any client holds it during the slices of its reads. */
 static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client *client)
 {
     struct zk_memory_waits waits = memory_waits(zk, client->server);
-    uint64_t most_us = 0;
+    uint64_t most_us = waits.requests != client->memory_waits.requests &&
+                               waits.slices > client->memory_waits.slices
+                           ? (waits.slices - client->memory_waits.slices) * WORK_GAP_US
+                           : 0;
 
     for (uint32_t i = 0; i < zk->client_count; i++) {
         const struct zk_client *other = &zk->clients[i];

@@ -36,7 +36,7 @@ static const struct {
     {FEW_AT_ONCE, "globalOutstandingLimit=[1..30]"},
     {FEW_AT_ONCE, "request_throttle_max_requests=[1..30]"},
     {VISIBLE, "throttled_op_wait_time=[1..3000]"},
-    {VISIBLE, "largeRequestThreshold=[100..4000]\\nlargeRequestMaxBytes=[4000..100000]"},
+    {SMALL_FRAMES, "largeRequestThreshold=[100..4000]\\nlargeRequestMaxBytes=[4000..100000]"},
     {VISIBLE, "maxClientCnxns=[1..3]"},
     {SMALL_FRAMES, "jute.maxbuffer=[70000..4000000]"},
     {VISIBLE, "maxSessionTimeout=[4000..9000]"},
