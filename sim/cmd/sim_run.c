@@ -303,7 +303,8 @@ static void print_seeds(FILE *out, const struct cli_seeds *seeds,
     cli_report_seeds(out, seeds->name, seeds, result);
     if (result->interrupted) {
         fprintf(out, "go on: %s %s --seeds %llu..%llu\n", cli_again("run"), file,
-                (unsigned long long)seeds->first + result->played, (unsigned long long)seeds->last);
+                (unsigned long long)seeds->first + result->completed,
+                (unsigned long long)seeds->last);
     }
 }
 

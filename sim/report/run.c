@@ -266,7 +266,7 @@ void cli_report_seeds(FILE *out, const char *name, const struct cli_seeds *seeds
 {
     const struct run_report word = {
         .result = result->worst, .interrupted = result->interrupted, .inverted = seeds->must_fail};
-    uint64_t last = result->interrupted                        ? seeds->first + result->played - 1
+    uint64_t last = result->interrupted ? seeds->first + result->completed - 1
                     : result->failed > 0 && !seeds->keep_going ? result->first_failed
                                                                : seeds->last;
     bool good = result->worst == RUN_GOOD && result->unseen == 0;

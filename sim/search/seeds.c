@@ -175,9 +175,9 @@ static void show_progress(struct loop *loop)
     fprintf(stderr,
             CLI_PROGRESS_BEGIN "%llu of %llu seeds, %llu seeds/s, %llu events/s, %llu failed: "
                                "%s" CLI_PROGRESS_END,
-            (unsigned long long)result->played,
+            (unsigned long long)result->completed,
             (unsigned long long)loop->seeds->last - (unsigned long long)loop->seeds->first + 1,
-            (unsigned long long)result->played * 1000 / wall_ms,
+            (unsigned long long)result->completed * 1000 / wall_ms,
             (unsigned long long)result->counts.events * 1000 / wall_ms,
             (unsigned long long)result->failed, loop->seeds->name);
 }
@@ -189,7 +189,7 @@ static bool take_seed(void *context, uint64_t task, void *room, const char *deat
     const struct slot *slot = room;
     enum run_result outcome = death != NULL ? RUN_DEFECT : slot->result;
 
-    result->played++;
+    result->completed++;
     if (death == NULL) {
         add_slot(loop, slot);
     }
@@ -242,7 +242,7 @@ void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
         fprintf(stderr, "\r\033[K");
     }
     result->wall_us = cli_wall_us() - loop.start_us;
-    result->interrupted = stop_asked() && result->failed == 0 && result->played < plan.count;
+    result->interrupted = stop_asked() && result->failed == 0 && result->completed < plan.count;
     /* After an interruption, a later seed might have seen it. */
     for (uint32_t i = loop.sometimes.count; !result->interrupted && i-- > 0;) {
         if (!loop.sometimes.seen[i]) {

@@ -28,13 +28,13 @@ struct cli_seeds {
     const char *name; /* shown in the progress line */
 };
 struct cli_seeds_result {
-    uint64_t played, failed;
+    uint64_t completed, failed;
     uint64_t first_failed; /* seed */
     enum run_result worst;
     struct sim_counts counts; /* totals */
     uint64_t sim_us, wall_us;
     uint64_t fingerprint; /* combines the fingerprints of all runs */
-    bool interrupted;     /* by a signal, after `played` seeds */
+    bool interrupted;     /* by a signal, after `completed` seeds */
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */
     struct cli_idle idle;

@@ -49,7 +49,7 @@ static uint64_t seed_of(const struct scenario *scenario)
 }
 
 /* What else a run shows, besides its signature. */
-struct played {
+struct measured {
     struct shrink_size size;
     uint64_t fingerprint;
     uint32_t misuses;
@@ -73,7 +73,7 @@ static uint32_t misuses_of(const struct scenario *scenario, const struct run_rep
 }
 
 static void measure(const struct scenario *scenario, const struct run_report *report,
-                    struct played *into)
+                    struct measured *into)
 {
     into->size = (struct shrink_size){
         .lines = scenario->line_count, .sim_us = report->sim_us, .events = report->counts.events};
@@ -83,18 +83,18 @@ static void measure(const struct scenario *scenario, const struct run_report *re
 
 /* `sim run` continues after a failed expectation, so measure such a run again to its end. */
 static void measure_whole(struct shrink *shrink, const struct scenario *scenario,
-                          struct played *played)
+                          struct measured *measured)
 {
     struct run_options options = {.seed = seed_of(scenario)};
-    struct run *run = played->by_check ? NULL : run_make(scenario);
+    struct run *run = measured->by_check ? NULL : run_make(scenario);
     struct run_report report;
 
     if (run == NULL) {
-        shrink->memory_failed = shrink->memory_failed || !played->by_check;
+        shrink->memory_failed = shrink->memory_failed || !measured->by_check;
         return;
     }
     run_play(run, &options, &report);
-    measure(scenario, &report, played);
+    measure(scenario, &report, measured);
     run_drop(run);
 }
 
@@ -106,7 +106,7 @@ static bool fits(const struct shrink *shrink, const struct shrink_size *size)
 
 /* Run the scenario as a standalone file would be run, with the seed that it names, if any. */
 static void play(struct shrink *shrink, const struct scenario *scenario,
-                 struct shrink_signature *signature, struct played *into, uint64_t limit_us)
+                 struct shrink_signature *signature, struct measured *into, uint64_t limit_us)
 {
     struct run_options options = {
         .seed = seed_of(scenario), .stop_at_failure = true, .limit_us = limit_us};
@@ -222,7 +222,7 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
     struct shrink_report before = *report;
     uint64_t until_us = shrink->until_us;
     struct shrink_signature signature;
-    struct played played = {0};
+    struct measured measured = {0};
     struct scenario *scenario;
     bool same;
 
@@ -239,15 +239,16 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
     same = warnings_of(scenario) <= shrink->warnings && (shrink->spins || !may_spin(scenario));
     if (same) {
         /* A run that lasts longer than the original is rejected below, so it need not finish. */
-        play(shrink, scenario, &signature, &played, shrink->original.sim_us + 1);
+        play(shrink, scenario, &signature, &measured, shrink->original.sim_us + 1);
         same = shrink_same(&signature, &shrink->signature) &&
                (!exact || report->fingerprint == before.fingerprint) &&
                (!shrink->frozen || shrink->until_us == until_us);
     }
     if (same) {
-        measure_whole(shrink, scenario, &played);
-        same = played.misuses <= shrink->misuses && played.size.sim_us <= shrink->original.sim_us &&
-               (!shrink->must_fit || fits(shrink, &played.size));
+        measure_whole(shrink, scenario, &measured);
+        same = measured.misuses <= shrink->misuses &&
+               measured.size.sim_us <= shrink->original.sim_us &&
+               (!shrink->must_fit || fits(shrink, &measured.size));
     }
     same = same && shrink_controls_pass(shrink, scenario, text);
     scenario_drop(scenario);
@@ -256,7 +257,7 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
         shrink->until_us = until_us;
         return false;
     }
-    keep(shrink, text, &played.size);
+    keep(shrink, text, &measured.size);
     return true;
 }
 
@@ -519,20 +520,20 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
 /* Run the given file to see how it fails; false if it does not. */
 static bool first_play(struct shrink *shrink, const struct scenario *scenario)
 {
-    struct played played = {0};
+    struct measured measured = {0};
 
-    play(shrink, scenario, &shrink->signature, &played, 0);
+    play(shrink, scenario, &shrink->signature, &measured, 0);
     shrink->report->runs++;
     shrink->report->fails = run_is_failure(shrink->signature.result);
     if (!shrink->report->fails) {
         return false;
     }
-    measure_whole(shrink, scenario, &played);
-    shrink->original = played.size;
-    shrink->misuses = played.misuses;
-    keep(shrink, &shrink->text, &played.size);
-    shrink_controls_choose(shrink, scenario, played.by_check);
-    shrink->report->frozen = played.missed && !shrink->control && !shrink->planted;
+    measure_whole(shrink, scenario, &measured);
+    shrink->original = measured.size;
+    shrink->misuses = measured.misuses;
+    keep(shrink, &shrink->text, &measured.size);
+    shrink_controls_choose(shrink, scenario, measured.by_check);
+    shrink->report->frozen = measured.missed && !shrink->control && !shrink->planted;
     return true;
 }
 
@@ -603,7 +604,7 @@ static bool finish(struct shrink *shrink, struct bytes *out)
 {
     struct scenario *last = parse(shrink, join(shrink, &shrink->text));
     struct shrink_signature signature = {.result = RUN_GOOD};
-    struct played played = {0};
+    struct measured measured = {0};
 
     if (last == NULL) {
         return false;
@@ -616,9 +617,9 @@ static bool finish(struct shrink *shrink, struct bytes *out)
     if (last == NULL) {
         return false;
     }
-    play(shrink, last, &signature, &played, 0);
-    measure_whole(shrink, last, &played);
-    shrink->report->fingerprint = played.fingerprint;
+    play(shrink, last, &signature, &measured, 0);
+    measure_whole(shrink, last, &measured);
+    shrink->report->fingerprint = measured.fingerprint;
     shrink->report->seed = seed_of(last);
     shrink->report->needs_seed = shrink->report->seed != 0;
     scenario_drop(last);
