@@ -1,6 +1,6 @@
 # Draws results/mutants.svg from results/mutants.tsv: how many random worlds it takes to catch each mutant, median and
 # nine tenths, the hardest on top. Called by tools/mutants, in the root of the source.
-set terminal svg size 960,2000 font "sans,12" background "white" noenhanced
+set terminal svg size 960,2800 font "sans,12" background "white" noenhanced
 set output "results/mutants.svg"
 set datafile separator "\t"
 # Rows in order, with their place in front, of which CONDITION holds. Columns: place, name, family, blocks, worlds, worlds p90, ..., check at 9.
@@ -25,6 +25,7 @@ plot family("control") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc
      family("clock") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#1b7837" title "clock", \
      family("limits") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#8c6bb1" title "limits", \
      family("kept") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#c51b7d" title "kept", \
+     family("leases") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#4eb3d3" title "leases", \
      family("sasl") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#01665e" title "SASL", \
      family("byzantine") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#543005" title "byzantine", \
-     any_missed ? missed : "/dev/null" using 5:1:ytic(2) with points pt 2 ps 1 lw 2 lc rgb "#000000" title (any_missed ? "not caught in so many" : "")
+     any_missed ? missed : "/dev/null" using 5:1:ytic(2) with points pt 2 ps 1 lw 2 lc rgb "#000000" title (any_missed ? "not found" : "")
