@@ -469,6 +469,7 @@ struct zk_run {
     uint32_t leader_before; /* the last leader before it on another server; SIM_NONE */
     bool failed;            /* a check has failed */
     bool has_door;          /* external clients exist, whose operations the checks cannot see */
+    bool has_asked;         /* a client has sent a request */
     bool door_checks;       /* the checks of the servers are on nevertheless */
     bool wrong_digest;      /* a set-up line wrote a wrong digest, which servers must detect */
     bool forked;            /* the ensemble may have lost committed transactions: see zk_kept.h */

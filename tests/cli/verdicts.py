@@ -109,6 +109,7 @@ def ineffective_scenarios():
     writes = 'every 20ms until 9s c1 set /{} "$n"; '
     for lines, code, text in [
         ('cluster zookeeper; within 1s expect s1 is down; run 2s', 1, ''),
+        (ZOOKEEPER + 'always expect answered; run 4s', 2, 'no client sent a request'),
         (ZOOKEEPER + 'at +1s pause all; at +9s; within 1s expect leader ready', 1, ''),
         (ZOOKEEPER + 'at +1s pause all; at +9s; within 1s expect converged all', 1, ''),
         (ZOOKEEPER + 'at +0s c1 set / as w1; within 1s expect w1 is acknowledged', 0, ''),

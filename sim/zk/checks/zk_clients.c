@@ -235,16 +235,24 @@ static bool expired_by_fault(struct zk_run *zk, const struct zk_client *client)
     return session != NULL && session->unheard;
 }
 
-/* May an attempt of the client still be on its way to `server`, over a link that is slow now? */
-static bool is_attempt_delayed(const struct zk_run *zk, const struct zk_client *client,
-                               uint32_t server)
+/* Like guest_link_well_us. Over a link that is still slow, an attempt that the client abandoned
+ * before it connected arrives within the link's delay, unless it queues for bandwidth. */
+static uint64_t attempt_link_well_us(const struct zk_run *zk, const struct zk_client *client,
+                                     uint32_t server)
 {
     const struct zk_session *session = zk_session_find(zk, client->session);
+    uint64_t well_us = guest_link_well_us(zk->run, client->process, server);
+    uint64_t now_us = sim_now(zk->run->sim);
     struct sim_link link;
 
     sim_get_link(zk->run->sim, client->process, server, &link);
-    return session != NULL && (session->sent_to >> server & 1) != 0 && !link.cut && !link.stall &&
-           guest_link_well_us(zk->run, client->process, server) == GUEST_UNWELL;
+    if (well_us != GUEST_UNWELL || link.cut || link.stall || session == NULL ||
+        (session->sent_to >> server & 1) == 0) {
+        return well_us;
+    }
+    return link.kib_s == 0 && client->state_us + link.delay_max_us < now_us
+               ? client->state_us + link.delay_max_us
+               : now_us;
 }
 
 /* When the last fault ended that may have held up an attempt of the client at any server. */
@@ -254,9 +262,7 @@ static uint64_t attempts_well_us(const struct zk_run *zk, const struct zk_client
 
     for (uint32_t p = 0; p < zk->server_count; p++) {
         uint32_t leader = zk_leader_of(zk, p);
-        uint64_t since_us[] = {is_attempt_delayed(zk, client, p)
-                                   ? sim_now(zk->run->sim)
-                                   : guest_link_well_us(zk->run, client->process, p),
+        uint64_t since_us[] = {attempt_link_well_us(zk, client, p),
                                guest_process_well_us(zk->run, p),
                                leader == SIM_NONE ? 0 : guest_link_well_us(zk->run, p, leader)};
 

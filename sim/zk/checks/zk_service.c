@@ -203,6 +203,7 @@ void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
 
 void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask *op)
 {
+    zk->has_asked = true;
     if (client->waits++ == 0) {
         client->waits_us = sim_now(zk->run->sim);
         client->memory_waits = memory_waits(zk, client->server);
@@ -300,6 +301,9 @@ void zk_service_lost(struct zk_run *zk, const struct zk_client *client)
 
 void zk_service_end(struct zk_run *zk)
 {
+    if (!zk->has_door && !zk->has_asked) {
+        guest_check_is_off(zk->run, ZK_CHECK_ANSWERED, "no client sent a request");
+    }
     for (uint32_t p = 0; p < zk->server_count; p++) {
         zk_budgets_check(zk, p);
     }
