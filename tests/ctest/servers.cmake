@@ -126,7 +126,7 @@ server_test(apache.3.9.malformed apache 5 malformed.py)
 server_test(apache.3.9.sasl_clients apache 90 sasl_clients.py ${program})
 server_test(apache.3.9.sasl_quorum apache 120 sasl_quorum.py ${program})
 terrarium_test(apache.3.9.settings apache 60 NEEDS fetch.apache.3.9
-               COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/wide/settings.py build a9c89745)
+               COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/wide/settings.py build e2e69bf3)
 server_test(apache.3.9.names long 200 names.py ${program} mixed)
 
 # --- Apache's own tests, which run many JVMs at once and have limits on real time ---
