@@ -1,6 +1,7 @@
 #include "protocol/store/store_descent.h"
 
-#include "protocol/store/history.h"
+#include "base/ensure.h"
+#include "tree/txn.h"
 
 #define DESCENT_SIBLINGS 4u /* a queue's znodes disappear together, so spread the candidates */
 
@@ -75,6 +76,46 @@ void descent_take(struct descent *descent, const struct tree *tree, int64_t need
             siblings = node->parent == parent ? siblings + 1 : 0;
             parent = node->parent;
             earlier += siblings < DESCENT_SIBLINGS ? descent_add(descent, node, created) : 0;
+        }
+    }
+}
+
+/* Add a candidate if `txn` leaves its zxid and time in a znode, and there are fewer than `max`. */
+static void descent_add_txn(struct descent *descent, const struct txn *txn, uint32_t max)
+{
+    int32_t type = txn->header.type;
+    bool created = type == OP_CREATE || type == OP_CREATE2 || type == OP_CREATE_CONTAINER ||
+                   type == OP_CREATE_TTL;
+    struct span path = txn_path(txn);
+    size_t from = descent->paths.len;
+
+    if (!(created || type == OP_SET_DATA) || path.len > DESCENT_PATH_MAX || descent->count >= max) {
+        return;
+    }
+    bytes_raw(&descent->paths, path.at, path.len);
+    if (!descent->paths.failed) {
+        descent->nodes[descent->count++] = (struct descent_node){.path = (uint32_t)from,
+                                                                 .path_len = (uint32_t)path.len,
+                                                                 .zxid = txn->header.zxid,
+                                                                 .time_ms = txn->header.time,
+                                                                 .created = created};
+    }
+}
+
+void descent_take_history(struct descent *descent, const struct history *history)
+{
+    uint32_t max = descent->count + DESCENT_LOGGED;
+    uint64_t next = history_after(history, descent->needed_zxid - 1);
+    const struct history_txn *held;
+    struct txn txn;
+    struct txn sub;
+
+    ENSURE(descent->count <= DESCENT_RECENT + DESCENT_EARLIER);
+    while (descent->count < max && (held = history_at(history, next++)) != NULL &&
+           txn_decode(held->bytes, &txn) == ERR_OK) {
+        descent_add_txn(descent, &txn, max);
+        while (txn.header.type == OP_MULTI && txn_multi_next(&txn.multi, &txn, &sub)) {
+            descent_add_txn(descent, &sub, max);
         }
     }
 }

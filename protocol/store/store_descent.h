@@ -9,9 +9,11 @@
 #define PROTOCOL_STORE_STORE_DESCENT_H
 
 #include "base/bytes.h"
+#include "protocol/store/history.h"
 #include "tree/tree.h"
 
 #define DESCENT_RECENT   16u   /* candidates that were written at or after the zxid to prove */
+#define DESCENT_LOGGED   16u   /* the same, but taken from transactions instead of the tree */
 #define DESCENT_EARLIER  48u   /* candidates written earlier in that epoch */
 #define DESCENT_PATH_MAX 1024u /* longer paths are skipped */
 
@@ -27,7 +29,7 @@ struct descent {
     int64_t tree_zxid;   /* of the old tree */
     uint64_t digest;     /* of the old tree; 0 if digests are disabled */
     uint32_t count;
-    struct descent_node nodes[DESCENT_RECENT + DESCENT_EARLIER];
+    struct descent_node nodes[DESCENT_RECENT + DESCENT_LOGGED + DESCENT_EARLIER];
 };
 
 void descent_init(struct descent *descent, struct mem *mem);
@@ -35,6 +37,9 @@ void descent_drop(struct descent *descent);
 void descent_clear(struct descent *descent);
 /* Remember znodes of the old tree that can prove its history up to `needed_zxid`. O(znodes). */
 void descent_take(struct descent *descent, const struct tree *tree, int64_t needed_zxid);
+/* After descent_take: also remember the first writes of `history` from the needed zxid on. In the
+ * old tree, uncommitted transactions may have overwritten or deleted them. */
+void descent_take_history(struct descent *descent, const struct history *history);
 /* Does the history of `tree` provably contain the needed transaction? False means "not proven".
  *
  * `same_epoch`: the sender of the tree still leads the epoch of that transaction. Any common

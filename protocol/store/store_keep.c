@@ -101,6 +101,9 @@ void store_keep_remember(struct store *store, bool complete)
 
     descent_take(&store->keep.descent, *store->tree,
                  complete ? keep_skip_sessions(store->history, needed) : needed);
+    if (complete) {
+        descent_take_history(&store->keep.descent, store->history);
+    }
 }
 
 static bool keep_is_proven(struct store *store, int64_t zxid, int64_t needed)

@@ -10,6 +10,7 @@ struct world {
     struct mem_heap heap;
     struct tree *old, *new;
     struct tree_result result;
+    struct history history; /* of the old tree */
     struct descent descent;
     int64_t now_ms;
 };
@@ -24,6 +25,7 @@ static void setup(void)
     world.new = tree_make(&world.heap.mem, &options);
     world.now_ms = 1000;
     tree_result_init(&world.result, &world.heap.mem);
+    history_init(&world.history, &world.heap.mem, 1000, UINT64_MAX);
     descent_init(&world.descent, &world.heap.mem);
 }
 
@@ -32,15 +34,25 @@ static void teardown(void)
     tree_drop(world.old);
     tree_drop(world.new);
     tree_result_drop(&world.result);
+    history_drop(&world.history);
     descent_drop(&world.descent);
     ck_assert_uint_eq(world.heap.mem.used_bytes, 0);
 }
 
 static void apply(struct tree *tree, struct txn txn, int64_t zxid)
 {
+    struct history_txn *held;
+    struct bytes bytes;
+
     txn.header.zxid = zxid;
     txn.header.time = world.now_ms + zxid_counter(zxid);
     ck_assert_int_eq(tree_apply(tree, &txn, &world.result), ERR_OK);
+    if (tree == world.old && zxid_follows(history_last_zxid(&world.history), zxid)) {
+        bytes_init(&bytes, &world.heap.mem);
+        txn_encode(&bytes, &txn);
+        ck_assert_int_eq(history_push(&world.history, bytes_span(&bytes), &held), ERR_OK);
+        bytes_drop(&bytes);
+    }
 }
 
 static void create(struct tree *tree, int64_t zxid, const char *path)
@@ -84,6 +96,7 @@ static void share(void)
 static bool is_proven(int64_t needed, bool same_epoch)
 {
     descent_take(&world.descent, world.old, needed);
+    descent_take_history(&world.descent, &world.history);
     return descent_is_proven(&world.descent, world.new, same_epoch);
 }
 
@@ -184,6 +197,42 @@ START_TEST(test_a_queue_does_not_use_up_the_candidates)
 }
 END_TEST
 
+/* A deposed leader has applied writes that no other server has. */
+START_TEST(test_uncommitted_writes_do_not_hide_a_proof)
+{
+    share();
+    set(world.old, 5, "/c", 2);
+    delete (world.old, 6, "/c");
+    create(world.new, zxid_make(1, 1), "/d");
+
+    ck_assert(is_proven(3, false));
+    ck_assert(is_proven(4, false));
+    ck_assert(!is_proven(5, false));
+}
+END_TEST
+
+START_TEST(test_a_write_inside_a_multi_is_a_proof)
+{
+    struct txn sub = {.header.type = OP_SET_DATA, .set = {.path = span_text("/c"), .version = 2}};
+    struct txn multi = {.header.type = OP_MULTI, .multi.count = 2 * DESCENT_LOGGED};
+    struct bytes raw;
+
+    share();
+    bytes_init(&raw, &world.heap.mem);
+    for (uint32_t i = 0; i < multi.multi.count; i++) {
+        txn_multi_add(&raw, &sub);
+    }
+    multi.multi.raw = bytes_span(&raw);
+    apply(world.old, multi, 5);
+    apply(world.new, multi, 5);
+    bytes_drop(&raw);
+    set(world.old, 6, "/c", 3);
+
+    ck_assert(is_proven(5, false));
+    ck_assert_uint_eq(world.descent.count, DESCENT_LOGGED + 4); /* the tree gave four */
+}
+END_TEST
+
 Suite *suite_store_descent(void)
 {
     Suite *suite = suite_create("store_descent");
@@ -199,6 +248,8 @@ Suite *suite_store_descent(void)
     tcase_add_test(tests, test_an_incomplete_tree_proves_only_its_own_part);
     tcase_add_test(tests, test_the_same_writes_at_another_time_are_no_proof);
     tcase_add_test(tests, test_a_queue_does_not_use_up_the_candidates);
+    tcase_add_test(tests, test_uncommitted_writes_do_not_hide_a_proof);
+    tcase_add_test(tests, test_a_write_inside_a_multi_is_a_proof);
     suite_add_tcase(suite, tests);
     return suite;
 }
