@@ -1,16 +1,25 @@
 /* quorum_line.c - parses one server line:
- * host:quorumPort:electionPort[:role][|..][;[[host:]clientPort][;[host:]secureClientPort]]. */
+ * host:quorumPort:electionPort[:role][|..][;[[host:]clientPort][;[host:]secureClientPort]].
+ *
+ * Apache takes a line apart with String.split, so empty parts at the end of each list do not count.
+ * Source: QuorumPeer.QuorumServer, ConfigUtils.getHostAndPort. */
 #include "base/ensure.h"
 #include "protocol/config/properties.h"
 #include "protocol/config/quorum.h"
 
-/* The parser's position in a line, and the storage for its strings. */
+#define LINE_FIELDS_MAX 4u /* host, two ports and a role */
+
 struct line_parser {
-    struct span rest;  /* not yet read */
     struct text *text; /* backing storage of the member's spans */
     const char *why;   /* first error, or NULL */
     bool has_role;
     enum member_role role;
+};
+
+/* The parts of an address between its colons. */
+struct line_fields {
+    struct span at[LINE_FIELDS_MAX];
+    uint32_t count; /* may be greater than LINE_FIELDS_MAX */
 };
 
 static bool line_fail(struct line_parser *parser, const char *why)
@@ -21,71 +30,86 @@ static bool line_fail(struct line_parser *parser, const char *why)
     return false;
 }
 
-/* A backslash would be an escape when the printed line is read again. */
-static bool line_is_host_byte(uint8_t c, bool in_brackets)
+/* The length of `text` up to the first `c`, or all of it. */
+static size_t line_until(struct span text, char c)
 {
-    if (c <= ' ' || c == 0x7f || c == '[' || c == ']' || c == ';' || c == '|' || c == '\\') {
-        return false;
-    }
-    return c != ':' || in_brackets;
-}
-
-/* A host name or address; IPv6 in brackets, which are dropped. */
-static bool line_host(struct line_parser *parser, struct span *host)
-{
-    struct span *rest = &parser->rest;
-    bool in_brackets = rest->len > 0 && rest->at[0] == '[';
-    size_t from = in_brackets ? 1 : 0;
     size_t len = 0;
 
-    while (from + len < rest->len && line_is_host_byte(rest->at[from + len], in_brackets)) {
+    while (len < text.len && text.at[len] != (uint8_t)c) {
         len++;
     }
-    if (len == 0) {
-        return line_fail(parser, "has an empty or malformed host");
+    return len;
+}
+
+/* Store the first `room` parts of `text`, and return the number of parts up to the last one that is
+ * not empty. */
+static uint32_t line_split(struct span text, char separator, struct span *parts, uint32_t room)
+{
+    uint32_t count = 0;
+
+    while (text.len > 0 && text.at[text.len - 1] == (uint8_t)separator) {
+        text.len--;
     }
-    *host = span_make(rest->at + from, len);
-    from += len;
-    if (in_brackets) {
-        if (from == rest->len || rest->at[from] != ']') {
-            return line_fail(parser, "has an address in brackets without the closing ]");
+    for (; text.len > 0; count++) {
+        size_t len = line_until(text, separator);
+        size_t used = len < text.len ? len + 1 : len;
+
+        if (count < room) {
+            parts[count] = span_make(text.at, len);
         }
-        from++;
+        text = span_make(text.at + used, text.len - used);
     }
-    rest->at += from;
-    rest->len -= from;
+    return count;
+}
+
+/* An IPv6 address is in brackets, which are dropped. As in Apache, the byte after them counts as a
+ * colon. */
+static bool line_split_address(struct line_parser *parser, struct span text,
+                               struct line_fields *fields)
+{
+    size_t end = line_until(text, ']');
+
+    *fields = (struct line_fields){.count = 1};
+    if (text.len == 0 || text.at[0] != '[') {
+        fields->count = line_split(text, ':', fields->at, LINE_FIELDS_MAX);
+        return true;
+    }
+    if (end == text.len) {
+        return line_fail(parser, "has an address in brackets without the closing ]");
+    }
+    if (end + 2 == text.len) {
+        return line_fail(parser, "has no port after an address in brackets");
+    }
+    fields->at[0] = span_make(text.at + 1, end - 1);
+    if (end + 2 < text.len) {
+        fields->count += line_split(span_make(text.at + end + 2, text.len - end - 2), ':',
+                                    fields->at + 1, LINE_FIELDS_MAX - 1);
+    }
     return true;
 }
 
-static bool line_skip(struct line_parser *parser, char c)
+/* The printed line must have the same parts when it is read again, and a backslash would be an
+ * escape then. */
+static bool line_host(struct line_parser *parser, struct span host)
 {
-    if (parser->rest.len == 0 || parser->rest.at[0] != (uint8_t)c) {
-        return false;
+    bool good = host.len > 0;
+
+    for (size_t i = 0; i < host.len; i++) {
+        uint8_t c = host.at[i];
+
+        good = good && c > ' ' && c != 0x7f && c != '[' && c != ']' && c != '|' && c != '\\';
     }
-    parser->rest.at++;
-    parser->rest.len--;
-    return true;
+    return good || line_fail(parser, "has an empty or malformed host");
 }
 
-/* The bytes up to the next of ":;|". */
-static struct span line_word(struct line_parser *parser)
+static bool line_port(struct line_parser *parser, struct span word, int64_t least, uint16_t *port)
 {
-    struct span word = span_make(parser->rest.at, 0);
+    int64_t value;
 
-    while (word.len < parser->rest.len && parser->rest.at[word.len] != ':' &&
-           parser->rest.at[word.len] != ';' && parser->rest.at[word.len] != '|') {
-        word.len++;
+    if (word.len > 1 && word.at[0] == '+' && word.at[1] != '-') {
+        word = span_make(word.at + 1, word.len - 1);
     }
-    parser->rest.at += word.len;
-    parser->rest.len -= word.len;
-    return word;
-}
-
-static bool line_port(struct line_parser *parser, uint16_t *port)
-{
-    uint64_t value;
-
-    if (text_parse_u64(line_word(parser), &value) != ERR_OK || value == 0 || value > UINT16_MAX) {
+    if (text_parse_i64(word, &value) != ERR_OK || value < least || value > UINT16_MAX) {
         return line_fail(parser, "has a port that is not a number from 1 to 65535");
     }
     *port = (uint16_t)value;
@@ -112,9 +136,8 @@ static bool line_word_is(struct span word, const char *name)
     return true;
 }
 
-static bool line_role(struct line_parser *parser)
+static bool line_role(struct line_parser *parser, struct span word)
 {
-    struct span word = line_word(parser);
     enum member_role role;
 
     if (line_word_is(word, "participant")) {
@@ -145,68 +168,58 @@ static struct span line_print_address(struct text *text, struct span host, uint1
     return span_make(from, (size_t)(text->at + text->len - from));
 }
 
-static bool line_address(struct line_parser *parser, struct member_address *address)
+static bool line_address(struct line_parser *parser, struct span text,
+                         struct member_address *address)
 {
-    struct span host;
+    struct line_fields fields;
 
-    if (!line_host(parser, &host)) {
+    if (!line_split_address(parser, text, &fields)) {
         return false;
     }
-    if (!line_skip(parser, ':') || !line_port(parser, &address->quorum_port)) {
+    if (fields.count < 3) {
         return line_fail(parser, "needs host:quorumPort:electionPort");
     }
-    if (!line_skip(parser, ':') || !line_port(parser, &address->election_port)) {
-        return line_fail(parser, "needs host:quorumPort:electionPort");
+    if (!line_host(parser, fields.at[0]) ||
+        !line_port(parser, fields.at[1], 1, &address->quorum_port) ||
+        !line_port(parser, fields.at[2], 1, &address->election_port)) {
+        return false;
     }
     if (address->quorum_port == address->election_port) {
         return line_fail(parser, "uses the same port for quorum and election");
     }
-    if (line_skip(parser, ':') && !line_role(parser)) {
+    if (fields.count > 3 && !line_role(parser, fields.at[3])) {
         return false;
     }
-    address->host = host; /* still in the builder; moved by line_finish */
-    return true;
+    address->host = fields.at[0]; /* still in the builder; moved by line_finish */
+    return fields.count <= LINE_FIELDS_MAX || line_fail(parser, "has unexpected text at the end");
 }
 
-/* [host:]port after a semicolon. */
-static bool line_client(struct line_parser *parser, struct span *client)
+/* [host:]port after a semicolon, or nothing. The port 0 means none, as for clientPort. */
+static bool line_client(struct line_parser *parser, struct span text, struct span *client)
 {
     struct span host = span_text("0.0.0.0");
-    struct span whole = parser->rest;
-    const uint8_t *end = whole.len == 0 ? NULL : memchr(whole.at, ';', whole.len);
+    struct line_fields fields;
     uint16_t port;
 
-    whole.len = end == NULL ? whole.len : (size_t)(end - whole.at);
-    if (whole.len > 0 && memchr(whole.at, ':', whole.len) != NULL) {
-        if (!line_host(parser, &host)) {
-            return false;
-        }
-        if (!line_skip(parser, ':')) {
-            return line_fail(parser, "has a malformed client address");
-        }
-    }
-    if (!line_port(parser, &port)) {
-        return false;
-    }
-    *client = line_print_address(parser->text, host, port);
-    return true;
-}
-
-/* Parse the client addresses: a regular port, a TLS-only port, or both. */
-static bool line_clients(struct line_parser *parser, struct member *member)
-{
-    if (!line_skip(parser, ';')) {
+    if (text.len == 0) {
         return true;
     }
-    if (!line_skip(parser, ';')) {
-        if (!line_client(parser, &member->client)) {
-            return false;
-        }
-        if (!line_skip(parser, ';')) {
-            return true;
-        }
+    if (!line_split_address(parser, text, &fields)) {
+        return false;
     }
-    return line_client(parser, &member->secure);
+    if (fields.count != 1 && fields.count != 2) {
+        return line_fail(parser, "has a malformed client address: write [host:]port");
+    }
+    if (fields.count == 2) { /* Java takes an empty host for the loopback address */
+        host = fields.at[0].len == 0 ? span_text("localhost") : text_trim(fields.at[0]);
+    }
+    if (!line_host(parser, host) || !line_port(parser, fields.at[fields.count - 1], 0, &port)) {
+        return false;
+    }
+    if (port > 0) {
+        *client = line_print_address(parser->text, host, port);
+    }
+    return true;
 }
 
 static void line_sort_addresses(struct member *member)
@@ -258,21 +271,29 @@ static void line_finish(struct line_parser *parser, struct member *member)
 
 const char *member_parse(struct member *member, struct span value, struct text *text)
 {
-    struct line_parser parser = {.rest = value, .text = text};
+    struct line_parser parser = {.text = text};
+    struct span parts[3] = {{0}};
+    struct span addresses[MEMBER_ADDRESSES_MAX];
+    uint32_t part_count = line_split(value, ';', parts, 3);
+    uint32_t count = line_split(parts[0], '|', addresses, MEMBER_ADDRESSES_MAX);
 
-    do {
-        if (member->address_count == MEMBER_ADDRESSES_MAX) {
-            return "has more than 4 addresses";
-        }
-        if (!line_address(&parser, &member->addresses[member->address_count])) {
+    if (count == 0) {
+        return "needs host:quorumPort:electionPort";
+    }
+    if (count > MEMBER_ADDRESSES_MAX) {
+        return "has more than 4 addresses";
+    }
+    for (; member->address_count < count; member->address_count++) {
+        if (!line_address(&parser, addresses[member->address_count],
+                          &member->addresses[member->address_count])) {
             return parser.why;
         }
-        member->address_count++;
-    } while (line_skip(&parser, '|'));
-    if (!line_clients(&parser, member)) {
+    }
+    if (!line_client(&parser, parts[1], &member->client) ||
+        !line_client(&parser, parts[2], &member->secure)) {
         return parser.why;
     }
-    if (parser.rest.len > 0) {
+    if (part_count > 3) {
         return "has unexpected text at the end";
     }
     member->role = parser.has_role ? parser.role : MEMBER_PARTICIPANT;

@@ -101,6 +101,7 @@ ensemble; sed -n 's/^server/&/p' "$work/zoo.cfg" >"$work/members"; sed -i '/^ser
 add "dynamicConfigFile=$work/members"; echo 'server.4=127.0.0.3:2888:3888' >>"$work/members"
 expect 1 '^[^ ]*/members:4: error: server.4 has the same host and port as server.3'
 ensemble; add 'peerType=observer'; expect 0 'peerType has no effect: the line server.1 sets the role participant'
+for ending in ':participant;' ';' ';2181;' ':' '|'; do ensemble; add "server.4=127.0.0.4:2888:3888$ending"; expect 0 ' 0 errors'; done
 ensemble; add 'server.257=127.0.0.4:2888:3888'; expect 0 'server.1 and server.257 may create duplicate session ids'
 # As editors of Windows and PowerShell save it, and with CR alone, where several errors have lines of their own.
 begin; add 'maxClientCnxns=many'; add 'syncEnabled=perhaps'; mv "$work/zoo.cfg" "$work/plain"

@@ -146,6 +146,42 @@ START_TEST(test_lines_may_name_a_secure_client_port)
 }
 END_TEST
 
+/* Templates leave parts empty. Source: the results of Apache's QuorumPeer.QuorumServer. */
+START_TEST(test_lines_may_end_as_in_apache)
+{
+    static const struct {
+        const char *ending, *printed;
+    } lines[] = {
+        {";", ":participant"},
+        {":", ":participant"},
+        {"|", ":participant"},
+        {"::||;;;", ":participant"},
+        {":observer;", ":observer"},
+        {":observer:|;2181;;", ":observer;0.0.0.0:2181"},
+        {":|b:1:2:", "|b:1:2:participant"},
+        {";2181:", ":participant;0.0.0.0:2181"},
+        {";+2181", ":participant;0.0.0.0:2181"},
+        {";[2181]", ":participant;0.0.0.0:2181"},
+        {";:2181", ":participant;localhost:2181"},
+        {"; b:2181", ":participant;b:2181"},
+        {";[::1]:2181::", ":participant;[::1]:2181"},
+        {";0.0.0.0:0", ":participant"},
+        {";;2281:;", ":participant;;0.0.0.0:2281"},
+    };
+
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+        char text[128];
+
+        snprintf(text, sizeof(text), "server.1=a:1:2%s", lines[i].ending);
+        parse(text);
+
+        snprintf(text, sizeof(text), "a:1:2%s", lines[i].printed);
+        ck_assert_msg(span_is(membership.members[0].line, text), "%s", lines[i].ending);
+        membership_drop(&membership);
+    }
+}
+END_TEST
+
 static const struct {
     const char *text;
     uint32_t line;
@@ -163,9 +199,14 @@ static const struct {
     {"server.1=a:1:2:witness", 1, "server.1", "role"},
     {"server.1=a:1:2:observer:3", 1, "server.1", "text at the end"},
     {"server.1=a:1:2:observer|b:1:2:participant", 1, "server.1", "roles"},
-    {"server.1=a:1:2;", 1, "server.1", "port"},
+    {"server.1=a:1:2::observer", 1, "server.1", "role"},
+    {"server.1=a:1:2||b:1:2", 1, "server.1", "host:quorumPort:electionPort"},
+    {"server.1=;2181", 1, "server.1", "host:quorumPort:electionPort"},
     {"server.1=a:1:2;b:c:3", 1, "server.1", "port"},
-    {"server.1=a:1:2;2181;", 1, "server.1", "port"},
+    {"server.1=a:1:2;:", 1, "server.1", "port"},
+    {"server.1=a:1:2;b:;", 1, "server.1", "port"},
+    {"server.1=a:1:2;-1", 1, "server.1", "port"},
+    {"server.1=a:1:2;[2181]:", 1, "server.1", "port"},
     {"server.1=a:1:2;;b:c:3", 1, "server.1", "port"},
     {"server.1=a:1:2;2181;2182;2183", 1, "server.1", "text at the end"},
     {"server.1=[::1:1:2", 1, "server.1", "]"},
@@ -183,7 +224,7 @@ static const struct {
     {"server.1=a:1:2\ngroup.1=1\nweight.1=-1", 3, "weight.1", "number"},
     {"server.1=a:1:2\nweight.1=1", 0, "group", "not in any group"},
     {"server.1=a\\uZZZZ:1:2", 1, "", "escape"},
-    {"server.1=[::1 ]:1:2", 1, "server.1", "without the closing ]"},
+    {"server.1=[::1 ]:1:2", 1, "server.1", "host"},
     {"server.1=a:1:2;[::1]2:3", 1, "server.1", "malformed client address"},
     {"server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2", 3, "group.1", "not a participant"},
     {"server.1=a:1:2\ngroup.1=1\nweight.1=2147483648", 3, "weight.1", "number"},
@@ -463,6 +504,7 @@ Suite *suite_quorum(void)
     tcase_add_test(tcase, test_groups_and_weights_print_as_apache_does);
     tcase_add_test(tcase, test_addresses_are_ready_to_dial);
     tcase_add_test(tcase, test_lines_may_name_a_secure_client_port);
+    tcase_add_test(tcase, test_lines_may_end_as_in_apache);
     tcase_add_test(tcase, test_wrong_texts_name_line_and_key);
     tcase_add_test(tcase, test_a_line_that_is_too_long_when_printed_is_refused);
     tcase_add_test(tcase, test_lines_groups_and_weights_are_bounded);
