@@ -16,6 +16,7 @@
 #define DISK_OPEN_MAX  2u         /* files that a lane keeps open */
 #define DISK_PAD_BYTES (1u << 20) /* zeros written ahead of a log's end at a time */
 #define DISK_PAD_FOR   (1u << 16) /* pad only after appends up to this size */
+#define DISK_END_BYTES 12u        /* zeros that always follow a log: readers stop at them */
 #define DISK_BLOCK     4096u      /* alignment of direct writes */
 
 /* One effect. */
@@ -27,7 +28,7 @@ struct disk_job {
     char path[DISK_PATH_MAX], to[DISK_PATH_MAX];
     uint64_t offset, tag, size;
     uint64_t began_ns, ended_ns;
-    uint8_t *bytes; /* the data to append, or the buffer for a read */
+    uint8_t *bytes; /* the data to append, with room for DISK_END_BYTES, or the buffer for a read */
     size_t len;
     uint8_t *stage; /* NULL, or the buffer for direct writes in which `bytes` lies */
     enum err err;
@@ -137,7 +138,7 @@ void disk_release(struct disk *disk, uint32_t dir, const char *path);
 int disk_do(struct disk_lane *lane, struct disk_job *job);
 /* The lane is idle: write zeros after the end of the log, so that later syncs are cheap. */
 void disk_pad(struct disk_lane *lane);
-/* Close the open files, and truncate their zero padding. */
+/* Close the open files, and truncate their zero padding to DISK_END_BYTES. */
 void disk_forget(struct disk_lane *lane);
 /* Write all of it at `offset`; returns the error number. */
 int disk_write(int fd, struct span bytes, uint64_t offset);
@@ -151,7 +152,8 @@ enum err disk_err(int number);
 
 /* ---- disk_direct.c ---- */
 
-/* Write a job's bytes at the end of this log. */
+/* Write a job's bytes at the end of this file. The same write ends a preallocated log with zeros,
+ * so that they are there whenever the process dies. */
 int disk_write_log(struct disk_lane *lane, struct disk_open *open, const struct disk_job *job);
 /* Memory for the bytes of a long append to a log, from which they can be written directly; NULL if
  * the job is not suitable. Sets `stage`. */

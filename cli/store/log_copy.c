@@ -18,8 +18,6 @@
  * zxid. The original is not changed. zkTxnLogToolkit.sh -r and -c run this command, so its output
  * matches that of Apache's tools. Source: TxnLogToolkit, LogChopper. */
 
-#define RECORD_HEAD_BYTES 12u /* checksum and length */
-
 struct log_copy {
     const char *from, *to;
     bool sums; /* repair bad checksums */
@@ -168,21 +166,21 @@ static enum copy_next copy_record(struct log_copy *copy)
     uint32_t len;
     uint32_t sum;
 
-    if (left < RECORD_HEAD_BYTES || !copy_read(copy, 0, RECORD_HEAD_BYTES) ||
+    if (left < LOG_HEAD_BYTES || !copy_read(copy, 0, LOG_HEAD_BYTES) ||
         (len = peek_u32(copy->room + 8)) == 0) {
         return copy_end(copy);
     }
-    if (len >= left - RECORD_HEAD_BYTES) {
+    if (len >= left - LOG_HEAD_BYTES) {
         (void)copy_fail(copy, "this record is truncated or has an invalid length; the copy omits "
                               "it and the rest of the file");
         copy->corrupt = true;
         return copy_end(copy);
     }
-    if (!copy_read(copy, RECORD_HEAD_BYTES, (size_t)len + 1)) {
+    if (!copy_read(copy, LOG_HEAD_BYTES, (size_t)len + 1)) {
         return copy_fail(copy, "cannot read this record");
     }
-    bytes = span_make(copy->room + RECORD_HEAD_BYTES, len);
-    if (copy->room[RECORD_HEAD_BYTES + len] != 'B') {
+    bytes = span_make(copy->room + LOG_HEAD_BYTES, len);
+    if (copy->room[LOG_HEAD_BYTES + len] != 'B') {
         return copy_fail(copy, "the end-of-record marker is missing");
     }
     if (txn_decode(bytes, &txn) != ERR_OK) {
@@ -208,13 +206,13 @@ static enum copy_next copy_record(struct log_copy *copy)
     if (copy->verbose) {
         log_apache_print(&txn);
     }
-    copy->offset += RECORD_HEAD_BYTES + (uint64_t)len + 1;
+    copy->offset += LOG_HEAD_BYTES + (uint64_t)len + 1;
     copy->last = txn.header.zxid;
     copy->count++;
-    return copy_write(copy, RECORD_HEAD_BYTES + (size_t)len + 1);
+    return copy_write(copy, LOG_HEAD_BYTES + (size_t)len + 1);
 }
 
-/* The header, then all records. */
+/* The header, all records, and the zeros that end a log. */
 static int copy_all(struct log_copy *copy)
 {
     enum copy_next next;
@@ -231,7 +229,11 @@ static int copy_all(struct log_copy *copy)
     while (next == COPY_CONTINUE) {
         next = copy_record(copy);
     }
-    return next == COPY_DONE ? CLI_OK : CLI_VIOLATED;
+    if (next == COPY_DONE) {
+        memset(copy->room, 0, LOG_HEAD_BYTES);
+        next = copy_write(copy, LOG_HEAD_BYTES);
+    }
+    return next != COPY_FAILED ? CLI_OK : CLI_VIOLATED;
 }
 
 /* Prints an error on failure. The caller closes copy->in in either case. */

@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "live/os/owner.h"
 #include "protocol/store/store_aside.h"
+#include "protocol/store/store_log.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -204,9 +205,11 @@ static bool files_sync(const struct recover_place *place)
     return true;
 }
 
-/* Copy the first `len` bytes to a file; it is durable before it gets its name. */
-static bool files_copy(const char *from, const char *to, uint64_t len)
+/* Copy the first `len` bytes to a file, and append `zeros` zero bytes. The file is durable before
+ * it gets its name. */
+static bool files_copy(const char *from, const char *to, uint64_t len, uint64_t zeros)
 {
+    const off_t size = (off_t)(len + zeros);
     static uint8_t room[1 << 20];
     char scratch[RECOVER_PATH_MAX + 2 * RECOVER_NAME_MAX];
     int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -222,7 +225,7 @@ static bool files_copy(const char *from, const char *to, uint64_t len)
         good = got > 0 && write(out, room, (size_t)got) == got;
         len -= good ? (uint64_t)got : 0;
     }
-    good = good && fsync(out) == 0;
+    good = good && ftruncate(out, size) == 0 && fsync(out) == 0;
     good = good && rename(scratch, to) == 0;
     if (!good) {
         (void)files_fail(to);
@@ -246,7 +249,7 @@ static bool files_link(const struct recover_place *place, const struct recover_f
     snprintf(from, sizeof from, "%s", recover_path(place, file));
     return ((file->dir == DIR_DATA || file->drop || file->keep < file->size) &&
             link(from, recover_path(place, &target)) == 0) ||
-           files_copy(from, recover_path(place, &target), file->size);
+           files_copy(from, recover_path(place, &target), file->size, 0);
 }
 
 static bool files_unlink(const struct recover_place *place, const struct recover_file *file)
@@ -317,13 +320,14 @@ bool recover_cut(const struct recover_place *place)
     }
     for (uint32_t i = place->count; i-- > 0;) {
         const struct recover_file *file = &place->files[i];
+        uint64_t zeros = files_is_log(file->name) ? LOG_HEAD_BYTES : 0;
         char path[RECOVER_PATH_MAX + RECOVER_NAME_MAX + 1];
 
         if (!files_is_current(file) || (!file->drop && file->keep == file->size)) {
             continue;
         }
         snprintf(path, sizeof path, "%s", recover_path(place, file));
-        if (file->drop ? !files_unlink(place, file) : !files_copy(path, path, file->keep)) {
+        if (file->drop ? !files_unlink(place, file) : !files_copy(path, path, file->keep, zeros)) {
             return false;
         }
     }

@@ -351,7 +351,7 @@ static struct disk_job *disk_make_job(struct disk *disk, const struct effect *ef
         job->len = effect->bytes.len;
         job->bytes = disk_stage_job(disk, job);
         if (job->bytes == NULL) {
-            job->bytes = live_need(disk->live, malloc(job->len + 1));
+            job->bytes = live_need(disk->live, malloc(job->len + DISK_END_BYTES));
         }
         if (job->len > 0) {
             memcpy(job->bytes, effect->bytes.at, job->len);

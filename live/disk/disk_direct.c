@@ -25,7 +25,7 @@ static uint8_t *disk_new_stage(void)
 uint8_t *disk_stage_job(struct disk *disk, struct disk_job *job)
 {
     if (job->kind != FX_APPEND || job->quick || disk->lanes[job->dir].prealloc == 0 ||
-        job->len <= DISK_PAD_FOR || job->len > DISK_STAGE_BYTES - DISK_BLOCK) {
+        job->len <= DISK_PAD_FOR || job->len > DISK_STAGE_BYTES - DISK_BLOCK - DISK_END_BYTES) {
         return NULL;
     }
     job->stage = disk->spare_stage != NULL ? disk->spare_stage : disk_new_stage();
@@ -75,9 +75,9 @@ static int disk_write_direct(struct disk_lane *lane, struct disk_open *open,
     uint8_t *stage = job->stage != NULL ? job->stage : lane->stage;
 
     while (done < job->len) {
-        size_t room = DISK_STAGE_BYTES - filled;
+        size_t room = DISK_STAGE_BYTES - DISK_END_BYTES - filled;
         size_t part = job->len - done < room ? job->len - done : room;
-        size_t whole = (filled + part + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
+        size_t whole = (filled + part + DISK_END_BYTES + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
         size_t kept;
         int number;
 
@@ -105,6 +105,8 @@ static int disk_write_direct(struct disk_lane *lane, struct disk_open *open,
 
 int disk_write_log(struct disk_lane *lane, struct disk_open *open, const struct disk_job *job)
 {
+    size_t len = job->len;
+
     disk_go_direct(lane, open, job);
     if (open->direct) {
         int number = disk_write_direct(lane, open, job);
@@ -118,5 +120,9 @@ int disk_write_log(struct disk_lane *lane, struct disk_open *open, const struct 
         }
         lane->no_direct = true; /* the file system needs larger blocks */
     }
-    return disk_write(open->fd, span_make(job->bytes, job->len), job->offset);
+    if (lane->prealloc > 0 && open->padded < job->offset + len + DISK_END_BYTES) {
+        memset(job->bytes + len, 0, DISK_END_BYTES);
+        len += DISK_END_BYTES;
+    }
+    return disk_write(open->fd, span_make(job->bytes, len), job->offset);
 }

@@ -166,12 +166,28 @@ int disk_replace(const char *path, struct span bytes)
 
 /* ---- open files ---- */
 
+/* Let a preallocated log end with zeros again, after a truncation or a crash. Errors are ignored,
+ * because only other programs need the zeros, and a full disk must not prevent a recovery. */
+static void disk_end_log(const struct disk_lane *lane, int fd)
+{
+    static const uint8_t zeros[DISK_END_BYTES];
+    uint8_t last[DISK_END_BYTES];
+    off_t size = lane->prealloc > 0 ? lseek(fd, 0, SEEK_END) : 0;
+
+    if (size >= DISK_END_BYTES &&
+        pread(fd, last, sizeof last, size - DISK_END_BYTES) == (ssize_t)sizeof last &&
+        memcmp(last, zeros, sizeof last) != 0) {
+        int ignored = ftruncate(fd, size + DISK_END_BYTES);
+        (void)ignored;
+    }
+}
+
 static void disk_close(struct disk_open *open)
 {
     if (open->fd >= 0) {
-        if (open->padded > open->end && open->end > 0) {
+        if (open->padded > open->end + DISK_END_BYTES && open->end > 0) {
             /* Remove the padding. If that fails, readers skip it. */
-            int ignored = ftruncate(open->fd, (off_t)open->end);
+            int ignored = ftruncate(open->fd, (off_t)(open->end + DISK_END_BYTES));
             (void)ignored;
         }
         close(open->fd);
@@ -270,6 +286,12 @@ static int disk_append(struct disk_lane *lane, const struct disk_job *job)
     }
     number = disk_write_log(lane, open, job);
     if (number != 0) {
+        /* A part of the write may have replaced the zeros, and the process may stop before it
+         * repairs the log. */
+        if (lane->prealloc > 0 && ftruncate(open->fd, (off_t)job->offset) == 0) {
+            disk_end_log(lane, open->fd);
+            open->padded = 0;
+        }
         return number;
     }
     open->end = job->offset + job->len;
@@ -292,6 +314,9 @@ static int disk_sync(struct disk_lane *lane, const struct disk_job *job)
 
     if (open == NULL) {
         return errno;
+    }
+    if (open->end == 0) { /* a recovery syncs the newest log without appending to it */
+        disk_end_log(lane, open->fd);
     }
     if (fdatasync(open->fd) != 0) {
         number = errno;
@@ -343,8 +368,11 @@ static int disk_truncate(struct disk_lane *lane, const struct disk_job *job)
     if (fd < 0) {
         return errno;
     }
-    if (ftruncate(fd, (off_t)job->size) != 0 || fsync(fd) != 0) {
+    if (ftruncate(fd, (off_t)job->size) != 0) {
         number = errno;
+    } else {
+        disk_end_log(lane, fd);
+        number = fsync(fd) == 0 ? 0 : errno;
     }
     close(fd);
     return number == 0 ? disk_sync_directory(job->path) : number;

@@ -7,9 +7,8 @@
 
 /* Limits on the search for a valid record after corruption. Bytes that only look like a record are
  * rare, so a file with many of them is refused instead of being searched for hours. */
-#define LOG_HUNTS_MAX  64u
-#define LOG_HEAD_BYTES 12u /* checksum and length */
-#define LOG_BLANK_MIN  5u  /* more zeros than a record can begin with */
+#define LOG_HUNTS_MAX 64u
+#define LOG_BLANK_MIN 5u /* more zeros than a record can begin with */
 
 void log_put_header(struct bytes *out)
 {

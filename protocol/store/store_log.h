@@ -16,6 +16,7 @@
 #define LOG_VERSION      2
 #define LOG_HEADER_BYTES 16u
 #define LOG_RECORD_BYTES 13u /* framing overhead per txn */
+#define LOG_HEAD_BYTES   12u /* checksum and length; that many zeros end a log */
 #define LOG_RECORD_END   0x42
 
 void log_put_header(struct bytes *out);
