@@ -89,6 +89,11 @@ struct input {
         struct {
             uint32_t conn;
             uint64_t queued; /* bytes of output that the driver holds now */
+            /* Bytes of input that have arrived and are not consumed, including those in the socket
+             * of a throttled connection. */
+            uint64_t received;
+            bool blocked;    /* output waits for the peer, in the driver or in the socket */
+            bool progressed; /* the peer has taken output that was blocked at the last IN_DRAINED */
         } drained;
         struct {
             uint32_t conn;

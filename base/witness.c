@@ -89,6 +89,9 @@ static void write_input(struct bytes *out, const struct input *in)
     case IN_DRAINED:
         bytes_u32(out, in->drained.conn);
         bytes_u64(out, in->drained.queued);
+        bytes_u64(out, in->drained.received);
+        bytes_bool(out, in->drained.blocked);
+        bytes_bool(out, in->drained.progressed);
         return;
     case IN_BYTES:
         bytes_u32(out, in->bytes.conn);
@@ -237,6 +240,9 @@ static void read_rest(struct reader *reader, struct input *in)
     case IN_DRAINED:
         in->drained.conn = reader_u32(reader);
         in->drained.queued = reader_u64(reader);
+        in->drained.received = reader_u64(reader);
+        in->drained.blocked = reader_u8(reader) != 0;
+        in->drained.progressed = reader_u8(reader) != 0;
         return;
     case IN_BYTES:
         in->bytes.conn = reader_u32(reader);

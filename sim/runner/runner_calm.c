@@ -86,6 +86,7 @@ uint64_t guest_calm_us(struct guest_run *run)
             (whole->down[p] && !whole->process_client[p])) {
             return 0;
         }
+        since_us = later(since_us, sim_glitch_us(whole->sim, p));
     }
     return run_link_is_well(whole) && now_us > since_us ? now_us - since_us : 0;
 }
@@ -98,11 +99,11 @@ bool guest_is_paused(const struct guest_run *run, uint32_t process)
 uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
 {
     const struct run *whole = run_of(run);
+    uint64_t since_us = later(whole->touched_us[process], sim_glitch_us(whole->sim, process));
 
-    return whole->down[process] || !works(whole, process) ||
-                   whole->touched_us[process] > sim_now(whole->sim)
+    return whole->down[process] || !works(whole, process) || since_us > sim_now(whole->sim)
                ? GUEST_UNWELL
-               : whole->touched_us[process];
+               : since_us;
 }
 
 static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)

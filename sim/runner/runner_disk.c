@@ -1,5 +1,9 @@
 #include "sim/runner/runner_in.h"
 
+#include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
+#include "sim/world/program.h"
+
 /* disk faults. Lasting faults change single settings, which afterwards return to their values from
  * before the first fault. Corruption changes files at once, without notifying the process. */
 
@@ -32,13 +36,31 @@ static void disk_set_stall(struct sim_disk *disk, const struct sim_disk *base,
     }
 }
 
+/* Does the line fail a single operation? */
+static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fault,
+                            const struct scn_arg *args, bool on)
+{
+    if ((fault != SCN_EIO && fault != SCN_FULL && fault != SCN_FAIL_FSYNC) || !args[0].given) {
+        return false;
+    }
+    if (sim_is_program(run->sim, process)) {
+        guest_refuse(&run->face, process, "nth=", "the disk of a program fails only for a time");
+        return true;
+    }
+    sim_set_glitch(run->sim, process,
+                   fault == SCN_EIO ? SIM_GLITCH_EIO
+                                    : (fault == SCN_FULL ? SIM_GLITCH_FULL : SIM_GLITCH_SYNC),
+                   on ? (uint64_t)args[0].number : 0);
+    return true;
+}
+
 static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
                      const struct scn_arg *args, bool on)
 {
     const struct sim_disk *base;
     struct sim_disk disk;
 
-    if (!run_disk_remember(run)) {
+    if (disk_set_glitch(run, process, fault, args, on) || !run_disk_remember(run)) {
         return;
     }
     base = &run->base_disks[process];
@@ -73,6 +95,7 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         break;
     case SCN_REPAIR:
         disk = *base;
+        sim_set_glitch(run->sim, process, SIM_GLITCH_EIO, 0);
         break;
     default:
         return;

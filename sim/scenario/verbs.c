@@ -127,6 +127,12 @@ static const struct guest_param verb_stuck[] = {
      .words = "data|log",
      .help = "only the device of this directory; see `disk devices=separate`"},
 };
+static const struct guest_param verb_disk_error[] = {
+    {.name = "nth",
+     .kind = GUEST_NUMBER,
+     .flags = GUEST_KEYED,
+     .help = "only this one of the affected operations fails, counted from now"},
+};
 static const struct guest_param verb_narrow[] = {
     {.name = "KIB", .kind = GUEST_NUMBER, .help = "bandwidth in KiB per second"},
 };
@@ -221,11 +227,14 @@ const struct scn_verb scn_verbs[] = {
      "now][: the first one that exceeds the current usage by {left} KiB]"},
     {"lie-fsync", SCN_LIE_FSYNC, SCN_SCOPE_ROLES, true, NULL, 0,
      "make fsync on {1} report success without making the data durable"},
-    {"fail-fsync", SCN_FAIL_FSYNC, SCN_SCOPE_ROLES, true, NULL, 0,
-     "make every fsync of {1} fail; the affected data never reaches the disk"},
-    {"eio", SCN_EIO, SCN_SCOPE_ROLES, true, NULL, 0,
-     "make every disk operation of {1} fail with an I/O error"},
-    {"full", SCN_FULL, SCN_SCOPE_ROLES, true, NULL, 0, "make the disk of {1} full"},
+    {"fail-fsync", SCN_FAIL_FSYNC, SCN_SCOPE_ROLES, true, PARAMS(verb_disk_error),
+     "make[ every fsync{!nth}][ fsync number {nth}] of {1} fail; the affected data never reaches "
+     "the disk"},
+    {"eio", SCN_EIO, SCN_SCOPE_ROLES, true, PARAMS(verb_disk_error),
+     "make[ every disk operation{!nth}][ disk operation number {nth}] of {1} fail with an I/O "
+     "error"},
+    {"full", SCN_FULL, SCN_SCOPE_ROLES, true, PARAMS(verb_disk_error),
+     "make the disk of {1} full[, only for write number {nth}]"},
     {"stuck", SCN_STUCK, SCN_SCOPE_ROLES, true, PARAMS(verb_stuck),
      "make every disk operation of {1} hang[ in its {dir} directory]"},
     {"slow", SCN_SLOW, SCN_SCOPE_ROLES, true, PARAMS(verb_times),

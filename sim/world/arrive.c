@@ -4,7 +4,8 @@
 #include "sim/world/faults.h"
 #include "sim/world/world.h"
 
-#define ARRIVE_RETRY_US 1000000u /* between attempts to reach an unresponsive host */
+#define ARRIVE_RETRY_US    1000000u /* between attempts to reach an unresponsive host */
+#define ARRIVE_READS_PER_S 20u      /* of a slow reader */
 
 /* The link holds back the first segment. True: it has been handled. */
 static bool arrive_blocked(struct sim *sim, struct sim_conn *conn, uint32_t side)
@@ -176,21 +177,41 @@ static void arrive_deliver(struct sim *sim, struct sim_conn *conn, uint32_t side
     }
 }
 
+/* Since when the first segment has waited to be read. */
+static uint64_t arrive_unread_us(const struct sim_flow *flow)
+{
+    uint64_t sent_us = sim_flow_segment(flow, 0)->sent_us;
+
+    return sent_us > flow->read_us ? sent_us : flow->read_us;
+}
+
 static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
 {
     struct sim_flow *flow = &conn->flows[side];
     struct sim_process *p = sim->processes[conn->ends[1 - side].process];
     uint64_t shown = flow->withheld ? flow->withheld_from : flow->arrived;
+    uint64_t rate = p->reader.bytes_per_s;
+    uint64_t from = flow->arrived;
+    uint64_t last = rate == 0 ? UINT64_MAX : from + rate / ARRIVE_READS_PER_S + 1;
 
     ENSURE(flow->segment_count > 0);
     ENSURE(sim_flow_segment(flow, 0)->due_us <= sim->now_us);
+    p->reading_us += sim->now_us - arrive_unread_us(flow);
     do {
-        flow->arrived = sim_flow_segment(flow, 0)->end;
-        p->input_delay_us = sim->now_us - sim_flow_segment(flow, 0)->sent_us;
+        const struct sim_segment *head = sim_flow_segment(flow, 0);
+
+        p->input_delay_us = sim->now_us - head->sent_us;
+        if (head->end > last) {
+            flow->arrived = last;
+            break;
+        }
+        flow->arrived = head->end;
         flow->segment_head++;
         flow->segment_count--;
     } while (flow->segment_count > 0 && sim_flow_segment(flow, 0)->mark == SEGMENT_BYTES &&
              sim_flow_segment(flow, 0)->due_us <= sim->now_us);
+    flow->read_us = sim->now_us;
+    flow->read_due_us = rate == 0 ? 0 : sim->now_us + (flow->arrived - from) * 1000000 / rate;
     sim_flow_arm(sim, conn, side);
     arrive_deliver(sim, conn, side, shown);
 }
@@ -253,7 +274,7 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
     if (flow->segment_count == 0) {
         return;
     }
-    if (sim_flow_segment(flow, 0)->due_us > sim->now_us) {
+    if (sim_flow_due_us(flow) > sim->now_us) {
         sim_flow_arm(sim, conn, side);
         return;
     }
@@ -307,6 +328,33 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
     arrive_mark(sim, conn, side, mark);
 }
 
+/* ---- slow readers ---- */
+void sim_set_reader(struct sim *sim, uint32_t process, struct sim_reader reader)
+{
+    ENSURE(process < sim->process_count);
+    sim->processes[process]->reader = reader;
+}
+
+uint64_t sim_reading_us(const struct sim *sim, uint32_t process)
+{
+    const struct sim_process *p = sim->processes[process];
+    uint64_t reading_us = p->reading_us;
+
+    if (p->reader.bytes_per_s == 0 && p->reader.socket_bytes == 0) {
+        return 0;
+    }
+    for (struct list *at = p->ends.next; at != &p->ends; at = at->next) {
+        uint32_t side;
+        const struct sim_conn *conn = sim_conn_of(LIST_ITEM(at, struct sim_end, link), &side);
+        const struct sim_flow *flow = &conn->flows[1 - side];
+
+        reading_us += flow->segment_count > 0 && flow->sent > flow->arrived
+                          ? sim->now_us - arrive_unread_us(flow)
+                          : 0;
+    }
+    return reading_us;
+}
+
 /* ---- consuming ---- */
 void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
 {
@@ -322,6 +370,40 @@ void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
     } else {
         arrive_give(sim, conn, side);
     }
+}
+
+/* The input of the end `side` that is not consumed: offered, or in its socket. */
+static uint64_t arrive_received(const struct sim *sim, const struct sim_conn *conn, uint32_t side)
+{
+    const struct sim_flow *flow = &conn->flows[1 - side];
+    const struct sim_pair *pair =
+        sim_pair_at(sim, conn->ends[1 - side].process, conn->ends[side].process);
+    bool passes = conn->ends[side].throttled && !flow->stalled && !pair->link.cut && !conn->severed;
+    uint64_t full = flow->arrived + flow->socket_bytes;
+    uint64_t end = flow->arrived;
+
+    for (uint32_t i = 0; passes && i < flow->segment_count && end < full &&
+                         sim_flow_segment(flow, i)->due_us <= sim->now_us;
+         i++) {
+        end = sim_flow_segment(flow, i)->end;
+    }
+    return (end < full ? end : full) - flow->taken;
+}
+
+/* The receiver's socket is half of what the sockets hold. The rest waits at the sender. */
+void sim_flow_describe(struct sim *sim, struct sim_conn *conn, uint32_t side, struct input *in)
+{
+    struct sim_flow *flow = &conn->flows[side];
+
+    *in =
+        (struct input){.kind = IN_DRAINED,
+                       .drained = {.conn = conn->ends[side].number,
+                                   .queued = sim_flow_queued(flow),
+                                   .received = arrive_received(sim, conn, side),
+                                   .blocked = flow->sent - flow->offered > flow->socket_bytes / 2,
+                                   .progressed = flow->blocked && flow->offered > flow->reported}};
+    flow->blocked = in->drained.blocked;
+    flow->reported = flow->offered;
 }
 
 void sim_flow_tell_queued(struct sim *sim, struct sim_conn *conn, uint32_t side)

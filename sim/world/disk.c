@@ -455,6 +455,8 @@ static bool disk_allow_replace(struct sim *sim, struct sim_process *p, const str
 void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
     struct sim_file *file;
+    struct sim_disk set;
+    bool glitches;
 
     if (effect->name.len == 0 || effect->name.len > SIM_FILE_NAME_MAX ||
         (effect->kind == FX_RENAME &&
@@ -470,6 +472,8 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
         return;
     }
     file = sim_file_find(&p->disk, (enum file_dir)effect->dir, effect->name);
+    set = p->disk.set;
+    glitches = p->disk.glitch_nth > 0 && sim_glitch_begin(sim, &p->disk, effect);
     if (p->program != NULL) {
         sim_cache_effect(sim, p, effect, file);
     } else if (effect->kind == FX_APPEND) {
@@ -486,6 +490,9 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
             p->barrier = true;
             p->rest_tag = effect->tag;
         }
+    }
+    if (glitches) {
+        p->disk.set = set;
     }
 }
 

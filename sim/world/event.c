@@ -221,10 +221,9 @@ static void scheduled_conn(struct sim *sim, struct sim_process *p,
         end->offering = false;
         sim_flow_offer(sim, conn, 1 - side);
     } else if (end->usable) {
-        struct input in = {
-            .kind = IN_DRAINED,
-            .drained = {.conn = end->number, .queued = sim_flow_queued(&conn->flows[side])}};
+        struct input in;
 
+        sim_flow_describe(sim, conn, side, &in);
         sim_step(sim, p, &in, NULL);
     }
 }

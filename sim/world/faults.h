@@ -26,6 +26,17 @@ uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
  * whether it was then delivered, held back or discarded. The count wraps around. */
 uint32_t sim_link_uses(struct sim *sim, uint32_t from, uint32_t to);
 
+/* ---- one failing disk operation ---- */
+enum sim_disk_glitch {
+    SIM_GLITCH_EIO,  /* counts every file effect */
+    SIM_GLITCH_FULL, /* counts appends and replaces */
+    SIM_GLITCH_SYNC  /* counts syncs and replaces */
+};
+/* Only the nth operation from now fails, as with that flag of struct sim_disk. 0 cancels it. */
+void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth);
+/* When the last such failure is reported to the process; 0 if there was none. */
+uint64_t sim_glitch_us(const struct sim *sim, uint32_t process);
+
 /* ---- stragglers: datagrams that arrive long after they were sent, alone or as a second copy ----
  *
  * A straggler does not hold up later datagrams. It is already on its way when it has been sent, so

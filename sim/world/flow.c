@@ -23,9 +23,11 @@ void sim_flow_init(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct sim_segment *segments = flow->segments;
     uint64_t room = flow->room;
     uint32_t segment_room = flow->segment_room;
+    uint32_t socket_bytes = sim->processes[conn->ends[0].process]->reader.socket_bytes;
 
     *flow = (struct sim_flow){
         .at = at, .room = room, .segments = segments, .segment_room = segment_room};
+    flow->socket_bytes = socket_bytes != 0 ? socket_bytes : SEND_LOW_MARK;
     ring_init(&flow->passages, sim->mem, sizeof(struct sim_passage));
     flow->coded = conn->codec != NULL &&
                   (sim->options.seed != 0 || sim->options.trace >= SIM_TRACE_MESSAGES ||
@@ -79,7 +81,7 @@ void sim_flow_arm(struct sim *sim, struct sim_conn *conn, uint32_t side)
     if (flow->waiting || flow->segment_count == 0) {
         return;
     }
-    due_us = sim_flow_segment(flow, 0)->due_us;
+    due_us = sim_flow_due_us(flow);
     due_us = due_us < sim->now_us ? sim->now_us : due_us;
     if (flow->token == 0 || flow->armed_us > due_us) {
         flow->armed_us = due_us;
@@ -131,10 +133,12 @@ static inline void flow_queue(struct sim *sim, struct sim_conn *conn, uint32_t s
     sim_flow_arm(sim, conn, side);
 }
 
-/* A reset is noticed even by a process that reads nothing. */
+/* A reset is noticed even by a process that reads nothing, or lags behind. */
 static bool flow_unread(const struct sim *sim, const struct sim_end *receiver)
 {
-    return receiver->throttled || sim->processes[receiver->process]->deaf;
+    const struct sim_process *p = sim->processes[receiver->process];
+
+    return receiver->throttled || p->deaf || p->reader.bytes_per_s != 0;
 }
 
 void sim_flow_mark(struct sim *sim, struct sim_conn *conn, uint32_t side, enum segment_mark mark,

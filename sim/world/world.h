@@ -21,6 +21,7 @@
 #include "sim/world/misuse.h"
 #include "sim/world/outside.h"
 #include "sim/world/program.h"
+#include "sim/world/reader.h"
 
 #include <setjmp.h>
 
@@ -114,8 +115,13 @@ struct sim_flow {
     uint64_t offered; /* the receiver has read up to here, but may wait for the rest of a frame */
     uint64_t arrived; /* offered to the receiver */
     uint64_t sent;
-    uint64_t cut;      /* start of the next record for the codec */
-    bool tell_drained; /* the sender requested an IN_DRAINED */
+    uint64_t cut;          /* start of the next record for the codec */
+    bool tell_drained;     /* the sender requested an IN_DRAINED */
+    bool blocked;          /* as the last IN_DRAINED reported it */
+    uint64_t reported;     /* `offered` at that time */
+    uint32_t socket_bytes; /* what the sockets hold */
+    uint64_t read_us;      /* when the receiver last got bytes */
+    uint64_t read_due_us;  /* a slow receiver gets no more before this */
     uint64_t last_due_us;
     uint64_t stale_us; /* when the last data that was sent before a change of the link arrives */
     struct sim_segment *segments;
@@ -245,6 +251,9 @@ struct sim_store {
     uint32_t count, room;
     struct sim_file *last; /* the file used last: most effects name it again */
     uint64_t unmade;       /* hash of the name of a file that an append failed to create; or 0 */
+    enum sim_disk_glitch glitch;
+    uint64_t glitch_nth; /* operations until then; 0: none fails */
+    uint64_t glitch_us;  /* sim_glitch_us */
     struct sim_disk_journal journals[DEVICES];
     struct sim_lane lanes[LANES];
 };
@@ -295,6 +304,8 @@ struct sim_process {
     struct sim_clock clock;
     uint64_t rate_set_us;    /* sim_timing */
     uint64_t input_delay_us; /* sim_timing */
+    struct sim_reader reader;
+    uint64_t reading_us; /* sim_reading_us, up to the last bytes that it got */
     struct sim_numbers numbers;
     struct list ends;
     uint64_t moved_us; /* when it got its address */
@@ -649,6 +660,14 @@ static inline struct sim_segment *sim_flow_segment(const struct sim_flow *flow, 
 {
     return &flow->segments[(flow->segment_head + i) & (flow->segment_room - 1)];
 }
+/* When the receiver can get the first segment. */
+static inline uint64_t sim_flow_due_us(const struct sim_flow *flow)
+{
+    const struct sim_segment *head = sim_flow_segment(flow, 0);
+
+    return head->mark == SEGMENT_BYTES && flow->read_due_us > head->due_us ? flow->read_due_us
+                                                                           : head->due_us;
+}
 static inline uint8_t *sim_flow_byte(const struct sim_flow *flow, uint64_t position)
 {
     return flow->at + (position - flow->start);
@@ -672,8 +691,10 @@ static inline uint64_t sim_flow_queued(const struct sim_flow *flow)
 {
     uint64_t unread = flow->sent - flow->offered;
 
-    return unread > SEND_LOW_MARK ? unread - SEND_LOW_MARK : 0;
+    return unread > flow->socket_bytes ? unread - flow->socket_bytes : 0;
 }
+/* Fill in an IN_DRAINED for the end `side`. */
+void sim_flow_describe(struct sim *sim, struct sim_conn *conn, uint32_t side, struct input *in);
 void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side);
 /* Offer bytes that arrived and were not taken. */
 void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side);
@@ -727,6 +748,11 @@ void sim_file_settle(struct sim *sim, struct sim_file *file, uint64_t mark);
 void sim_moves_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_t mark);
 void sim_moves_settle_all(struct sim *sim, struct sim_store *disk);
 void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *move);
+
+/* ---- glitch.c ---- */
+/* Count an effect while glitch_nth is set. If it is the one to fail, this changes disk->set, which
+ * the caller restores afterwards. */
+bool sim_glitch_begin(struct sim *sim, struct sim_store *disk, const struct effect *effect);
 
 /* ---- cache.c: the disk of a program ---- */
 void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect,

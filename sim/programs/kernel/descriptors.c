@@ -220,7 +220,8 @@ HANDLER(ioctl)
     if (object->kind == OBJECT_OUTPUT) {
         return ioctl_terminal(thread, request);
     }
-    if (request == FIONREAD || (request == SIOCOUTQ && object->socket != NULL)) {
+    if (request == FIONREAD ||
+        ((request == SIOCOUTQ || request == SIOCOUTQNSD) && object->socket != NULL)) {
         number = request == FIONREAD ? (int)object_unread(object) : 0;
         thread->now.polled = number == 0;
         return thread_put(thread, arg(thread, 2), &number, sizeof(number));
