@@ -62,8 +62,8 @@ struct live_options {
     uint64_t prealloc_bytes;   /* zeros to write after the end of a log; 0: none */
     uint32_t accepted_max;     /* limit on open accepted connections, over all ports */
     uint64_t send_limit_bytes; /* a peer with more unread data than this is disconnected */
-    /* limit on unread output and partial input of all clients; above it, the clients that hold the
-     * most are disconnected; 0: no limit */
+    /* When the unconsumed input of clients takes an eighth of this, less is read from each at a
+     * time; 0: never. */
     uint64_t buffer_bytes;
     bool dial_keep_alive;
     bool dial_tls;                                   /* with LIVE_KEYS_QUORUM */

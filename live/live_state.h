@@ -78,11 +78,9 @@ struct live {
     uint32_t accepted_count; /* open now, those that linger included */
     uint32_t accepted_max;
     uint32_t kept_count;    /* the part of accepted_max that `for_clients` listeners may not use */
-    uint64_t kept;          /* memory of clients' connections, above a small amount for each */
-    uint64_t evicted_count; /* closed for using too much memory since the last log line */
-    uint64_t evicted_logged_ms; /* time of that line */
-    uint64_t refused_count;     /* refused at the connection limit since the last log line */
-    uint64_t refused_at_ms;     /* time of that line */
+    uint64_t input_bytes;   /* size of the input buffers of all clients */
+    uint64_t refused_count; /* refused at the connection limit since the last log line */
+    uint64_t refused_at_ms; /* time of that line */
     struct tls_context *tls[LIVE_KEYS_COUNT];
     struct bytes plain;        /* decrypted bytes of one read */
     struct net_tls *keys;      /* net_tls.c */

@@ -82,7 +82,7 @@
       "") /* the history of a server, up to zxid, is about to be replaced by another one */        \
     X(SAME_ID, "same-id", "peer", "port", "", "addresses") /* two servers have one myid */         \
     X(CLIENT_CUT, "client-cut", "session", "bytes", "count",                                       \
-      "why") /* closed for unread replies; count: since the last such event */                     \
+      "why") /* closed for memory; why: a CUT_ text; count: since the last such event */           \
     X(TURNED_AWAY, "turned-away", "why", "number", "count",                                        \
       "client") /* enum turned_away; count: since the last event of this kind and host */          \
     X(CLIENTS_KEPT, "keeps-clients", "kept", "lost", "ms",                                         \
@@ -97,7 +97,8 @@
     X(PEER_LOGIN, "peer-login", "peer", "outcome", "count",                                        \
       "why") /* enum peer_login; count: since the last event of this kind and peer */              \
     X(LOGGED_IN, "logged-in", "session", "mechanism", "super", "name") /* a client's SASL login */ \
-    X(SASL_ACLS, "sasl-acls", "nodes", "", "", "") /* the data has them, but nobody can log in */
+    X(SASL_ACLS, "sasl-acls", "nodes", "", "", "") /* the data has them, but nobody can log in */  \
+    X(WAITS, "waits", "session", "for", "", "") /* a connection begins to wait: enum wait_cause */
 
 enum trace_kind {
     TRACE_NONE = 0,
@@ -142,6 +143,19 @@ enum turned_away {
     AWAY_LOGIN,       /* its SASL login failed (detail: why); enum sasl_failure */
     AWAY_COUNT
 };
+/* What a client's connection waits for. */
+enum wait_cause {
+    WAIT_OUTPUT, /* its client, to read earlier output */
+    WAIT_LEASE,  /* the confirmation of a heartbeat */
+    WAIT_MEMORY, /* memory for a large response */
+    WAIT_QUEUE,  /* room in its own queue */
+    WAIT_LOAD,   /* a lower load of the server */
+    WAIT_UPLOAD  /* memory for the rest of a large request */
+};
+/* Why a connection is closed for memory. */
+#define CUT_FROZEN      "its client is frozen, and other clients need the memory"
+#define CUT_SEND_LIMIT  "it has reached terrarium.sendLimitBytes"
+#define CUT_LAST_RESORT "all clients together hold twice terrarium.bufferBytes"
 /* How a SASL login between servers ended. The detail of `why` describes the connection; more may
  * follow after ": ". `peer` is the id that an accepted peer claims, or -1. */
 enum peer_login {

@@ -533,9 +533,10 @@ static const char *server_fault_text(struct server_log *log, const struct effect
     case TRACE_CLIENT_CUT:
         snprintf(room, SERVER_TRACE_MAX,
                  "closed the connection of session 0x%" PRIx64 ", which left %" PRIu64
-                 " bytes unread: other clients need the memory, which terrarium.bufferBytes limits "
-                 "(%" PRIu64 " such connections since the last such line)",
-                 trace->a, trace->b, trace->c);
+                 " bytes unread or incomplete: %.*s (%" PRIu64
+                 " such connections since the last such line)",
+                 trace->a, trace->b, (int)trace->bytes.len, (const char *)trace->bytes.at,
+                 trace->c);
         return "WARN";
     case TRACE_TURNED_AWAY:
         return server_away_text(trace, room, SERVER_TRACE_MAX);

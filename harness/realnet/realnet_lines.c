@@ -3,7 +3,7 @@
 
 #include "command/command.h"
 #include "sim/scenario/verbs.h"
-#include "sim/zk/zookeeper.h"
+#include "sim/zk/zk_guest.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -88,6 +88,10 @@ static const char *line_refused(const struct scn_line *line)
             }
         }
         return NULL;
+    case SCN_CLIENT:
+        return args[ZK_CLIENT_READ].given || args[ZK_CLIENT_SOCKET].given
+                   ? "read= and socket= are available only in the simulator"
+                   : NULL;
     case SCN_DISK:
         return "all processes share this host's disk";
     case SCN_CLOCK:

@@ -362,9 +362,6 @@ static void live_on_turn(uv_prepare_t *prepare)
     live_flush_log(live);
     net_flush_some(live);
     live->reads_until_ns = 0;
-    if (live->options->buffer_bytes != 0 && live->kept > live->options->buffer_bytes) {
-        net_make_room(live);
-    }
 }
 
 /* ---- stopping ---- */

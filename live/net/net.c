@@ -11,6 +11,7 @@
 #define NET_TLS_FIRST     0x16  /* a handshake's first byte; no ZooKeeper protocol starts with it */
 #define NET_NO_ANSWER_MS  1000u /* a dial that the process abandons this late counts as failed */
 #define NET_SUBJECT_MAX   1024u
+#define NET_READ_LEAST    4096u
 
 struct live_conn *net_find(struct live *live, uint32_t number)
 {
@@ -40,7 +41,7 @@ struct live_conn *net_make(struct live *live, uint32_t number)
 
 static void net_free(struct live_conn *conn)
 {
-    net_count_kept(conn, -(int64_t)conn->kept);
+    conn->live->input_bytes -= conn->client ? conn->in_room : 0;
     list_take(&conn->link);
     bytes_drop(&conn->out);
     bytes_drop(&conn->sealed);
@@ -157,7 +158,7 @@ void net_limit(struct live_conn *conn, uint64_t ms)
 
 static void net_set_room(struct live_conn *conn, uint8_t *in, size_t room)
 {
-    net_count_kept(conn, (int64_t)room - (int64_t)conn->in_room);
+    conn->live->input_bytes += conn->client ? room - conn->in_room : 0;
     conn->in = in;
     conn->in_room = room;
 }
@@ -177,7 +178,8 @@ static bool net_keep(struct live_conn *conn, const uint8_t *at, size_t len)
         if (conn->in_room > LIVE_REST_SMALL) { /* large requests are rare: free the buffer */
             net_drop_room(conn);
         }
-    } else if (conn->in_room >= len) {
+    } else if (conn->in_room >= len &&
+               (!conn->client || conn->in_room <= 4 * len + LIVE_REST_SMALL)) {
         memmove(conn->in, at, len);
     } else {
         size_t room = len < 2048 ? 2048 : len + len / 2;
@@ -232,11 +234,28 @@ void net_take(struct live_conn *conn, const uint8_t *at, size_t len)
     }
 }
 
+/* The process can refuse input only after it was read. So when much of it is buffered, clients are
+ * read in smaller pieces, and the rest stays in their sockets. */
+static unsigned net_read_bytes(const struct live_conn *conn)
+{
+    const struct live *live = conn->live;
+    uint64_t share = live->options->buffer_bytes / 8;
+    uint64_t bytes = LIVE_READ_BYTES;
+
+    if (conn->client && share != 0 && live->input_bytes > share) {
+        bytes = share / live->accepted_count;
+    }
+    bytes = bytes > NET_READ_LEAST ? bytes : NET_READ_LEAST;
+    return bytes < LIVE_READ_BYTES ? (unsigned)bytes : LIVE_READ_BYTES;
+}
+
 /* Choose the read buffer. A small remainder is copied to the start of the shared buffer; a large
  * one (a long frame that arrives in many reads) stays in place and is appended to. */
 static void net_choose_room(struct live_conn *conn, uv_buf_t *buffer)
 {
     struct live *live = conn->live;
+    size_t most = net_read_bytes(conn);
+    size_t left;
 
     if (conn->closing || conn->tls != NULL || conn->in_len <= LIVE_REST_SMALL) {
         size_t rest = conn->closing || conn->tls != NULL ? 0 : conn->in_len;
@@ -244,11 +263,11 @@ static void net_choose_room(struct live_conn *conn, uv_buf_t *buffer)
         if (rest > 0) {
             memcpy(live->room, conn->in, rest);
         }
-        *buffer = uv_buf_init((char *)live->room + rest, LIVE_READ_BYTES);
+        *buffer = uv_buf_init((char *)live->room + rest, (unsigned)most);
         return;
     }
-    if (conn->in_room - conn->in_len < LIVE_READ_BYTES / 4) {
-        size_t room = conn->in_room * 2 + LIVE_READ_BYTES / 4;
+    if (conn->in_room - conn->in_len < most / 4) {
+        size_t room = conn->in_room * 2 + most / 4;
         uint8_t *grown = realloc(conn->in, room);
 
         if (grown == NULL) {
@@ -257,8 +276,9 @@ static void net_choose_room(struct live_conn *conn, uv_buf_t *buffer)
         }
         net_set_room(conn, grown, room);
     }
-    *buffer =
-        uv_buf_init((char *)conn->in + conn->in_len, (unsigned)(conn->in_room - conn->in_len));
+    left = conn->in_room - conn->in_len;
+    *buffer = uv_buf_init((char *)conn->in + conn->in_len,
+                          (unsigned)(conn->client && left > most ? most : left));
 }
 
 static void net_on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)

@@ -36,11 +36,13 @@ struct live_conn {
     uint64_t deadline_ms;  /* of the loop's clock, while in `slow` */
     uint8_t *in;           /* input that the process has not consumed */
     size_t in_len, in_room;
-    struct bytes out;    /* to be sent in this turn */
-    struct bytes sealed; /* with TLS: the same, encrypted */
-    bool responded;      /* it has been sent something */
-    uint64_t queued;     /* given to libuv and not written yet */
-    uint64_t kept;       /* memory of `in` and queued output, as counted in live->kept */
+    struct bytes out;     /* to be sent in this turn */
+    struct bytes sealed;  /* with TLS: the same, encrypted */
+    bool responded;       /* it has been sent something */
+    uint64_t queued;      /* given to libuv and not written yet */
+    uint64_t flushed;     /* all bytes that were given to the socket or to libuv */
+    uint64_t transmitted; /* those that had left the socket at a client's last IN_DRAINED */
+    bool blocked;         /* others were waiting then */
 };
 
 /* State that is needed only until a dialed connection is open. */
@@ -117,10 +119,6 @@ void net_throttle(struct live *live, uint32_t number, bool stop);
 void net_offer_number(struct live *live, uint32_t number);
 /* The driver is about to stop: stop reading and accepting. */
 void net_quiet(struct live *live);
-/* Adjust the connection's counted memory by `bytes`. */
-void net_count_kept(struct live_conn *conn, int64_t bytes);
-/* Called when clients use too much memory: close the largest consumers. */
-void net_make_room(struct live *live);
 /* Bytes that were not written yet. */
 uint64_t net_unwritten(const struct live *live);
 void net_stop(struct live *live);
@@ -202,6 +200,10 @@ void net_flush(struct live *live);
 void net_flush_some(struct live *live);
 /* The bytes that wait to be written to the socket. */
 uint64_t net_unsent(const struct live_conn *conn);
+/* The result of an ioctl that counts bytes in the socket; 0 if it fails. */
+uint64_t net_socket_bytes(const struct live_conn *conn, unsigned long request);
+/* Fill in the IN_DRAINED of a client. */
+void net_describe(struct live_conn *conn, struct input *in);
 void net_flush_conn(struct live_conn *conn);
 void net_check_drained(struct live_conn *conn);
 

@@ -24,8 +24,7 @@ bool net_turn_parks(struct live_conn *conn)
 {
     struct live *live = conn->live;
     uint64_t now_ns = uv_hrtime();
-    int readable = 0;
-    int file = -1;
+    uint64_t readable;
 
     if (live->reads_until_ns == 0) {
         live->reads_until_ns = now_ns + TURN_READS_NS;
@@ -33,8 +32,7 @@ bool net_turn_parks(struct live_conn *conn)
     if (now_ns < live->reads_until_ns) {
         return false;
     }
-    (void)uv_fileno((const uv_handle_t *)&conn->tcp, &file);
-    (void)ioctl(file, FIONREAD, &readable);
+    readable = net_socket_bytes(conn, FIONREAD);
     conn->parked = true;
     /* Without bytes the client has left, which is in no hurry. */
     turn_queue(conn, readable == 0 ? SIZE_MAX : conn->in_len + (size_t)readable);
@@ -76,10 +74,9 @@ static void turn_serve(struct list *link)
 static void turn_tell_drained(struct list *link)
 {
     struct live_conn *conn = LIST_ITEM(link, struct live_conn, drained);
-    struct input in = {
-        .kind = IN_DRAINED,
-        .drained = {.conn = conn->number, .queued = net_unsent(conn) + conn->out.len}};
+    struct input in;
 
+    net_describe(conn, &in);
     live_give(conn->live, &in);
 }
 

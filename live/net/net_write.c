@@ -2,12 +2,13 @@
 #include "base/ensure.h"
 #include "live/net/net.h"
 
+#include <linux/sockios.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 
-#define NET_LOG_EVERY_MS 10000u
-#define NET_FLUSH_NS     4000000u /* for writing to clients in one turn */
-#define NET_FEW_CLIENTS  256u
-#define NET_KEPT_BYTES   4096u
+#define NET_FLUSH_NS    4000000u /* for writing to clients in one turn */
+#define NET_FEW_CLIENTS 256u
+#define NET_KEPT_BYTES  4096u
 
 struct net_write {
     uv_write_t request;
@@ -20,6 +21,34 @@ struct net_write {
 uint64_t net_unsent(const struct live_conn *conn)
 {
     return uv_stream_get_write_queue_size((const uv_stream_t *)&conn->tcp);
+}
+
+uint64_t net_socket_bytes(const struct live_conn *conn, unsigned long request)
+{
+    int bytes = 0;
+    int file = -1;
+
+    (void)uv_fileno((const uv_handle_t *)&conn->tcp, &file);
+    return ioctl(file, request, &bytes) == 0 && bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+/* SIOCOUTQNSD counts what the socket has not transmitted. Unlike SIOCOUTQ, it leaves out the bytes
+ * that only wait for their acknowledgement, as the last ones of every write do. */
+void net_describe(struct live_conn *conn, struct input *in)
+{
+    uint64_t waiting = net_unsent(conn) + net_socket_bytes(conn, SIOCOUTQNSD);
+    uint64_t transmitted = conn->flushed > waiting ? conn->flushed - waiting : 0;
+
+    *in = (struct input){
+        .kind = IN_DRAINED,
+        .drained = {.conn = conn->number,
+                    .queued = net_unsent(conn) + conn->out.len,
+                    .received =
+                        conn->in_len + (conn->throttled ? net_socket_bytes(conn, FIONREAD) : 0),
+                    .blocked = waiting > 0,
+                    .progressed = conn->blocked && transmitted > conn->transmitted}};
+    conn->blocked = waiting > 0;
+    conn->transmitted = transmitted;
 }
 
 void net_check_drained(struct live_conn *conn)
@@ -46,7 +75,6 @@ static void net_on_written(uv_write_t *request, int status)
     struct live_conn *conn = write->conn;
 
     conn->queued -= write->left;
-    net_count_kept(conn, -(int64_t)write->bytes.room);
     bytes_drop(&write->bytes);
     free(write);
     if (status != 0 || conn->closing) {
@@ -88,12 +116,10 @@ static void net_queue(struct live_conn *conn, struct bytes *wire, size_t written
     write->bytes = *wire;
     write->left = wire->len - written;
     bytes_init(wire, &conn->live->own.mem);
-    net_count_kept(conn, (int64_t)write->bytes.room);
     buffer = uv_buf_init((char *)write->bytes.at + written, (unsigned)write->left);
     conn->queued += write->left;
     if (uv_write(&write->request, (uv_stream_t *)&conn->tcp, &buffer, 1, net_on_written) != 0) {
         conn->queued -= write->left;
-        net_count_kept(conn, -(int64_t)write->bytes.room);
         bytes_drop(&write->bytes);
         free(write);
     }
@@ -134,6 +160,7 @@ void net_flush_conn(struct live_conn *conn)
     int written = 0;
 
     conn->responded = conn->responded || wire->len > 0;
+    conn->flushed += wire->len;
     if (wire->len > 0 && conn->queued == 0) {
         uv_buf_t buffer = uv_buf_init((char *)wire->at, (unsigned)wire->len);
 
@@ -211,68 +238,6 @@ static void net_refuse_more(struct live_conn *conn, const char *why)
     live_log(conn->live, "WARN", "closed the connection to %.*s: %llu bytes %s", (int)peer.len,
              (const char *)peer.at, (unsigned long long)net_unsent(conn), why);
     net_give_up(conn);
-}
-
-/* ---- memory of all clients together ---- */
-
-void net_count_kept(struct live_conn *conn, int64_t bytes)
-{
-    const struct live_port *port = net_find_port(conn->live, conn->listener);
-
-    if (port != NULL && port->for_clients) {
-        conn->kept = (uint64_t)((int64_t)conn->kept + bytes);
-        conn->live->kept = (uint64_t)((int64_t)conn->live->kept + bytes);
-    }
-}
-
-/* Log the closed connection, with a rate limit and the number closed since the last line. */
-static void net_tell_closed(struct live_conn *conn)
-{
-    struct live *live = conn->live;
-    uint64_t now_ms = uv_now(&live->loop);
-    char room[LIVE_ADDRESS_MAX];
-    struct span peer;
-
-    live->evicted_count++;
-    if (live->evicted_logged_ms != 0 && now_ms - live->evicted_logged_ms < NET_LOG_EVERY_MS) {
-        return;
-    }
-    peer = net_peer(conn, room);
-    live_log(live, "WARN",
-             "closed the connection to %.*s: unread replies and incomplete requests of all clients "
-             "exceed terrarium.bufferBytes, and this connection holds %llu bytes (%llu such "
-             "connections since the last such line)",
-             (int)peer.len, (const char *)peer.at, (unsigned long long)conn->kept,
-             (unsigned long long)live->evicted_count);
-    live->evicted_logged_ms = now_ms;
-    live->evicted_count = 0;
-}
-
-/* The process itself closes clients that do not read large responses. This handles the cases that
- * it cannot see: many clients that each leave a little unread, and requests that are never
- * completed. Among the largest consumers, the oldest is closed first. */
-void net_make_room(struct live *live)
-{
-    uint64_t limit = live->options->buffer_bytes / 4 * 3;
-    uint64_t most = 1;
-    uint64_t kept = live->kept;
-    struct list *next;
-
-    for (struct list *link = live->all.next; link != &live->all; link = link->next) {
-        const struct live_conn *conn = LIST_ITEM(link, struct live_conn, link);
-
-        most = !conn->closing && conn->kept > most ? conn->kept : most;
-    }
-    for (struct list *link = live->all.next; link != &live->all && kept > limit; link = next) {
-        struct live_conn *conn = LIST_ITEM(link, struct live_conn, link);
-
-        next = link->next;
-        if (!conn->closing && conn->open && conn->kept > most / 2) {
-            kept -= conn->kept;
-            net_tell_closed(conn);
-            net_give_up(conn);
-        }
-    }
 }
 
 void net_send(struct live *live, const struct effect *effect)

@@ -52,11 +52,19 @@ static inline uint64_t budget_waiting(const struct config *config, uint32_t memb
     return budget_part(config, 4, members > 4 ? members : 4);
 }
 
-/* Responses that clients have not read. Above the limit large responses wait, and at twice the
- * limit clients are disconnected at once (connections_unread.c). */
+/* Output that clients have not read. Above the limit, large reads wait (connections_unread.c). */
 static inline uint64_t budget_unread(const struct config *config)
 {
-    return budget_part(config, 4, 1);
+    return config->unread_bytes != 0 ? (uint64_t)config->unread_bytes : budget_part(config, 1, 2);
+}
+
+/* The last resort: everything that the server holds for clients. Above it, the connections with the
+ * largest backlogs are closed. */
+static inline uint64_t budget_clients(const struct config *config)
+{
+    uint64_t whole = budget_part(config, 1, 2);
+
+    return 2u * (budget_unread(config) > whole ? budget_unread(config) : whole);
 }
 
 /* Proposals that one follower has not acknowledged. */

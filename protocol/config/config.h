@@ -96,11 +96,12 @@
     X(sessions_max, "terrarium.maxSessions", 1000000, 1, 100000000)                              \
     X(learners_max, "terrarium.maxLearners", 256, 1, 65536)                                      \
     X(session_requests_max, "terrarium.maxSessionRequests", 1000, 1, 1000000)                    \
-    X(send_queue_bytes, "terrarium.sendQueueBytes", 1048576, 65536, 1073741824) /* then pause */ \
+    X(send_queue_bytes, "terrarium.sendQueueBytes", 1048576, 16, 1073741824) /* then pause */    \
     X(send_limit_bytes, "terrarium.sendLimitBytes", 268435456, 1048576,                          \
       INT64_MAX)                                                           /* then close */      \
     X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */      \
     X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX)     /* resolved: see budget.h */   \
+    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX / 2) /* see budget.h */             \
     X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000) /* idle */                     \
     X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                               \

@@ -98,6 +98,7 @@ struct conn_queue {
     uint32_t open_syncs;  /* syncs that are not done yet */
     uint32_t long_reads;
     uint32_t largest_write_bytes; /* upper bound on the size of the writes */
+    uint64_t request_bytes;       /* of all requests, as received */
     uint64_t copied_bytes;        /* copies of the requests that wait */
     uint64_t response_bytes;      /* estimated size of the responses to the reads */
 };
@@ -105,19 +106,22 @@ struct conn_queue {
 /* Reasons for not reading from a connection; several may apply. */
 enum conn_stall {
     STALL_JOINING = 1,
-    STALL_OUTPUT = 2, /* paused: too much undrained output */
+    STALL_REPORT = 2, /* the answer to its four-letter word is being sent */
     STALL_QUEUE = 4,  /* its own queue is full */
     STALL_LOAD = 8,   /* the server has too many requests or request bytes */
-    STALL_LOGIN = 16  /* a token waits for the driver */
+    STALL_LOGIN = 16, /* a token waits for the driver */
+    STALL_UPLOAD = 32 /* too many large requests are incomplete */
 };
 
 /* connections_flow.c: flow control of the input. */
 struct conn_flow {
-    struct list link;          /* in flow.stalled for STALL_LOAD, in flow.full for STALL_QUEUE */
-    uint32_t stall;            /* enum conn_stall */
-    bool waited_too_long;      /* the current frame waited longer than throttled_op_wait_time */
-    uint64_t stalled_us;       /* when the next frame began to wait for lower load; 0 if not */
+    struct list link;     /* in flow.stalled for STALL_LOAD, in flow.uploads for STALL_UPLOAD */
+    uint32_t stall;       /* enum conn_stall */
+    bool waited_too_long; /* the current frame waited longer than throttled_op_wait_time */
+    uint64_t stalled_us;  /* when the next frame began to wait for lower load; 0 if not */
     uint64_t next_frame_bytes; /* what the next frame counts against the memory budget */
+    uint64_t upload_bytes;     /* reserved for the incomplete frame that the driver holds */
+    uint64_t received_bytes;   /* input that is known to have arrived, and is not consumed */
 };
 
 /* connections_values.c: the data or the children of a node, which several replies may share. */
@@ -129,20 +133,29 @@ struct shared_value {
     struct bytes name; /* identifies the node and its version */
 };
 
-/* connections_unread.c: output that the client has not read yet. */
+/* connections_held.c: output that is not sent yet, because the connection is paused, is kept
+ * through a failover, or has no lease. */
+struct held_piece {
+    struct shared_value *value; /* NULL: the piece is `bytes` */
+    struct bytes bytes;
+};
+struct conn_held {
+    struct ring pieces;    /* struct held_piece */
+    size_t front_sent;     /* bytes of the first piece that are sent */
+    uint64_t bytes;        /* of all pieces, without those */
+    uint64_t copied_bytes; /* the part of `bytes` that is not in shared values */
+};
+
+/* connections_unread.c: output that was sent, and that the client may not have read yet. */
 struct conn_unread {
-    struct bytes held; /* not sent: the connection is paused, kept, or without a lease */
-    struct shared_value
-        *value; /* belongs into `held` at value_at, and is sent in pieces; or NULL */
-    size_t value_at;
-    uint64_t value_sent;
-    uint64_t sent_bytes;        /* queued at the last IN_DRAINED, or sent since */
-    uint64_t requested_us;      /* when drain_requested was set */
-    struct list undrained_link; /* in unread.undrained or unread.unasked */
-    struct list wait_link;      /* in unread.waiting_readers or unread.waiting_others */
-    bool drain_requested;       /* the driver will send IN_DRAINED */
-    bool has_drained;           /* it has drained before */
-    bool paused;                /* too much is undrained, so further output is held */
+    uint64_t sent_bytes;      /* queued at the last IN_DRAINED, or sent since */
+    struct list unasked_link; /* in unread.unasked */
+    struct list wait_link;    /* in unread.waiting */
+    uint64_t due_us;          /* when its read stops waiting for memory; 0: none waits */
+    bool drain_requested;     /* the driver will send IN_DRAINED */
+    bool paused;              /* too much is undrained, so further output is held */
+    bool blocked;             /* at the last IN_DRAINED, output waited for the client */
+    bool awaited;             /* the undrained or blocked output includes a response */
 };
 
 /* connections_lease.c: how long the server may send to the client. */
@@ -197,6 +210,7 @@ struct connection {
     struct conn_login login;
     struct conn_queue queue;
     struct conn_flow flow;
+    struct conn_held held;
     struct conn_unread unread;
     struct conn_lease lease;
     struct conn_failover failover;
@@ -228,33 +242,39 @@ struct connections_submitted {
 
 /* connections_queue.c: totals over all queues. */
 struct connections_queues {
-    uint64_t outstanding;   /* requests of the connections that are not dead */
-    uint64_t request_bytes; /* includes dead connections until they are freed */
-    uint64_t large_bytes;   /* the same for large requests only */
+    uint64_t outstanding;  /* requests of the connections that are not dead */
+    uint64_t copied_bytes; /* of those connections */
+    uint64_t large_bytes;  /* of large requests; includes dead connections until they are freed */
+    /* The queues with a write or sync in progress. The others mostly wait for their own clients,
+     * which must not stop the server from reading. */
+    struct connections_load {
+        uint64_t requests, request_bytes, response_bytes;
+    } load;
 };
 
 /* connections_flow.c */
 struct connections_flow {
     struct list stalled;        /* connections that wait for lower load, longest-waiting first */
-    struct list full;           /* connections whose own queue is full */
+    struct list uploads;        /* connections that wait for upload_bytes to fall, likewise */
+    uint64_t upload_bytes;      /* of all connections */
     uint32_t frame_bytes;       /* size of the current frame */
     uint32_t large_frame_bytes; /* length of the current frame if it is large, else 0 */
-    uint64_t keep_alive_us;     /* next time to touch the sessions of stalled connections */
+    uint64_t round_us;          /* the next round over the connections that wait; 0: none is due */
     uint64_t throttled, throttled_ops, large_refused; /* see struct connections_counts */
 };
 
-/* connections_unread.c */
+/* connections_unread.c; connections_held.c and connections_values.c count their `bytes`. */
 struct connections_unread {
-    uint64_t bytes;         /* all held output, shared values and sent_bytes */
-    uint64_t unasked_bytes; /* the part of `unasked` */
-    struct list undrained;  /* connections that wait for IN_DRAINED, oldest first */
-    struct list unasked;    /* other connections with sent_bytes, which have probably drained */
-    struct list waiting_readers; /* wait for memory for a large response; have drained before */
-    struct list waiting_others;  /* the same, but have never drained; served second */
-    uint64_t drained_us;         /* when a connection last drained */
+    uint64_t bytes;              /* all held output, shared values and sent_bytes */
+    uint64_t unasked_bytes;      /* the part of `unasked` */
+    struct list unasked;         /* connections with sent_bytes that have probably drained */
+    struct list waiting;         /* connections that wait for memory for a large response */
+    struct connection *largest;  /* the one with the most unread output, as far as known; or NULL */
+    struct connection *reserved; /* the one whose response takes the reserve; or NULL */
+    uint64_t peak_bytes;         /* the most that has counted against the last resort */
     uint64_t waits;              /* responses that have had to wait for memory */
     uint64_t trace_us;           /* the next trace event about closed connections is not earlier */
-    uint64_t closed;             /* connections closed for not reading */
+    uint64_t closed;             /* connections closed for memory */
     uint64_t closed_traced;      /* value of `closed` at the last trace event */
 };
 
@@ -335,6 +355,14 @@ static inline const struct conn_item *conn_item_at(const struct connection *conn
 static inline uint64_t conn_queue_count(const struct connection *connection)
 {
     return ring_count(&connection->queue.items);
+}
+
+/* Smaller requests and responses never wait for memory, and are not shared. */
+static inline uint32_t connections_large_bytes(const struct connections *connections)
+{
+    uint32_t bytes = connections->options.pause_bytes / 4u;
+
+    return bytes < 4096u ? bytes : 4096u;
 }
 
 static inline bool connections_accept_logins(const struct connections *connections)

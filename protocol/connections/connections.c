@@ -17,10 +17,10 @@ struct connections_options connections_options_default(uint32_t tick_ms)
         .connections_max = 10000,
         .idle_ms = 10000,
         .queue_max = 1000,
-        .wait_bytes_max = 4u << 20,
         .pause_bytes = 1u << 20,
         .held_bytes_max = 16u << 20,
-        .unread_bytes_max = 256u << 20,
+        .unread_bytes_max = UINT64_C(1) << 30,
+        .client_bytes_max = UINT64_C(2) << 30,
         .large_total_bytes = 100u << 20,
         .locals_max = 1000000,
         .step_work = 16384,
@@ -49,6 +49,7 @@ struct connections_options connections_options_of(const struct config *config)
     options.pause_bytes = (uint32_t)config->send_queue_bytes;
     options.held_bytes_max = (uint64_t)config->send_limit_bytes;
     options.unread_bytes_max = budget_unread(config);
+    options.client_bytes_max = budget_clients(config);
     options.acl = (struct acl_policy){.skip = config->skip_acl,
                                       .digest_disabled = !config->digest_auth_enabled,
                                       .any_sasl = config->let_any_sasl_user,
@@ -199,18 +200,7 @@ void connections_on_time(struct connections *connections, const struct input *in
         connections_work_set_wake(connections, fx);
         return;
     }
-    connections_unread_ask_oldest(connections, fx);
-    if (!list_empty(&connections->flow.stalled)) {
-        connections_resume_load(connections, fx);
-    }
-    if (!list_empty(&connections->flow.stalled) || !list_empty(&connections->flow.full)) {
-        connections_keep_alive(connections, fx);
-    }
-    if (!list_empty(&connections->unread.waiting_readers) ||
-        !list_empty(&connections->unread.waiting_others) ||
-        connections_unread_over_budget(connections)) {
-        connections_free_memory(connections, fx);
-    }
+    connections_check_waiting(connections, fx);
     if (connections_has_request(connections) ||
         (connections_want_confirmation(connections) && !wanted)) {
         fx_wake(fx, in->mono_us); /* the owner has finished its work for this step */

@@ -29,14 +29,12 @@
  * (LOOKING, synchronising), a new connection is closed as soon as it has sent the length of a
  * frame, as Apache does.
  *
- * Flow control. `fx->taken` counts whole frames only: a partial frame stays with the driver. The
- * server stops reading from a connection (FX_THROTTLE) while its session is being opened, while too
- * many requests or bytes of them wait, and while more than pause_bytes of output have not drained.
- * If that is not the client's fault, its session is kept alive meanwhile. When reading resumes, the
- * driver offers the remaining bytes again. Output for a paused connection (events, replies to
- * writes) is held up to held_bytes_max; a client that reads more slowly is disconnected. When all
- * clients together leave too much unread, large answers wait, and clients that do not read are
- * disconnected (connections_unread.c).
+ * Flow control (docs/pipeline.md has the contract). `fx->taken` counts whole frames only: a partial
+ * frame stays with the driver. The server stops reading from a connection (FX_THROTTLE) while its
+ * session is being opened, and while too many requests or bytes of them wait (connections_flow.c).
+ * When reading resumes, the driver offers the remaining bytes again. A connection with too much
+ * undrained output is paused: it is still read, but its reads wait and its output is held
+ * (connections_unread.c). Sessions stay alive while their clients wait (connections_waiting.c).
  *
  * A step does a limited amount of work for clients, and the rest waits for its turn
  * (connections_work.c).
@@ -77,10 +75,10 @@ struct connections_options {
     uint64_t request_bytes_max;   /* of all outstanding requests (budget.h) */
     uint32_t connections_max;     /* maxCnxns; 0 = no limit */
     uint32_t queue_max;           /* requests of one connection that wait or are in flight */
-    uint32_t wait_bytes_max;      /* of the copies in one connection's queue */
     uint32_t pause_bytes;         /* undrained bytes at which a connection is paused */
     uint64_t held_bytes_max;      /* held for a paused connection; above it, it is closed */
-    uint64_t unread_bytes_max;    /* of all connections that do not drain (budget.h) */
+    uint64_t unread_bytes_max;    /* of all connections; above it, large reads wait (budget.h) */
+    uint64_t client_bytes_max;    /* the last resort (budget.h) */
     uint32_t idle_ms;             /* nio.sessionlessCnxnTimeout */
     uint32_t per_host_max;        /* maxClientCnxns; 0 = no limit */
     uint32_t throttle_max;        /* request_throttle_max_requests; 0 = off */
@@ -254,11 +252,11 @@ enum err connections_check_acl(struct connections *connections,
 struct connections_counts {
     uint64_t connections;
     uint64_t outstanding;   /* requests taken and not answered */
-    uint64_t request_bytes; /* bytes of those requests */
+    uint64_t request_bytes; /* bytes of those that count as load */
     uint64_t watches;
     uint64_t received, sent; /* frames */
     uint64_t refused;        /* connections closed by a limit or a bad frame */
-    uint64_t unread_closed;  /* of `refused`: closed for not reading when memory was needed */
+    uint64_t unread_closed;  /* of `refused`: closed for memory */
     uint64_t throttled;      /* times that reading stopped */
     uint64_t throttled_ops;  /* answered THROTTLEDOP */
     uint64_t large_refused;  /* connections closed by largeRequestMaxBytes (in refused, too) */

@@ -3,7 +3,7 @@
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
-#define FAILOVER_INPUT_BYTES 65536u /* up to this, the driver keeps reading and notices a close */
+#define FAILOVER_INPUT_BYTES 4096u /* up to this, the driver keeps reading and notices a close */
 
 void connections_failover_begin(struct connections *connections, uint64_t kept, uint64_t lost)
 {

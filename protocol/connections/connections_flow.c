@@ -5,10 +5,12 @@
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
+#define FLOW_COPIED_BYTES (UINT64_C(4) << 20) /* of the requests that wait in one queue */
+
 void connections_flow_init(struct connections *connections)
 {
     list_init(&connections->flow.stalled);
-    list_init(&connections->flow.full);
+    list_init(&connections->flow.uploads);
 }
 
 void conn_flow_init(struct connection *connection)
@@ -16,9 +18,60 @@ void conn_flow_init(struct connection *connection)
     list_init(&connection->flow.link);
 }
 
-void conn_flow_forget(struct connection *connection)
+static void flow_end_upload(struct connections *connections, struct connection *connection)
+{
+    ENSURE(connections->flow.upload_bytes >= connection->flow.upload_bytes);
+    connections->flow.upload_bytes -= connection->flow.upload_bytes;
+    connection->flow.upload_bytes = 0;
+}
+
+void conn_flow_forget(struct connections *connections, struct connection *connection)
 {
     list_take(&connection->flow.link);
+    flow_end_upload(connections, connection);
+}
+
+/* ---- waiting ---- */
+
+/* Four rounds fit into the shortest session timeout, whose default is two ticks. */
+void connections_flow_plan_round(struct connections *connections)
+{
+    uint32_t ms = 2u * connections->options.tick_ms;
+
+    ms = connections->options.session_min_ms < ms ? connections->options.session_min_ms : ms;
+    if (connections->flow.round_us == 0) {
+        connections->flow.round_us = connections->now_us + (ms > 40u ? ms : 40u) * UINT64_C(250);
+    }
+}
+
+bool connections_flow_begin_round(struct connections *connections)
+{
+    if (connections->flow.round_us == 0 || connections->now_us < connections->flow.round_us) {
+        return false;
+    }
+    connections->flow.round_us = 0;
+    return true;
+}
+
+void conn_flow_waits(struct connections *connections, const struct connection *connection,
+                     enum wait_cause cause, struct fx *fx)
+{
+    if (!fx->unchecked) {
+        fx_trace(fx, TRACE_WAITS, (uint64_t)connection->session.id, cause, 0, wire_empty());
+    }
+    if (cause != WAIT_LEASE) {
+        connections_flow_plan_round(connections);
+    }
+}
+
+bool conn_flow_received(struct connection *connection, uint64_t bytes, uint64_t taken)
+{
+    bool grew = bytes > connection->flow.received_bytes;
+
+    if (grew || taken > 0) {
+        connection->flow.received_bytes = bytes - taken;
+    }
+    return grew;
 }
 
 void conn_stall(struct connection *connection, enum conn_stall why, struct fx *fx)
@@ -47,20 +100,29 @@ void conn_offer_again(const struct connection *connection, struct fx *fx)
     fx_throttle(fx, connection->conn, false);
 }
 
-void conn_throttle(struct connections *connections, struct connection *connection,
-                   enum conn_stall why, struct fx *fx)
+static void conn_throttle(struct connections *connections, struct connection *connection,
+                          enum conn_stall why, struct fx *fx)
 {
     conn_stall(connection, why, fx);
     connections->flow.throttled++;
+    conn_flow_waits(connections, connection,
+                    why == STALL_QUEUE ? WAIT_QUEUE : (why == STALL_LOAD ? WAIT_LOAD : WAIT_UPLOAD),
+                    fx);
 }
 
 /* ---- the queue of one connection ---- */
 
-static bool conn_queue_is_full(const struct connections *connections,
-                               const struct connection *connection)
+/* Does the queue exceed 1/`part` of its limits? When the copies in all queues take too much memory,
+ * a queue is full with one of them. */
+static bool conn_queue_exceeds(const struct connections *connections,
+                               const struct connection *connection, uint32_t part)
 {
-    return conn_queue_count(connection) >= connections->options.queue_max ||
-           connection->queue.copied_bytes >= connections->options.wait_bytes_max;
+    uint64_t share = connections->options.unread_bytes_max / 4u;
+    uint64_t most = share / 4u < FLOW_COPIED_BYTES ? share / 4u : FLOW_COPIED_BYTES;
+
+    most = connections->queues.copied_bytes - connection->queue.copied_bytes > share ? 0 : most;
+    return conn_queue_count(connection) * part >= connections->options.queue_max + part - 1u ||
+           connection->queue.copied_bytes * part > most;
 }
 
 void conn_flow_queue_grew(struct connections *connections, struct connection *connection,
@@ -68,9 +130,7 @@ void conn_flow_queue_grew(struct connections *connections, struct connection *co
 {
     /* Requests are queued only while the server reads from the connection. */
     ENSURE((connection->flow.stall & (STALL_QUEUE | STALL_LOAD)) == 0);
-    if (conn_queue_is_full(connections, connection)) {
-        ENSURE(list_empty(&connection->flow.link));
-        list_push(&connections->flow.full, &connection->flow.link);
+    if (conn_queue_exceeds(connections, connection, 1)) {
         conn_throttle(connections, connection, STALL_QUEUE, fx);
     }
 }
@@ -79,8 +139,7 @@ void conn_flow_queue_grew(struct connections *connections, struct connection *co
 static void conn_leave_full(struct connections *connections, struct connection *connection,
                             struct fx *fx)
 {
-    ENSURE((connection->flow.stall & STALL_LOAD) == 0);
-    list_take(&connection->flow.link);
+    ENSURE(list_empty(&connection->flow.link));
     if (connections->options.throttle_max != 0 && !list_empty(&connections->flow.stalled)) {
         connection->flow.next_frame_bytes = 0;
         list_push(&connections->flow.stalled, &connection->flow.link);
@@ -93,39 +152,17 @@ void conn_flow_queue_shrank(struct connections *connections, struct connection *
                             struct fx *fx)
 {
     if ((connection->flow.stall & STALL_QUEUE) != 0 && connection->phase != CONN_DEAD &&
-        conn_queue_count(connection) <= connections->options.queue_max / 2u &&
-        connection->queue.copied_bytes <= connections->options.wait_bytes_max / 2u) {
+        !conn_queue_exceeds(connections, connection, 2)) {
         conn_leave_full(connections, connection, fx);
     }
 }
 
 /* ---- the load of the whole server ---- */
 
-/* The outstanding requests without those that wait for their own client to read. Such a client must
- * not stop the server from reading from the others. */
-static uint64_t connections_load(const struct connections *connections)
-{
-    const struct list *undrained = &connections->unread.undrained;
-    uint64_t load = connections->queues.outstanding;
-
-    for (struct list *link = undrained->next; link != undrained; link = link->next) {
-        const struct connection *connection =
-            LIST_ITEM(link, struct connection, unread.undrained_link);
-
-        load -= conn_queue_count(connection) - connection->queue.sent_writes;
-    }
-    return load;
-}
-
-static bool connections_load_exceeds(const struct connections *connections, uint64_t limit)
-{
-    return connections->queues.outstanding > limit && connections_load(connections) > limit;
-}
-
 static bool connections_are_throttled(const struct connections *connections)
 {
     return connections->options.throttle_max != 0 &&
-           connections_load_exceeds(connections, connections->options.throttle_max - 1u);
+           connections->queues.load.requests >= connections->options.throttle_max;
 }
 
 /* At the throttler's limit, connections take turns: one that was just answered must not take
@@ -173,18 +210,26 @@ static void connections_wait_in_turn(struct connections *connections, struct con
     list_push(before->next, &connection->flow.link);
 }
 
+static bool flow_is_ping(struct span input)
+{
+    return input.len >= 12 && peek_u32(input.at) == 8 && peek_u32(input.at + 8) == OP_PING;
+}
+
 /* Above globalOutstandingLimit or the byte limit, connections with outstanding requests must wait.
- * Above the throttler's limit or twice the byte limit, all connections must wait. */
+ * Above the throttler's limit or twice the byte limit, all connections must wait. A ping that is
+ * answered at once adds no load. */
 bool conn_overloads(struct connections *connections, struct connection *connection,
                     struct span input, struct fx *fx)
 {
+    const struct connections_load *load = &connections->queues.load;
     bool idle = conn_queue_count(connection) == 0;
     uint64_t frame_bytes = conn_next_frame_bytes(connections, connection, input);
     uint64_t bytes_max = connections->options.request_bytes_max * (idle ? 2u : 1u);
 
-    if ((connections->options.throttle_max == 0 || !conn_must_queue(connections, connection)) &&
-        (idle || !connections_load_exceeds(connections, connections->options.outstanding_max)) &&
-        connections->queues.request_bytes + frame_bytes <= bytes_max) {
+    if (((connections->options.throttle_max == 0 || !conn_must_queue(connections, connection)) &&
+         (idle || load->requests <= connections->options.outstanding_max) &&
+         load->request_bytes + frame_bytes <= bytes_max) ||
+        (idle && flow_is_ping(input))) {
         return false;
     }
     connection->flow.next_frame_bytes = frame_bytes;
@@ -202,16 +247,16 @@ bool conn_overloads(struct connections *connections, struct connection *connecti
  * and then queues behind the others. */
 void connections_resume_load(struct connections *connections, struct fx *fx)
 {
-    uint64_t bytes = connections->queues.request_bytes;
+    uint64_t bytes = connections->queues.load.request_bytes;
     uint64_t turns = UINT64_MAX;
 
     if (list_empty(&connections->flow.stalled) ||
-        connections_load_exceeds(connections, connections->options.outstanding_max) ||
+        connections->queues.load.requests > connections->options.outstanding_max ||
         connections_are_throttled(connections)) {
         return;
     }
     if (connections->options.throttle_max != 0) {
-        turns = connections->options.throttle_max - connections_load(connections);
+        turns = connections->options.throttle_max - connections->queues.load.requests;
     }
     for (; turns > 0 && !list_empty(&connections->flow.stalled); turns--) {
         struct connection *connection =
@@ -227,14 +272,49 @@ void connections_resume_load(struct connections *connections, struct fx *fx)
     }
 }
 
-bool connections_flow_keep_alive_due(struct connections *connections)
+/* ---- large requests that are incomplete ---- */
+
+static bool flow_has_upload_room(const struct connections *connections)
 {
-    if (connections->now_us < connections->flow.keep_alive_us) {
-        return false;
+    return connections->flow.upload_bytes < connections->options.client_bytes_max / 4u;
+}
+
+static void flow_begin_upload(struct connections *connections, struct connection *connection)
+{
+    connection->flow.upload_bytes = connection->flow.next_frame_bytes;
+    connections->flow.upload_bytes += connection->flow.upload_bytes;
+}
+
+void conn_flow_admit_upload(struct connections *connections, struct connection *connection,
+                            struct span input, struct fx *fx)
+{
+    uint32_t len = peek_u32(input.at);
+
+    if (len < connections_large_bytes(connections) || connection->flow.upload_bytes != 0) {
+        return;
     }
-    connections->flow.keep_alive_us =
-        connections->now_us + connections->options.tick_ms * UINT64_C(500);
-    return true;
+    connection->flow.next_frame_bytes = len;
+    if (list_empty(&connections->flow.uploads) && flow_has_upload_room(connections)) {
+        flow_begin_upload(connections, connection);
+    } else {
+        ENSURE(list_empty(&connection->flow.link));
+        list_push(&connections->flow.uploads, &connection->flow.link);
+        conn_throttle(connections, connection, STALL_UPLOAD, fx);
+    }
+}
+
+void connections_resume_uploads(struct connections *connections, bool at_least_one, struct fx *fx)
+{
+    while (!list_empty(&connections->flow.uploads) &&
+           (at_least_one || flow_has_upload_room(connections))) {
+        struct connection *connection =
+            LIST_ITEM(connections->flow.uploads.next, struct connection, flow.link);
+
+        list_take(&connection->flow.link);
+        flow_begin_upload(connections, connection);
+        conn_resume(connection, STALL_UPLOAD, fx);
+        at_least_one = false;
+    }
 }
 
 /* ---- the current frame ---- */
@@ -263,6 +343,7 @@ void conn_flow_begin_frame(struct connections *connections, struct connection *c
 {
     uint64_t limit_us = (uint64_t)connections->options.throttled_wait_ms * 1000u;
 
+    flow_end_upload(connections, connection);
     connections->flow.frame_bytes = (uint32_t)len;
     connection->flow.waited_too_long = limit_us != 0 && connection->flow.stalled_us != 0 &&
                                        connections->now_us - connection->flow.stalled_us > limit_us;

@@ -272,6 +272,7 @@ static size_t conn_take(struct connections *connections, struct connection *conn
             break;
         }
         if (err == ERR_SHORT) {
+            conn_flow_admit_upload(connections, connection, rest, fx);
             break;
         }
         if (err != ERR_OK) {
@@ -295,16 +296,6 @@ static size_t conn_take(struct connections *connections, struct connection *conn
     return taken;
 }
 
-/* Input after the last request is discarded, but it shows that the client is alive. The responses
- * that are still due need a lease, and only a heartbeat renews that. */
-static void conn_touch_leaving(struct connections *connections, struct connection *connection)
-{
-    if (connections->serving && connection->session.id != 0 &&
-        connections_find_session(connections, connection->session.id) == connection) {
-        (void)conn_touch(connections, connection);
-    }
-}
-
 void connections_on_bytes(struct connections *connections, const struct input *in, struct fx *fx)
 {
     struct connection *connection = map_find(&connections->table.by_conn, in->bytes.conn);
@@ -325,10 +316,14 @@ void connections_on_bytes(struct connections *connections, const struct input *i
     fx->taken = conn_take(connections, connection, in->bytes.span, fx);
     if (fx->taken == in->bytes.span.len) {
         conn_shed_answered(connections, connection, fx);
-    } else if (connection->phase == CONN_LEAVING) {
-        conn_touch_leaving(connections, connection);
+    }
+    /* Bytes that cannot be taken yet, or that follow the last request, are heartbeats too. */
+    if (conn_flow_received(connection, in->bytes.span.len, fx->taken) &&
+        fx->taken < in->bytes.span.len) {
+        conn_heartbeat(connections, connection);
     }
     if (connection->phase == CONN_DEAD || connection->phase == CONN_LEAVING) {
         fx->taken = in->bytes.span.len; /* discard the rest */
+        (void)conn_flow_received(connection, fx->taken, fx->taken);
     }
 }

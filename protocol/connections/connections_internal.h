@@ -131,6 +131,24 @@ void connections_listing_continue(struct connections *connections);
 /* The tree may be replaced. The connections with values.listed must be closed first. */
 void connections_listing_abandon(struct connections *connections);
 
+/* ---- connections_held.c ---- */
+void conn_held_init(struct connections *connections, struct connection *connection);
+/* Discard the held output, and free its memory. */
+void conn_held_clear(struct connections *connections, struct connection *connection);
+/* Append a copy of `bytes`, or a new reference to `value`. Errors: ERR_MEMORY; the caller must then
+ * close the connection. */
+enum err conn_held_append(struct connections *connections, struct connection *connection,
+                          struct span bytes);
+enum err conn_held_append_value(struct connections *connections, struct connection *connection,
+                                struct shared_value *value);
+/* Does the held output contain the list of children that the tree is still writing? */
+bool conn_held_awaits_listing(const struct connections *connections,
+                              const struct connection *connection);
+/* Remove up to `most` bytes from the front, which must not be empty. They are valid until the next
+ * step. */
+struct span conn_held_take(struct connections *connections, struct connection *connection,
+                           uint64_t most, struct fx *fx);
+
 /* ---- connections_queue.c ---- */
 void conn_queue_init(struct connections *connections, struct connection *connection);
 /* The connection is closed, so its requests are no longer outstanding. */
@@ -143,9 +161,10 @@ enum err conn_queue_push(struct connections *connections, struct connection *con
 /* Remove the request at the front, which has been answered. */
 void conn_queue_pop(struct connections *connections, struct connection *connection);
 /* Mark the held write at `index` as sent. */
-void conn_queue_release_write(struct connection *connection, uint64_t index);
+void conn_queue_release_write(struct connections *connections, struct connection *connection,
+                              uint64_t index);
 /* Mark the oldest open sync as done. */
-void conn_queue_finish_sync(struct connection *connection);
+void conn_queue_finish_sync(struct connections *connections, struct connection *connection);
 /* The setWatches at the front has restored this many paths. */
 void conn_queue_set_progress(struct connection *connection, uint32_t paths_done);
 
@@ -196,6 +215,9 @@ bool conn_touch(struct connections *connections, struct connection *connection);
 /* Touch a local session at the leader, which may already know a session whose upgrade is not yet
  * applied here. Returns false if this server is the leader and the session has ended. */
 bool conn_touch_upgrading(struct connections *connections, struct connection *connection);
+/* The client has shown that it is alive other than by a request. Touch its session, if it has one
+ * on this connection. */
+void conn_heartbeat(struct connections *connections, struct connection *connection);
 /* A local session has been closed or has expired. */
 void connections_forget_local(struct connections *connections, int64_t session, struct fx *fx);
 
@@ -203,15 +225,22 @@ void connections_forget_local(struct connections *connections, int64_t session, 
 void connections_flow_init(struct connections *connections);
 void conn_flow_init(struct connection *connection);
 /* The connection is closed. */
-void conn_flow_forget(struct connection *connection);
+void conn_flow_forget(struct connections *connections, struct connection *connection);
+/* Make sure that a round over the waiting connections follows (connections_waiting.c). */
+void connections_flow_plan_round(struct connections *connections);
+/* Is that round due? If so, it is no longer planned. */
+bool connections_flow_begin_round(struct connections *connections);
+/* The connection begins to wait. */
+void conn_flow_waits(struct connections *connections, const struct connection *connection,
+                     enum wait_cause cause, struct fx *fx);
+/* The driver has `bytes` of input, of which the server has consumed `taken`. Returns true if some
+ * of them are new. */
+bool conn_flow_received(struct connection *connection, uint64_t bytes, uint64_t taken);
 /* Add or remove a reason for not reading from the connection. */
 void conn_stall(struct connection *connection, enum conn_stall why, struct fx *fx);
 void conn_resume(struct connection *connection, enum conn_stall why, struct fx *fx);
 /* Make the driver offer the bytes that were not taken in a later step. */
 void conn_offer_again(const struct connection *connection, struct fx *fx);
-/* conn_stall because of a limit, which is counted. */
-void conn_throttle(struct connections *connections, struct connection *connection,
-                   enum conn_stall why, struct fx *fx);
 /* The queue has grown: stop reading if it is full. */
 void conn_flow_queue_grew(struct connections *connections, struct connection *connection,
                           struct fx *fx);
@@ -224,8 +253,12 @@ bool conn_overloads(struct connections *connections, struct connection *connecti
                     struct span input, struct fx *fx);
 /* Resume connections that wait for the load of the whole server to fall. */
 void connections_resume_load(struct connections *connections, struct fx *fx);
-/* Is it time to keep the sessions of stalled connections alive? True once in half a tick. */
-bool connections_flow_keep_alive_due(struct connections *connections);
+/* The frame at the start of `input` (4 bytes at least) is incomplete. If it is large, reserve memory
+ * for it, or stall the connection until there is some. */
+void conn_flow_admit_upload(struct connections *connections, struct connection *connection,
+                            struct span input, struct fx *fx);
+/* Resume those connections while there is memory. */
+void connections_resume_uploads(struct connections *connections, bool at_least_one, struct fx *fx);
 /* Does largeRequestMaxBytes allow the frame at the start of `input` (4 bytes at least)? If not, the
  * caller must refuse the connection. */
 bool conn_flow_admit_large(struct connections *connections, const struct connection *connection,
@@ -239,65 +272,47 @@ void connections_flow_end_frames(struct connections *connections);
 void connections_flow_count_throttled_op(struct connections *connections);
 
 /* ---- connections_unread.c ---- */
-
-#define UNREAD_LARGE_BYTES   4096u  /* smaller responses never wait, and are not shared */
-#define UNREAD_UNKNOWN_BYTES 65536u /* assumed for multiRead and getEphemerals */
 void connections_unread_init(struct connections *connections);
-void conn_unread_init(struct connections *connections, struct connection *connection);
+void conn_unread_init(struct connection *connection);
 /* The connection is closed, so its output no longer counts against the budget. */
 void conn_unread_forget(struct connections *connections, struct connection *connection);
-void conn_unread_drop(struct connections *connections, struct connection *connection);
+/* Its backlog may be the largest now. */
+void conn_unread_rank(struct connections *connections, struct connection *connection);
+/* The undrained bytes at which a connection is paused now. */
+uint64_t connections_allowance(const struct connections *connections);
 /* Count bytes that were sent. Requests IN_DRAINED, and pauses the connection when too much is
  * undrained. */
-void conn_unread_sent(struct connections *connections, struct connection *connection, size_t len,
+void conn_unread_sent(struct connections *connections, struct connection *connection, uint64_t len,
                       struct fx *fx);
-/* Append `frame` to the held output. Errors: ERR_MEMORY. */
-enum err conn_unread_hold(struct connections *connections, struct connection *connection,
-                          struct span frame);
-/* Take over a reference to a value, which belongs at the offset `at` of the held output. */
-void conn_unread_hold_value(struct connection *connection, struct shared_value *value, size_t at);
-/* The held output to send next, in up to three parts; all empty if it has to wait. */
-void conn_unread_next(const struct connections *connections, const struct connection *connection,
-                      struct span parts[3]);
-/* Those parts were sent: free them, and count them as conn_unread_sent does. */
-void conn_unread_held_sent(struct connections *connections, struct connection *connection,
-                           const struct span parts[3], struct fx *fx);
+/* Pause it until its next IN_DRAINED. */
+void conn_unread_pause(struct connections *connections, struct connection *connection,
+                       struct fx *fx);
+/* The last output was a response. */
+void conn_unread_responded(struct connection *connection);
 /* Request IN_DRAINED, unless that has been done. */
 void conn_unread_ask(struct connections *connections, struct connection *connection, struct fx *fx);
 /* Request it for output that has probably drained, so that this takes little of the budget. */
 void connections_unread_ask_oldest(struct connections *connections, struct fx *fx);
-/* IN_DRAINED. This ends a pause, but the caller resumes reading. */
+/* IN_DRAINED. This ends a pause unless too much is still queued. */
 void conn_unread_drained(struct connections *connections, struct connection *connection,
-                         uint64_t queued);
-/* Is so much unread that a value of this length should be shared instead of copied? */
-bool connections_unread_is_tight(const struct connections *connections, uint64_t len);
-/* Is more unread than unread_bytes_max? */
-bool connections_unread_over_budget(const struct connections *connections);
-/* Has the client stopped reading? */
-bool conn_unread_is_stuck(const struct connections *connections,
-                          const struct connection *connection);
+                         const struct input *in, struct fx *fx);
 /* Set response_bytes and is_long of a read, allowing for the client's pending writes. */
 void conn_estimate_response(const struct connections *connections,
                             const struct connection *connection, struct conn_item *item,
                             struct span record);
-/* Would this many more response bytes exceed what a client may leave unread? Then the write after
- * those reads waits until their responses are read, because the reads must not see the write. */
+/* Would the connection's backlog be too large with this many more response bytes? Then the write
+ * after those reads waits until the client has caught up: once it is sent, they cannot wait. */
 bool conn_is_too_much(const struct connections *connections, const struct connection *connection,
                       uint64_t response_bytes);
-/* Must a large response of `len` bytes wait, because too much output is unread? If so, conn_flush
- * retries it later. */
-bool conn_must_wait(struct connections *connections, struct connection *connection, uint64_t len);
-/* Take the first connection off a list of those that wait for memory; NULL if there is none. */
-struct connection *conn_unread_take_waiting(struct list *waiting);
-/* Has the connection had to wait again? If so, it returns to the front of `waiting`. */
-bool conn_unread_still_waits(struct connection *connection, struct list *waiting);
-/* The connection to close in order to free memory. NULL: none for now; if one will be due later, a
- * wake-up is requested. */
-struct connection *connections_unread_choose(struct connections *connections, struct fx *fx);
-/* Report a client that is closed for not reading. Trace events are rate-limited, so one may cover
- * many clients. */
-void conn_unread_report(struct connections *connections, const struct connection *connection,
-                        struct fx *fx);
+/* Must a large response wait, because too much output is unread? If so, conn_flush retries it
+ * later. */
+bool conn_must_wait(struct connections *connections, struct connection *connection, struct fx *fx);
+/* Let the next read that waits use the reserve. */
+void connections_unread_free_reserve(struct connections *connections);
+/* The read at the front is answered. */
+void conn_unread_stop_waiting(struct connection *connection);
+/* The connection that has waited longest for memory, if there is some now; otherwise NULL. */
+struct connection *connections_unread_take_waiting(struct connections *connections);
 
 /* ---- connections_failover.c ---- */
 /* The server has lost its leader, keeps `kept` connections, and has closed `lost` others. */
@@ -331,7 +346,7 @@ enum err conn_index_session(struct connections *connections, struct connection *
 /* The connection is not idle at this moment. */
 void conn_mark_active(const struct connections *connections, struct connection *connection);
 /* Close the connection and forget it. With `flush`, pending output is still delivered, except for
- * held output without a lease or with a shared value. */
+ * a long backlog, and held output without a lease. */
 void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
                     struct fx *fx);
 /* The same, but during a failover a close with `flush` waits until the output is confirmed. */
@@ -368,6 +383,16 @@ void conn_submit_sync(struct connections *connections, struct connection *connec
  * connection that sent it is closed. */
 bool connections_take_sync(struct connections *connections, struct connection **connection);
 
+/* ---- connections_evict.c ---- */
+/* Close the connection for memory. `why` is a CUT_ text. In a log, one line may cover many. */
+void conn_evict(struct connections *connections, struct connection *connection, const char *why,
+                struct fx *fx);
+/* The same if its client is frozen, and it holds memory that others need. True if it is closed. */
+bool conn_evict_if_frozen(struct connections *connections, struct connection *connection,
+                          struct fx *fx);
+/* The last resort. It may close any connection. */
+void connections_enforce_memory_limit(struct connections *connections, struct fx *fx);
+
 /* ---- connections_output.c ---- */
 /* Send a frame (copied), or hold it. This closes the connection if too much is held. */
 void conn_send(struct connections *connections, struct connection *connection, struct span frame,
@@ -375,15 +400,12 @@ void conn_send(struct connections *connections, struct connection *connection, s
 /* conn_send for the response to the request `item`. */
 void conn_send_reply(struct connections *connections, struct connection *connection,
                      const struct conn_item *item, struct span frame, struct fx *fx);
-/* The same for a frame that lacks `value` at the offset `at`. This takes over the reference. */
+/* The same for a frame that lacks `value` at the offset `at`. */
 void conn_send_shared(struct connections *connections, struct connection *connection,
                       const struct conn_item *item, struct span frame, struct shared_value *value,
                       size_t at, struct fx *fx);
 /* Send what was held, unless the connection is paused or has no lease. */
 void conn_send_held(struct connections *connections, struct connection *connection, struct fx *fx);
-/* Close a client that does not read. */
-void conn_close_unread(struct connections *connections, struct connection *connection,
-                       struct fx *fx);
 /* Send the watch events of a transaction. */
 void connections_fire(struct connections *connections, const struct connections_applied *applied,
                       struct fx *fx);
@@ -476,10 +498,8 @@ void conn_keep_end(struct connections *connections, struct fx *fx);
 /* ---- connections_waiting.c ---- */
 /* Close connections that have waited too long for a lease; ask for the next wake-up. */
 void connections_check_leases(struct connections *connections, struct fx *fx);
-/* Keep alive the sessions whose pings go unread because the server is overloaded. */
-void connections_keep_alive(struct connections *connections, struct fx *fx);
-/* Once a step: send large responses that wait, and close clients that do not read. */
-void connections_free_memory(struct connections *connections, struct fx *fx);
+/* Once a step: resume the connections that wait for load or memory, and keep their sessions. */
+void connections_check_waiting(struct connections *connections, struct fx *fx);
 /* Once a step: continue the work that earlier steps have left. */
 void connections_take_turns(struct connections *connections, const struct input *in, struct fx *fx);
 

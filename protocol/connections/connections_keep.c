@@ -20,14 +20,6 @@ void conn_keep_lose(struct connections *connections, struct connection *connecti
     conn_close(connections, connection, false, fx);
 }
 
-/* The rest of its response would have to come from a tree that may be replaced. */
-static bool keep_is_listing(const struct connections *connections,
-                            const struct connection *connection)
-{
-    return connection->unread.value != NULL &&
-           connection->unread.value == connections->values.listed;
-}
-
 void connections_keep(struct connections *connections, uint64_t now_us, struct fx *fx)
 {
     struct list *link = connections->table.all.next;
@@ -43,7 +35,8 @@ void connections_keep(struct connections *connections, uint64_t now_us, struct f
         if (connection->phase == CONN_FRESH) {
             continue;
         }
-        if (connection->session.superseded || keep_is_listing(connections, connection) ||
+        /* The rest of a listing would have to come from a tree that may be replaced. */
+        if (connection->session.superseded || conn_held_awaits_listing(connections, connection) ||
             !conn_lease_keep(connections, connection)) {
             conn_close(connections, connection, !connection->lease.waits, fx);
             lost++;
@@ -87,7 +80,7 @@ void connections_discard_held(struct connections *connections, struct fx *fx)
         struct connection *connection = LIST_ITEM(link, struct connection, link);
 
         link = link->next;
-        if (connection->unread.held.len > 0 || connection->unread.value != NULL) {
+        if (connection->held.bytes > 0) {
             conn_close(connections, connection, false, fx);
         }
     }

@@ -172,8 +172,7 @@ void conn_lease_applied(struct connections *connections, struct connection *conn
     if (lease->needed) {
         /* Held output may still show a node, and a deletion in a failover may be rolled back. */
         if ((type == OP_DELETE || type == OP_MULTI) && !lease->waits &&
-            connection->unread.held.len == 0 && connection->unread.value == NULL &&
-            !connections->failover.active) {
+            connection->held.bytes == 0 && !connections->failover.active) {
             lease->needed = lease_is_needed(connections, connection);
         }
         return;

@@ -19,7 +19,7 @@ static bool conn_enqueue(struct connections *connections, struct connection *con
 /* Answers would be held, so reads wait in the queue, where they take less memory. */
 static bool conn_is_blocked(const struct connection *connection)
 {
-    return connection->unread.paused || connection->lease.waits || connection->unread.value != NULL;
+    return connection->unread.paused || connection->lease.waits || connection->held.bytes > 0;
 }
 
 void conn_read(struct connections *connections, struct connection *connection,
@@ -28,7 +28,9 @@ void conn_read(struct connections *connections, struct connection *connection,
     struct conn_item item = {
         .kind = ITEM_READ, .header = *header, .received_us = connections->now_us};
 
-    if ((conn_queue_count(connection) > 0 || conn_is_blocked(connection) ||
+    /* A ping in the queue would make later writes wait for a backlog of events. */
+    if ((conn_queue_count(connection) > 0 ||
+         (conn_is_blocked(connection) && header->type != OP_PING) ||
          !conn_try_read(connections, connection, &item, record, fx)) &&
         connection->phase != CONN_DEAD) {
         conn_estimate_response(connections, connection, &item, record);
@@ -129,8 +131,7 @@ static void conn_release(struct connections *connections, struct connection *con
     uint64_t response_bytes = 0;
 
     if (connection->queue.held_writes == 0 || item == NULL || item->kind != ITEM_WRITE ||
-        connections->failover.active || connection->unread.value != NULL ||
-        connection->phase == CONN_DEAD) {
+        connections->failover.active || connection->phase == CONN_DEAD) {
         return;
     }
     for (uint64_t i = 0; (item = conn_item_at(connection, i)) != NULL; i++) {
@@ -140,7 +141,7 @@ static void conn_release(struct connections *connections, struct connection *con
             return;
         }
         if (item->kind == ITEM_WRITE && !item->ready) {
-            conn_queue_release_write(connection, i);
+            conn_queue_release_write(connections, connection, i);
             conn_submit_write(connections, connection, &item->header,
                               span_make(item->bytes, item->len), fx);
             if (connection->phase == CONN_DEAD) {
@@ -186,8 +187,7 @@ void conn_write(struct connections *connections, struct connection *connection,
 {
     const struct conn_item *front = conn_item_at(connection, 0);
     bool now = connection->queue.open_syncs == 0 && connection->queue.held_writes == 0 &&
-               connection->queue.long_reads == 0 && connection->unread.value == NULL &&
-               (front == NULL || front->kind == ITEM_WRITE) &&
+               connection->queue.long_reads == 0 && (front == NULL || front->kind == ITEM_WRITE) &&
                !conn_is_too_much(connections, connection, connection->queue.response_bytes);
     struct conn_item item = *wanted;
     struct span copy;
@@ -312,7 +312,7 @@ void connections_on_synced(struct connections *connections, uint64_t now_us, str
         return;
     }
     if (connection != NULL) {
-        conn_queue_finish_sync(connection);
+        conn_queue_finish_sync(connections, connection);
         conn_flush(connections, connection, fx);
         conn_shed_answered(connections, connection, fx);
     }

@@ -1,43 +1,40 @@
 /* connections_output.c - sends responses and watch events. They are held while the connection is
- * paused, has no lease, is kept through a failover, or is being sent a shared value. */
+ * paused, has no lease, or is kept through a failover. */
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
-void conn_close_unread(struct connections *connections, struct connection *connection,
-                       struct fx *fx)
+static void conn_append_held(struct connections *connections, struct connection *connection,
+                             struct span bytes, struct fx *fx)
 {
-    conn_unread_report(connections, connection, fx);
-    conn_refuse(connections, connection, fx);
+    conn_failover_mark_uncommitted(connections, connection);
+    if (connection->held.copied_bytes + bytes.len > connections->options.held_bytes_max) {
+        conn_evict(connections, connection, CUT_SEND_LIMIT, fx);
+    } else if (conn_held_append(connections, connection, bytes) != ERR_OK) {
+        conn_refuse(connections, connection, fx);
+    } else {
+        conn_unread_rank(connections, connection);
+    }
 }
 
 /* True when the frame was held instead of sent (or the connection given up). */
 static bool conn_hold(struct connections *connections, struct connection *connection,
                       struct span frame, struct fx *fx)
 {
-    if (!connection->unread.paused && !connections->failover.active &&
-        connection->unread.value == NULL && !conn_lease_forbids(connections, connection)) {
-        return false;
+    if (connection->held.bytes == 0 && !connections->failover.active) {
+        if (!connection->unread.paused && !conn_lease_forbids(connections, connection)) {
+            return false;
+        }
+        conn_flow_waits(connections, connection,
+                        connection->unread.paused ? WAIT_OUTPUT : WAIT_LEASE, fx);
     }
-    conn_failover_mark_uncommitted(connections, connection);
-    if (connection->unread.held.len + frame.len > connections->options.held_bytes_max) {
-        conn_refuse(connections, connection, fx);
-        return true;
-    }
-    if (connection->unread.held.len >= UNREAD_LARGE_BYTES &&
-        connections->unread.bytes + frame.len > 2u * connections->options.unread_bytes_max) {
-        conn_close_unread(connections, connection, fx); /* no other client can be closed now */
-        return true;
-    }
-    if (conn_unread_hold(connections, connection, frame) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
-    }
+    conn_append_held(connections, connection, frame, fx);
     return true;
 }
 
 static void conn_send_now(struct connections *connections, struct connection *connection,
                           struct span lent, struct fx *fx)
 {
-    ENSURE(connection->unread.held.len == 0); /* a frame never overtakes held output */
+    ENSURE(connection->held.bytes == 0); /* a frame never overtakes held output */
     conn_lease_send(connections, connection, lent, fx);
     conn_unread_sent(connections, connection, lent.len, fx);
     conn_mark_active(connections, connection);
@@ -68,35 +65,42 @@ void conn_send_reply(struct connections *connections, struct connection *connect
                      const struct conn_item *item, struct span frame, struct fx *fx)
 {
     conn_send(connections, connection, frame, fx);
+    conn_unread_responded(connection);
     conn_stats_replied(connections, connection, item, frame.len);
 }
 
 void conn_send_held(struct connections *connections, struct connection *connection, struct fx *fx)
 {
-    struct conn_unread *unread = &connection->unread;
-    struct span parts[3];
+    const struct conn_held *held = &connection->held;
+    bool has_value = held->bytes > held->copied_bytes;
+    uint64_t most = connections_allowance(connections);
+    uint64_t sent = 0;
 
     ENSURE(!connections->failover.active);
     ENSURE(connection->phase != CONN_DEAD);
-    if (unread->value != NULL && unread->value == connections->values.listed) {
+    if (conn_held_awaits_listing(connections, connection)) {
         conn_work_wait(connections, connection, true);
         return;
     }
-    conn_unread_next(connections, connection, parts);
-    if (parts[0].len + parts[1].len == 0 || conn_lease_forbids(connections, connection)) {
+    if (held->bytes == 0 || connection->unread.paused ||
+        conn_lease_forbids(connections, connection)) {
         return;
     }
-    if (unread->value != NULL && connections_work_is_spent(connections)) {
+    if (has_value && connections_work_is_spent(connections)) {
         conn_work_wait(connections, connection, false);
         return;
     }
-    for (uint32_t i = 0; i < 3; i++) {
-        if (parts[i].len > 0) {
-            conn_lease_send(connections, connection, fx_copy(fx, parts[i]), fx);
-        }
+    while (held->bytes > 0 && sent < most && !fx->failed) {
+        struct span piece = conn_held_take(connections, connection, most - sent, fx);
+
+        conn_lease_send(connections, connection, piece, fx);
+        sent += piece.len;
     }
-    connections_work_add_whole(connections, parts[1].len / WORK_BYTES);
-    conn_unread_held_sent(connections, connection, parts, fx);
+    connections_work_add_whole(connections, has_value ? sent / WORK_BYTES : 0);
+    conn_unread_sent(connections, connection, sent, fx);
+    if (held->bytes > 0) {
+        conn_unread_pause(connections, connection, fx);
+    }
     conn_mark_active(connections, connection);
 }
 
@@ -104,15 +108,20 @@ void conn_send_shared(struct connections *connections, struct connection *connec
                       const struct conn_item *item, struct span frame, struct shared_value *value,
                       size_t at, struct fx *fx)
 {
-    ENSURE(connection->unread.held.len == 0);
     conn_stats_sent(connections, connection);
     conn_stats_replied(connections, connection, item, frame.len + value->len);
-    conn_unread_hold_value(connection, value, at);
-    if (conn_unread_hold(connections, connection, frame) != ERR_OK) {
+    conn_append_held(connections, connection, span_make(frame.at, at), fx);
+    if (connection->phase != CONN_DEAD &&
+        conn_held_append_value(connections, connection, value) != ERR_OK) {
         conn_refuse(connections, connection, fx);
-        return;
     }
-    conn_send_held(connections, connection, fx);
+    if (connection->phase != CONN_DEAD) {
+        conn_append_held(connections, connection, span_make(frame.at + at, frame.len - at), fx);
+    }
+    if (connection->phase != CONN_DEAD) {
+        conn_send_held(connections, connection, fx);
+        conn_unread_responded(connection);
+    }
 }
 
 /* ---- watch events ---- */
@@ -155,12 +164,14 @@ static void connections_fire_one(struct connections *connections,
             path = span_make(frame.at + frame.len - trigger->path.len, trigger->path.len);
             connections_count_event(connections, trigger->event, frame);
         }
-        fx_emit(fx, (struct effect){.kind = FX_TRACE,
-                                    .id = TRACE_WATCH_FIRED,
-                                    .a = (uint64_t)connection->session.id,
-                                    .b = (uint64_t)trigger->event,
-                                    .c = (uint64_t)zxid,
-                                    .bytes = path});
+        if (!fx->unchecked) { /* a herd of watchers would take more memory for these than for events */
+            fx_emit(fx, (struct effect){.kind = FX_TRACE,
+                                        .id = TRACE_WATCH_FIRED,
+                                        .a = (uint64_t)connection->session.id,
+                                        .b = (uint64_t)trigger->event,
+                                        .c = (uint64_t)zxid,
+                                        .bytes = path});
+        }
         conn_send_lent(connections, connection, frame, fx);
     }
 }
@@ -172,5 +183,6 @@ void connections_fire(struct connections *connections, const struct connections_
 
     for (uint32_t i = 0; i < result->trigger_count; i++) {
         connections_fire_one(connections, &result->triggers[i], applied->txn->header.zxid, fx);
+        connections_enforce_memory_limit(connections, fx);
     }
 }

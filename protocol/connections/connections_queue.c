@@ -8,12 +8,39 @@ void conn_queue_init(struct connections *connections, struct connection *connect
     ring_init(&connection->queue.items, connections->mem, (uint32_t)sizeof(struct conn_item));
 }
 
+/* Every change of a queue comes between queue_unload and queue_load. */
+static void queue_load(struct connections *connections, const struct conn_queue *queue)
+{
+    struct connections_load *load = &connections->queues.load;
+
+    if (queue->sent_writes + queue->open_syncs > 0) {
+        load->requests += ring_count(&queue->items);
+        load->request_bytes += queue->request_bytes;
+        load->response_bytes += queue->response_bytes;
+    }
+    connections->queues.copied_bytes += queue->copied_bytes;
+}
+
+static void queue_unload(struct connections *connections, const struct conn_queue *queue)
+{
+    struct connections_load *load = &connections->queues.load;
+
+    if (queue->sent_writes + queue->open_syncs > 0) {
+        ENSURE(load->requests >= ring_count(&queue->items));
+        load->requests -= ring_count(&queue->items);
+        load->request_bytes -= queue->request_bytes;
+        load->response_bytes -= queue->response_bytes;
+    }
+    connections->queues.copied_bytes -= queue->copied_bytes;
+}
+
 void conn_queue_abandon(struct connections *connections, const struct connection *connection)
 {
     uint64_t count = conn_queue_count(connection);
 
     ENSURE(connections->queues.outstanding >= count);
     connections->queues.outstanding -= count;
+    queue_unload(connections, &connection->queue);
 }
 
 /* Remove `item`, the front of the queue, and release the bytes that it counted. */
@@ -28,11 +55,11 @@ static void queue_remove(struct connections *connections, struct conn_queue *que
     }
     ENSURE(queue->response_bytes >= item->response_bytes);
     ENSURE(totals->large_bytes >= item->large_bytes);
-    ENSURE(totals->request_bytes >= item->frame_bytes);
+    ENSURE(queue->request_bytes >= item->frame_bytes);
     queue->response_bytes -= item->response_bytes;
     queue->long_reads -= item->is_long ? 1u : 0u;
     totals->large_bytes -= item->large_bytes;
-    totals->request_bytes -= item->frame_bytes;
+    queue->request_bytes -= item->frame_bytes;
     mem_put(connections->mem, item->bytes, item->len);
     ring_pop(&queue->items);
 }
@@ -91,10 +118,13 @@ enum err conn_queue_push(struct connections *connections, struct connection *con
 {
     struct conn_queue *queue = &connection->queue;
     struct conn_item *place;
+    enum err err;
 
     ENSURE(connection->phase != CONN_DEAD);
+    queue_unload(connections, queue);
     place = ring_push(&queue->items);
     if (place == NULL) {
+        queue_load(connections, queue);
         return ERR_MEMORY;
     }
     *place = *item;
@@ -102,7 +132,7 @@ enum err conn_queue_push(struct connections *connections, struct connection *con
     place->large_bytes = connections->flow.large_frame_bytes;
     place->frame_bytes = connections->flow.frame_bytes;
     connections->queues.large_bytes += place->large_bytes;
-    connections->queues.request_bytes += place->frame_bytes;
+    queue->request_bytes += place->frame_bytes;
     connections->queues.outstanding++;
     queue->response_bytes += place->response_bytes;
     queue->long_reads += place->is_long ? 1u : 0u;
@@ -112,7 +142,9 @@ enum err conn_queue_push(struct connections *connections, struct connection *con
         queue->open_syncs++;
     }
     metrics_add(connections->options.metrics, METRIC_SESSION_QUEUE, ring_count(&queue->items));
-    return queue_copy(connections, queue, place, bytes);
+    err = queue_copy(connections, queue, place, bytes);
+    queue_load(connections, queue);
+    return err;
 }
 
 void conn_queue_pop(struct connections *connections, struct connection *connection)
@@ -123,6 +155,7 @@ void conn_queue_pop(struct connections *connections, struct connection *connecti
     ENSURE(connection->phase != CONN_DEAD);
     ENSURE(item != NULL);
     ENSURE(connections->queues.outstanding > 0);
+    queue_unload(connections, queue);
     if (item->kind == ITEM_WRITE) {
         ENSURE(item->ready);
         ENSURE(queue->sent_writes > 0);
@@ -131,12 +164,14 @@ void conn_queue_pop(struct connections *connections, struct connection *connecti
         ENSURE(item->ready);
     }
     queue_remove(connections, queue, item);
+    queue_load(connections, queue);
     connections->queues.outstanding--;
     ENSURE((uint64_t)queue->sent_writes + queue->held_writes + queue->open_syncs <=
            ring_count(&queue->items));
 }
 
-void conn_queue_release_write(struct connection *connection, uint64_t index)
+void conn_queue_release_write(struct connections *connections, struct connection *connection,
+                              uint64_t index)
 {
     struct conn_queue *queue = &connection->queue;
     struct conn_item *item = ring_at(&queue->items, index);
@@ -146,11 +181,13 @@ void conn_queue_release_write(struct connection *connection, uint64_t index)
     ENSURE(!item->ready);
     ENSURE(queue->held_writes > 0);
     item->ready = true;
+    queue_unload(connections, queue);
     queue->held_writes--;
     queue->sent_writes++;
+    queue_load(connections, queue);
 }
 
-void conn_queue_finish_sync(struct connection *connection)
+void conn_queue_finish_sync(struct connections *connections, struct connection *connection)
 {
     struct conn_queue *queue = &connection->queue;
     struct conn_item *item;
@@ -159,7 +196,9 @@ void conn_queue_finish_sync(struct connection *connection)
         if (item->kind == ITEM_SYNC && !item->ready) {
             ENSURE(queue->open_syncs > 0);
             item->ready = true;
+            queue_unload(connections, queue);
             queue->open_syncs--;
+            queue_load(connections, queue);
             return;
         }
     }

@@ -17,7 +17,7 @@ static struct reply_context read_context(const struct connections *connections,
                                   .who = &connection->auth.who,
                                   .metrics = connections->options.metrics,
                                   .compat_38 = connections->options.compat_38,
-                                  .large_bytes = UNREAD_LARGE_BYTES,
+                                  .large_bytes = connections_large_bytes(connections),
                                   .names_max = connections->options.step_work / WORK_NAME,
                                   .multi_read_max =
                                       MULTI_READ_FRAMES *
@@ -29,11 +29,13 @@ static struct reply_context read_context(const struct connections *connections,
 static bool read_admit(struct connections *connections, struct connection *connection,
                        const struct reply_value *wanted, struct shared_value **value, struct fx *fx)
 {
+    bool may_wait = connection->queue.sent_writes == 0;
     uint64_t work = wanted->names ? (uint64_t)node_child_count(wanted->node) * WORK_NAME : 0;
     bool sliced = work > connections->options.step_work;
 
-    if (connections->failover.active) { /* the tree may have uncommitted data, or be replaced */
-        return false;
+    /* In a failover, the tree may have uncommitted data, or be replaced. */
+    if (connections->failover.active || (sliced && !may_wait)) {
+        return !may_wait;
     }
     *value = connections_value_find(connections, wanted, fx);
     if (*value != NULL) {
@@ -43,26 +45,28 @@ static bool read_admit(struct connections *connections, struct connection *conne
         conn_work_wait(connections, connection, true);
         return false;
     }
-    if (conn_must_wait(connections, connection, wanted->len)) {
+    if (may_wait && conn_must_wait(connections, connection, fx)) {
         return false;
     }
-    if (sliced || connections_unread_is_tight(connections, wanted->len)) {
+    if (sliced || connection->held.bytes + wanted->len > connections_allowance(connections)) {
         *value = connections_value_make(connections, wanted, sliced);
         fx->failed = fx->failed || *value == NULL;
-        connections_work_add_whole(connections, sliced ? 0 : work + wanted->len / WORK_BYTES);
+        connections_work_add_whole(connections,
+                                   sliced || !may_wait ? 0 : work + wanted->len / WORK_BYTES);
     }
     return !fx->failed;
 }
 
 /* Does the read wait before it is even looked at? */
-static bool read_waits(struct connections *connections, struct connection *connection, int32_t type)
+static bool read_waits(struct connections *connections, struct connection *connection, int32_t type,
+                       struct fx *fx)
 {
     if (connections_work_is_spent(connections)) {
         conn_work_wait(connections, connection, false);
         return true;
     }
     return (type == OP_MULTI_READ || type == OP_GET_EPHEMERALS) &&
-           conn_must_wait(connections, connection, UNREAD_UNKNOWN_BYTES);
+           conn_must_wait(connections, connection, fx);
 }
 
 bool conn_try_read(struct connections *connections, struct connection *connection,
@@ -76,12 +80,12 @@ bool conn_try_read(struct connections *connections, struct connection *connectio
     struct bytes *out;
     int32_t code;
 
-    if (may_wait && read_waits(connections, connection, type)) {
+    if (may_wait && read_waits(connections, connection, type, fx)) {
         return false;
     }
     context.paths_done = item->paths_done;
+    context.large = REPLY_ASK;
     if (may_wait) {
-        context.large = REPLY_ASK;
         context.paths_max = (uint32_t)connections_work_slice(connections, WORK_WATCH);
     }
     out = fx_out(fx);
@@ -116,9 +120,11 @@ bool conn_try_read(struct connections *connections, struct connection *connectio
         }
         return false;
     }
+    conn_unread_stop_waiting(connection);
     if (value != NULL) {
         conn_send_shared(connections, connection, item, bytes_span(out), value, context.omitted_at,
                          fx);
+        connections_value_release(connections, value);
     } else {
         conn_send_reply(connections, connection, item, bytes_span(out), fx);
     }

@@ -22,7 +22,7 @@ static void conn_free(struct connections *connections, struct connection *connec
     list_take(&connection->link);
     conn_queue_drop(connections, connection);
     conn_host_end(connections, connection);
-    conn_unread_drop(connections, connection);
+    conn_held_clear(connections, connection);
     list_take(&connection->turn_link);
     report_drop(connections->mem, connection->report);
     sasl_drop(connection->login.steps);
@@ -54,8 +54,10 @@ void connections_reap(struct connections *connections)
     connections_free_list(connections, &connections->table.dead);
     if (connections->table.count == 0) { /* a leak here would throttle all future clients */
         ENSURE(connections->queues.outstanding == 0);
-        ENSURE(connections->queues.request_bytes == 0);
         ENSURE(connections->queues.large_bytes == 0);
+        ENSURE(connections->queues.copied_bytes == 0);
+        ENSURE(connections->queues.load.requests == 0);
+        ENSURE(connections->flow.upload_bytes == 0);
         ENSURE(connections->unread.bytes == 0 || connections->values.listed != NULL);
     }
 }
@@ -110,7 +112,8 @@ static enum err conn_make(struct connections *connections, const struct input *i
     list_init(&connection->turn_link);
     conn_queue_init(connections, connection);
     conn_flow_init(connection);
-    conn_unread_init(connections, connection);
+    conn_held_init(connections, connection);
+    conn_unread_init(connection);
     conn_lease_init(connection);
     connection->conn = in->opened.conn;
     connection->phase = CONN_FRESH;
@@ -168,9 +171,10 @@ static void conn_unlink(struct connections *connections, struct connection *conn
     }
     conn_work_forget(connections, connection);
     conn_queue_abandon(connections, connection);
+    conn_held_clear(connections, connection);
     conn_unread_forget(connections, connection);
     conn_lease_forget(connection);
-    conn_flow_forget(connection);
+    conn_flow_forget(connections, connection);
     conn_host_end(connections, connection);
     list_take_past(&connection->link, &connections->table.cursors);
     list_push(&connections->table.dead, &connection->link);
@@ -181,11 +185,15 @@ static void conn_unlink(struct connections *connections, struct connection *conn
 void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
                     struct fx *fx)
 {
-    struct span held = bytes_span(&connection->unread.held);
-
-    if (flush && held.len > 0 && connection->unread.value == NULL &&
+    /* A client that works through a backlog would learn too late that it is disconnected. */
+    flush = flush && !(connection->phase == CONN_OPEN && connection->unread.blocked);
+    if (flush && connection->held.bytes <= connections->options.client_bytes_max / 8u &&
+        !conn_held_awaits_listing(connections, connection) &&
         conn_lease_allows(connections, connection)) {
-        conn_lease_send(connections, connection, fx_copy(fx, held), fx);
+        while (connection->held.bytes > 0 && !fx->failed) {
+            conn_lease_send(connections, connection,
+                            conn_held_take(connections, connection, UINT64_MAX, fx), fx);
+        }
     }
     fx_close(fx, connection->conn, !flush);
     conn_unlink(connections, connection);
@@ -295,7 +303,7 @@ void connections_check_idle(struct connections *connections, struct fx *fx)
 static bool conn_is_answered(const struct connection *connection)
 {
     return conn_queue_count(connection) == 0 && !connection->lease.waits &&
-           connection->unread.value == NULL;
+           connection->held.bytes == 0 && !connection->unread.blocked;
 }
 
 void conn_shed_answered(struct connections *connections, struct connection *connection,

@@ -50,6 +50,16 @@ bool conn_touch(struct connections *connections, struct connection *connection)
     return true;
 }
 
+void conn_heartbeat(struct connections *connections, struct connection *connection)
+{
+    if (connections->serving &&
+        (connection->phase == CONN_LEAVING ||
+         (connection->phase == CONN_OPEN && conn_auth_suffices(connections, connection))) &&
+        connections_find_session(connections, connection->session.id) == connection) {
+        (void)conn_touch(connections, connection);
+    }
+}
+
 void connections_forget_local(struct connections *connections, int64_t session, struct fx *fx)
 {
     session_tracker_remove(connections->role.locals, session);

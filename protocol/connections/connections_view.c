@@ -11,7 +11,7 @@ void connections_get_counts(const struct connections *connections,
     }
     *counts = (struct connections_counts){.connections = connections->table.count,
                                           .outstanding = connections->queues.outstanding,
-                                          .request_bytes = connections->queues.request_bytes,
+                                          .request_bytes = connections->queues.load.request_bytes,
                                           .watches = watches.watches,
                                           .received = connections->stats.received,
                                           .sent = connections->stats.sent,

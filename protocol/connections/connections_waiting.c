@@ -11,35 +11,37 @@ static void conn_continue(struct connections *connections, struct connection *co
     conn_shed_answered(connections, connection, fx);
 }
 
+/* Output that the socket accepts at once proves nothing, because the socket of a frozen client
+ * accepts megabytes. Taking blocked output does. It is a heartbeat while the client waits for a
+ * response, since its pings may then be unreadable or missing. A client that is only sent events
+ * must ping: on a slow link, its socket would take them for a long time after it has frozen. */
 void connections_on_drained(struct connections *connections, const struct input *in, struct fx *fx)
 {
     struct connection *connection = map_find(&connections->table.by_conn, in->drained.conn);
-    bool was_paused;
+    bool sent;
 
     connections->now_us = in->mono_us;
     if (connection == NULL) {
         return;
     }
-    was_paused = connection->unread.paused;
-    conn_unread_drained(connections, connection, in->drained.queued);
+    sent = conn_flow_received(connection, in->drained.received, 0) && connection->flow.stall != 0;
+    if (sent || in->drained.progressed) {
+        conn_mark_active(connections, connection);
+    }
+    if (sent || (in->drained.progressed &&
+                 (connection->unread.awaited || conn_queue_count(connection) > 0 ||
+                  connection->flow.stall != 0))) {
+        conn_heartbeat(connections, connection);
+    }
+    conn_unread_drained(connections, connection, in, fx);
     if (connection->report != NULL) {
-        conn_word_continue(connections, connection, fx);
-        return;
+        if (in->drained.queued == 0) {
+            conn_word_continue(connections, connection, fx);
+        }
+    } else if (!connections->failover.active) { /* else the held output may be rolled back */
+        conn_continue(connections, connection, fx);
+        connections_resume_load(connections, fx);
     }
-    if (connections->failover.active) {
-        conn_resume(connection, STALL_OUTPUT, fx);
-        return; /* the held output may still be rolled back */
-    }
-    /* Its pings are unread. Otherwise this is no heartbeat: the sockets take megabytes for a client
-     * that is frozen. */
-    if (was_paused) {
-        conn_lease_heard(connections, connection);
-    }
-    conn_continue(connections, connection, fx);
-    if (connection->phase != CONN_DEAD && !connection->unread.paused) {
-        conn_resume(connection, STALL_OUTPUT, fx);
-    }
-    connections_resume_load(connections, fx);
 }
 
 /* ---- leases ---- */
@@ -87,58 +89,67 @@ void connections_check_leases(struct connections *connections, struct fx *fx)
     fx_wake(fx, connections->leases.check_us);
 }
 
-/* ---- load ---- */
+/* ---- load and memory ---- */
 
-static void conns_keep_alive(struct connections *connections, const struct list *conns)
+/* Returns true if the connection needs another round. */
+static bool conn_visit(struct connections *connections, struct connection *connection,
+                       struct fx *fx)
 {
-    for (struct list *link = conns->next; link != conns; link = link->next) {
-        struct connection *connection = LIST_ITEM(link, struct connection, flow.link);
+    const struct conn_unread *unread = &connection->unread;
+    bool stalled = (connection->flow.stall & (STALL_QUEUE | STALL_LOAD | STALL_UPLOAD)) != 0;
+    bool waits = stalled || !list_empty(&unread->wait_link);
 
-        /* A client that does not read may be gone, and its requests may cause the load. */
-        if (connection->phase == CONN_OPEN && !conn_unread_is_stuck(connections, connection)) {
-            conn_mark_active(connections, connection);
-            (void)conn_touch(connections, connection);
+    /* The server is the reason for the wait. With blocked output, the client must show life. */
+    if (waits && !unread->blocked) {
+        conn_mark_active(connections, connection);
+        conn_heartbeat(connections, connection);
+    }
+    if (conn_evict_if_frozen(connections, connection, fx)) {
+        return false;
+    }
+    conn_unread_rank(connections, connection);
+    if (stalled || unread->blocked || unread->drain_requested) {
+        fx_tell_queued(fx, connection->conn);
+    }
+    if (!list_empty(&unread->wait_link) && connections->now_us >= unread->due_us) {
+        conn_flush(connections, connection, fx);
+    }
+    return waits || unread->blocked || unread->drain_requested || connection->held.bytes > 0;
+}
+
+static void connections_do_round(struct connections *connections, struct fx *fx)
+{
+    struct list *link = connections->table.all.next;
+
+    while (link != &connections->table.all && !fx->failed) {
+        struct connection *connection = LIST_ITEM(link, struct connection, link);
+
+        link = link->next;
+        if (conn_visit(connections, connection, fx)) {
+            connections_flow_plan_round(connections);
         }
     }
+    /* Clients that never read, or never finish their requests, must not lock out the others. */
+    connections_unread_free_reserve(connections);
+    connections_resume_uploads(connections, list_empty(&connections->flow.stalled), fx);
 }
 
-void connections_keep_alive(struct connections *connections, struct fx *fx)
-{
-    if (connections_flow_keep_alive_due(connections)) {
-        conns_keep_alive(connections, &connections->flow.stalled);
-        conns_keep_alive(connections, &connections->flow.full);
-    }
-    fx_wake(fx, connections->flow.keep_alive_us);
-}
-
-/* ---- memory ---- */
-
-/* Send the large responses that wait, in order, as long as there is memory for them. Returns false
- * if one must still wait. */
-static bool conns_send_waiting(struct connections *connections, struct list *waiting, struct fx *fx)
+void connections_check_waiting(struct connections *connections, struct fx *fx)
 {
     struct connection *connection;
 
-    while (!fx->failed && (connection = conn_unread_take_waiting(waiting)) != NULL) {
-        conn_flush(connections, connection, fx);
-        if (conn_unread_still_waits(connection, waiting)) {
-            return false;
-        }
+    if (connections_flow_begin_round(connections)) {
+        connections_do_round(connections, fx);
     }
-    return true;
-}
-
-void connections_free_memory(struct connections *connections, struct fx *fx)
-{
-    while (!conns_send_waiting(connections, &connections->unread.waiting_readers, fx) ||
-           !conns_send_waiting(connections, &connections->unread.waiting_others, fx) ||
-           connections->unread.bytes > 2u * connections->options.unread_bytes_max) {
-        struct connection *connection = connections_unread_choose(connections, fx);
-
-        if (connection == NULL) {
-            return;
-        }
-        conn_close_unread(connections, connection, fx);
+    while (!fx->failed && (connection = connections_unread_take_waiting(connections)) != NULL) {
+        conn_flush(connections, connection, fx);
+    }
+    connections_enforce_memory_limit(connections, fx);
+    connections_unread_ask_oldest(connections, fx);
+    connections_resume_load(connections, fx);
+    connections_resume_uploads(connections, false, fx);
+    if (connections->flow.round_us != 0) {
+        fx_wake(fx, connections->flow.round_us);
     }
 }
 

@@ -23,7 +23,7 @@ static enum connections_word word_answer(struct connections *connections,
     /* Not conn_send and conn_close, which would hold the response until a failover has ended. */
     conn_lease_send(connections, connection, fx_copy(fx, bytes_span(out)), fx);
     if (connection->report->more) {
-        conn_stall(connection, STALL_OUTPUT, fx); /* its client may have closed its own side */
+        conn_stall(connection, STALL_REPORT, fx); /* its client may have closed its own side */
         conn_mark_active(connections, connection);
         conn_unread_ask(connections, connection, fx);
         conn_unread_sent(connections, connection, out->len, fx);

@@ -11,6 +11,7 @@
  *   zk_leases.c       how long servers send to clients, and clients stay connected
  *   zk_faulty.c       losses and risks in runs with Byzantine servers; blame and rejoins
  *   zk_budgets.c      the memory budgets of servers
+ *   zk_flow.c         the contract of flow control
  *   zk_watches.c      watches and their events
  *   zk_events.c       the events that the model of the tree implies for those watches
  *   zk_permissions.c  ACLs of the schemes world, digest, ip and auth
@@ -91,6 +92,8 @@ enum zk_client_option {
     ZK_CLIENT_LOGIN,
     ZK_CLIENT_PINGS,
     ZK_CLIENT_PROGRAM,
+    ZK_CLIENT_READ,
+    ZK_CLIENT_SOCKET,
     ZK_CLIENT_OPTIONS
 };
 
@@ -224,7 +227,11 @@ enum zk_lane {
     X(PROGRAM_EXIT, OUTPUT_EXIT_CHECK, OUTPUT_EXIT_HELP)                                           \
     X(READ_BACK, "read-back",                                                                      \
       "after a run, an unmodified server shows its clients the tree of the committed "             \
-      "transactions")
+      "transactions")                                                                              \
+    X(FLOW_CONTROL, "flow-control",                                                                \
+      "a server notices the heartbeats of clients that wait, makes no client wait for a single "   \
+      "other one, and closes a connection for memory only if its client is frozen or at a hard "   \
+      "limit")
 
 enum zk_check {
 #define X(name, text, help) ZK_CHECK_##name,
@@ -283,6 +290,7 @@ struct zk_server {
 
     bool joins_as_observer; /* its last connection to a leader began with OBSERVERINFO */
     uint64_t exit_by_us;    /* deadline of its planned stop; 0 if none is in progress */
+    uint64_t hand_over_us;  /* when it was last told to hand over or to stop; 0: never */
     struct zk_kept_server kept;
     struct zk_witness served;
     struct zk_rejoins rejoins;
@@ -303,6 +311,7 @@ struct zk_fire {
     struct span path;
     int32_t type;
     uint64_t fired_us;
+    uint64_t reading_us; /* sim_reading_us of its client at that time */
 };
 /* Watches of a client: one-shot ones, and two persistent kinds. */
 enum zk_watch {
@@ -348,8 +357,11 @@ struct zk_client {
     uint32_t waits;    /* number of pending requests */
     uint64_t waits_us; /* time of the last response, or of the first pending request */
     struct zk_memory_waits memory_waits; /* of its server, at the first pending request */
-    bool heard_late;                     /* its last input before it left that server was delayed */
-    int64_t session;                     /* 0 none yet */
+    uint64_t reading_us;                 /* sim_reading_us at waits_us */
+    uint64_t owed_us;       /* when it sent a heartbeat that zk_flow.c has yet to check; or 0 */
+    bool evicted;           /* its server has closed its present connection at a hard limit */
+    bool heard_late;        /* its last input before it left that server was delayed */
+    int64_t session;        /* 0 none yet */
     uint32_t server;        /* process that it is connected to, or tries to be; SIM_NONE */
     uint32_t served_by;     /* process that it was connected to last */
     uint64_t large_refused; /* number of large requests that `server` had refused at `state_us` */

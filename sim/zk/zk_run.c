@@ -163,7 +163,7 @@ const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
                                BIT(MEMBERS) | BIT(QUOTA) | BIT(ANSWERED) | BIT(UNBLOCKED) |
                                BIT(UPKEEP) | BIT(CLIENT_NOTIFIED) | BIT(CLIENTS_RELEASED) |
                                BIT(BUDGETS) | BIT(HISTORY_KEPT) | BIT(BLAME) | BIT(REJOINS) |
-                               BIT(IDENTITY) | BIT(PEER_IDENTITY);
+                               BIT(IDENTITY) | BIT(PEER_IDENTITY) | BIT(FLOW_CONTROL);
     const uint64_t of_disks = BIT(EPOCHS) | BIT(ACK_DURABLE) | BIT(RECOVERY) | BIT(COMMIT_DURABLE);
 
     if (zk->programs.has_server && (of_memory >> check & 1) != 0) {

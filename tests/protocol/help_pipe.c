@@ -466,17 +466,33 @@ void pipe_post(struct pipe *pipe, uint32_t from, struct span datagram)
     pipe_run(pipe);
 }
 
+static void pipe_report(struct pipe *pipe, uint32_t number, struct input *in)
+{
+    ck_assert(pipe->conns[number].drain_asked);
+    pipe->conns[number].drain_asked = false;
+    in->drained.conn = CONN_ACCEPTED + number;
+    pipe_begin_step(pipe);
+    connections_on_drained(pipe->connections, in, &pipe->fx);
+    pipe_end_step(pipe, in);
+    pipe_run(pipe);
+}
+
 void pipe_drain(struct pipe *pipe, uint32_t number)
 {
     struct input in = pipe_input(pipe, IN_DRAINED);
 
-    ck_assert(pipe->conns[number].drain_asked);
-    pipe->conns[number].drain_asked = false;
-    in.drained.conn = CONN_ACCEPTED + number;
-    pipe_begin_step(pipe);
-    connections_on_drained(pipe->connections, &in, &pipe->fx);
-    pipe_end_step(pipe, &in);
-    pipe_run(pipe);
+    pipe_report(pipe, number, &in);
+}
+
+void pipe_report_blocked(struct pipe *pipe, uint32_t number, uint64_t received, bool progressed)
+{
+    struct input in = pipe_input(pipe, IN_DRAINED);
+
+    in.drained.queued = pipe->conns[number].out.len;
+    in.drained.received = received;
+    in.drained.blocked = true;
+    in.drained.progressed = progressed;
+    pipe_report(pipe, number, &in);
 }
 
 void pipe_commit(struct pipe *pipe, uint32_t count)

@@ -108,6 +108,8 @@ void pipe_hang_up(struct pipe *pipe, uint32_t conn);
 /* A datagram arrives. */
 void pipe_post(struct pipe *pipe, uint32_t from, struct span datagram);
 void pipe_drain(struct pipe *pipe, uint32_t conn);
+/* The driver reports that the output of a connection is blocked, with `received` bytes of input. */
+void pipe_report_blocked(struct pipe *pipe, uint32_t conn, uint64_t received, bool progressed);
 /* Apply up to `count` held transactions. */
 void pipe_commit(struct pipe *pipe, uint32_t count);
 /* The oldest sync that was sent to the leader is done. */

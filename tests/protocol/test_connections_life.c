@@ -357,7 +357,7 @@ START_TEST(test_slow_reader_is_paused_and_loses_nothing)
     for (int32_t i = 1; i <= 12; i++) {
         pipe_send(pipe, 0, i, &get);
     }
-    ck_assert(pipe->conns[0].throttled);
+    ck_assert(!pipe->conns[0].throttled); /* its pings must be read */
     ck_assert(pipe->conns[0].drain_asked);
     ck_assert_uint_lt(pipe->conns[0].out.len, 70000);
     ck_assert_int_eq(pipe_call(pipe, 1, &set, NULL), ZK_OK); /* the event is held back */
@@ -410,7 +410,7 @@ START_TEST(test_waiting_reads_pause_too)
     pipe_commit(pipe, 1);
 
     ck_assert_uint_lt(pipe->conns[0].out.len, 45000);
-    ck_assert(pipe->conns[0].throttled);
+    ck_assert(pipe->conns[0].drain_asked);
     while (pipe->conns[0].drain_asked) {
         pipe_drain(pipe, 0);
     }

@@ -23,6 +23,8 @@ static struct pipe *pipe_with_large_node(uint32_t pause_bytes, uint64_t unread_b
 
     options.connections.pause_bytes = pause_bytes;
     options.connections.unread_bytes_max = unread_bytes_max;
+    options.connections.client_bytes_max = 4 * unread_bytes_max;
+    options.connections.queue_max = 20;
     pipe = pipe_make(&options);
     for (uint32_t i = 0; i < 6; i++) {
         (void)pipe_connect(pipe, i, 40000);
@@ -32,10 +34,10 @@ static struct pipe *pipe_with_large_node(uint32_t pause_bytes, uint64_t unread_b
     return pipe;
 }
 
-/* ... with room for two answers and their pieces. */
+/* ... with room for two answers besides the largest backlog and the reserve. */
 static struct pipe *pipe_for_two(void)
 {
-    return pipe_with_large_node(200000, 300000);
+    return pipe_with_large_node(200000, 190000);
 }
 
 /* Give /a a new version, so that the next reader cannot share the last one's. */
@@ -79,75 +81,107 @@ START_TEST(test_readers_share_a_large_value)
 }
 END_TEST
 
-static uint32_t count_cuts(const struct pipe *pipe, uint64_t *told)
+static uint32_t count_cuts(const struct pipe *pipe, const char *why)
 {
     uint32_t count = 0;
 
-    *told = 0;
     for (uint32_t i = 0; i < pipe->trace_event_count; i++) {
-        if (pipe->trace_events[i].kind == TRACE_CLIENT_CUT) {
-            count++;
-            *told += pipe->trace_events[i].c;
-        }
+        const struct pipe_trace *trace = &pipe->trace_events[i];
+
+        count += trace->kind == TRACE_CLIENT_CUT && strncmp(trace->text, why, 20) == 0 ? 1u : 0u;
     }
     return count;
 }
 
-/* Four clients want different versions, and there is room for two. Small answers and writes
- * continue. A client that reads makes room. */
-START_TEST(test_large_answers_wait_for_room)
+/* Five clients want different versions. The last one has to wait. */
+static struct pipe *pipe_with_a_waiting_read(void)
 {
     struct pipe *pipe = pipe_for_two();
     struct wire_request get = pipe_read(OP_GET_DATA, "/a", false);
-    struct wire_request exists = pipe_read(OP_EXISTS, "/a", false);
-    struct wire_request set = pipe_set("/", "1");
-    uint64_t told;
 
-    for (uint32_t i = 0; i < 4; i++) {
+    for (uint32_t i = 0; i < 5; i++) {
         pipe_send(pipe, i, 1, &get);
         change_large_node(pipe);
+        ck_assert_int_eq(pipe->conns[i].out.len > 0, i < 4);
     }
-    ck_assert_uint_gt(pipe->conns[1].out.len, 0);
-    ck_assert_uint_eq(pipe->conns[2].out.len, 0);
-    pipe_send(pipe, 2, 2, &set); /* after the read that waits, which must not see it */
-    ck_assert_int_eq(pipe_call(pipe, 4, &exists, NULL), ZK_OK);
-    ck_assert_int_eq(pipe_call(pipe, 4, &set, NULL), ZK_OK);
+    return pipe;
+}
 
-    read_all(pipe, 1);
-    read_all(pipe, 2);
-    ck_assert_int_eq(pipe_expect(pipe, 2, 1, NULL, OP_GET_DATA), ZK_OK);
-    ck_assert_int_eq(pipe_expect(pipe, 2, 2, NULL, OP_SET_DATA), ZK_OK);
+/* Small answers and writes continue. The client that has the reserve makes room when it reads. */
+START_TEST(test_large_answers_wait_for_room)
+{
+    struct pipe *pipe = pipe_with_a_waiting_read();
+    struct wire_request exists = pipe_read(OP_EXISTS, "/a", false);
+    struct wire_request set = pipe_set("/", "1");
+
+    pipe_send(pipe, 4, 2, &set); /* after the read that waits, which must not see it */
+    ck_assert_int_eq(pipe_call(pipe, 5, &exists, NULL), ZK_OK);
+    ck_assert_int_eq(pipe_call(pipe, 5, &set, NULL), ZK_OK);
+
     read_all(pipe, 3);
-    ck_assert_int_eq(pipe_expect(pipe, 3, 1, NULL, OP_GET_DATA), ZK_OK);
-    ck_assert_uint_eq(count_cuts(pipe, &told), 0);
+    read_all(pipe, 4);
+    ck_assert_int_eq(pipe_expect(pipe, 4, 1, NULL, OP_GET_DATA), ZK_OK);
+    ck_assert_int_eq(pipe_expect(pipe, 4, 2, NULL, OP_SET_DATA), ZK_OK);
     pipe_drop(pipe);
 }
 END_TEST
 
-/* No client reads: after a while, the oldest connection is closed for those that wait, and one log
- * line is written. */
-START_TEST(test_who_does_not_read_goes_first)
+START_TEST(test_the_reserve_passes_on_in_the_next_round)
 {
-    struct pipe *pipe = pipe_for_two();
-    struct wire_request get = pipe_read(OP_GET_DATA, "/a", false);
-    uint64_t told;
+    struct pipe *pipe = pipe_with_a_waiting_read();
 
-    for (uint32_t i = 0; i < 4; i++) {
-        pipe_send(pipe, i, 1, &get);
-        change_large_node(pipe);
-        pipe_advance(pipe, 10000);
+    pipe_advance(pipe, 1000000);
+
+    read_all(pipe, 4);
+    ck_assert_int_eq(pipe_expect(pipe, 4, 1, NULL, OP_GET_DATA), ZK_OK);
+    ck_assert_uint_eq(count_cuts(pipe, CUT_FROZEN), 0);
+    pipe_drop(pipe);
+}
+END_TEST
+
+/* No client reads. Client 1 pings, and client 2 takes output. After 2/3 of the timeout of 40 s, only
+ * the others are closed. */
+START_TEST(test_only_frozen_clients_are_closed)
+{
+    struct pipe *pipe = pipe_with_a_waiting_read();
+    struct wire_request ping = pipe_op(OP_PING, "");
+
+    for (int second = 1; second <= 27; second++) {
+        ck_assert(!pipe->conns[0].closed);
+        pipe_advance(pipe, 1000000);
+        pipe_send(pipe, 1, -2, &ping);
+        pipe_report_blocked(pipe, 2, 0, true);
     }
-    pipe_advance(pipe, 400000);
-    ck_assert(!pipe->conns[0].closed);
-    pipe_advance(pipe, 100000);
-    ck_assert(pipe->conns[0].closed && pipe->conns[0].aborted);
-    ck_assert(!pipe->conns[1].closed && !pipe->conns[2].closed && !pipe->conns[3].closed);
-    read_all(pipe, 2);
-    read_all(pipe, 3);
-    ck_assert_int_eq(pipe_expect(pipe, 2, 1, NULL, OP_GET_DATA), ZK_OK);
-    ck_assert_int_eq(pipe_expect(pipe, 3, 1, NULL, OP_GET_DATA), ZK_OK);
-    ck_assert_uint_eq(count_cuts(pipe, &told), 1);
-    ck_assert_uint_eq(told, 1);
+
+    ck_assert(pipe->conns[0].closed && pipe->conns[0].aborted && pipe->conns[3].closed);
+    ck_assert(!pipe->conns[1].closed && !pipe->conns[2].closed && !pipe->conns[5].closed);
+    ck_assert_uint_eq(count_cuts(pipe, CUT_FROZEN), 2);
+    pipe_drop(pipe);
+}
+END_TEST
+
+/* The queues of three clients are full, and their output is blocked. One has pings in its socket,
+ * one takes output, and one is frozen. */
+START_TEST(test_the_socket_shows_life_behind_a_full_queue)
+{
+    struct pipe *pipe = pipe_with_large_node(100000, 1u << 30);
+    struct wire_request get = pipe_read(OP_GET_DATA, "/a", false);
+
+    for (int32_t i = 0; i < 3 * 21; i++) {
+        pipe_send(pipe, (uint32_t)i % 3, 1 + i / 3, &get);
+    }
+    for (uint64_t second = 1; second <= 45; second++) {
+        pipe_report_blocked(pipe, 0, 12 * second, false);
+        pipe_report_blocked(pipe, 1, 0, true);
+        if (!pipe->conns[2].closed) {
+            pipe_report_blocked(pipe, 2, 0, false);
+        }
+        pipe_advance(pipe, 1000000);
+    }
+
+    ck_assert(pipe->conns[0].throttled && pipe->conns[1].throttled);
+    ck_assert(!pipe->conns[0].closed && !pipe->conns[1].closed);
+    ck_assert(pipe->conns[2].closed && pipe->conns[2].aborted);
     pipe_drop(pipe);
 }
 END_TEST
@@ -195,7 +229,7 @@ START_TEST(test_a_write_waits_behind_large_reads)
 }
 END_TEST
 
-/* What has been sent but not read counts, too. */
+/* A backlog counts, too. */
 START_TEST(test_a_write_waits_for_its_reader)
 {
     struct pipe *pipe = pipe_with_large_node(100000, 150000);
@@ -212,27 +246,33 @@ START_TEST(test_a_write_waits_for_its_reader)
 }
 END_TEST
 
-/* Some answers must be sent even without room, up to a last limit: here a node grows after small
- * reads between writes were sent. */
-START_TEST(test_twice_the_room_is_the_end)
+/* A node grows after small reads between writes were sent. They cannot wait, so they share it. */
+START_TEST(test_reads_between_writes_share_their_value)
 {
     struct pipe *pipe = pipe_with_large_node(100000, 150000);
     struct wire_request get = pipe_read(OP_GET_DATA, "/a", false);
     struct wire_request small = pipe_set("/a", "x");
     struct wire_request first = pipe_create("/b", "x", 0);
-    struct wire_request second = pipe_create("/c", "x", 0);
     struct wire_request set = large_set();
+    struct wire_reply reply;
 
     ck_assert_int_eq(pipe_call(pipe, 5, &small, NULL), ZK_OK);
     pipe->hold = true;
     pipe_send(pipe, 1, 1, &set);
     pipe_send(pipe, 0, 1, &first);
-    for (int32_t i = 0; i < 5; i++) {
+    for (int32_t i = 0; i < 10; i++) {
         pipe_send(pipe, 0, 2 + i, &get);
     }
-    pipe_send(pipe, 0, 7, &second);
+    pipe_send(pipe, 0, 12, &small);
     pipe_commit(pipe, 3);
-    ck_assert(pipe->conns[0].closed && pipe->conns[0].aborted);
+
+    read_all(pipe, 0);
+    ck_assert_int_eq(pipe_expect(pipe, 0, 1, NULL, OP_CREATE), ZK_OK);
+    for (int32_t i = 0; i < 10; i++) {
+        ck_assert_int_eq(pipe_expect(pipe, 0, 2 + i, &reply, OP_GET_DATA), ZK_OK);
+        ck_assert_uint_eq(reply.data.len, LARGE);
+    }
+    ck_assert_int_eq(pipe_expect(pipe, 0, 12, NULL, OP_SET_DATA), ZK_OK);
     pipe->hold = false;
     pipe_drop(pipe);
 }
@@ -245,11 +285,13 @@ Suite *suite_connections_unread(void)
 
     tcase_add_test(all, test_readers_share_a_large_value);
     tcase_add_test(all, test_large_answers_wait_for_room);
-    tcase_add_test(all, test_who_does_not_read_goes_first);
+    tcase_add_test(all, test_the_reserve_passes_on_in_the_next_round);
+    tcase_add_test(all, test_only_frozen_clients_are_closed);
+    tcase_add_test(all, test_the_socket_shows_life_behind_a_full_queue);
     tcase_add_test(all, test_nobody_is_closed_for_nothing);
     tcase_add_test(all, test_a_write_waits_behind_large_reads);
     tcase_add_test(all, test_a_write_waits_for_its_reader);
-    tcase_add_test(all, test_twice_the_room_is_the_end);
+    tcase_add_test(all, test_reads_between_writes_share_their_value);
     suite_add_tcase(suite, all);
     return suite;
 }

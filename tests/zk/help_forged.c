@@ -124,7 +124,7 @@ static void leak_request(struct guest_run *run)
 
 static void leak_request_byte(struct guest_run *run)
 {
-    server_of(run, S1)->connections->queues.request_bytes++;
+    server_of(run, S1)->connections->queues.load.request_bytes++;
 }
 
 static void leak_large_byte(struct guest_run *run)
@@ -140,6 +140,37 @@ static void leak_unread_byte(struct guest_run *run)
 static struct connection *connection_of_c1(struct guest_run *run)
 {
     return LIST_ITEM(server_of(run, S1)->connections->table.all.next, struct connection, link);
+}
+
+static void forge_cut(struct guest_run *run, const char *why)
+{
+    forge_trace(run, S1,
+                &(struct effect){.id = TRACE_CLIENT_CUT,
+                                 .a = (uint64_t)connection_of_c1(run)->session.id,
+                                 .bytes = span_text(why)});
+}
+
+static void cut_as_frozen(struct guest_run *run)
+{
+    forge_cut(run, CUT_FROZEN);
+}
+
+static void cut_as_last_resort(struct guest_run *run)
+{
+    forge_cut(run, CUT_LAST_RESORT);
+}
+
+static void wait_for_memory(struct guest_run *run)
+{
+    list_push(&server_of(run, S1)->connections->unread.waiting,
+              &connection_of_c1(run)->unread.wait_link);
+    forge_trace(run, S1, &(struct effect){.id = TRACE_WAITS, .b = WAIT_MEMORY});
+}
+
+static void stop_reading(struct guest_run *run)
+{
+    connection_of_c1(run)->flow.stall = STALL_LOGIN;
+    connection_of_c1(run)->flow.received_bytes = UINT64_MAX;
 }
 
 static void leak_queued_byte(struct guest_run *run)
@@ -398,6 +429,11 @@ static void vote_without_proof(struct guest_run *run)
     "at +0s c1 create /carol acl=sasl:carol:cdrwa\nat +100ms tamper\n"
 
 const struct forge_case forged_cases[] = {
+    {"flow-control", "is not frozen", ENSEMBLE TAMPER, cut_as_frozen},
+    {"flow-control", "less than twice", ENSEMBLE TAMPER, cut_as_last_resort},
+    {"flow-control", "a single other client", ENSEMBLE TAMPER, wait_for_memory},
+    {"flow-control", "has not noticed", ENSEMBLE "at +100ms tamper\nevery 600ms c1 ping\nrun 2s\n",
+     stop_reading},
     {"expiry", "less than the session timeout", ENSEMBLE TAMPER, expire},
     {"expiry", "the client is connected", ENSEMBLE "at +10s tamper\n", expire},
     {"expiry", "does not propose",

@@ -12,7 +12,8 @@
 #define STEP_PIECES 5u
 
 struct holdings {
-    uint64_t requests, request_bytes, large_bytes, unread_bytes;
+    uint64_t requests, copied_bytes, large_bytes, upload_bytes, unread_bytes;
+    struct connections_load load;
     double shared_bytes; /* each reference counts for its share of a value */
 };
 
@@ -34,13 +35,14 @@ static void compare(struct zk_run *zk, uint32_t process, const char *what, uint6
 static void add_connection(struct zk_run *zk, uint32_t process, const struct connection *connection,
                            struct holdings *sum)
 {
-    const struct shared_value *value = connection->unread.value;
+    const struct held_piece *piece;
     const struct conn_item *item;
+    uint64_t request_bytes = 0;
     uint64_t copied_bytes = 0;
     uint64_t response_bytes = 0;
 
     for (uint64_t i = 0; (item = conn_item_at(connection, i)) != NULL; i++) {
-        sum->request_bytes += item->frame_bytes;
+        request_bytes += item->frame_bytes;
         sum->large_bytes += item->large_bytes;
         copied_bytes += item->for_resend ? 0 : item->len;
         response_bytes += item->response_bytes;
@@ -49,9 +51,20 @@ static void add_connection(struct zk_run *zk, uint32_t process, const struct con
         return; /* its queue is freed in the next step */
     }
     sum->requests += conn_queue_count(connection);
-    sum->unread_bytes += connection->unread.held.len + connection->unread.sent_bytes;
-    if (value != NULL) {
-        sum->shared_bytes += (double)value->len / value->refs;
+    if (connection->queue.sent_writes + connection->queue.open_syncs > 0) {
+        sum->load.requests += conn_queue_count(connection);
+        sum->load.request_bytes += request_bytes;
+        sum->load.response_bytes += response_bytes;
+    }
+    sum->copied_bytes += copied_bytes;
+    sum->upload_bytes += connection->flow.upload_bytes;
+    sum->unread_bytes += connection->unread.sent_bytes;
+    for (uint64_t i = 0; (piece = ring_at(&connection->held.pieces, i)) != NULL; i++) {
+        if (piece->value != NULL) {
+            sum->shared_bytes += (double)piece->value->len / piece->value->refs;
+        } else {
+            sum->unread_bytes += piece->bytes.len - (i == 0 ? connection->held.front_sent : 0);
+        }
     }
     compare(zk, process, " bytes of queued requests", connection->queue.copied_bytes, copied_bytes);
     compare(zk, process, " bytes of expected responses", connection->queue.response_bytes,
@@ -63,6 +76,7 @@ static void check_connections(struct zk_run *zk, uint32_t process,
 {
     const struct list *lists[] = {&connections->table.all, &connections->table.dead};
     const struct shared_value *listed = connections->values.listed;
+    const struct connections_load *load = &connections->queues.load;
     struct holdings sum = {0};
 
     for (uint32_t i = 0; i < 2; i++) {
@@ -71,8 +85,15 @@ static void check_connections(struct zk_run *zk, uint32_t process,
         }
     }
     compare(zk, process, " outstanding requests", connections->queues.outstanding, sum.requests);
-    compare(zk, process, " bytes of outstanding requests", connections->queues.request_bytes,
-            sum.request_bytes);
+    compare(zk, process, " requests in progress", load->requests, sum.load.requests);
+    compare(zk, process, " bytes of outstanding requests", load->request_bytes,
+            sum.load.request_bytes);
+    compare(zk, process, " bytes of responses in progress", load->response_bytes,
+            sum.load.response_bytes);
+    compare(zk, process, " bytes of waiting requests", connections->queues.copied_bytes,
+            sum.copied_bytes);
+    compare(zk, process, " bytes of incomplete requests", connections->flow.upload_bytes,
+            sum.upload_bytes);
     compare(zk, process, " bytes of large requests", connections->queues.large_bytes,
             sum.large_bytes);
     if (listed != NULL) {

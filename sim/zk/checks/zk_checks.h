@@ -131,6 +131,16 @@ void zk_faulty_check_snapshot(struct zk_run *zk, uint32_t process, const struct 
 /* zk_budgets.c: between two steps of a server. */
 void zk_budgets_check(struct zk_run *zk, uint32_t process);
 
+/* zk_flow.c */
+/* The time between two rounds of a server over the connections that wait. */
+uint64_t zk_flow_round_us(const struct zk_run *zk);
+/* A record is sent on a client port. */
+void zk_flow_on_send(struct zk_run *zk, const struct sim_event *event);
+/* TRACE_CLIENT_CUT and TRACE_WAITS of a server. */
+void zk_flow_trace(struct zk_run *zk, uint32_t process, const struct effect *effect);
+/* Does any connection of the server wait for its client, for load or for memory? */
+bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process);
+
 /* zk_liveness.c: a server leaves its role. */
 void zk_check_leader_kept(struct zk_run *zk, uint32_t process);
 /* Would that be a violation now? */
@@ -171,9 +181,6 @@ bool zk_service_awaits_ping(const struct zk_run *zk, const struct zk_client *cli
 void zk_service_check_event(struct zk_run *zk, const struct zk_client *client);
 /* A client leaves its server. */
 void zk_service_lost(struct zk_run *zk, const struct zk_client *client);
-/* Did the responses to the client's reads become too large for its server's memory, because other
- * clients changed the nodes? */
-bool zk_service_outgrown(const struct zk_run *zk, const struct zk_client *client);
 /* At the end of the run: is any client still waiting for a response? */
 void zk_service_end(struct zk_run *zk);
 /* Reasons for leaving a leader, and for dropping a learner, that only a Byzantine peer can cause.

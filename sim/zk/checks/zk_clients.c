@@ -301,9 +301,9 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (!zk_must_keep_client(zk, client) || asked_too_much(zk, client) ||
-        zk_service_outgrown(zk, client) || zk_planned_disconnects(zk, client) ||
-        expired_by_fault(zk, client) || zk_identity_is_refused(zk, client) ||
+    if (!zk_must_keep_client(zk, client) || asked_too_much(zk, client) || client->evicted ||
+        zk_planned_disconnects(zk, client) || expired_by_fault(zk, client) ||
+        zk_identity_is_refused(zk, client) ||
         (!zk->config.leader_serves && zk->servers[client->server].role == ROLE_LEADING)) {
         return;
     }
@@ -346,6 +346,8 @@ static void on_client_state(struct zk_run *zk, struct zk_client *client,
         client->heard_late = zk_leases_heard_late(zk, client);
     }
     client->leaves = false;
+    client->evicted = false;
+    client->owed_us = 0;
     client->shed_by = effect->a == CLIENT_CONNECTED ? client->shed_by : 0;
     client->waits = 0;
     int64_t session = (int64_t)effect->b;
@@ -695,6 +697,8 @@ void zk_clients_trace(struct zk_run *zk, const struct sim_event *event)
         on_session_closed(zk, event->process, effect);
     } else if (effect->id == TRACE_SESSION_EXPIRED) {
         zk_sessions_expired(zk, event->process, (int64_t)effect->a);
+    } else if (effect->id == TRACE_CLIENT_CUT || effect->id == TRACE_WAITS) {
+        zk_flow_trace(zk, event->process, effect);
     }
     if (client == NULL) {
         return;

@@ -29,6 +29,9 @@ static bool planned_ask(struct guest_run *run, const struct guest_call *call, ui
     }
     guest_say_line(run, &(struct guest_line){GUEST_SAY_FAULT, call->process, "admin-command", NULL,
                                              call->words});
+    if (tag == TAG_HAND_OVER || tag == TAG_SHUTDOWN) {
+        ((struct zk_run *)run->state)->servers[call->process].hand_over_us = sim_now(run->sim);
+    }
     sim_ask(run->sim, call->process, tag, request);
     return true;
 }

@@ -2,19 +2,18 @@
  * respond in time, to answer a sync with the newest state, and to send nothing that the receiver
  * must reject. */
 #include "base/array.h"
-#include "protocol/config/budget.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/outside.h"
+#include "sim/world/reader.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #include <inttypes.h>
 
-#define ANSWER_US 150000u  /* allowed in addition to link and disk delays */
-#define UNREAD_US 2000000u /* see shared_budget_us */
-#define SAMPLED   8u       /* see sample_guards */
-#define WAYS      8u       /* maximum number of link and disk delays per response */
+#define ANSWER_US 150000u /* allowed in addition to link and disk delays */
+#define SAMPLED   8u      /* see sample_guards */
+#define WAYS      8u      /* maximum number of link and disk delays per response */
 
 /* ---- responses ---- */
 
@@ -95,9 +94,9 @@ static struct zk_memory_waits memory_waits(const struct zk_run *zk, uint32_t pro
                                           server->connections->work.slices};
 }
 
-/* For how long a client that a fault keeps from reading may hold memory for which others have
- * waited: that for responses until the server disconnects it, and that for requests until its
- * session expires (docs/pipeline.md). Any client holds it during the slices of its reads. */
+/* For how long the client may have waited for memory that others hold: that for requests during the
+ * slices of their reads, and that for responses for T/3 and a round (docs/pipeline.md). The check
+ * `flow-control` judges whether a response had to wait. */
 static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client *client)
 {
     struct zk_memory_waits waits = memory_waits(zk, client->server);
@@ -106,21 +105,26 @@ static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client
                            ? (waits.slices - client->memory_waits.slices) * WORK_GAP_US
                            : 0;
 
-    for (uint32_t i = 0; i < zk->client_count; i++) {
-        const struct zk_client *other = &zk->clients[i];
-
-        if (other->served_by != client->server ||
-            zk_pair_well_us(zk, other->process, client->server) <= client->waits_us) {
-            continue;
-        }
-        if (waits.responses != client->memory_waits.responses) {
-            most_us = later(most_us, UNREAD_US);
-        }
-        if (waits.requests != client->memory_waits.requests) {
-            most_us = later(most_us, config_us(other->timeout_ms) + config_us(zk->config.tick_ms));
-        }
+    if (waits.responses != client->memory_waits.responses) {
+        most_us += (config_us(client->timeout_ms) / 3u + zk_flow_round_us(zk)) * 9u / 8u;
     }
     return most_us;
+}
+
+/* A leader holds back requests for a tick while it looks for a successor. Returns the end of that
+ * tick if no follower could have been one; otherwise 0. */
+static uint64_t hand_over_end_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    uint32_t leader = zk_leader_of(zk, client->server);
+    uint64_t asked_us = zk->servers[leader].hand_over_us;
+
+    for (uint32_t p = 0; p < zk->server_count && asked_us != 0; p++) {
+        if (zk->servers[p].role == ROLE_FOLLOWING && !zk_is_weightless(zk, p) &&
+            zk_learner_well_us(zk, p, leader) <= asked_us) {
+            return 0;
+        }
+    }
+    return asked_us == 0 ? 0 : asked_us + config_us(zk->config.tick_ms) * 9u / 8u;
 }
 
 bool zk_service_awaits_ping(const struct zk_run *zk, const struct zk_client *client,
@@ -139,8 +143,10 @@ static uint64_t restoring_us(const struct zk_run *zk, const struct zk_client *cl
     return client->armed_count * WORK_WATCH / (uint64_t)zk->config.step_work * WORK_GAP_US;
 }
 
-/* Has the client waited longer since `waits_us` than a healthy server needs? */
-static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us)
+/* Has the client waited longer since `waits_us` than a healthy server needs? A slow client's time
+ * does not count while it has something to read; `reading_us` is its total before the wait. */
+static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us,
+                    uint64_t reading_us)
 {
     uint64_t now_us = sim_now(zk->run->sim);
     uint64_t slow_us = 0;
@@ -158,6 +164,8 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
     }
     since_us = later(later(since_us, waits_us), session == NULL ? 0 : session->renewed_us);
     since_us = later(since_us, sim_outside_stalled_us(zk->run->sim));
+    since_us = later(since_us, hand_over_end_us(zk, client));
+    since_us += later(sim_reading_us(zk->run->sim, client->process), reading_us) - reading_us;
     return since_us < now_us &&
            now_us - since_us > ANSWER_US + slow_us +
                                    zk_service_slowness_us(zk, client->process, client->server) +
@@ -172,7 +180,7 @@ static void check_waits(struct zk_run *zk, const struct zk_client *client)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (client->waits == 0 || !is_late(zk, client, client->waits_us)) {
+    if (client->waits == 0 || !is_late(zk, client, client->waits_us, client->reading_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -190,7 +198,7 @@ void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (client->fire_count == 0 || !is_late(zk, client, fire->fired_us)) {
+    if (client->fire_count == 0 || !is_late(zk, client, fire->fired_us, fire->reading_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -208,6 +216,7 @@ void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask 
     zk->has_asked = true;
     if (client->waits++ == 0) {
         client->waits_us = sim_now(zk->run->sim);
+        client->reading_us = sim_reading_us(zk->run->sim, client->process);
         client->memory_waits = memory_waits(zk, client->server);
     }
     if (op->op == OP_SYNC) {
@@ -241,8 +250,8 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
 void zk_service_begin(struct zk_run *zk)
 {
     static const enum zk_check counted[] = {
-        ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,         ZK_CHECK_EXPIRY,     ZK_CHECK_LEADER_KEPT,
-        ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED, ZK_CHECK_SESSION_END};
+        ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,         ZK_CHECK_EXPIRY,      ZK_CHECK_LEADER_KEPT,
+        ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED, ZK_CHECK_SESSION_END, ZK_CHECK_FLOW_CONTROL};
 
     for (uint32_t i = 0; i < ARRAY_COUNT(counted); i++) {
         guest_check_counts(zk->run, counted[i]);
@@ -286,6 +295,7 @@ void zk_service_answered(struct zk_run *zk, struct zk_client *client, const stru
     }
     client->waits--;
     client->waits_us = sim_now(zk->run->sim);
+    client->reading_us = sim_reading_us(zk->run->sim, client->process);
     if (done && op->op == OP_SYNC && zk_is_server(zk, client->server)) {
         check_sync(zk, client, op);
     }
@@ -374,46 +384,4 @@ void zk_service_refused(struct zk_run *zk, uint32_t process, int64_t learner, st
     if (zk->servers[process].role == ROLE_LEADING && guest_set_count(&zk->run->liars) == 0) {
         check_not_byzantine(zk, process, learner, why, zk_byzantine_learner_reasons);
     }
-}
-
-/* ---- pipelines that grow ---- */
-
-/* Length of the largest data that others have written to `path` after `since_us`. */
-static size_t grown_to(const struct zk_run *zk, int64_t session, struct span path,
-                       uint64_t since_us)
-{
-    size_t most = 0;
-
-    for (uint32_t i = zk->ledger.count; i-- > 0;) {
-        const struct zk_txn *txn = &zk->ledger.txns[i];
-        const struct zk_ask *op = zk_op_of(zk, txn->tag);
-
-        if (txn->committed && txn->committed_us < since_us) {
-            break;
-        }
-        if (txn->committed && txn->session != session && op != NULL && op->op == OP_SET_DATA &&
-            span_equal(op->path, path) && op->asked_len > most) {
-            most = op->asked_len;
-        }
-    }
-    return most;
-}
-
-/* A server forwards a write before it responds to earlier reads if those responses seem small. If
- * other clients enlarge the nodes in the meantime, the server cannot defer the responses, and may
- * lack the memory to keep them. It then has to disconnect the client. */
-bool zk_service_outgrown(const struct zk_run *zk, const struct zk_client *client)
-{
-    size_t bytes = 0;
-
-    for (uint32_t i = 0; i < client->tag_room; i++) {
-        const struct zk_ask *op = zk_op_of(zk, client->tags[i]);
-        const struct guest_op *shown = guest_op_find(zk->run, client->tags[i]);
-
-        if (op != NULL && op->op == OP_GET_DATA && shown != NULL &&
-            shown->end_us == sim_now(zk->run->sim)) {
-            bytes += grown_to(zk, client->session, op->path, shown->begin_us);
-        }
-    }
-    return bytes > budget_unread(&zk->config);
 }

@@ -1,5 +1,6 @@
 /* zk_watches.c - compares the watches that clients have set with the events that they get. */
 #include "base/hash.h"
+#include "sim/world/reader.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_probes.h"
@@ -55,11 +56,13 @@ void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *
                     sizeof(*client->fires))) {
         return;
     }
-    client->fires[client->fire_count++] = (struct zk_fire){.session = session->id,
-                                                           .zxid = (int64_t)effect->c,
-                                                           .type = (int32_t)(int64_t)effect->b,
-                                                           .path = zk_copy(zk, effect->bytes),
-                                                           .fired_us = now_us};
+    client->fires[client->fire_count++] =
+        (struct zk_fire){.session = session->id,
+                         .zxid = (int64_t)effect->c,
+                         .type = (int32_t)(int64_t)effect->b,
+                         .path = zk_copy(zk, effect->bytes),
+                         .fired_us = now_us,
+                         .reading_us = sim_reading_us(zk->run->sim, client->process)};
 }
 
 static struct zk_armed *armed_find(const struct zk_client *client, struct span path)

@@ -41,7 +41,8 @@
     X(DAMAGED_REFUSED, "a server refuses to start with its files", NULL)                 \
     X(DEAF_CLIENT, "a client reads nothing", NULL)                                       \
     X(LARGE_WRITE, "a client writes 100 kB or more at once", NULL)                       \
-    X(NO_MEMORY, "a server ends itself for lack of memory", NULL)
+    X(NO_MEMORY, "a server ends itself for lack of memory", NULL)                        \
+    X(PRESSED_ELECTION, "a server looks for a leader while a client is under back pressure", NULL)
 
 enum zk_milestone {
 #define X(name, text, rare) ZK_MILESTONE_##name,
@@ -50,7 +51,7 @@ enum zk_milestone {
     ZK_MILESTONES
 };
 
-#define ZK_PROBES (TRACE_COUNT + 309u)
+#define ZK_PROBES (TRACE_COUNT + 310u)
 /* The name of the probe; returns why thousands of random worlds may not reach it, or NULL. */
 const char *zk_probe_name(uint32_t probe, struct text *name);
 

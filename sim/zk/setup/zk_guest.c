@@ -8,6 +8,7 @@
 #include "protocol/trace.h"
 #include "sim/byzantine.h"
 #include "sim/world/door.h"
+#include "sim/world/reader.h"
 #include "sim/zk/checks/zk_replay.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/programs/zk_programs.h"
@@ -135,6 +136,15 @@ static const struct guest_param client_options[] = {
                          .words = "java|c|kazoo|rust",
                          .standard = "java",
                          .help = "the client library whose ping timer the client imitates"},
+    [ZK_CLIENT_READ] = {.name = "read",
+                        .kind = GUEST_NUMBER,
+                        .flags = GUEST_KEYED,
+                        .help = "bytes that the client reads per second (default: no limit)"},
+    [ZK_CLIENT_SOCKET] = {.name = "socket",
+                          .kind = GUEST_NUMBER,
+                          .flags = GUEST_KEYED,
+                          .help =
+                              "bytes that its sockets hold in each direction (default: 262144)"},
     [ZK_CLIENT_DOOR] = {.name = "door",
                         .kind = GUEST_CHOICE,
                         .flags = GUEST_KEYED,
@@ -487,6 +497,22 @@ static enum err add_program(struct guest_run *run, const char *name,
                                   span_make(room, hosts.len), why);
 }
 
+static enum err reader_of(const struct guest_value *values, struct sim_reader *reader,
+                          struct text *why)
+{
+    const struct guest_value *rate = &values[ZK_CLIENT_READ];
+    const struct guest_value *socket = &values[ZK_CLIENT_SOCKET];
+
+    if ((rate->given && (rate->number < 1 || rate->number > INT32_MAX)) ||
+        (socket->given && (socket->number < 1 || socket->number > INT32_MAX))) {
+        text_str(why, "read= and socket= must be between 1 and 2147483647 bytes");
+        return ERR_RANGE;
+    }
+    *reader = (struct sim_reader){.bytes_per_s = (uint32_t)rate->number,
+                                  .socket_bytes = (uint32_t)socket->number};
+    return ERR_OK;
+}
+
 static enum err add_client(struct guest_run *run, const char *name,
                            const struct guest_value *values, struct text *why)
 {
@@ -494,6 +520,7 @@ static enum err add_client(struct guest_run *run, const char *name,
     char room[ZK_CONFIG_MAX];
     const struct process_ops *ops = &recipes_ops;
     int64_t xid = values[ZK_CLIENT_XID].number;
+    struct sim_reader reader;
     struct text text;
     enum err err;
 
@@ -523,6 +550,7 @@ static enum err add_client(struct guest_run *run, const char *name,
     text_format(&text, "\nxid=%u\nhosts=", (uint32_t)xid);
     err = connect_string_print(run, &values[ZK_CLIENT_SERVERS], &text, why);
     err = err == ERR_OK ? login_print(run, &values[ZK_CLIENT_LOGIN], &text, why) : err;
+    err = err == ERR_OK ? reader_of(values, &reader, why) : err;
     if (err != ERR_OK) {
         return err;
     }
@@ -545,6 +573,7 @@ static enum err add_client(struct guest_run *run, const char *name,
                            .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
                            .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
                            .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
+    sim_set_reader(run->sim, zk->clients[zk->client_count - 1].process, reader);
     return ERR_OK;
 }
 

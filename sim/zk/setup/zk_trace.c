@@ -104,6 +104,9 @@ void zk_trace(struct guest_run *run, const struct sim_event *event)
         zk_txns_trace(zk, event);
     } else {
         zk_probe_server(zk, event);
+        if (kind == TRACE_LOOKING && zk_flow_is_pressed(zk, event->process)) {
+            zk_probe_milestone(zk, ZK_MILESTONE_PRESSED_ELECTION);
+        }
         zk_faulty_check_snapshot(zk, event->process, event->effect);
         zk_servers_trace(zk, event);
     }
@@ -140,6 +143,7 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
         if (event->port == ZK_PORT_CLIENT && !zk->has_door) {
             zk_sessions_on_send(zk, event);
             zk_leases_on_send(zk, event);
+            zk_flow_on_send(zk, event);
         }
         if (zk->peers_log_in) {
             zk_peer_login_on_send(zk, event);

@@ -1,0 +1,176 @@
+/* zk_flow.c - the check `flow-control`: the contract of docs/pipeline.md, "Flow control".
+ *
+ * Its rules concern one server and its clients, so a fault elsewhere excuses nothing. `expiry`,
+ * `in-turn` and `answered` judge the outcome for the client; a slow reader is no fault for them. */
+#include "protocol/connections/connection.h"
+#include "protocol/server/server_state.h"
+#include "sim/runner/builtin.h"
+#include "sim/zk/checks/zk_checks.h"
+
+#include <string.h>
+
+static const struct connections *connections_of(const struct zk_run *zk, uint32_t process)
+{
+    const struct server *server =
+        zk_is_server(zk, process) && !sim_is_program(zk->run->sim, process)
+            ? sim_self(zk->run->sim, process)
+            : NULL;
+
+    return server == NULL || !server->booted ? NULL : server->connections;
+}
+
+static void fail(struct zk_run *zk, uint32_t process, const char *does, int64_t session,
+                 const char *what)
+{
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s %s session ", sim_name(zk->run->sim, process), does);
+    zk_text_session(zk, &text, session);
+    text_str(&text, what);
+    zk_fail(zk, ZK_CHECK_FLOW_CONTROL, &text);
+}
+
+uint64_t zk_flow_round_us(const struct zk_run *zk)
+{
+    return config_us(zk->config.tick_ms) / 2u;
+}
+
+/* Has the client been connected to a serving server since `since_us`, with no fault in either
+ * process or between them? */
+static bool is_undisturbed(const struct zk_run *zk, const struct zk_client *client,
+                           uint64_t since_us)
+{
+    const struct zk_server *server =
+        zk_is_server(zk, client->server) ? &zk->servers[client->server] : NULL;
+
+    return server != NULL && client->state == CLIENT_CONNECTED && client->state_us <= since_us &&
+           server->serving && server->serving_us <= since_us &&
+           zk_pair_well_us(zk, client->process, client->server) < since_us &&
+           sim_broken_us(zk->run->sim, client->process, client->server) < client->state_us &&
+           guest_set_count(&zk->run->liars) == 0 && !zk->record_dropped;
+}
+
+/* ---- heartbeats ---- */
+
+/* A server that cannot read a packet learns of it in its next round. If the packet does not even
+ * fit into the socket, two rounds show that the client reads. */
+static void check_heard(struct zk_run *zk, const struct zk_client *client, uint64_t age_us)
+{
+    const struct connections *connections = connections_of(zk, client->server);
+    const struct zk_session *session = zk_session_find(zk, client->session);
+    const struct connection *connection =
+        connections == NULL ? NULL : connections_find_session(connections, client->session);
+    bool judged = connection != NULL && connection->phase == CONN_OPEN && session != NULL &&
+                  !session->expired && !session->closing && session->closed_zxid == 0 &&
+                  !connection->session.superseded && is_undisturbed(zk, client, client->owed_us);
+
+    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, judged);
+    if (judged && sim_mono_us(zk->run->sim, client->server) >
+                      connection->lease.heard_us + age_us + age_us / 8u) {
+        fail(zk, client->server, "has not noticed the heartbeats of", client->session,
+             ", whose client keeps sending and reading");
+    }
+}
+
+void zk_flow_on_send(struct zk_run *zk, const struct sim_event *event)
+{
+    struct zk_client *client = event->dialer ? zk_client_of(zk, event->process) : NULL;
+    uint64_t age_us;
+
+    if (client == NULL || client->state != CLIENT_CONNECTED || event->peer != client->server) {
+        return;
+    }
+    age_us = event->now_us - client->owed_us;
+    if (client->owed_us != 0 && age_us > 3u * zk_flow_round_us(zk) &&
+        age_us > 3u * zk_flow_round_us(zk) +
+                     zk_service_slowness_us(zk, client->process, client->server)) {
+        check_heard(zk, client, age_us);
+        client->owed_us = 0;
+    }
+    if (client->owed_us == 0 && strcmp(event->record->name, "AUTH") != 0 &&
+        strcmp(event->record->name, "SASL") != 0) {
+        client->owed_us = event->now_us;
+    }
+}
+
+/* ---- memory ---- */
+
+static void check_cut(struct zk_run *zk, uint32_t process, const struct connections *connections,
+                      const struct effect *effect)
+{
+    const struct zk_session *session = zk_session_find(zk, (int64_t)effect->a);
+    struct zk_client *client =
+        session == NULL || session->client == SIM_NONE ? NULL : &zk->clients[session->client];
+    uint64_t frame_bytes = (uint64_t)zk->config.frame_max;
+    const char *wrong = NULL;
+
+    if (span_is(effect->bytes, CUT_LAST_RESORT)) {
+        wrong = connections->unread.peak_bytes > 2u * (uint64_t)zk->config.buffer_bytes
+                    ? NULL
+                    : " for memory, although its clients hold less than twice its budget";
+    } else if (span_is(effect->bytes, CUT_SEND_LIMIT)) {
+        wrong = effect->b + 8u * frame_bytes > (uint64_t)zk->config.send_limit_bytes
+                    ? NULL
+                    : " for memory, although it is below terrarium.sendLimitBytes";
+    } else if (client != NULL && client->server == process && client->times_out &&
+               is_undisturbed(zk, client, client->state_us)) {
+        wrong = " for memory, although its client is not frozen";
+    }
+    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, true);
+    if (wrong != NULL) {
+        fail(zk, process, "closes the connection of", (int64_t)effect->a, wrong);
+    } else if (client != NULL && client->server == process) {
+        client->evicted = !span_is(effect->bytes, CUT_FROZEN);
+    }
+}
+
+/* Only the first read that waits shows what the server has decided on. */
+static void check_wait(struct zk_run *zk, uint32_t process, const struct connections *connections,
+                       int64_t session)
+{
+    const struct list *all = &connections->table.all;
+    const struct list *waiting = &connections->unread.waiting;
+    uint32_t holders = 0;
+
+    if (list_empty(waiting) || waiting->next->next != waiting) {
+        return;
+    }
+    for (struct list *link = all->next; link != all; link = link->next) {
+        const struct connection *connection = LIST_ITEM(link, struct connection, link);
+
+        holders += connection->unread.sent_bytes + connection->held.bytes > 0 ? 1u : 0u;
+    }
+    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, true);
+    if (holders < 2 && connections->values.listed == NULL) {
+        fail(zk, process, "delays a read of", session,
+             " for memory that a single other client holds");
+    }
+}
+
+void zk_flow_trace(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct connections *connections = connections_of(zk, process);
+
+    if (connections != NULL && effect->id == TRACE_CLIENT_CUT) {
+        check_cut(zk, process, connections, effect);
+    } else if (connections != NULL && effect->b == WAIT_MEMORY) {
+        check_wait(zk, process, connections, (int64_t)effect->a);
+    }
+}
+
+bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process)
+{
+    const struct connections *connections = connections_of(zk, process);
+
+    for (const struct connection *connection =
+             connections == NULL ? NULL : connections_next(connections, NULL);
+         connection != NULL; connection = connections_next(connections, connection)) {
+        if (connection->unread.paused || !list_empty(&connection->unread.wait_link) ||
+            (connection->flow.stall & (STALL_QUEUE | STALL_LOAD | STALL_UPLOAD)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
