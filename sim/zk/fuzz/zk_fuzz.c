@@ -124,6 +124,7 @@ static void put_config(struct fuzz *fuzz)
         fuzz_put(fuzz, "\\nobserverMasterPort=2889");
     }
     fuzz_put_settings(fuzz);
+    fuzz_put_pressure_settings(fuzz);
     fuzz_drop_overridden(fuzz->out);
     fuzz_put_sasl_settings(fuzz);
     fuzz_respell_settings(fuzz, first);
@@ -238,6 +239,7 @@ static void write_clients(struct fuzz *fuzz)
         put_first_xid(fuzz, i);
         fuzz_put_pings(fuzz, i);
         fuzz_put_sasl_login(fuzz, i);
+        fuzz_put_pressure_client(fuzz, i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? "\n" : " order=shuffle\n");
     }
 }
@@ -301,7 +303,7 @@ static uint64_t with_dependent(uint64_t omit)
 }
 
 /* These are not faults, so all profiles have them, except for the fixed Byzantine worlds. */
-#define KINDS_EVERYWHERE (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD)
+#define KINDS_EVERYWHERE (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_PRESSURE)
 
 /* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
 static uint64_t rare_kinds(struct fuzz *fuzz)
@@ -317,6 +319,8 @@ static uint64_t rare_kinds(struct fuzz *fuzz)
     kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
     kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
     kinds |= fuzz_one_in(fuzz, 4) ? 0 : 1ull << KIND_HOLDER;
+    /* The large values of rare loads would take thousands of round trips. */
+    kinds |= fuzz_one_in(fuzz, 4) && (kinds >> KIND_RARE_LOAD & 1) == 0 ? 1ull << KIND_PRESSURE : 0;
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;
     return kinds & (profile_kinds[fuzz->ask->profile] |
                     (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
@@ -440,6 +444,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_planned(&fuzz);
     fuzz_write_faults(&fuzz);
     fuzz_write_cut_holder(&fuzz);
+    fuzz_write_pressure(&fuzz);
     fuzz_write_byz(&fuzz);
     fuzz_write_end(&fuzz);
 }

@@ -300,6 +300,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {fuzz_write_joining, 3, 3, 1, true},
         {fuzz_write_overtaken, 3, 3, 1, false},
         {fuzz_write_demoted, 3, 3, 1, false},
+        {fuzz_write_readers, 1, 3, 3, false},
     };
     uint64_t all = 0;
     uint64_t turn;

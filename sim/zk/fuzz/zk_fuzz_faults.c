@@ -1,6 +1,7 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include "base/ensure.h"
+#include "base/text.h"
 
 /* - the faults of a random world, and their timing. */
 
@@ -115,8 +116,27 @@ static const char *const moments[] = {
     "on any sends INFORM",
     "on any sends CONNECTED",
     "on any sends EVENT",
+    "on any notes waits",
 };
-#define LATER_MOMENTS 9u
+#define LATER_MOMENTS 10u
+
+/* Half of the disk errors fail a single operation. */
+static void put_fault_words(struct fuzz *fuzz, enum kind kind, const char *words)
+{
+    const char *duration = strstr(words, " for ");
+    char room[40];
+    struct text verb;
+
+    if ((kind == KIND_DISK_ERROR || kind == KIND_DISK_FULL || kind == KIND_SYNC_FAILS) &&
+        programs.count == 0 && fuzz_one_in(fuzz, 2)) {
+        text_init(&verb, room, sizeof(room));
+        text_span(&verb, span_make(words, (size_t)(duration - words)));
+        fuzz_print(fuzz, room);
+        fuzz_print(fuzz, " nth=# for 4s", fuzz_spread(fuzz, 1, 30));
+    } else {
+        fuzz_print(fuzz, words);
+    }
+}
 
 /* Print "until T, Nth". The trap expires with the fault phase, because healed servers must not be
  * disturbed. */
@@ -136,13 +156,12 @@ static void put_wait(struct fuzz *fuzz, uint64_t at_ms)
 }
 
 /* Usually a crash; otherwise another fault of a kind that the world has. */
-void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
+void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment)
 {
     static const char *const crashes[] = {
         "crash self<power> for [5..3000]ms", "crash self for [5..3000]ms",
         "crash leader for [5..3000]ms", "crash peer for [5..3000]ms"};
-    uint64_t moment = fuzz_below(fuzz, sizeof(moments) / sizeof(moments[0]) -
-                                           (fuzz_is_byzantine_world(fuzz) ? LATER_MOMENTS : 0));
+    enum kind kind = KIND_CRASH;
     uint64_t nth = fuzz_spread(fuzz, 1, 40);
     uint64_t pick = fuzz_below(fuzz, EVENT_FAULTS);
     uint64_t again = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 2) : 0;
@@ -150,18 +169,27 @@ void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
 
     if (!fuzz_one_in(fuzz, 3) && (fuzz->drawn >> event_faults[pick].kind & 1) != 0) {
         words = event_faults[pick].words;
-        if (!fuzz_has(fuzz, 1ull << event_faults[pick].kind)) {
+        kind = event_faults[pick].kind;
+        if (!fuzz_has(fuzz, 1ull << kind)) {
             return; /* this kind was left out of the world */
         }
     }
     put_wait(fuzz, at_ms);
     for (uint64_t i = 0; i <= again; i++) { /* so that a second attempt fails, too */
-        fuzz_put(fuzz, moments[moment]);
+        fuzz_put(fuzz, moment);
         put_ordinal(fuzz, i == 0 ? nth : 1);
         fuzz_put(fuzz, "\n          ");
-        fuzz_print(fuzz, words);
+        put_fault_words(fuzz, kind, words);
         fuzz_put(fuzz, "\n");
     }
+}
+
+void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
+{
+    uint64_t count =
+        sizeof(moments) / sizeof(moments[0]) - (fuzz_is_byzantine_world(fuzz) ? LATER_MOMENTS : 0);
+
+    fuzz_put_fault_on(fuzz, at_ms, moments[fuzz_below(fuzz, count)]);
 }
 
 /* The prospective leader chooses its epoch and crashes before the others learn of it, several
@@ -414,7 +442,7 @@ static void put_row(struct fuzz *fuzz, enum kind kind)
         count += faults[i].kind == kind ? 1 : 0;
     }
     ENSURE(count > 0);
-    fuzz_print(fuzz, faults[first + fuzz_below(fuzz, count)].words);
+    put_fault_words(fuzz, kind, faults[first + fuzz_below(fuzz, count)].words);
 }
 
 /* Does the world have faults of this kind, or did it before some kinds were omitted? */

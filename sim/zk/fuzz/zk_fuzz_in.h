@@ -64,7 +64,8 @@
     X(TWO_FAULTY, "two-faulty")           /* two of five voters are Byzantine */              \
     X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */           \
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
-    X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */
+    X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
+    X(PRESSURE, "pressure") /* not a fault: tiny buffers, and clients that read slowly */
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -98,7 +99,7 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 #define KINDS_RARE                                                                              \
     (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_ALONE | 1ull << KIND_DECAY | \
      1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL |        \
-     1ull << KIND_HOLDER)
+     1ull << KIND_HOLDER | 1ull << KIND_PRESSURE)
 
 /* What a theme may get in addition. */
 #define KINDS_ADDED                                                                   \
@@ -223,6 +224,8 @@ void fuzz_write_calm(struct fuzz *fuzz);
 void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragile);
 /* A fault at a random event after `at_ms`. */
 void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms);
+/* The same at a given event, such as "on any starts". */
+void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment);
 /* A client with an ephemeral node that can no longer send: zk_fuzz_stranded.c. */
 void fuzz_write_cut_holder(struct fuzz *fuzz);
 /* A new client must be able to write. `core` is its servers, as in "s1,s2"; NULL for all. */
@@ -257,6 +260,12 @@ void fuzz_write_slices(struct fuzz *fuzz);
 void fuzz_write_pipeline(struct fuzz *fuzz);
 void fuzz_write_throttled(struct fuzz *fuzz);
 void fuzz_write_flapping(struct fuzz *fuzz);
+/* Back pressure: zk_fuzz_pressure.c. The parts of an ordinary world are zoo.cfg lines, options of a
+ * client line, and the timeline. fuzz_write_readers is a calm world. */
+void fuzz_put_pressure_settings(struct fuzz *fuzz);
+void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client);
+void fuzz_write_pressure(struct fuzz *fuzz);
+void fuzz_write_readers(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);
