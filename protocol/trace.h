@@ -79,7 +79,7 @@
     X(SET_ASIDE, "sets-aside", "number", "bytes", "zxid",                                          \
       "") /* replaced history that may be the only copy; also reported at each start */            \
     X(OVERWRITES, "overwrites", "server", "zxid", "own",                                           \
-      "") /* the history of a server, up to zxid, is about to be replaced by another one */        \
+      "committed") /* a server's history is about to be replaced; see store_get_presumed_zxid */   \
     X(SAME_ID, "same-id", "peer", "port", "", "addresses") /* two servers have one myid */         \
     X(CLIENT_CUT, "client-cut", "session", "bytes", "count",                                       \
       "why") /* closed for memory; why: a CUT_ text; count: since the last such event */           \

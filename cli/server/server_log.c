@@ -389,6 +389,18 @@ static bool server_quota_text(struct server_log *log, const struct effect *trace
 /* Data was replaced, or soon will be, and there may be no other copy. */
 static const char *server_replaced_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
 {
+    if (trace->id == TRACE_OVERWRITES && trace->bytes.len > 0) {
+        snprintf(room, SERVER_TRACE_MAX,
+                 "the history of server %" PRId64 " up to zxid 0x%" PRIx64
+                 " is about to be replaced by that of this ensemble, which ends at zxid 0x%" PRIx64
+                 ". The last commit that this server knows of is zxid %.*s. The leader sent no "
+                 "proof that it has that commit (Apache sends none), so the old files are kept. "
+                 "This is normal after a change of leader: only uncommitted transactions are lost, "
+                 "unless a member's data was deleted, replaced or used standalone",
+                 (int64_t)trace->a, trace->b, trace->c, (int)trace->bytes.len,
+                 (const char *)trace->bytes.at);
+        return "WARN";
+    }
     if (trace->id == TRACE_OVERWRITES) {
         snprintf(room, SERVER_TRACE_MAX,
                  "the history of server %" PRId64 " up to zxid 0x%" PRIx64

@@ -76,6 +76,15 @@ bool store_keep_forbids(struct store *store, int64_t zxid)
     return forbids;
 }
 
+int64_t store_get_presumed_zxid(const struct store *store, int64_t zxid)
+{
+    int64_t committed = keep_committed(store, store->appended_zxid);
+    bool suspect = !store->trusted || store->keep.standalone || store->keep.refused ||
+                   store_keep_is_offered(store) || zxid < committed;
+
+    return suspect ? -1 : committed;
+}
+
 /* ---- proofs ---- */
 
 /* The last transaction up to `zxid` that may have changed lasting data. Histories usually end with

@@ -35,6 +35,10 @@ void store_print_lineage(struct store *store, struct fx *fx, bool leading, struc
 bool store_offer_lineage(struct store *store, struct span data);
 /* The history is a prefix of the leader's from now on: adopt the lineage that it has offered. */
 void store_adopt_lineage(struct store *store, struct fx *fx);
+/* Before a leader's tree at `zxid` is installed: the last committed zxid, if the leader sent no
+ * lineage and nothing suggests that the tree lacks that transaction; otherwise -1. This is no
+ * proof, and only for the log. */
+int64_t store_get_presumed_zxid(const struct store *store, int64_t zxid);
 
 /* ---- for store*.c ---- */
 /* Has the present leader sent a lineage? Then it is a Terrarium server. */

@@ -335,6 +335,27 @@ static void learner_on_sync_start(struct zab_learner *learner, struct fx *fx,
     }
 }
 
+/* Install the received tree, and warn if the store keeps the old files. */
+static void learner_install(struct zab_learner *learner, struct fx *fx)
+{
+    int64_t presumed = store_get_presumed_zxid(learner->deps.store, learner->snap_zxid);
+    int64_t replaced;
+    char room[24];
+    struct text committed;
+
+    store_install(learner->deps.store, fx);
+    if (!store_sets_aside(learner->deps.store, &replaced)) {
+        return;
+    }
+    text_init(&committed, room, sizeof(room));
+    if (presumed > 0) {
+        text_str(&committed, "0x");
+        text_hex(&committed, (uint64_t)presumed);
+    }
+    fx_trace(fx, TRACE_OVERWRITES, (uint64_t)learner->deps.sid, (uint64_t)replaced,
+             (uint64_t)learner->snap_zxid, span_make(room, committed.len));
+}
+
 /* Parse the signature after the tree, ustring "BenWasHere". Returns the bytes consumed, or 0 if it
  * is incomplete. */
 static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct span input,
@@ -342,7 +363,6 @@ static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct
 {
     struct reader reader;
     struct span mark;
-    int64_t replaced;
 
     ENSURE(learner->tree_broken);
     ENSURE(learner->stream == NULL);
@@ -358,11 +378,7 @@ static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct
     history_reset(learner->deps.history, learner->snap_zxid);
     zab_adopt_history(learner, fx, MEMBERS_STREAMED);
     learner_wait(learner, fx, LEARNER_INSTALL, now_us);
-    store_install(learner->deps.store, fx);
-    if (store_sets_aside(learner->deps.store, &replaced)) {
-        fx_trace(fx, TRACE_OVERWRITES, (uint64_t)learner->deps.sid, (uint64_t)replaced,
-                 (uint64_t)learner->snap_zxid, span_make(NULL, 0));
-    }
+    learner_install(learner, fx);
     return reader.pos;
 }
 

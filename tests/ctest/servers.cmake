@@ -16,7 +16,7 @@ set(variables "")
 # --- crashes, disks and networks ---
 server_test(live.history fast 16 history.py)
 server_test(live.history_snap servers 12 history.py ooo 10 snap)
-server_test(live.history_kept servers 15 history_kept.py)
+server_test(live.history_kept servers 20 history_kept.py)
 server_test(live.damaged servers 15 damaged.py)
 server_test(live.log_ends servers 5 log_ends.py ${program})
 server_test(live.replaced servers 15 replaced.py)

@@ -1,12 +1,15 @@
 """Committed history is never deleted silently, and healthy data raises no alarm. usage: history_kept.py [PROGRAM]
 
 An ensemble loses writes after a member is wiped, and after it is scaled down and up; the server that has them must keep
-them. A follower that only lags must keep nothing, under Terrarium's leader and under Apache's. A restored backup and a
-gap in Apache's log must be resolved by the remedy that the server prints.
+them. A follower that only lags must keep nothing, under Terrarium's leader and under Apache's. A deposed leader
+must keep its files only without a proof, and explain why. A restored backup and a gap in Apache's log must be resolved
+by the remedy that the server prints.
 """
 import glob
 import os
+import re
 import shutil
+import signal
 import struct
 import subprocess
 import threading
@@ -16,6 +19,7 @@ from support.launcher import QUICK, Ensemble, apache_command, class_path
 
 LINES = QUICK + '4lw.commands.whitelist=*\n'
 SNAP = LINES + 'forceSnapshotSync=true\n'
+PATIENT = 'tickTime=2000\ninitLimit=60\nsyncLimit=60\n'  # a leader outlasts the pause of its followers
 
 
 def start(ensemble, *servers):
@@ -43,11 +47,11 @@ def read(path):
         return file.read()
 
 
-def wait_for_commit_mark(ensemble, server):
+def wait_for_commit_mark(ensemble, server, least=0):
     """syncedZxid records the last commit within a second."""
     def recorded():
         fields = read(files(ensemble, server, 'syncedZxid')[0]).splitlines()[-1].split()
-        return fields[0] == fields[1]
+        return fields[0] == fields[1] and int(fields[1], 16) >= least
     wait_until('the commit is recorded', recorded)
 
 
@@ -180,9 +184,47 @@ def follow_apache(ensemble):
     assert not files(ensemble, 1, 'replaced-*'), 'a lagging follower kept files'
 
 
+def deposed_leader(ensemble):
+    """A leader logs a write that nobody else has, and later gets a snapshot from Apache, which sends no lineage."""
+    start(ensemble, 1, 2, 3)
+    leader = next(server for server in ensemble.servers if ensemble.mode(server) == 'leader')
+    others = [server for server in ensemble.servers if server != leader]
+    shell(ensemble, leader, ['create /hot'])
+    with subprocess.Popen([ensemble.program, 'cli', '-server', ensemble.host(leader)], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                          stderr=subprocess.DEVNULL, bufsize=0) as client:
+        try:
+            client.stdin.write(b'set /hot committed\n')
+            wait_until('the write', lambda: 'committed' in shell(ensemble, leader, ['get /hot']))
+            zxid = re.search(r'Zxid: (\w+)', ensemble.ask('word', 'srvr', ensemble.host(leader)))[1]
+            wait_for_commit_mark(ensemble, leader, int(zxid, 16))
+            for server in others:
+                ensemble.running[server].send_signal(signal.SIGSTOP)
+            client.stdin.write(b'set /hot abandoned\n')
+            wait_until('the leader logs it', lambda: any(b'abandoned' in read(path) for path in files(ensemble, leader, 'log.*')))
+            ensemble.kill(leader, *others)
+        finally:
+            client.kill()
+    data = ensemble.directory(leader) + '/version-2'
+    shutil.copytree(data, data + '.deposed')
+    for server in others:
+        ensemble.start(server, command=apache_command('-Dzookeeper.forceSnapshotSync=true') + [ensemble.config(server)])
+    wait_until('an Apache leader', lambda: {ensemble.mode(server) for server in others} == {'leader', 'follower'})
+
+    start(ensemble, leader)  # the snapshot still has its last committed write
+    assert not files(ensemble, leader, 'replaced-*') and 'to be replaced' not in ensemble.log(leader), ensemble.log(leader)
+
+    ensemble.stop(leader)
+    shutil.rmtree(data)
+    os.rename(data + '.deposed', data)
+    shell(ensemble, others[0], ['set /hot later'])
+    start(ensemble, leader)  # now nothing shows that write
+    assert files(ensemble, leader, 'replaced-1.log.*'), 'the files were deleted without a proof'
+    assert 'only uncommitted transactions are lost' in ensemble.log(leader), ensemble.log(leader)
+
+
 def main(program, directory):
     for test, lines in ((wiped_member, LINES), (scaled_down_and_up, LINES), (lagging_leaders, SNAP), (restored_backup, LINES),
-                        (gap_in_the_log, LINES), (follow_apache, SNAP)):
+                        (gap_in_the_log, LINES), (follow_apache, SNAP), (deposed_leader, PATIENT)):
         if test is follow_apache and class_path() is None:
             cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')
         with Ensemble(f'{directory}/{test.__name__}', program, lines=lines) as ensemble:

@@ -51,6 +51,7 @@ def join_an_empty_ensemble(ensemble, others):
     assert 'precious' not in ls(ensemble, 3), 'it joined, so it has the tree of the others'
     for text in ('is about to be replaced', "version-2/replaced-1.* holds this server's previous data up to zxid"):
         assert text in ensemble.log(3), f'the log does not say: {text}'
+    assert 'only uncommitted' not in ensemble.log(3), 'the log plays down a real loss'
     assert 'zk_replaced_history_count\t1\n' in ensemble.ask('word', 'mntr', ensemble.host(3))
     told = ensemble.ask('recover', ensemble.config(3), code=0)
     assert 'replaced-1: data up to zxid' in told and 'a running server is using them' in told, told

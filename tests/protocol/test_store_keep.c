@@ -148,6 +148,25 @@ START_TEST(test_writes_of_a_standalone_server_are_committed)
 }
 END_TEST
 
+START_TEST(test_a_loss_is_presumed_harmless_only_without_a_sign_of_harm)
+{
+    rig_append(rig); /* not committed */
+    rig_idle(rig);
+    rig_set_epoch(rig, 2);
+    (void)store_offer_lineage(rig->store, span_text("lineage 1 a7 100000004 2 3c 200000009"));
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(2, 9)), -1);
+
+    (void)store_offer_lineage(rig->store, span_text(""));
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(2, 9)), z(1, 5));
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(1, 5)), z(1, 5));
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(1, 4)), -1);
+
+    rig_truncate(rig, z(1, 4));
+    rig_idle(rig);
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(2, 9)), -1);
+}
+END_TEST
+
 /* Without a mark, as in Apache's directory, any transaction may be committed. */
 START_TEST(test_a_restart_does_not_forget_that_commits_are_unknown)
 {
@@ -155,6 +174,7 @@ START_TEST(test_a_restart_does_not_forget_that_commits_are_unknown)
     restart();
     restart();
 
+    ck_assert_int_eq(store_get_presumed_zxid(rig->store, z(2, 9)), -1);
     ck_assert(keeps(""));
 }
 END_TEST
@@ -252,6 +272,7 @@ Suite *suite_store_keep(void)
     tcase_add_test(tests, test_a_committed_transaction_is_not_truncated);
     tcase_add_test(tests, test_a_reused_epoch_needs_a_snapshot);
     tcase_add_test(tests, test_writes_of_a_standalone_server_are_committed);
+    tcase_add_test(tests, test_a_loss_is_presumed_harmless_only_without_a_sign_of_harm);
     tcase_add_test(tests, test_a_restart_does_not_forget_that_commits_are_unknown);
     tcase_add_test(tests, test_a_tree_from_apache_is_fuzzy_until_the_server_serves);
     tcase_add_test(tests, test_a_tree_from_terrarium_is_exact);
