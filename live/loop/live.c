@@ -415,10 +415,7 @@ static void live_on_signal(uv_signal_t *signal, int number)
         if (live->options->reopen != NULL) {
             live->options->reopen(live->options->context);
         }
-        net_tls_load(live);
-        if (live->options->reopened != NULL) {
-            live->options->reopened(live->options->context);
-        }
+        net_tls_reload(live);
         return;
     }
     live_log(live, "INFO", "stopping on signal %d (%s)", number,

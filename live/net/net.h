@@ -146,7 +146,7 @@ void net_handshake_queue(struct live_conn *conn);
 void net_handshake_cancel(struct live_conn *conn);
 
 /* ---- net_tls.c ---- */
-/* Make both contexts from their files; false: an error was logged, and the old ones stay. */
+/* Make the contexts from their files, before the loop runs; false: an error was logged. */
 bool net_tls_load(struct live *live);
 void net_tls_drop(struct live *live);
 /* Begin a handshake as the side that accepted, or that dialed `host`. */
@@ -159,6 +159,10 @@ void net_tls_continue(struct live_conn *conn);
 void net_tls_fail(struct live_conn *conn, const char *why);
 /* Called when the peer has disconnected; logs it if that happened during a handshake. */
 void net_tls_cut(struct live_conn *conn);
+
+/* ---- net_tls_reload.c ---- */
+/* Read all stores again on worker threads, and then call options->reopened. */
+void net_tls_reload(struct live *live);
 
 /* ---- net_tls_log.c ---- */
 /* Count a failed TLS connection, and log it unless the same was logged recently. `direction` is

@@ -7,14 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void net_tls_start(struct live *live)
-{
-    live->keys = live_need(live, calloc(1, sizeof *live->keys));
-    uv_timer_init(&live->loop, &live->keys->dates);
-    live->keys->dates.data = live;
-    net_tls_reload_start(live);
-}
-
 void net_tls_stop(struct live *live)
 {
     if (live->keys != NULL) {
@@ -25,34 +17,28 @@ void net_tls_stop(struct live *live)
 
 bool net_tls_load(struct live *live)
 {
-    struct tls_context *made[LIVE_KEYS_COUNT] = {NULL};
     char why[NET_TLS_WHY_BYTES];
-    bool good = true;
+    bool any = false;
 
-    if (live->keys == NULL) {
-        net_tls_start(live);
-    }
-    for (int i = 0; i < LIVE_KEYS_COUNT && good; i++) {
-        if (live->options->tls[i] != NULL) {
-            made[i] = tls_context_make(live->options->tls[i], why, sizeof why);
-            good = made[i] != NULL;
-        }
-    }
-    if (!good) {
-        live_log(live, "ERROR", "TLS: %s", why);
-    }
+    live->keys = live_need(live, calloc(1, sizeof *live->keys));
+    uv_timer_init(&live->loop, &live->keys->dates);
+    live->keys->dates.data = live;
+    net_tls_reload_start(live);
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        if (good) { /* open sessions keep what they need of the old context */
-            tls_context_drop(live->tls[i]);
-            live->tls[i] = made[i];
-        } else {
-            tls_context_drop(made[i]);
+        if (live->options->tls[i] == NULL) {
+            continue;
         }
+        live->tls[i] = tls_context_make(live->options->tls[i], why, sizeof why);
+        if (live->tls[i] == NULL) {
+            live_log(live, "ERROR", "TLS: %s", why);
+            return false;
+        }
+        any = true;
     }
-    if (good && (live->tls[LIVE_KEYS_CLIENT] != NULL || live->tls[LIVE_KEYS_QUORUM] != NULL)) {
+    if (any) {
         net_tls_tell_dates(live);
     }
-    return good;
+    return true;
 }
 
 void net_tls_drop(struct live *live)

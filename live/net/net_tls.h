@@ -14,6 +14,8 @@ struct net_tls_watch {
     enum live_keys keys;
     uv_work_t work;
     uint64_t reported; /* fingerprint of the files whose error was logged last */
+    bool wanted;       /* SIGHUP has arrived since the last read began */
+    bool forced;       /* the present read is for a SIGHUP */
     bool busy;
     const struct tls_settings *settings;
     uint64_t loaded;          /* fingerprint of the files in use */
@@ -33,8 +35,8 @@ struct net_tls {
     struct net_tls_watch watches[LIVE_KEYS_COUNT];
 };
 
-/* Start to watch the files of the settings that have `reload`. Call it before the files are first
- * read, so that no change is missed. */
+/* Prepare reloads, and watch the files of the settings that have `reload`. Call it before the files
+ * are first read, so that no change is missed. */
 void net_tls_reload_start(struct live *live);
 void net_tls_reload_stop(struct live *live);
 

@@ -1,4 +1,4 @@
-/* net_tls_reload.c - reloads key stores and trust stores when their files change.
+/* net_tls_reload.c - reloads key stores and trust stores on SIGHUP, or when their files change.
  *
  * Polling with stat follows symbolic links, so it also notices how Kubernetes replaces a mounted
  * Secret, and it works on network file systems. A worker thread does all file access, because the
@@ -38,27 +38,19 @@ static void reload_read(uv_work_t *work)
     struct net_tls_watch *watch = work->data;
 
     watch->seen = reload_fingerprint(watch->settings);
-    if (watch->seen != watch->loaded) {
+    if (watch->forced || watch->seen != watch->loaded) {
         watch->made = tls_context_make(watch->settings, watch->why, sizeof watch->why);
     }
 }
 
-/* Files that cannot be used are tried again at each poll, but reported once. */
-static void reload_finish(uv_work_t *work, int status)
+/* Files that cannot be used are tried again at each poll, but reported once or on SIGHUP. */
+static void reload_apply(struct net_tls_watch *watch, struct tls_context *made)
 {
-    struct net_tls_watch *watch = work->data;
     struct live *live = watch->live;
-    struct tls_context *made = watch->made;
     const char *warning;
 
-    watch->busy = false;
-    watch->made = NULL;
-    if (status != 0 || uv_is_closing((uv_handle_t *)&live->keys->poll)) {
-        tls_context_drop(made);
-        return;
-    }
     if (made == NULL) {
-        if (watch->seen != watch->loaded && watch->seen != watch->reported) {
+        if (watch->forced || (watch->seen != watch->loaded && watch->seen != watch->reported)) {
             watch->reported = watch->seen;
             live_log(live, "ERROR", "TLS: the previous certificates stay in use: %s", watch->why);
         }
@@ -75,16 +67,68 @@ static void reload_finish(uv_work_t *work, int status)
     net_tls_tell_dates(live);
 }
 
+static void reload_finish(uv_work_t *work, int status);
+
+static void reload_begin(struct net_tls_watch *watch)
+{
+    if (watch->settings != NULL && !watch->busy) {
+        watch->busy = true;
+        watch->forced = watch->wanted;
+        watch->wanted = false;
+        (void)uv_queue_work(&watch->live->loop, &watch->work, reload_read, reload_finish);
+    }
+}
+
+/* Report the end of a SIGHUP, unless stores are still to be read for it. */
+static void reload_report(const struct live *live)
+{
+    for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
+        if (live->keys->watches[i].wanted || live->keys->watches[i].forced) {
+            return;
+        }
+    }
+    if (live->options->reopened != NULL) {
+        live->options->reopened(live->options->context);
+    }
+}
+
+static void reload_finish(uv_work_t *work, int status)
+{
+    struct net_tls_watch *watch = work->data;
+    struct tls_context *made = watch->made;
+    bool forced = watch->forced;
+
+    watch->busy = false;
+    watch->made = NULL;
+    if (status != 0 || uv_is_closing((uv_handle_t *)&watch->live->keys->poll)) {
+        tls_context_drop(made);
+        return;
+    }
+    reload_apply(watch, made);
+    watch->forced = false;
+    if (watch->wanted) { /* this read may have begun before the files were replaced */
+        reload_begin(watch);
+    } else if (forced) {
+        reload_report(watch->live);
+    }
+}
+
+void net_tls_reload(struct live *live)
+{
+    for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
+        live->keys->watches[i].wanted = live->options->tls[i] != NULL;
+        reload_begin(&live->keys->watches[i]);
+    }
+    reload_report(live);
+}
+
 static void reload_poll(uv_timer_t *timer)
 {
     struct live *live = timer->data;
 
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        struct net_tls_watch *watch = &live->keys->watches[i];
-
-        if (watch->live != NULL && !watch->busy) {
-            watch->busy = true;
-            (void)uv_queue_work(&live->loop, &watch->work, reload_read, reload_finish);
+        if (live->options->tls[i] != NULL && live->options->tls[i]->reload) {
+            reload_begin(&live->keys->watches[i]);
         }
     }
 }
@@ -97,13 +141,10 @@ void net_tls_reload_start(struct live *live)
         const struct tls_settings *settings = live->options->tls[i];
         struct net_tls_watch *watch = &live->keys->watches[i];
 
+        *watch = (struct net_tls_watch){
+            .live = live, .keys = (enum live_keys)i, .work.data = watch, .settings = settings};
         if (settings != NULL && settings->reload) {
-            *watch = (struct net_tls_watch){.live = live,
-                                            .keys = (enum live_keys)i,
-                                            .settings = settings,
-                                            .loaded = reload_fingerprint(settings)};
-            watch->reported = watch->loaded;
-            watch->work.data = watch;
+            watch->loaded = watch->reported = reload_fingerprint(settings);
             uv_timer_start(&live->keys->poll, reload_poll, RELOAD_POLL_MS, RELOAD_POLL_MS);
         }
     }

@@ -173,6 +173,32 @@ def check_reload(program):
         check(one.process.wait() == 0, 'a server that watches files does not stop cleanly')
 
 
+def check_stalled_reload(program):
+    """A password file that is a named pipe stalls the reload for as long as the test wants."""
+    def open_pipe():
+        with contextlib.suppress(OSError):
+            return os.open('stalled', os.O_WRONLY | os.O_NONBLOCK)
+        return None
+
+    write('stalled', 'unused\n')
+    write('changing.crt', read('ca.crt'))
+    with Node(program, SECURE + stores('ssl.', trust='changing.crt') + 'ssl.trustStore.passwordPath=stalled') as node:
+        check(node.starts(), 'no start with a password file')
+        os.remove('stalled')
+        os.mkfifo('stalled')
+        node.process.send_signal(signal.SIGHUP)
+        pipe = wait_until('the reload to begin', open_pipe)
+        check(Client('member').session(node), 'no session during the reload')
+        os.remove('stalled')
+        write('stalled', 'unused\n')
+        write('next.crt', read('other_ca.crt'))
+        os.replace('next.crt', 'changing.crt')
+        node.process.send_signal(signal.SIGHUP)
+        os.write(pipe, b'unused\n')
+        os.close(pipe)
+        wait_until('the stores of the second signal', lambda: Client('stranger').session(node))
+
+
 def check_handshake_queue(program):
     """Handshakes that arrive together wait in a bounded queue. Those of clients that have left are not computed."""
     hello = ssl.MemoryBIO()
@@ -213,7 +239,7 @@ def main(program, directory):
     certify('rsa', 'ca', key='rsa:2048')
     certify('sha1', 'ca', options='-days 90 -sha1')
     run_checks((check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload,
-                check_handshake_queue), program)
+                check_stalled_reload, check_handshake_queue), program)
 
 
 run(main)
