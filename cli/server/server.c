@@ -264,6 +264,7 @@ static int server_live(const struct live_options *options, const struct config *
     struct span name = config_audit_user(config);
     int code;
 
+    log->level = config_find_log_level(config->log_level);
     if (!server_log_open(log)) {
         server_complain(log->path, strerror(errno),
                         "the directory of the log file must exist and be writable");
@@ -512,7 +513,7 @@ static int server_main(const struct cli_command *command, int argc, char **argv)
     static char text[SERVER_TEXT_ROOM + SERVER_JAAS_ROOM];
     static struct server_files files;
     static struct server_words words;
-    struct server_log log = {.fd = STDERR_FILENO};
+    struct server_log log = {.fd = STDERR_FILENO, .level = CONFIG_LOG_INFO};
     const char *path;
     bool plain; /* PORT DATADIR, without a file */
     int code = server_take_properties(&words)

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/server/server_audit.h"
 #include "cli/server/server_away.h"
+#include "cli/server/server_debug.h"
 #include "cli/server/server_peer_login.h"
 #include "cli/server/server_phrase.h"
 #include "cli/server/server_sasl.h"
@@ -66,9 +67,10 @@ void server_log_reopen(void *context)
 /* The priority prefix of syslog, as the journal expects it on standard error. */
 static int server_priority(char room[SERVER_LOG_STAMP], const char *level)
 {
-    int number = strcmp(level, "ERROR") == 0 ? 3 : strcmp(level, "WARN") == 0 ? 4 : 6;
+    static const int numbers[CONFIG_LOG_UNKNOWN + 1] = {7, 6, 4, 3, 6};
 
-    return snprintf(room, SERVER_LOG_STAMP, "<%d>", number);
+    return snprintf(room, SERVER_LOG_STAMP, "<%d>",
+                    numbers[config_find_log_level(span_text(level))]);
 }
 
 int server_log_stamp(const struct server_log *log, char room[SERVER_LOG_STAMP], const char *level)
@@ -157,7 +159,8 @@ static bool server_is_same_file(int a, int b)
 static void server_log_awaited(struct server_log *log)
 {
     struct server_log out = {.fd = STDOUT_FILENO};
-    bool twice = log->announce && !server_is_same_file(log->fd, STDOUT_FILENO);
+    bool logged = log->level <= CONFIG_LOG_INFO;
+    bool printed = log->announce && !(logged && server_is_same_file(log->fd, STDOUT_FILENO));
     const char *line = log->awaited;
     size_t len;
 
@@ -167,8 +170,10 @@ static void server_log_awaited(struct server_log *log)
     log->ready = true;
     for (; *line != '\0'; line += len + 1) {
         len = strcspn(line, "\n");
-        server_write(log, "INFO", span_make(line, len));
-        if (twice) {
+        if (logged) {
+            server_write(log, "INFO", span_make(line, len));
+        }
+        if (printed) {
             server_write(&out, "INFO", span_make(line, len));
         }
         if (line[len] == '\0') {
@@ -182,7 +187,7 @@ void server_log_line(void *context, const char *level, struct span text)
     struct server_log *log = context;
     char room[64];
 
-    if (server_keep_awaited(log, text)) {
+    if (server_keep_awaited(log, text) || config_find_log_level(span_text(level)) < log->level) {
         return;
     }
     if (server_is_repeat(log, text)) {
@@ -192,7 +197,7 @@ void server_log_line(void *context, const char *level, struct span text)
     if (log->repeats > 0) {
         snprintf(room, sizeof room, "last message repeated %" PRIu32 " times", log->repeats);
         log->repeats = 0;
-        server_write(log, "INFO", span_text(room));
+        server_write(log, log->level <= CONFIG_LOG_INFO ? "INFO" : "WARN", span_text(room));
     }
     server_write(log, level, text);
 }
@@ -596,6 +601,10 @@ void server_log_trace(void *context, const struct effect *trace)
     level = server_trace_text(trace, room);
     if (level == NULL) {
         level = server_fault_text(context, trace, room);
+    }
+    if (level == NULL && ((struct server_log *)context)->level == CONFIG_LOG_DEBUG) {
+        server_debug_text(trace, room, sizeof room);
+        server_log_line(context, "DEBUG", span_text(room));
     }
     if (trace->id == TRACE_DISK_ERROR && trace->a == ERR_REFUSED) {
         ((struct server_log *)context)->refused = true;

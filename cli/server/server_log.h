@@ -4,6 +4,7 @@
 #define CLI_SERVER_SERVER_LOG_H
 
 #include "base/step.h"
+#include "protocol/config/config.h"
 
 /* Rate limit for a message that may be very frequent. */
 struct server_pause {
@@ -14,6 +15,7 @@ struct server_pause {
 struct server_log {
     const char *path; /* NULL: standard error */
     int fd;
+    enum config_log_level level; /* lines below it are omitted, except those of the audit log */
     bool journal;  /* standard error is systemd's journal, which adds the time itself */
     bool announce; /* also print the lines that scripts wait for to standard output */
     bool ready;    /* those lines have been written */
@@ -41,7 +43,7 @@ void server_log_line(void *context, const char *level, struct span text);
 /* The start of each line: time and level, or the priority for the journal. Returns its length. */
 #define SERVER_LOG_STAMP 96u
 int server_log_stamp(const struct server_log *log, char room[SERVER_LOG_STAMP], const char *level);
-/* Log a trace event if operators need it; others are only for checkers. */
+/* Log a trace event if operators need it; others appear only at the level DEBUG. */
 void server_log_trace(void *context, const struct effect *trace);
 
 #endif

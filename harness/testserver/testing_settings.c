@@ -43,6 +43,7 @@ static const struct {
     {"clientTcpKeepAlive", NO_TCP},
     {"audit.enable", NO_AUDIT},
     {"terrarium.auditFile", NO_AUDIT},
+    {"terrarium.logLevel", "test-server writes no server log; GET /story lists the requests"},
     {"kerberos.", NO_KDC},
     {"java.security.krb5.", NO_KDC},
     {"quorum.auth.kerberos.", NO_KDC},

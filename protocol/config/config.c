@@ -220,6 +220,9 @@ static enum err config_take_special(struct config_parser *parser, struct span ke
         }
         return ERR_OK;
     }
+    if (span_is(key, "terrarium.logLevel") && config_find_log_level(value) == CONFIG_LOG_UNKNOWN) {
+        return config_refuse(parser, ERR_FORMAT, "must be DEBUG, INFO, WARN or ERROR");
+    }
     if (span_is(key, "autopurge.purgeInterval")) {
         config->purge_ms = 0; /* overrides an earlier line */
         config->purge_hours = 0;

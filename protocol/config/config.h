@@ -210,6 +210,7 @@
     X(ensemble_auth_name, "ensembleAuthName", "")                                              \
     X(tls_auth_provider, "ssl.authProvider", "")                                               \
     X(let_any_sasl_user, "letAnySaslUserDoX", "")                                              \
+    X(log_level, "terrarium.logLevel", "INFO")                                                 \
     X(audit_file, "terrarium.auditFile", "")                                                   \
     X(audit_class, "audit.impl.class", "")                                                     \
     X(admin_address, "admin.serverAddress", "0.0.0.0")                                         \
@@ -276,6 +277,14 @@ struct config_sasl {
 enum config_compat {
     CONFIG_COMPAT_38,
     CONFIG_COMPAT_39
+};
+
+enum config_log_level {
+    CONFIG_LOG_DEBUG,
+    CONFIG_LOG_INFO,
+    CONFIG_LOG_WARN,
+    CONFIG_LOG_ERROR,
+    CONFIG_LOG_UNKNOWN
 };
 
 /* A pair whose key is in no table. */
@@ -367,6 +376,8 @@ bool config_packs_snapshots(const struct config *config);
  * or if a key requests it. Otherwise servers may share one certificate, as in Apache 3.9.5. Source:
  * X509Util.createTrustManager, which uses ZKTrustManager only without fips-mode. */
 bool config_checks_hosts(const struct config *config);
+/* The level with this name, in any case. */
+enum config_log_level config_find_log_level(struct span name);
 /* Does the scheme x509 exist? It does with TLS for clients, or if an authProvider key names it. */
 bool config_has_x509(const struct config *config);
 /* The timeout for dialing another server. It is shorter when servers have several addresses, since

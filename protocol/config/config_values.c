@@ -62,6 +62,17 @@ bool config_is_word(struct span value, const char *word)
     return true;
 }
 
+enum config_log_level config_find_log_level(struct span name)
+{
+    static const char *const names[CONFIG_LOG_UNKNOWN] = {"debug", "info", "warn", "error"};
+    uint32_t level = 0;
+
+    while (level < ARRAY_COUNT(names) && !config_is_word(name, names[level])) {
+        level++;
+    }
+    return (enum config_log_level)level;
+}
+
 enum err config_read_flag(struct config_parser *parser, bool *flag)
 {
     struct span value = parser->properties.value;

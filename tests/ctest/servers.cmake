@@ -41,6 +41,7 @@ server_test(live.tls_matrix servers 15 tls_matrix.py ${program})
 server_test(live.kerberos servers 60 sasl_kerberos.py ${program})
 server_test(live.admin_http servers 8 admin.py ${program} http secure)
 server_test(live.admin_access servers 5 admin_access.py ${program})
+server_test(live.log_level servers 2 log_level.py ${program})
 server_test(live.terminal servers 5 terminal.py)
 terrarium_test(cli.awkward servers 10 SERVERS COMMAND ${python} tests/cli/awkward.py ${program})
 
