@@ -7,6 +7,7 @@
 #define LIVE_HTTP_H
 
 #include "base/step.h"
+#include "live/tls.h"
 
 struct live;
 struct sockaddr;
@@ -26,10 +27,12 @@ struct http_endpoint {
     const char *name; /* for messages */
     const char *host; /* a name or an address, without brackets */
     uint16_t port;
-    const char *path;   /* begins with a slash, does not end with one */
-    const char *remote; /* comma-separated commands that other hosts may call; NULL: default */
-    uint32_t idle_ms;   /* an idle connection is closed after this time; 0: never */
-    bool process_facts; /* HTTP_METRICS: include the metrics of machine.h */
+    enum live_security security;
+    enum live_keys keys; /* without a context for them, the port accepts no TLS */
+    const char *path;    /* begins with a slash, does not end with one */
+    const char *remote;  /* comma-separated commands that other hosts may call; NULL: default */
+    uint32_t idle_ms;    /* an idle connection is closed after this time; 0: never */
+    bool process_facts;  /* HTTP_METRICS: include the metrics of machine.h */
 };
 
 /* Listen on `endpoints`. An endpoint whose port cannot be bound is logged and skipped, because the

@@ -11,18 +11,6 @@
 
 struct live;
 
-enum live_security {
-    LIVE_PLAIN,
-    LIVE_TLS,
-    LIVE_EITHER /* the first byte of the peer decides */
-};
-/* Two sets of TLS settings: for clients, and between servers. */
-enum live_keys {
-    LIVE_KEYS_CLIENT,
-    LIVE_KEYS_QUORUM,
-    LIVE_KEYS_COUNT
-};
-
 /* How to bind a listener of the process. */
 struct live_port {
     uint32_t listener; /* the process's number for it */

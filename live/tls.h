@@ -12,6 +12,21 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* What a port accepts. */
+enum live_security {
+    LIVE_PLAIN,
+    LIVE_TLS,
+    LIVE_EITHER /* the first byte of the peer decides */
+};
+/* The sets of TLS settings: for clients, between servers, and for the two HTTP ports. */
+enum live_keys {
+    LIVE_KEYS_CLIENT,
+    LIVE_KEYS_QUORUM,
+    LIVE_KEYS_ADMIN,
+    LIVE_KEYS_METRICS,
+    LIVE_KEYS_COUNT
+};
+
 enum tls_client_auth {
     TLS_AUTH_NEED,
     TLS_AUTH_WANT,
@@ -31,6 +46,7 @@ struct tls_settings {
     struct tls_file key_store; /* this server's keys and certificates */
     struct tls_file trust_store; /* trusted certificates */
     bool trust_system; /* without a trust store, trust the system's authorities instead of none */
+    bool http;         /* for an HTTP port: the server runs even if the stores cannot be used */
     bool reload;       /* the driver reloads the stores when their files change */
     const char *protocol;
     const char *enabled_protocols; /* "TLSv1.2,TLSv1.3"; replaces `protocol` */

@@ -138,8 +138,9 @@ static void effects_check_admin(struct check *check)
 {
     const struct config *config = &check->config;
 
-    if (config->admin_enabled && config->admin_port > 0 && !config->admin_force_tls &&
-        config->admin_remote.len == 0 && effects_is_everywhere(config->admin_address)) {
+    if (config->admin_enabled && config->admin_port > 0 &&
+        !(config->admin_force_tls && config->admin_client_auth) && config->admin_remote.len == 0 &&
+        effects_is_everywhere(config->admin_address)) {
         check_warning(check, check_line_of(check, "admin.serverPort"),
                       "the admin port %" PRId64
                       " listens on all interfaces, so anyone who reaches it can read settings, "

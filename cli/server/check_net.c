@@ -1,5 +1,6 @@
 #include "cli/cli.h"
 #include "cli/server/check.h"
+#include "cli/server/server_http.h"
 #include "cli/server/server_text.h"
 
 #include <arpa/inet.h>
@@ -353,9 +354,13 @@ static void net_check_ports(struct check *check)
         check_copy(host, sizeof host, config->admin_address);
         net_check_port(check, "admin.serverPort", host, config->admin_port);
     }
-    if (config->metrics_class.len > 0 && config->metrics_port > 0) {
-        check_copy(host, sizeof host, config->metrics_host);
+    check_copy(host, sizeof host, config->metrics_host);
+    if (server_has_plain_metrics(config) && config->metrics_port > 0) {
         net_check_port(check, "metricsProvider.httpPort", host, config->metrics_port);
+    }
+    if (server_has_https_metrics(config) && config->metrics_tls_port > 0 &&
+        !(config->has_metrics_port && config->metrics_port == config->metrics_tls_port)) {
+        net_check_port(check, "metricsProvider.httpsPort", host, config->metrics_tls_port);
     }
     net_check_own_ports(check);
 }

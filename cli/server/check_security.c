@@ -4,6 +4,7 @@
  * setting whose protection this server cannot give is an error. A permissive setting or default is
  * a warning that names its key. docs/tls.md lists the rules. */
 #include "cli/server/check.h"
+#include "cli/server/server_http.h"
 #include "cli/server/server_tls.h"
 
 #include <errno.h>
@@ -13,7 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECURITY_PACKAGE "org.apache.zookeeper.server.auth."
+#define SECURITY_PACKAGE   "org.apache.zookeeper.server.auth."
+#define SECURITY_WHY_BYTES 1200u
 
 /* The line of the key PREFIX`rest`; `rest` ends at a colon, if it has one. */
 static uint32_t security_line(const struct check *check, const char *prefix, const char *rest)
@@ -47,31 +49,30 @@ static void security_check_expiry(struct check *check, const char *prefix,
     }
 }
 
-/* Load the stores, protocols and cipher suites with the code that serves connections. */
-static void security_load(struct check *check, const char *prefix, const struct config_tls *tls)
+/* Load the stores, protocols and cipher suites with the code that serves connections. `flaw` is the
+ * result of reading the settings. On failure, `why` gets "KEY: PROBLEM". */
+static bool security_load(struct check *check, const struct tls_settings *settings,
+                          const char *flaw, char why[SECURITY_WHY_BYTES])
 {
-    static struct server_tls_texts texts;
-    struct tls_settings settings;
     struct tls_context *context;
-    char why[1200];
-    const char *text = server_tls_read(&settings, &texts, tls, prefix);
+    const char *text;
 
-    if (text != NULL) {
-        check_error(check, security_line(check, prefix, text), "%s%s", prefix, text);
-        return;
+    if (flaw != NULL) {
+        snprintf(why, SECURITY_WHY_BYTES, "%s%s", settings->prefix, flaw);
+        return false;
     }
-    context = tls_context_make(&settings, why, sizeof why);
+    context = tls_context_make(settings, why, SECURITY_WHY_BYTES);
     if (context == NULL) {
-        check_error(check, security_line(check, "", why), "TLS: %s", why);
-        return;
+        return false;
     }
     for (uint32_t i = 0; (text = tls_context_warning(context, i)) != NULL; i++) {
         check_warning(check, security_line(check, "", text), "%s", text);
     }
     if (check->report == NULL) { /* a running server reports expiry itself, every day */
-        security_check_expiry(check, prefix, context);
+        security_check_expiry(check, settings->prefix, context);
     }
     tls_context_drop(context);
+    return true;
 }
 
 /* The stores are configured, but no port uses them. */
@@ -101,6 +102,10 @@ static void security_check_tls(struct check *check, enum live_keys keys, const c
     const char *prefix = quorum ? "ssl.quorum." : "ssl.";
     uint32_t line = check_line_of(check, enabled_by);
     uint32_t client_host_line = security_line(check, prefix, "clientHostnameVerification");
+    static struct server_tls_texts texts;
+    struct tls_settings settings;
+    const char *flaw = server_tls_read(&settings, &texts, tls, prefix);
+    char why[SECURITY_WHY_BYTES];
 
     if (tls->key_store.len == 0) {
         check_error(check, line,
@@ -123,7 +128,9 @@ static void security_check_tls(struct check *check, enum live_keys keys, const c
                     prefix, prefix,
                     tls->host_verification ? "clientAuth=none" : "hostnameVerification=false");
     }
-    security_load(check, prefix, tls);
+    if (!security_load(check, &settings, flaw, why)) {
+        check_error(check, security_line(check, "", why), "%s%s", flaw == NULL ? "TLS: " : "", why);
+    }
 }
 
 static void security_check_clients(struct check *check)
@@ -149,7 +156,7 @@ static void security_check_quorum(struct check *check)
     const char *login = config->sasl_server_required ? " after a SASL login" : "";
 
     if (enabled_by == NULL) {
-        if (!config->standalone) {
+        if (!config->standalone && server_tls_enabled_by(config, LIVE_KEYS_ADMIN) == NULL) {
             security_check_unused(check, "ssl.quorum.", &config->quorum_tls, "set sslQuorum=true");
         }
         return;
@@ -241,15 +248,16 @@ static void security_check_authentication(struct check *check)
     }
 }
 
-/* ---- the HTTP ports, which have no TLS ---- */
+/* ---- the HTTP ports ---- */
 
 /* The admin port checks only the ACL of /, and world:anyone admits a local caller of any name. */
 static void security_check_export(struct check *check)
 {
     const struct config *config = &check->config;
+    bool certified = config->admin_force_tls && config->admin_client_auth;
 
     if ((config->require_client_sasl || config->enforce_auth) && config->admin_enabled &&
-        !config->admin_force_tls && (config->admin_snapshot || config->admin_restore)) {
+        !certified && (config->admin_snapshot || config->admin_restore)) {
         check_warning(check, check_line_of(check, "admin.enableServer"),
                       "clients must log in, but every local process can %s all data through the "
                       "admin port without a valid password, %s: set admin.snapshot.enabled=false "
@@ -260,36 +268,70 @@ static void security_check_export(struct check *check)
     }
 }
 
-static void security_check_http(struct check *check)
+/* Unusable stores leave HTTPS off, with `effect`. NULL: that would be less safe than configured, or
+ * leave nothing to serve, so it is an error. Returns whether the port accepts TLS. */
+static bool security_check_https(struct check *check, enum live_keys keys, const char *effect)
 {
-    static const char exporter[] = "PrometheusMetricsProvider";
-    const struct config *config = &check->config;
-    const struct span class = config->metrics_class;
-    size_t len = sizeof exporter - 1;
-    uint32_t line = check_line_of(check, "metricsProvider.httpsPort");
+    const char *enabled_by = server_tls_enabled_by(&check->config, keys);
+    static struct server_tls_texts texts;
+    struct tls_settings settings;
+    char why[SECURITY_WHY_BYTES];
 
-    if (config->admin_enabled && config->admin_force_tls) {
-        check_warning(check, check_line_of(check, "admin.forceHttps"),
-                      "admin.forceHttps: the admin port has no TLS, so it stays closed; put a TLS "
-                      "proxy in front of it and remove the key");
-    } else if (config->admin_enabled && config->admin_client_auth) {
-        check_error(check, check_line_of(check, "admin.needClientAuth"),
-                    "admin.needClientAuth: the admin port has no TLS and cannot ask for a "
-                    "certificate: set admin.enableServer=false, or put a TLS proxy in front of it "
-                    "and remove the key");
+    if (enabled_by == NULL) {
+        return false;
     }
-    if (config->metrics_tls_port < 0 || class.len < len ||
-        memcmp(class.at + class.len - len, exporter, len) != 0) {
+    if (security_load(check, &settings,
+                      server_tls_read_http(&settings, &texts, &check->config, keys), why)) {
+        return true;
+    }
+    if (effect == NULL) {
+        check_error(check, check_line_of(check, enabled_by), "%s cannot be honoured: %s",
+                    enabled_by, why);
+    } else {
+        check_warning(check, check_line_of(check, enabled_by), "%s cannot be honoured, so %s: %s",
+                      enabled_by, effect, why);
+    }
+    return false;
+}
+
+static void security_check_admin(struct check *check)
+{
+    const struct config *config = &check->config;
+    uint32_t line = check_line_of(check, "admin.needClientAuth");
+    bool secure = security_check_https(check, LIVE_KEYS_ADMIN,
+                                       config->admin_force_tls     ? "the admin port stays closed"
+                                       : config->admin_client_auth ? NULL
+                                                                   : "the admin port has no TLS");
+
+    if (!config->admin_enabled || !config->admin_client_auth || config->admin_force_tls) {
         return;
     }
-    if (check_line_of(check, "metricsProvider.httpPort") > 0) {
-        check_warning(check, line,
-                      "metricsProvider.httpsPort stays closed, because the metrics port has no "
-                      "TLS; only metricsProvider.httpPort is served");
-    } else {
+    if (!config->admin_unification) {
         check_error(check, line,
-                    "metricsProvider.httpsPort: the metrics port has no TLS: set "
-                    "metricsProvider.httpPort to serve plain HTTP, for example to a TLS proxy");
+                    "admin.needClientAuth: without TLS, the admin port cannot ask for a "
+                    "certificate: set admin.forceHttps=true");
+    } else if (secure) {
+        check_warning(check, line,
+                      "admin.needClientAuth does not apply to plaintext requests, which "
+                      "admin.portUnification allows: set admin.forceHttps=true");
+    }
+}
+
+static void security_check_metrics(struct check *check)
+{
+    const struct config *config = &check->config;
+    bool plain = server_has_plain_metrics(config);
+
+    if (security_check_https(check, LIVE_KEYS_METRICS, plain ? "the metrics have no TLS" : NULL) &&
+        plain && config->metrics_need_auth) {
+        check_warning(check, check_line_of(check, "metricsProvider.httpPort"),
+                      "metricsProvider.httpPort serves the metrics without the client certificate "
+                      "that HTTPS needs: remove the key");
+    }
+    if (!server_has_https_metrics(config) && config->metrics_key_store.len > 0) {
+        check_warning(check, check_line_of(check, "metricsProvider.ssl.keyStore.location"),
+                      "metricsProvider.ssl.keyStore.location is not used: set "
+                      "metricsProvider.className and metricsProvider.httpsPort");
     }
 }
 
@@ -299,6 +341,7 @@ void check_security(struct check *check)
     security_check_quorum(check);
     security_check_authentication(check);
     check_sasl(check);
-    security_check_http(check);
+    security_check_admin(check);
+    security_check_metrics(check);
     security_check_export(check);
 }

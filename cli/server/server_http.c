@@ -27,6 +27,24 @@ static bool server_has_exporter(const struct config *config)
     return class.len >= len && memcmp(class.at + class.len - len, name, len) == 0;
 }
 
+enum live_security server_admin_security(const struct config *config)
+{
+    return config->admin_force_tls     ? LIVE_TLS
+           : config->admin_unification ? LIVE_EITHER
+                                       : LIVE_PLAIN;
+}
+
+bool server_has_https_metrics(const struct config *config)
+{
+    return server_has_exporter(config) && config->metrics_tls_port >= 0;
+}
+
+bool server_has_plain_metrics(const struct config *config)
+{
+    return server_has_exporter(config) &&
+           (config->metrics_tls_port < 0 || config->has_metrics_port);
+}
+
 static void server_add_commands(const struct config *config, struct server_http *http)
 {
     server_copy_host(http->host[0], sizeof http->host[0], config->admin_address);
@@ -40,20 +58,25 @@ static void server_add_commands(const struct config *config, struct server_http 
         .name = "commands",
         .host = http->host[0],
         .port = (uint16_t)config->admin_port,
+        .security = server_admin_security(config),
+        .keys = LIVE_KEYS_ADMIN,
         .path = http->path,
         .remote = http->remote,
         .idle_ms = (uint32_t)config->admin_idle_ms,
     };
 }
 
-static void server_add_metrics(const struct config *config, struct server_http *http)
+static void server_add_metrics(const struct config *config, struct server_http *http, int64_t port,
+                               enum live_security security)
 {
     server_copy_host(http->host[1], sizeof http->host[1], config->metrics_host);
     http->endpoints[http->count++] = (struct http_endpoint){
         .service = HTTP_METRICS,
         .name = "metrics",
         .host = http->host[1],
-        .port = (uint16_t)config->metrics_port,
+        .port = (uint16_t)port,
+        .security = security,
+        .keys = LIVE_KEYS_METRICS,
         .path = "/metrics",
         .idle_ms = (uint32_t)config->admin_idle_ms,
         .process_facts = config->metrics_machine,
@@ -63,12 +86,18 @@ static void server_add_metrics(const struct config *config, struct server_http *
 void server_set_http(const struct config *config, struct server_http *http,
                      struct live_options *options)
 {
-    /* If commands are only allowed over TLS, they are not served without it. */
-    if (config->admin_enabled && !config->admin_force_tls) {
+    bool plain = server_has_plain_metrics(config);
+    bool secure = server_has_https_metrics(config);
+    bool shared = plain && secure && config->metrics_port == config->metrics_tls_port;
+
+    if (config->admin_enabled) {
         server_add_commands(config, http);
     }
-    if (server_has_exporter(config)) {
-        server_add_metrics(config, http);
+    if (plain) {
+        server_add_metrics(config, http, config->metrics_port, shared ? LIVE_EITHER : LIVE_PLAIN);
+    }
+    if (secure && !shared) {
+        server_add_metrics(config, http, config->metrics_tls_port, LIVE_TLS);
     }
     options->endpoints = http->endpoints;
     options->endpoint_count = http->count;

@@ -10,10 +10,16 @@ struct server_http {
     char host[2][256];
     char path[256];
     char remote[1024];
-    struct http_endpoint endpoints[2];
+    struct http_endpoint endpoints[3];
     uint32_t count;
 };
 
+/* What the admin port accepts, if it is enabled. Source: JettyAdminServer. */
+enum live_security server_admin_security(const struct config *config);
+/* Is the Prometheus exporter enabled, and does it have a port for HTTPS? */
+bool server_has_https_metrics(const struct config *config);
+/* Does it have a port without TLS? With metricsProvider.httpsPort, that port has no default. */
+bool server_has_plain_metrics(const struct config *config);
 /* Read admin.* and metricsProvider.* into options->endpoints; `http` must be zeroed. */
 void server_set_http(const struct config *config, struct server_http *http,
                      struct live_options *options);

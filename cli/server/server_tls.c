@@ -1,6 +1,7 @@
 #include "cli/server/server_tls.h"
 
 #include "base/ensure.h"
+#include "cli/server/server_http.h"
 #include "protocol/server/server_state.h"
 
 #include <string.h>
@@ -12,6 +13,15 @@ const char *server_tls_enabled_by(const struct config *config, enum live_keys ke
 {
     const struct member *own = config_listening(config, &config->membership);
 
+    if (keys == LIVE_KEYS_ADMIN) {
+        if (!config->admin_enabled || server_admin_security(config) == LIVE_PLAIN) {
+            return NULL;
+        }
+        return config->admin_force_tls ? "admin.forceHttps" : "admin.portUnification";
+    }
+    if (keys == LIVE_KEYS_METRICS) {
+        return server_has_https_metrics(config) ? "metricsProvider.httpsPort" : NULL;
+    }
     if (keys == LIVE_KEYS_CLIENT) {
         if (config->secure_client_port > 0 || (own != NULL && own->secure.len > 0)) {
             return "secureClientPort";
@@ -94,6 +104,58 @@ const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *te
     return server_tls_unsupported(from);
 }
 
+/* The admin port has the stores of the ports between servers. Source: JettyAdminServer. */
+static struct config_tls server_tls_of_admin(const struct config *config)
+{
+    struct config_tls tls = config->quorum_tls;
+
+    tls.client_auth = span_text(config->admin_client_auth ? "need" : "none");
+    tls.host_verification = false;
+    return tls;
+}
+
+/* Source: PrometheusMetricsProvider of ZooKeeper 3.10. */
+static struct config_tls server_tls_of_metrics(const struct config *config)
+{
+    bool wants = config->metrics_want_auth && config->metrics_trust_store.len > 0;
+
+    return (struct config_tls){
+        .key_store = config->metrics_key_store,
+        .key_password = config->metrics_key_password,
+        .key_type = config->metrics_key_type,
+        .trust_store = config->metrics_trust_store,
+        .trust_password = config->metrics_trust_password,
+        .trust_type = config->metrics_trust_type,
+        .enabled_protocols = config->metrics_protocols,
+        .cipher_suites = config->metrics_cipher_suites,
+        .client_auth = span_text(config->metrics_need_auth ? "need"
+                                 : wants                   ? "want"
+                                                           : "none"),
+    };
+}
+
+const char *server_tls_read_http(struct tls_settings *to, struct server_tls_texts *texts,
+                                 const struct config *config, enum live_keys keys)
+{
+    bool admin = keys == LIVE_KEYS_ADMIN;
+    struct config_tls from = admin ? server_tls_of_admin(config) : server_tls_of_metrics(config);
+    const char *flaw =
+        server_tls_read(to, texts, &from, admin ? "ssl.quorum." : "metricsProvider.ssl.");
+
+    to->http = true;
+    to->reload = !admin || config->ssl_quorum_reload;
+    if (from.key_store.len == 0) {
+        return "keyStore.location: set it to the file with this server's private key and "
+               "certificate";
+    }
+    if (from.trust_store.len == 0 && to->client_auth == TLS_AUTH_NEED) {
+        return admin ? "trustStore.location: admin.needClientAuth needs trusted certificates"
+                     : "trustStore.location: set it, or set "
+                       "metricsProvider.ssl.need.client.auth=false";
+    }
+    return flaw;
+}
+
 /* The hosts of all server lines, without ports and brackets. */
 static void server_tls_hosts(struct server_tls *tls, const struct config *config)
 {
@@ -136,11 +198,11 @@ void server_tls_set(struct server_tls *tls, struct live_options *options,
 {
     bool clients = server_tls_enabled_by(config, LIVE_KEYS_CLIENT) != NULL;
     bool quorum = server_tls_enabled_by(config, LIVE_KEYS_QUORUM) != NULL;
-    const struct config_tls *from[LIVE_KEYS_COUNT] = {&config->client_tls, &config->quorum_tls};
+    const struct config_tls *from[] = {&config->client_tls, &config->quorum_tls};
     enum live_security security = config->port_unification ? LIVE_EITHER : LIVE_TLS;
 
     server_tls_hosts(tls, config);
-    for (uint32_t i = 0; i < LIVE_KEYS_COUNT; i++) {
+    for (uint32_t i = LIVE_KEYS_CLIENT; i <= LIVE_KEYS_QUORUM; i++) {
         (void)server_tls_read(&tls->settings[i], &tls->texts[i], from[i],
                               i == LIVE_KEYS_CLIENT ? "ssl." : "ssl.quorum.");
     }
@@ -150,10 +212,16 @@ void server_tls_set(struct server_tls *tls, struct live_options *options,
     tls->settings[LIVE_KEYS_QUORUM].verify_host = config_checks_hosts(config);
     tls->settings[LIVE_KEYS_QUORUM].verify_client =
         config_checks_hosts(config) && from[1]->client_host_verification;
-    for (uint32_t i = 0; i < LIVE_KEYS_COUNT; i++) {
+    for (uint32_t i = LIVE_KEYS_CLIENT; i <= LIVE_KEYS_QUORUM; i++) {
         options->tls[i] = (i == LIVE_KEYS_CLIENT ? clients : quorum) ? &tls->settings[i] : NULL;
         options->handshake_ms[i] =
             from[i]->detection_ms > 0 ? (uint64_t)from[i]->detection_ms : SERVER_HANDSHAKE_MS;
+    }
+    for (enum live_keys i = LIVE_KEYS_ADMIN; i <= LIVE_KEYS_METRICS; i++) {
+        if (server_tls_enabled_by(config, i) != NULL &&
+            server_tls_read_http(&tls->settings[i], &tls->texts[i], config, i) == NULL) {
+            options->tls[i] = &tls->settings[i];
+        }
     }
     options->handshakes_max = config->handshakes_max > 0 ? (uint32_t)config->handshakes_max : 0;
     options->dial_tls = quorum && config->ssl_quorum;

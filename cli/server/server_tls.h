@@ -1,4 +1,4 @@
-/* server_tls.h - converts the keys ssl.* and ssl.quorum.* to settings of the driver. */
+/* server_tls.h - converts the keys for TLS to settings of the driver. */
 #ifndef CLI_SERVER_SERVER_TLS_H
 #define CLI_SERVER_SERVER_TLS_H
 
@@ -27,6 +27,9 @@ const char *server_tls_enabled_by(const struct config *config, enum live_keys ke
  * its prefix, a colon and the reason. */
 const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *texts,
                             const struct config_tls *from, const char *prefix);
+/* The same for LIVE_KEYS_ADMIN or LIVE_KEYS_METRICS, which also need their stores to be set. */
+const char *server_tls_read_http(struct tls_settings *to, struct server_tls_texts *texts,
+                                 const struct config *config, enum live_keys keys);
 /* Set the security of the ports that are already in `options`. The settings are only valid if
  * check_security finds no error. */
 void server_tls_set(struct server_tls *tls, struct live_options *options,

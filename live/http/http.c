@@ -343,6 +343,18 @@ static bool site_resolve(const struct http_endpoint *endpoint, struct addrinfo *
     return getaddrinfo(endpoint->host, port, &hints, found) == 0;
 }
 
+socklen_t http_address_len(const struct sockaddr *address)
+{
+    return address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                          : sizeof(struct sockaddr_in);
+}
+
+static bool site_is_secure(const struct http_site *site)
+{
+    return site->endpoint->security != LIVE_PLAIN &&
+           site->http->live->tls[site->endpoint->keys] != NULL;
+}
+
 static struct MHD_Daemon *site_bind(struct http_site *site, const struct sockaddr *address)
 {
     const struct http_endpoint *endpoint = site->endpoint;
@@ -351,6 +363,13 @@ static struct MHD_Daemon *site_bind(struct http_site *site, const struct sockadd
     unsigned int idle_s = (endpoint->idle_ms + 999) / 1000;
 
     errno = 0;
+    if (site_is_secure(site)) {
+        site->listener = site->listener >= 0 ? site->listener : secure_bind(address);
+        if (site->listener < 0) {
+            return NULL;
+        }
+        flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET;
+    }
     return MHD_start_daemon(flags, endpoint->port, NULL, NULL, http_on_request, site,
                             MHD_OPTION_SOCK_ADDR, address, MHD_OPTION_CONNECTION_LIMIT,
                             HTTP_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
@@ -381,6 +400,9 @@ static void site_start(struct http_site *site)
     struct addrinfo *address = NULL;
     const bool bracket = strchr(endpoint->host, ':') != NULL;
 
+    if (endpoint->security == LIVE_TLS && !site_is_secure(site)) {
+        return; /* the check of the settings has reported why */
+    }
     if (!site_resolve(endpoint, &address)) {
         live_log(live, "WARN",
                  "%s: cannot resolve the address %s; the server runs without this HTTP port",
@@ -392,10 +414,12 @@ static void site_start(struct http_site *site)
     if (site->daemon != NULL) {
         info = MHD_get_daemon_info(site->daemon, MHD_DAEMON_INFO_EPOLL_FD);
     }
-    if (info == NULL || uv_poll_init(&live->loop, &site->poll, info->epoll_fd) != 0) {
+    if (info == NULL || (site->listener >= 0 && !secure_start(site)) ||
+        uv_poll_init(&live->loop, &site->poll, info->epoll_fd) != 0) {
         live_log(live, "WARN",
                  "%s: cannot listen on %s port %u: %s; the server runs without this HTTP port",
                  endpoint->name, endpoint->host, (unsigned int)endpoint->port, strerror(errno));
+        secure_stop(site);
         if (site->daemon != NULL) {
             MHD_stop_daemon(site->daemon);
             site->daemon = NULL;
@@ -406,8 +430,10 @@ static void site_start(struct http_site *site)
     site->poll.data = site;
     site->timer.data = site;
     uv_poll_start(&site->poll, UV_READABLE, site_on_poll);
-    live_log(live, "INFO", "%s: http://%s%s%s:%u%s", endpoint->name, bracket ? "[" : "",
-             endpoint->host, bracket ? "]" : "", (unsigned int)endpoint->port, endpoint->path);
+    live_log(live, "INFO", "%s: %s://%s%s%s:%u%s%s", endpoint->name,
+             site_is_secure(site) ? "https" : "http", bracket ? "[" : "", endpoint->host,
+             bracket ? "]" : "", (unsigned int)endpoint->port, endpoint->path,
+             site_is_secure(site) && endpoint->security == LIVE_EITHER ? ", also without TLS" : "");
     if (endpoint->service == HTTP_COMMANDS) { /* scripts wait for this JettyAdminServer line */
         live_log(live, "INFO", "Started AdminServer on address %s, port %u and command URL %s",
                  endpoint->host, (unsigned int)endpoint->port, endpoint->path);
@@ -423,26 +449,42 @@ struct http *http_start(struct live *live, const struct http_endpoint *endpoints
     }
     http->live = live;
     http->count = count;
+    http->users = 1;
     http->tag = HTTP_TAG_SHORT;
     list_init(&http->calls);
     bytes_init(&http->answer, &live->own.mem);
     for (uint32_t i = 0; i < count; i++) {
         http->sites[i].http = http;
         http->sites[i].endpoint = &endpoints[i];
+        http->sites[i].listener = -1;
         list_init(&http->sites[i].conns);
+        list_init(&http->sites[i].tunnels);
         site_start(&http->sites[i]);
     }
     return http;
 }
 
-static void http_on_handle_closed(uv_handle_t *handle)
+void http_release(struct http *http)
 {
-    struct http_site *site = handle->data;
-    struct http *http = site->http;
-
-    if (--http->open_handles == 0) {
+    ENSURE(http->users > 0);
+    if (--http->users == 0) {
         free(http);
     }
+}
+
+static void http_on_handle_closed(uv_handle_t *handle)
+{
+    const struct http_site *site = handle->data;
+
+    http_release(site->http);
+}
+
+void http_close_handle(uv_handle_t *handle)
+{
+    const struct http_site *site = handle->data;
+
+    site->http->users++;
+    uv_close(handle, http_on_handle_closed);
 }
 
 void http_stop(struct http *http)
@@ -451,7 +493,6 @@ void http_stop(struct http *http)
         return;
     }
     http->stopping = true;
-    http->open_handles = 1; /* keeps `http` alive until all handles are closing */
     for (uint32_t i = 0; i < http->count; i++) {
         struct http_site *site = &http->sites[i];
 
@@ -460,13 +501,11 @@ void http_stop(struct http *http)
             uv_timer_stop(&site->timer);
             call_resume(site, true);
             MHD_stop_daemon(site->daemon);
-            http->open_handles += 2;
-            uv_close((uv_handle_t *)&site->poll, http_on_handle_closed);
-            uv_close((uv_handle_t *)&site->timer, http_on_handle_closed);
+            secure_stop(site);
+            http_close_handle((uv_handle_t *)&site->poll);
+            http_close_handle((uv_handle_t *)&site->timer);
         }
     }
     bytes_drop(&http->answer);
-    if (--http->open_handles == 0) {
-        free(http);
-    }
+    http_release(http);
 }

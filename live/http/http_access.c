@@ -42,9 +42,7 @@ static void access_read_address(const struct http_call *call, struct sockaddr_st
 
     *address = (struct sockaddr_storage){.ss_family = AF_UNSPEC};
     if (info != NULL && info->client_addr != NULL) {
-        memcpy(address, info->client_addr,
-               info->client_addr->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                                        : sizeof(struct sockaddr_in));
+        memcpy(address, info->client_addr, http_address_len(info->client_addr));
     }
 }
 

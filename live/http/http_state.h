@@ -21,12 +21,18 @@ struct http_site {
     struct list conns; /* http_idle.c: its connections */
     uint32_t conn_count;
     bool loopback_only; /* it is bound to a loopback address */
+    /* http_tls.c */
+    int listener;      /* -1: the library has its own */
+    uv_poll_t accepts; /* data: this, once it is started */
+    uv_timer_t retry;  /* data: this; resumes `accepts` after an error */
+    struct list tunnels;
+    bool shaking; /* a worker thread runs the handshake of a tunnel */
 };
 
 struct http {
     struct live *live;
     uint32_t count;
-    uint32_t open_handles; /* of all sites: closing the last one frees the memory */
+    uint32_t users; /* the driver, tunnels and closing handles: the last one frees the memory */
     bool stopping;
     bool answered;
     struct bytes answer;
@@ -76,6 +82,19 @@ enum MHD_Result http_refuse(struct MHD_Connection *connection, unsigned int stat
 void http_run_soon(struct http_site *site);
 /* The part of `url` after the endpoint's path; NULL if the path does not match. */
 const char *http_rest(const struct http_endpoint *endpoint, const char *url);
+socklen_t http_address_len(const struct sockaddr *address);
+/* Close a handle whose data is a site. */
+void http_close_handle(uv_handle_t *handle);
+/* One of http->users has ended. */
+void http_release(struct http *http);
+
+/* ---- http_tls.c: the listener of a port that accepts TLS ---- */
+/* A listening socket, or -1 with errno set. */
+int secure_bind(const struct sockaddr *address);
+/* Begin to accept at site->listener; false if that fails. */
+bool secure_start(struct http_site *site);
+/* Close the listener and its connections, if the site has any. */
+void secure_stop(struct http_site *site);
 
 /* ---- http_pieces.c ---- */
 

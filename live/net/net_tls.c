@@ -29,7 +29,7 @@ bool net_tls_load(struct live *live)
             continue;
         }
         live->tls[i] = tls_context_make(live->options->tls[i], why, sizeof why);
-        if (live->tls[i] == NULL) {
+        if (live->tls[i] == NULL && !live->options->tls[i]->http) {
             live_log(live, "ERROR", "TLS: %s", why);
             return false;
         }

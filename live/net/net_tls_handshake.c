@@ -33,7 +33,8 @@ struct net_handshake {
 };
 
 /* One core is left to the loop. libuv's pool has more threads than clients may use: one for another
- * server's handshake, and one for each set of stores, whose reload may wait for a disk. */
+ * server's handshake, one for that of each HTTP port, and one for each set of stores, whose reload
+ * may wait for a disk. */
 void net_handshakes_init(struct live *live)
 {
     long workers = sysconf(_SC_NPROCESSORS_ONLN) - 1;
@@ -41,7 +42,7 @@ void net_handshakes_init(struct live *live)
 
     workers = workers < 1 ? 1 : workers > HANDSHAKE_WORKERS_MAX ? HANDSHAKE_WORKERS_MAX : workers;
     live->handshakes.workers = (uint32_t)workers;
-    snprintf(size, sizeof size, "%ld", workers + 1 + LIVE_KEYS_COUNT);
+    snprintf(size, sizeof size, "%ld", workers + 1 + 2 + LIVE_KEYS_COUNT);
     (void)setenv("UV_THREADPOOL_SIZE", size, 0);
     for (int i = 0; i < HANDSHAKE_PRIORITIES; i++) {
         list_init(&live->handshakes.waiting[i]);

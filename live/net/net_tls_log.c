@@ -5,13 +5,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #define TELL_AGAIN_MS 60000u /* minimum interval between identical messages about a peer */
 #define TELL_DAY_MS   86400000u
 
-static const char *const tell_keys[LIVE_KEYS_COUNT] = {"ssl.", "ssl.quorum."};
+static const char *const tell_labels[LIVE_KEYS_COUNT] = {"ssl", "ssl.quorum", "admin",
+                                                         "metricsProvider.ssl"};
 
 /* ---- connections ---- */
 
@@ -51,6 +51,7 @@ static void tell_date(struct live *live, enum live_keys keys, int64_t end_s, int
                       const char *name)
 {
     const char *then = live->options->tls[keys]->reload ? "" : ", then send this process SIGHUP";
+    const char *prefix = live->options->tls[keys]->prefix;
     time_t end = (time_t)end_s;
     struct tm parts;
     char date[32] = "";
@@ -62,12 +63,12 @@ static void tell_date(struct live *live, enum live_keys keys, int64_t end_s, int
         live_log(live, "ERROR",
                  "the certificate %s in %skeyStore.location expired on %s UTC, and peers reject "
                  "it: renew it%s",
-                 name, tell_keys[keys], date, then);
+                 name, prefix, date, then);
     } else if (end_s - now_s < TLS_SOON_S) {
         live_log(live, "WARN",
                  "the certificate %s in %skeyStore.location expires on %s UTC, in %" PRId64
                  " days: renew it%s",
-                 name, tell_keys[keys], date, (end_s - now_s) / 86400, then);
+                 name, prefix, date, (end_s - now_s) / 86400, then);
     }
 }
 
@@ -106,8 +107,8 @@ void net_tls_tell_dates(struct live *live)
 static void put_line(struct bytes *out, const char *name, enum live_keys keys, uint64_t value)
 {
     char text[160];
-    int len = snprintf(text, sizeof text, "%s{keys=\"%.*s\"} %" PRIu64 ".0\n", name,
-                       (int)strlen(tell_keys[keys]) - 1, tell_keys[keys], value);
+    int len = snprintf(text, sizeof text, "%s{keys=\"%s\"} %" PRIu64 ".0\n", name,
+                       tell_labels[keys], value);
 
     bytes_raw(out, text, len > 0 ? (size_t)len : 0);
 }
@@ -125,8 +126,12 @@ void net_tls_put_metrics(const struct live *live, struct bytes *out)
     static const char end[] = "tls_certificate_end_time_seconds";
     static const char failed[] = "tls_connections_failed_total";
     char name[512];
+    bool any = false;
 
-    if (live->tls[LIVE_KEYS_CLIENT] == NULL && live->tls[LIVE_KEYS_QUORUM] == NULL) {
+    for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
+        any = any || live->tls[i] != NULL;
+    }
+    if (!any) {
         return;
     }
     put_head(out, end, "gauge",

@@ -71,7 +71,7 @@ static void reload_finish(uv_work_t *work, int status);
 
 static void reload_begin(struct net_tls_watch *watch)
 {
-    if (watch->settings != NULL && !watch->busy) {
+    if (!watch->busy) {
         watch->busy = true;
         watch->forced = watch->wanted;
         watch->wanted = false;
@@ -116,8 +116,10 @@ static void reload_finish(uv_work_t *work, int status)
 void net_tls_reload(struct live *live)
 {
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        live->keys->watches[i].wanted = live->options->tls[i] != NULL;
-        reload_begin(&live->keys->watches[i]);
+        if (live->tls[i] != NULL) {
+            live->keys->watches[i].wanted = true;
+            reload_begin(&live->keys->watches[i]);
+        }
     }
     reload_report(live);
 }
@@ -127,7 +129,7 @@ static void reload_poll(uv_timer_t *timer)
     struct live *live = timer->data;
 
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        if (live->options->tls[i] != NULL && live->options->tls[i]->reload) {
+        if (live->tls[i] != NULL && live->options->tls[i]->reload) {
             reload_begin(&live->keys->watches[i]);
         }
     }

@@ -35,6 +35,7 @@ static struct tls *tls_make(struct tls_context *context, enum tls_role_index rol
     snprintf(tls->peer, sizeof tls->peer, "%s", peer);
     snprintf(tls->prefix, sizeof tls->prefix, "%s", context->settings.prefix);
     tls->weak = context->weak;
+    tls->http = context->settings.http;
     return tls;
 }
 

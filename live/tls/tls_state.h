@@ -45,6 +45,7 @@ struct tls {
     bool check_name;
     bool weak;                /* as in its context */
     const char *const *hosts; /* accepted besides `peer`; NULL: none */
+    bool http;                /* as in its settings */
     bool open, failed;
     bool plain;                  /* the peer did not speak TLS */
     char prefix[TLS_KEYS_BYTES]; /* of its keys in the configuration, for messages */

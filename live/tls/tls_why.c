@@ -118,6 +118,9 @@ static void why_refused(struct tls *tls, int alert)
 
 static const char *why_plain(const struct tls *tls)
 {
+    if (tls->http) {
+        return "this port serves only URLs that begin with https://";
+    }
     return strcmp(tls->prefix, "ssl.quorum.") == 0
                ? "set sslQuorum=true on that server too (while migrating to TLS, set "
                  "portUnification=true on all servers)"
@@ -146,6 +149,13 @@ void tls_explain_error(struct tls *tls, unsigned long code)
         snprintf(tls->why, sizeof tls->why, "the peer does not use TLS: %s", why_plain(tls));
         return;
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+        if (tls->http) {
+            snprintf(tls->why, sizeof tls->why,
+                     "the HTTPS client sent no certificate: give it one that "
+                     "%strustStore.location trusts",
+                     tls->prefix);
+            return;
+        }
         snprintf(
             tls->why, sizeof tls->why,
             "the peer sent no certificate: configure one on the peer, or set %sclientAuth=want",

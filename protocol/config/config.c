@@ -199,6 +199,7 @@ static enum err config_take_special(struct config_parser *parser, struct span ke
     struct span value = parser->properties.value;
 
     *taken = true;
+    config->has_metrics_port = config->has_metrics_port || span_is(key, "metricsProvider.httpPort");
     if (span_is(key, "peerType")) {
         if (config_is_word(value, "observer")) {
             config->peer_type = MEMBER_OBSERVER;

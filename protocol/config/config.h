@@ -173,6 +173,8 @@
     X(admin_snapshot, "admin.snapshot.enabled", true)                                        \
     X(admin_restore, "admin.restore.enabled", true)                                          \
     X(metrics_machine, "metricsProvider.exportJvmInfo", true)                                \
+    X(metrics_need_auth, "metricsProvider.ssl.need.client.auth", true)                       \
+    X(metrics_want_auth, "metricsProvider.ssl.want.client.auth", true)                       \
     X(admin_enabled, "admin.enableServer", true)                                             \
     X(audit_enabled, "audit.enable", false)                                                  \
     X(confirm_heartbeats, "terrarium.confirmHeartbeats", true)                               \
@@ -217,6 +219,14 @@
     X(admin_url, "admin.commandURL", "/commands")                                              \
     X(admin_remote, "terrarium.adminRemote", "") /* commands for remote callers */             \
     X(metrics_class, "metricsProvider.className", "")                                          \
+    X(metrics_key_store, "metricsProvider.ssl.keyStore.location", "")                          \
+    X(metrics_key_password, "metricsProvider.ssl.keyStore.password", "")                       \
+    X(metrics_key_type, "metricsProvider.ssl.keyStore.type", "")                               \
+    X(metrics_trust_store, "metricsProvider.ssl.trustStore.location", "")                      \
+    X(metrics_trust_password, "metricsProvider.ssl.trustStore.password", "")                   \
+    X(metrics_trust_type, "metricsProvider.ssl.trustStore.type", "")                           \
+    X(metrics_protocols, "metricsProvider.ssl.enabledProtocols", "")                           \
+    X(metrics_cipher_suites, "metricsProvider.ssl.ciphersuites", "")                           \
     X(metrics_host, "metricsProvider.httpHost", "0.0.0.0")
 
 /* Decimal fractions between 0 and 1, as parts per million. A value above 1 selects the default, and
@@ -313,6 +323,7 @@ struct config {
     enum config_compat compat;    /* terrarium.compat, default 3.9 */
     enum member_role peer_type;   /* as written; this server's own server line overrides it */
     bool has_peer_type;
+    bool has_metrics_port;        /* metricsProvider.httpPort is written */
     bool has_membership;          /* the file has server lines */
     bool standalone;              /* server lines, if any, are not used */
     int64_t own_id;               /* -1 until known */

@@ -25,7 +25,6 @@ static const char *const config_used[] = {
       "it enforces nothing, as in Apache ZooKeeper; only sessionRequireClientSASLAuth and "     \
       "enforce.auth.enabled require a login")                                                   \
     X(MULTI_READ, "a multiRead is limited only by its reply: 8 MiB, or 8 times jute.maxbuffer") \
-    X(PLAIN, "the admin and metrics ports do not support TLS")                                  \
     X(LOOKUP, "the server makes no reverse DNS lookups to verify a certificate")                \
     X(DELAY, "TCP_NODELAY is always set")                                                       \
     X(STALE, "the server never executes queued requests of a closed connection")                \
@@ -48,7 +47,6 @@ struct config_idle {
 /* Some of them are in the tables of config.h as well, so that `conf` shows them. */
 static const struct config_idle config_idle[] = {
     {"admin.httpVersion", IDLE_JAVA},
-    {"admin.portUnification", IDLE_PLAIN},
     {"audit.impl.class", IDLE_JAVA},
     {"bitHashCacheSize", IDLE_JAVA},
     {"client.secure", IDLE_CLIENT},

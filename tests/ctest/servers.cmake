@@ -37,6 +37,7 @@ server_test(live.slices servers 4 slices.py ${program})
 
 # --- security and the shell ---
 server_test(live.tls_settings servers 15 tls_settings.py ${program})
+server_test(live.https servers 6 https.py ${program})
 server_test(live.tls_matrix servers 15 tls_matrix.py ${program})
 server_test(live.kerberos servers 60 sasl_kerberos.py ${program})
 server_test(live.admin_http servers 8 admin.py ${program} http secure)

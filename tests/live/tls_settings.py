@@ -25,6 +25,7 @@ ADMIN = 'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPor
 def verdicts():
     """Rows of (lines, the most severe finding that names the key, the key)."""
     clients, quorum = SECURE + stores('ssl.'), 'sslQuorum=true\n' + stores('ssl.quorum.')
+    unified, metrics = 'admin.portUnification=true\n', EXPORTER + 'metricsProvider.httpsPort=SECURE\n'
     rows = [
         (SECURE + stores('ssl.', trust=None) + 'ssl.clientAuth=none', SILENT, 'ssl.trustStore'),
         (SECURE + stores('ssl.', trust=None) + 'ssl.clientAuth=want', ERROR, 'ssl.trustStore.location'),
@@ -48,6 +49,17 @@ def verdicts():
         (EXPORTER + 'metricsProvider.httpsPort=SECURE\nmetricsProvider.httpPort=SPARE', WARNING, 'metricsProvider.httpsPort'),
         (ADMIN + 'admin.needClientAuth=true', ERROR, 'admin.needClientAuth'),
         (ADMIN + 'admin.needClientAuth=true\nadmin.forceHttps=true', WARNING, 'admin.forceHttps'),
+        (ADMIN + stores('ssl.quorum.') + 'admin.needClientAuth=true', ERROR, 'admin.needClientAuth'),
+        (ADMIN + stores('ssl.quorum.') + 'admin.needClientAuth=true\nadmin.forceHttps=true', SILENT, 'admin.forceHttps'),
+        (ADMIN + stores('ssl.quorum.') + unified + 'admin.needClientAuth=true', WARNING, 'admin.needClientAuth'),
+        (ADMIN + stores('ssl.quorum.', trust=None) + unified + 'admin.needClientAuth=true', ERROR, 'ssl.quorum.trustStore'),
+        (ADMIN + stores('ssl.quorum.', trust='absent') + unified + 'admin.needClientAuth=true', ERROR, 'ssl.quorum.trustStore'),
+        (ADMIN + stores('ssl.quorum.', key='absent.pem') + unified, WARNING, 'ssl.quorum.keyStore.location'),
+        (metrics + stores('metricsProvider.ssl.'), SILENT, 'metricsProvider.'),
+        (metrics + stores('metricsProvider.ssl.', trust=None), ERROR, 'metricsProvider.ssl.trustStore.location'),
+        (metrics + stores('metricsProvider.ssl.', key='absent.pem'), ERROR, 'metricsProvider.ssl.keyStore.location'),
+        (metrics + stores('metricsProvider.ssl.') + 'metricsProvider.httpPort=SECURE', WARNING, 'metricsProvider.httpPort'),
+        (stores('metricsProvider.ssl.'), WARNING, 'metricsProvider.ssl.keyStore.location'),
     ]
     rows += [(quorum + line, SILENT, 'hostnameVerification') for line in (
         'terrarium.compat=3.8', 'ssl.quorum.hostnameVerification=false', 'ssl.quorum.clientHostnameVerification=true')]

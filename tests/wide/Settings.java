@@ -340,7 +340,8 @@ class Probe {
                  "java.security.krb5.conf" -> Objects.toString(System.getProperty(name), "not set");
             // Apache reads these deep inside a running server, so the expressions follow its source.
             case "readonlymode.enabled", "forceSnapshotSync", "clientTcpKeepAlive", "client.portUnification", "client.certReload",
-                 "emulate353TTLNodes", "admin.forceHttps", "admin.needClientAuth", "kerberos.canonicalizeHostNames" ->
+                 "emulate353TTLNodes", "admin.forceHttps", "admin.needClientAuth", "admin.portUnification",
+                 "kerberos.canonicalizeHostNames" ->
                 Boolean.getBoolean(name);
             case "admin.snapshot.enabled", "admin.restore.enabled" -> Boolean.parseBoolean(System.getProperty(name, "true"));
             case "leaderServes" -> !"no".equals(System.getProperty(name));
