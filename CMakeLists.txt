@@ -17,6 +17,7 @@ endif()
 set(CMAKE_C_FLAGS_RELEASE "-O2 -DNDEBUG")
 
 option(TERRARIUM_ASAN "AddressSanitizer" OFF)
+option(TERRARIUM_TSAN "ThreadSanitizer" OFF)
 option(TERRARIUM_UBSAN "UndefinedBehaviorSanitizer" OFF)
 option(TERRARIUM_COVERAGE "coverage counters" OFF)
 option(TERRARIUM_FUZZ "libFuzzer targets (clang)" OFF)

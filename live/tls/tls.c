@@ -3,6 +3,7 @@
 #include "live/tls/tls_state.h"
 
 #include <arpa/inet.h>
+#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -130,6 +131,22 @@ enum tls_state tls_handshake(struct tls *tls)
     return TLS_OPEN;
 }
 
+/* A memory BIO keeps its largest size, which thousands of clients cannot afford. It is empty when
+ * OpenSSL wants more. */
+static void tls_shrink_input(struct tls *tls)
+{
+    BUF_MEM *memory = NULL;
+    BIO *fresh;
+
+    (void)BIO_get_mem_ptr(tls->in, &memory);
+    if (memory->max > 2 * (size_t)TLS_PIECE && BIO_eof(tls->in) &&
+        (fresh = BIO_new(BIO_s_mem())) != NULL) {
+        BIO_set_mem_eof_return(fresh, -1);
+        SSL_set0_rbio(tls->ssl, fresh);
+        tls->in = fresh;
+    }
+}
+
 enum tls_state tls_read(struct tls *tls, struct bytes *plain)
 {
     if (tls->failed) {
@@ -154,6 +171,7 @@ enum tls_state tls_read(struct tls *tls, struct bytes *plain)
         }
         error = SSL_get_error(tls->ssl, got);
         if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) {
+            tls_shrink_input(tls);
             return TLS_OPEN;
         }
         return error == SSL_ERROR_ZERO_RETURN ? TLS_ENDED : tls_fail(tls);

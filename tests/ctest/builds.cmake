@@ -1,6 +1,7 @@
 # Builds and downloads that tests need in addition to build/.
 terrarium_test(build.sanitize-quick setup 300 COMMAND tests/runner/build.sh sanitize-quick)
 terrarium_test(build.sanitize setup 600 COMMAND tests/runner/build.sh sanitize)
+terrarium_test(build.tsan setup 200 COMMAND tests/runner/build.sh tsan)
 terrarium_test(build.shipped setup 600 COMMAND tests/runner/build.sh profile shipped:installed)
 terrarium_test(build.valgrind setup 200 COMMAND tests/runner/build.sh valgrind)
 terrarium_test(build.fuzz setup 250 COMMAND tests/runner/build.sh fuzz)

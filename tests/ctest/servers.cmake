@@ -35,6 +35,18 @@ terrarium_test(timing.delays timing 150 ALONE COMMAND ${python} bench/delays.py 
 server_test(live.bench servers 30 bench.py ${program})
 server_test(live.slices servers 4 slices.py ${program})
 
+# --- flow control ---
+set(flow_load ${python} tests/live/flow_load.py)
+terrarium_test(live.flow_load servers 35 SERVERS COMMAND ${flow_load} ${program} --mix slow-link event-burst --random 2 --slack 60)
+terrarium_test(timing.flow_load timing 200 ALONE COMMAND ${flow_load} ${program} --random 10)
+terrarium_test(long.flow_load long 1900 ALONE COMMAND ${flow_load} ${program} --minutes 30)
+foreach(preset sanitize tsan)
+  terrarium_test(flow_load.${preset} memory 250 ALONE NEEDS build.${preset}
+                 COMMAND ${flow_load} build-${preset}/terrarium --random 8 --slack 10 --any-memory)
+endforeach()
+server_test(live.flow_planted apache 15 flow_planted.py)
+server_test(live.slow_link apache 35 slow_link.py ${program})
+
 # --- security and the shell ---
 server_test(live.tls_settings servers 15 tls_settings.py ${program})
 server_test(live.https servers 6 https.py ${program})

@@ -194,7 +194,8 @@ END_TEST
 
 #define CROWD 60u
 
-/* Many clients send the first 900 kB of a write of 1 MB, and then nothing. */
+/* Many clients send the first 900 kB of a write of 1 MB, and then nothing. Those that hold memory are
+ * closed when they count as frozen, and another large write gets its turn. */
 START_TEST(test_requests_that_do_not_end)
 {
     struct probe witness;
@@ -202,15 +203,20 @@ START_TEST(test_requests_that_do_not_end)
     static uint8_t part[900000] = {0, 0x0f, 0, 0};
     uint64_t before_kib;
 
-    start_with_witness(1, "terrarium.bufferBytes=16000000\n", &witness);
+    start_with_witness(
+        1,
+        "terrarium.bufferBytes=16000000\nmaxClientCnxns=0\ntickTime=100\nmaxSessionTimeout=60000\n",
+        &witness);
     before_kib = rig_memory_kib(&rig, 0);
     for (uint32_t i = 0; i < CROWD; i++) {
         probe_init(&half[i]);
+        half[i].timeout_ms = 1500;
         probe_open_sure(&half[i], rig.servers[0].client);
-        (void)probe_send(&half[i], part, sizeof part);
-        ck_assert_uint_lt(rig_memory_kib(&rig, 0), before_kib + 32000 * rig_slowness());
+        (void)send(half[i].fd, part, sizeof part, MSG_DONTWAIT | MSG_NOSIGNAL);
     }
-    rig_wait_log(&rig, 0, "requests of all clients exceed terrarium.bufferBytes");
+    rig_wait_log(&rig, 0, "its client is frozen");
+    ck_assert_uint_lt(rig_memory_kib(&rig, 0), before_kib + 32000 * rig_slowness());
+    ck_assert_int_eq(probe_create(&witness, "/large", span_make(part, sizeof part), 0), 0);
     check_service(&witness, 0);
     for (uint32_t i = 0; i < CROWD; i++) {
         probe_drop(&half[i]);
@@ -231,7 +237,7 @@ START_TEST(test_a_crowd_that_does_not_read)
 
     start_with_witness(1, "terrarium.bufferBytes=16000000\nmaxClientCnxns=0\n", &witness);
     ck_assert_int_eq(probe_create(&witness, "/large", span_make(value, sizeof value), 0), 0);
-    ck_assert_int_eq(probe_get(&witness, "/large", &data), 0); /* known to read from now on */
+    ck_assert_int_eq(probe_get(&witness, "/large", &data), 0);
     before_kib = rig_memory_kib(&rig, 0);
     for (uint32_t i = 0; i < CROWD; i++) {
         int small = 4096;
@@ -253,7 +259,7 @@ START_TEST(test_a_crowd_that_does_not_read)
     }
     ck_assert_int_eq(probe_get(&witness, "/large", &data), 0);
     ck_assert_uint_eq(data.len, sizeof value);
-    rig_wait_log(&rig, 0, "bytes unread: other clients need the memory");
+    ck_assert(!rig_has_log(&rig, 0, "closed the connection")); /* none is frozen yet */
     check_service(&witness, 0);
     for (uint32_t i = 0; i < CROWD; i++) {
         probe_drop(&deaf[i]);
