@@ -210,7 +210,7 @@ static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
         flow->segment_count--;
     } while (flow->segment_count > 0 && sim_flow_segment(flow, 0)->mark == SEGMENT_BYTES &&
              sim_flow_segment(flow, 0)->due_us <= sim->now_us);
-    flow->read_us = sim->now_us;
+    flow->read_us = p->read_us = sim->now_us;
     flow->read_due_us = rate == 0 ? 0 : sim->now_us + (flow->arrived - from) * 1000000 / rate;
     sim_flow_arm(sim, conn, side);
     arrive_deliver(sim, conn, side, shown);
@@ -335,12 +335,22 @@ void sim_set_reader(struct sim *sim, uint32_t process, struct sim_reader reader)
     sim->processes[process]->reader = reader;
 }
 
+static bool arrive_is_slow(const struct sim_process *p)
+{
+    return p->reader.bytes_per_s != 0 || p->reader.socket_bytes != 0;
+}
+
+uint64_t sim_read_us(const struct sim *sim, uint32_t process)
+{
+    return arrive_is_slow(sim->processes[process]) ? sim->processes[process]->read_us : 0;
+}
+
 uint64_t sim_reading_us(const struct sim *sim, uint32_t process)
 {
     const struct sim_process *p = sim->processes[process];
     uint64_t reading_us = p->reading_us;
 
-    if (p->reader.bytes_per_s == 0 && p->reader.socket_bytes == 0) {
+    if (!arrive_is_slow(p)) {
         return 0;
     }
     for (struct list *at = p->ends.next; at != &p->ends; at = at->next) {

@@ -13,5 +13,7 @@ struct sim_reader {
 void sim_set_reader(struct sim *sim, uint32_t process, struct sim_reader reader);
 /* For how long in total such a process has had input that it had not read yet; 0 for others. */
 uint64_t sim_reading_us(const struct sim *sim, uint32_t process);
+/* When such a process last read; 0 for others. */
+uint64_t sim_read_us(const struct sim *sim, uint32_t process);
 
 #endif

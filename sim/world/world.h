@@ -305,6 +305,7 @@ struct sim_process {
     uint64_t rate_set_us;    /* sim_timing */
     uint64_t input_delay_us; /* sim_timing */
     struct sim_reader reader;
+    uint64_t read_us;    /* sim_read_us */
     uint64_t reading_us; /* sim_reading_us, up to the last bytes that it got */
     struct sim_numbers numbers;
     struct list ends;

@@ -215,7 +215,7 @@ static bool must_have_noticed(const struct zk_run *zk, const struct zk_session *
     uint32_t server = zk_is_server(zk, client->server) ? client->server : client->served_by;
 
     if (!sim_is_up(zk->run->sim, client->process) || !zk_is_server(zk, server) ||
-        !client->times_out || !is_within_bounds(zk, session)) {
+        !client->times_out || session->closing || !is_within_bounds(zk, session)) {
         return false;
     }
     if (!zk->config.strict_leases && !is_owner(zk, session, client->seen_zxid) &&

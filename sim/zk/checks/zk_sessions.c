@@ -1,4 +1,5 @@
 /* zk_sessions.c - checks when sessions end, and which servers know of them. */
+#include "sim/world/reader.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/report/zk_probes.h"
 #include <string.h>
@@ -60,21 +61,26 @@ void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
 }
 
 /* A session must not outlive its client's last packet by more than its timeout, the extension of a
- * lease, and the ticks to which the leader and a follower round it. */
+ * lease, and the ticks to which the leader and a follower round it. A slow client also shows life
+ * when it takes a response, which its server sees a round later. */
 static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_session *session)
 {
     const struct zk_client *client = &zk->clients[session->client];
     uint64_t now_us = sim_now(zk->run->sim);
     uint64_t since_us = session->sent_us;
+    uint64_t read_us = sim_read_us(zk->run->sim, client->process);
     uint64_t most_us = config_us(client->timeout_ms) + zk_leases_extension_us(zk, session) +
                        2u * config_us(zk->config.tick_ms) +
                        zk_service_slowness_us(zk, client->process, leader);
 
+    if (client->session == session->id && client->waits > 0 && read_us > since_us) {
+        since_us = read_us + zk_flow_round_us(zk);
+    }
     most_us += most_us / 8u; /* clocks may be 10 % off */
     for (uint32_t p = 0; p < zk->server_count; p++) {
         since_us = zk->servers[p].serving_us > since_us ? zk->servers[p].serving_us : since_us;
     }
-    if (client->timeout_ms != 0 && now_us - since_us > most_us &&
+    if (client->timeout_ms != 0 && now_us > since_us + most_us &&
         zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, leader), most_us) &&
         now_us > sim_all_settled_us(zk->run->sim) + most_us) {
         fail_session(zk, ZK_CHECK_EXPIRY, leader, " expires session ", session,
