@@ -254,12 +254,13 @@ struct connections_queues {
 
 /* connections_flow.c */
 struct connections_flow {
-    struct list stalled;        /* connections that wait for lower load, longest-waiting first */
-    struct list uploads;        /* connections that wait for upload_bytes to fall, likewise */
-    uint64_t upload_bytes;      /* of all connections */
-    uint32_t frame_bytes;       /* size of the current frame */
-    uint32_t large_frame_bytes; /* length of the current frame if it is large, else 0 */
-    uint64_t round_us;          /* the next round over the connections that wait; 0: none is due */
+    struct list stalled;         /* connections that wait for lower load, longest-waiting first */
+    struct list uploads;         /* connections that wait for upload_bytes to fall, likewise */
+    uint64_t upload_bytes;       /* of all connections */
+    struct connection *reserved; /* the one whose upload takes the reserve; or NULL */
+    uint32_t frame_bytes;        /* size of the current frame */
+    uint32_t large_frame_bytes;  /* length of the current frame if it is large, else 0 */
+    uint64_t round_us;           /* the next round over the connections that wait; 0: none is due */
     uint64_t throttled, throttled_ops, large_refused; /* see struct connections_counts */
 };
 

@@ -51,19 +51,17 @@ static bool evict_is_frozen(const struct connections *connections,
     return connections->now_us - connection->active_us > timeout_ms * 2000u / 3u;
 }
 
-bool conn_evict_if_frozen(struct connections *connections, struct connection *connection,
+void conn_evict_if_frozen(struct connections *connections, struct connection *connection,
                           struct fx *fx)
 {
     bool needed = evict_total(connections) >= connections->options.unread_bytes_max ||
                   !list_empty(&connections->flow.uploads);
 
-    if (!needed || !evict_is_frozen(connections, connection) ||
-        (connection->held.bytes == 0 && !connection->unread.blocked &&
-         connection->flow.upload_bytes == 0)) {
-        return false;
+    if (needed && evict_is_frozen(connections, connection) &&
+        (connection->held.bytes > 0 || connection->unread.blocked ||
+         connection->flow.upload_bytes > 0)) {
+        conn_evict(connections, connection, CUT_FROZEN, fx);
     }
-    conn_evict(connections, connection, CUT_FROZEN, fx);
-    return true;
 }
 
 /* Backlogs within an eighth of the largest count as equal, so that one pass closes many. */

@@ -23,6 +23,9 @@ static void flow_end_upload(struct connections *connections, struct connection *
     ENSURE(connections->flow.upload_bytes >= connection->flow.upload_bytes);
     connections->flow.upload_bytes -= connection->flow.upload_bytes;
     connection->flow.upload_bytes = 0;
+    if (connections->flow.reserved == connection) {
+        connections->flow.reserved = NULL;
+    }
 }
 
 void conn_flow_forget(struct connections *connections, struct connection *connection)
@@ -50,6 +53,9 @@ bool connections_flow_begin_round(struct connections *connections)
         return false;
     }
     connections->flow.round_us = 0;
+    if (list_empty(&connections->flow.stalled)) { /* else its upload may wait for the server */
+        connections->flow.reserved = NULL;
+    }
     return true;
 }
 
@@ -274,15 +280,20 @@ void connections_resume_load(struct connections *connections, struct fx *fx)
 
 /* ---- large requests that are incomplete ---- */
 
-static bool flow_has_upload_room(const struct connections *connections)
+/* Above the limit, there is a reserve for one upload at a time, as for responses. */
+static bool flow_try_upload(struct connections *connections, struct connection *connection)
 {
-    return connections->flow.upload_bytes < connections->options.client_bytes_max / 4u;
-}
+    struct connections_flow *flow = &connections->flow;
 
-static void flow_begin_upload(struct connections *connections, struct connection *connection)
-{
+    if (flow->upload_bytes >= connections->options.client_bytes_max / 4u) {
+        if (flow->reserved != NULL) {
+            return false;
+        }
+        flow->reserved = connection;
+    }
     connection->flow.upload_bytes = connection->flow.next_frame_bytes;
-    connections->flow.upload_bytes += connection->flow.upload_bytes;
+    flow->upload_bytes += connection->flow.upload_bytes;
+    return true;
 }
 
 void conn_flow_admit_upload(struct connections *connections, struct connection *connection,
@@ -294,26 +305,24 @@ void conn_flow_admit_upload(struct connections *connections, struct connection *
         return;
     }
     connection->flow.next_frame_bytes = len;
-    if (list_empty(&connections->flow.uploads) && flow_has_upload_room(connections)) {
-        flow_begin_upload(connections, connection);
-    } else {
+    if (!list_empty(&connections->flow.uploads) || !flow_try_upload(connections, connection)) {
         ENSURE(list_empty(&connection->flow.link));
         list_push(&connections->flow.uploads, &connection->flow.link);
         conn_throttle(connections, connection, STALL_UPLOAD, fx);
     }
 }
 
-void connections_resume_uploads(struct connections *connections, bool at_least_one, struct fx *fx)
+void connections_resume_uploads(struct connections *connections, struct fx *fx)
 {
-    while (!list_empty(&connections->flow.uploads) &&
-           (at_least_one || flow_has_upload_room(connections))) {
+    while (!list_empty(&connections->flow.uploads)) {
         struct connection *connection =
             LIST_ITEM(connections->flow.uploads.next, struct connection, flow.link);
 
+        if (!flow_try_upload(connections, connection)) {
+            return;
+        }
         list_take(&connection->flow.link);
-        flow_begin_upload(connections, connection);
         conn_resume(connection, STALL_UPLOAD, fx);
-        at_least_one = false;
     }
 }
 

@@ -228,7 +228,7 @@ void conn_flow_init(struct connection *connection);
 void conn_flow_forget(struct connections *connections, struct connection *connection);
 /* Make sure that a round over the waiting connections follows (connections_waiting.c). */
 void connections_flow_plan_round(struct connections *connections);
-/* Is that round due? If so, it is no longer planned. */
+/* Is that round due? If so, it is no longer planned, and the reserve for uploads passes on. */
 bool connections_flow_begin_round(struct connections *connections);
 /* The connection begins to wait. */
 void conn_flow_waits(struct connections *connections, const struct connection *connection,
@@ -258,7 +258,7 @@ void connections_resume_load(struct connections *connections, struct fx *fx);
 void conn_flow_admit_upload(struct connections *connections, struct connection *connection,
                             struct span input, struct fx *fx);
 /* Resume those connections while there is memory. */
-void connections_resume_uploads(struct connections *connections, bool at_least_one, struct fx *fx);
+void connections_resume_uploads(struct connections *connections, struct fx *fx);
 /* Does largeRequestMaxBytes allow the frame at the start of `input` (4 bytes at least)? If not, the
  * caller must refuse the connection. */
 bool conn_flow_admit_large(struct connections *connections, const struct connection *connection,
@@ -287,7 +287,7 @@ void conn_unread_sent(struct connections *connections, struct connection *connec
 /* Pause it until its next IN_DRAINED. */
 void conn_unread_pause(struct connections *connections, struct connection *connection,
                        struct fx *fx);
-/* The last output was a response. */
+/* The last output was a response that the client awaits. */
 void conn_unread_responded(struct connection *connection);
 /* Request IN_DRAINED, unless that has been done. */
 void conn_unread_ask(struct connections *connections, struct connection *connection, struct fx *fx);
@@ -387,8 +387,8 @@ bool connections_take_sync(struct connections *connections, struct connection **
 /* Close the connection for memory. `why` is a CUT_ text. In a log, one line may cover many. */
 void conn_evict(struct connections *connections, struct connection *connection, const char *why,
                 struct fx *fx);
-/* The same if its client is frozen, and it holds memory that others need. True if it is closed. */
-bool conn_evict_if_frozen(struct connections *connections, struct connection *connection,
+/* The same if its client is frozen, and it holds memory that others need. */
+void conn_evict_if_frozen(struct connections *connections, struct connection *connection,
                           struct fx *fx);
 /* The last resort. It may close any connection. */
 void connections_enforce_memory_limit(struct connections *connections, struct fx *fx);

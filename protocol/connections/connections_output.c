@@ -65,7 +65,9 @@ void conn_send_reply(struct connections *connections, struct connection *connect
                      const struct conn_item *item, struct span frame, struct fx *fx)
 {
     conn_send(connections, connection, frame, fx);
-    conn_unread_responded(connection);
+    if (item->header.type != OP_PING) {
+        conn_unread_responded(connection);
+    }
     conn_stats_replied(connections, connection, item, frame.len);
 }
 

@@ -40,6 +40,9 @@ void connections_on_drained(struct connections *connections, const struct input 
         }
     } else if (!connections->failover.active) { /* else the held output may be rolled back */
         conn_continue(connections, connection, fx);
+        if (connection->phase != CONN_DEAD) {
+            conn_evict_if_frozen(connections, connection, fx);
+        }
         connections_resume_load(connections, fx);
     }
 }
@@ -91,30 +94,30 @@ void connections_check_leases(struct connections *connections, struct fx *fx)
 
 /* ---- load and memory ---- */
 
-/* Returns true if the connection needs another round. */
+/* In a round, the server keeps the sessions of waiting clients alive, and asks the sockets about the
+ * clients that it cannot hear. Returns true if the connection needs another round. */
 static bool conn_visit(struct connections *connections, struct connection *connection,
                        struct fx *fx)
 {
     const struct conn_unread *unread = &connection->unread;
     bool stalled = (connection->flow.stall & (STALL_QUEUE | STALL_LOAD | STALL_UPLOAD)) != 0;
     bool waits = stalled || !list_empty(&unread->wait_link);
+    bool holds = unread->blocked || unread->drain_requested || connection->held.bytes > 0 ||
+                 connection->flow.upload_bytes > 0;
 
     /* The server is the reason for the wait. With blocked output, the client must show life. */
     if (waits && !unread->blocked) {
         conn_mark_active(connections, connection);
         conn_heartbeat(connections, connection);
     }
-    if (conn_evict_if_frozen(connections, connection, fx)) {
-        return false;
-    }
     conn_unread_rank(connections, connection);
-    if (stalled || unread->blocked || unread->drain_requested) {
-        fx_tell_queued(fx, connection->conn);
+    if (stalled || holds) {
+        fx_tell_queued(fx, connection->conn); /* connections_on_drained continues */
     }
     if (!list_empty(&unread->wait_link) && connections->now_us >= unread->due_us) {
         conn_flush(connections, connection, fx);
     }
-    return waits || unread->blocked || unread->drain_requested || connection->held.bytes > 0;
+    return waits || holds;
 }
 
 static void connections_do_round(struct connections *connections, struct fx *fx)
@@ -129,9 +132,7 @@ static void connections_do_round(struct connections *connections, struct fx *fx)
             connections_flow_plan_round(connections);
         }
     }
-    /* Clients that never read, or never finish their requests, must not lock out the others. */
-    connections_unread_free_reserve(connections);
-    connections_resume_uploads(connections, list_empty(&connections->flow.stalled), fx);
+    connections_unread_free_reserve(connections); /* its client may never read */
 }
 
 void connections_check_waiting(struct connections *connections, struct fx *fx)
@@ -147,7 +148,7 @@ void connections_check_waiting(struct connections *connections, struct fx *fx)
     connections_enforce_memory_limit(connections, fx);
     connections_unread_ask_oldest(connections, fx);
     connections_resume_load(connections, fx);
-    connections_resume_uploads(connections, false, fx);
+    connections_resume_uploads(connections, fx);
     if (connections->flow.round_us != 0) {
         fx_wake(fx, connections->flow.round_us);
     }

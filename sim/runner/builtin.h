@@ -54,6 +54,8 @@ uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process);
 /* Both directions. A fault lasts until the data that it has delayed has arrived. A link with a rate
  * of loss or delay is well between the segments that it hits. */
 uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t other);
+/* The process `from`, which may be deaf, and its link to `to` in that direction. */
+uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint32_t to);
 
 /* ---- unmodified programs: their words, for the tables of a guest (docs/programs.md) ----
  *

@@ -39,8 +39,10 @@ static void disturb_by(struct run *run, enum scn_fault fault, uint32_t process)
         return;
     }
     run_disturb(run);
-    if (fault != SCN_REPAIR &&
-        fault != SCN_BACKUP) { /* disk_set knows whether it repairs anything */
+    if (fault == SCN_DEAF) {
+        run->deaf_us[process] = sim_now(run->sim);
+    } else if (fault != SCN_REPAIR &&
+               fault != SCN_BACKUP) { /* disk_set knows whether it repairs anything */
         run_touch(run, process, sim_now(run->sim));
     }
 }

@@ -69,10 +69,14 @@ bool guest_disk_fails(const struct guest_run *run, uint32_t process)
            disk.full != bases[process].full || disk.fail_sync != bases[process].fail_sync;
 }
 
+static bool runs(const struct run *run, uint32_t process)
+{
+    return !run->paused[process] && !run->clocks[process].frozen && !disk_stalls(run, process);
+}
+
 static bool works(const struct run *run, uint32_t process)
 {
-    return !run->paused[process] && !sim_is_deaf(run->sim, process) &&
-           !run->clocks[process].frozen && !disk_stalls(run, process);
+    return runs(run, process) && !sim_is_deaf(run->sim, process);
 }
 
 uint64_t guest_calm_us(struct guest_run *run)
@@ -96,14 +100,20 @@ bool guest_is_paused(const struct guest_run *run, uint32_t process)
     return run_of(run)->paused[process];
 }
 
+/* The same as guest_process_well_us, but a deaf process counts as well. */
+static uint64_t sender_well_us(const struct run *run, uint32_t process)
+{
+    uint64_t since_us = later(run->touched_us[process], sim_glitch_us(run->sim, process));
+
+    return run->down[process] || !runs(run, process) || since_us > sim_now(run->sim) ? GUEST_UNWELL
+                                                                                     : since_us;
+}
+
 uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
 {
-    const struct run *whole = run_of(run);
-    uint64_t since_us = later(whole->touched_us[process], sim_glitch_us(whole->sim, process));
-
-    return whole->down[process] || !works(whole, process) || since_us > sim_now(whole->sim)
+    return sim_is_deaf(run->sim, process)
                ? GUEST_UNWELL
-               : since_us;
+               : later(sender_well_us(run_of(run), process), run_of(run)->deaf_us[process]);
 }
 
 static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)
@@ -135,5 +145,14 @@ uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t 
                                      : later(direction_well_us(whole, one, other),
                                              direction_well_us(whole, other, one));
 
+    return since_us > sim_now(whole->sim) ? GUEST_UNWELL : since_us;
+}
+
+uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint32_t to)
+{
+    const struct run *whole = run_of(run);
+    uint64_t since_us = later(sender_well_us(whole, from), direction_well_us(whole, from, to));
+
+    since_us = later(since_us, sim_broken_us(whole->sim, from, to));
     return since_us > sim_now(whole->sim) ? GUEST_UNWELL : since_us;
 }

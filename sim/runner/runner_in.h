@@ -208,6 +208,7 @@ struct run {
     uint64_t disturbed_us;     /* when a fault began or ended last; see guest_calm_us */
     uint64_t slow_until_us;    /* syncs begun on a slow disk are done by this time */
     uint64_t *touched_us;      /* the later of these two, by process */
+    uint64_t *deaf_us;         /* the same for `deaf`, which does not stop a process from sending */
     uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_output output;
     uint64_t end_us; /* of the scenario, without an epilogue */

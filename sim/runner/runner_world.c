@@ -103,6 +103,7 @@ static bool set_up_processes(struct run *run)
     run->process_client = run_get(run, count + 1);
     run->state = run_get(run, (count + 1) * sizeof(*run->state));
     run->started_us = run_get(run, (count + 1) * sizeof(*run->started_us));
+    run->deaf_us = run_get(run, (count + 1) * sizeof(*run->deaf_us));
     run->touched_us = run_get(run, (count + 1) * sizeof(*run->touched_us));
     run->down = run_get(run, count + 1);
     run->paused = run_get(run, count + 1);

@@ -150,7 +150,9 @@ START_TEST(test_only_frozen_clients_are_closed)
         ck_assert(!pipe->conns[0].closed);
         pipe_advance(pipe, 1000000);
         pipe_send(pipe, 1, -2, &ping);
-        pipe_report_blocked(pipe, 2, 0, true);
+        for (uint32_t i = 0; i < 4; i++) {
+            pipe_report_blocked(pipe, i, 0, i == 2);
+        }
     }
 
     ck_assert(pipe->conns[0].closed && pipe->conns[0].aborted && pipe->conns[3].closed);

@@ -101,12 +101,13 @@ static bool is_unheard(const struct zk_run *zk, const struct zk_session *session
                             timeout_us + zk_recovery_us(zk)));
 }
 
+/* A client that reads little or nothing, or has a narrow link from its server, still sends them. */
 static bool sends_heartbeats(const struct zk_run *zk, const struct zk_client *client,
                              uint64_t timeout_us)
 {
-    return client->state == CLIENT_CONNECTED &&
+    return client->state == CLIENT_CONNECTED && zk_is_server(zk, client->server) &&
            sim_now(zk->run->sim) - client->state_us >= timeout_us &&
-           zk_is_well_for(zk, zk_pair_well_us(zk, client->process, client->server),
+           zk_is_well_for(zk, guest_sending_well_us(zk->run, client->process, client->server),
                           timeout_us + zk_recovery_us(zk));
 }
 
