@@ -101,7 +101,7 @@
       INT64_MAX)                                                           /* then close */      \
     X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */      \
     X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX)     /* resolved: see budget.h */   \
-    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX / 2) /* see budget.h */             \
+    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX)     /* see budget.h */             \
     X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000) /* idle */                     \
     X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                               \

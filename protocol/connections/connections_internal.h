@@ -253,8 +253,8 @@ bool conn_overloads(struct connections *connections, struct connection *connecti
                     struct span input, struct fx *fx);
 /* Resume connections that wait for the load of the whole server to fall. */
 void connections_resume_load(struct connections *connections, struct fx *fx);
-/* The frame at the start of `input` (4 bytes at least) is incomplete. If it is large, reserve memory
- * for it, or stall the connection until there is some. */
+/* The frame at the start of `input` (4 bytes at least) is incomplete. If it is large, reserve
+ * memory for it, or stall the connection until there is some. */
 void conn_flow_admit_upload(struct connections *connections, struct connection *connection,
                             struct span input, struct fx *fx);
 /* Resume those connections while there is memory. */

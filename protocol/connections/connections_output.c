@@ -166,7 +166,7 @@ static void connections_fire_one(struct connections *connections,
             path = span_make(frame.at + frame.len - trigger->path.len, trigger->path.len);
             connections_count_event(connections, trigger->event, frame);
         }
-        if (!fx->unchecked) { /* a herd of watchers would take more memory for these than for events */
+        if (!fx->unchecked) { /* with many watchers, these take much memory */
             fx_emit(fx, (struct effect){.kind = FX_TRACE,
                                         .id = TRACE_WATCH_FIRED,
                                         .a = (uint64_t)connection->session.id,

@@ -94,8 +94,8 @@ void connections_check_leases(struct connections *connections, struct fx *fx)
 
 /* ---- load and memory ---- */
 
-/* In a round, the server keeps the sessions of waiting clients alive, and asks the sockets about the
- * clients that it cannot hear. Returns true if the connection needs another round. */
+/* In a round, the server keeps the sessions of waiting clients alive, and asks the sockets about
+ * the clients that it cannot hear. Returns true if the connection needs another round. */
 static bool conn_visit(struct connections *connections, struct connection *connection,
                        struct fx *fx)
 {

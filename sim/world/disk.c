@@ -452,6 +452,33 @@ static bool disk_allow_replace(struct sim *sim, struct sim_process *p, const str
     return allowed;
 }
 
+void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth)
+{
+    sim->processes[process]->disk.glitch = kind;
+    sim->processes[process]->disk.glitch_nth = nth;
+}
+
+uint64_t sim_glitch_us(const struct sim *sim, uint32_t process)
+{
+    return sim->processes[process]->disk.glitch_us;
+}
+
+/* Count an effect. If it is the one to fail, this changes disk->set, which the caller restores. */
+static bool disk_glitches(struct sim *sim, struct sim_store *disk, const struct effect *effect)
+{
+    bool counts = disk->glitch == SIM_GLITCH_EIO || effect->kind == FX_REPLACE ||
+                  effect->kind == (disk->glitch == SIM_GLITCH_FULL ? FX_APPEND : FX_SYNC);
+
+    if (!counts || --disk->glitch_nth > 0) {
+        return false;
+    }
+    disk->set.eio = disk->set.eio || disk->glitch == SIM_GLITCH_EIO;
+    disk->set.full = disk->set.full || disk->glitch == SIM_GLITCH_FULL;
+    disk->set.fail_sync = disk->set.fail_sync || disk->glitch == SIM_GLITCH_SYNC;
+    disk->glitch_us = sim->now_us + disk->set.sync_max_us + disk->set.read_us;
+    return true;
+}
+
 void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
     struct sim_file *file;
@@ -473,7 +500,7 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
     }
     file = sim_file_find(&p->disk, (enum file_dir)effect->dir, effect->name);
     set = p->disk.set;
-    glitches = p->disk.glitch_nth > 0 && sim_glitch_begin(sim, &p->disk, effect);
+    glitches = p->disk.glitch_nth > 0 && disk_glitches(sim, &p->disk, effect);
     if (p->program != NULL) {
         sim_cache_effect(sim, p, effect, file);
     } else if (effect->kind == FX_APPEND) {

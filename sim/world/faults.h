@@ -26,7 +26,9 @@ uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
  * whether it was then delivered, held back or discarded. The count wraps around. */
 uint32_t sim_link_uses(struct sim *sim, uint32_t from, uint32_t to);
 
-/* ---- one failing disk operation ---- */
+/* ---- one failing disk operation ----
+ *
+ * A lasting fault soon fails the log too, and the restart hides how the first error was handled. */
 enum sim_disk_glitch {
     SIM_GLITCH_EIO,  /* counts every file effect */
     SIM_GLITCH_FULL, /* counts appends and replaces */

@@ -750,11 +750,6 @@ void sim_moves_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_
 void sim_moves_settle_all(struct sim *sim, struct sim_store *disk);
 void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *move);
 
-/* ---- glitch.c ---- */
-/* Count an effect while glitch_nth is set. If it is the one to fail, this changes disk->set, which
- * the caller restores afterwards. */
-bool sim_glitch_begin(struct sim *sim, struct sim_store *disk, const struct effect *effect);
-
 /* ---- cache.c: the disk of a program ---- */
 void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect,
                       struct sim_file *file);

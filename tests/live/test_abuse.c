@@ -194,8 +194,8 @@ END_TEST
 
 #define CROWD 60u
 
-/* Many clients send the first 900 kB of a write of 1 MB, and then nothing. Those that hold memory are
- * closed when they count as frozen, and another large write gets its turn. */
+/* Many clients send the first 900 kB of a write of 1 MB, and then nothing. Those that hold memory
+ * are closed when they count as frozen, and another large write gets its turn. */
 START_TEST(test_requests_that_do_not_end)
 {
     struct probe witness;

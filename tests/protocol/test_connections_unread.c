@@ -139,8 +139,8 @@ START_TEST(test_the_reserve_passes_on_in_the_next_round)
 }
 END_TEST
 
-/* No client reads. Client 1 pings, and client 2 takes output. After 2/3 of the timeout of 40 s, only
- * the others are closed. */
+/* No client reads. Client 1 pings, and client 2 takes output. After 2/3 of the timeout of 40 s,
+ * only the others are closed. */
 START_TEST(test_only_frozen_clients_are_closed)
 {
     struct pipe *pipe = pipe_with_a_waiting_read();
