@@ -150,9 +150,23 @@ class Client:
             return self.wrong
         if self.closed:
             return f'was disconnected ({self.closed})'
-        if now() - self.heard_at > self.timeout_s * 2 / 3:
-            return f'received nothing for {now() - self.heard_at:.1f} s, so it timed out'
-        return None
+        if now() - self.heard_at <= self.timeout_s * 2 / 3:
+            return None
+        # A full socket can drop segments, and TCP then retransmits ever later, whatever the server does.
+        if waiting := self.bytes_in_peer():
+            print(f'{self.name} waits for TCP to deliver {waiting} bytes', flush=True)
+            self.heard_at = now()
+            return None
+        return f'received nothing for {now() - self.heard_at:.1f} s, so it timed out'
+
+    def bytes_in_peer(self):
+        """What the server has written to its socket, and this side has not acknowledged."""
+        ports = [f':{address[1]:04X}' for address in (self.socket.getpeername(), self.socket.getsockname())]
+        for table in Path('/proc/net').glob('tcp*'):
+            for fields in map(str.split, table.read_text(encoding='ascii').splitlines()):
+                if [field[-5:] for field in fields[1:3]] == ports:
+                    return int(fields[4].partition(':')[0], 16)
+        return 0
 
 
 class Stalled(Exception):
