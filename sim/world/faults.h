@@ -1,4 +1,4 @@
-/* faults.h - faults that only the runner injects, beyond those of sim/sim.h. */
+/* faults.h - faults that only the runner and built-in guests inject, beyond those of sim/sim.h. */
 #ifndef SIM_WORLD_FAULTS_H
 #define SIM_WORLD_FAULTS_H
 
@@ -38,6 +38,19 @@ enum sim_disk_glitch {
 void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth);
 /* When the last such failure is reported to the process; 0 if there was none. */
 uint64_t sim_glitch_us(const struct sim *sim, uint32_t process);
+
+/* ---- processes that read slowly, or have small sockets ---- */
+struct sim_reader {
+    uint32_t bytes_per_s; /* from each connection; 0: no limit */
+    uint32_t
+        socket_bytes; /* what the sockets of the connections that it dials hold; 0: SEND_LOW_MARK */
+};
+/* It applies to later connections. */
+void sim_set_reader(struct sim *sim, uint32_t process, struct sim_reader reader);
+/* For how long in total such a process has had input that it had not read yet; 0 for others. */
+uint64_t sim_reading_us(const struct sim *sim, uint32_t process);
+/* When such a process last read; 0 for others. */
+uint64_t sim_read_us(const struct sim *sim, uint32_t process);
 
 /* ---- stragglers: datagrams that arrive long after they were sent, alone or as a second copy ----
  *

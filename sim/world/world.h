@@ -21,7 +21,6 @@
 #include "sim/world/misuse.h"
 #include "sim/world/outside.h"
 #include "sim/world/program.h"
-#include "sim/world/reader.h"
 
 #include <setjmp.h>
 

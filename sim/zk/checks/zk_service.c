@@ -5,8 +5,8 @@
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
 #include "sim/world/outside.h"
-#include "sim/world/reader.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* zk_sessions.c - checks when sessions end, and which servers know of them. */
-#include "sim/world/reader.h"
+#include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/report/zk_probes.h"
 #include <string.h>

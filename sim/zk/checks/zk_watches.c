@@ -1,6 +1,6 @@
 /* zk_watches.c - compares the watches that clients have set with the events that they get. */
 #include "base/hash.h"
-#include "sim/world/reader.h"
+#include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_probes.h"

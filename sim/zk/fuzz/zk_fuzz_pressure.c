@@ -96,19 +96,34 @@ static void put_reader_load(struct fuzz *fuzz)
     }
 }
 
+/* All clients are due more events than the last resort allows for those that read slowly. */
+static void put_flood(struct fuzz *fuzz)
+{
+    char path[904] = "/w/";
+
+    memset(path + 3, 'f', sizeof(path) - 4);
+    fuzz_put(fuzz, "at 2s     clients addwatch /w -r\n          c1 create ");
+    fuzz_put(fuzz, path);
+    fuzz_print(fuzz, "\nat 3s\nevery [100..300]ms until 7s c1 set ");
+    fuzz_put(fuzz, path);
+    fuzz_print(fuzz, " times=[30..60]\n");
+}
+
 /* Fast, slow and frozen clients read large values, and get bursts of events, at one server. The
- * checks require that only the frozen ones lose anything. c1 writes, and the last client freezes in
- * half of the worlds. */
+ * checks require that only the frozen ones lose anything, except at the last resort. c1 writes, and
+ * the last client freezes in half of the worlds. */
 void fuzz_write_readers(struct fuzz *fuzz)
 {
     bool freezes = fuzz_one_in(fuzz, 2);
+    bool floods = fuzz_one_in(fuzz, 4);
 
     fuzz->tick_ms = 500;
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 2, 7);
-    fuzz_print(fuzz,
-               "cluster   zookeeper voters=# tick=500ms config=\"terrarium.unreadBytes=#"
-               "\\nterrarium.maxSessionRequests=#\"\nclient    c1 timeout=10s servers=s1\n",
-               (uint64_t)fuzz->voters, fuzz_spread(fuzz, 4000, 400000), fuzz_spread(fuzz, 4, 1000));
+    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=500ms config=\"terrarium.unreadBytes=#",
+               (uint64_t)fuzz->voters, fuzz_spread(fuzz, 4000, 400000));
+    fuzz_put(fuzz, floods ? "\\nterrarium.bufferBytes=1000000\\njute.maxbuffer=75000" : "");
+    fuzz_print(fuzz, "\\nterrarium.maxSessionRequests=#\"\nclient    c1 timeout=10s servers=s1\n",
+               fuzz_spread(fuzz, 4, 1000));
     for (uint64_t i = 2; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=[2000..5000]ms servers=s1 socket=#", i,
                    fuzz_spread(fuzz, 1000, 64000));
@@ -120,6 +135,9 @@ void fuzz_write_readers(struct fuzz *fuzz)
     }
     for (fuzz->client = 2; fuzz->client <= fuzz->clients; fuzz->client++) {
         put_reader_load(fuzz);
+    }
+    if (floods) {
+        put_flood(fuzz);
     }
     if (freezes) {
         fuzz_print(fuzz, "at [3000..6000]ms pause c#\n", (uint64_t)fuzz->clients);

@@ -69,7 +69,7 @@ static const struct {
     {VISIBLE, "znode.container.maxPerMinute=[1..200]"},
     {VISIBLE, "znode.container.maxNeverUsedIntervalMs=[100..5000]"},
     {VISIBLE, "terrarium.compat=3.8"},
-    {0, "audit.enable=true\\nfsync.warningthresholdms=[1..100]"},
+    {0, "audit.enable=true\\nfsync.warningthresholdms=[1..100]\\nterrarium.logLevel=WARN"},
     {0, FUZZ_SUPER_DIGEST},
     {VISIBLE, "DigestAuthenticationProvider.digestAlg=SHA-256"},
     {VISIBLE, "minSessionTimeout=[1000..4000]"},

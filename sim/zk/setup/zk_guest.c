@@ -8,7 +8,7 @@
 #include "protocol/trace.h"
 #include "sim/byzantine.h"
 #include "sim/world/door.h"
-#include "sim/world/reader.h"
+#include "sim/world/faults.h"
 #include "sim/zk/checks/zk_replay.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/programs/zk_programs.h"
