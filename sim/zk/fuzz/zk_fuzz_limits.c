@@ -46,7 +46,8 @@ void fuzz_write_crowd(struct fuzz *fuzz)
     bool changes = fuzz_one_in(fuzz, 2); /* then they cannot share one copy */
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 5, CROWD);
-    fuzz_put_calm_world(fuzz, " memory=[8..16] config=\"terrarium.bufferBytes=4000000\"");
+    /* Clients may hold twice the budget, which is a quarter of the memory by default. */
+    fuzz_put_calm_world(fuzz, " memory=16 config=\"terrarium.bufferBytes=4000000\"");
     fuzz_print(fuzz,
                "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "          c2 move s1\n");

@@ -27,7 +27,8 @@ void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client)
     fuzz_stream(fuzz, PRESSURE_STREAM + 10 + client);
     if (fuzz_has(fuzz, 1ull << KIND_PRESSURE) && !fuzz_one_in(fuzz, 5)) {
         fuzz_print(fuzz, " socket=#", fuzz_spread(fuzz, 16, 1000));
-        if (!fuzz_one_in(fuzz, 3)) {
+        /* The last write of c1 has a deadline, and would wait behind its backlog. */
+        if (client != 1 && !fuzz_one_in(fuzz, 3)) {
             fuzz_print(fuzz, " read=#", fuzz_spread(fuzz, 1500, 20000));
         }
     }
