@@ -511,11 +511,12 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
     connections_discard_held(server->connections, fx);
     if (server->role != ROLE_LOADING) {
         server_leave(server, fx, in, why);
-    } else { /* it may have ended in the step that the disk error cut short */
+    } else {
         server_set_role(server, fx, ROLE_LOADING);
-        fx_unlisten(fx, LISTENER_QUORUM);
-        fx_unlisten(fx, LISTENER_OBSERVERS);
     }
+    /* A role may have ended or changed in the step that the disk error cut short. */
+    fx_unlisten(fx, LISTENER_QUORUM);
+    fx_unlisten(fx, LISTENER_OBSERVERS);
     if (connections_are_kept(server->connections)) {
         server_drop_clients(server, fx);
     }
