@@ -15,6 +15,7 @@
 #define DISK_LANES     3u         /* by enum file_dir */
 #define DISK_OPEN_MAX  2u         /* files that a lane keeps open */
 #define DISK_PAD_BYTES (1u << 20) /* zeros written ahead of a log's end at a time */
+#define DISK_STAGES    3          /* appends in progress that have their own staging buffer */
 #define DISK_PAD_FOR   (1u << 16) /* pad only after appends up to this size */
 #define DISK_END_BYTES 12u        /* zeros that always follow a log: readers stop at them */
 #define DISK_BLOCK     4096u      /* alignment of direct writes */
@@ -85,7 +86,8 @@ struct disk {
     bool stopping;
     bool announced;            /* `finished` has fired, and `done` was not empty since */
     struct disk_job *answered; /* effects may point into its bytes until the step has ended */
-    uint8_t *spare_stage;      /* of the last job that had one; only the loop uses it */
+    uint8_t *spare_stages[DISK_STAGES]; /* only the loop uses them */
+    uint32_t spare_count, stage_count;
     struct disk_quick quick;
     struct disk_lane lanes[DISK_LANES];
 };

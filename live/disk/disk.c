@@ -135,8 +135,8 @@ static struct disk_job *disk_next_done(struct disk *disk)
 static void disk_drop_answered(struct disk *disk)
 {
     if (disk->answered != NULL) {
-        if (disk->spare_stage == NULL && disk->answered->stage != NULL) {
-            disk->spare_stage = disk->answered->stage;
+        if (disk->answered->stage != NULL) {
+            disk->spare_stages[disk->spare_count++] = disk->answered->stage;
             disk->answered->stage = disk->answered->bytes = NULL;
         }
         disk_free(disk->answered);
@@ -312,7 +312,9 @@ void disk_stop(struct disk *disk)
     }
     list_init(&disk->done);
     disk_drop_answered(disk);
-    free(disk->spare_stage);
+    while (disk->spare_count > 0) {
+        free(disk->spare_stages[--disk->spare_count]);
+    }
     disk_quick_close(&disk->quick);
     uv_close((uv_handle_t *)&disk->finished, NULL);
     uv_cond_destroy(&disk->worked);

@@ -12,6 +12,8 @@
 /* A huge page: with ordinary ones direct writes cost as much as copying. */
 #define DISK_STAGE_BYTES (2u << 20)
 
+/* A stage is kept until the server stops. The advice would outlast free(), and the allocator could
+ * then no longer return that part of the heap in small pages. */
 static uint8_t *disk_new_stage(void)
 {
     uint8_t *stage = aligned_alloc(DISK_STAGE_BYTES, DISK_STAGE_BYTES);
@@ -28,8 +30,12 @@ uint8_t *disk_stage_job(struct disk *disk, struct disk_job *job)
         job->len <= DISK_PAD_FOR || job->len > DISK_STAGE_BYTES - DISK_BLOCK - DISK_END_BYTES) {
         return NULL;
     }
-    job->stage = disk->spare_stage != NULL ? disk->spare_stage : disk_new_stage();
-    disk->spare_stage = NULL;
+    if (disk->spare_count > 0) {
+        job->stage = disk->spare_stages[--disk->spare_count];
+    } else if (disk->stage_count < DISK_STAGES) {
+        job->stage = disk_new_stage();
+        disk->stage_count += job->stage != NULL;
+    }
     return job->stage != NULL ? job->stage + job->offset % DISK_BLOCK : NULL;
 }
 
