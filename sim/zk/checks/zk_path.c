@@ -42,7 +42,7 @@ uint32_t zk_leader_of(const struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
 
-    /* An observer may have elected a former leader. It depends on the leader of its observer master. */
+    /* An observer may have elected a former leader, so ask its observer master. */
     if (server->role == ROLE_OBSERVING && server->serving && zk_is_server(zk, server->synced_by) &&
         zk->servers[server->synced_by].role == ROLE_FOLLOWING) {
         server = &zk->servers[server->synced_by];
