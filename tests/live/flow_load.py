@@ -159,12 +159,12 @@ class Run:
         self.members, self.frozen = [], {}
         self.events, self.next_at = 0, 0
 
-    def connect(self, name, group):
+    def connect(self, name, group, extra_s=0):
         servers = self.servers
         port = servers.secure[servers.server] if group.tls else servers.all.port(servers.server)
         # A client that waits behind hundreds of writes gets no reply meanwhile, as with Apache.
         timeout_s = TIMEOUT_S * (10 if 'W' in group.load and group.count > 100 and group.pace != 'frozen' else 1)
-        client = Client(name, port, timeout_s, group.tls and self.tls, 0 if group.pace == 'fast' else 65536)
+        client = Client(name, port, timeout_s + extra_s, group.tls and self.tls, 0 if group.pace == 'fast' else 65536)
         if len(self.crowd.clients) % 40 == 39:
             self.settle()
         return self.crowd.add(client)
@@ -176,7 +176,9 @@ class Run:
             raise Breach(f'{next(client.name for client in self.crowd.clients if not what(client))} did not get all its output')
 
     def prepare(self):
-        self.writer, self.witness = self.connect('the writer', Group(1)), self.connect('the witness', Group(1))
+        # The writer waits behind all other writes, which take longer on a slow server. The default slack adds nothing.
+        self.writer = self.connect('the writer', Group(1), 2 * max(0, self.slack_s - 1))
+        self.witness = self.connect('the witness', Group(1))
         self.members = [(group, self.connect(f'a client of [{group}]', group))
                         for group in self.mix.groups for _ in range(group.count)]
         self.settle()
