@@ -41,7 +41,7 @@
     X(DAMAGED_REFUSED, "a server refuses to start with its files", NULL)                 \
     X(DEAF_CLIENT, "a client reads nothing", NULL)                                       \
     X(LARGE_WRITE, "a client writes 100 kB or more at once", NULL)                       \
-    X(NO_MEMORY, "a server ends itself for lack of memory", NULL)                        \
+    X(NO_MEMORY, "a server exits for lack of memory", NULL)                              \
     X(PRESSED_ELECTION, "a server looks for a leader while a client is under back pressure", NULL)
 
 enum zk_milestone {
