@@ -19,6 +19,7 @@ TIMES = 20
 PING, PING_XID = 11, -2
 LIMITS = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'  # a leader gives up handing over after a tick
 LATE = 'still waiting for replies'  # a warning of the driver
+OPEN = '/open'  # anybody may still create znodes here after / has got an owner
 SUPER = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=\n'  # super:test
 
 
@@ -30,8 +31,8 @@ def request(host, method, path, body=None, user='ip'):
     return answer.status, answer.read().decode()
 
 
-def load(ensemble, *servers, options=()):
-    hosts = ','.join(ensemble.host(server) for server in servers)
+def load(ensemble, *servers, options=(), chroot=''):
+    hosts = ','.join(ensemble.host(server) for server in servers) + chroot
     return subprocess.Popen([ensemble.program, 'bench', 'mixed', '--hosts', hosts, '--reads', '50', '--size', '100', '--warm', '0',
                              '--seconds', '300', '--series', *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
@@ -110,6 +111,7 @@ def wrong_requests(ensemble, admins):
 def permissions(ensemble, admins):
     """Once / belongs to somebody, nobody else may do it."""
     leader = admins.leader()
+    ensemble.ask('cli', '-server', ensemble.host(leader), 'create', OPEN, code=0)
     ensemble.ask('cli', '-server', ensemble.host(leader), 'setAcl', '/', 'digest:bob:iWZEMexVLkghWrJKgOKhKvd5eVI=:cdrwa', code=0)
     check('--user' in said(ensemble, 'hand-over', admins.host(leader)), 'who may not is not told what to do')
     check(request(admins.host(leader), 'POST', 'shed?percentage=0')[0] in (401, 403), 'anybody may disconnect clients')
@@ -156,7 +158,7 @@ def shed(ensemble, admins):
 def stops(ensemble, admins):
     """One after the other: the leader, a follower, and who is left, without a quorum; each has clients."""
     def client_of(server):
-        client = load(ensemble, server)
+        client = load(ensemble, server, chroot=OPEN)
         await_load(client)
         return client
 
