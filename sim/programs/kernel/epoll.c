@@ -1,6 +1,8 @@
 /* epoll.c - epoll, with edge-triggered and one-shot items. Its events have the bits of poll. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/ensure.h"
+
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/epoll.h>
@@ -71,20 +73,23 @@ void epoll_forget(struct kernel *kernel, struct object *object)
 
 HANDLER(epoll_create)
 {
+    const int flags = thread->call.number == SYS_epoll_create1 ? arg_int(thread, 0) : 0;
     struct object *epoll = object_make(thread->kernel, OBJECT_EPOLL, O_RDWR);
 
     list_push(&thread->kernel->epolls, &epoll->member);
-    return descriptor_open(thread, epoll,
-                           thread->call.number == SYS_epoll_create1 ? arg_int(thread, 0) : 0);
+    return descriptor_open(thread, epoll, flags);
 }
 
-static int64_t epoll_find(const struct thread *thread, struct object **epoll)
+static int64_t epoll_find(const struct thread *thread, int descriptor, struct object **epoll)
 {
-    *epoll = descriptor_find(thread, arg_int(thread, 0));
-    if (*epoll != NULL && (*epoll)->kind == OBJECT_EPOLL) {
-        return 0;
+    *epoll = descriptor_find(thread, descriptor);
+    if (!descriptor_is_open(thread, descriptor)) {
+        return -EBADF;
     }
-    return descriptor_is_open(thread, arg_int(thread, 0)) ? -EINVAL : -EBADF;
+    if (*epoll == NULL || (*epoll)->kind != OBJECT_EPOLL) {
+        return -EINVAL;
+    }
+    return 0;
 }
 
 static bool would_loop(const struct object *epoll, const struct object *added, uint32_t depth)
@@ -113,34 +118,49 @@ static struct item *item_find(const struct object *epoll, const struct object *o
 
 HANDLER(epoll_ctl)
 {
-    int operation = arg_int(thread, 1);
-    int descriptor = arg_int(thread, 2);
+    const int epoll_descriptor = arg_int(thread, 0);
+    const int operation = arg_int(thread, 1);
+    const int descriptor = arg_int(thread, 2);
+    const uint64_t wanted_at = arg(thread, 3);
     struct object *object = descriptor_find(thread, descriptor);
     struct epoll_event wanted = {0};
     struct object *epoll;
     struct item *item;
-    int64_t result = epoll_find(thread, &epoll);
+    int64_t result = epoll_find(thread, epoll_descriptor, &epoll);
 
-    if (result != 0 || object == NULL || object->kind == OBJECT_FILE) {
-        return result != 0 ? result : (descriptor_is_open(thread, descriptor) ? -EPERM : -EBADF);
+    if (result != 0) {
+        return result;
+    }
+    if (!descriptor_is_open(thread, descriptor)) {
+        return -EBADF;
+    }
+    if (object == NULL || object->kind == OBJECT_FILE) {
+        return -EPERM; /* a file is always ready */
     }
     if (operation != EPOLL_CTL_DEL &&
-        !tracee_read(thread->tracee, arg(thread, 3), &wanted, sizeof(wanted))) {
+        !tracee_read(thread->tracee, wanted_at, &wanted, sizeof(wanted))) {
         return -EFAULT;
     }
+    if (object == epoll) {
+        return -EINVAL;
+    }
     if (would_loop(epoll, object, 0)) {
-        return object == epoll ? -EINVAL : -ELOOP;
+        return -ELOOP;
     }
     item = item_find(epoll, object, descriptor);
-    if ((item != NULL) == (operation == EPOLL_CTL_ADD)) {
-        return item != NULL ? -EEXIST : -ENOENT;
+    if (operation == EPOLL_CTL_ADD && item != NULL) {
+        return -EEXIST;
+    }
+    if (operation != EPOLL_CTL_ADD && item == NULL) {
+        return -ENOENT;
+    }
+    if (operation == EPOLL_CTL_DEL) {
+        item_drop(thread->kernel, item);
+        return 0;
     }
     if (item == NULL) {
         item = kernel_get(thread->kernel, sizeof(*item));
         list_push(&epoll->items, &item->link);
-    } else if (operation == EPOLL_CTL_DEL) {
-        item_drop(thread->kernel, item);
-        return 0;
     }
     *item = (struct item){
         .link = item->link, .object = object, .descriptor = descriptor, .wanted = wanted};
@@ -149,18 +169,12 @@ HANDLER(epoll_ctl)
 }
 
 /* Reported items move to the end, so that a small buffer starves none. */
-HANDLER(epoll_wait)
+static int epoll_collect(struct object *epoll, struct epoll_event *events, int most)
 {
-    struct epoll_event events[EVENTS_MAX];
-    int most = arg_int(thread, 2) < EVENTS_MAX ? arg_int(thread, 2) : EVENTS_MAX;
-    struct object *epoll;
     struct list reported;
-    int64_t result = epoll_find(thread, &epoll);
     int count = 0;
 
-    if (result != 0 || most <= 0) {
-        return result != 0 ? result : -EINVAL;
-    }
+    ENSURE(epoll->kind == OBJECT_EPOLL);
     list_init(&reported);
     for (struct list *at = epoll->items.next, *next; at != &epoll->items && count < most;
          at = next) {
@@ -177,12 +191,35 @@ HANDLER(epoll_wait)
         }
     }
     list_move(&epoll->items, &reported);
-    if (count > 0) {
-        result = thread_put(thread, arg(thread, 1), events, (size_t)count * sizeof(events[0]));
-        return result == 0 ? count : result;
+    return count;
+}
+
+HANDLER(epoll_wait)
+{
+    const int descriptor = arg_int(thread, 0);
+    const uint64_t events_at = arg(thread, 1);
+    const int most = arg_int(thread, 2);
+    const uint64_t timeout_ns = polling_timeout(arg_int(thread, 3));
+    const uint64_t mask_at = thread->call.number == SYS_epoll_pwait ? arg(thread, 4) : 0;
+    struct epoll_event events[EVENTS_MAX];
+    struct object *epoll;
+    int64_t result = epoll_find(thread, descriptor, &epoll);
+    int count;
+
+    if (result != 0) {
+        return result;
     }
-    thread_watch(thread, epoll, POLLIN);
-    thread->now.mask_at = thread->call.number == SYS_epoll_pwait ? arg(thread, 4) : 0;
-    return thread_wait(thread,
-                       (struct wait){THREAD_POLLS, polling_timeout(arg_int(thread, 3)), 0, false});
+    if (most <= 0) {
+        return -EINVAL;
+    }
+    count = epoll_collect(epoll, events, most < EVENTS_MAX ? most : EVENTS_MAX);
+    if (count == 0) {
+        thread_watch(thread, epoll, POLLIN);
+        thread->now.mask_at = mask_at;
+        return thread_wait(thread, (struct wait){.state = THREAD_POLLS, .timeout_ns = timeout_ns});
+    }
+    if (thread_put(thread, events_at, events, (size_t)count * sizeof(events[0])) != 0) {
+        return -EFAULT;
+    }
+    return count;
 }

@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "base/rand.h"
 #include "sim/programs/kernel/kernel.h"
+#include "sim/programs/kernel/socket.h"
 #include "sim/programs/tracer/tracer.h"
 
 #include <errno.h>
@@ -38,33 +39,6 @@ enum object_kind {
     OBJECT_RANDOM,
     OBJECT_OUTPUT,
     OBJECT_FILE /* on the simulated disk */
-};
-enum socket_state {
-    SOCKET_FRESH,
-    SOCKET_LISTENS,
-    SOCKET_DIALS,
-    SOCKET_OPEN,
-    SOCKET_ENDED /* the world has no connection for it any more */
-};
-#define SOCKET_OPTIONS_MAX 24u
-struct socket_option {
-    int level, name;
-    uint32_t len;
-    uint8_t value[16];
-};
-struct socket {
-    enum socket_state state;
-    int domain, type;
-    uint32_t conn;
-    struct sockaddr_in local, remote;
-    struct list backlog; /* of a listener: connections that it has not accepted */
-    uint64_t dial_ns;
-    size_t unsent;  /* bytes sent since the connection was last known to be drained */
-    bool reported;  /* connect has returned its result */
-    bool throttled; /* too much input is unread */
-    bool probe;
-    struct socket_option options[SOCKET_OPTIONS_MAX];
-    uint32_t option_count;
 };
 
 /* A file or folder of the simulated disk. */
@@ -342,13 +316,8 @@ HANDLER(eventfd);
 void output_write(struct kernel *kernel, struct object *object, struct span bytes);
 void output_flush(struct kernel *kernel, struct object *object);
 
-/* ---- sockets.c, network.c, options.c ---- */
+/* ---- the calls for sockets; socket.h has the rest ---- */
 struct object *socket_make(struct kernel *kernel, enum object_kind kind, int domain, int type);
-int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
-                           const struct sockaddr_in *address);
-/* Wait until the object has these events, unless it or `flags` forbid that. */
-int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags);
-int64_t socket_send_unusable(struct thread *thread, const struct object *object);
 HANDLER(socket);
 HANDLER(bind);
 HANDLER(listen);
@@ -356,23 +325,6 @@ HANDLER(connect);
 HANDLER(accept);
 HANDLER(socket_name);
 HANDLER(shutdown);
-/* The simulated host at an address; SIM_NONE if there is none. */
-uint32_t network_find(const struct kernel *kernel, struct in_addr address);
-struct in_addr network_address(uint32_t process);
-bool network_is_loopback(struct in_addr address);
-void network_hosts(const struct kernel *kernel, struct bytes *out);
-void network_input(struct kernel *kernel, const struct input *in);
-void network_probe(struct kernel *kernel, const struct input *in);
-uint32_t network_ready(const struct object *object);
-int64_t network_listen(struct kernel *kernel, struct object *object);
-void network_dial(struct kernel *kernel, struct object *object, uint32_t host);
-int64_t network_send(struct thread *thread, struct object *object, const struct transfer *transfer);
-/* The program has read from the socket. */
-void network_taken(struct kernel *kernel, struct object *object);
-void network_close(struct kernel *kernel, struct object *object);
-/* The value of an option that the program has set; NULL if it has not. */
-const void *options_find(const struct socket *socket, int level, int name);
-int64_t options_interfaces(struct thread *thread);
 HANDLER(setsockopt);
 HANDLER(getsockopt);
 

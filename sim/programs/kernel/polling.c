@@ -54,21 +54,11 @@ static void polling_put_rest(const struct thread *thread, uint64_t at, uint64_t 
     }
 }
 
-HANDLER(poll)
+/* Fill in the events of each entry, and return the number of entries that have some. */
+static int64_t poll_fill(struct thread *thread, struct pollfd *list, uint32_t count)
 {
-    bool precise = thread->call.number == SYS_ppoll;
-    uint32_t count = (uint32_t)arg(thread, 1);
-    uint64_t timeout_ns = polling_timeout(arg_int(thread, 2));
-    int64_t result = precise ? clocks_read(thread, arg(thread, 2), 1, &timeout_ns) : 0;
-    struct pollfd *list;
+    int64_t ready = 0;
 
-    if (result != 0 || count > DESCRIPTORS_MAX) {
-        return result != 0 ? result : -EINVAL;
-    }
-    list = (void *)kernel_scratch(thread->kernel, count * sizeof(*list));
-    if (!tracee_read(thread->tracee, arg(thread, 0), list, count * sizeof(*list))) {
-        return -EFAULT;
-    }
     for (uint32_t i = 0; i < count; i++) {
         uint32_t wanted = (uint16_t)list[i].events | POLLERR | POLLHUP | POLLNVAL;
         uint32_t plain = wanted | ((wanted & POLLRDNORM) != 0 ? POLLIN : 0) |
@@ -78,15 +68,41 @@ HANDLER(poll)
         events |=
             ((events & POLLIN) != 0 ? POLLRDNORM : 0) | ((events & POLLOUT) != 0 ? POLLWRNORM : 0);
         list[i].revents = (short)(events & wanted);
-        result += list[i].revents != 0 ? 1 : 0;
+        ready += list[i].revents != 0 ? 1 : 0;
     }
+    return ready;
+}
+
+HANDLER(poll)
+{
+    const bool precise = thread->call.number == SYS_ppoll;
+    const uint64_t list_at = arg(thread, 0);
+    const uint32_t count = (uint32_t)arg(thread, 1);
+    const uint64_t timeout_at = precise ? arg(thread, 2) : 0;
+    const uint64_t mask_at = precise ? arg(thread, 3) : 0;
+    uint64_t timeout_ns = polling_timeout(arg_int(thread, 2));
+    int64_t result = precise ? clocks_read(thread, timeout_at, 1, &timeout_ns) : 0;
+    struct pollfd *list;
+
+    if (result != 0) {
+        return result;
+    }
+    if (count > DESCRIPTORS_MAX) {
+        return -EINVAL;
+    }
+    list = (void *)kernel_scratch(thread->kernel, count * sizeof(*list));
+    if (!tracee_read(thread->tracee, list_at, list, count * sizeof(*list))) {
+        return -EFAULT;
+    }
+    result = poll_fill(thread, list, count);
     if (result == 0) {
-        thread->now.mask_at = precise ? arg(thread, 3) : 0;
-        result = thread_wait(thread, (struct wait){THREAD_POLLS, timeout_ns, 0, false});
+        thread->now.mask_at = mask_at;
+        result =
+            thread_wait(thread, (struct wait){.state = THREAD_POLLS, .timeout_ns = timeout_ns});
     }
     if (result != CALL_WAITS) {
-        (void)thread_put(thread, arg(thread, 0), list, count * sizeof(*list));
-        polling_put_rest(thread, precise ? arg(thread, 2) : 0, 1);
+        (void)thread_put(thread, list_at, list, count * sizeof(*list));
+        polling_put_rest(thread, timeout_at, 1);
     }
     return result;
 }
@@ -118,42 +134,53 @@ static int64_t select_filter(struct thread *thread, uint64_t *set, int count, ui
 
 HANDLER(select)
 {
+    /* Source: Linux fs/select.c, POLLIN_SET, POLLOUT_SET and POLLEX_SET. */
     static const uint32_t wanted[3] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
-    bool precise = thread->call.number == SYS_pselect6;
-    int count = arg_int(thread, 0) < DESCRIPTORS_MAX ? arg_int(thread, 0) : DESCRIPTORS_MAX;
-    size_t len = ((size_t)count + 63) / 64 * sizeof(uint64_t);
+    const bool precise = thread->call.number == SYS_pselect6;
+    const int count = arg_int(thread, 0) < DESCRIPTORS_MAX ? arg_int(thread, 0) : DESCRIPTORS_MAX;
+    const uint64_t sets_at[3] = {arg(thread, 1), arg(thread, 2), arg(thread, 3)};
+    const uint64_t timeout_at = arg(thread, 4);
+    const uint64_t mask_pointer_at = precise ? arg(thread, 5) : 0;
+    const uint64_t unit_ns = precise ? 1 : 1000;
+    const size_t len = ((size_t)count + 63) / 64 * sizeof(uint64_t);
     uint64_t sets[3][SELECT_WORDS];
     uint64_t timeout_ns;
-    int64_t result = clocks_read(thread, arg(thread, 4), precise ? 1 : 1000, &timeout_ns);
+    int64_t result = clocks_read(thread, timeout_at, unit_ns, &timeout_ns);
 
-    if (result != 0 || count < 0) {
-        return result != 0 ? result : -EINVAL;
+    if (result != 0) {
+        return result;
+    }
+    if (count < 0) {
+        return -EINVAL;
     }
     for (uint32_t i = 0; i < 3; i++) {
-        int64_t ready = 0;
+        int64_t ready;
 
-        if (arg(thread, 1 + i) != 0) {
-            ready = tracee_read(thread->tracee, arg(thread, 1 + i), sets[i], len)
-                        ? select_filter(thread, sets[i], count, wanted[i])
-                        : -EFAULT;
+        if (sets_at[i] == 0) {
+            continue;
         }
+        if (!tracee_read(thread->tracee, sets_at[i], sets[i], len)) {
+            return -EFAULT;
+        }
+        ready = select_filter(thread, sets[i], count, wanted[i]);
         if (ready < 0) {
             return ready;
         }
         result += ready;
     }
     if (result == 0) {
-        if (precise && arg(thread, 5) != 0) {
-            (void)tracee_read(thread->tracee, arg(thread, 5), &thread->now.mask_at,
+        if (mask_pointer_at != 0) {
+            (void)tracee_read(thread->tracee, mask_pointer_at, &thread->now.mask_at,
                               sizeof(uint64_t));
         }
-        result = thread_wait(thread, (struct wait){THREAD_POLLS, timeout_ns, 0, false});
+        result =
+            thread_wait(thread, (struct wait){.state = THREAD_POLLS, .timeout_ns = timeout_ns});
     }
     for (uint32_t i = 0; i < 3 && result >= 0; i++) {
-        (void)thread_put(thread, arg(thread, 1 + i), sets[i], len);
+        (void)thread_put(thread, sets_at[i], sets[i], len);
     }
     if (result != CALL_WAITS) {
-        polling_put_rest(thread, arg(thread, 4), precise ? 1 : 1000);
+        polling_put_rest(thread, timeout_at, unit_ns);
     }
     return result;
 }

@@ -25,25 +25,36 @@ struct object *socket_make(struct kernel *kernel, enum object_kind kind, int dom
     return object;
 }
 
-/* The socket of the first argument. Returns 0 or -errno. */
-static int64_t socket_find(const struct thread *thread, struct object **object)
+int64_t socket_find(const struct thread *thread, struct object **object)
 {
-    *object = descriptor_find(thread, arg_int(thread, 0));
-    if (*object != NULL && (*object)->socket != NULL) {
-        return 0;
+    const int descriptor = arg_int(thread, 0);
+
+    *object = descriptor_find(thread, descriptor);
+    if (!descriptor_is_open(thread, descriptor)) {
+        return -EBADF;
     }
-    return descriptor_is_open(thread, arg_int(thread, 0)) ? -ENOTSOCK : -EBADF;
+    if (*object == NULL || (*object)->socket == NULL) {
+        return -ENOTSOCK;
+    }
+    return 0;
 }
 
+/* The address of bind or connect. */
 static int64_t socket_get_address(const struct thread *thread, struct sockaddr_in *address)
 {
-    if ((uint32_t)arg(thread, 2) < sizeof(*address)) {
+    const uint64_t at = arg(thread, 1);
+    const uint32_t len = (uint32_t)arg(thread, 2);
+
+    if (len < sizeof(*address)) {
         return -EINVAL;
     }
-    if (!tracee_read(thread->tracee, arg(thread, 1), address, sizeof(*address))) {
+    if (!tracee_read(thread->tracee, at, address, sizeof(*address))) {
         return -EFAULT;
     }
-    return address->sin_family == AF_INET ? 0 : -EAFNOSUPPORT;
+    if (address->sin_family != AF_INET) {
+        return -EAFNOSUPPORT;
+    }
+    return 0;
 }
 
 int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
@@ -55,10 +66,13 @@ int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t le
     if (at == 0) {
         return 0;
     }
-    return tracee_read(thread->tracee, len_at, &room, sizeof(room)) &&
-                   tracee_write(thread->tracee, at, address, room < len ? room : len)
-               ? thread_put(thread, len_at, &len, sizeof(len))
-               : -EFAULT;
+    if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
+        return -EFAULT;
+    }
+    if (!tracee_write(thread->tracee, at, address, room < len ? room : len)) {
+        return -EFAULT;
+    }
+    return thread_put(thread, len_at, &len, sizeof(len));
 }
 
 int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags)
@@ -161,15 +175,21 @@ HANDLER(bind)
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
-    if (result == 0 && object->socket->domain != AF_INET) {
+    if (result != 0) {
+        return result;
+    }
+    if (object->socket->domain != AF_INET) {
         /* Clients of the system's journal let Linux choose a name, which nobody else needs. */
         return arg(thread, 2) == sizeof(sa_family_t)
                    ? 0
                    : kernel_refuse(kernel, "a named Unix socket", "configure it to use TCP");
     }
-    result = result == 0 ? socket_get_address(thread, &address) : result;
-    if (result != 0 || object->socket->local.sin_port != 0) {
-        return result != 0 ? result : -EINVAL;
+    result = socket_get_address(thread, &address);
+    if (result != 0) {
+        return result;
+    }
+    if (object->socket->local.sin_port != 0) {
+        return -EINVAL;
     }
     if (network_find(kernel, address.sin_addr) != kernel->number) {
         return -EADDRNOTAVAIL;
@@ -187,34 +207,46 @@ HANDLER(listen)
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
-    if (result != 0 || object->kind != OBJECT_SOCKET) {
-        return result != 0 ? result : -EOPNOTSUPP;
+    if (result != 0) {
+        return result;
+    }
+    if (object->kind != OBJECT_SOCKET) {
+        return -EOPNOTSUPP;
     }
     if (object->socket->state != SOCKET_FRESH) {
         return object->socket->state == SOCKET_LISTENS ? 0 : -EINVAL;
     }
     port_choose(thread->kernel, &object->socket->local);
-    return port_is_taken(thread->kernel, &object->socket->local)
-               ? -EADDRINUSE
-               : network_listen(thread->kernel, object);
+    if (port_is_taken(thread->kernel, &object->socket->local)) {
+        return -EADDRINUSE;
+    }
+    return network_listen(thread->kernel, object);
 }
 
 HANDLER(accept)
 {
-    int flags = thread->call.number == SYS_accept4 ? arg_int(thread, 3) : 0;
+    const uint64_t address_at = arg(thread, 1);
+    const uint64_t len_at = arg(thread, 2);
+    const int flags = thread->call.number == SYS_accept4 ? arg_int(thread, 3) : 0;
     struct object *listener;
     struct object *object;
     int64_t result = socket_find(thread, &listener);
 
-    if (result != 0 || listener->socket->state != SOCKET_LISTENS) {
-        return result != 0 ? result : -EINVAL;
+    if (result != 0) {
+        return result;
+    }
+    if (listener->socket->state != SOCKET_LISTENS) {
+        return -EINVAL;
     }
     if (list_empty(&listener->socket->backlog)) {
         return socket_wait(thread, listener, POLLIN, 0);
     }
     object = LIST_ITEM(listener->socket->backlog.next, struct object, member);
-    result = socket_put_address(thread, arg(thread, 1), arg(thread, 2), &object->socket->remote);
-    result = result == 0 ? descriptor_open(thread, object, flags) : result;
+    result = socket_put_address(thread, address_at, len_at, &object->socket->remote);
+    if (result != 0) {
+        return result;
+    }
+    result = descriptor_open(thread, object, flags);
     if (result >= 0) {
         object->flags |= flags & O_NONBLOCK;
         list_take(&object->member);
@@ -233,8 +265,11 @@ static int64_t connect_begin(struct thread *thread, struct object *object)
     int64_t result = socket_get_address(thread, &address);
     uint32_t host = result == 0 ? network_find(kernel, address.sin_addr) : SIM_NONE;
 
-    if (result != 0 || host == SIM_NONE) {
-        return result != 0 ? result : -ENETUNREACH;
+    if (result != 0) {
+        return result;
+    }
+    if (host == SIM_NONE) {
+        return -ENETUNREACH;
     }
     if (address.sin_addr.s_addr == INADDR_ANY) {
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -255,8 +290,11 @@ HANDLER(connect)
     int64_t result = socket_find(thread, &object);
     bool begins;
 
-    if (result != 0 || object->socket->domain != AF_INET) {
-        return result != 0 ? result : -ENOENT;
+    if (result != 0) {
+        return result;
+    }
+    if (object->socket->domain != AF_INET) {
+        return -ENOENT;
     }
     socket = object->socket;
     begins = socket->state == SOCKET_FRESH;
@@ -297,14 +335,19 @@ static bool socket_is_connected(const struct object *object)
 
 HANDLER(socket_name)
 {
-    bool peer = thread->call.number == SYS_getpeername;
+    const bool peer = thread->call.number == SYS_getpeername;
+    const uint64_t address_at = arg(thread, 1);
+    const uint64_t len_at = arg(thread, 2);
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
-    if (result != 0 || (peer && !socket_is_connected(object))) {
-        return result != 0 ? result : -ENOTCONN;
+    if (result != 0) {
+        return result;
     }
-    return socket_put_address(thread, arg(thread, 1), arg(thread, 2),
+    if (peer && !socket_is_connected(object)) {
+        return -ENOTCONN;
+    }
+    return socket_put_address(thread, address_at, len_at,
                               peer ? &object->socket->remote : &object->socket->local);
 }
 
@@ -315,8 +358,11 @@ HANDLER(shutdown)
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
-    if (result != 0 || how < SHUT_RD || how > SHUT_RDWR) {
-        return result != 0 ? result : -EINVAL;
+    if (result != 0) {
+        return result;
+    }
+    if (how < SHUT_RD || how > SHUT_RDWR) {
+        return -EINVAL;
     }
     object_touch(kernel, object);
     if (object->socket->state == SOCKET_LISTENS || object->socket->state == SOCKET_DIALS) {

@@ -17,18 +17,21 @@ static int64_t transfer_parts(const struct thread *thread, struct transfer *tran
     if (count > PARTS_MAX) {
         return -EINVAL;
     }
+    if (!tracee_read(thread->tracee, at, transfer->parts, count * sizeof(struct iovec))) {
+        return -EFAULT;
+    }
     transfer->count = count;
-    return tracee_read(thread->tracee, at, transfer->parts, count * sizeof(struct iovec)) ? 0
-                                                                                          : -EFAULT;
+    return 0;
 }
 
 /* A stream has no addresses and no control messages. */
 static int64_t transfer_message(struct thread *thread, struct transfer *transfer)
 {
+    const uint64_t message_at = arg(thread, 1);
     struct msghdr message;
 
     transfer->flags = arg_int(thread, 2);
-    if (!tracee_read(thread->tracee, arg(thread, 1), &message, sizeof(message))) {
+    if (!tracee_read(thread->tracee, message_at, &message, sizeof(message))) {
         return -EFAULT;
     }
     if (transfer->writes && message.msg_controllen > 0) {
@@ -39,15 +42,19 @@ static int64_t transfer_message(struct thread *thread, struct transfer *transfer
         message.msg_namelen = 0;
         message.msg_controllen = 0;
         message.msg_flags = 0;
-        (void)thread_put(thread, arg(thread, 1), &message, sizeof(message));
+        (void)thread_put(thread, message_at, &message, sizeof(message));
     }
     return transfer_parts(thread, transfer, (uintptr_t)message.msg_iov, message.msg_iovlen);
 }
 
 static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
 {
-    uint64_t call = thread->call.number;
-    bool positional =
+    const uint64_t call = thread->call.number;
+    const uint64_t at = arg(thread, 1);
+    const uint64_t count = arg(thread, 2); /* of bytes, or of parts */
+    const uint64_t sender_at = call == SYS_recvfrom ? arg(thread, 4) : 0;
+    const uint64_t sender_len_at = arg(thread, 5);
+    const bool positional =
         call == SYS_pread64 || call == SYS_preadv || call == SYS_pwrite64 || call == SYS_pwritev;
 
     transfer->writes = call == SYS_write || call == SYS_writev || call == SYS_pwrite64 ||
@@ -62,13 +69,14 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
         return transfer_message(thread, transfer);
     }
     if (call == SYS_readv || call == SYS_writev || call == SYS_preadv || call == SYS_pwritev) {
-        return transfer_parts(thread, transfer, arg(thread, 1), arg(thread, 2));
+        return transfer_parts(thread, transfer, at, count);
     }
-    transfer->parts[0] = (struct iovec){(void *)(uintptr_t)arg(thread, 1), arg(thread, 2)};
+    transfer->parts[0] = (struct iovec){(void *)(uintptr_t)at, count};
     transfer->count = 1;
-    return call == SYS_recvfrom && arg(thread, 4) != 0
-               ? thread_put(thread, arg(thread, 5), &(socklen_t){0}, sizeof(socklen_t))
-               : 0;
+    if (sender_at != 0) {
+        return thread_put(thread, sender_len_at, &(socklen_t){0}, sizeof(socklen_t));
+    }
+    return 0;
 }
 
 /* Leave out the first `skipped` bytes. Like Linux, transfer at most 2 GiB. */
@@ -109,11 +117,15 @@ static int64_t stream_receive(struct thread *thread, struct object *object,
                               const struct transfer *transfer)
 {
     size_t len = object_unread(object) < transfer->len ? object_unread(object) : transfer->len;
-    int64_t result = -object->error;
+    const int error = object->error;
+    int64_t result;
 
     if (object_unread(object) == 0) {
         object->error = 0;
-        return result != 0 || object->in_ended || transfer->len == 0 ? result : -EAGAIN;
+        if (error != 0) {
+            return -error;
+        }
+        return object->in_ended || transfer->len == 0 ? 0 : -EAGAIN;
     }
     result = transfer_scatter(thread, transfer, object->in.at + object->in_from, len);
     if (result < 0 || (transfer->flags & MSG_PEEK) != 0) {
@@ -252,5 +264,8 @@ HANDLER(transfer)
     if ((transfer.flags & MSG_OOB) != 0) {
         return kernel_refuse(thread->kernel, "urgent data (MSG_OOB)", "send it as ordinary data");
     }
-    return transfer.offset >= 0 ? -ESPIPE : transfer_stream(thread, object, &transfer);
+    if (transfer.offset >= 0) {
+        return -ESPIPE;
+    }
+    return transfer_stream(thread, object, &transfer);
 }
