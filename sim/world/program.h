@@ -18,10 +18,21 @@
 #define SIM_TRACE_OUTPUT 0x6f757470u
 #define SIM_CLOSE_HALF   2u /* FX_CLOSE: only stop sending. The peer's IN_CLOSED has ERR_SHORT */
 
+/* Something that a program has used, and that its kernel lacks. */
+#define SIM_UNSUPPORTED_MAX 48u
+struct sim_unsupported {
+    char what[120];
+    const char *note; /* advice, or why it is harmless */
+    bool harmless;    /* a probe for a feature that many real machines lack */
+};
+
 struct sim_program {
     void (*step)(struct sim_program *program, const struct input *in, struct fx *fx);
     /* The process has ended, or the world is being closed. May be called twice. */
     void (*end)(struct sim_program *program);
+    /* Of all its incarnations, in the order of their first use. */
+    struct sim_unsupported unsupported[SIM_UNSUPPORTED_MAX];
+    uint32_t unsupported_count;
 };
 /* Like sim_add. `program` must stay valid until sim_close. Its sim_self is always NULL. */
 uint32_t sim_add_program(struct sim *sim, const char *name, struct sim_program *program,

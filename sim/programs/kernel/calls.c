@@ -1,7 +1,11 @@
-/* calls.c - the table of system calls. A call that is in none of its parts ends the world. */
+/* calls.c - the table of system calls, with one call on each line.
+ *
+ * tracer/filter.c lists the few calls that never stop. A call that is in neither list is
+ * unsupported. */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 
 #include <sys/syscall.h>
 
@@ -9,167 +13,341 @@
  * openat2 and later ones. They fall back to older calls. */
 #define RECENT_CALLS 424u
 
-static HANDLER(linux)
-{
-    (void)thread;
-    return CALL_PASSES;
-}
+enum support {
+    SUPPORT_UNLISTED,
+    SUPPORT_MODELLED, /* a handler answers it */
+    SUPPORT_PASSED,   /* Linux executes it, which is harmless for the given reason */
+    SUPPORT_IGNORED,  /* it succeeds without an effect, which is harmless for the given reason */
+    SUPPORT_PROBED,   /* unsupported_probe, with the reason why its failure is harmless */
+    SUPPORT_MISSING,  /* unsupported, with advice */
+    SUPPORT_REFUSED   /* kernel_refuse, with advice */
+};
+struct call {
+    enum support support;
+    int error;
+    int64_t (*handler)(struct thread *thread);
+    const char *name, *note;
+};
+#define MODELLED(name, handler)      [SYS_##name] = {SUPPORT_MODELLED, 0, call_##handler, #name, NULL}
+#define PASSED(name, reason)         [SYS_##name] = {SUPPORT_PASSED, 0, NULL, #name, reason}
+#define IGNORED(name, reason)        [SYS_##name] = {SUPPORT_IGNORED, 0, NULL, #name, reason}
+#define PROBED(name, error, reason)  [SYS_##name] = {SUPPORT_PROBED, error, NULL, #name, reason}
+#define MISSING(name, error, advice) [SYS_##name] = {SUPPORT_MISSING, error, NULL, #name, advice}
+#define REFUSED(name, advice)        [SYS_##name] = {SUPPORT_REFUSED, 0, NULL, #name, advice}
 
-static HANDLER(ignored)
-{
-    (void)thread;
-    return 0;
-}
+/* Reasons. */
+#define OWN_STATE      "it never waits, and concerns only the program's own processes"
+#define OWN_FILES      "it concerns only the program's own view of the files"
+#define SEED_SCHEDULES "the seed chooses the next thread, and any order is legal"
+#define ONLY_FASTER    "it only makes a program faster"
+#define OLDER_CALL     "libraries fall back to an older call"
+#define NO_SWAP        "memory is never swapped"
+#define ONE_NODE       "a kernel without NUMA lacks it too"
+#define NO_ATTRIBUTES  "many file systems lack extended attributes"
 
-/* For older calls whose callers have a fallback. */
-static HANDLER(missing)
-{
-    (void)thread;
-    return -ENOSYS;
-}
+/* Advice. */
+#define NO_CONTAINER     "start the program itself, without its container or sandbox"
+#define NO_CLOCK_SETTING "change the clock with the scenario's fault `jump`"
+#define NO_SYSTEM_V      "configure it to use mmap or pipes instead of System V or POSIX IPC"
+#define NO_ZERO_COPY     "turn off its option for sendfile or zero-copy transfers"
 
-static HANDLER(invalid)
-{
-    (void)thread;
-    return -EINVAL;
-}
-
-static HANDLER(forbidden)
-{
-    (void)thread;
-    return -EPERM;
-}
-
-static HANDLER(no_attributes)
-{
-    (void)thread;
-    return -ENOTSUP;
-}
-
-static HANDLER(priority)
-{
-    (void)thread;
-    return 20; /* the nice value 0 */
-}
-
-#define X(name, handler) [SYS_##name] = call_##handler
 /* clang-format off */
-static int64_t (*const handlers[])(struct thread *thread) = {
+static const struct call calls[] = {
     /* threads and processes */
-    X(clone, clone), X(fork, clone), X(vfork, clone), X(execve, execve), X(exit, exit),
-    X(exit_group, exit_group), X(set_tid_address, set_tid_address), X(wait4, wait), X(waitid, wait),
-    X(futex, futex), X(sched_yield, yield),
+    MODELLED(clone, clone),
+    MODELLED(fork, clone),
+    MODELLED(vfork, clone),
+    MODELLED(execve, execve),
+    MODELLED(exit, exit),
+    MODELLED(exit_group, exit_group),
+    MODELLED(set_tid_address, set_tid_address),
+    MODELLED(wait4, wait),
+    MODELLED(waitid, wait),
+    MODELLED(futex, futex),
+    MODELLED(sched_yield, yield),
+    PASSED(getppid, OWN_STATE),
+    PASSED(getpgrp, OWN_STATE),
+    PASSED(getpgid, OWN_STATE),
+    PASSED(setpgid, OWN_STATE),
+    PASSED(getsid, OWN_STATE),
+    PASSED(setsid, OWN_STATE),
+    REFUSED(execveat, "use execve"),
+    REFUSED(ptrace, "run it without a debugger or LeakSanitizer"),
+    REFUSED(mount, NO_CONTAINER),
+    REFUSED(unshare, NO_CONTAINER),
+    REFUSED(chroot, NO_CONTAINER),
+
     /* signals */
-    X(kill, kill), X(tkill, kill), X(tgkill, kill), X(rt_sigqueueinfo, kill),
-    X(rt_tgsigqueueinfo, kill), X(pause, sigsuspend), X(rt_sigsuspend, sigsuspend),
-    X(rt_sigtimedwait, sigtimedwait), X(rt_sigpending, linux),
+    MODELLED(kill, kill),
+    MODELLED(tkill, kill),
+    MODELLED(tgkill, kill),
+    MODELLED(rt_sigqueueinfo, kill),
+    MODELLED(rt_tgsigqueueinfo, kill),
+    MODELLED(pause, sigsuspend),
+    MODELLED(rt_sigsuspend, sigsuspend),
+    MODELLED(rt_sigtimedwait, sigtimedwait),
+    PASSED(rt_sigpending, OWN_STATE),
+    REFUSED(signalfd, "use a signal handler or sigwait"),
+    REFUSED(signalfd4, "use a signal handler or sigwait"),
+
     /* time */
-    X(clock_gettime, clock_gettime), X(clock_getres, clock_getres), X(gettimeofday, gettimeofday),
-    X(time, time), X(nanosleep, sleep), X(clock_nanosleep, sleep), X(alarm, alarm),
-    X(setitimer, itimer), X(getitimer, itimer), X(timerfd_create, timerfd_create),
-    X(timer_create, timer_create), X(timer_settime, timer), X(timer_gettime, timer),
-    X(timer_getoverrun, timer), X(timer_delete, timer),
-    X(timerfd_settime, timerfd_time), X(timerfd_gettime, timerfd_time),
-    X(settimeofday, forbidden), X(clock_settime, forbidden), X(adjtimex, forbidden),
+    MODELLED(clock_gettime, clock_gettime),
+    MODELLED(clock_getres, clock_getres),
+    MODELLED(gettimeofday, gettimeofday),
+    MODELLED(time, time),
+    MODELLED(nanosleep, sleep),
+    MODELLED(clock_nanosleep, sleep),
+    MODELLED(alarm, alarm),
+    MODELLED(setitimer, itimer),
+    MODELLED(getitimer, itimer),
+    MODELLED(timer_create, timer_create),
+    MODELLED(timer_settime, timer),
+    MODELLED(timer_gettime, timer),
+    MODELLED(timer_getoverrun, timer),
+    MODELLED(timer_delete, timer),
+    MODELLED(timerfd_create, timerfd_create),
+    MODELLED(timerfd_settime, timerfd_time),
+    MODELLED(timerfd_gettime, timerfd_time),
+    MISSING(settimeofday, EPERM, NO_CLOCK_SETTING),
+    MISSING(clock_settime, EPERM, NO_CLOCK_SETTING),
+    MISSING(adjtimex, EPERM, NO_CLOCK_SETTING),
+
     /* the machine */
-    X(getrandom, getrandom), X(uname, uname), X(sysinfo, sysinfo), X(getcpu, getcpu),
-    X(sched_getaffinity, getaffinity), X(sched_setaffinity, ignored), X(getrusage, usage),
-    X(times, usage), X(prctl, prctl), X(arch_prctl, prctl), X(getpriority, priority),
-    X(setpriority, ignored), X(sched_setscheduler, ignored), X(sched_setparam, ignored),
-    X(sched_getscheduler, linux), X(sched_getparam, linux), X(sched_get_priority_min, linux),
-    X(sched_get_priority_max, linux), X(getrlimit, linux), X(setrlimit, linux), X(prlimit64, linux),
-    X(getuid, linux), X(geteuid, linux), X(getgid, linux), X(getegid, linux), X(getgroups, linux),
-    X(getresuid, linux), X(getresgid, linux), X(setuid, linux), X(setgid, linux),
-    X(setreuid, linux), X(setregid, linux), X(setresuid, linux), X(setresgid, linux),
-    X(setgroups, linux), X(capget, linux), X(getppid, linux), X(getpgrp, linux), X(getpgid, linux),
-    X(setpgid, linux), X(getsid, linux), X(setsid, linux), X(rseq, missing),
-    X(membarrier, missing), X(seccomp, missing), X(perf_event_open, missing),
+    MODELLED(getrandom, getrandom),
+    MODELLED(uname, uname),
+    MODELLED(sysinfo, sysinfo),
+    MODELLED(getcpu, getcpu),
+    MODELLED(sched_getaffinity, getaffinity),
+    MODELLED(getrusage, usage),
+    MODELLED(times, usage),
+    MODELLED(prctl, prctl),
+    MODELLED(arch_prctl, prctl),
+    MODELLED(getpriority, priority),
+    IGNORED(sched_setaffinity, SEED_SCHEDULES),
+    IGNORED(setpriority, SEED_SCHEDULES),
+    IGNORED(sched_setscheduler, SEED_SCHEDULES),
+    IGNORED(sched_setparam, SEED_SCHEDULES),
+    PASSED(sched_getscheduler, OWN_STATE),
+    PASSED(sched_getparam, OWN_STATE),
+    PASSED(sched_get_priority_min, OWN_STATE),
+    PASSED(sched_get_priority_max, OWN_STATE),
+    PASSED(getrlimit, OWN_STATE),
+    PASSED(setrlimit, OWN_STATE),
+    PASSED(prlimit64, OWN_STATE),
+    PASSED(getuid, OWN_STATE),
+    PASSED(geteuid, OWN_STATE),
+    PASSED(getgid, OWN_STATE),
+    PASSED(getegid, OWN_STATE),
+    PASSED(getgroups, OWN_STATE),
+    PASSED(getresuid, OWN_STATE),
+    PASSED(getresgid, OWN_STATE),
+    PASSED(setuid, OWN_STATE),
+    PASSED(setgid, OWN_STATE),
+    PASSED(setreuid, OWN_STATE),
+    PASSED(setregid, OWN_STATE),
+    PASSED(setresuid, OWN_STATE),
+    PASSED(setresgid, OWN_STATE),
+    PASSED(setgroups, OWN_STATE),
+    PASSED(capget, OWN_STATE),
+    PROBED(rseq, ENOSYS, ONLY_FASTER),
+    PROBED(membarrier, ENOSYS, ONLY_FASTER),
+    MISSING(seccomp, ENOSYS, "turn off the program's own sandbox"),
+    MISSING(perf_event_open, ENOSYS, "turn off profiling"),
+
     /* memory */
-    X(mmap, mmap), X(msync, ignored), X(mincore, linux), X(mlock, ignored), X(munlock, ignored),
-    X(mlockall, ignored), X(munlockall, ignored), X(memfd_create, linux), X(mbind, missing),
-    X(get_mempolicy, missing), X(set_mempolicy, missing), X(pkey_alloc, missing),
+    MODELLED(mmap, mmap),
+    IGNORED(msync, "no data file has a writable shared mapping"),
+    PASSED(mincore, OWN_STATE),
+    PASSED(memfd_create, OWN_STATE),
+    IGNORED(mlock, NO_SWAP),
+    IGNORED(munlock, NO_SWAP),
+    IGNORED(mlockall, NO_SWAP),
+    IGNORED(munlockall, NO_SWAP),
+    PROBED(mbind, ENOSYS, ONE_NODE),
+    PROBED(get_mempolicy, ENOSYS, ONE_NODE),
+    PROBED(set_mempolicy, ENOSYS, ONE_NODE),
+    PROBED(pkey_alloc, ENOSYS, "many processors lack protection keys"),
+    REFUSED(shmget, NO_SYSTEM_V),
+    REFUSED(semget, NO_SYSTEM_V),
+    REFUSED(msgget, NO_SYSTEM_V),
+    REFUSED(mq_open, NO_SYSTEM_V),
+
     /* descriptors */
-    X(close, close), X(close_range, close_range), X(dup, dup), X(dup2, dup), X(dup3, dup),
-    X(fcntl, fcntl), X(ioctl, ioctl), X(read, transfer), X(readv, transfer), X(pread64, transfer),
-    X(preadv, transfer), X(recvfrom, transfer), X(recvmsg, transfer), X(write, transfer),
-    X(writev, transfer), X(pwrite64, transfer), X(pwritev, transfer), X(sendto, transfer),
-    X(sendmsg, transfer), X(preadv2, missing), X(pwritev2, missing), X(sendmmsg, missing),
-    X(recvmmsg, missing), X(sendfile, invalid), X(splice, invalid), X(copy_file_range, missing),
-    X(pipe, pipe), X(pipe2, pipe), X(socketpair, pipe), X(eventfd, eventfd), X(eventfd2, eventfd),
-    X(poll, poll), X(ppoll, poll), X(select, select), X(pselect6, select),
-    X(epoll_create, epoll_create), X(epoll_create1, epoll_create), X(epoll_ctl, epoll_ctl),
-    X(epoll_wait, epoll_wait), X(epoll_pwait, epoll_wait),
+    MODELLED(close, close),
+    MODELLED(close_range, close_range),
+    MODELLED(dup, dup),
+    MODELLED(dup2, dup),
+    MODELLED(dup3, dup),
+    MODELLED(fcntl, fcntl),
+    MODELLED(ioctl, ioctl),
+    MODELLED(pipe, pipe),
+    MODELLED(pipe2, pipe),
+    MODELLED(socketpair, pipe),
+    MODELLED(eventfd, eventfd),
+    MODELLED(eventfd2, eventfd),
+
+    /* reading and writing */
+    MODELLED(read, transfer),
+    MODELLED(readv, transfer),
+    MODELLED(pread64, transfer),
+    MODELLED(preadv, transfer),
+    MODELLED(recvfrom, transfer),
+    MODELLED(recvmsg, transfer),
+    MODELLED(write, transfer),
+    MODELLED(writev, transfer),
+    MODELLED(pwrite64, transfer),
+    MODELLED(pwritev, transfer),
+    MODELLED(sendto, transfer),
+    MODELLED(sendmsg, transfer),
+    MISSING(preadv2, ENOSYS, NO_ADVICE),
+    MISSING(pwritev2, ENOSYS, NO_ADVICE),
+    MISSING(sendmmsg, ENOSYS, NO_ADVICE),
+    MISSING(recvmmsg, ENOSYS, NO_ADVICE),
+    MISSING(sendfile, EINVAL, NO_ZERO_COPY),
+    MISSING(splice, EINVAL, NO_ZERO_COPY),
+    MISSING(copy_file_range, ENOSYS, NO_ZERO_COPY),
+    REFUSED(io_setup, "turn off asynchronous or direct I/O"),
+
+    /* waiting for descriptors */
+    MODELLED(poll, poll),
+    MODELLED(ppoll, poll),
+    MODELLED(select, select),
+    MODELLED(pselect6, select),
+    MODELLED(epoll_create, epoll_create),
+    MODELLED(epoll_create1, epoll_create),
+    MODELLED(epoll_ctl, epoll_ctl),
+    MODELLED(epoll_wait, epoll_wait),
+    MODELLED(epoll_pwait, epoll_wait),
+
     /* sockets */
-    X(socket, socket), X(bind, bind), X(listen, listen), X(connect, connect), X(accept, accept),
-    X(accept4, accept), X(getsockname, socket_name), X(getpeername, socket_name),
-    X(shutdown, shutdown), X(setsockopt, setsockopt), X(getsockopt, getsockopt),
+    MODELLED(socket, socket),
+    MODELLED(bind, bind),
+    MODELLED(listen, listen),
+    MODELLED(connect, connect),
+    MODELLED(accept, accept),
+    MODELLED(accept4, accept),
+    MODELLED(getsockname, socket_name),
+    MODELLED(getpeername, socket_name),
+    MODELLED(shutdown, shutdown),
+    MODELLED(setsockopt, setsockopt),
+    MODELLED(getsockopt, getsockopt),
+
     /* files */
-    X(open, open), X(openat, open), X(creat, open), X(mkdir, mkdir), X(mkdirat, mkdir),
-    X(unlink, remove), X(unlinkat, remove), X(rmdir, remove), X(rename, rename),
-    X(renameat, rename), X(renameat2, rename), X(link, link), X(linkat, link), X(symlink, link),
-    X(symlinkat, link), X(truncate, truncate), X(ftruncate, ftruncate), X(fallocate, fallocate),
-    X(fsync, fsync), X(fdatasync, fsync), X(sync_file_range, ignored), X(fadvise64, ignored),
-    X(readahead, ignored), X(stat, stat), X(lstat, stat), X(fstat, stat), X(newfstatat, stat),
-    X(statx, missing), X(statfs, statfs), X(fstatfs, statfs), X(readlinkat, linux),
-    X(faccessat, linux), X(chdir, linux), X(fchdir, linux), X(getdents, linux), X(flock, linux),
-    X(umask, linux), X(chmod, linux), X(fchmod, linux), X(fchmodat, linux), X(chown, linux),
-    X(fchown, linux), X(lchown, linux), X(fchownat, linux), X(utime, linux), X(utimes, linux),
-    X(utimensat, linux), X(getxattr, no_attributes), X(lgetxattr, no_attributes),
-    X(fgetxattr, no_attributes), X(setxattr, no_attributes), X(lsetxattr, no_attributes),
-    X(fsetxattr, no_attributes), X(listxattr, no_attributes), X(llistxattr, no_attributes),
-    X(flistxattr, no_attributes),
+    MODELLED(open, open),
+    MODELLED(openat, open),
+    MODELLED(creat, open),
+    MODELLED(mkdir, mkdir),
+    MODELLED(mkdirat, mkdir),
+    MODELLED(unlink, remove),
+    MODELLED(unlinkat, remove),
+    MODELLED(rmdir, remove),
+    MODELLED(rename, rename),
+    MODELLED(renameat, rename),
+    MODELLED(renameat2, rename),
+    MODELLED(link, link),
+    MODELLED(linkat, link),
+    MODELLED(symlink, link),
+    MODELLED(symlinkat, link),
+    MODELLED(truncate, truncate),
+    MODELLED(ftruncate, ftruncate),
+    MODELLED(fallocate, fallocate),
+    MODELLED(fsync, fsync),
+    MODELLED(fdatasync, fsync),
+    MODELLED(stat, stat),
+    MODELLED(lstat, stat),
+    MODELLED(fstat, stat),
+    MODELLED(newfstatat, stat),
+    MODELLED(statfs, statfs),
+    MODELLED(fstatfs, statfs),
+    IGNORED(sync_file_range, "it promises no durability"),
+    IGNORED(fadvise64, ONLY_FASTER),
+    IGNORED(readahead, ONLY_FASTER),
+    PROBED(statx, ENOSYS, OLDER_CALL),
+    PASSED(readlinkat, OWN_FILES),
+    PASSED(faccessat, OWN_FILES),
+    PASSED(chdir, OWN_FILES),
+    PASSED(fchdir, OWN_FILES),
+    PASSED(getdents, OWN_FILES),
+    PASSED(flock, OWN_FILES),
+    PASSED(umask, OWN_FILES),
+    PASSED(chmod, OWN_FILES),
+    PASSED(fchmod, OWN_FILES),
+    PASSED(fchmodat, OWN_FILES),
+    PASSED(chown, OWN_FILES),
+    PASSED(fchown, OWN_FILES),
+    PASSED(lchown, OWN_FILES),
+    PASSED(fchownat, OWN_FILES),
+    PASSED(utime, OWN_FILES),
+    PASSED(utimes, OWN_FILES),
+    PASSED(utimensat, OWN_FILES),
+    PROBED(getxattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(lgetxattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(fgetxattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(listxattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(llistxattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(flistxattr, ENOTSUP, NO_ATTRIBUTES),
+    MISSING(setxattr, ENOTSUP, "turn off extended attributes"),
+    MISSING(lsetxattr, ENOTSUP, "turn off extended attributes"),
+    MISSING(fsetxattr, ENOTSUP, "turn off extended attributes"),
+    REFUSED(inotify_init, "turn off the watching of files"),
+    REFUSED(inotify_init1, "turn off the watching of files"),
+    REFUSED(mknod, "use an unnamed pipe"),
+    REFUSED(mknodat, "use an unnamed pipe"),
+    REFUSED(sync, "call fsync for each file"),
+    REFUSED(syncfs, "call fsync for each file"),
 };
 /* clang-format on */
-#undef X
 
-#define X(name, remedy)                              \
-    {                                                \
-        SYS_##name, "the system call " #name, remedy \
-    }
-static const struct {
-    uint64_t number;
-    const char *what, *remedy;
-} unsupported[] = {
-    X(inotify_init, "turn off the watching of files"),
-    X(inotify_init1, "turn off the watching of files"),
-    X(signalfd, "use a signal handler or sigwait"),
-    X(signalfd4, "use a signal handler or sigwait"),
-    X(io_setup, "use blocking reads and writes instead of Linux AIO"),
-    X(shmget, "use mmap or a pipe instead of System V IPC"),
-    X(semget, "use mmap or a pipe instead of System V IPC"),
-    X(msgget, "use mmap or a pipe instead of System V IPC"),
-    X(mq_open, "use a pipe instead of a message queue"),
-    X(mknod, "use an unnamed pipe"),
-    X(mknodat, "use an unnamed pipe"),
-    X(sync, "call fsync for each file"),
-    X(syncfs, "call fsync for each file"),
-    X(execveat, "use execve"),
-    X(ptrace, "run it without a debugger or LeakSanitizer"),
-    X(mount, "run the program outside its container"),
-    X(unshare, "run the program outside its container"),
-    X(chroot, "run the program outside its container"),
-};
-#undef X
-
-int64_t calls_handle(struct thread *thread)
+static int64_t calls_unlisted(struct thread *thread)
 {
-    uint64_t number = thread->call.number;
     char room[48];
     struct text what;
 
-    if (number < ARRAY_COUNT(handlers) && handlers[number] != NULL) {
-        return handlers[number](thread);
-    }
-    if (number >= RECENT_CALLS) {
+    if (thread->call.number >= RECENT_CALLS) {
         return -ENOSYS;
     }
-    for (uint32_t i = 0; i < ARRAY_COUNT(unsupported); i++) {
-        if (unsupported[i].number == number) {
-            return kernel_refuse(thread->kernel, unsupported[i].what, unsupported[i].remedy);
-        }
-    }
     text_init(&what, room, sizeof(room));
-    text_format(&what, "system call number %u of x86-64", (unsigned)number);
-    return kernel_refuse(thread->kernel, room,
-                         "find the caller with `strace -k`, and turn that feature off");
+    text_format(&what, "system call number %u of x86-64", (unsigned)thread->call.number);
+    return kernel_refuse(thread->kernel, room, NO_ADVICE);
+}
+
+static int64_t calls_unsupported(struct thread *thread, const struct call *call)
+{
+    char room[48];
+    struct text what;
+
+    text_init(&what, room, sizeof(room));
+    text_format(&what, "the system call %s", call->name);
+    if (call->support == SUPPORT_PROBED) {
+        return unsupported_probe(thread, call->error, room, call->note);
+    }
+    if (call->support == SUPPORT_MISSING) {
+        return unsupported(thread, call->error, room, call->note);
+    }
+    return kernel_refuse(thread->kernel, room, call->note);
+}
+
+int64_t calls_handle(struct thread *thread)
+{
+    const struct call *call;
+
+    if (thread->call.number >= ARRAY_COUNT(calls)) {
+        return calls_unlisted(thread);
+    }
+    call = &calls[thread->call.number];
+    switch (call->support) {
+    case SUPPORT_UNLISTED:
+        return calls_unlisted(thread);
+    case SUPPORT_MODELLED:
+        return call->handler(thread);
+    case SUPPORT_PASSED:
+        return CALL_PASSES;
+    case SUPPORT_IGNORED:
+        return 0;
+    case SUPPORT_PROBED:
+    case SUPPORT_MISSING:
+    case SUPPORT_REFUSED:
+        return calls_unsupported(thread, call);
+    }
+    UNREACHABLE();
 }

@@ -174,8 +174,21 @@ void kernel_put(struct kernel *kernel, void *at, size_t size);
 uint8_t *kernel_scratch(struct kernel *kernel, size_t len) __attribute__((returns_nonnull));
 /* End the world without a verdict. `why` follows the name of the process. Returns CALL_GONE. */
 int64_t kernel_fail(struct kernel *kernel, const char *why);
-/* The same for something that the model lacks. */
+/* The same for a limit of the model, or for something that would bypass the simulated disk, clock
+ * or network. For anything else that the model lacks, call `unsupported`. */
 int64_t kernel_refuse(struct kernel *kernel, const char *what, const char *remedy);
+
+/* ---- unsupported.c ---- */
+/* Record that the program has used a call, flag or option that the model lacks, and return -error,
+ * which must be what a kernel without that feature returns. The run reports each `what` once.
+ *
+ * `what` completes "c1 uses ...", and is copied. `advice` is a string literal that the user of a
+ * finished program can follow, such as "configure it to use TCP". */
+int64_t unsupported(struct thread *thread, int error, const char *what, const char *advice);
+#define NO_ADVICE "look for an option of the program that turns this off"
+/* The same for a feature that many real machines lack, such as IPv6, so that programs probe for it.
+ * It is never blamed for an exit, and passes --strict. `reason` says why it is harmless. */
+int64_t unsupported_probe(struct thread *thread, int error, const char *what, const char *reason);
 
 /* ---- schedule.c ---- */
 void schedule_run(struct kernel *kernel);
@@ -267,6 +280,7 @@ HANDLER(uname);
 HANDLER(sysinfo);
 HANDLER(getaffinity);
 HANDLER(getcpu);
+HANDLER(priority);
 HANDLER(usage);
 HANDLER(yield);
 HANDLER(prctl);

@@ -82,6 +82,12 @@ HANDLER(getcpu)
     return thread_put(thread, arg(thread, 0), &zero, sizeof(zero));
 }
 
+HANDLER(priority)
+{
+    (void)thread;
+    return 20; /* the nice value 0 */
+}
+
 HANDLER(usage)
 {
     if (thread->call.number == SYS_getrusage) {

@@ -1,0 +1,37 @@
+/* unsupported.c - records what a program uses and the model lacks. The runner reports it. */
+#include "sim/programs/kernel/kernel_in.h"
+
+#include "base/ensure.h"
+
+static void unsupported_record(struct sim_program *program, const char *what, const char *note,
+                               bool harmless)
+{
+    struct sim_unsupported entry = {.note = note, .harmless = harmless};
+    struct text text;
+
+    text_init(&text, entry.what, sizeof(entry.what));
+    text_str(&text, what);
+    for (uint32_t i = 0; i < program->unsupported_count; i++) {
+        if (strcmp(program->unsupported[i].what, entry.what) == 0) {
+            return;
+        }
+    }
+    /* Probes may fill only half of the list, so that they never hide anything else. */
+    if (program->unsupported_count < SIM_UNSUPPORTED_MAX / (harmless ? 2 : 1)) {
+        program->unsupported[program->unsupported_count++] = entry;
+    }
+}
+
+int64_t unsupported(struct thread *thread, int error, const char *what, const char *advice)
+{
+    ENSURE(error > 0);
+    unsupported_record(&thread->kernel->program, what, advice, false);
+    return -error;
+}
+
+int64_t unsupported_probe(struct thread *thread, int error, const char *what, const char *reason)
+{
+    ENSURE(error > 0);
+    unsupported_record(&thread->kernel->program, what, reason, true);
+    return -error;
+}
