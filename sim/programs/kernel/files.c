@@ -16,9 +16,9 @@
 #define BLOCK_BYTES     4096
 #define DISK_BLOCKS     (1u << 24)
 
-static struct object *file_find(const struct thread *thread, uint32_t nth)
+static struct object *file_find(const struct thread *thread, int descriptor)
 {
-    struct object *object = descriptor_find(thread, arg_int(thread, nth));
+    struct object *object = descriptor_find(thread, descriptor);
 
     return object != NULL && object->kind == OBJECT_FILE ? object : NULL;
 }
@@ -73,15 +73,21 @@ static int64_t file_write(struct thread *thread, struct object *file,
         offset = (uint64_t)lseek(file->copy, 0, SEEK_CUR);
     }
     result = volume_check(thread, node->dir, offset + len > node->stored);
-    bytes = result == 0 ? transfer_gather(thread, transfer, len) : NULL;
+    if (result != 0) {
+        return result;
+    }
+    bytes = transfer_gather(thread, transfer, len);
     if (bytes == NULL) {
-        return result != 0 ? result : -EFAULT;
+        return -EFAULT;
     }
     same = file_same_bytes(file, offset, span_make(bytes, len));
     result = transfer->offset < 0 ? write(file->copy, bytes, len)
                                   : pwrite(file->copy, bytes, len, transfer->offset);
-    if (result <= 0) {
-        return result < 0 ? -errno : 0;
+    if (result < 0) {
+        return -errno;
+    }
+    if (result == 0) {
+        return 0;
     }
     len = (size_t)result;
     volume_write(thread->kernel, node, offset, span_make(bytes, len), same < len ? same : len);
@@ -97,30 +103,45 @@ int64_t files_transfer(struct thread *thread, struct object *object,
         return file_write(thread, object, transfer);
     }
     result = volume_check(thread, object->node->dir, false);
-    return result != 0 ? result : CALL_PASSES;
+    if (result != 0) {
+        return result;
+    }
+    return CALL_PASSES;
 }
 
 HANDLER(fsync)
 {
-    const struct object *file = file_find(thread, 0);
+    const int descriptor = arg_int(thread, 0);
+    const struct object *file = file_find(thread, descriptor);
 
     if (file != NULL) {
         return volume_sync(thread, file->node, 0);
     }
-    if (descriptor_find(thread, arg_int(thread, 0)) != NULL) {
+    if (descriptor_find(thread, descriptor) != NULL) {
         return -EINVAL;
     }
-    return descriptor_is_open(thread, arg_int(thread, 0)) ? 0 : -EBADF;
+    if (!descriptor_is_open(thread, descriptor)) {
+        return -EBADF;
+    }
+    return 0;
 }
 
 HANDLER(ftruncate)
 {
-    const struct object *file = file_find(thread, 0);
-    int64_t result = file == NULL ? CALL_PASSES : volume_check(thread, file->node->dir, false);
+    const struct object *file = file_find(thread, arg_int(thread, 0));
+    const uint64_t length = arg(thread, 1);
+    int64_t result;
 
-    result = result == 0 ? tracee_execute(thread->tracee) : result;
-    if (result == 0 && file != NULL) {
-        volume_resize(thread->kernel, file->node, arg(thread, 1));
+    if (file == NULL) {
+        return CALL_PASSES;
+    }
+    result = volume_check(thread, file->node->dir, false);
+    if (result != 0) {
+        return result;
+    }
+    result = tracee_execute(thread->tracee);
+    if (result == 0) {
+        volume_resize(thread->kernel, file->node, length);
     }
     return result;
 }
@@ -128,31 +149,42 @@ HANDLER(ftruncate)
 /* Real space would only use up the memory of the tmpfs. */
 HANDLER(fallocate)
 {
-    const struct object *file = file_find(thread, 0);
-    uint64_t end = arg(thread, 2) + arg(thread, 3);
-    int64_t result = file == NULL ? CALL_PASSES : volume_check(thread, file->node->dir, true);
+    const int descriptor = arg_int(thread, 0);
+    const int mode = arg_int(thread, 1);
+    const uint64_t end = arg(thread, 2) + arg(thread, 3);
+    const struct object *file = file_find(thread, descriptor);
+    int64_t result;
 
-    if (result != 0 || file == NULL) {
+    if (file == NULL) {
+        return CALL_PASSES;
+    }
+    result = volume_check(thread, file->node->dir, true);
+    if (result != 0) {
         return result;
     }
-    if ((arg_int(thread, 1) & ~FALLOC_FL_KEEP_SIZE) != 0) {
+    if ((mode & ~FALLOC_FL_KEEP_SIZE) != 0) {
         return -EOPNOTSUPP;
     }
-    if (arg_int(thread, 1) != 0 || end <= file->node->length) {
+    if (mode == FALLOC_FL_KEEP_SIZE || end <= file->node->length) {
         return 0;
     }
     result = tracee_substitute(thread->tracee,
-                               &(struct tracee_call){SYS_ftruncate, {arg(thread, 0), end}});
+                               &(struct tracee_call){SYS_ftruncate, {(uint64_t)descriptor, end}});
     if (result == 0) {
         volume_resize(thread->kernel, file->node, end);
     }
     return result;
 }
 
+/* Only shared mappings stop (filter.c). */
 HANDLER(mmap)
 {
-    if ((arg_int(thread, 3) & MAP_ANONYMOUS) == 0 && (arg_int(thread, 2) & PROT_WRITE) != 0 &&
-        file_find(thread, 4) != NULL) {
+    const int protection = arg_int(thread, 2);
+    const int flags = arg_int(thread, 3);
+    const int descriptor = arg_int(thread, 4);
+
+    if ((flags & MAP_ANONYMOUS) == 0 && (protection & PROT_WRITE) != 0 &&
+        file_find(thread, descriptor) != NULL) {
         return kernel_refuse(thread->kernel, "a writable shared mapping (mmap) of a data file",
                              "configure it to write with write or pwrite");
     }
@@ -178,14 +210,8 @@ static int64_t stat_object(const struct thread *thread, const struct object *obj
 
 /* The files of the host keep their times of modification, which the JVM and Python compare with
  * those in their caches. */
-HANDLER(stat)
+static int64_t stat_into(struct thread *thread, const struct object *object, uint64_t at)
 {
-    uint64_t call = thread->call.number;
-    uint64_t at = arg(thread, call == SYS_newfstatat ? 2 : 1);
-    const struct object *object =
-        call == SYS_fstat || (call == SYS_newfstatat && (arg_int(thread, 3) & AT_EMPTY_PATH) != 0)
-            ? descriptor_find(thread, arg_int(thread, 0))
-            : NULL;
     struct stat status;
     int64_t result;
 
@@ -206,8 +232,36 @@ HANDLER(stat)
     return thread_put(thread, at, &status, sizeof(status));
 }
 
+HANDLER(stat)
+{
+    const uint64_t status_at = arg(thread, 1);
+
+    return stat_into(thread, NULL, status_at);
+}
+
+HANDLER(fstat)
+{
+    const int descriptor = arg_int(thread, 0);
+    const uint64_t status_at = arg(thread, 1);
+
+    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
+}
+
+HANDLER(newfstatat)
+{
+    const int descriptor = arg_int(thread, 0);
+    const uint64_t status_at = arg(thread, 2);
+    const int flags = arg_int(thread, 3);
+
+    if ((flags & AT_EMPTY_PATH) == 0) {
+        return stat_into(thread, NULL, status_at);
+    }
+    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
+}
+
 HANDLER(statfs)
 {
+    const uint64_t status_at = arg(thread, 1);
     const struct statfs status = {.f_type = EXT4_SUPER_MAGIC,
                                   .f_bsize = BLOCK_BYTES,
                                   .f_frsize = BLOCK_BYTES,
@@ -219,5 +273,8 @@ HANDLER(statfs)
                                   .f_namelen = NAME_BYTES - 1};
     int64_t result = tracee_execute(thread->tracee);
 
-    return result != 0 ? result : thread_put(thread, arg(thread, 1), &status, sizeof(status));
+    if (result != 0) {
+        return result;
+    }
+    return thread_put(thread, status_at, &status, sizeof(status));
 }

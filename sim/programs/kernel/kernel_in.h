@@ -381,10 +381,19 @@ void volume_done(struct kernel *kernel, const struct input *in);
 /* The absolute form of a path in the program's memory. Returns 0 or -errno. */
 int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
 HANDLER(open);
+HANDLER(openat);
+HANDLER(creat);
 HANDLER(mkdir);
+HANDLER(mkdirat);
 HANDLER(remove);
+HANDLER(unlinkat);
 HANDLER(rename);
+HANDLER(renameat);
+HANDLER(renameat2);
 HANDLER(link);
+HANDLER(linkat);
+HANDLER(symlink);
+HANDLER(symlinkat);
 HANDLER(truncate);
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer);
@@ -393,6 +402,8 @@ HANDLER(ftruncate);
 HANDLER(fallocate);
 HANDLER(mmap);
 HANDLER(stat);
+HANDLER(fstat);
+HANDLER(newfstatat);
 HANDLER(statfs);
 
 #endif

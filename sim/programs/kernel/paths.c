@@ -3,13 +3,18 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
-/* A path of a call. */
+/* A path argument: its address, and the descriptor at which a relative path begins. */
+struct path {
+    int folder;
+    uint64_t at;
+};
+/* Where such a path leads. */
 struct place {
     char path[PATH_BYTES];
     bool on_disk;
@@ -56,24 +61,41 @@ int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char
     return 0;
 }
 
-/* The path in argument `nth`. If `relative`, the argument before it is its folder. */
-static int64_t place_find(const struct thread *thread, uint32_t nth, bool relative,
-                          struct place *place)
+static struct path path_plain(const struct thread *thread, uint32_t nth)
 {
-    int64_t result = paths_resolve(thread, relative ? arg_int(thread, nth - 1) : AT_FDCWD,
-                                   arg(thread, nth), place->path);
+    return (struct path){.folder = AT_FDCWD, .at = arg(thread, nth)};
+}
 
+/* The folder is argument `nth`, and the path follows it. */
+static struct path path_in_folder(const struct thread *thread, uint32_t nth)
+{
+    return (struct path){.folder = arg_int(thread, nth), .at = arg(thread, nth + 1)};
+}
+
+static int64_t place_find(const struct thread *thread, struct path path, struct place *place)
+{
+    int64_t result = paths_resolve(thread, path.folder, path.at, place->path);
+
+    if (result != 0) {
+        return result;
+    }
     place->dir = DIR_DATA;
     place->name = "";
-    place->on_disk =
-        result == 0 && volume_locate(thread->kernel, place->path, &place->dir, &place->name);
-    return place->on_disk && strlen(place->name) + 2 > NAME_BYTES ? -ENAMETOOLONG : result;
+    place->on_disk = volume_locate(thread->kernel, place->path, &place->dir, &place->name);
+    if (strlen(place->name) + 2 > NAME_BYTES) {
+        return -ENAMETOOLONG;
+    }
+    return 0;
 }
 
 static struct node *place_node(const struct kernel *kernel, const struct place *place)
 {
-    struct node *file = volume_find(kernel, place->dir, place->name, false);
+    struct node *file;
 
+    if (!place->on_disk) {
+        return NULL;
+    }
+    file = volume_find(kernel, place->dir, place->name, false);
     return file != NULL ? file : volume_find(kernel, place->dir, place->name, true);
 }
 
@@ -119,8 +141,11 @@ static int64_t open_on_disk(struct thread *thread, const struct place *place, in
     int64_t result = changes ? volume_check(thread, place->dir, node == NULL) : 0;
     struct object *file;
 
-    if (result != 0 || (flags & O_TMPFILE) == O_TMPFILE) {
-        return result != 0 ? result : -EOPNOTSUPP;
+    if (result != 0) {
+        return result;
+    }
+    if ((flags & O_TMPFILE) == O_TMPFILE) {
+        return -EOPNOTSUPP;
     }
     result = tracee_execute(thread->tracee);
     if (result < 0 || (node == NULL && (flags & (O_ACCMODE | O_CREAT)) == O_RDONLY)) {
@@ -157,17 +182,17 @@ static int64_t open_on_host(struct thread *thread, const char *path, int flags)
     return CALL_PASSES;
 }
 
-HANDLER(open)
+static int64_t open_path(struct thread *thread, struct path path, int flags)
 {
-    const uint32_t nth = thread->call.number == SYS_openat ? 1 : 0;
-    int flags =
-        thread->call.number == SYS_creat ? O_WRONLY | O_CREAT | O_TRUNC : arg_int(thread, nth + 1);
     struct place place;
     struct object *object;
-    int64_t result = place_find(thread, nth, nth == 1, &place);
+    int64_t result = place_find(thread, path, &place);
 
-    if (result != 0 || place.on_disk) {
-        return result != 0 ? result : open_on_disk(thread, &place, flags);
+    if (result != 0) {
+        return result;
+    }
+    if (place.on_disk) {
+        return open_on_disk(thread, &place, flags);
     }
     if (strcmp(place.path, "/dev/urandom") == 0 || strcmp(place.path, "/dev/random") == 0) {
         return descriptor_open(
@@ -177,7 +202,29 @@ HANDLER(open)
     if (object != NULL && object->kind != OBJECT_FILE) {
         return descriptor_open(thread, object, flags);
     }
-    return is_hidden(place.path) ? -ENOENT : open_on_host(thread, place.path, flags);
+    if (is_hidden(place.path)) {
+        return -ENOENT;
+    }
+    return open_on_host(thread, place.path, flags);
+}
+
+HANDLER(open)
+{
+    const int flags = arg_int(thread, 1);
+
+    return open_path(thread, path_plain(thread, 0), flags);
+}
+
+HANDLER(openat)
+{
+    const int flags = arg_int(thread, 2);
+
+    return open_path(thread, path_in_folder(thread, 0), flags);
+}
+
+HANDLER(creat)
+{
+    return open_path(thread, path_plain(thread, 0), O_WRONLY | O_CREAT | O_TRUNC);
 }
 
 /* ---- changes of directories ---- */
@@ -187,17 +234,23 @@ static int64_t place_execute(struct thread *thread, const struct place *place, b
 {
     int64_t result = volume_check(thread, place->dir, needs_space);
 
-    return result != 0 ? result : tracee_execute(thread->tracee);
+    ENSURE(place->on_disk);
+    if (result != 0) {
+        return result;
+    }
+    return tracee_execute(thread->tracee);
 }
 
-HANDLER(mkdir)
+static int64_t mkdir_path(struct thread *thread, struct path path)
 {
-    bool relative = thread->call.number == SYS_mkdirat;
     struct place place;
-    int64_t result = place_find(thread, relative ? 1 : 0, relative, &place);
+    int64_t result = place_find(thread, path, &place);
 
-    if (result != 0 || !place.on_disk || place_node(thread->kernel, &place) != NULL) {
-        return result != 0 ? result : CALL_PASSES;
+    if (result != 0) {
+        return result;
+    }
+    if (!place.on_disk || place_node(thread->kernel, &place) != NULL) {
+        return CALL_PASSES;
     }
     result = place_execute(thread, &place, true);
     if (result == 0) {
@@ -206,82 +259,165 @@ HANDLER(mkdir)
     return result;
 }
 
-HANDLER(remove)
+HANDLER(mkdir)
 {
-    bool relative = thread->call.number == SYS_unlinkat;
-    struct place place;
-    int64_t result = place_find(thread, relative ? 1 : 0, relative, &place);
-    struct node *node = place.on_disk ? place_node(thread->kernel, &place) : NULL;
+    return mkdir_path(thread, path_plain(thread, 0));
+}
 
-    if (result != 0 || node == NULL) {
-        return result != 0 ? result : CALL_PASSES;
+HANDLER(mkdirat)
+{
+    return mkdir_path(thread, path_in_folder(thread, 0));
+}
+
+static int64_t remove_path(struct thread *thread, struct path path)
+{
+    struct place place;
+    struct node *node;
+    int64_t result = place_find(thread, path, &place);
+
+    if (result != 0) {
+        return result;
     }
-    result = strcmp(place.name, ".") == 0 ? -EBUSY : place_execute(thread, &place, false);
+    node = place_node(thread->kernel, &place);
+    if (node == NULL) {
+        return CALL_PASSES;
+    }
+    if (strcmp(place.name, ".") == 0) {
+        return -EBUSY; /* as for a mount point */
+    }
+    result = place_execute(thread, &place, false);
     if (result == 0) {
         volume_remove(thread->kernel, node);
     }
     return result;
 }
 
+HANDLER(remove)
+{
+    return remove_path(thread, path_plain(thread, 0));
+}
+
+HANDLER(unlinkat)
+{
+    return remove_path(thread, path_in_folder(thread, 0));
+}
+
+static int64_t places_find(const struct thread *thread, struct path old, struct path new,
+                           struct place *from, struct place *to)
+{
+    int64_t result = place_find(thread, old, from);
+
+    if (result != 0) {
+        return result;
+    }
+    return place_find(thread, new, to);
+}
+
 /* Each folder of the simulated disk behaves like a file system of its own. */
-HANDLER(rename)
+static int64_t rename_path(struct thread *thread, struct path old, struct path new, int flags)
 {
     struct kernel *kernel = thread->kernel;
-    bool relative = thread->call.number != SYS_rename;
     struct place from;
     struct place to;
-    int64_t result = place_find(thread, relative ? 1 : 0, relative, &from);
     struct node *node;
+    int64_t result = places_find(thread, old, new, &from, &to);
 
-    result = result == 0 ? place_find(thread, relative ? 3 : 1, relative, &to) : result;
-    if (result != 0 || (!from.on_disk && !to.on_disk)) {
-        return result != 0 ? result : CALL_PASSES;
+    if (result != 0) {
+        return result;
+    }
+    if (!from.on_disk && !to.on_disk) {
+        return CALL_PASSES;
     }
     if (from.on_disk != to.on_disk || from.dir != to.dir) {
         return -EXDEV;
     }
-    if (thread->call.number == SYS_renameat2 && (arg_int(thread, 4) & ~RENAME_NOREPLACE) != 0) {
+    if ((flags & ~RENAME_NOREPLACE) != 0) {
         return -EINVAL;
     }
     node = place_node(kernel, &from);
     if (node != NULL && !volume_rename(kernel, node, to.name, true)) {
         return -ENAMETOOLONG;
     }
-    result = strcmp(from.name, ".") == 0 ? -EBUSY : place_execute(thread, &from, false);
+    if (strcmp(from.name, ".") == 0) {
+        return -EBUSY;
+    }
+    result = place_execute(thread, &from, false);
     if (result == 0 && node != NULL) {
         (void)volume_rename(kernel, node, to.name, false);
     }
     return result;
 }
 
-HANDLER(link)
+HANDLER(rename)
 {
-    uint64_t call = thread->call.number;
-    const uint32_t second = call == SYS_linkat ? 3 : (call == SYS_symlinkat ? 2 : 1);
+    return rename_path(thread, path_plain(thread, 0), path_plain(thread, 1), 0);
+}
+
+HANDLER(renameat)
+{
+    return rename_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2), 0);
+}
+
+HANDLER(renameat2)
+{
+    const int flags = arg_int(thread, 4);
+
+    return rename_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2), flags);
+}
+
+static int64_t link_path(struct thread *thread, struct path old, struct path new)
+{
     struct place from;
     struct place to;
-    int64_t result = place_find(thread, call == SYS_linkat ? 1 : 0, call == SYS_linkat, &from);
+    int64_t result = places_find(thread, old, new, &from, &to);
 
-    result = result == 0 ? place_find(thread, second, second > 1, &to) : result;
-    if (result == 0 && (begins(from.path, PROGRAM_DISK) || begins(to.path, PROGRAM_DISK))) {
+    if (result != 0) {
+        return result;
+    }
+    if (begins(from.path, PROGRAM_DISK) || begins(to.path, PROGRAM_DISK)) {
         return kernel_refuse(thread->kernel, "a hard or symbolic link on the simulated disk",
                              "configure it to copy or rename its files");
     }
-    return result != 0 ? result : CALL_PASSES;
+    return CALL_PASSES;
+}
+
+HANDLER(link)
+{
+    return link_path(thread, path_plain(thread, 0), path_plain(thread, 1));
+}
+
+HANDLER(linkat)
+{
+    return link_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2));
+}
+
+HANDLER(symlink)
+{
+    return link_path(thread, path_plain(thread, 0), path_plain(thread, 1));
+}
+
+HANDLER(symlinkat)
+{
+    return link_path(thread, path_plain(thread, 0), path_in_folder(thread, 1));
 }
 
 HANDLER(truncate)
 {
+    const uint64_t length = arg(thread, 1);
     struct place place;
-    int64_t result = place_find(thread, 0, false, &place);
-    struct node *node = place.on_disk ? place_node(thread->kernel, &place) : NULL;
+    struct node *node;
+    int64_t result = place_find(thread, path_plain(thread, 0), &place);
 
-    if (result != 0 || node == NULL) {
-        return result != 0 ? result : CALL_PASSES;
+    if (result != 0) {
+        return result;
+    }
+    node = place_node(thread->kernel, &place);
+    if (node == NULL) {
+        return CALL_PASSES;
     }
     result = place_execute(thread, &place, false);
     if (result == 0) {
-        volume_resize(thread->kernel, node, arg(thread, 1));
+        volume_resize(thread->kernel, node, length);
     }
     return result;
 }
