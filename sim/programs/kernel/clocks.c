@@ -114,29 +114,51 @@ HANDLER(time)
     return thread_put(thread, arg(thread, 0), &seconds, sizeof(seconds)) == 0 ? seconds : -EFAULT;
 }
 
-HANDLER(sleep)
+static int64_t sleep_for(struct thread *thread, uint64_t time_ns, uint64_t rest_at)
 {
-    const uint32_t request = thread->call.number == SYS_nanosleep ? 0 : 2;
-    bool absolute = request == 2 && (arg_int(thread, 1) & TIMER_ABSTIME) != 0;
-    uint64_t time_ns;
-    int64_t result = clocks_read(thread, arg(thread, request), 1, &time_ns);
+    int64_t result;
 
-    if (result != 0) {
-        return result;
-    }
-    if (absolute) {
-        time_ns = clocks_until(thread->kernel, time_ns, is_wall(arg_int(thread, 0)));
-    }
     /* Any sleep may last longer. Go's monitor thread would otherwise wake every 20 us. */
     if (!thread->now.again && time_ns > 0 && time_ns < NAP_NS) {
         time_ns += (uint64_t)NAP_STEP_NS * thread->naps;
         thread->naps += time_ns < NAP_NS ? 1 : 0;
     }
-    result = thread_wait(thread, (struct wait){THREAD_SLEEPS, time_ns, 0, false});
-    if (result == CALL_ANSWERED && !absolute) {
-        (void)clocks_write(thread, arg(thread, request + 1), 1, clocks_left(thread));
+    result = thread_wait(thread, (struct wait){.state = THREAD_SLEEPS, .timeout_ns = time_ns});
+    if (result == CALL_ANSWERED) { /* by a signal */
+        (void)clocks_write(thread, rest_at, 1, clocks_left(thread));
     }
     return result;
+}
+
+HANDLER(nanosleep)
+{
+    const uint64_t request_at = arg(thread, 0);
+    const uint64_t rest_at = arg(thread, 1);
+    uint64_t time_ns;
+    int64_t result = clocks_read(thread, request_at, 1, &time_ns);
+
+    if (result != 0) {
+        return result;
+    }
+    return sleep_for(thread, time_ns, rest_at);
+}
+
+HANDLER(clock_nanosleep)
+{
+    const int clock = arg_int(thread, 0);
+    const int flags = arg_int(thread, 1);
+    const uint64_t request_at = arg(thread, 2);
+    const uint64_t rest_at = arg(thread, 3);
+    uint64_t time_ns;
+    int64_t result = clocks_read(thread, request_at, 1, &time_ns);
+
+    if (result != 0) {
+        return result;
+    }
+    if ((flags & TIMER_ABSTIME) != 0) {
+        return sleep_for(thread, clocks_until(thread->kernel, time_ns, is_wall(clock)), 0);
+    }
+    return sleep_for(thread, time_ns, rest_at);
 }
 
 /* ---- timers ---- */
@@ -194,17 +216,25 @@ static int64_t timer_write(const struct thread *thread, uint64_t at, uint64_t un
     if (at == 0) {
         return 0;
     }
-    return clocks_write(thread, at, unit_ns, interval_ns) == 0
-               ? clocks_write(thread, at + 16, unit_ns, left_ns)
-               : -EFAULT;
+    if (clocks_write(thread, at, unit_ns, interval_ns) != 0) {
+        return -EFAULT;
+    }
+    return clocks_write(thread, at + sizeof(struct timespec), unit_ns, left_ns);
 }
 
 static int64_t timer_read(const struct thread *thread, uint64_t at, uint64_t unit_ns,
                           uint64_t *time_ns, uint64_t *interval_ns)
 {
-    int64_t result = at == 0 ? -EFAULT : clocks_read(thread, at, unit_ns, interval_ns);
+    int64_t result;
 
-    return result == 0 ? clocks_read(thread, at + 16, unit_ns, time_ns) : result;
+    if (at == 0) {
+        return -EFAULT;
+    }
+    result = clocks_read(thread, at, unit_ns, interval_ns);
+    if (result != 0) {
+        return result;
+    }
+    return clocks_read(thread, at + sizeof(struct timespec), unit_ns, time_ns);
 }
 
 HANDLER(alarm)

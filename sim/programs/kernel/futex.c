@@ -52,10 +52,20 @@ static int64_t futex_compare(const struct thread *thread, uint64_t at, int expec
     return value == expected ? 0 : -EAGAIN;
 }
 
-static int64_t futex_wait(struct thread *thread, bool shared, bool absolute)
+/* The arguments of the call. */
+struct futex_call {
+    uint64_t at;
+    int value;           /* the expected one, or the number of threads to wake */
+    uint64_t timeout_at; /* or, for a requeue, the number of threads to move */
+    uint64_t target_at;  /* of a requeue */
+    uint32_t bits;       /* or, for FUTEX_CMP_REQUEUE, the expected value */
+    bool shared, wall;
+};
+
+static int64_t futex_wait(struct thread *thread, const struct futex_call *call, bool absolute)
 {
     struct kernel *kernel = thread->kernel;
-    uint64_t timeout_ns = NEVER;
+    struct wait wait = {.state = THREAD_FUTEX, .timed_out = -ETIMEDOUT};
     int64_t result;
 
     if (thread->now.woken) {
@@ -65,32 +75,39 @@ static int64_t futex_wait(struct thread *thread, bool shared, bool absolute)
         return -ETIMEDOUT;
     }
     /* After a wake-up for a signal, the thread may have missed one for the futex. */
-    result = futex_compare(thread, arg(thread, 0), arg_int(thread, 2));
-    result = result == 0 ? clocks_read(thread, arg(thread, 3), 1, &timeout_ns) : result;
+    result = futex_compare(thread, call->at, call->value);
     if (result != 0) {
         return result;
     }
-    if (absolute && timeout_ns != NEVER) {
-        timeout_ns = clocks_until(kernel, timeout_ns, (arg(thread, 1) & FUTEX_CLOCK_REALTIME) != 0);
+    result = clocks_read(thread, call->timeout_at, 1, &wait.timeout_ns);
+    if (result != 0) {
+        return result;
     }
-    thread->now.futex_at = arg(thread, 0);
-    thread->now.shared = shared;
-    thread->now.bits = absolute ? (uint32_t)arg(thread, 5) : FUTEX_BITSET_MATCH_ANY;
+    if (absolute) {
+        wait.timeout_ns = clocks_until(kernel, wait.timeout_ns, call->wall);
+    }
+    /* Source: signal(7). With a timeout, a handler ends the wait despite SA_RESTART. */
+    wait.restarts = wait.timeout_ns == NEVER;
+    thread->now.futex_at = call->at;
+    thread->now.shared = call->shared;
+    thread->now.bits = absolute ? call->bits : FUTEX_BITSET_MATCH_ANY;
     thread->now.order = ++kernel->serial;
-    return thread_wait(thread,
-                       (struct wait){THREAD_FUTEX, timeout_ns, -ETIMEDOUT, timeout_ns == NEVER});
+    return thread_wait(thread, wait);
 }
 
-static int64_t futex_requeue(struct thread *thread, bool shared)
+static int64_t futex_requeue(struct thread *thread, const struct futex_call *call)
 {
-    int64_t count = futex_wake(thread, arg(thread, 0), shared, arg_int(thread, 2));
-    struct thread *waiter;
+    const int moved_max = (int)(uint32_t)call->timeout_at;
+    int64_t count = futex_wake(thread, call->at, call->shared, call->value);
 
-    for (int moved = 0;
-         moved < arg_int(thread, 3) && arg(thread, 4) != arg(thread, 0) &&
-         (waiter = futex_oldest(thread, arg(thread, 0), shared, FUTEX_BITSET_MATCH_ANY)) != NULL;
-         moved++) {
-        waiter->now.futex_at = arg(thread, 4);
+    for (int moved = 0; moved < moved_max && call->target_at != call->at; moved++) {
+        struct thread *waiter =
+            futex_oldest(thread, call->at, call->shared, FUTEX_BITSET_MATCH_ANY);
+
+        if (waiter == NULL) {
+            break;
+        }
+        waiter->now.futex_at = call->target_at;
         count++;
     }
     return count;
@@ -98,24 +115,35 @@ static int64_t futex_requeue(struct thread *thread, bool shared)
 
 HANDLER(futex)
 {
-    int operation = arg_int(thread, 1) & FUTEX_CMD_MASK;
-    bool shared = (arg_int(thread, 1) & FUTEX_PRIVATE_FLAG) == 0;
-    int most = arg_int(thread, 2) > 0 ? arg_int(thread, 2) : 1;
+    const int operation = arg_int(thread, 1);
+    const struct futex_call call = {.at = arg(thread, 0),
+                                    .value = arg_int(thread, 2),
+                                    .timeout_at = arg(thread, 3),
+                                    .target_at = arg(thread, 4),
+                                    .bits = (uint32_t)arg(thread, 5),
+                                    .shared = (operation & FUTEX_PRIVATE_FLAG) == 0,
+                                    .wall = (operation & FUTEX_CLOCK_REALTIME) != 0};
+    /* Source: Linux kernel/futex/waitwake.c, futex_wake, which counts only after a wake-up. */
+    const int most = call.value > 0 ? call.value : 1;
     int64_t result;
 
-    switch (operation) {
+    switch (operation & FUTEX_CMD_MASK) {
     case FUTEX_WAIT:
+        return futex_wait(thread, &call, false);
     case FUTEX_WAIT_BITSET:
-        return futex_wait(thread, shared, operation == FUTEX_WAIT_BITSET);
+        return futex_wait(thread, &call, true);
     case FUTEX_WAKE:
-        return futex_wake(thread, arg(thread, 0), shared, most);
+        return futex_wake(thread, call.at, call.shared, most);
     case FUTEX_WAKE_BITSET:
-        return futex_wake_bits(thread, arg(thread, 0), shared, most, (uint32_t)arg(thread, 5));
+        return futex_wake_bits(thread, call.at, call.shared, most, call.bits);
     case FUTEX_REQUEUE:
-        return futex_requeue(thread, shared);
+        return futex_requeue(thread, &call);
     case FUTEX_CMP_REQUEUE:
-        result = futex_compare(thread, arg(thread, 0), arg_int(thread, 5));
-        return result == 0 ? futex_requeue(thread, shared) : result;
+        result = futex_compare(thread, call.at, (int)call.bits);
+        if (result != 0) {
+            return result;
+        }
+        return futex_requeue(thread, &call);
     default:
         return kernel_refuse(thread->kernel, "a priority-inheriting futex or FUTEX_WAKE_OP",
                              "use ordinary mutexes, and glibc 2.25 or later");

@@ -229,6 +229,8 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee);
 /* The process is exiting or being killed: wait for that, and clean up. Returns CALL_GONE. */
 int64_t process_end(struct kernel *kernel, struct process *process);
 HANDLER(clone);
+HANDLER(fork);
+HANDLER(vfork);
 HANDLER(execve);
 HANDLER(exit);
 HANDLER(exit_group);
@@ -247,6 +249,7 @@ void signals_notice(struct kernel *kernel, struct process *process);
 bool signals_interrupt(struct thread *thread);
 int64_t signals_broken_pipe(struct thread *thread, int flags);
 HANDLER(kill);
+HANDLER(pause);
 HANDLER(sigsuspend);
 HANDLER(sigtimedwait);
 
@@ -265,7 +268,8 @@ HANDLER(clock_gettime);
 HANDLER(clock_getres);
 HANDLER(gettimeofday);
 HANDLER(time);
-HANDLER(sleep);
+HANDLER(nanosleep);
+HANDLER(clock_nanosleep);
 HANDLER(alarm);
 HANDLER(itimer);
 HANDLER(timer_create);
@@ -281,7 +285,9 @@ HANDLER(sysinfo);
 HANDLER(getaffinity);
 HANDLER(getcpu);
 HANDLER(priority);
-HANDLER(usage);
+HANDLER(getrusage);
+HANDLER(times);
+HANDLER(arch_prctl);
 HANDLER(yield);
 HANDLER(prctl);
 

@@ -88,12 +88,18 @@ HANDLER(priority)
     return 20; /* the nice value 0 */
 }
 
-HANDLER(usage)
+HANDLER(getrusage)
 {
-    if (thread->call.number == SYS_getrusage) {
-        return thread_put(thread, arg(thread, 1), &(struct rusage){0}, sizeof(struct rusage));
-    }
-    (void)thread_put(thread, arg(thread, 0), &(struct tms){0}, sizeof(struct tms));
+    const uint64_t usage_at = arg(thread, 1);
+
+    return thread_put(thread, usage_at, &(struct rusage){0}, sizeof(struct rusage));
+}
+
+HANDLER(times)
+{
+    const uint64_t times_at = arg(thread, 0);
+
+    (void)thread_put(thread, times_at, &(struct tms){0}, sizeof(struct tms));
     return (int64_t)(thread->kernel->now_ns / NS_PER_TICK);
 }
 
@@ -105,13 +111,17 @@ HANDLER(yield)
 }
 
 /* A program must not undo what the tracer has set up. */
+HANDLER(arch_prctl)
+{
+    const int option = arg_int(thread, 0);
+
+    return option == ARCH_SET_CPUID ? -ENODEV : CALL_PASSES;
+}
+
 HANDLER(prctl)
 {
-    int option = arg_int(thread, 0);
+    const int option = arg_int(thread, 0);
 
-    if (thread->call.number == SYS_arch_prctl) {
-        return option == ARCH_SET_CPUID ? -ENODEV : CALL_PASSES;
-    }
     if (option == PR_SET_DUMPABLE) { /* its memory could not be read any more */
         return 0;
     }

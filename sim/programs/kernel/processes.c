@@ -57,12 +57,8 @@ static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t 
     }
 }
 
-HANDLER(clone)
+static int64_t process_clone(struct thread *thread, uint64_t flags, uint64_t clear_at)
 {
-    uint64_t number = thread->call.number;
-    uint64_t flags = number == SYS_clone   ? arg(thread, 0)
-                     : number == SYS_vfork ? CLONE_VM | CLONE_VFORK
-                                           : 0;
     bool same_process = (flags & CLONE_THREAD) != 0;
     struct tracee *child;
 
@@ -77,11 +73,29 @@ HANDLER(clone)
     child = tracee_clone(thread->tracee, same_process);
     if (child != NULL && same_process) {
         thread_make(thread->process, thread->kernel, child)->clear_at =
-            (flags & CLONE_CHILD_CLEARTID) != 0 ? arg(thread, 3) : 0;
+            (flags & CLONE_CHILD_CLEARTID) != 0 ? clear_at : 0;
     } else if (child != NULL) {
         process_fork(thread, child, flags);
     }
     return CALL_ANSWERED;
+}
+
+HANDLER(clone)
+{
+    const uint64_t flags = arg(thread, 0);
+    const uint64_t child_id_at = arg(thread, 3);
+
+    return process_clone(thread, flags, child_id_at);
+}
+
+HANDLER(fork)
+{
+    return process_clone(thread, 0, 0);
+}
+
+HANDLER(vfork)
+{
+    return process_clone(thread, CLONE_VM | CLONE_VFORK, 0);
 }
 
 static void process_detach(struct process *process)

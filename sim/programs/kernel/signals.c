@@ -105,23 +105,35 @@ HANDLER(kill)
     return result;
 }
 
+HANDLER(pause)
+{
+    return thread_wait(thread, (struct wait){.state = THREAD_SLEEPS, .timeout_ns = NEVER});
+}
+
 HANDLER(sigsuspend)
 {
-    thread->now.mask_at = thread->call.number == SYS_pause ? 0 : arg(thread, 0);
-    return thread_wait(thread, (struct wait){THREAD_SLEEPS, NEVER, 0, false});
+    const uint64_t mask_at = arg(thread, 0);
+
+    thread->now.mask_at = mask_at;
+    return call_pause(thread);
 }
 
 HANDLER(sigtimedwait)
 {
+    const uint64_t wanted_at = arg(thread, 0);
+    const uint64_t timeout_at = arg(thread, 2);
+    struct wait wait = {.state = THREAD_SLEEPS, .timed_out = -EAGAIN};
     uint64_t wanted;
-    uint64_t timeout_ns;
-    int64_t result = clocks_read(thread, arg(thread, 2), 1, &timeout_ns);
+    int64_t result = clocks_read(thread, timeout_at, 1, &wait.timeout_ns);
 
-    if (result != 0 || !tracee_read(thread->tracee, arg(thread, 0), &wanted, sizeof(wanted))) {
-        return result != 0 ? result : -EFAULT;
+    if (result != 0) {
+        return result;
+    }
+    if (!tracee_read(thread->tracee, wanted_at, &wanted, sizeof(wanted))) {
+        return -EFAULT;
     }
     if ((tracee_get_signals(thread->tracee).pending & wanted) != 0) {
         return CALL_PASSES;
     }
-    return thread_wait(thread, (struct wait){THREAD_SLEEPS, timeout_ns, -EAGAIN, false});
+    return thread_wait(thread, wait);
 }
