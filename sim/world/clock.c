@@ -72,11 +72,13 @@ void sim_set_clock(struct sim *sim, uint32_t process, const struct sim_clock *cl
 {
     struct sim_process *p;
     uint64_t mono_us;
+    bool jumps;
 
     ENSURE(process < sim->process_count);
     ENSURE(clock->rate_ppm >= -500000 && clock->rate_ppm <= 1000000);
     p = sim->processes[process];
     mono_us = sim_clock_mono(p, sim->now_us);
+    jumps = clock->offset_ms != p->clock.offset_ms || (p->clock.frozen && !clock->frozen);
     if (p->clock.frozen) {
         p->frozen_us += (int64_t)clock_passed(p, sim->now_us);
     }
@@ -92,8 +94,8 @@ void sim_set_clock(struct sim *sim, uint32_t process, const struct sim_clock *cl
         p->rate_set_us = sim->now_us;
     }
     p->clock = *clock;
-    if (p->up) {
-        sim_wake_set(sim, p, p->wake_mono_us);
+    if (p->up) { /* a program may be waiting for a time of day */
+        sim_wake_set(sim, p, jumps && p->program != NULL ? mono_us : p->wake_mono_us);
     }
 }
 

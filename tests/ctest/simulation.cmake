@@ -91,6 +91,7 @@ function(programs_test name group seconds file)
 endfunction()
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults)
+programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads host_locks)
 programs_test(words simulation 6 words.py)
 programs_test(servers simulation 25 servers.py failover worlds shutdown read_back planted)
 programs_test(services simulation 20 clusters.py workloads mistakes topologies broadcast kinds failed_restart placeholders)

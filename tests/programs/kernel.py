@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Tests the tracer and the kernel model. usage: kernel.py PROGRAM [CHECK...]"""
 import difflib
+import fcntl
 import os
 import re
 import signal
@@ -14,14 +15,27 @@ from support.checks import check, expect, expect_text, wait_until
 DETAILS = ('--trace', 'messages')
 
 
-def system_calls():
-    execute('cc', '-O1', '-o', 'syscalls', HERE / 'syscalls.c')
-    os.mkdir('real')
-    real = execute('./syscalls', 'real', stdin=subprocess.DEVNULL).splitlines()
+def compare(name):
+    """The program of this name prints the same on Linux and in the simulator."""
+    execute('cc', '-O1', '-pthread', '-o', name, HERE / f'{name}.c')
+    os.mkdir(f'real-{name}')
+    real = execute(f'./{name}', f'real-{name}', stdin=subprocess.DEVNULL).splitlines()
     expect('the last line on Linux', real[-1], 'done')
     for seed in ([], ['--seed', '1'], ['--seed', '2']):
-        simulated = printed(play('run 60s', './syscalls {data}', *DETAILS, *seed))
+        simulated = printed(play('run 60s', f'./{name} {{data}}', *DETAILS, *seed))
         check(simulated == real, '\n'.join(difflib.unified_diff(real, simulated, 'Linux', 'simulator', n=0)))
+
+
+def system_calls():
+    compare('syscalls')
+
+
+def time_calls():
+    compare('time_calls')
+
+
+def process_calls():
+    compare('process_calls')
 
 
 def replays(command):
@@ -151,5 +165,49 @@ def clock_faults():
     expect('the wall clock', printed(output), ['first 1', 'second 103'])
 
 
-main([system_calls, racy_c, racy_java, racy_go, racy_python, containment, no_survivors, errors, disk_faults,
-      clock_faults])
+def wall_deadlines():
+    """Only a deadline that is a time of day moves when the wall clock jumps."""
+    execute('cc', '-O1', '-pthread', '-o', 'deadlines', HERE / 'deadlines.c')
+    for jump, absolute in (('+6s', 4), ('+100s', 2), ('-5s', 15)):
+        ended = dict(line.split() for line in printed(play(f'at 2s jump c1 {jump}\nrun 20s', './deadlines')))
+        expect(f'the ends of waits for 10 s with a jump of {jump}', ended, {
+            **dict.fromkeys(('sleep', 'futex', 'timerfd', 'timer'), str(absolute)),
+            **dict.fromkeys(('relative-sleep', 'relative-timerfd', 'monotonic-futex'), '10')})
+
+
+def clock_reads():
+    """A read of the clock takes 200 ns, but a loop that waits for a far time still ends soon."""
+    command = script('''import ctypes, time
+libc, now = ctypes.CDLL(None), ctypes.create_string_buffer(16)
+for name, count, read in (("gettimeofday", 100000, lambda: libc.gettimeofday(now, None)),
+                          ("time", 100000, lambda: libc.time(None)), ("monotonic", 200000, time.monotonic),
+                          ("raw", 10000, lambda: libc.syscall(96, now, None))):
+    start = time.monotonic()
+    for _ in range(count):
+        read()
+    print(name, round((time.monotonic() - start) / count * 1e7) * 100)
+    time.sleep(0.1)
+while time.monotonic() < 3 or time.process_time() < 3:
+    pass
+print("ended")
+''')
+    expect('nanoseconds for a read', printed(play('run 10s', command)),
+           ['gettimeofday 200', 'time 200', 'monotonic 200', 'raw 200', 'ended'])
+
+
+def host_locks():
+    """A lock on a file of the host neither waits for a real lock, nor is one."""
+    command = script('''import fcntl
+file = open("app.py")
+fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+print("locked")
+''')
+    with open('app.py', 'a') as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        expect('the output', printed(play('run 1s', command)), ['locked'])
+
+
+main([system_calls, time_calls, process_calls, racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
+      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, host_locks])

@@ -2,6 +2,8 @@
  *
  * usage: syscalls FOLDER. Nothing that is printed may depend on timing, addresses or ports. */
 #define _GNU_SOURCE
+#include "show.h"
+
 #include <arpa/inet.h>
 #include <dirent.h>
 #include <errno.h>
@@ -31,21 +33,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SHOW(call) show(#call, (long)(call))
-#define MS         1000000L
-
 static char buffer[1 << 20];
 static volatile sig_atomic_t handled;
-
-static long show(const char *call, long result)
-{
-    if (result < 0) {
-        printf("%s: %s\n", call, strerrorname_np(errno));
-    } else {
-        printf("%s: %ld\n", call, result);
-    }
-    return result;
-}
 
 /* The events of a descriptor, after waiting for `wanted`. */
 static int events(int descriptor, short wanted)
@@ -55,14 +44,6 @@ static int events(int descriptor, short wanted)
     (void)poll(&item, 1, wanted == 0 ? 0 : 10000);
     item.events = POLLIN | POLLOUT | POLLRDHUP;
     return poll(&item, 1, 0) < 0 ? -1 : item.revents;
-}
-
-static long now_ns(clockid_t clock)
-{
-    struct timespec now;
-
-    clock_gettime(clock, &now);
-    return now.tv_sec * 1000 * MS + now.tv_nsec;
 }
 
 static void handle(int number)

@@ -1,9 +1,9 @@
-/* clocks.c - the time of a program, sleeps and timers. */
+/* clocks.c - the clocks of a program, and its sleeps.
+ *
+ * Every deadline is kept on the monotonic clock. Those that the program has given as a time of day
+ * move when the wall clock jumps. */
 #include "sim/programs/kernel/kernel_in.h"
 
-#include <fcntl.h>
-#include <signal.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 
@@ -13,18 +13,46 @@
 #define NAP_STEP_NS  250000u
 #define SECONDS_MAX  4000000000u
 
+/* Source: Linux include/linux/posix-timers_types.h. A negative clock is ~id << 3 | these bits. */
+#define CPU_CLOCK_OF_THREAD 4
+#define CPU_CLOCK_KIND      3 /* with both bits, the id is the descriptor of a device */
+
+uint64_t clocks_shift(uint64_t due_ns, int64_t jump_ns)
+{
+    if (due_ns == NEVER) {
+        return NEVER;
+    }
+    if (jump_ns > 0 && (uint64_t)jump_ns >= due_ns) {
+        return 0;
+    }
+    return due_ns - (uint64_t)jump_ns;
+}
+
+static void clocks_jump(struct kernel *kernel, int64_t jump_ns)
+{
+    kernel->wall_ns += jump_ns;
+    for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
+        struct thread *thread = LIST_ITEM(at, struct thread, link);
+
+        if (thread->now.follows_wall) {
+            thread->deadline_ns = clocks_shift(thread->deadline_ns, jump_ns);
+        }
+    }
+    timers_jump(kernel, jump_ns);
+}
+
 void clocks_set(struct kernel *kernel, const struct input *in)
 {
-    uint64_t mono_ns = in->mono_us * 1000;
-    int64_t wall_ns = in->wall_ms * 1000000 - (int64_t)mono_ns;
+    const uint64_t mono_ns = in->mono_us * 1000;
+    const int64_t jump_ns = in->wall_ms * 1000000 - (int64_t)mono_ns - kernel->wall_ns;
     struct sim_timing timing;
 
     sim_get_timing(kernel->run->sim, kernel->number, &timing);
     if (in->kind == IN_BOOT) { /* many programs seed their generators with the time */
         kernel->now_ns = mono_ns + rand_below(&kernel->entropy, AHEAD_NS);
     }
-    if (wall_ns > kernel->wall_ns + WALL_STEP_NS || wall_ns < kernel->wall_ns - WALL_STEP_NS) {
-        kernel->wall_ns = wall_ns;
+    if (jump_ns > WALL_STEP_NS || jump_ns < -(int64_t)WALL_STEP_NS) {
+        clocks_jump(kernel, jump_ns);
     }
     kernel->now_ns = kernel->now_ns > mono_ns ? kernel->now_ns : mono_ns;
     kernel->frozen = timing.clock.frozen;
@@ -60,21 +88,22 @@ int64_t clocks_write(const struct thread *thread, uint64_t at, uint64_t unit_ns,
     return thread_put(thread, at, time, sizeof(time));
 }
 
-static bool is_wall(int clock)
+uint64_t clocks_now(const struct kernel *kernel, struct clock clock)
 {
-    return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
-}
-
-static uint64_t clocks_now(const struct kernel *kernel, bool wall)
-{
-    return kernel->now_ns + (wall ? (uint64_t)kernel->wall_ns : 0);
+    if (clock.cpu_ns != NULL) {
+        return *clock.cpu_ns;
+    }
+    return kernel->now_ns + (clock.wall ? (uint64_t)kernel->wall_ns : 0);
 }
 
 uint64_t clocks_until(const struct kernel *kernel, uint64_t point_ns, bool wall)
 {
-    uint64_t now_ns = clocks_now(kernel, wall);
+    const uint64_t now_ns = clocks_now(kernel, (struct clock){.wall = wall});
 
-    return point_ns == NEVER ? NEVER : (point_ns > now_ns ? point_ns - now_ns : 0);
+    if (point_ns == NEVER) {
+        return NEVER;
+    }
+    return point_ns > now_ns ? point_ns - now_ns : 0;
 }
 
 uint64_t clocks_left(const struct thread *thread)
@@ -82,49 +111,131 @@ uint64_t clocks_left(const struct thread *thread)
     return clocks_until(thread->kernel, thread->deadline_ns, false);
 }
 
-/* ---- reading clocks; those of CPU time follow the monotonic one ---- */
+/* ---- reading clocks ---- */
+
+static bool clocks_find_cpu(struct thread *thread, int id, struct clock *clock)
+{
+    const pid_t owner_id = (pid_t)(~(uint32_t)id >> 3);
+    const struct thread *owner = owner_id == 0 ? thread : thread_find(thread->kernel, owner_id);
+
+    if (owner == NULL || (id & CPU_CLOCK_KIND) == CPU_CLOCK_KIND) {
+        return false;
+    }
+    if ((id & CPU_CLOCK_OF_THREAD) != 0) {
+        clock->cpu_ns = &owner->cpu_ns;
+        return owner->process == thread->process;
+    }
+    clock->cpu_ns = &owner->process->cpu_ns;
+    return true;
+}
+
+bool clocks_find(struct thread *thread, int id, struct clock *clock)
+{
+    *clock = (struct clock){.only_read = id == CLOCK_MONOTONIC_RAW || id == CLOCK_REALTIME_COARSE ||
+                                         id == CLOCK_MONOTONIC_COARSE};
+    switch (id) {
+    case CLOCK_REALTIME:
+    case CLOCK_REALTIME_COARSE:
+    case CLOCK_REALTIME_ALARM:
+    case CLOCK_TAI:
+        clock->wall = true;
+        return true;
+    case CLOCK_MONOTONIC:
+    case CLOCK_MONOTONIC_COARSE:
+    case CLOCK_MONOTONIC_RAW:
+    case CLOCK_BOOTTIME:
+    case CLOCK_BOOTTIME_ALARM:
+        return true;
+    case CLOCK_PROCESS_CPUTIME_ID:
+        clock->cpu_ns = &thread->process->cpu_ns;
+        return true;
+    case CLOCK_THREAD_CPUTIME_ID:
+        clock->cpu_ns = &thread->cpu_ns;
+        return true;
+    default:
+        return id < 0 && clocks_find_cpu(thread, id, clock);
+    }
+}
 
 HANDLER(clock_gettime)
 {
-    if (arg_int(thread, 0) > CLOCK_TAI) {
+    const int id = arg_int(thread, 0);
+    const uint64_t time_at = arg(thread, 1);
+    struct clock clock;
+
+    if (!clocks_find(thread, id, &clock)) {
         return -EINVAL;
     }
-    thread->now.polled = true;
-    return clocks_write(thread, arg(thread, 1), 1,
-                        clocks_now(thread->kernel, is_wall(arg_int(thread, 0))));
+    if (time_at == 0) {
+        return -EFAULT;
+    }
+    thread->now.read_clock = true;
+    return clocks_write(thread, time_at, 1, clocks_now(thread->kernel, clock));
 }
 
 HANDLER(clock_getres)
 {
-    return clocks_write(thread, arg(thread, 1), 1, 1);
+    const int id = arg_int(thread, 0);
+    const uint64_t resolution_at = arg(thread, 1);
+    struct clock clock;
+
+    if (!clocks_find(thread, id, &clock)) {
+        return -EINVAL;
+    }
+    return clocks_write(thread, resolution_at, 1, 1);
 }
 
 HANDLER(gettimeofday)
 {
-    thread->now.polled = true;
-    (void)thread_put(thread, arg(thread, 1), &(struct timezone){0}, sizeof(struct timezone));
-    return clocks_write(thread, arg(thread, 0), 1000, clocks_now(thread->kernel, true));
+    const uint64_t time_at = arg(thread, 0);
+    const uint64_t zone_at = arg(thread, 1);
+    const uint64_t now_ns = clocks_now(thread->kernel, (struct clock){.wall = true});
+
+    thread->now.read_clock = true;
+    if (clocks_write(thread, time_at, 1000, now_ns) != 0) {
+        return -EFAULT;
+    }
+    return thread_put(thread, zone_at, &(struct timezone){0}, sizeof(struct timezone));
 }
 
 HANDLER(time)
 {
-    int64_t seconds = (int64_t)(clocks_now(thread->kernel, true) / NS_PER_SECOND);
+    const uint64_t seconds_at = arg(thread, 0);
+    const int64_t seconds =
+        (int64_t)(clocks_now(thread->kernel, (struct clock){.wall = true}) / NS_PER_SECOND);
 
-    thread->now.polled = true;
-    return thread_put(thread, arg(thread, 0), &seconds, sizeof(seconds)) == 0 ? seconds : -EFAULT;
+    thread->now.read_clock = true;
+    if (thread_put(thread, seconds_at, &seconds, sizeof(seconds)) != 0) {
+        return -EFAULT;
+    }
+    return seconds;
 }
 
-static int64_t sleep_for(struct thread *thread, uint64_t time_ns, uint64_t rest_at)
-{
-    int64_t result;
+/* ---- sleeping ---- */
 
+static int64_t sleep_on(struct thread *thread, struct clock clock, bool absolute,
+                        uint64_t request_at, uint64_t rest_at)
+{
+    uint64_t time_ns;
+    int64_t result = clocks_read(thread, request_at, 1, &time_ns);
+
+    if (request_at == 0) {
+        return -EFAULT;
+    }
+    if (result != 0) {
+        return result;
+    }
+    if (absolute) {
+        time_ns = clocks_until(thread->kernel, time_ns, clock.wall);
+        thread->now.follows_wall = clock.wall;
+    }
     /* Any sleep may last longer. Go's monitor thread would otherwise wake every 20 us. */
     if (!thread->now.again && time_ns > 0 && time_ns < NAP_NS) {
         time_ns += (uint64_t)NAP_STEP_NS * thread->naps;
         thread->naps += time_ns < NAP_NS ? 1 : 0;
     }
     result = thread_wait(thread, (struct wait){.state = THREAD_SLEEPS, .timeout_ns = time_ns});
-    if (result == CALL_ANSWERED) { /* by a signal */
+    if (result == CALL_ANSWERED && !absolute) { /* by a signal */
         (void)clocks_write(thread, rest_at, 1, clocks_left(thread));
     }
     return result;
@@ -134,238 +245,26 @@ HANDLER(nanosleep)
 {
     const uint64_t request_at = arg(thread, 0);
     const uint64_t rest_at = arg(thread, 1);
-    uint64_t time_ns;
-    int64_t result = clocks_read(thread, request_at, 1, &time_ns);
 
-    if (result != 0) {
-        return result;
-    }
-    return sleep_for(thread, time_ns, rest_at);
+    return sleep_on(thread, (struct clock){0}, false, request_at, rest_at);
 }
 
 HANDLER(clock_nanosleep)
 {
-    const int clock = arg_int(thread, 0);
+    const int id = arg_int(thread, 0);
     const int flags = arg_int(thread, 1);
     const uint64_t request_at = arg(thread, 2);
     const uint64_t rest_at = arg(thread, 3);
-    uint64_t time_ns;
-    int64_t result = clocks_read(thread, request_at, 1, &time_ns);
+    struct clock clock;
 
-    if (result != 0) {
-        return result;
-    }
-    if ((flags & TIMER_ABSTIME) != 0) {
-        return sleep_for(thread, clocks_until(thread->kernel, time_ns, is_wall(clock)), 0);
-    }
-    return sleep_for(thread, time_ns, rest_at);
-}
-
-/* ---- timers ---- */
-
-/* Move a due timer to its next time, and return how often it has expired. */
-static uint64_t expire(uint64_t now_ns, uint64_t *due_ns, uint64_t interval_ns)
-{
-    uint64_t count = interval_ns == 0 ? 1 : (now_ns - *due_ns) / interval_ns + 1;
-
-    *due_ns = interval_ns == 0 || interval_ns == NEVER ? NEVER : *due_ns + count * interval_ns;
-    return count;
-}
-
-uint64_t clocks_fire(struct kernel *kernel)
-{
-    uint64_t next_ns = NEVER;
-
-    for (struct list *at = kernel->timers.next; at != &kernel->timers; at = at->next) {
-        struct object *timer = LIST_ITEM(at, struct object, member);
-
-        if (timer->due_ns <= kernel->now_ns) {
-            timer->count += expire(kernel->now_ns, &timer->due_ns, timer->interval_ns);
-            object_touch(kernel, timer);
-        }
-        next_ns = timer->count == 0 && timer->due_ns < next_ns ? timer->due_ns : next_ns;
-    }
-    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
-        struct process *process = LIST_ITEM(at, struct process, link);
-
-        for (struct alarm *it = process->alarms; it < process->alarms + ALARMS_MAX; it++) {
-            if (!it->used || it->idle || it->signal == 0) {
-                continue;
-            }
-            if (it->due_ns <= kernel->now_ns) {
-                (void)expire(kernel->now_ns, &it->due_ns, it->interval_ns);
-                signals_send(kernel, process, it->signal);
-            }
-            next_ns = it->due_ns < next_ns ? it->due_ns : next_ns;
-        }
-    }
-    return next_ns;
-}
-
-static uint64_t due_after(const struct kernel *kernel, uint64_t time_ns)
-{
-    return time_ns == 0 || time_ns == NEVER ? NEVER : kernel->now_ns + time_ns;
-}
-
-/* Write a struct itimerspec or itimerval. */
-static int64_t timer_write(const struct thread *thread, uint64_t at, uint64_t unit_ns,
-                           uint64_t due_ns, uint64_t interval_ns)
-{
-    uint64_t left_ns = due_ns == NEVER ? 0 : clocks_until(thread->kernel, due_ns, false);
-
-    if (at == 0) {
-        return 0;
-    }
-    if (clocks_write(thread, at, unit_ns, interval_ns) != 0) {
-        return -EFAULT;
-    }
-    return clocks_write(thread, at + sizeof(struct timespec), unit_ns, left_ns);
-}
-
-static int64_t timer_read(const struct thread *thread, uint64_t at, uint64_t unit_ns,
-                          uint64_t *time_ns, uint64_t *interval_ns)
-{
-    int64_t result;
-
-    if (at == 0) {
-        return -EFAULT;
-    }
-    result = clocks_read(thread, at, unit_ns, interval_ns);
-    if (result != 0) {
-        return result;
-    }
-    return clocks_read(thread, at + sizeof(struct timespec), unit_ns, time_ns);
-}
-
-HANDLER(alarm)
-{
-    struct alarm *alarm = thread->process->alarms;
-    uint64_t left_ns = clocks_until(thread->kernel, alarm->due_ns, false);
-
-    alarm->due_ns = due_after(thread->kernel, (arg(thread, 0) & UINT32_MAX) * NS_PER_SECOND);
-    alarm->interval_ns = 0;
-    if (left_ns == NEVER) {
-        return 0;
-    }
-    return left_ns < NS_PER_SECOND ? 1 : (int64_t)((left_ns + NS_PER_SECOND / 2) / NS_PER_SECOND);
-}
-
-/* The timers of CPU time never expire, because computation takes none. */
-HANDLER(itimer)
-{
-    struct alarm *alarm = thread->process->alarms;
-    bool sets = thread->call.number == SYS_setitimer;
-    bool real = arg_int(thread, 0) == ITIMER_REAL;
-    uint64_t time_ns = 0;
-    uint64_t interval_ns = 0;
-    int64_t result = sets ? timer_read(thread, arg(thread, 1), 1000, &time_ns, &interval_ns) : 0;
-
-    if (result == 0) {
-        result = timer_write(thread, arg(thread, sets ? 2 : 1), 1000, real ? alarm->due_ns : NEVER,
-                             real ? alarm->interval_ns : 0);
-    }
-    if (result == 0 && sets && real) {
-        alarm->due_ns = due_after(thread->kernel, time_ns);
-        alarm->interval_ns = interval_ns;
-    }
-    return result;
-}
-
-HANDLER(timer_create)
-{
-    struct alarm *alarms = thread->process->alarms;
-    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGALRM};
-    int clock = arg_int(thread, 0);
-    int id = 0;
-
-    if (arg(thread, 1) != 0 &&
-        !tracee_read(thread->tracee, arg(thread, 1), &event, sizeof(event))) {
-        return -EFAULT;
-    }
-    if (event.sigev_notify != SIGEV_SIGNAL && event.sigev_notify != SIGEV_NONE) {
-        return kernel_refuse(thread->kernel, "a timer that signals one thread",
-                             "use timerfd_create, or SIGEV_SIGNAL");
-    }
-    if (event.sigev_notify == SIGEV_SIGNAL && (event.sigev_signo < 1 || event.sigev_signo > 64)) {
+    if (!clocks_find(thread, id, &clock)) {
         return -EINVAL;
     }
-    while (id + 1 < (int)ALARMS_MAX && alarms[id + 1].used) {
-        id++;
+    if (clock.only_read || id == CLOCK_THREAD_CPUTIME_ID) {
+        return -EOPNOTSUPP;
     }
-    if (id + 1 == (int)ALARMS_MAX) {
-        return -EAGAIN;
+    if (clock.cpu_ns != NULL) {
+        return unsupported(thread, EOPNOTSUPP, "a sleep on a clock of CPU time", NO_ADVICE);
     }
-    alarms[id + 1] = (struct alarm){
-        .used = true,
-        .wall = is_wall(clock),
-        .idle = clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID,
-        .signal = event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo,
-        .due_ns = NEVER};
-    return thread_put(thread, arg(thread, 2), &id, sizeof(id));
-}
-
-/* timerfd_settime, timer_settime and their gettime have the same arguments. */
-static int64_t timer_change(struct thread *thread, bool sets, bool wall, uint64_t *due_ns,
-                            uint64_t *interval_ns)
-{
-    uint64_t time_ns = 0;
-    uint64_t every_ns = 0;
-    int64_t result = sets ? timer_read(thread, arg(thread, 2), 1, &time_ns, &every_ns) : 0;
-
-    if (result == 0) {
-        result = timer_write(thread, arg(thread, sets ? 3 : 1), 1, *due_ns, *interval_ns);
-    }
-    if (result != 0 || !sets) {
-        return result;
-    }
-    if (time_ns != 0 && (arg_int(thread, 1) & TIMER_ABSTIME) != 0) {
-        time_ns = clocks_until(thread->kernel, time_ns, wall);
-        time_ns = time_ns == 0 ? 1 : time_ns;
-    }
-    *due_ns = due_after(thread->kernel, time_ns);
-    *interval_ns = every_ns;
-    return 0;
-}
-
-HANDLER(timer)
-{
-    uint64_t call = thread->call.number;
-    int id = arg_int(thread, 0);
-    struct alarm *alarm;
-
-    if (id < 0 || id >= (int)ALARMS_MAX - 1 || !thread->process->alarms[id + 1].used) {
-        return -EINVAL;
-    }
-    alarm = &thread->process->alarms[id + 1];
-    alarm->used = call != SYS_timer_delete;
-    if (call == SYS_timer_delete || call == SYS_timer_getoverrun) {
-        return 0;
-    }
-    return timer_change(thread, call == SYS_timer_settime, alarm->wall, &alarm->due_ns,
-                        &alarm->interval_ns);
-}
-
-HANDLER(timerfd_create)
-{
-    struct object *timer =
-        object_make(thread->kernel, OBJECT_TIMER, O_RDWR | (arg_int(thread, 1) & O_NONBLOCK));
-
-    timer->wall = is_wall(arg_int(thread, 0));
-    timer->due_ns = NEVER;
-    list_push(&thread->kernel->timers, &timer->member);
-    return descriptor_open(thread, timer, arg_int(thread, 1));
-}
-
-HANDLER(timerfd_time)
-{
-    struct object *timer = descriptor_find(thread, arg_int(thread, 0));
-    bool sets = thread->call.number == SYS_timerfd_settime;
-    int64_t result;
-
-    if (timer == NULL || timer->kind != OBJECT_TIMER) {
-        return descriptor_is_open(thread, arg_int(thread, 0)) ? -EINVAL : -EBADF;
-    }
-    result = timer_change(thread, sets, timer->wall, &timer->due_ns, &timer->interval_ns);
-    timer->count = sets && result == 0 ? 0 : timer->count;
-    return result;
+    return sleep_on(thread, clock, (flags & TIMER_ABSTIME) != 0, request_at, rest_at);
 }

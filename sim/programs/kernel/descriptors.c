@@ -2,6 +2,7 @@
  *
  * For each such descriptor, Linux has an unconnected socket of the same number. It therefore
  * allocates the numbers, and closes them on exec, as it would for the real thing. */
+#define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -130,34 +131,47 @@ int64_t descriptor_open(struct thread *thread, struct object *object, int flags)
 
 HANDLER(close)
 {
-    if (descriptor_find(thread, arg_int(thread, 0)) != NULL) {
-        descriptor_set(thread->kernel, thread->process, arg_int(thread, 0), NULL);
+    const int descriptor = arg_int(thread, 0);
+
+    if (descriptor_find(thread, descriptor) != NULL) {
+        descriptor_set(thread->kernel, thread->process, descriptor, NULL);
     }
+    locks_notice(thread->kernel);
     return CALL_PASSES;
 }
 
 HANDLER(close_range)
 {
-    uint32_t last = (uint32_t)arg(thread, 1);
+    const uint32_t first = (uint32_t)arg(thread, 0);
+    const uint32_t last = (uint32_t)arg(thread, 1);
+    const uint32_t flags = (uint32_t)arg(thread, 2);
 
-    if (((uint32_t)arg(thread, 2) & ~CLOSE_RANGE_CLOEXEC) != 0) {
+    if ((flags & ~(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE)) != 0) {
         return -EINVAL;
     }
-    for (uint32_t i = (uint32_t)arg(thread, 0);
-         arg_int(thread, 2) == 0 && i <= last && i < (uint32_t)thread->process->table_end; i++) {
+    if ((flags & CLOSE_RANGE_UNSHARE) != 0) {
+        return unsupported_probe(thread, EINVAL, "CLOSE_RANGE_UNSHARE",
+                                 "kernels before 5.9 lack it too");
+    }
+    if (flags == CLOSE_RANGE_CLOEXEC) {
+        return CALL_PASSES;
+    }
+    for (uint32_t i = first; i <= last && i < (uint32_t)thread->process->table_end; i++) {
         descriptor_set(thread->kernel, thread->process, (int)i, NULL);
     }
+    locks_notice(thread->kernel);
     return CALL_PASSES;
 }
 
 HANDLER(dup)
 {
     struct object *object = descriptor_find(thread, arg_int(thread, 0));
-    int64_t result = tracee_execute(thread->tracee);
+    const int64_t result = tracee_execute(thread->tracee);
 
     if (result >= 0 && (object != NULL || descriptor_find(thread, (int)result) != NULL)) {
         descriptor_set(thread->kernel, thread->process, (int)result, object);
     }
+    locks_notice(thread->kernel);
     return result;
 }
 
@@ -166,29 +180,55 @@ static void set_nonblocking(struct object *object, bool nonblocking)
     object->flags = nonblocking ? object->flags | O_NONBLOCK : object->flags & ~O_NONBLOCK;
 }
 
+static int64_t fcntl_pipe_size(struct thread *thread, const struct object *object, bool sets)
+{
+    const uint32_t size = (uint32_t)arg(thread, 2);
+
+    if (object->kind != OBJECT_PIPE || object->socket != NULL) {
+        return -EBADF;
+    }
+    if (sets && size != PIPE_BYTES) {
+        return unsupported_probe(thread, EPERM, "another size of a pipe (F_SETPIPE_SZ)",
+                                 "Linux also refuses that beyond the limits of a user");
+    }
+    return PIPE_BYTES;
+}
+
+/* Linux answers the other commands for the file, or for the socket that stands in for an object. */
 HANDLER(fcntl)
 {
+    const int command = arg_int(thread, 1);
+    const int flags = arg_int(thread, 2);
     struct object *object = descriptor_find(thread, arg_int(thread, 0));
-    int command = arg_int(thread, 1);
 
+    if (locks_has_command(command)) {
+        return locks_fcntl(thread);
+    }
+    if (command == F_NOTIFY || command == F_SETLEASE) {
+        return unsupported(thread, EINVAL, "signals for changes of files (F_NOTIFY or F_SETLEASE)",
+                           "turn off the watching of files");
+    }
     if (object != NULL && (command == F_DUPFD || command == F_DUPFD_CLOEXEC)) {
         return call_dup(thread);
     }
-    if (object == NULL || object->kind == OBJECT_FILE || command == F_GETFD || command == F_SETFD) {
+    if (object == NULL || object->kind == OBJECT_FILE) {
         return CALL_PASSES;
     }
-    if (command == F_SETFL && (arg_int(thread, 2) & O_ASYNC) != 0) {
-        return kernel_refuse(thread->kernel, "O_ASYNC", "use poll or epoll");
+    if (command == F_SETFL && (flags & O_ASYNC) != 0) {
+        return unsupported(thread, EINVAL, "signal-driven input (O_ASYNC)", NO_ADVICE);
     }
     if (command == F_SETFL) {
-        set_nonblocking(object, (arg_int(thread, 2) & O_NONBLOCK) != 0);
+        set_nonblocking(object, (flags & O_NONBLOCK) != 0);
         return 0;
     }
-    return command == F_GETFL ? object->flags : -EINVAL;
+    if (command == F_GETPIPE_SZ || command == F_SETPIPE_SZ) {
+        return fcntl_pipe_size(thread, object, command == F_SETPIPE_SZ);
+    }
+    return command == F_GETFL ? object->flags : CALL_PASSES;
 }
 
 /* The output looks like a terminal, because programs would otherwise buffer their lines. */
-static int64_t ioctl_terminal(const struct thread *thread, uint32_t request)
+static int64_t ioctl_terminal(struct thread *thread, uint32_t request)
 {
     static const uint8_t settings[TERMIOS_BYTES];
     static const struct winsize size = {.ws_row = 50, .ws_col = 200};
@@ -196,8 +236,11 @@ static int64_t ioctl_terminal(const struct thread *thread, uint32_t request)
     if (request == TCGETS) {
         return thread_put(thread, arg(thread, 2), settings, sizeof(settings));
     }
-    return request == TIOCGWINSZ ? thread_put(thread, arg(thread, 2), &size, sizeof(size))
-                                 : -ENOTTY;
+    if (request == TIOCGWINSZ) {
+        return thread_put(thread, arg(thread, 2), &size, sizeof(size));
+    }
+    return unsupported_probe(thread, ENOTTY, "the control of a terminal",
+                             "the output of a service is seldom a terminal");
 }
 
 HANDLER(ioctl)
@@ -209,6 +252,9 @@ HANDLER(ioctl)
     if (object == NULL || object->kind == OBJECT_FILE || request == FIOCLEX ||
         request == FIONCLEX) {
         return CALL_PASSES;
+    }
+    if (request == FIOASYNC) {
+        return unsupported(thread, ENOTTY, "signal-driven input (O_ASYNC)", NO_ADVICE);
     }
     if (request == FIONBIO) {
         if (!tracee_read(thread->tracee, arg(thread, 2), &number, sizeof(number))) {

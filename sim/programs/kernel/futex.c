@@ -3,7 +3,27 @@
 
 #include <linux/futex.h>
 
-/* Processes share a futex only at the same address, as they do after a fork. */
+#define PAGE_BYTES 4096u
+
+/* Source: Linux kernel/futex/core.c, get_futex_key. A shared futex is a place in a file or in
+ * shared memory, which processes may map at any address. */
+static bool futex_is_same(const struct thread *waiter, const struct thread *waker, uint64_t at,
+                          bool shared)
+{
+    struct tracee_place one;
+    struct tracee_place other;
+
+    if (waiter->process->space == waker->process->space && waiter->now.futex_at == at) {
+        return true;
+    }
+    if (!shared || !waiter->now.shared || waiter->now.futex_at % PAGE_BYTES != at % PAGE_BYTES) {
+        return false;
+    }
+    return tracee_shared_place(waker->tracee, at, &one) &&
+           tracee_shared_place(waiter->tracee, waiter->now.futex_at, &other) &&
+           one.device == other.device && one.inode == other.inode && one.offset == other.offset;
+}
+
 static struct thread *futex_oldest(const struct thread *waker, uint64_t at, bool shared,
                                    uint32_t bits)
 {
@@ -13,10 +33,10 @@ static struct thread *futex_oldest(const struct thread *waker, uint64_t at, bool
     for (struct list *link = all->next; link != all; link = link->next) {
         struct thread *thread = LIST_ITEM(link, struct thread, link);
 
-        if (thread->state == THREAD_FUTEX && thread->now.futex_at == at &&
+        if (thread->state == THREAD_FUTEX && !thread->process->stopped &&
             (thread->now.bits & bits) != 0 &&
-            (thread->process->space == waker->process->space || (shared && thread->now.shared)) &&
-            (oldest == NULL || thread->now.order < oldest->now.order)) {
+            (oldest == NULL || thread->now.order < oldest->now.order) &&
+            futex_is_same(thread, waker, at, shared)) {
             oldest = thread;
         }
     }
@@ -52,6 +72,21 @@ static int64_t futex_compare(const struct thread *thread, uint64_t at, int expec
     return value == expected ? 0 : -EAGAIN;
 }
 
+/* Each waiter compares its word again. */
+void futex_notice(struct kernel *kernel)
+{
+    for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
+        struct thread *thread = LIST_ITEM(at, struct thread, link);
+        uint32_t word;
+
+        if (thread->state == THREAD_FUTEX && thread->now.shared &&
+            tracee_read(thread->tracee, thread->now.futex_at, &word, sizeof(word)) &&
+            (word & FUTEX_OWNER_DIED) != 0) {
+            thread_wake(thread);
+        }
+    }
+}
+
 /* The arguments of the call. */
 struct futex_call {
     uint64_t at;
@@ -74,16 +109,17 @@ static int64_t futex_wait(struct thread *thread, const struct futex_call *call, 
     if (thread->now.again && kernel->now_ns >= thread->deadline_ns) {
         return -ETIMEDOUT;
     }
+    result = clocks_read(thread, call->timeout_at, 1, &wait.timeout_ns);
+    if (result != 0) {
+        return result;
+    }
     /* After a wake-up for a signal, the thread may have missed one for the futex. */
     result = futex_compare(thread, call->at, call->value);
     if (result != 0) {
         return result;
     }
-    result = clocks_read(thread, call->timeout_at, 1, &wait.timeout_ns);
-    if (result != 0) {
-        return result;
-    }
     if (absolute) {
+        thread->now.follows_wall = call->wall;
         wait.timeout_ns = clocks_until(kernel, wait.timeout_ns, call->wall);
     }
     /* Source: signal(7). With a timeout, a handler ends the wait despite SA_RESTART. */
@@ -98,8 +134,12 @@ static int64_t futex_wait(struct thread *thread, const struct futex_call *call, 
 static int64_t futex_requeue(struct thread *thread, const struct futex_call *call)
 {
     const int moved_max = (int)(uint32_t)call->timeout_at;
-    int64_t count = futex_wake(thread, call->at, call->shared, call->value);
+    int64_t count;
 
+    if (call->value < 0 || moved_max < 0 || call->target_at % sizeof(uint32_t) != 0) {
+        return -EINVAL;
+    }
+    count = futex_wake(thread, call->at, call->shared, call->value);
     for (int moved = 0; moved < moved_max && call->target_at != call->at; moved++) {
         struct thread *waiter =
             futex_oldest(thread, call->at, call->shared, FUTEX_BITSET_MATCH_ANY);
@@ -125,9 +165,20 @@ HANDLER(futex)
                                     .wall = (operation & FUTEX_CLOCK_REALTIME) != 0};
     /* Source: Linux kernel/futex/waitwake.c, futex_wake, which counts only after a wake-up. */
     const int most = call.value > 0 ? call.value : 1;
+    const int command = operation & FUTEX_CMD_MASK;
     int64_t result;
 
-    switch (operation & FUTEX_CMD_MASK) {
+    if (command > FUTEX_LOCK_PI2 || command == FUTEX_FD ||
+        (call.wall && command != FUTEX_WAIT_BITSET && command < FUTEX_WAIT_REQUEUE_PI)) {
+        return -ENOSYS;
+    }
+    if (call.at % sizeof(uint32_t) != 0) {
+        return -EINVAL;
+    }
+    if (call.bits == 0 && (command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET)) {
+        return -EINVAL;
+    }
+    switch (command) {
     case FUTEX_WAIT:
         return futex_wait(thread, &call, false);
     case FUTEX_WAIT_BITSET:
@@ -144,8 +195,10 @@ HANDLER(futex)
             return result;
         }
         return futex_requeue(thread, &call);
+    case FUTEX_WAKE_OP:
+        return unsupported(thread, ENOSYS, "FUTEX_WAKE_OP", "use a build for glibc 2.25 or later");
     default:
-        return kernel_refuse(thread->kernel, "a priority-inheriting futex or FUTEX_WAKE_OP",
-                             "use ordinary mutexes, and glibc 2.25 or later");
+        return unsupported(thread, ENOSYS, "a mutex with priority inheritance",
+                           "turn off its options for real-time scheduling");
     }
 }

@@ -21,12 +21,27 @@
 #define PATH_BYTES      4096u
 #define NAME_BYTES      256u /* of a path on the simulated disk, below its folder */
 #define PARTS_MAX       1024u
+#define PIPE_BYTES      65536u
+#define SIGNALS_MAX     64
 #define POLL_READ_ENDED 0x2000u /* POLLRDHUP */
 
 #define CALL_PASSES   (-5000) /* Linux executes the call */
 #define CALL_WAITS    (-5001)
 #define CALL_ANSWERED (-5002) /* the tracee has its result */
 #define CALL_GONE     (-5003) /* the thread must not be touched any more */
+
+/* ---- time ---- */
+struct clock {
+    const uint64_t *cpu_ns; /* the CPU time of a thread or process; NULL for other clocks */
+    bool wall;
+    bool only_read; /* Linux has neither sleeps nor timers for it */
+};
+struct timer {
+    struct clock clock;
+    uint64_t due_ns, interval_ns; /* on the monotonic clock, unless it measures CPU time */
+    bool follows_wall;            /* it was set to a time of day */
+    bool cancels;                 /* TFD_TIMER_CANCEL_ON_SET */
+};
 
 /* ---- objects: what a descriptor refers to, unless that is a file of the host or of /tmp ---- */
 enum object_kind {
@@ -67,20 +82,20 @@ struct object {
     struct list items;     /* EPOLL */
     uint64_t count;        /* EVENT, TIMER; OUTPUT: the descriptor that it began as */
     bool semaphore;        /* EVENT */
-    bool wall;             /* TIMER */
-    uint64_t due_ns, interval_ns;
-    struct node *node; /* FILE */
-    int copy, reader;  /* FILE: descriptors of the simulator, or -1 */
+    struct timer timer;    /* TIMER */
+    struct node *node;     /* FILE */
+    int copy, reader;      /* FILE: descriptors of the simulator, or -1 */
 };
 
 /* ---- processes and threads ---- */
-#define ALARMS_MAX 17u
+#define ALARMS_MAX 67u /* the three of setitimer, and 64 of timer_create */
 /* A timer that sends a signal. */
 struct alarm {
-    bool used, wall;
-    bool idle;  /* it measures CPU time, which never passes */
-    int signal; /* 0: none */
-    uint64_t due_ns, interval_ns;
+    bool used, fired;
+    int signal;            /* 0: none */
+    struct thread *target; /* NULL: the whole process */
+    uint64_t value, overruns;
+    struct timer timer;
 };
 struct process {
     struct list link;
@@ -90,8 +105,20 @@ struct process {
     struct process *space; /* the process whose memory it uses */
     struct object *table[DESCRIPTORS_MAX];
     int table_end; /* above the highest descriptor that it has had */
-    uint64_t child_exits;
-    struct alarm alarms[ALARMS_MAX]; /* the first is that of alarm and setitimer */
+    uint64_t cpu_ns;
+    int nice;
+    struct alarm alarms[ALARMS_MAX];
+    uint32_t alarm_end; /* above the highest one that it has used */
+    bool stopped;
+    bool doomed;    /* it has received SIGKILL, and ends before any other thread runs */
+    int job_signal; /* that has stopped or continued it, until its parent has seen that */
+    const struct thread *creator; /* whose exit sends `death_signal`; may be NULL */
+    int death_signal;
+    /* As a parent: */
+    uint64_t child_changes; /* exits, stops and continuations */
+    uint64_t child_flags;   /* the SA_* flags of its action for SIGCHLD */
+    uint32_t zombies;
+    bool adopts; /* PR_SET_CHILD_SUBREAPER */
 };
 
 enum thread_state {
@@ -100,7 +127,8 @@ enum thread_state {
     THREAD_POLLS, /* waits for one of `waited` */
     THREAD_FUTEX,
     THREAD_DISK,
-    THREAD_CHILD, /* waits for the exit of a child */
+    THREAD_CHILD, /* waits for a change of a child */
+    THREAD_LOCK,  /* waits for a lock on a file */
     THREAD_LENDS, /* is in vfork */
     THREAD_EXITED /* the first thread of a process, until the others end */
 };
@@ -117,17 +145,24 @@ struct thread {
     uint64_t deadline_ns;
     struct tracee_call call;
     bool has_call;
-    uint64_t clear_at;      /* the futex that its exit wakes */
-    uint64_t children_seen; /* 1 + child_exits at a wait that has found no child; else 0 */
-    uint32_t fruitless;     /* calls in a row that only poll */
-    uint32_t naps;          /* short sleeps since its last other wait */
-    bool signalled;         /* a signal may be pending for it */
+    uint64_t clear_at; /* the futex that its exit wakes */
+    pid_t id;          /* see thread_id */
+    uint64_t cpu_ns;
+    bool retries; /* see thread_retry */
+    struct tracee_call retried;
+    uint64_t retried_changes;
+    uint32_t clock_stops;  /* for reads of the clock, since its last call of another kind */
+    uint64_t clock_cpu_ns; /* its cpu_ns before those */
+    uint32_t fruitless;    /* calls in a row that only poll */
+    uint32_t naps;         /* short sleeps since its last other wait */
+    bool signalled;        /* a signal may be pending for it */
     struct waited *waited;
     uint32_t waited_count, waited_room;
-    struct {        /* cleared for each call */
-        bool again; /* the handler has returned CALL_WAITS before */
-        bool timed; /* deadline_ns is set */
-        bool polled;
+    struct {               /* cleared for each call */
+        bool again;        /* the handler has returned CALL_WAITS before */
+        bool timed;        /* deadline_ns is set */
+        bool follows_wall; /* that deadline is a time of day */
+        bool polled, read_clock;
         bool woken, shared; /* by a futex call */
         uint32_t bits;
         uint64_t futex_at, order;
@@ -159,6 +194,9 @@ struct kernel {
     int64_t wall_ns;           /* the wall clock minus now_ns */
     uint64_t serial;           /* the last number for a connection, port, tag or futex wait */
     uint64_t busy_stops;
+    uint64_t unlocks; /* calls that may have released a lock on a file */
+    bool has_locks;
+    bool has_doomed;
     bool frozen;   /* its clocks stand still */
     bool changed;  /* an object may have become ready */
     bool executed; /* the first execve has succeeded */
@@ -189,12 +227,20 @@ int64_t unsupported(struct thread *thread, int error, const char *what, const ch
 /* The same for a feature that many real machines lack, such as IPv6, so that programs probe for it.
  * It is never blamed for an exit, and passes --strict. `reason` says why it is harmless. */
 int64_t unsupported_probe(struct thread *thread, int error, const char *what, const char *reason);
+/* Like `unsupported`, if no call can fail for it. */
+void unsupported_note(struct kernel *kernel, const char *what, const char *advice);
 
 /* ---- schedule.c ---- */
 void schedule_run(struct kernel *kernel);
 struct thread *thread_make(struct process *process, struct kernel *kernel, struct tracee *tracee);
 void thread_drop(struct thread *thread);
+/* Its number for the program. That of a process is the one of its first thread. */
+pid_t thread_id(struct thread *thread);
+/* NULL if there is no such thread. */
+struct thread *thread_find(const struct kernel *kernel, pid_t id);
 void thread_wake(struct thread *thread);
+/* Wake the threads in this state; those of all processes if `process` is NULL. */
+void threads_wake(struct kernel *kernel, const struct process *process, enum thread_state state);
 struct wait {
     enum thread_state state;
     uint64_t timeout_ns; /* from the first attempt of the call */
@@ -204,6 +250,13 @@ struct wait {
 int64_t thread_wait(struct thread *thread, struct wait wait);
 /* Call this before thread_wait with THREAD_POLLS. `events` are those of poll. */
 void thread_watch(struct thread *thread, struct object *object, uint32_t events);
+
+/* If only Linux knows whether a call must wait, the handler executes a form that does not block.
+ * When that finds nothing, thread_retry makes the thread repeat its call. The handler then calls
+ * thread_retry_wait as long as `changes`, a count of the relevant events, is the same. */
+void thread_retry(struct thread *thread, uint64_t changes);
+bool thread_retry_is_early(struct thread *thread, uint64_t changes);
+int64_t thread_retry_wait(struct thread *thread, enum thread_state state);
 
 static inline int arg_int(const struct thread *thread, uint32_t nth)
 {
@@ -228,6 +281,9 @@ int64_t calls_handle(struct thread *thread);
 struct process *process_make(struct kernel *kernel, struct tracee *tracee);
 /* The process is exiting or being killed: wait for that, and clean up. Returns CALL_GONE. */
 int64_t process_end(struct kernel *kernel, struct process *process);
+/* End it as SIGKILL does, before the next thread runs. */
+void process_doom(struct kernel *kernel, struct process *process);
+void processes_end_doomed(struct kernel *kernel);
 HANDLER(clone);
 HANDLER(fork);
 HANDLER(vfork);
@@ -235,13 +291,36 @@ HANDLER(execve);
 HANDLER(exit);
 HANDLER(exit_group);
 HANDLER(set_tid_address);
-HANDLER(wait);
+
+/* ---- children.c ---- */
+/* Does `id`, as kill and wait4 take it, name the process? */
+bool process_matches(const struct process *caller, const struct process *process, pid_t id);
+/* A child of this process has ended, stopped or continued. */
+void children_notice(struct kernel *kernel, struct process *parent);
+/* The default action of a stop signal. */
+void process_stop(struct kernel *kernel, struct process *process, int number);
+void process_continue(struct kernel *kernel, struct process *process);
+HANDLER(wait4);
+HANDLER(waitid);
+
+/* ---- locks.c ---- */
+/* A lock on a file may have been released. */
+void locks_notice(struct kernel *kernel);
+bool locks_has_command(int command);
+int64_t locks_fcntl(struct thread *thread);
+HANDLER(flock);
 
 /* ---- futex.c ---- */
 int64_t futex_wake(struct thread *thread, uint64_t at, bool shared, int most);
+/* A thread has ended, so Linux may have marked its robust mutexes. */
+void futex_notice(struct kernel *kernel);
 HANDLER(futex);
 
 /* ---- signals.c ---- */
+static inline uint64_t signal_bit(int number)
+{
+    return 1ull << (number - 1);
+}
 void signals_send(struct kernel *kernel, struct process *process, int number);
 /* Linux may have made a signal pending for the process. */
 void signals_notice(struct kernel *kernel, struct process *process);
@@ -249,14 +328,20 @@ void signals_notice(struct kernel *kernel, struct process *process);
 bool signals_interrupt(struct thread *thread);
 int64_t signals_broken_pipe(struct thread *thread, int flags);
 HANDLER(kill);
+HANDLER(tkill);
+HANDLER(tgkill);
+HANDLER(sigaction);
 HANDLER(pause);
 HANDLER(sigsuspend);
 HANDLER(sigtimedwait);
 
 /* ---- clocks.c ---- */
 void clocks_set(struct kernel *kernel, const struct input *in);
-/* Fire the timers that are due, and return the time of the next one. */
-uint64_t clocks_fire(struct kernel *kernel);
+/* The deadline for the same time of day, after a jump of the wall clock. */
+uint64_t clocks_shift(uint64_t due_ns, int64_t jump_ns);
+/* False if the program has no clock with this number. */
+bool clocks_find(struct thread *thread, int id, struct clock *clock);
+uint64_t clocks_now(const struct kernel *kernel, struct clock clock);
 /* Read a struct timespec or, with `unit_ns` 1000, a struct timeval. NULL gives NEVER. Returns 0 or
  * -errno. */
 int64_t clocks_read(const struct thread *thread, uint64_t at, uint64_t unit_ns, uint64_t *time_ns);
@@ -270,12 +355,26 @@ HANDLER(gettimeofday);
 HANDLER(time);
 HANDLER(nanosleep);
 HANDLER(clock_nanosleep);
+
+/* ---- timers.c ---- */
+/* Fire the timers that are due, and return the time of the next one. */
+uint64_t timers_fire(struct kernel *kernel);
+void timers_jump(struct kernel *kernel, int64_t jump_ns);
+/* A process begins or has called execve, or a thread ends. */
+void timers_begin(struct process *process);
+void timers_exec(struct process *process);
+void timers_forget(const struct thread *thread);
 HANDLER(alarm);
-HANDLER(itimer);
+HANDLER(setitimer);
+HANDLER(getitimer);
 HANDLER(timer_create);
-HANDLER(timer);
+HANDLER(timer_settime);
+HANDLER(timer_gettime);
+HANDLER(timer_getoverrun);
+HANDLER(timer_delete);
 HANDLER(timerfd_create);
-HANDLER(timerfd_time);
+HANDLER(timerfd_settime);
+HANDLER(timerfd_gettime);
 
 /* ---- machine.c ---- */
 const uint8_t *machine_noise(struct kernel *kernel, size_t len);
@@ -284,7 +383,9 @@ HANDLER(uname);
 HANDLER(sysinfo);
 HANDLER(getaffinity);
 HANDLER(getcpu);
-HANDLER(priority);
+HANDLER(getpriority);
+HANDLER(setpriority);
+HANDLER(setaffinity);
 HANDLER(getrusage);
 HANDLER(times);
 HANDLER(arch_prctl);
@@ -332,6 +433,7 @@ uint32_t pipe_ready(const struct object *object);
 int64_t pipe_send(struct thread *thread, struct object *object, const struct transfer *transfer);
 void pipe_close(struct kernel *kernel, struct object *object);
 HANDLER(pipe);
+HANDLER(socketpair);
 HANDLER(eventfd);
 void output_write(struct kernel *kernel, struct object *object, struct span bytes);
 void output_flush(struct kernel *kernel, struct object *object);

@@ -1,4 +1,5 @@
 /* pipes.c - pipes, socket pairs and eventfd: the channels inside one program. */
+#define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -7,7 +8,6 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
-#define PIPE_BYTES        65536u
 #define PIPE_ATOMIC_BYTES 4096u /* a shorter write is never split */
 #define PAIR_BYTES        212992u
 
@@ -66,19 +66,13 @@ void pipe_close(struct kernel *kernel, struct object *object)
     }
 }
 
-HANDLER(pipe)
+static int64_t pipe_open(struct thread *thread, bool pair, int flags, uint64_t at)
 {
     struct kernel *kernel = thread->kernel;
-    bool pair = thread->call.number == SYS_socketpair;
-    int flags = thread->call.number == SYS_pipe ? 0 : arg_int(thread, 1);
-    uint64_t at = arg(thread, pair ? 3 : 0);
     struct object *ends[2];
     int numbers[2];
     int64_t result;
 
-    if (pair && (flags & ~(O_NONBLOCK | O_CLOEXEC)) != SOCK_STREAM) {
-        return kernel_refuse(kernel, "a socket pair for messages", "use SOCK_STREAM");
-    }
     result = tracee_substitute(
         thread->tracee, &(struct tracee_call){SYS_pipe2, {at, (uint64_t)(flags & O_CLOEXEC)}});
     if (result != 0 || !tracee_read(thread->tracee, at, numbers, sizeof(numbers))) {
@@ -95,11 +89,53 @@ HANDLER(pipe)
     return 0;
 }
 
+HANDLER(pipe)
+{
+    const uint64_t numbers_at = arg(thread, 0);
+    const int flags = thread->call.number == SYS_pipe ? 0 : arg_int(thread, 1);
+
+    if ((flags & ~(O_NONBLOCK | O_CLOEXEC | O_DIRECT)) != 0) {
+        return -EINVAL;
+    }
+    if ((flags & O_DIRECT) != 0) {
+        return unsupported(thread, EINVAL, "a pipe for packets (O_DIRECT)", NO_ADVICE);
+    }
+    return pipe_open(thread, false, flags, numbers_at);
+}
+
+HANDLER(socketpair)
+{
+    const int domain = arg_int(thread, 0);
+    const int flags = arg_int(thread, 1) & (SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const int type = arg_int(thread, 1) & ~flags;
+    const int protocol = arg_int(thread, 2);
+    const uint64_t numbers_at = arg(thread, 3);
+
+    if (type < 0 || type > SOCK_PACKET) {
+        return -EINVAL;
+    }
+    if (domain != AF_UNIX) {
+        return domain == AF_INET ? -EOPNOTSUPP : -EAFNOSUPPORT;
+    }
+    if (protocol != 0 && protocol != PF_UNIX) {
+        return -EPROTONOSUPPORT;
+    }
+    if (type != SOCK_STREAM) {
+        return unsupported(thread, ESOCKTNOSUPPORT,
+                           "a socket pair for messages (SOCK_DGRAM or SOCK_SEQPACKET)", NO_ADVICE);
+    }
+    return pipe_open(thread, true, flags, numbers_at);
+}
+
 HANDLER(eventfd)
 {
-    int flags = thread->call.number == SYS_eventfd ? 0 : arg_int(thread, 1);
-    struct object *event = object_make(thread->kernel, OBJECT_EVENT, O_RDWR | (flags & O_NONBLOCK));
+    const int flags = thread->call.number == SYS_eventfd ? 0 : arg_int(thread, 1);
+    struct object *event;
 
+    if ((flags & ~(EFD_NONBLOCK | EFD_CLOEXEC | EFD_SEMAPHORE)) != 0) {
+        return -EINVAL;
+    }
+    event = object_make(thread->kernel, OBJECT_EVENT, O_RDWR | (flags & O_NONBLOCK));
     event->count = (uint32_t)arg(thread, 0);
     event->semaphore = (flags & EFD_SEMAPHORE) != 0;
     return descriptor_open(thread, event, flags);

@@ -6,14 +6,12 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #define TASKS_MAX 2000u
 #define CLONE_FORBIDDEN                                                                           \
     (CLONE_NEWNS | CLONE_NEWCGROUP | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWUSER | CLONE_NEWPID | \
-     CLONE_NEWNET | CLONE_UNTRACED | CLONE_PARENT)
+     CLONE_NEWNET | CLONE_UNTRACED | CLONE_PARENT | CLONE_PIDFD)
 
 struct process *process_make(struct kernel *kernel, struct tracee *tracee)
 {
@@ -21,7 +19,7 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee)
 
     list_push(&kernel->processes, &process->link);
     process->space = process;
-    process->alarms[0] = (struct alarm){.used = true, .signal = SIGALRM, .due_ns = NEVER};
+    timers_begin(process);
     process->first = thread_make(process, kernel, tracee);
     return process;
 }
@@ -39,6 +37,17 @@ static uint32_t count_threads(const struct kernel *kernel, const struct process 
     return count;
 }
 
+/* A child that has ended keeps its number until its parent waits for it. */
+static uint32_t count_tasks(const struct kernel *kernel)
+{
+    uint32_t count = count_threads(kernel, NULL);
+
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        count += LIST_ITEM(at, struct process, link)->zombies;
+    }
+    return count;
+}
+
 /* ---- clone and execve ---- */
 
 static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t flags)
@@ -47,6 +56,9 @@ static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t 
     struct process *child = process_make(thread->kernel, tracee);
 
     child->parent = parent;
+    child->creator = thread;
+    child->child_flags = parent->child_flags;
+    child->nice = parent->nice;
     child->space = (flags & CLONE_VM) != 0 ? parent->space : child;
     for (int i = 0; i < parent->table_end; i++) {
         descriptor_set(thread->kernel, child, i, parent->table[i]);
@@ -63,12 +75,14 @@ static int64_t process_clone(struct thread *thread, uint64_t flags, uint64_t cle
     struct tracee *child;
 
     if ((flags & CLONE_FORBIDDEN) != 0 || same_process != ((flags & CLONE_FILES) != 0)) {
-        return kernel_refuse(thread->kernel, "clone with namespaces or unusual flags",
-                             "run the program outside its container");
+        return unsupported(thread, EINVAL, "clone with namespaces or unusual flags",
+                           "start the program itself, without its container or sandbox");
     }
-    if (count_threads(thread->kernel, NULL) >= TASKS_MAX) {
-        return kernel_refuse(thread->kernel, "more than 2000 threads and processes",
-                             "make its thread pools smaller");
+    if (count_tasks(thread->kernel) >= TASKS_MAX) {
+        return kernel_refuse(thread->kernel,
+                             "more than 2000 threads, processes and children that it has not "
+                             "waited for",
+                             "make its pools of threads or workers smaller");
     }
     child = tracee_clone(thread->tracee, same_process);
     if (child != NULL && same_process) {
@@ -128,8 +142,8 @@ HANDLER(execve)
     int64_t result;
 
     if (thread != process->first || count_threads(kernel, process) > 1) {
-        return kernel_refuse(kernel, "execve in a process with several threads",
-                             "start the other program directly, or as a child");
+        return unsupported(thread, ENOSYS, "execve in a process with several threads",
+                           "start the other program directly, or as a child");
     }
     if (kernel_reads != NULL && !kernel->executed) {
         kernel_reads(kernel->setup->path);
@@ -142,7 +156,9 @@ HANDLER(execve)
     }
     kernel->executed = true;
     thread->clear_at = 0;
-    memset(process->alarms + 1, 0, sizeof(process->alarms) - sizeof(*process->alarms));
+    process->child_flags = 0;
+    timers_exec(process);
+    locks_notice(kernel);
     process_detach(process);
     for (int i = 0; i < process->table_end; i++) {
         if (process->table[i] != NULL && !tracee_path_of(thread->tracee, i, path, sizeof(path))) {
@@ -192,16 +208,62 @@ static void program_end(struct kernel *kernel, int status)
     kernel->over = true;
 }
 
-static void process_tell_parent(struct kernel *kernel, struct process *parent)
+void process_doom(struct kernel *kernel, struct process *process)
 {
-    parent->child_exits++;
-    for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
-        struct thread *thread = LIST_ITEM(at, struct thread, link);
+    process->doomed = true;
+    kernel->has_doomed = true;
+}
 
-        if (thread->process == parent && thread->state == THREAD_CHILD) {
-            thread_wake(thread);
+/* Source: prctl(2). The signal comes when the creating thread ends, not its process. */
+static void send_death_signals(struct kernel *kernel, const struct process *parent,
+                               const struct thread *thread)
+{
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        struct process *child = LIST_ITEM(at, struct process, link);
+
+        if (child->parent != parent || (thread != NULL && child->creator != thread)) {
+            continue;
+        }
+        child->creator = NULL;
+        if (child->death_signal != 0) {
+            signals_send(kernel, child, child->death_signal);
         }
     }
+}
+
+/* Its children pass to the nearest ancestor that has asked for them, or else to init. */
+static void process_leave_children(struct kernel *kernel, const struct process *process)
+{
+    struct process *heir = process->parent;
+
+    while (heir != NULL && !heir->adopts) {
+        heir = heir->parent;
+    }
+    send_death_signals(kernel, process, NULL);
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        struct process *other = LIST_ITEM(at, struct process, link);
+
+        if (other->parent == process) {
+            other->lender = NULL;
+            other->parent = heir;
+        }
+        other->space = other->space == process ? other : other->space;
+    }
+    if (heir != NULL && process->zombies > 0) {
+        heir->zombies += process->zombies;
+        children_notice(kernel, heir);
+        signals_notice(kernel, heir);
+    }
+}
+
+static void process_tell_parent(struct kernel *kernel, struct process *parent)
+{
+    const uint64_t ignored = tracee_get_signals(parent->first->tracee).ignored;
+
+    if ((ignored & signal_bit(SIGCHLD)) == 0 && (parent->child_flags & SA_NOCLDWAIT) == 0) {
+        parent->zombies++;
+    }
+    children_notice(kernel, parent);
     signals_notice(kernel, parent);
 }
 
@@ -216,18 +278,32 @@ int64_t process_end(struct kernel *kernel, struct process *process)
     process_detach(process);
     process_close_all(kernel, process);
     list_take(&process->link);
-    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
-        struct process *other = LIST_ITEM(at, struct process, link);
-
-        other->lender = other->parent == process ? NULL : other->lender;
-        other->parent = other->parent == process ? NULL : other->parent;
-        other->space = other->space == process ? other : other->space;
-    }
+    process_leave_children(kernel, process);
+    locks_notice(kernel);
+    futex_notice(kernel);
     if (process->parent != NULL) {
         process_tell_parent(kernel, process->parent);
     }
     kernel_put(kernel, process, sizeof(*process));
     return CALL_GONE;
+}
+
+/* The end of a process may doom its children, which come later in the list. */
+void processes_end_doomed(struct kernel *kernel)
+{
+    const struct list *all = &kernel->processes;
+
+    for (struct list *at = all->next, *next; kernel->has_doomed && !kernel->over && at != all;
+         at = next) {
+        struct process *process = LIST_ITEM(at, struct process, link);
+
+        next = at->next;
+        if (process->doomed) {
+            tracee_signal(process->first->tracee, SIGKILL, false);
+            (void)process_end(kernel, process);
+        }
+    }
+    kernel->has_doomed = false;
 }
 
 HANDLER(exit_group)
@@ -248,10 +324,13 @@ HANDLER(exit)
         (void)thread_put(thread, thread->clear_at, &zero, sizeof(zero));
         (void)futex_wake(thread, thread->clear_at, false, 1);
     }
+    timers_forget(thread);
+    send_death_signals(thread->kernel, thread->process, thread);
     if (thread == thread->process->first) {
         thread->state = THREAD_EXITED;
     } else {
         tracee_exit_thread(thread->tracee);
+        futex_notice(thread->kernel);
         thread_drop(thread);
     }
     return CALL_GONE;
@@ -261,41 +340,4 @@ HANDLER(set_tid_address)
 {
     thread->clear_at = arg(thread, 0);
     return CALL_PASSES;
-}
-
-/* ---- waiting for children ---- */
-
-/* Linux knows the children, so the call is tried without blocking. If it finds none that has ended,
- * the thread repeats it, and then waits for the next exit. */
-HANDLER(wait)
-{
-    const uint32_t options = thread->call.number == SYS_wait4 ? 2 : 3;
-    struct tracee_call attempt = thread->call;
-    bool blocks = (arg(thread, options) & WNOHANG) == 0;
-    siginfo_t info = {0};
-    int64_t result;
-
-    if (blocks && thread->children_seen == thread->process->child_exits + 1) {
-        result = thread_wait(thread, (struct wait){THREAD_CHILD, NEVER, 0, true});
-        thread->children_seen = result == CALL_WAITS ? thread->children_seen : 0;
-        return result;
-    }
-    attempt.args[options] |= WNOHANG;
-    attempt.args[options + 1] = 0;
-    result = tracee_substitute(thread->tracee, &attempt);
-    thread->children_seen = 0;
-    if (result == 0 && thread->call.number == SYS_waitid) {
-        (void)tracee_read(thread->tracee, arg(thread, 2), &info, sizeof(info));
-    }
-    if (result == 0 && info.si_pid == 0) {
-        thread->now.polled = true;
-        if (blocks) {
-            thread->children_seen = thread->process->child_exits + 1;
-            tracee_repeat(thread->tracee);
-        }
-    } else if (result >= 0) {
-        (void)thread_put(thread, arg(thread, options + 1), &(struct rusage){0},
-                         sizeof(struct rusage));
-    }
-    return CALL_ANSWERED;
 }

@@ -17,6 +17,10 @@
 #define POLLS_PER_DOUBLING 32u
 #define POLL_DELAY_NS      1000u
 #define POLL_DOUBLINGS_MAX 10u
+/* A thread that only reads the clock counts as polling after a million reads, or after so many
+ * stops for those that the vDSO does not answer. */
+#define CLOCK_FREE_NS    (1000000ull * TRACER_READ_NS)
+#define CLOCK_FREE_STOPS 20000u
 
 struct thread *thread_make(struct process *process, struct kernel *kernel, struct tracee *tracee)
 {
@@ -49,6 +53,37 @@ void thread_drop(struct thread *thread)
     kernel_put(kernel, thread, sizeof(*thread));
 }
 
+pid_t thread_id(struct thread *thread)
+{
+    if (thread->id == 0) {
+        thread->id = tracee_get_ids(thread->tracee).thread;
+    }
+    return thread->id;
+}
+
+struct thread *thread_find(const struct kernel *kernel, pid_t id)
+{
+    for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
+        struct thread *thread = LIST_ITEM(at, struct thread, link);
+
+        if (thread_id(thread) == id) {
+            return thread;
+        }
+    }
+    return NULL;
+}
+
+static bool thread_can_run(const struct thread *thread)
+{
+    return thread->state == THREAD_READY && !thread->process->stopped && !thread->process->doomed;
+}
+
+static void thread_spend(struct thread *thread, uint64_t cpu_ns)
+{
+    thread->cpu_ns += cpu_ns;
+    thread->process->cpu_ns += cpu_ns;
+}
+
 /* ---- waiting ---- */
 
 void thread_watch(struct thread *thread, struct object *object, uint32_t events)
@@ -62,6 +97,17 @@ void thread_watch(struct thread *thread, struct object *object, uint32_t events)
 void thread_wake(struct thread *thread)
 {
     thread->state = THREAD_READY;
+}
+
+void threads_wake(struct kernel *kernel, const struct process *process, enum thread_state state)
+{
+    for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
+        struct thread *thread = LIST_ITEM(at, struct thread, link);
+
+        if (thread->state == state && (process == NULL || thread->process == process)) {
+            thread_wake(thread);
+        }
+    }
 }
 
 static int64_t thread_interrupt(struct thread *thread, bool restarts)
@@ -101,6 +147,31 @@ int64_t thread_wait(struct thread *thread, struct wait wait)
     return CALL_WAITS;
 }
 
+void thread_retry(struct thread *thread, uint64_t changes)
+{
+    thread->retries = true;
+    thread->retried = thread->call;
+    thread->retried_changes = changes;
+    tracee_repeat(thread->tracee);
+}
+
+/* A signal handler may make other calls before the repeated one. */
+bool thread_retry_is_early(struct thread *thread, uint64_t changes)
+{
+    thread->retries = thread->retries && thread->retried_changes == changes &&
+                      memcmp(&thread->retried, &thread->call, sizeof(thread->call)) == 0;
+    return thread->retries;
+}
+
+int64_t thread_retry_wait(struct thread *thread, enum thread_state state)
+{
+    const int64_t result =
+        thread_wait(thread, (struct wait){.state = state, .timeout_ns = NEVER, .restarts = true});
+
+    thread->retries = result == CALL_WAITS;
+    return result;
+}
+
 static bool thread_is_due(const struct thread *thread)
 {
     if (thread->deadline_ns <= thread->kernel->now_ns) {
@@ -121,16 +192,16 @@ static uint64_t schedule_wake(struct kernel *kernel, uint64_t *next_ns)
 {
     uint64_t ready = 0;
 
-    *next_ns = clocks_fire(kernel);
+    *next_ns = timers_fire(kernel);
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 
         if (thread->state != THREAD_READY && thread_is_due(thread)) {
             thread_wake(thread);
         }
-        if (thread->state == THREAD_READY) {
+        if (thread_can_run(thread)) {
             ready++;
-        } else if (thread->deadline_ns < *next_ns) {
+        } else if (thread->state != THREAD_READY && thread->deadline_ns < *next_ns) {
             *next_ns = thread->deadline_ns;
         }
     }
@@ -144,18 +215,18 @@ static struct thread *schedule_choose(struct kernel *kernel, uint64_t ready)
     uint64_t skipped;
 
     kernel->urgent = NULL;
-    if (thread != NULL && thread->state == THREAD_READY) {
+    if (thread != NULL && thread_can_run(thread)) {
         return thread;
     }
     thread = kernel->current;
-    if (thread != NULL && thread->state == THREAD_READY &&
+    if (thread != NULL && thread_can_run(thread) &&
         (ready == 1 || rand_below(&kernel->schedule, kernel->switch_one_in) != 0)) {
         return thread;
     }
     skipped = rand_below(&kernel->schedule, ready);
     for (struct list *at = kernel->threads.next;; at = at->next) {
         thread = LIST_ITEM(at, struct thread, link);
-        if (thread->state == THREAD_READY && skipped-- == 0) {
+        if (thread_can_run(thread) && skipped-- == 0) {
             return thread;
         }
     }
@@ -163,17 +234,35 @@ static struct thread *schedule_choose(struct kernel *kernel, uint64_t ready)
 
 /* ---- the turn of a thread ---- */
 
+/* Reads of the clock alone may belong to real work, such as stamping records. */
+static bool thread_reads_for_free(struct thread *thread, bool polled)
+{
+    if (!thread->now.read_clock) {
+        thread->clock_stops = polled ? thread->clock_stops : 0;
+        return false;
+    }
+    if (thread->clock_stops++ == 0) {
+        thread->clock_cpu_ns = thread->cpu_ns;
+    }
+    return thread->clock_stops <= CLOCK_FREE_STOPS &&
+           thread->cpu_ns - thread->clock_cpu_ns < CLOCK_FREE_NS;
+}
+
 static void thread_count_poll(struct thread *thread, bool polled)
 {
     uint32_t doublings;
+    uint64_t delay_ns;
 
     thread->fruitless = polled ? thread->fruitless + 1 : 0;
-    if (thread->fruitless > POLLS_FREE && thread->state == THREAD_READY) {
-        doublings = (thread->fruitless - POLLS_FREE) / POLLS_PER_DOUBLING;
-        doublings = doublings < POLL_DOUBLINGS_MAX ? doublings : POLL_DOUBLINGS_MAX;
-        thread->state = THREAD_SLEEPS;
-        thread->deadline_ns = thread->kernel->now_ns + ((uint64_t)POLL_DELAY_NS << doublings);
+    if (thread->fruitless <= POLLS_FREE || thread->state != THREAD_READY) {
+        return;
     }
+    doublings = (thread->fruitless - POLLS_FREE) / POLLS_PER_DOUBLING;
+    doublings = doublings < POLL_DOUBLINGS_MAX ? doublings : POLL_DOUBLINGS_MAX;
+    delay_ns = (uint64_t)POLL_DELAY_NS << doublings;
+    thread->state = THREAD_SLEEPS;
+    thread->deadline_ns = thread->kernel->now_ns + delay_ns;
+    thread_spend(thread, delay_ns); /* on Linux, it would spin for that time */
 }
 
 /* Returns true if the thread can continue at once. */
@@ -194,19 +283,23 @@ static bool thread_answer(struct thread *thread)
     if (result != CALL_PASSES && result != CALL_ANSWERED) {
         tracee_return(thread->tracee, result);
     }
-    polled = !thread->now.again && (thread->now.polled || result == -EAGAIN);
+    polled =
+        !thread->now.again && (thread->now.polled || thread->now.read_clock || result == -EAGAIN);
     thread_unwatch(thread);
-    memset(&thread->now, 0, sizeof(thread->now));
     thread->has_call = false;
     thread->deadline_ns = NEVER;
-    thread_count_poll(thread, polled);
-    return thread->state == THREAD_READY;
+    if (!thread_reads_for_free(thread, polled)) {
+        thread_count_poll(thread, polled);
+    }
+    memset(&thread->now, 0, sizeof(thread->now));
+    return thread_can_run(thread);
 }
 
 static void thread_run(struct thread *thread)
 {
     struct kernel *kernel = thread->kernel;
     struct tracer_clock *clock = tracer_clock(kernel->tracer);
+    const uint64_t start_ns = kernel->now_ns;
     enum tracee_stop stop;
 
     *clock = (struct tracer_clock){kernel->now_ns, kernel->limit_ns, kernel->wall_ns};
@@ -217,9 +310,12 @@ static void thread_run(struct thread *thread)
         kernel->now_ns = clock->now_ns;
     }
     kernel->now_ns += kernel->frozen ? 0 : TRACER_READ_NS;
+    thread_spend(thread, kernel->now_ns - start_ns);
     thread->has_call = stop == TRACEE_CALLS;
     if (stop == TRACEE_YIELDS) {
         kernel->busy_stops += BUSY_STOPS_MAX / 1000;
+    } else if (stop == TRACEE_STOPS) {
+        process_stop(kernel, thread->process, (int)thread->call.number);
     } else if (stop == TRACEE_DIES) {
         (void)process_end(kernel, thread->process);
     }
@@ -257,6 +353,7 @@ void schedule_run(struct kernel *kernel)
         if (!thread->has_call || thread_answer(thread)) {
             thread_run(thread);
         }
+        processes_end_doomed(kernel);
         if (!kernel->over) {
             schedule_check(kernel);
         }

@@ -4,31 +4,51 @@
 
 #include <signal.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 
-#define SIGNALS_MAX 64
+static void signals_notice_thread(struct thread *thread)
+{
+    thread->signalled = true;
+    if (thread->has_call && thread->state != THREAD_DISK && thread->state != THREAD_EXITED) {
+        thread_wake(thread);
+    }
+}
 
 void signals_notice(struct kernel *kernel, struct process *process)
 {
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 
-        if (process != NULL && thread->process != process) {
-            continue;
-        }
-        thread->signalled = true;
-        if (thread->has_call && thread->state != THREAD_DISK && thread->state != THREAD_EXITED) {
-            thread_wake(thread);
+        if (thread->process == process) {
+            signals_notice_thread(thread);
         }
     }
-    if (process != NULL) { /* Linux prefers the first thread, and Python relies on that */
-        kernel->urgent = process->first;
+    kernel->urgent = process->first; /* Linux prefers the first thread, and Python relies on that */
+}
+
+/* Apply what a signal does to a whole process. A stop signal stays pending in Linux until SIGCONT
+ * discards it, and one that is blocked now acts when tracee_run reports it. */
+static void signals_apply(struct kernel *kernel, const struct thread *target, int number)
+{
+    if (number == SIGKILL) {
+        process_doom(kernel, target->process);
+    } else if (number == SIGCONT) {
+        process_continue(kernel, target->process);
+        signals_notice(kernel, target->process); /* its threads may have missed a futex wake-up */
+    } else if (tracee_is_stop_signal(number)) {
+        const struct tracee_signals signals = tracee_get_signals(target->tracee);
+
+        if (((signals.caught | signals.ignored | signals.blocked) & signal_bit(number)) == 0) {
+            process_stop(kernel, target->process, number);
+        }
     }
 }
 
 void signals_send(struct kernel *kernel, struct process *process, int number)
 {
-    tracee_signal(process->first->tracee, number, false);
+    if (number != SIGKILL) {
+        tracee_signal(process->first->tracee, number, false);
+    }
+    signals_apply(kernel, process->first, number);
     signals_notice(kernel, process);
 }
 
@@ -46,9 +66,7 @@ bool signals_interrupt(struct thread *thread)
                           sizeof(signals.blocked));
     }
     for (int number = 1; number <= SIGNALS_MAX; number++) {
-        uint64_t bit = 1ull << (number - 1);
-
-        if ((signals.pending & ~signals.blocked & bit) != 0 &&
+        if ((signals.pending & ~signals.blocked & signal_bit(number)) != 0 &&
             tracee_signal_matters(&signals, number)) {
             return true;
         }
@@ -64,46 +82,87 @@ int64_t signals_broken_pipe(struct thread *thread, int flags)
     return -EPIPE;
 }
 
-/* A process group counts as the whole program. */
-static struct process *signals_target(const struct thread *thread)
+/* ---- sending ---- */
+
+/* Let Linux check the call and send the signal, which is argument `nth`. SIGKILL would act at once
+ * even on stopped threads, so it is only checked, as signal 0. */
+static int64_t signals_execute(struct thread *thread, uint32_t nth)
 {
-    const struct list *all = &thread->kernel->processes;
+    struct tracee_call check = thread->call;
 
-    if (thread->call.number == SYS_tkill) {
-        return thread->process;
+    if (arg_int(thread, nth) != SIGKILL) {
+        return tracee_execute(thread->tracee);
     }
-    for (struct list *at = all->next; at != all; at = at->next) {
-        struct process *process = LIST_ITEM(at, struct process, link);
-
-        if (arg_int(thread, 0) <= 0 ||
-            tracee_get_signals(process->first->tracee).own_pid == arg_int(thread, 0)) {
-            return process;
-        }
-    }
-    return NULL;
+    check.args[nth] = 0;
+    return tracee_substitute(thread->tracee, &check);
 }
 
-/* SIGKILL acts even on stopped threads, so the model must end their process itself. */
 HANDLER(kill)
 {
-    uint64_t call = thread->call.number;
-    int number = arg_int(thread, call == SYS_tgkill || call == SYS_rt_tgsigqueueinfo ? 2 : 1);
+    const pid_t id = arg_int(thread, 0);
+    const int number = arg_int(thread, 1);
     struct kernel *kernel = thread->kernel;
-    struct process *own = thread->process;
-    struct process *target = number == SIGKILL || call == SYS_kill ? signals_target(thread) : NULL;
-    int64_t result;
+    const int64_t result = signals_execute(thread, 1);
+    struct thread *target;
 
-    if (number == SIGKILL && target != NULL) {
-        tracee_signal(target->first->tracee, SIGKILL, false);
-        (void)process_end(kernel, target);
-        return target == own || kernel->over ? CALL_GONE : 0;
+    if (result != 0 || number == 0) {
+        return result;
     }
-    result = tracee_execute(thread->tracee);
-    if (result == 0 && number != 0) {
-        signals_notice(kernel, arg_int(thread, 0) > 0 ? target : NULL);
+    target = id > 0 ? thread_find(kernel, id) : NULL; /* Linux accepts the id of any thread */
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        struct process *process = LIST_ITEM(at, struct process, link);
+
+        if (target != NULL ? target->process == process
+                           : process_matches(thread->process, process, id)) {
+            signals_apply(kernel, process->first, number);
+            signals_notice(kernel, process);
+        }
+    }
+    return 0;
+}
+
+static int64_t signals_to_thread(struct thread *thread, pid_t id, uint32_t nth)
+{
+    const int number = arg_int(thread, nth);
+    const int64_t result = signals_execute(thread, nth);
+    struct thread *target = result == 0 && number != 0 ? thread_find(thread->kernel, id) : NULL;
+
+    if (target != NULL) {
+        signals_apply(thread->kernel, target, number);
+        signals_notice_thread(target);
     }
     return result;
 }
+
+HANDLER(tkill)
+{
+    const pid_t id = arg_int(thread, 0);
+
+    return signals_to_thread(thread, id, 1);
+}
+
+HANDLER(tgkill)
+{
+    const pid_t id = arg_int(thread, 1);
+
+    return signals_to_thread(thread, id, 2);
+}
+
+/* The filter stops a thread only for SIGCHLD, whose flags /proc does not show. */
+HANDLER(sigaction)
+{
+    const uint64_t action_at = arg(thread, 1);
+    struct {
+        uint64_t handler, flags;
+    } action;
+
+    if (action_at != 0 && tracee_read(thread->tracee, action_at, &action, sizeof(action))) {
+        thread->process->child_flags = action.flags;
+    }
+    return CALL_PASSES;
+}
+
+/* ---- waiting ---- */
 
 HANDLER(pause)
 {
@@ -113,7 +172,15 @@ HANDLER(pause)
 HANDLER(sigsuspend)
 {
     const uint64_t mask_at = arg(thread, 0);
+    const uint64_t mask_len = arg(thread, 1);
+    uint64_t mask;
 
+    if (mask_len != sizeof(mask)) {
+        return -EINVAL;
+    }
+    if (!tracee_read(thread->tracee, mask_at, &mask, sizeof(mask))) {
+        return -EFAULT;
+    }
     thread->now.mask_at = mask_at;
     return call_pause(thread);
 }
@@ -122,17 +189,21 @@ HANDLER(sigtimedwait)
 {
     const uint64_t wanted_at = arg(thread, 0);
     const uint64_t timeout_at = arg(thread, 2);
+    const uint64_t wanted_len = arg(thread, 3);
     struct wait wait = {.state = THREAD_SLEEPS, .timed_out = -EAGAIN};
     uint64_t wanted;
     int64_t result = clocks_read(thread, timeout_at, 1, &wait.timeout_ns);
 
+    if (wanted_len != sizeof(wanted)) {
+        return -EINVAL;
+    }
     if (result != 0) {
         return result;
     }
     if (!tracee_read(thread->tracee, wanted_at, &wanted, sizeof(wanted))) {
         return -EFAULT;
     }
-    if ((tracee_get_signals(thread->tracee).pending & wanted) != 0) {
+    if ((tracee_get_signals(thread->tracee).pending & wanted & ~signal_bit(SIGSTOP)) != 0) {
         return CALL_PASSES;
     }
     return thread_wait(thread, wait);

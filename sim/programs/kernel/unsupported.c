@@ -35,3 +35,8 @@ int64_t unsupported_probe(struct thread *thread, int error, const char *what, co
     unsupported_record(&thread->kernel->program, what, reason, true);
     return -error;
 }
+
+void unsupported_note(struct kernel *kernel, const char *what, const char *advice)
+{
+    unsupported_record(&kernel->program, what, advice, false);
+}

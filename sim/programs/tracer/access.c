@@ -4,8 +4,10 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define STATUS_BYTES 16384u /* of /proc/TID/status, which lists all supplementary groups */
@@ -56,7 +58,58 @@ bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size
     return false;
 }
 
+/* A line of the file is "START-END rw-s OFFSET MAJOR:MINOR INODE PATH". */
+static bool place_parse(const char *line, uint64_t at, struct tracee_place *place)
+{
+    char *rest;
+    const uint64_t start = strtoull(line, &rest, 16);
+    const uint64_t end = strtoull(rest + 1, &rest, 16);
+    unsigned long major_number;
+
+    if (at < start || at >= end || rest[4] != 's') {
+        return false;
+    }
+    place->offset = strtoull(rest + 5, &rest, 16) + at - start;
+    major_number = strtoul(rest, &rest, 16);
+    place->device = makedev((unsigned)major_number, (unsigned)strtoul(rest + 1, &rest, 16));
+    place->inode = strtoull(rest, NULL, 10);
+    return true;
+}
+
+bool tracee_shared_place(const struct tracee *tracee, uint64_t at, struct tracee_place *place)
+{
+    char path[64];
+    struct text text;
+    char *line = NULL;
+    size_t room = 0;
+    bool found = false;
+    FILE *maps;
+
+    text_init(&text, path, sizeof(path));
+    text_format(&text, "/proc/%d/maps", (int)tracee->tid);
+    maps = fopen(path, "re");
+    if (maps == NULL) {
+        return false;
+    }
+    while (!found && getline(&line, &room, maps) > 0) {
+        found = place_parse(line, at, place);
+    }
+    free(line);
+    (void)fclose(maps);
+    return found;
+}
+
 /* ---- descriptors ---- */
+
+bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *status)
+{
+    char link[64];
+    struct text text;
+
+    text_init(&text, link, sizeof(link));
+    text_format(&text, "/proc/%d/fd/%d", (int)tracee->tid, descriptor);
+    return stat(link, status) == 0;
+}
 
 bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room)
 {
@@ -86,7 +139,7 @@ int tracee_borrow(const struct tracee *tracee, int descriptor)
     return copy;
 }
 
-/* ---- signals ---- */
+/* ---- its status ---- */
 
 /* The last number in the line of a status file that begins with `key`. */
 static uint64_t status_field(const char *status, const char *key, int base)
@@ -98,27 +151,54 @@ static uint64_t status_field(const char *status, const char *key, int base)
     return tab == NULL ? 0 : strtoull(tab + 1, NULL, base);
 }
 
-struct tracee_signals tracee_get_signals(const struct tracee *tracee)
+static void status_read(pid_t tid, char status[STATUS_BYTES])
 {
-    char status[STATUS_BYTES];
     struct text path;
     ssize_t len = -1;
     int file;
 
-    text_init(&path, status, sizeof(status));
-    text_format(&path, "/proc/%d/status", (int)tracee->tid);
+    text_init(&path, status, STATUS_BYTES);
+    text_format(&path, "/proc/%d/status", (int)tid);
     file = open(status, O_RDONLY | O_CLOEXEC);
     if (file >= 0) {
-        len = read(file, status, sizeof(status) - 1);
+        len = read(file, status, STATUS_BYTES - 1);
         close(file);
     }
     status[len < 0 ? 0 : len] = 0;
+}
+
+struct tracee_ids tracee_get_ids(const struct tracee *tracee)
+{
+    char status[STATUS_BYTES];
+
+    status_read(tracee->tid, status);
+    return (struct tracee_ids){.thread = (pid_t)status_field(status, "\nNSpid:", 10),
+                               .group = (pid_t)status_field(status, "\nNSpgid:", 10),
+                               .session = (pid_t)status_field(status, "\nNSsid:", 10)};
+}
+
+pid_t tracee_host_pid(const struct tracee *tracee)
+{
+    return tracee->pid;
+}
+
+/* ---- signals ---- */
+
+struct tracee_signals tracee_get_signals(const struct tracee *tracee)
+{
+    char status[STATUS_BYTES];
+
+    status_read(tracee->tid, status);
     return (struct tracee_signals){.pending = status_field(status, "\nSigPnd:", 16) |
                                               status_field(status, "\nShdPnd:", 16),
                                    .blocked = status_field(status, "\nSigBlk:", 16),
                                    .ignored = status_field(status, "\nSigIgn:", 16),
-                                   .caught = status_field(status, "\nSigCgt:", 16),
-                                   .own_pid = (pid_t)status_field(status, "\nNStgid:", 10)};
+                                   .caught = status_field(status, "\nSigCgt:", 16)};
+}
+
+bool tracee_is_stop_signal(int number)
+{
+    return number == SIGSTOP || number == SIGTSTP || number == SIGTTIN || number == SIGTTOU;
 }
 
 bool tracee_signal_matters(const struct tracee_signals *signals, int number)
@@ -127,8 +207,7 @@ bool tracee_signal_matters(const struct tracee_signals *signals, int number)
         return true;
     }
     return (signals->ignored >> (number - 1) & 1) == 0 && number != SIGCHLD && number != SIGURG &&
-           number != SIGWINCH && number != SIGCONT && number != SIGSTOP && number != SIGTSTP &&
-           number != SIGTTIN && number != SIGTTOU;
+           number != SIGWINCH && number != SIGCONT && !tracee_is_stop_signal(number);
 }
 
 void tracee_signal(const struct tracee *tracee, int number, bool thread_only)
@@ -137,5 +216,16 @@ void tracee_signal(const struct tracee *tracee, int number, bool thread_only)
         (void)syscall(SYS_tgkill, tracee->pid, tracee->tid, number);
     } else {
         (void)kill(tracee->pid, number);
+    }
+}
+
+void tracee_queue_signal(const struct tracee *tracee, const void *info, bool thread_only)
+{
+    const int number = ((const siginfo_t *)info)->si_signo;
+
+    if (thread_only) {
+        (void)syscall(SYS_rt_tgsigqueueinfo, tracee->pid, tracee->tid, number, info);
+    } else {
+        (void)syscall(SYS_rt_sigqueueinfo, tracee->pid, number, info);
     }
 }

@@ -5,6 +5,7 @@
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <signal.h>
 #include <stddef.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -33,7 +34,6 @@ const char *filter_install(void)
         ALLOW(SYS_mremap),
         ALLOW(SYS_brk),
         ALLOW(SYS_rt_sigprocmask),
-        ALLOW(SYS_rt_sigaction),
         ALLOW(SYS_rt_sigreturn),
         ALLOW(SYS_sigaltstack),
         ALLOW(SYS_gettid),
@@ -43,6 +43,12 @@ const char *filter_install(void)
         ALLOW(SYS_readlink),
         ALLOW(SYS_access),
         ALLOW(SYS_set_robust_list),
+        /* The flags for SIGCHLD decide what a parent learns about its children. */
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_rt_sigaction, 0, 4),
+        LOAD(args[0]),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SIGCHLD, 0, 1),
+        RETURN(SECCOMP_RET_TRACE),
+        RETURN(SECCOMP_RET_ALLOW),
         /* A shared mapping could change a file behind the simulated disk. */
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 3),
         LOAD(args[3]),

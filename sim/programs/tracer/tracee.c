@@ -85,20 +85,23 @@ void tracee_load(struct tracee *tracee)
     (void)ptrace(PTRACE_GETREGS, tracee->tid, NULL, &tracee->registers);
 }
 
-/* True if the signal ends the process. Job control does not exist, so stop signals are dropped. */
-static bool tracee_take_signal(struct tracee *tracee, int number)
+/* TRACEE_YIELDS if the thread can simply continue. Linux never sees a stop signal act. */
+static enum tracee_stop tracee_take_signal(struct tracee *tracee, int number)
 {
     struct tracee_signals signals;
 
     if (number == SIGSEGV && image_emulate(tracee)) {
-        return false;
+        return TRACEE_YIELDS;
     }
     signals = tracee_get_signals(tracee);
-    if (!tracee_signal_matters(&signals, number)) {
-        return false;
+    if (tracee_signal_matters(&signals, number)) {
+        tracee->signal = number;
+        return (signals.caught >> (number - 1) & 1) == 0 ? TRACEE_DIES : TRACEE_YIELDS;
     }
-    tracee->signal = number;
-    return (signals.caught >> (number - 1) & 1) == 0;
+    if (tracee_is_stop_signal(number) && (signals.ignored >> (number - 1) & 1) == 0) {
+        return TRACEE_STOPS;
+    }
+    return TRACEE_YIELDS;
 }
 
 enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
@@ -107,6 +110,7 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
 
     for (uint32_t traps = 0; traps < TRAPS_MAX; traps++) {
         int status = tracee_step(tracee, PTRACE_CONT);
+        enum tracee_stop stop;
 
         if (status == -1) {
             return TRACEE_FAILED;
@@ -118,9 +122,13 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
                 (struct tracee_call){r->orig_rax, {r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}};
             return TRACEE_CALLS;
         }
-        if (status >> 16 == 0 && tracee_take_signal(tracee, WSTOPSIG(status))) {
+        stop = status >> 16 == 0 ? tracee_take_signal(tracee, WSTOPSIG(status)) : TRACEE_YIELDS;
+        if (stop == TRACEE_DIES) {
             tracee_resume(tracee, PTRACE_CONT);
-            return TRACEE_DIES;
+        }
+        if (stop != TRACEE_YIELDS) {
+            call->number = (uint64_t)WSTOPSIG(status);
+            return stop;
         }
     }
     return TRACEE_YIELDS;

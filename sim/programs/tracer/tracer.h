@@ -10,6 +10,7 @@
 #include "base/span.h"
 #include "base/text.h"
 
+#include <sys/stat.h>
 #include <sys/types.h>
 #include <sys/uio.h>
 
@@ -62,6 +63,7 @@ struct tracee_call {
 enum tracee_stop {
     TRACEE_CALLS,  /* it is about to make the call */
     TRACEE_YIELDS, /* it has handled many signals, or read the cycle counter many times */
+    TRACEE_STOPS,  /* it has taken a stop signal, whose number is in call->number */
     TRACEE_DIES,   /* a signal is ending its process: call tracee_reap */
     TRACEE_FAILED
 };
@@ -89,15 +91,25 @@ void tracee_exit_process(struct tracee *tracee, int code);
 /* Wait for the end of the process, free all its tracees, and return its wait status. */
 int tracee_reap(struct tracee *tracee);
 
+/* The numbers that the program sees. */
+struct tracee_ids {
+    pid_t thread, group, session;
+};
+struct tracee_ids tracee_get_ids(const struct tracee *tracee);
+/* The number of its process for the simulator. */
+pid_t tracee_host_pid(const struct tracee *tracee);
+
 /* ---- signals ---- */
 struct tracee_signals {
     uint64_t pending, blocked, ignored, caught; /* bit n - 1 stands for signal n */
-    pid_t own_pid;                              /* of its process, as the program sees it */
 };
 struct tracee_signals tracee_get_signals(const struct tracee *tracee);
 /* Does the signal run a handler or end the process? */
 bool tracee_signal_matters(const struct tracee_signals *signals, int number);
 void tracee_signal(const struct tracee *tracee, int number, bool thread_only);
+/* `info` is a siginfo_t with a negative code, which Linux passes on unchanged. */
+void tracee_queue_signal(const struct tracee *tracee, const void *info, bool thread_only);
+bool tracee_is_stop_signal(int number);
 
 /* ---- memory and descriptors; false means EFAULT ---- */
 bool tracee_read(const struct tracee *tracee, uint64_t at, void *to, size_t len);
@@ -111,6 +123,13 @@ bool tracee_scatter(const struct tracee *tracee, const struct iovec *parts, size
 bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size_t room);
 /* The path of a descriptor, or of the working directory for AT_FDCWD. False if it is not open. */
 bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room);
+/* The status of the file behind a descriptor. False if it is not open. */
+bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *status);
+/* Where an address is in the file or shared memory behind it. False if its mapping is private. */
+struct tracee_place {
+    uint64_t device, inode, offset;
+};
+bool tracee_shared_place(const struct tracee *tracee, uint64_t at, struct tracee_place *place);
 /* A descriptor of this process for the same open file; -1 on failure. */
 int tracee_borrow(const struct tracee *tracee, int descriptor);
 
