@@ -10,7 +10,7 @@ import socket
 import sys
 
 FIRST, LAST = map(int, os.environ.get("TERRARIUM_TEST_PORTS", "10000..31999").split(".."))
-given: set[int] = set()  # by this program, whose servers may not listen yet
+reserved: list[socket.socket] = []
 
 
 def is_free(port: int) -> bool:
@@ -19,6 +19,18 @@ def is_free(port: int) -> bool:
             one.bind(("", port))
         except OSError:
             return False
+    return True
+
+
+def reserve(port: int) -> bool:
+    """Keeps every process of a test from choosing the port again while this one lives, because its server may not listen yet."""
+    name = socket.socket(socket.AF_UNIX)
+    try:
+        name.bind(f"\0terrarium-test-port-{port}")
+    except OSError:
+        name.close()
+        return False
+    reserved.append(name)
     return True
 
 
@@ -35,8 +47,7 @@ def free_row(count: int) -> int:
     starts = range(FIRST, LAST + 2 - count)
     for first in random.sample(starts, len(starts)):  # other processes of the same test choose ports too
         row = range(first, first + count)
-        if given.isdisjoint(row) and all(map(is_free, row)):
-            given.update(row)
+        if all(map(is_free, row)) and all(map(reserve, row)):
             return first
     raise RuntimeError("the ports %d..%d are used up" % (FIRST, LAST))
 
