@@ -6,7 +6,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
-#include "sim/world/shared_codec.h"
+#include "sim/support/shared_codec.h"
 
 #define LIMITED (GUEST_KEYED | PARAM_LIMITED)
 /* The last line of a random world must allow for the largest value of recovery=. */
@@ -205,7 +205,7 @@ static const struct guest_check checks[] = {
 
 /* ---- the guests ---- */
 
-#define COMMON_LINES "run [5s..20s]", "finally   expect all are up"
+#define COMMON_LINES "run [5s..20s]", "finally   expect all are up", "also fail-fsync"
 static const char *const programs_worlds[] = {COMMON_LINES, "except starve dup reorder", NULL};
 /* Maelstrom's nodes may assume that no message is duplicated. */
 static const char *const durable_worlds[] = {COMMON_LINES, "except starve dup break", NULL};

@@ -242,7 +242,10 @@ static void damage(struct run *run, const struct scn_line *line, const struct sc
 
 struct run_backup {
     uint32_t count;
-    struct file_view files[];
+    struct {
+        struct file_view view;
+        struct sim_file_status status; /* only of a program's file */
+    } files[];
 };
 
 static void backup(struct run *run, uint32_t process)
@@ -264,9 +267,13 @@ static void backup(struct run *run, uint32_t process)
     copy->count = 0;
     for (uint32_t i = 0; i < count && sim_file_at(run->sim, process, i, &file); i++) {
         if (file.dir != DIR_CONF) {
+            if (sim_is_program(run->sim, process)) {
+                copy->files[copy->count].status =
+                    sim_file_get_status(run->sim, process, file.dir, file.name);
+            }
             file.name = bump_copy(&run->bump, file.name);
             file.bytes = bump_copy(&run->bump, file.bytes);
-            copy->files[copy->count++] = file;
+            copy->files[copy->count++].view = file;
         }
     }
     run->backups[process] = copy;
@@ -282,9 +289,12 @@ static void restore(struct run *run, const struct scn_line *line, uint32_t proce
     }
     sim_disk_wipe(run->sim, process, false);
     for (uint32_t i = 0; i < copy->count; i++) {
-        const struct file_view *file = &copy->files[i];
+        const struct file_view *file = &copy->files[i].view;
 
         (void)sim_file_put(run->sim, process, file->dir, file->name, file->bytes);
+        if (sim_is_program(run->sim, process)) {
+            sim_file_put_status(run->sim, process, file, &copy->files[i].status);
+        }
     }
 }
 

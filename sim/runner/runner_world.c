@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "sim/world/faults.h"
+#include "sim/world/program.h"
 
 /* builds a world from a scenario: processes, set-up lines, taps. */
 
@@ -268,6 +269,16 @@ static void set_up_disk(struct run *run, const struct scn_line *line, uint32_t p
     sim_set_disk(run->sim, process, &disk);
 }
 
+/* Without a role, the rules are for clients too, unlike the other settings. */
+static void set_up_rules(struct run *run, const struct scn_line *line, const struct guest_set *set)
+{
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        if (line->from.count == 0 || guest_set_has(set, p)) {
+            sim_disk_allow_posix(run->sim, p, line->args[SCN_DISK_RULES].number == 1);
+        }
+    }
+}
+
 static void set_up_process(struct run *run, const struct scn_line *line, uint32_t process)
 {
     const struct scn_arg *args = line->args;
@@ -331,6 +342,9 @@ static void set_up_line(struct run *run, const struct scn_line *line)
     }
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
         set_up_process(run, line, p);
+    }
+    if (line->kind == SCN_DISK && line->args[SCN_DISK_RULES].given) {
+        set_up_rules(run, line, &set);
     }
 }
 

@@ -322,6 +322,11 @@ const struct guest_param scn_disk_params[] = {
                           .flags = GUEST_KEYED,
                           .words = "shared|separate",
                           .help = "whether the data and log directories share one device"},
+    [SCN_DISK_RULES] = {.name = "rules",
+                        .kind = GUEST_CHOICE,
+                        .flags = GUEST_KEYED,
+                        .words = "linux|posix",
+                        .help = "what a power loss may do to the files of an unmodified program"},
 };
 const struct guest_param scn_clock_params[] = {
     [SCN_CLOCK_OFFSET] = KEY("offset", GUEST_OFFSET, "offset of the wall clock"),

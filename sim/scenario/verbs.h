@@ -120,6 +120,7 @@ enum scn_disk_param {
     SCN_DISK_KEEP,
     SCN_DISK_TEAR,
     SCN_DISK_DEVICES,
+    SCN_DISK_RULES,
     SCN_DISK_PARAMS
 };
 extern const struct guest_param scn_disk_params[];

@@ -11,7 +11,7 @@
 #include "sim/service/service_client.h"
 #include "sim/service/service_guest.h"
 #include "sim/support/bump.h"
-#include "sim/world/shared_codec.h"
+#include "sim/support/shared_codec.h"
 
 #define SERVICE_WORKLOAD_KEYS_MAX 64u
 #define SERVICE_OPS_MAX           3u /* operations of one kind of service */

@@ -1,15 +1,105 @@
 /* cache.c - the page cache of an unmodified program: the rules that program.h lists.
  *
- * The changes are recorded like those of other processes (disk.c), but only an fsync or write-back
- * makes them durable. As on ext4, XFS and Btrfs, the fsync of a new file also covers its name. */
-#include "base/ensure.h"
-#include "sim/world/program.h"
+ * Writes are recorded like those of other processes (disk.c), but only an fsync or write-back makes
+ * them durable. entries.c does the same for names, modes and owners. */
 #include "sim/world/world.h"
 
+#include "base/ensure.h"
+
 /* With its defaults, Linux has written data back after about 30 s (vm.dirty_expire_centisecs), and
- * ext4 has committed directory changes after 5 s. */
+ * ext4 has committed directory changes after 5 s. POSIX promises neither. */
 #define WRITE_BACK_DATA_US  30000000u
 #define WRITE_BACK_NAMES_US 5000000u
+
+/* ---- files and their status ---- */
+
+struct sim_cache *sim_cache_of(struct sim *sim, struct sim_store *disk)
+{
+    if (disk->cache == NULL) {
+        disk->cache = sim_get_zero(sim, sizeof(*disk->cache));
+        sim_entries_init(sim, disk->cache);
+        for (uint32_t dir = 0; dir < DEVICES; dir++) {
+            disk->cache->roots[dir] = sim_file_make(sim, (enum file_dir)dir, span_text(SIM_ROOT));
+            disk->cache->roots[dir]->refs++;
+        }
+    }
+    return disk->cache;
+}
+
+/* The defaults are for the files that a scenario has put on the disk. */
+struct sim_inode *sim_inode_of(struct sim *sim, struct sim_store *disk, struct sim_file *file)
+{
+    const int64_t start_ns = (int64_t)SIM_WALL_START_MS * 1000000;
+
+    if (file->inode == NULL) {
+        file->inode = sim_get_zero(sim, sizeof(*file->inode));
+        file->inode->status = (struct sim_file_status){
+            .number = ++disk->cache->last_number,
+            .accessed_ns = start_ns,
+            .modified_ns = start_ns,
+            .changed_ns = start_ns,
+            .mode = cache_is_folder(span_make(file->name, file->name_len)) ? 0755 : 0644,
+            .user = SIM_OWN_ID,
+            .group = SIM_OWN_ID};
+    }
+    return file->inode;
+}
+
+static void stale_free(struct sim *sim, struct sim_inode *inode)
+{
+    sim_put(sim, inode->stale, inode->stale_end);
+    inode->stale = NULL;
+    inode->stale_from = 0;
+    inode->stale_end = 0;
+}
+
+void sim_inode_free(struct sim *sim, struct sim_inode *inode)
+{
+    stale_free(sim, inode);
+    sim_put(sim, inode, sizeof(*inode));
+}
+
+static struct sim_file *cache_find(struct sim_store *disk, enum file_dir dir, struct span name)
+{
+    return span_is(name, SIM_ROOT) ? disk->cache->roots[dir] : sim_file_find(disk, dir, name);
+}
+
+/* A scenario can put a file on the disk without its folders, or remove only a folder. */
+static void cache_add_folders(struct sim *sim, struct sim_store *disk, const struct sim_file *file)
+{
+    for (uint32_t len = 1; len < file->name_len; len++) {
+        struct span name = span_make(file->name, len);
+
+        if (cache_is_folder(name) && sim_file_find(disk, file->dir, name) == NULL) {
+            struct sim_file *folder = sim_file_make(sim, file->dir, name);
+
+            folder->entry_durable = true;
+            sim_file_link(sim, disk, folder);
+        }
+    }
+}
+
+uint64_t sim_disk_mount(struct sim *sim, uint32_t process)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+    struct sim_cache *cache = sim_cache_of(sim, disk);
+
+    for (uint32_t dir = 0; dir < DEVICES; dir++) {
+        (void)sim_inode_of(sim, disk, cache->roots[dir]);
+    }
+    for (uint32_t i = 0; i < disk->count; i++) {
+        cache_add_folders(sim, disk, disk->files[i]);
+        (void)sim_inode_of(sim, disk, disk->files[i]);
+    }
+    return cache->last_number;
+}
+
+void sim_disk_allow_posix(struct sim *sim, uint32_t process, bool allowed)
+{
+    if (sim_is_program(sim, process)) {
+        sim_cache_of(sim, &sim->processes[process]->disk)->posix = allowed;
+    }
+}
 
 enum sim_disk_state sim_disk_state(const struct sim *sim, uint32_t process, enum file_dir dir)
 {
@@ -21,11 +111,39 @@ enum sim_disk_state sim_disk_state(const struct sim *sim, uint32_t process, enum
     return disk->set.eio ? SIM_DISK_FAILS : (disk->set.full ? SIM_DISK_FULL : SIM_DISK_WORKS);
 }
 
-uint64_t sim_file_length(const struct sim *sim, uint32_t process, uint32_t index)
+int64_t sim_disk_time_ns(const struct sim *sim, uint32_t process)
 {
-    const struct sim_file *file = sim->processes[process]->disk.files[index];
+    const struct sim_process *p = sim->processes[process];
 
-    return file->length > file->size ? file->length : file->size;
+    return sim_clock_wall_ms(p, sim_clock_mono(p, sim->now_us)) * 1000000;
+}
+
+struct sim_file_status sim_file_get_status(struct sim *sim, uint32_t process, enum file_dir dir,
+                                           struct span name)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+    struct sim_file_status status;
+    struct sim_file *file;
+
+    (void)sim_cache_of(sim, disk);
+    file = cache_find(disk, dir, name);
+    ENSURE(file != NULL);
+    status = sim_inode_of(sim, disk, file)->status;
+    status.length = file->length > file->size ? file->length : file->size;
+    status.stale = file->inode->stale != NULL;
+    return status;
+}
+
+void sim_file_put_status(struct sim *sim, uint32_t process, const struct file_view *view,
+                         const struct sim_file_status *status)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+    struct sim_file *file = cache_find(disk, view->dir, view->name);
+
+    ENSURE(file != NULL);
+    sim_inode_of(sim, disk, file)->status = *status;
+    file->length = status->length;
+    file->durable_length = status->length;
 }
 
 uint64_t sim_file_synced_bytes(const struct sim *sim, uint32_t process, uint32_t index)
@@ -43,6 +161,93 @@ uint64_t sim_file_synced_bytes(const struct sim *sim, uint32_t process, uint32_t
     return bytes;
 }
 
+/* ---- failed fsyncs ----
+ *
+ * Linux marks the pages clean, so only a new write brings their bytes to the disk. ext4 and XFS
+ * keep them readable until then. Btrfs does not even save them with a write to the same page
+ * (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). */
+
+static void cache_write_back(struct sim *sim, const struct sim_store *disk, struct sim_file *file)
+{
+    const struct sim_write *write;
+
+    while (!disk->cache->posix && (write = ring_at(&file->writes, 0)) != NULL &&
+           write->at_us + WRITE_BACK_DATA_US <= sim->now_us) {
+        sim_file_settle(sim, file, file->writes.head + 1);
+    }
+}
+
+static void stale_trim(struct sim *sim, struct sim_inode *inode)
+{
+    while (inode->stale_from < inode->stale_end && inode->stale[inode->stale_from] == 0) {
+        inode->stale_from++;
+    }
+    if (inode->stale_from == inode->stale_end) {
+        stale_free(sim, inode);
+    }
+}
+
+/* These bytes are replaced. `saved` is NULL or their cached version, and gets that of the disk. */
+static void stale_take(struct sim *sim, struct sim_inode *inode, uint64_t offset, uint64_t len,
+                       uint8_t *saved)
+{
+    for (uint64_t i = 0; i < len && offset + i < inode->stale_end; i++) {
+        if (saved != NULL) {
+            saved[i] ^= inode->stale[offset + i];
+        }
+        inode->stale[offset + i] = 0;
+    }
+    stale_trim(sim, inode);
+}
+
+static void stale_grow(struct sim *sim, struct sim_inode *inode, uint64_t size)
+{
+    if (size > inode->stale_end) {
+        uint8_t *grown = sim_get_zero(sim, size);
+
+        if (inode->stale != NULL) {
+            memcpy(grown, inode->stale, inode->stale_end);
+        }
+        stale_free(sim, inode);
+        inode->stale = grown;
+        inode->stale_end = size;
+    }
+}
+
+/* From the newest write back, since the oldest one has saved what the disk has. */
+void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file)
+{
+    struct sim_inode *inode = sim_inode_of(sim, disk, file);
+    uint64_t end = file->size;
+
+    cache_write_back(sim, disk, file);
+    stale_grow(sim, inode, file->size);
+    for (uint64_t i = ring_count(&file->writes);
+         i-- > 0 && file->writes.head + i >= inode->submitted;) {
+        const struct sim_write *write = ring_at(&file->writes, i);
+
+        if (write->truncates && write->offset < end) {
+            end = write->offset;
+        }
+        for (uint64_t at = write->offset; at < write->offset + write->len && at < end; at++) {
+            inode->stale[at] =
+                file->at[at] ^ (write->overwrites ? write->saved[at - write->offset] : 0);
+        }
+    }
+    inode->stale_from = 0;
+    stale_trim(sim, inode);
+}
+
+void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effect *effect,
+                      struct sim_job *job)
+{
+    job->changes_mark = disk->cache->serial;
+    job->data_only = effect->a == SIM_SYNC_DATA;
+    if (job->file != NULL && job->err == ERR_OK && !disk->set.lie) {
+        sim_inode_of(sim, disk, job->file)->submitted = job->mark;
+    }
+}
+
 /* ---- content ---- */
 
 /* Record a change. `saved` bytes from `offset` on are kept to undo it. */
@@ -51,29 +256,17 @@ static struct sim_write *cache_record(struct sim *sim, struct sim_file *file, ui
 {
     struct sim_write *write = sim_ring_push(sim, &file->writes);
 
-    *write = (struct sim_write){
-        .at_us = sim->now_us, .offset = offset, .len = saved, .length = file->length};
+    *write = (struct sim_write){.at_us = sim->now_us,
+                                .offset = offset,
+                                .len = saved,
+                                .length = file->length,
+                                .modified_ns = file->inode->status.modified_ns};
     if (saved > 0) {
         write->saved = sim_get(sim, saved);
         memcpy(write->saved, file->at + offset, saved);
+        stale_take(sim, file->inode, offset, saved, write->saved);
     }
     return write;
-}
-
-/* Data that a failed fsync has dropped becomes dirty again when it is rewritten. */
-static void cache_fill_holes(struct sim_file *file, uint64_t from, uint64_t end)
-{
-    for (uint64_t i = 0; i < ring_count(&file->holes); i++) {
-        struct sim_write *hole = ring_at(&file->holes, i);
-        uint64_t hole_end = hole->offset + hole->len;
-
-        if (from <= hole->offset && end > hole->offset) {
-            hole->offset = end < hole_end ? end : hole_end;
-            hole->len = hole_end - hole->offset;
-        } else if (from < hole_end && end >= hole_end) {
-            hole->len = from - hole->offset;
-        }
-    }
 }
 
 static void cache_write(struct sim *sim, struct sim_file *file, const struct effect *effect)
@@ -81,16 +274,15 @@ static void cache_write(struct sim *sim, struct sim_file *file, const struct eff
     uint64_t end = effect->offset + effect->bytes.len;
     uint64_t size = file->size;
 
-    if (effect->bytes.len == 0) {
-        return;
-    }
+    ENSURE(effect->bytes.len > 0);
+    file->length = effect->length;
     if (effect->offset < size) {
         cache_record(sim, file, effect->offset, (end < size ? end : size) - effect->offset)
             ->overwrites = true;
-        cache_fill_holes(file, effect->offset, end);
     }
     if (end > size) {
         cache_record(sim, file, size, 0)->len = end - size;
+        stale_take(sim, file->inode, size, end - size, NULL); /* a fault may have shortened it */
         sim_file_resize(sim, file, end);
     }
     memcpy(file->at + effect->offset, effect->bytes.at, effect->bytes.len);
@@ -98,119 +290,145 @@ static void cache_write(struct sim *sim, struct sim_file *file, const struct eff
 
 static void cache_truncate(struct sim *sim, struct sim_file *file, uint64_t size)
 {
+    file->length = size;
     if (size >= file->size) {
         (void)cache_record(sim, file, file->size, 0);
         return;
     }
     cache_record(sim, file, size, file->size - size)->truncates = true;
     file->size = size;
-    sim_file_cut_holes(file);
 }
 
-/* ---- directories ---- */
+/* ---- effects ---- */
 
-static bool cache_is_folder(struct span name)
+static void cache_touch(struct sim_file *file, int64_t now_ns)
 {
-    return name.at[name.len - 1] == '/';
+    file->inode->written_ns = now_ns;
+    file->inode->status.modified_ns = now_ns;
+    file->inode->status.changed_ns = now_ns;
 }
 
-/* A name cannot become durable before the changes that have freed it. */
-static void cache_settle_name(struct sim *sim, struct sim_disk_journal *journal, struct span name)
+static struct sim_file *cache_create(struct sim *sim, struct sim_store *disk,
+                                     const struct effect *effect, int64_t now_ns)
 {
-    for (uint64_t i = ring_count(&journal->moves); i-- > 0;) {
-        const struct sim_move *move = ring_at(&journal->moves, i);
+    struct sim_file *file = sim_file_make(sim, (enum file_dir)effect->dir, effect->name);
 
-        if (span_equal(name, move->kind == FX_RENAME
-                                 ? span_make(move->from, move->from_len)
-                                 : span_make(move->file->name, move->file->name_len))) {
-            sim_moves_settle(sim, journal, journal->moves.head + i + 1);
-            return;
-        }
+    sim_entries_create(sim, disk, file, now_ns);
+    return file;
+}
+
+static void cache_set(struct sim *sim, struct sim_store *disk, const struct effect *effect,
+                      struct sim_file *file)
+{
+    struct sim_file_status status;
+
+    ENSURE(effect->bytes.len == sizeof(status));
+    memcpy(&status, effect->bytes.at, sizeof(status));
+    if (status.number > disk->cache->last_number) {
+        disk->cache->last_number = status.number;
     }
+    if (effect->c == SIM_SET_STATUS) {
+        sim_entries_set_status(sim, disk, file, &status);
+        return;
+    }
+    if (effect->c == SIM_SET_LENGTH || file->size > 0) {
+        cache_truncate(sim, file, effect->size);
+    }
+    file->inode->status = status;
+    file->inode->written_ns = status.modified_ns;
 }
 
 /* The taps see the rename of a file as a replacement, under the new name. */
 static void cache_move(struct sim *sim, struct sim_process *p, const struct effect *effect,
                        struct sim_file *file)
 {
-    bool renames = effect->kind == FX_RENAME;
     const struct effect shown = {.kind = FX_REPLACE,
                                  .dir = effect->dir,
                                  .no_barrier = 1,
                                  .name = effect->bytes,
                                  .bytes = span_make(file->at, file->size)};
 
-    if (renames && effect->a == 0 && !cache_is_folder(effect->name) &&
+    ENSURE((effect->kind == FX_REMOVE) == (effect->bytes.len == 0));
+    if (effect->kind == FX_RENAME && !cache_is_folder(effect->name) &&
         !sim_allow(sim, p, SIM_AT_REPLACE, &shown)) {
         return;
     }
-    file->entry_durable = file->entry_durable || renames; /* a rename never loses both names */
-    sim_store_move(sim, &p->disk, effect, file)->joined = renames && effect->a == 1;
+    sim_entries_move(sim, &p->disk, file, effect->bytes, sim_disk_time_ns(sim, p->index));
 }
 
-void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect,
-                      struct sim_file *file)
+static void cache_write_back_names(struct sim *sim, struct sim_store *disk)
+{
+    if (!disk->cache->posix && sim->now_us >= WRITE_BACK_NAMES_US) {
+        sim_entries_settle(sim, disk, sim->now_us - WRITE_BACK_NAMES_US);
+    }
+}
+
+/* A file can also be missing because a fault has removed it behind the page cache. */
+void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
     struct sim_store *disk = &p->disk;
+    struct sim_file *file = cache_find(disk, (enum file_dir)effect->dir, effect->name);
+    const int64_t now_ns = sim_disk_time_ns(sim, p->index);
 
+    cache_write_back_names(sim, disk);
     if (effect->kind == FX_SYNC && cache_is_folder(effect->name)) {
-        sim_store_sync_folder(sim, p, effect);
-        return;
-    }
-    if (file == NULL && (effect->kind == FX_APPEND || effect->kind == FX_TRUNCATE)) {
-        file = sim_file_make(sim, (enum file_dir)effect->dir, effect->name);
-        file->made_us = sim->now_us;
-        sim_file_link(sim, disk, file);
-    }
-    if (effect->kind == FX_SYNC) {
-        if (file != NULL && !file->entry_durable) {
-            cache_settle_name(sim, &disk->journals[sim_device(disk, effect->dir)], effect->name);
-        }
+        sim_store_sync_folder(sim, p, effect, file);
+    } else if (effect->kind == FX_SYNC) {
         sim_store_sync(sim, p, effect, file);
-    } else if (effect->kind == FX_APPEND) {
-        file->length = effect->length;
-        cache_write(sim, file, effect);
-    } else if (effect->kind == FX_TRUNCATE) {
-        file->length = effect->size;
-        cache_truncate(sim, file, effect->size);
-    } else if (file != NULL) { /* a fault may have removed it */
-        ENSURE(effect->kind == FX_RENAME || effect->kind == FX_REMOVE);
+    } else if (effect->kind == FX_APPEND || effect->kind == FX_TRUNCATE) {
+        file = file != NULL ? file : cache_create(sim, disk, effect, now_ns);
+        (void)sim_inode_of(sim, disk, file);
+        if (effect->kind == FX_APPEND) {
+            cache_write(sim, file, effect);
+            cache_touch(file, now_ns);
+        } else {
+            cache_set(sim, disk, effect, file);
+        }
+    } else if (file != NULL) {
         cache_move(sim, p, effect, file);
     }
 }
 
-/* ---- write-back ---- */
+/* ---- crashes ---- */
 
-void sim_cache_settle_names(struct sim_store *disk, uint32_t device, uint64_t until_us)
+static void stale_lose(struct sim *sim, struct sim_file *file)
 {
+    struct sim_inode *inode = file->inode;
+
+    for (uint64_t at = inode->stale_from; at < inode->stale_end && at < file->size; at++) {
+        file->at[at] ^= inode->stale[at];
+    }
+    stale_free(sim, inode);
+}
+
+void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind)
+{
+    struct sim_store *disk = &p->disk;
+
+    (void)sim_cache_of(sim, disk);
+    cache_write_back_names(sim, disk);
+    if (kind == SIM_POWER) {
+        sim_entries_lose(sim, p);
+    }
     for (uint32_t i = 0; i < disk->count; i++) {
         struct sim_file *file = disk->files[i];
 
-        if (sim_device(disk, file->dir) == device && file->made_us <= until_us) {
-            file->entry_durable = true;
+        sim_inode_of(sim, disk, file)->submitted = 0;
+        cache_write_back(sim, disk, file);
+        if (kind == SIM_POWER) {
+            stale_lose(sim, file);
         }
     }
 }
 
-void sim_cache_write_back(struct sim *sim, struct sim_store *disk)
+void sim_cache_revert(struct sim_file *file, int64_t modified_ns)
 {
-    for (uint32_t device = 0; device < DEVICES && sim->now_us >= WRITE_BACK_NAMES_US; device++) {
-        struct sim_disk_journal *journal = &disk->journals[device];
-        uint64_t until_us = sim->now_us - WRITE_BACK_NAMES_US;
-        const struct sim_move *move;
+    struct sim_file_status *status = &file->inode->status;
 
-        while ((move = ring_at(&journal->moves, 0)) != NULL && move->at_us <= until_us) {
-            sim_moves_settle(sim, journal, journal->moves.head + 1);
-        }
-        sim_cache_settle_names(disk, device, until_us);
+    if (status->modified_ns == file->inode->written_ns) { /* unless the program has set it */
+        cache_touch(file, modified_ns);
     }
-    for (uint32_t i = 0; i < disk->count; i++) {
-        struct sim_file *file = disk->files[i];
-        const struct sim_write *write;
-
-        while ((write = ring_at(&file->writes, 0)) != NULL &&
-               write->at_us + WRITE_BACK_DATA_US <= sim->now_us) {
-            sim_file_settle(sim, file, file->writes.head + 1);
-        }
+    if (status->reserved > file->length) {
+        status->reserved = file->length;
     }
 }

@@ -1,6 +1,6 @@
 /* datagram.c - datagrams, which may be lost, duplicated or reordered, but never split or merged. */
 #include "base/ensure.h"
-#include "sim/world/shared_codec.h"
+#include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
 
 /* Decode a datagram with the shared codec, or else that of port 0; false if it cannot. */

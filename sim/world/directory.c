@@ -47,6 +47,19 @@ struct sim_file *sim_file_find(struct sim_store *disk, enum file_dir dir, struct
     return disk->last;
 }
 
+struct sim_file *sim_file_find_below(const struct sim_store *disk, enum file_dir dir,
+                                     struct span folder)
+{
+    uint32_t at = directory_seek(disk, dir, folder);
+    struct sim_file *file = at < disk->count ? disk->files[at] : NULL;
+
+    if (file == NULL || file->dir != dir || file->name_len < folder.len ||
+        memcmp(file->name, folder.at, folder.len) != 0) {
+        return NULL;
+    }
+    return file;
+}
+
 void sim_file_name(struct sim_file *file, const char *name, uint32_t len)
 {
     ENSURE(!file->linked);
@@ -77,6 +90,9 @@ void sim_file_free(struct sim *sim, struct sim_file *file)
     sim_file_settle(sim, file, file->writes.tail);
     ring_drop(&file->writes);
     ring_drop(&file->holes);
+    if (file->inode != NULL) {
+        sim_inode_free(sim, file->inode);
+    }
     sim_put(sim, file->at, file->room);
     sim_put(sim, file, sizeof(*file));
 }
@@ -245,11 +261,16 @@ uint64_t sim_file_durable_bytes(const struct sim *sim, uint32_t process, uint32_
 
         bytes = hole->len > 0 && hole->offset < bytes ? hole->offset : bytes;
     }
+    if (file->inode != NULL && file->inode->stale != NULL && file->inode->stale_from < bytes) {
+        return file->inode->stale_from;
+    }
     return bytes;
 }
 
+/* A program's changes of names could not be undone around this one, so they become durable. */
 static void directory_drop(struct sim *sim, struct sim_store *disk, struct sim_file *file)
 {
+    sim_entries_settle(sim, disk, UINT64_MAX);
     sim_file_unlink(disk, file);
     sim_file_free(sim, file);
 }
@@ -265,6 +286,7 @@ enum err sim_file_put(struct sim *sim, uint32_t process, enum file_dir dir, stru
         return ERR_RANGE;
     }
     disk = &sim->processes[process]->disk;
+    sim_entries_settle(sim, disk, UINT64_MAX);
     file = sim_file_find(disk, dir, name);
     if (file != NULL) {
         directory_drop(sim, disk, file);
@@ -385,4 +407,5 @@ void sim_disk_wipe(struct sim *sim, uint32_t process, bool configuration)
         }
     }
     sim_moves_settle_all(sim, disk);
+    sim_entries_settle(sim, disk, UINT64_MAX);
 }

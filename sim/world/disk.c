@@ -289,6 +289,7 @@ void sim_store_sync(struct sim *sim, struct sim_process *p, const struct effect 
                     struct sim_file *file)
 {
     enum err err = p->disk.set.eio ? ERR_IO : ERR_OK;
+    struct sim_job *job;
 
     if (file == NULL) {
         err = err == ERR_OK ? ERR_MISSING : err;
@@ -296,15 +297,23 @@ void sim_store_sync(struct sim *sim, struct sim_process *p, const struct effect 
         err = ERR_IO;
     } else if (p->disk.set.fail_sync) {
         err = ERR_IO;
-        sim_file_give_up(sim, file, file->writes.tail);
+        if (p->program != NULL) {
+            sim_cache_give_up(sim, &p->disk, file);
+        } else {
+            sim_file_give_up(sim, file, file->writes.tail);
+        }
     }
-    disk_job_mark(disk_job(sim, p, LANE_WRITE, disk_due(sim, p, effect), effect, err), file,
-                  file == NULL ? 0 : file->writes.tail);
+    job = disk_job(sim, p, LANE_WRITE, disk_due(sim, p, effect), effect, err);
+    disk_job_mark(job, file, file == NULL ? 0 : file->writes.tail);
+    if (p->program != NULL) {
+        sim_cache_submit(sim, &p->disk, effect, job);
+    }
 }
 
 /* It completes like a rename that changes nothing. A slow disk does not delay it: the other
  * processes pay once for a file and its directory entry, and scenarios count on that. */
-void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct effect *effect)
+void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct effect *effect,
+                           struct sim_file *folder)
 {
     struct sim_store *disk = &p->disk;
     enum err err = disk->set.eio || disk->set.fail_sync ? ERR_IO : ERR_OK;
@@ -314,7 +323,8 @@ void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct 
         disk_job(sim, p, LANE_WRITE, due_us < latest_us ? due_us : latest_us, effect, err);
 
     job->kind = FX_RENAME;
-    disk_job_mark(job, NULL, disk->journals[sim_device(disk, effect->dir)].moves.tail);
+    disk_job_mark(job, folder, 0);
+    sim_cache_submit(sim, disk, effect, job);
 }
 
 static void disk_truncate(struct sim *sim, struct sim_process *p, const struct effect *effect,
@@ -373,8 +383,8 @@ static void disk_fail_rewrite(struct sim_store *disk, const struct effect *effec
     }
 }
 
-struct sim_move *sim_store_move(struct sim *sim, struct sim_store *disk,
-                                const struct effect *effect, struct sim_file *file)
+static struct sim_move *disk_record_move(struct sim *sim, struct sim_store *disk,
+                                         const struct effect *effect, struct sim_file *file)
 {
     struct span to = effect->kind == FX_RENAME ? effect->bytes : effect->name;
     struct sim_file *old =
@@ -383,7 +393,6 @@ struct sim_move *sim_store_move(struct sim *sim, struct sim_store *disk,
         sim_ring_push(sim, &disk->journals[sim_device(disk, effect->dir)].moves);
 
     move->kind = effect->kind;
-    move->at_us = sim->now_us;
     move->old = effect->kind == FX_REMOVE ? NULL : old;
     if (old != NULL) {
         sim_file_unlink(disk, old);
@@ -429,7 +438,7 @@ static void disk_move(struct sim *sim, struct sim_process *p, const struct effec
         err = ERR_IO;
     }
     if (err == ERR_OK && !(effect->kind == FX_RENAME && span_equal(effect->bytes, effect->name))) {
-        file = sim_store_move(sim, disk, effect, file)->file;
+        file = disk_record_move(sim, disk, effect, file)->file;
         journal->told = disk_is_at_once(disk, effect) ? journal->moves.tail : journal->told;
     } else if (effect->kind == FX_REPLACE && effect->no_barrier == 1) {
         disk_fail_rewrite(disk, effect, file);
@@ -502,7 +511,7 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
     set = p->disk.set;
     glitches = p->disk.glitch_nth > 0 && disk_glitches(sim, &p->disk, effect);
     if (p->program != NULL) {
-        sim_cache_effect(sim, p, effect, file);
+        sim_cache_effect(sim, p, effect);
     } else if (effect->kind == FX_APPEND) {
         disk_append(sim, p, effect, file);
     } else if (effect->kind == FX_SYNC) {
@@ -547,9 +556,10 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
         sim_moves_settle(sim, journal, job->mark);
         if (job->file != NULL) {
             job->file->entry_durable = true;
-        } else if (p->program != NULL) {
-            sim_cache_settle_names(&p->disk, (uint32_t)(journal - p->disk.journals), job->asked_us);
         }
+    }
+    if (p->program != NULL && job->file != NULL) {
+        sim_entries_sync(sim, &p->disk, job);
     }
 }
 

@@ -7,6 +7,7 @@
  *
  * The page cache of a program (cache.c) loses nothing at a KILL. At a power loss, each of its files
  * is kept, lost or torn as a whole, and each sector of a torn file has one of its versions.
+ * entries.c decides about its names.
  *
  * All writes that are not durable are undone, from the newest one back, but their bytes are kept.
  * Then those that survive are done again, so that a hole in the middle reads as zeros. */
@@ -21,6 +22,7 @@ struct loss_redo {
     uint64_t offset;
     uint64_t len;
     uint8_t *bytes; /* of an append */
+    int64_t modified_ns;
 };
 
 static uint64_t loss_key(const struct sim_file *file)
@@ -212,6 +214,7 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     }
     if (done < count || (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
         file->length = cut ? 0 : file->durable_length;
+        sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
     }
     file->durable_length = file->length;
 }
@@ -240,8 +243,10 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
         const struct sim_write *write = ring_at(&file->writes, i - 1);
         struct loss_redo *redo = &redos[i - 1];
 
-        *redo = (struct loss_redo){
-            .truncates = write->truncates, .offset = write->offset, .len = write->len};
+        *redo = (struct loss_redo){.truncates = write->truncates,
+                                   .offset = write->offset,
+                                   .len = write->len,
+                                   .modified_ns = write->modified_ns};
         if (!write->truncates && write->len > 0) {
             redo->bytes = sim_get(sim, write->len);
             memcpy(redo->bytes, file->at + write->offset, write->len);
@@ -276,7 +281,7 @@ static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_ki
     if (kind == SIM_KILL) {
         uint64_t draw = sim_draw_next(sim, DRAW_KILL, p->index, key);
 
-        kept = sim->options.seed == 0 || p->program != NULL
+        kept = sim->options.seed == 0
                    ? count
                    : sim_draw_range(sim, draw, loss_least(&journal->moves, journal->told), count);
     } else {
@@ -285,10 +290,6 @@ static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_ki
                             disk->set.keep_ppm)) {
             kept++;
         }
-    }
-    while (kept > 0 && kept < count &&
-           ((const struct sim_move *)ring_at(&journal->moves, kept))->joined) {
-        kept--;
     }
     while (ring_count(&journal->moves) > kept) {
         struct sim_move move =
@@ -351,9 +352,10 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
     ENSURE(!p->up);
     loss_jobs(sim, disk);
     if (p->program != NULL) {
-        sim_cache_write_back(sim, disk);
+        sim_cache_crash(sim, p, kind);
     }
-    for (uint32_t device = 0; device <= sim_device(disk, DIR_CONF); device++) {
+    for (uint32_t device = 0; p->program == NULL && device <= sim_device(disk, DIR_CONF);
+         device++) {
         loss_moves(sim, p, kind, device);
     }
     for (uint32_t i = 0; i < disk->count;) {

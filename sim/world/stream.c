@@ -9,7 +9,7 @@
  * freed, with all data in flight. An end is `vanished` when its host died silently: a peer that
  * sends to it gets a reset once the host is back, or after SIM_FATAL_US. */
 #include "base/ensure.h"
-#include "sim/world/shared_codec.h"
+#include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
 
 #define STREAM_PORT_FIRST 32768u

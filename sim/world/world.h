@@ -179,9 +179,10 @@ struct sim_write {
                      * process started later */
     uint64_t at_us;  /* when it was requested */
     uint64_t offset;
-    uint64_t len;    /* of the append, or of what the truncation cut off */
-    uint8_t *saved;  /* the previous bytes, to undo a truncation or an overwrite */
-    uint64_t length; /* of the file after it */
+    uint64_t len;        /* of the append, or of what the truncation cut off */
+    uint8_t *saved;      /* the previous bytes, to undo a truncation or an overwrite */
+    uint64_t length;     /* of the file after it */
+    int64_t modified_ns; /* of the file before it */
 };
 struct sim_file {
     enum file_dir dir;
@@ -196,10 +197,10 @@ struct sim_file {
     uint8_t *at;
     uint64_t size, room;
     uint64_t length, durable_length; /* for programs: with trailing zeros, if more than `size` */
-    uint64_t made_us;
-    struct ring writes; /* struct sim_write not yet durable, oldest first */
-    uint64_t told;      /* writes up to this sequence were reported as synced, durable or not */
-    struct ring holes;  /* struct sim_write that a failed sync dropped: readable, but not on disk */
+    struct sim_inode *inode;         /* for programs; else NULL */
+    struct ring writes;              /* struct sim_write not yet durable, oldest first */
+    uint64_t told;     /* writes up to this sequence were reported as synced, durable or not */
+    struct ring holes; /* struct sim_write that a failed sync dropped: readable, but not on disk */
 };
 /* A change of the directory that is not durable yet, and how to undo it. */
 struct sim_move {
@@ -208,8 +209,6 @@ struct sim_move {
     struct sim_file *old; /* the file that had the new name before, or NULL */
     char from[SIM_FILE_NAME_MAX + 1];
     uint32_t from_len;
-    uint64_t at_us;
-    bool joined; /* it survives if and only if the previous one does */
 };
 /* A file effect that is not done yet. */
 struct sim_job {
@@ -219,8 +218,10 @@ struct sim_job {
     enum fx_kind kind;
     enum err err;
     uint64_t tag;
-    uint64_t mark; /* how far a sync reaches in file->writes, a move in its journal */
-    bool barrier;  /* the process waits for this job */
+    uint64_t mark;         /* how far a sync reaches in file->writes, a move in its journal */
+    bool barrier;          /* the process waits for this job */
+    bool data_only;        /* for programs: it is an fdatasync */
+    uint64_t changes_mark; /* for programs: how far a sync reaches in sim_cache.changes */
     struct sim_file *file;
     uint8_t *bytes; /* of a read */
     uint64_t len;
@@ -244,6 +245,33 @@ struct sim_disk_journal {
     uint64_t told; /* as file->told */
     struct ring moves;
 };
+/* What a file or folder of a program keeps when its name changes. */
+struct sim_inode {
+    struct sim_file_status status; /* except for `length` and `stale` */
+    int64_t written_ns;            /* the time of the last change of its content */
+    uint64_t submitted;            /* its writes before this one are on their way to the disk */
+    /* After a failed fsync: the cached bytes XOR those of the disk; else NULL. */
+    uint8_t *stale;
+    uint64_t stale_from, stale_end; /* the first byte that is not zero, and the allocated size */
+    /* Scratch values of entries.c. */
+    uint64_t entry_pass, status_pass, content_pass;
+    struct sim_file *folder;
+};
+
+struct sim_cache {
+    bool posix;                      /* sim_disk_allow_posix */
+    struct sim_file *roots[DEVICES]; /* the folder "./" of each enum file_dir */
+    struct ring changes[DEVICES];    /* of entries and status, not durable yet; oldest first */
+    uint64_t serial;                 /* the number of changes so far */
+    uint64_t pass;                   /* of entries.c over the changes */
+    uint64_t last_number;            /* of a file */
+};
+
+static inline bool cache_is_folder(struct span name)
+{
+    return name.at[name.len - 1] == '/';
+}
+
 struct sim_store {
     struct sim_disk set;
     struct sim_file **files; /* sorted by directory, then name */
@@ -255,6 +283,7 @@ struct sim_store {
     uint64_t glitch_us;  /* sim_glitch_us */
     struct sim_disk_journal journals[DEVICES];
     struct sim_lane lanes[LANES];
+    struct sim_cache *cache; /* for programs; else NULL */
 };
 static inline uint32_t sim_device(const struct sim_store *disk, uint32_t dir)
 {
@@ -723,14 +752,15 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
 bool sim_store_is_stalled(const struct sim_store *disk, uint32_t device);
 void sim_store_sync(struct sim *sim, struct sim_process *p, const struct effect *effect,
                     struct sim_file *file);
-void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct effect *effect);
-/* Change the directory as the effect says, and return the entry that can undo this. */
-struct sim_move *sim_store_move(struct sim *sim, struct sim_store *disk,
-                                const struct effect *effect, struct sim_file *file);
+void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct effect *effect,
+                           struct sim_file *folder);
 void sim_lane_due(struct sim *sim, struct sim_process *p, uint32_t index);
 void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind);
 struct file_view sim_file_view(const struct sim_file *file);
 struct sim_file *sim_file_find(struct sim_store *disk, enum file_dir dir, struct span name);
+/* The first file whose name begins with `folder`; NULL if there is none. */
+struct sim_file *sim_file_find_below(const struct sim_store *disk, enum file_dir dir,
+                                     struct span folder);
 struct sim_file *sim_file_make(struct sim *sim, enum file_dir dir, struct span name);
 void sim_file_link(struct sim *sim, struct sim_store *disk, struct sim_file *file);
 void sim_file_unlink(struct sim_store *disk, struct sim_file *file);
@@ -750,12 +780,37 @@ void sim_moves_settle_all(struct sim *sim, struct sim_store *disk);
 void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *move);
 
 /* ---- cache.c: the disk of a program ---- */
-void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect,
-                      struct sim_file *file);
-/* The files that were created on a device until then keep their names after a power loss. */
-void sim_cache_settle_names(struct sim_store *disk, uint32_t device, uint64_t until_us);
-/* Make the changes durable that Linux would have written by now. */
-void sim_cache_write_back(struct sim *sim, struct sim_store *disk);
+/* These two create what they return on its first use. */
+struct sim_cache *sim_cache_of(struct sim *sim, struct sim_store *disk);
+struct sim_inode *sim_inode_of(struct sim *sim, struct sim_store *disk, struct sim_file *file);
+void sim_inode_free(struct sim *sim, struct sim_inode *inode);
+void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect);
+/* An fsync of the file is about to be queued as `job`. */
+void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effect *effect,
+                      struct sim_job *job);
+/* An fsync of the file fails: its unsynced writes stay readable, but count as clean. */
+void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file);
+/* The program has ended. After a power loss, the files have the names that survive, and the bytes
+ * of failed fsyncs are gone. */
+void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind);
+/* A power loss has undone the change of the file's length, and its time was `modified_ns`. */
+void sim_cache_revert(struct sim_file *file, int64_t modified_ns);
+
+/* ---- entries.c: changes at the wall time `now_ns`, which a power loss can undo ---- */
+void sim_entries_init(struct sim *sim, struct sim_cache *cache);
+/* The file is new and not linked yet. */
+void sim_entries_create(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                        int64_t now_ns);
+/* Rename the file, with all that it contains. An empty name removes it. */
+void sim_entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                      struct span name, int64_t now_ns);
+void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                            const struct sim_file_status *status);
+/* The fsync of a file or folder has succeeded. */
+void sim_entries_sync(struct sim *sim, struct sim_store *disk, const struct sim_job *job);
+/* Make the changes durable that were made until then. */
+void sim_entries_settle(struct sim *sim, struct sim_store *disk, uint64_t until_us);
+void sim_entries_lose(struct sim *sim, struct sim_process *p);
 
 /* ---- clock.c ---- */
 void sim_clock_init(struct sim_process *p);

@@ -92,6 +92,10 @@ endfunction()
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads host_locks)
+programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
+              bypasses limits)
+programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
+programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(words simulation 6 words.py)
 programs_test(servers simulation 25 servers.py failover worlds shutdown read_back planted)
 programs_test(services simulation 20 clusters.py workloads mistakes topologies broadcast kinds failed_restart placeholders)

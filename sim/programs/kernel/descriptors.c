@@ -211,6 +211,9 @@ HANDLER(fcntl)
     if (object != NULL && (command == F_DUPFD || command == F_DUPFD_CLOEXEC)) {
         return call_dup(thread);
     }
+    if (object != NULL && object->kind == OBJECT_FILE && command == F_SETFL) {
+        return files_set_flags(thread, object, flags);
+    }
     if (object == NULL || object->kind == OBJECT_FILE) {
         return CALL_PASSES;
     }

@@ -1,31 +1,62 @@
-/* files.c - the calls on open files of the simulated disk, and the status of all files. */
+/* files.c - the calls that read, write and sync open files of the simulated disk. */
 #define _GNU_SOURCE
-#include "sim/programs/kernel/kernel_in.h"
+#include "sim/programs/kernel/volume.h"
 
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/statfs.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define WRITE_BYTES_MAX (256u << 20)
-#define COMPARED_BYTES  4096u /* direct writes repeat the start of their first block */
-#define BLOCK_BYTES     4096
-#define DISK_BLOCKS     (1u << 24)
+#define HOLE_BYTES_MAX  (1ull << 30) /* before data: the simulated disk stores those zeros */
+#define COMPARED_BYTES  4096u        /* direct writes repeat the start of their first block */
+#define SECTOR_BYTES    512u
+#define SETTABLE_FLAGS  (O_APPEND | O_DIRECT)
+#define ZEROS_BYTES     (1u << 20) /* in one write */
 
-static struct object *file_find(const struct thread *thread, int descriptor)
+struct object *file_find(const struct thread *thread, int descriptor)
 {
     struct object *object = descriptor_find(thread, descriptor);
 
     return object != NULL && object->kind == OBJECT_FILE ? object : NULL;
 }
 
-/* ---- writes ---- */
+/* Get file->copy. Returns 0 or CALL_GONE. */
+static int64_t file_borrow(struct thread *thread, struct object *file)
+{
+    const int descriptor = arg_int(thread, 0);
 
-/* The number of leading bytes that the file has at `offset` already. */
+    if (file->copy < 0) {
+        file->copy = tracee_borrow(thread->tracee, descriptor);
+    }
+    if (file->copy < 0) {
+        return kernel_fail(thread->kernel, "has more open files than the simulator may have; raise "
+                                           "the limit with `ulimit -n`");
+    }
+    return 0;
+}
+
+/* ---- reads and writes ---- */
+
+/* O_DIRECT needs whole sectors on ext4 and XFS; see the notes of open(2). tmpfs accepts all. */
+static bool transfer_is_aligned(const struct transfer *transfer, uint64_t offset)
+{
+    uint64_t bits = offset;
+
+    for (size_t i = 0; i < transfer->count; i++) {
+        if (transfer->parts[i].iov_len > 0) {
+            bits |= (uintptr_t)transfer->parts[i].iov_base | transfer->parts[i].iov_len;
+        }
+    }
+    return bits % SECTOR_BYTES == 0;
+}
+
+static uint64_t transfer_offset(const struct object *file, const struct transfer *transfer)
+{
+    return (uint64_t)(transfer->offset < 0 ? lseek(file->copy, 0, SEEK_CUR) : transfer->offset);
+}
+
+/* The number of leading bytes that the disk has, or will get, at `offset` already. */
 static size_t file_same_bytes(struct object *file, uint64_t offset, struct span bytes)
 {
     uint8_t old[COMPARED_BYTES];
@@ -33,7 +64,7 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
     size_t same = 0;
     ssize_t len;
 
-    if (most == 0 || file->node->suspect) {
+    if (most == 0 || file->node->status.stale) {
         return 0;
     }
     if (file->reader < 0) { /* the program may have opened it only for writing */
@@ -51,71 +82,142 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
     return same;
 }
 
+/* The bytes of a write that fit on a full disk. A short write ends with a block. */
+static size_t file_fitting_bytes(const struct kernel *kernel, const struct node *node,
+                                 uint64_t offset, size_t len)
+{
+    uint64_t end = volume_space(node);
+
+    if (offset + len <= end) {
+        return len;
+    }
+    end = (end + (kernel->volume->fills_blocks ? BLOCK_BYTES - 1 : 0)) / BLOCK_BYTES * BLOCK_BYTES;
+    if (end <= offset) {
+        return 0;
+    }
+    return end - offset < len ? end - offset : len;
+}
+
 /* The simulator writes through a copy of the descriptor, which saves a stop. */
-static int64_t file_write(struct thread *thread, struct object *file,
-                          const struct transfer *transfer)
+static int64_t file_write_at(struct thread *thread, struct object *file,
+                             const struct transfer *transfer, uint64_t offset, size_t len)
 {
     struct node *node = file->node;
-    size_t len = transfer->len < WRITE_BYTES_MAX ? transfer->len : WRITE_BYTES_MAX;
-    uint64_t offset = (uint64_t)transfer->offset;
-    const uint8_t *bytes;
-    int64_t result;
+    const uint8_t *bytes = transfer_gather(thread, transfer, len);
+    ssize_t written;
     size_t same;
 
-    file->copy = file->copy >= 0 ? file->copy : tracee_borrow(thread->tracee, arg_int(thread, 0));
-    if (file->copy < 0) {
-        return kernel_fail(thread->kernel, "has more open files than the simulator may have; raise "
-                                           "the limit with `ulimit -n`");
-    }
-    if ((fcntl(file->copy, F_GETFL) & O_APPEND) != 0) {
-        offset = node->length;
-    } else if (transfer->offset < 0) {
-        offset = (uint64_t)lseek(file->copy, 0, SEEK_CUR);
-    }
-    result = volume_check(thread, node->dir, offset + len > node->stored);
-    if (result != 0) {
-        return result;
-    }
-    bytes = transfer_gather(thread, transfer, len);
     if (bytes == NULL) {
         return -EFAULT;
     }
+    if (offset > node->stored + HOLE_BYTES_MAX && offset <= (uint64_t)INT64_MAX - len) {
+        return unsupported(thread, EFBIG, "a data file with a hole of more than 1 GiB",
+                           "configure smaller files");
+    }
     same = file_same_bytes(file, offset, span_make(bytes, len));
-    result = transfer->offset < 0 ? write(file->copy, bytes, len)
-                                  : pwrite(file->copy, bytes, len, transfer->offset);
-    if (result < 0) {
+    written = transfer->offset < 0 ? write(file->copy, bytes, len)
+                                   : pwrite(file->copy, bytes, len, transfer->offset);
+    if (written < 0) {
         return -errno;
     }
-    if (result == 0) {
-        return 0;
-    }
-    len = (size_t)result;
+    len = (size_t)written;
     volume_write(thread->kernel, node, offset, span_make(bytes, len), same < len ? same : len);
-    return (file->flags & O_DSYNC) != 0 ? volume_sync(thread, node, result) : result;
+    if ((file->flags & O_DSYNC) != 0) { /* O_SYNC has that bit too */
+        volume_sync(thread, node, (file->flags & O_SYNC) != O_SYNC);
+    }
+    return volume_await(thread, written);
+}
+
+static int64_t file_write(struct thread *thread, struct object *file,
+                          const struct transfer *transfer)
+{
+    const struct node *node = file->node;
+    size_t len = transfer->len < WRITE_BYTES_MAX ? transfer->len : WRITE_BYTES_MAX;
+    int64_t result = file_borrow(thread, file);
+    uint64_t offset;
+
+    if (result != 0) {
+        return result;
+    }
+    /* Linux appends even with pwrite; see the bugs in pwrite(2). */
+    offset = (file->flags & O_APPEND) != 0 ? node->status.length : transfer_offset(file, transfer);
+    if ((file->flags & O_DIRECT) != 0 && !transfer_is_aligned(transfer, offset)) {
+        return -EINVAL;
+    }
+    if (volume_is_full(thread->kernel, node)) {
+        len = file_fitting_bytes(thread->kernel, node, offset, len);
+    }
+    result = volume_check(thread, node, len == 0);
+    if (result != 0) {
+        return result;
+    }
+    return file_write_at(thread, file, transfer, offset, len);
+}
+
+static int64_t file_read(struct thread *thread, struct object *file,
+                         const struct transfer *transfer)
+{
+    int64_t result = volume_check(thread, file->node, false);
+    uint64_t offset;
+
+    if (result != 0) {
+        return result;
+    }
+    if ((file->flags & O_DIRECT) == 0) {
+        return CALL_PASSES;
+    }
+    result = file_borrow(thread, file);
+    if (result != 0) {
+        return result;
+    }
+    offset = transfer_offset(file, transfer);
+    if (offset < file->node->status.length && !transfer_is_aligned(transfer, offset)) {
+        return -EINVAL;
+    }
+    return CALL_PASSES;
 }
 
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer)
 {
-    int64_t result;
-
+    if (transfer->len == 0) {
+        return CALL_PASSES;
+    }
+    if (!object->node->on_disk) {
+        if (transfer->writes) {
+            volume_touch(thread->kernel, object->node);
+        }
+        return CALL_PASSES;
+    }
     if (transfer->writes) {
         return file_write(thread, object, transfer);
     }
-    result = volume_check(thread, object->node->dir, false);
-    if (result != 0) {
-        return result;
-    }
-    return CALL_PASSES;
+    return file_read(thread, object, transfer);
 }
 
-HANDLER(fsync)
+int64_t files_set_flags(struct thread *thread, struct object *file, int flags)
+{
+    int64_t result = tracee_execute(thread->tracee);
+
+    if (result == 0) {
+        file->flags = (file->flags & ~SETTABLE_FLAGS) | (flags & SETTABLE_FLAGS);
+    }
+    return result;
+}
+
+/* ---- syncs ---- */
+
+static int64_t file_sync(struct thread *thread, bool data_only)
 {
     const int descriptor = arg_int(thread, 0);
     const struct object *file = file_find(thread, descriptor);
 
+    if (file != NULL && (file->flags & O_PATH) != 0) {
+        return -EBADF;
+    }
     if (file != NULL) {
-        return volume_sync(thread, file->node, 0);
+        volume_sync(thread, file->node, data_only);
+        return volume_await(thread, 0);
     }
     if (descriptor_find(thread, descriptor) != NULL) {
         return -EINVAL;
@@ -123,8 +225,65 @@ HANDLER(fsync)
     if (!descriptor_is_open(thread, descriptor)) {
         return -EBADF;
     }
-    return 0;
+    return 0; /* Linux would wait for a disk of the host */
 }
+
+HANDLER(fsync)
+{
+    return file_sync(thread, false);
+}
+
+HANDLER(fdatasync)
+{
+    return file_sync(thread, true);
+}
+
+/* With a node, only the files of its file system are synced. */
+static int64_t files_sync_all(struct thread *thread, const struct node *within)
+{
+    const struct list *nodes = &thread->kernel->volume->nodes;
+
+    for (struct list *at = nodes->next; at != nodes; at = at->next) {
+        struct node *node = LIST_ITEM(at, struct node, link);
+
+        if (within == NULL || (within->on_disk && node->dir == within->dir)) {
+            volume_sync(thread, node, false);
+        }
+    }
+    return volume_await(thread, 0);
+}
+
+HANDLER(sync)
+{
+    return files_sync_all(thread, NULL);
+}
+
+HANDLER(syncfs)
+{
+    const int descriptor = arg_int(thread, 0);
+    const struct object *file = file_find(thread, descriptor);
+
+    if (file == NULL) {
+        return descriptor_is_open(thread, descriptor) ? 0 : -EBADF;
+    }
+    if ((file->flags & O_PATH) != 0) {
+        return -EBADF;
+    }
+    return files_sync_all(thread, file->node);
+}
+
+/* Linux checks the arguments. These calls promise no durability, and must not reach the host. */
+HANDLER(file_advice)
+{
+    const int descriptor = arg_int(thread, 0);
+
+    if (descriptor_find(thread, descriptor) == NULL && descriptor_is_open(thread, descriptor)) {
+        return 0;
+    }
+    return CALL_PASSES;
+}
+
+/* ---- the length and the space ---- */
 
 HANDLER(ftruncate)
 {
@@ -135,7 +294,7 @@ HANDLER(ftruncate)
     if (file == NULL) {
         return CALL_PASSES;
     }
-    result = volume_check(thread, file->node->dir, false);
+    result = volume_check(thread, file->node, false);
     if (result != 0) {
         return result;
     }
@@ -146,135 +305,178 @@ HANDLER(ftruncate)
     return result;
 }
 
-/* Real space would only use up the memory of the tmpfs. */
-HANDLER(fallocate)
+static int64_t file_zero(struct thread *thread, struct object *file, uint64_t offset, uint64_t end)
 {
-    const int descriptor = arg_int(thread, 0);
-    const int mode = arg_int(thread, 1);
-    const uint64_t end = arg(thread, 2) + arg(thread, 3);
-    const struct object *file = file_find(thread, descriptor);
-    int64_t result;
+    int64_t result = file_borrow(thread, file);
 
-    if (file == NULL) {
-        return CALL_PASSES;
-    }
-    result = volume_check(thread, file->node->dir, true);
-    if (result != 0) {
+    end = end < file->node->stored ? end : file->node->stored;
+    if (result != 0 || offset >= end) {
         return result;
     }
-    if ((mode & ~FALLOC_FL_KEEP_SIZE) != 0) {
-        return -EOPNOTSUPP;
+    if (fallocate(file->copy, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
+                  (off_t)(end - offset)) != 0) {
+        return -errno;
     }
-    if (mode == FALLOC_FL_KEEP_SIZE || end <= file->node->length) {
-        return 0;
+    while (offset < end) {
+        size_t len = end - offset < ZEROS_BYTES ? end - offset : ZEROS_BYTES;
+        uint8_t *zeros = memset(kernel_scratch(thread->kernel, len), 0, len);
+
+        volume_write(thread->kernel, file->node, offset, span_make(zeros, len), 0);
+        offset += len;
     }
-    result = tracee_substitute(thread->tracee,
-                               &(struct tracee_call){SYS_ftruncate, {(uint64_t)descriptor, end}});
-    if (result == 0) {
-        volume_resize(thread->kernel, file->node, end);
-    }
-    return result;
+    return 0;
 }
 
-/* Only shared mappings stop (filter.c). */
+/* Real space would only use up the memory of the tmpfs. */
+static int64_t file_reserve(struct thread *thread, struct node *node, uint64_t end, bool extends)
+{
+    const struct tracee_call extend = {SYS_ftruncate, {arg(thread, 0), end}};
+    uint64_t length = node->status.length;
+
+    if (extends && end > length) {
+        int64_t result = tracee_substitute(thread->tracee, &extend);
+
+        if (result != 0) {
+            return result;
+        }
+        length = end;
+    }
+    if (end > node->status.reserved) {
+        node->status.reserved = end;
+    }
+    volume_resize(thread->kernel, node, length);
+    return 0;
+}
+
+/* The checks of vfs_fallocate come first. Where one fails, it fails on tmpfs too. */
+HANDLER(fallocate)
+{
+    struct object *file = file_find(thread, arg_int(thread, 0));
+    const int mode = arg_int(thread, 1);
+    const int64_t offset = (int64_t)arg(thread, 2);
+    const int64_t len = (int64_t)arg(thread, 3);
+    const uint64_t end = arg(thread, 2) + arg(thread, 3);
+    const int action = mode & ~FALLOC_FL_KEEP_SIZE;
+    const bool punches = mode == (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE);
+    int64_t result;
+
+    if (file == NULL || !file->node->on_disk || (file->flags & O_ACCMODE) == O_RDONLY ||
+        offset < 0 || len <= 0 || end > INT64_MAX) {
+        return CALL_PASSES;
+    }
+    if (mode == FALLOC_FL_COLLAPSE_RANGE || mode == FALLOC_FL_INSERT_RANGE) {
+        return unsupported(thread, EOPNOTSUPP, "fallocate that moves data", NO_ADVICE);
+    }
+    if (action != 0 && action != FALLOC_FL_ZERO_RANGE && !punches) {
+        return CALL_PASSES;
+    }
+    result = volume_check(thread, file->node, !punches && end > volume_space(file->node));
+    if (result == 0 && action != 0) {
+        result = file_zero(thread, file, (uint64_t)offset, end);
+    }
+    if (result != 0 || punches) {
+        return result;
+    }
+    return file_reserve(thread, file->node, end, (mode & FALLOC_FL_KEEP_SIZE) == 0);
+}
+
+/* ---- shared mappings, through which a write would bypass the simulated disk ---- */
+
+static int64_t mapping_refuse(struct thread *thread)
+{
+    return kernel_refuse(thread->kernel, "a writable shared mapping (mmap) of a data file",
+                         "configure it to write with write or pwrite");
+}
+
+/* The next mapping of a data file that overlaps [mapping->end, end); NULL if there is none. */
+static struct node *mapping_next(const struct thread *thread, uint64_t end,
+                                 struct tracee_mapping *mapping)
+{
+    while (tracee_find_shared(thread->tracee, mapping->end, end, mapping)) {
+        struct node *node = volume_find(thread->kernel, mapping->device, mapping->inode);
+
+        if (node != NULL && node->on_disk) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
+/* Only shared mappings stop (filter.c). Without O_RDWR, Linux never makes one writable. */
 HANDLER(mmap)
 {
     const int protection = arg_int(thread, 2);
     const int flags = arg_int(thread, 3);
-    const int descriptor = arg_int(thread, 4);
+    const struct object *file = file_find(thread, arg_int(thread, 4));
 
-    if ((flags & MAP_ANONYMOUS) == 0 && (protection & PROT_WRITE) != 0 &&
-        file_find(thread, descriptor) != NULL) {
-        return kernel_refuse(thread->kernel, "a writable shared mapping (mmap) of a data file",
-                             "configure it to write with write or pwrite");
+    if ((flags & MAP_ANONYMOUS) != 0 || file == NULL || !file->node->on_disk ||
+        (file->flags & O_ACCMODE) != O_RDWR) {
+        return CALL_PASSES;
     }
+    if ((protection & PROT_WRITE) != 0) {
+        return mapping_refuse(thread);
+    }
+    thread->kernel->volume->mapped = true;
     return CALL_PASSES;
 }
 
-/* ---- status ---- */
-
-static int64_t stat_object(const struct thread *thread, const struct object *object, uint64_t at)
+/* It stops only with PROT_WRITE. Even if it fails, it may have changed a part of the range. */
+HANDLER(mprotect)
 {
-    struct stat status = {.st_mode = 0600, .st_nlink = 1, .st_blksize = BLOCK_BYTES};
-
-    if (object->socket != NULL) {
-        status.st_mode |= S_IFSOCK;
-    } else if (object->kind == OBJECT_PIPE) {
-        status.st_mode |= S_IFIFO;
-    } else if (object->kind == OBJECT_OUTPUT || object->kind == OBJECT_RANDOM) {
-        status.st_mode |= S_IFCHR;
-        status.st_rdev = object->kind == OBJECT_RANDOM ? makedev(1, 9) : makedev(136, 0);
-    }
-    return thread_put(thread, at, &status, sizeof(status));
-}
-
-/* The files of the host keep their times of modification, which the JVM and Python compare with
- * those in their caches. */
-static int64_t stat_into(struct thread *thread, const struct object *object, uint64_t at)
-{
-    struct stat status;
+    const uint64_t start = arg(thread, 0);
+    const uint64_t len = arg(thread, 1);
+    struct tracee_mapping mapping = {.end = start};
     int64_t result;
 
-    if (object != NULL && object->kind != OBJECT_FILE) {
-        return stat_object(thread, object, at);
+    if (!thread->kernel->volume->mapped) {
+        return CALL_PASSES;
     }
     result = tracee_execute(thread->tracee);
-    if (result != 0 || !tracee_read(thread->tracee, at, &status, sizeof(status))) {
-        return result;
+    while (mapping_next(thread, start + len, &mapping) != NULL) {
+        if (mapping.writable) {
+            return mapping_refuse(thread);
+        }
     }
-    if (tracer_owns_device(thread->kernel->tracer, status.st_dev)) {
-        status.st_ino = status.st_blksize == BLOCK_BYTES ? status.st_ino : 1; /* /proc */
-        status.st_dev = 1;
-        status.st_mtim = (struct timespec){.tv_sec = SIM_WALL_START_MS / 1000};
+    return result;
+}
+
+/* It stops only with MADV_REMOVE, which punches a hole into the mapped file. */
+HANDLER(madvise)
+{
+    const uint64_t start = arg(thread, 0);
+    const uint64_t len = arg(thread, 1);
+    struct tracee_mapping mapping = {.end = start};
+    int64_t result;
+
+    if (!thread->kernel->volume->mapped || mapping_next(thread, start + len, &mapping) == NULL) {
+        return CALL_PASSES;
     }
-    status.st_atim = status.st_mtim;
-    status.st_ctim = status.st_mtim;
-    return thread_put(thread, at, &status, sizeof(status));
-}
-
-HANDLER(stat)
-{
-    const uint64_t status_at = arg(thread, 1);
-
-    return stat_into(thread, NULL, status_at);
-}
-
-HANDLER(fstat)
-{
-    const int descriptor = arg_int(thread, 0);
-    const uint64_t status_at = arg(thread, 1);
-
-    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
-}
-
-HANDLER(newfstatat)
-{
-    const int descriptor = arg_int(thread, 0);
-    const uint64_t status_at = arg(thread, 2);
-    const int flags = arg_int(thread, 3);
-
-    if ((flags & AT_EMPTY_PATH) == 0) {
-        return stat_into(thread, NULL, status_at);
+    result = tracee_execute(thread->tracee);
+    if (result == 0) {
+        return mapping_refuse(thread);
     }
-    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
+    return result;
 }
 
-HANDLER(statfs)
+/* MS_SYNC is an fdatasync, so it also covers what write has put into the file (mm/msync.c). */
+HANDLER(msync)
 {
-    const uint64_t status_at = arg(thread, 1);
-    const struct statfs status = {.f_type = EXT4_SUPER_MAGIC,
-                                  .f_bsize = BLOCK_BYTES,
-                                  .f_frsize = BLOCK_BYTES,
-                                  .f_blocks = DISK_BLOCKS,
-                                  .f_bfree = DISK_BLOCKS / 2,
-                                  .f_bavail = DISK_BLOCKS / 2,
-                                  .f_files = DISK_BLOCKS,
-                                  .f_ffree = DISK_BLOCKS / 2,
-                                  .f_namelen = NAME_BYTES - 1};
-    int64_t result = tracee_execute(thread->tracee);
+    const uint64_t start = arg(thread, 0);
+    const uint64_t len = arg(thread, 1);
+    const int flags = arg_int(thread, 2);
+    struct tracee_mapping mapping = {.end = start};
+    struct node *node;
+    int64_t result;
 
+    if (!thread->kernel->volume->mapped || (flags & MS_SYNC) == 0) {
+        return CALL_PASSES;
+    }
+    result = tracee_execute(thread->tracee);
     if (result != 0) {
         return result;
     }
-    return thread_put(thread, status_at, &status, sizeof(status));
+    while ((node = mapping_next(thread, start + len, &mapping)) != NULL) {
+        volume_sync(thread, node, true);
+    }
+    return volume_await(thread, 0);
 }

@@ -62,8 +62,8 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
 {
     static const uint64_t switch_odds[] = {1, 4, 16, 64};
     const size_t kept = offsetof(struct kernel, tracer);
-    struct list *lists[] = {&kernel->processes, &kernel->threads, &kernel->objects,
-                            &kernel->epolls,    &kernel->timers,  &kernel->nodes};
+    struct list *lists[] = {&kernel->processes, &kernel->threads, &kernel->objects, &kernel->epolls,
+                            &kernel->timers};
 
     memset((uint8_t *)kernel + kept, 0, sizeof(*kernel) - kept);
     mem_heap_init(&kernel->heap, UINT64_MAX);
@@ -136,6 +136,11 @@ static void kernel_boot(struct kernel *kernel)
     first = launch(kernel, &why);
     if (first == NULL) {
         kernel_free(kernel);
+        (void)kernel_fail(kernel, room);
+        return;
+    }
+    if (!volume_attach(kernel)) {
+        text_format(&why, "cannot be traced: looking at its files: %s", strerror(errno));
         (void)kernel_fail(kernel, room);
         return;
     }
@@ -213,12 +218,7 @@ static void kernel_free(struct kernel *kernel)
         list_take(&process->link);
         kernel_put(kernel, process, sizeof(*process));
     }
-    while (!list_empty(&kernel->nodes)) {
-        struct node *node = LIST_ITEM(kernel->nodes.next, struct node, link);
-
-        list_take(&node->link);
-        kernel_put(kernel, node, sizeof(*node));
-    }
+    volume_free(kernel);
     map_drop(&kernel->connections);
     bytes_drop(&kernel->scratch);
     if (--running == 0) {

@@ -19,7 +19,6 @@
 #define NS_PER_SECOND   1000000000u
 #define DESCRIPTORS_MAX 4096
 #define PATH_BYTES      4096u
-#define NAME_BYTES      256u /* of a path on the simulated disk, below its folder */
 #define PARTS_MAX       1024u
 #define PIPE_BYTES      65536u
 #define SIGNALS_MAX     64
@@ -43,7 +42,7 @@ struct timer {
     bool cancels;                 /* TFD_TIMER_CANCEL_ON_SET */
 };
 
-/* ---- objects: what a descriptor refers to, unless that is a file of the host or of /tmp ---- */
+/* ---- objects: what a descriptor refers to, unless that is a file of the host ---- */
 enum object_kind {
     OBJECT_SOCKET,   /* TCP */
     OBJECT_UNUSABLE, /* a UDP or Unix socket, which only serves for queries */
@@ -53,17 +52,7 @@ enum object_kind {
     OBJECT_EPOLL,
     OBJECT_RANDOM,
     OBJECT_OUTPUT,
-    OBJECT_FILE /* on the simulated disk */
-};
-
-/* A file or folder of the simulated disk. */
-struct node {
-    struct list link;
-    enum file_dir dir;
-    char name[NAME_BYTES];   /* a folder ends with a slash; empty once it is removed */
-    uint64_t stored, length; /* without and with trailing zeros (sim/world/program.h) */
-    uint32_t users;
-    bool suspect; /* an fsync has failed, so equal bytes must be written again */
+    OBJECT_FILE /* on the simulated disk or in the private /tmp */
 };
 
 struct object {
@@ -76,15 +65,16 @@ struct object {
     struct bytes in;  /* unread from `in_from` on; for output, the unfinished line */
     size_t in_from;
     bool in_ended, out_ended;
-    int error;             /* pending, as in SO_ERROR */
-    struct socket *socket; /* of every kind of socket */
-    struct object *peer;   /* PIPE; NULL once that end is closed */
-    struct list items;     /* EPOLL */
-    uint64_t count;        /* EVENT, TIMER; OUTPUT: the descriptor that it began as */
-    bool semaphore;        /* EVENT */
-    struct timer timer;    /* TIMER */
-    struct node *node;     /* FILE */
-    int copy, reader;      /* FILE: descriptors of the simulator, or -1 */
+    int error;              /* pending, as in SO_ERROR */
+    struct socket *socket;  /* of every kind of socket */
+    struct object *peer;    /* PIPE; NULL once that end is closed */
+    struct list items;      /* EPOLL */
+    uint64_t count;         /* EVENT, TIMER; OUTPUT: the descriptor that it began as */
+    bool semaphore;         /* EVENT */
+    struct timer timer;     /* TIMER */
+    struct node *node;      /* FILE */
+    uint64_t failures_seen; /* FILE: of fsyncs */
+    int copy, reader;       /* FILE: descriptors of the simulator, or -1 */
 };
 
 /* ---- processes and threads ---- */
@@ -182,7 +172,8 @@ struct kernel {
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
     struct mem_heap heap;
-    struct list processes, threads, objects, epolls, timers, nodes;
+    struct list processes, threads, objects, epolls, timers;
+    struct volume *volume;  /* volume.h */
     struct thread *current; /* the last thread that has run; may be NULL */
     struct thread *urgent;  /* runs next; may be NULL */
     struct object *input, *probe;
@@ -464,36 +455,28 @@ HANDLER(epoll_create);
 HANDLER(epoll_ctl);
 HANDLER(epoll_wait);
 
-/* ---- volume.c, paths.c, files.c ---- */
+/* ---- volume.c, places.c, paths.c, files.c, status.c ---- */
 /* Learn the files of the simulated disk, and append a struct tracer_file for each to `files`. */
 void volume_boot(struct kernel *kernel, struct bytes *files);
-/* Where an absolute path is on the simulated disk. False if it is elsewhere. */
-bool volume_locate(const struct kernel *kernel, const char *path, enum file_dir *dir,
-                   const char **name);
-struct node *volume_find(const struct kernel *kernel, enum file_dir dir, const char *name,
-                         bool folder);
-struct node *volume_create(struct kernel *kernel, enum file_dir dir, const char *name, bool folder);
+/* Find those files after the tracer has started. False on failure, with errno. */
+bool volume_attach(struct kernel *kernel);
+void volume_free(struct kernel *kernel);
 void volume_release(struct kernel *kernel, struct node *node);
-/* 0 if the disk accepts a request now. Otherwise the result for the handler. */
-int64_t volume_check(struct thread *thread, enum file_dir dir, bool needs_space);
-/* `same` leading bytes were in the file already. */
-void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
-                  size_t same);
-void volume_resize(struct kernel *kernel, struct node *node, uint64_t length);
-void volume_remove(struct kernel *kernel, struct node *node);
-/* False if a new name would be too long. With `check`, nothing else happens. */
-bool volume_rename(struct kernel *kernel, struct node *node, const char *name, bool check);
-/* Make the thread wait for an fsync, after which its call returns `result` or an error. */
-int64_t volume_sync(struct thread *thread, struct node *node, int64_t result);
 void volume_done(struct kernel *kernel, const struct input *in);
-/* The absolute form of a path in the program's memory. Returns 0 or -errno. */
+/* The absolute form of a path in the program's memory, with its links. Returns 0 or -errno. */
 int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
+int64_t files_transfer(struct thread *thread, struct object *object,
+                       const struct transfer *transfer);
+/* fcntl with F_SETFL. */
+int64_t files_set_flags(struct thread *thread, struct object *file, int flags);
 HANDLER(open);
 HANDLER(openat);
 HANDLER(creat);
+HANDLER(truncate);
 HANDLER(mkdir);
 HANDLER(mkdirat);
-HANDLER(remove);
+HANDLER(unlink);
+HANDLER(rmdir);
 HANDLER(unlinkat);
 HANDLER(rename);
 HANDLER(renameat);
@@ -502,16 +485,31 @@ HANDLER(link);
 HANDLER(linkat);
 HANDLER(symlink);
 HANDLER(symlinkat);
-HANDLER(truncate);
-int64_t files_transfer(struct thread *thread, struct object *object,
-                       const struct transfer *transfer);
 HANDLER(fsync);
+HANDLER(fdatasync);
+HANDLER(sync);
+HANDLER(syncfs);
+HANDLER(file_advice);
 HANDLER(ftruncate);
 HANDLER(fallocate);
 HANDLER(mmap);
+HANDLER(mprotect);
+HANDLER(madvise);
+HANDLER(msync);
 HANDLER(stat);
 HANDLER(fstat);
 HANDLER(newfstatat);
 HANDLER(statfs);
+HANDLER(fstatfs);
+HANDLER(getdents);
+HANDLER(chmod);
+HANDLER(fchmod);
+HANDLER(fchmodat);
+HANDLER(lchown);
+HANDLER(fchownat);
+HANDLER(utime);
+HANDLER(utimes);
+HANDLER(futimesat);
+HANDLER(utimensat);
 
 #endif

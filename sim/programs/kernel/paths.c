@@ -1,102 +1,46 @@
 /* paths.c - the calls that name files. Linux executes them, and volume.c repeats what succeeds. */
 #define _GNU_SOURCE
-#include "sim/programs/kernel/kernel_in.h"
+#include "sim/programs/kernel/volume.h"
 
 #include "base/array.h"
-#include "base/ensure.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
-/* A path argument: its address, and the descriptor at which a relative path begins. */
-struct path {
-    int folder;
-    uint64_t at;
-};
-/* Where such a path leads. */
-struct place {
-    char path[PATH_BYTES];
-    bool on_disk;
-    enum file_dir dir;
-    const char *name;
-};
-
-static bool begins(const char *text, const char *start)
+/* 0 if the place can get a new name, or if Linux rejects it anyway. `node` is NULL for a new file.
+ */
+static int64_t place_check_length(struct thread *thread, const struct place *place,
+                                  const struct node *node)
 {
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
-/* Symbolic links are not followed: none can lead to the simulated disk (see call_link). */
-int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES])
-{
-    char given[PATH_BYTES];
-    size_t len = 0;
-
-    if (!tracee_read_string(thread->tracee, at, given, sizeof(given))) {
-        return -EFAULT;
+    if (!place->on_disk || strlen(strrchr(place->path, '/') + 1) > NAME_MAX ||
+        volume_fits(thread->kernel, node, place)) {
+        return 0;
     }
-    if (given[0] != '/') {
-        if (!tracee_path_of(thread->tracee, folder, path, PATH_BYTES)) {
-            return -EBADF;
-        }
-        len = strcmp(path, "/") == 0 ? 0 : strlen(path);
-    }
-    for (const char *part = given; *part != 0; part += strspn(part, "/")) {
-        struct span name = span_make(part, strcspn(part, "/"));
-
-        part += name.len;
-        if (span_is(name, "..")) {
-            while (len > 0 && path[--len] != '/') {
-            }
-        } else if (len + name.len + 2 > PATH_BYTES) {
-            return -ENAMETOOLONG;
-        } else if (name.len > 0 && !span_is(name, ".")) {
-            path[len++] = '/';
-            memcpy(path + len, name.at, name.len);
-            len += name.len;
-        }
-    }
-    path[len] = 0;
-    return 0;
+    return unsupported(thread, ENAMETOOLONG, "a path of more than 254 bytes below {data}",
+                       "configure shorter names");
 }
 
-static struct path path_plain(const struct thread *thread, uint32_t nth)
+/* 0 if a file can be created there now. */
+static int64_t place_check_new(struct thread *thread, const struct place *place)
 {
-    return (struct path){.folder = AT_FDCWD, .at = arg(thread, nth)};
-}
-
-/* The folder is argument `nth`, and the path follows it. */
-static struct path path_in_folder(const struct thread *thread, uint32_t nth)
-{
-    return (struct path){.folder = arg_int(thread, nth), .at = arg(thread, nth + 1)};
-}
-
-static int64_t place_find(const struct thread *thread, struct path path, struct place *place)
-{
-    int64_t result = paths_resolve(thread, path.folder, path.at, place->path);
+    int64_t result = place_check_length(thread, place, NULL);
 
     if (result != 0) {
         return result;
     }
-    place->dir = DIR_DATA;
-    place->name = "";
-    place->on_disk = volume_locate(thread->kernel, place->path, &place->dir, &place->name);
-    if (strlen(place->name) + 2 > NAME_BYTES) {
-        return -ENAMETOOLONG;
-    }
-    return 0;
+    return volume_check(thread, place->folder, true);
 }
 
-static struct node *place_node(const struct kernel *kernel, const struct place *place)
+/* Execute the call, if the disk allows a change of the node. */
+static int64_t execute_on(struct thread *thread, const struct node *node)
 {
-    struct node *file;
+    int64_t result = volume_check(thread, node, false);
 
-    if (!place->on_disk) {
-        return NULL;
+    if (result != 0) {
+        return result;
     }
-    file = volume_find(kernel, place->dir, place->name, false);
-    return file != NULL ? file : volume_find(kernel, place->dir, place->name, true);
+    return tracee_execute(thread->tracee);
 }
 
 /* ---- open ---- */
@@ -112,7 +56,7 @@ static int descriptor_named(const char *path)
             return (int)i;
         }
     }
-    return (begins(path, "/dev/fd/") || begins(path, "/proc/self/fd/")) &&
+    return (path_begins(path, "/dev/fd/") || path_begins(path, "/proc/self/fd/")) &&
                    text_parse_u64(span_text(strrchr(path, '/') + 1), &number) == ERR_OK &&
                    number < DESCRIPTORS_MAX
                ? (int)number
@@ -130,54 +74,72 @@ static bool is_hidden(const char *path)
             return false;
         }
     }
-    return begins(path, "/proc/") || begins(path, "/sys/");
+    return path_begins(path, "/proc/") || path_begins(path, "/sys/");
 }
 
-static int64_t open_on_disk(struct thread *thread, const struct place *place, int flags)
+static int64_t open_check(struct thread *thread, const struct place *place, int flags)
+{
+    if (place->node == NULL) {
+        return (flags & O_CREAT) != 0 ? place_check_new(thread, place) : 0;
+    }
+    if ((flags & O_TMPFILE) == O_TMPFILE && (flags & O_ACCMODE) != O_RDONLY && place->on_disk) {
+        return unsupported_probe(thread, EOPNOTSUPP, "O_TMPFILE on the simulated disk",
+                                 "many file systems lack it");
+    }
+    return (flags & O_TRUNC) != 0 ? volume_check(thread, place->node, false) : 0;
+}
+
+static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, int flags)
 {
     struct kernel *kernel = thread->kernel;
-    struct node *node = place_node(kernel, place);
-    bool changes = (flags & O_TRUNC) != 0 || (node == NULL && (flags & O_CREAT) != 0);
-    int64_t result = changes ? volume_check(thread, place->dir, node == NULL) : 0;
+    struct node *node = place->node;
     struct object *file;
+    int64_t result = open_check(thread, place, flags);
 
     if (result != 0) {
         return result;
     }
-    if ((flags & O_TMPFILE) == O_TMPFILE) {
-        return -EOPNOTSUPP;
-    }
     result = tracee_execute(thread->tracee);
-    if (result < 0 || (node == NULL && (flags & (O_ACCMODE | O_CREAT)) == O_RDONLY)) {
-        return result; /* the second case is a fixed file of the setup */
+    if (result < 0 || (flags & O_TMPFILE) == O_TMPFILE) {
+        return result;
     }
-    if (node == NULL) {
-        node = volume_create(kernel, place->dir, place->name, false);
-    } else if ((flags & O_TRUNC) != 0 && node->length > 0) {
+    /* A fixed file of the setup comes onto the disk when it is opened for writing. */
+    if (node == NULL || (place->on_disk && !node->on_disk && (flags & O_ACCMODE) != O_RDONLY)) {
+        node = volume_create(kernel, place);
+    } else if ((flags & O_TRUNC) != 0) {
         volume_resize(kernel, node, 0);
     }
-    file = object_make(kernel, OBJECT_FILE, flags & (O_ACCMODE | O_DSYNC));
+    if (node == NULL) {
+        return CALL_GONE;
+    }
+    file = object_make(kernel, OBJECT_FILE,
+                       flags & (O_ACCMODE | O_APPEND | O_SYNC | O_DIRECT | O_PATH));
     file->node = node;
+    file->failures_seen = node->failures;
     node->users++;
     descriptor_set(kernel, thread->process, (int)result, file);
     return result;
 }
 
 /* A read-only mount does not protect named pipes and devices. */
-static int64_t open_on_host(struct thread *thread, const char *path, int flags)
+static int64_t open_on_host(struct thread *thread, struct path path, const struct place *place,
+                            int flags)
 {
+    char given[PATH_BYTES];
     struct stat status;
 
-    if (begins(path, "/dev/")) {
+    if (path_begins(place->path, "/dev/") || path_begins(place->path, "/proc/")) {
         return CALL_PASSES;
     }
-    if ((flags & O_ACCMODE) != O_RDONLY && stat(path, &status) == 0 && !S_ISREG(status.st_mode) &&
-        !S_ISDIR(status.st_mode)) {
+    if ((flags & O_ACCMODE) != O_RDONLY && place_stat(thread->kernel, place->path, &status) &&
+        !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) {
         return kernel_refuse(thread->kernel, "a named pipe or device of the host",
                              "write to the standard output or below {data} instead");
     }
-    if (kernel_reads != NULL && !begins(path, "/proc/")) {
-        kernel_reads(path);
+    /* The path with its links, since they can change too. */
+    if (kernel_reads != NULL && !place->on_disk &&
+        paths_resolve(thread, path.folder, path.at, given) == 0) {
+        kernel_reads(path_begins(given, "/proc/") ? place->path : given);
     }
     return CALL_PASSES;
 }
@@ -186,13 +148,18 @@ static int64_t open_path(struct thread *thread, struct path path, int flags)
 {
     struct place place;
     struct object *object;
-    int64_t result = place_find(thread, path, &place);
+    int64_t result;
 
+    if ((flags & O_PATH) != 0) { /* open(2): the other flags are ignored */
+        flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
+    }
+    path.follows = (flags & O_NOFOLLOW) == 0 && (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
+    result = place_find(thread, path, &place);
     if (result != 0) {
         return result;
     }
-    if (place.on_disk) {
-        return open_on_disk(thread, &place, flags);
+    if (place.folder != NULL) {
+        return open_in_tmpfs(thread, &place, flags);
     }
     if (strcmp(place.path, "/dev/urandom") == 0 || strcmp(place.path, "/dev/random") == 0) {
         return descriptor_open(
@@ -205,165 +172,204 @@ static int64_t open_path(struct thread *thread, struct path path, int flags)
     if (is_hidden(place.path)) {
         return -ENOENT;
     }
-    return open_on_host(thread, place.path, flags);
+    return open_on_host(thread, path, &place, flags);
 }
 
 HANDLER(open)
 {
     const int flags = arg_int(thread, 1);
 
-    return open_path(thread, path_plain(thread, 0), flags);
+    return open_path(thread, path_plain(thread, 0, true), flags);
 }
 
 HANDLER(openat)
 {
     const int flags = arg_int(thread, 2);
 
-    return open_path(thread, path_in_folder(thread, 0), flags);
+    return open_path(thread, path_in_folder(thread, 0, true), flags);
 }
 
 HANDLER(creat)
 {
-    return open_path(thread, path_plain(thread, 0), O_WRONLY | O_CREAT | O_TRUNC);
+    return open_path(thread, path_plain(thread, 0, true), O_WRONLY | O_CREAT | O_TRUNC);
 }
 
-/* ---- changes of directories ---- */
-
-/* Execute the call, if the disk allows it. */
-static int64_t place_execute(struct thread *thread, const struct place *place, bool needs_space)
+HANDLER(truncate)
 {
-    int64_t result = volume_check(thread, place->dir, needs_space);
+    const uint64_t length = arg(thread, 1);
+    struct place place;
+    int64_t result = place_find_changed(thread, path_plain(thread, 0, true), &place);
 
-    ENSURE(place->on_disk);
     if (result != 0) {
         return result;
     }
-    return tracee_execute(thread->tracee);
+    if (place.node == NULL) {
+        return CALL_PASSES;
+    }
+    result = execute_on(thread, place.node);
+    if (result == 0) {
+        volume_resize(thread->kernel, place.node, length);
+    }
+    return result;
+}
+
+/* ---- changes of folders ---- */
+
+/* Each folder of the simulated disk behaves like a mounted file system. */
+static bool is_mount_point(const struct place *place)
+{
+    return place->on_disk ? strcmp(place->name, ".") == 0 : strcmp(place->path, PROGRAM_DISK) == 0;
+}
+
+static bool is_same_mount(const struct place *one, const struct place *other)
+{
+    return one->on_disk == other->on_disk && one->dir == other->dir;
+}
+
+static int64_t create_at(struct thread *thread, const struct place *place)
+{
+    int64_t result;
+
+    if (place->folder == NULL || place->node != NULL) {
+        return CALL_PASSES;
+    }
+    result = place_check_new(thread, place);
+    if (result != 0) {
+        return result;
+    }
+    result = tracee_execute(thread->tracee);
+    if (result == 0 && volume_create(thread->kernel, place) == NULL) {
+        return CALL_GONE;
+    }
+    return result;
 }
 
 static int64_t mkdir_path(struct thread *thread, struct path path)
 {
     struct place place;
-    int64_t result = place_find(thread, path, &place);
+    int64_t result = place_find_changed(thread, path, &place);
 
     if (result != 0) {
         return result;
     }
-    if (!place.on_disk || place_node(thread->kernel, &place) != NULL) {
-        return CALL_PASSES;
-    }
-    result = place_execute(thread, &place, true);
-    if (result == 0) {
-        (void)volume_create(thread->kernel, place.dir, place.name, true);
-    }
-    return result;
+    return create_at(thread, &place);
 }
 
 HANDLER(mkdir)
 {
-    return mkdir_path(thread, path_plain(thread, 0));
+    return mkdir_path(thread, path_plain(thread, 0, false));
 }
 
 HANDLER(mkdirat)
 {
-    return mkdir_path(thread, path_in_folder(thread, 0));
+    return mkdir_path(thread, path_in_folder(thread, 0, false));
 }
 
-static int64_t remove_path(struct thread *thread, struct path path)
+static int64_t remove_path(struct thread *thread, struct path path, int flags)
 {
     struct place place;
-    struct node *node;
-    int64_t result = place_find(thread, path, &place);
+    int64_t result = place_find_changed(thread, path, &place);
 
     if (result != 0) {
         return result;
     }
-    node = place_node(thread->kernel, &place);
-    if (node == NULL) {
+    if (place.node == NULL) {
         return CALL_PASSES;
     }
-    if (strcmp(place.name, ".") == 0) {
-        return -EBUSY; /* as for a mount point */
+    if (flags == AT_REMOVEDIR && is_mount_point(&place)) {
+        return -EBUSY;
     }
-    result = place_execute(thread, &place, false);
+    result = execute_on(thread, place.node);
     if (result == 0) {
-        volume_remove(thread->kernel, node);
+        volume_remove(thread->kernel, &place);
     }
     return result;
 }
 
-HANDLER(remove)
+HANDLER(unlink)
 {
-    return remove_path(thread, path_plain(thread, 0));
+    return remove_path(thread, path_plain(thread, 0, false), 0);
+}
+
+HANDLER(rmdir)
+{
+    return remove_path(thread, path_plain(thread, 0, false), AT_REMOVEDIR);
 }
 
 HANDLER(unlinkat)
 {
-    return remove_path(thread, path_in_folder(thread, 0));
+    const int flags = arg_int(thread, 2);
+
+    return remove_path(thread, path_in_folder(thread, 0, false), flags);
 }
 
 static int64_t places_find(const struct thread *thread, struct path old, struct path new,
                            struct place *from, struct place *to)
 {
-    int64_t result = place_find(thread, old, from);
+    int64_t result = place_find_changed(thread, old, from);
 
     if (result != 0) {
         return result;
     }
-    return place_find(thread, new, to);
+    return place_find_changed(thread, new, to);
 }
 
-/* Each folder of the simulated disk behaves like a file system of its own. */
-static int64_t rename_path(struct thread *thread, struct path old, struct path new, int flags)
+static int64_t rename_path(struct thread *thread, struct path old, struct path new, uint32_t flags)
 {
-    struct kernel *kernel = thread->kernel;
     struct place from;
     struct place to;
-    struct node *node;
     int64_t result = places_find(thread, old, new, &from, &to);
 
     if (result != 0) {
         return result;
     }
-    if (!from.on_disk && !to.on_disk) {
+    if (from.folder == NULL || to.folder == NULL) {
         return CALL_PASSES;
     }
-    if (from.on_disk != to.on_disk || from.dir != to.dir) {
+    if (!is_same_mount(&from, &to)) {
         return -EXDEV;
     }
-    if ((flags & ~RENAME_NOREPLACE) != 0) {
-        return -EINVAL;
+    if (from.node == NULL) {
+        return CALL_PASSES;
     }
-    node = place_node(kernel, &from);
-    if (node != NULL && !volume_rename(kernel, node, to.name, true)) {
-        return -ENAMETOOLONG;
-    }
-    if (strcmp(from.name, ".") == 0) {
+    if (is_mount_point(&from) || is_mount_point(&to)) {
         return -EBUSY;
     }
-    result = place_execute(thread, &from, false);
-    if (result == 0 && node != NULL) {
-        (void)volume_rename(kernel, node, to.name, false);
+    if (from.on_disk && (flags & (RENAME_EXCHANGE | RENAME_WHITEOUT)) != 0) {
+        return unsupported(thread, EINVAL, "RENAME_EXCHANGE or RENAME_WHITEOUT of a data file",
+                           NO_ADVICE);
+    }
+    result = place_check_length(thread, &to, from.node);
+    if (result != 0) {
+        return result;
+    }
+    result = execute_on(thread, from.node);
+    if (result == 0 && (flags & RENAME_EXCHANGE) == 0) {
+        volume_rename(thread->kernel, &from, &to);
     }
     return result;
 }
 
 HANDLER(rename)
 {
-    return rename_path(thread, path_plain(thread, 0), path_plain(thread, 1), 0);
+    return rename_path(thread, path_plain(thread, 0, false), path_plain(thread, 1, false), 0);
 }
 
 HANDLER(renameat)
 {
-    return rename_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2), 0);
+    return rename_path(thread, path_in_folder(thread, 0, false), path_in_folder(thread, 2, false),
+                       0);
 }
 
 HANDLER(renameat2)
 {
-    const int flags = arg_int(thread, 4);
+    const uint32_t flags = (uint32_t)arg_int(thread, 4);
 
-    return rename_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2), flags);
+    return rename_path(thread, path_in_folder(thread, 0, false), path_in_folder(thread, 2, false),
+                       flags);
 }
+
+/* ---- links: link(2) and symlink(2) give EPERM on a file system that has none ---- */
 
 static int64_t link_path(struct thread *thread, struct path old, struct path new)
 {
@@ -374,50 +380,52 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
     if (result != 0) {
         return result;
     }
-    if (begins(from.path, PROGRAM_DISK) || begins(to.path, PROGRAM_DISK)) {
-        return kernel_refuse(thread->kernel, "a hard or symbolic link on the simulated disk",
-                             "configure it to copy or rename its files");
+    if (to.folder == NULL || to.node != NULL) {
+        return CALL_PASSES;
+    }
+    if (!is_same_mount(&from, &to)) {
+        return from.folder != NULL && from.node == NULL ? -ENOENT : -EXDEV;
+    }
+    if (to.on_disk && from.node != NULL) {
+        return unsupported(thread, EPERM, "a hard link on the simulated disk",
+                           "configure it to copy or rename its files");
     }
     return CALL_PASSES;
 }
 
 HANDLER(link)
 {
-    return link_path(thread, path_plain(thread, 0), path_plain(thread, 1));
+    return link_path(thread, path_plain(thread, 0, false), path_plain(thread, 1, false));
 }
 
 HANDLER(linkat)
 {
-    return link_path(thread, path_in_folder(thread, 0), path_in_folder(thread, 2));
+    const bool follows = (arg_int(thread, 4) & AT_SYMLINK_FOLLOW) != 0;
+
+    return link_path(thread, path_in_folder(thread, 0, follows), path_in_folder(thread, 2, false));
 }
 
-HANDLER(symlink)
+static int64_t symlink_path(struct thread *thread, struct path path)
 {
-    return link_path(thread, path_plain(thread, 0), path_plain(thread, 1));
-}
-
-HANDLER(symlinkat)
-{
-    return link_path(thread, path_plain(thread, 0), path_in_folder(thread, 1));
-}
-
-HANDLER(truncate)
-{
-    const uint64_t length = arg(thread, 1);
     struct place place;
-    struct node *node;
-    int64_t result = place_find(thread, path_plain(thread, 0), &place);
+    int64_t result = place_find_changed(thread, path, &place);
 
     if (result != 0) {
         return result;
     }
-    node = place_node(thread->kernel, &place);
-    if (node == NULL) {
-        return CALL_PASSES;
+    if (place.on_disk && place.folder != NULL && place.node == NULL) {
+        return unsupported(thread, EPERM, "a symbolic link on the simulated disk",
+                           "configure it to copy or rename its files");
     }
-    result = place_execute(thread, &place, false);
-    if (result == 0) {
-        volume_resize(thread->kernel, node, length);
-    }
-    return result;
+    return create_at(thread, &place);
+}
+
+HANDLER(symlink)
+{
+    return symlink_path(thread, path_plain(thread, 1, false));
+}
+
+HANDLER(symlinkat)
+{
+    return symlink_path(thread, path_in_folder(thread, 1, false));
 }

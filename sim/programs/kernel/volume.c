@@ -1,13 +1,27 @@
 /* volume.c - repeats the changes of a program's files on the simulated disk.
  *
- * The program reads from its tmpfs, which is its page cache. Each start fills that from the
- * simulated disk, so the program sees what a crash or a corruption has left. */
-#include "sim/programs/kernel/kernel_in.h"
+ * Each start fills the tmpfs from the simulated disk, so the program sees what a crash or a
+ * corruption has left. */
+#include "sim/programs/kernel/volume.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
+
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #define STALL_RETRY_NS 2000000u
 #define PADDING_MIN    512u /* fewer zeros at the end of a write count as data */
+
+/* An fsync that the disk has not answered. */
+struct sync {
+    struct list link;
+    uint64_t tag;
+    uint64_t call_tag; /* the disk_tag of the thread that waits for it */
+    struct node *node;
+};
+
+/* ---- nodes ---- */
 
 static bool is_folder(const struct node *node)
 {
@@ -16,191 +30,176 @@ static bool is_folder(const struct node *node)
     return len > 0 && node->name[len - 1] == '/';
 }
 
-static struct node *node_make(struct kernel *kernel, enum file_dir dir, struct span name,
-                              bool folder)
+static struct node *node_make(struct kernel *kernel)
 {
+    const int64_t start_ns = (int64_t)SIM_WALL_START_MS * 1000000;
     struct node *node = kernel_get(kernel, sizeof(*node));
+
+    node->status = (struct sim_file_status){
+        .accessed_ns = start_ns, .modified_ns = start_ns, .changed_ns = start_ns};
+    list_push(&kernel->volume->nodes, &node->link);
+    return node;
+}
+
+static void node_set_inode(struct volume *volume, struct node *node, uint64_t inode)
+{
+    node->inode = inode;
+    ENSURE(map_put(&volume->by_inode, inode, node) == ERR_OK);
+}
+
+static void node_set_name(struct node *node, enum file_dir dir, struct span name, bool add_slash)
+{
     struct text text;
 
+    node->on_disk = true;
     node->dir = dir;
     text_init(&text, node->name, sizeof(node->name));
     text_span(&text, name);
-    text_str(&text, folder ? "/" : "");
-    list_push(&kernel->nodes, &node->link);
-    return node;
+    text_str(&text, add_slash ? "/" : "");
+    ENSURE(!text.cut);
 }
 
-static void volume_list(struct kernel *kernel, struct bytes *files, const struct node *node,
-                        struct span bytes)
+static struct span node_path(const struct kernel *kernel, const struct node *node,
+                             char path[PATH_BYTES])
 {
-    const char *folder = kernel->setup->folders[node->dir];
-    size_t len = strlen(folder) + strlen(node->name);
-    struct tracer_file file = {.bytes = bytes, .length = node->length};
-    char path[PATH_BYTES];
     struct text text;
 
-    text_init(&text, path, sizeof(path));
-    text_format(&text, "%s%s", folder, node->name);
-    file.path = (const char *)fx_copy(kernel->fx, span_make(path, len + 1)).at;
-    ENSURE(file.path != NULL);
-    bytes_raw(files, &file, sizeof(file));
+    ENSURE(node->name[0] != 0);
+    text_init(&text, path, PATH_BYTES);
+    text_format(&text, "%s%s", kernel->setup->folders[node->dir], node->name);
+    return span_make(path, text.len + 1);
 }
 
-/* A file may have survived a power loss without the entry of its folder. */
-static void volume_add_folders(struct kernel *kernel, const struct node *node)
+struct node *volume_find(const struct kernel *kernel, dev_t device, uint64_t inode)
 {
-    for (const char *slash = strchr(node->name, '/'); slash != NULL;
-         slash = strchr(slash + 1, '/')) {
-        char name[NAME_BYTES] = {0};
-
-        memcpy(name, node->name, (size_t)(slash - node->name));
-        if (volume_find(kernel, node->dir, name, true) == NULL) {
-            (void)node_make(kernel, node->dir, span_text(name), true);
-        }
-    }
+    return device == kernel->volume->device ? map_find(&kernel->volume->by_inode, inode) : NULL;
 }
 
-void volume_boot(struct kernel *kernel, struct bytes *files)
+struct node *volume_get(struct kernel *kernel, const struct stat *status)
 {
-    const struct sim *sim = kernel->run->sim;
-    struct file_view view;
+    struct node *node = volume_find(kernel, status->st_dev, status->st_ino);
 
-    for (uint32_t dir = 0; dir <= DIR_CONF; dir++) {
-        if (kernel->setup->folders[dir] != NULL) {
-            volume_list(kernel, files, node_make(kernel, dir, span_text("."), true), span_text(""));
-        }
+    if (node == NULL && status->st_dev == kernel->volume->device) {
+        node = node_make(kernel);
+        node_set_inode(kernel->volume, node, status->st_ino);
     }
-    for (uint32_t i = 0; sim_file_at(sim, kernel->number, i, &view); i++) {
-        if (kernel->setup->folders[view.dir] != NULL) {
-            struct node *node = node_make(kernel, view.dir, view.name, false);
-
-            node->stored = view.size;
-            node->length = sim_file_length(sim, kernel->number, i);
-            volume_list(kernel, files, node, view.bytes);
-            volume_add_folders(kernel, node);
-        }
-    }
-}
-
-/* ---- names ---- */
-
-bool volume_locate(const struct kernel *kernel, const char *path, enum file_dir *dir,
-                   const char **name)
-{
-    for (uint32_t i = 0; i <= DIR_CONF; i++) {
-        const char *folder = kernel->setup->folders[i];
-        size_t len = folder == NULL ? 0 : strlen(folder) - 1;
-
-        if (len > 0 && strncmp(path, folder, len) == 0 && (path[len] == 0 || path[len] == '/')) {
-            *dir = (enum file_dir)i;
-            *name = path[len] == 0 ? "." : path + len + 1;
-            return true;
-        }
-    }
-    return false;
-}
-
-struct node *volume_find(const struct kernel *kernel, enum file_dir dir, const char *name,
-                         bool folder)
-{
-    size_t len = strlen(name);
-
-    for (struct list *at = kernel->nodes.next; at != &kernel->nodes; at = at->next) {
-        struct node *node = LIST_ITEM(at, struct node, link);
-
-        if (node->dir == dir && strncmp(node->name, name, len) == 0 &&
-            strcmp(node->name + len, folder ? "/" : "") == 0) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
-static void volume_emit(struct kernel *kernel, const struct node *node, struct effect effect)
-{
-    if (node->name[0] != 0) {
-        effect.dir = node->dir;
-        effect.name = fx_copy(kernel->fx, span_text(node->name));
-        effect.bytes = fx_copy(kernel->fx, effect.bytes);
-        fx_emit(kernel->fx, effect);
-    }
-}
-
-struct node *volume_create(struct kernel *kernel, enum file_dir dir, const char *name, bool folder)
-{
-    struct node *node = node_make(kernel, dir, span_text(name), folder);
-
-    volume_resize(kernel, node, 0);
     return node;
-}
-
-/* A removed file exists while it is open. */
-static void volume_forget(struct kernel *kernel, struct node *node)
-{
-    node->name[0] = 0;
-    node->users++;
-    volume_release(kernel, node);
 }
 
 void volume_release(struct kernel *kernel, struct node *node)
 {
-    if (--node->users == 0 && node->name[0] == 0) {
+    ENSURE(node->users > 0);
+    if (--node->users == 0 && node->removed) {
+        (void)map_take(&kernel->volume->by_inode, node->inode);
         list_take(&node->link);
         kernel_put(kernel, node, sizeof(*node));
     }
 }
 
-void volume_remove(struct kernel *kernel, struct node *node)
+/* ---- the start and the end ---- */
+
+static void volume_load(struct kernel *kernel, struct bytes *files, const struct file_view *view)
 {
-    volume_emit(kernel, node, (struct effect){.kind = FX_REMOVE});
-    volume_forget(kernel, node);
+    struct node *node = node_make(kernel);
+    struct tracer_file file = {.bytes = view->bytes, .has_status = true};
+    char path[PATH_BYTES];
+
+    node_set_name(node, view->dir, view->name, false);
+    node->status = sim_file_get_status(kernel->run->sim, kernel->number, view->dir, view->name);
+    node->stored = view->size;
+    file.length = node->status.length;
+    file.mode = node->status.mode;
+    file.user = node->status.user;
+    file.group = node->status.group;
+    file.path = (const char *)fx_copy(kernel->fx, node_path(kernel, node, path)).at;
+    ENSURE(file.path != NULL);
+    bytes_raw(files, &file, sizeof(file));
 }
 
-bool volume_rename(struct kernel *kernel, struct node *node, const char *name, bool check)
+void volume_boot(struct kernel *kernel, struct bytes *files)
 {
-    const struct node old = *node;
-    bool folder = is_folder(node);
-    size_t len = strlen(old.name) - (folder ? 1 : 0);
-    struct node *replaced = volume_find(kernel, node->dir, name, folder);
-    uint64_t joined = 0;
+    struct sim *sim = kernel->run->sim;
+    struct volume *volume = kernel_get(kernel, sizeof(*volume));
+    struct file_view view;
 
-    if (replaced == node) {
-        return true;
-    }
-    if (replaced != NULL && !check) {
-        volume_forget(kernel, replaced);
-    }
-    for (struct list *at = kernel->nodes.next; at != &kernel->nodes; at = at->next) {
-        struct node *moved = LIST_ITEM(at, struct node, link);
-        char room[NAME_BYTES];
-        struct text text;
-
-        if (moved != node &&
-            (!folder || moved->dir != old.dir || strncmp(moved->name, old.name, len + 1) != 0)) {
-            continue;
+    kernel->volume = volume;
+    volume->root = -1;
+    list_init(&volume->nodes);
+    list_init(&volume->syncs);
+    map_init(&volume->by_inode, &kernel->heap.mem, 0);
+    volume->last_number = sim_disk_mount(sim, kernel->number);
+    volume->fills_blocks =
+        kernel->run->seed != 0 && hash_u64(kernel->run->seed, kernel->number) % 2 == 0;
+    for (uint32_t dir = 0; dir <= DIR_CONF; dir++) {
+        if (kernel->setup->folders[dir] != NULL) {
+            view = (struct file_view){.dir = (enum file_dir)dir, .name = span_text(SIM_ROOT)};
+            volume_load(kernel, files, &view);
         }
-        text_init(&text, room, sizeof(room));
-        text_format(&text, "%s%s", name, moved->name + len);
-        if (text.cut) {
+    }
+    for (uint32_t i = 0; sim_file_at(sim, kernel->number, i, &view); i++) {
+        if (kernel->setup->folders[view.dir] != NULL) {
+            volume_load(kernel, files, &view);
+        }
+    }
+}
+
+bool volume_attach(struct kernel *kernel)
+{
+    struct volume *volume = kernel->volume;
+    char path[PATH_BYTES];
+    struct stat status;
+
+    volume->root = tracer_open_root(kernel->tracer);
+    if (!place_stat(kernel, "/tmp", &status)) {
+        return false;
+    }
+    volume->device = status.st_dev;
+    for (struct list *at = volume->nodes.next; at != &volume->nodes; at = at->next) {
+        struct node *node = LIST_ITEM(at, struct node, link);
+
+        (void)node_path(kernel, node, path);
+        if (!place_stat(kernel, path, &status)) {
             return false;
         }
-        if (!check) {
-            volume_emit(kernel, moved,
-                        (struct effect){.kind = FX_RENAME, .a = joined, .bytes = span_text(room)});
-            memcpy(moved->name, room, text.len + 1);
-            joined = 1;
-        }
+        node_set_inode(volume, node, status.st_ino);
     }
     return true;
 }
 
-/* ---- content ---- */
+void volume_free(struct kernel *kernel)
+{
+    struct volume *volume = kernel->volume;
 
-int64_t volume_check(struct thread *thread, enum file_dir dir, bool needs_space)
+    while (!list_empty(&volume->syncs)) {
+        struct sync *sync = LIST_ITEM(volume->syncs.next, struct sync, link);
+
+        list_take(&sync->link);
+        kernel_put(kernel, sync, sizeof(*sync));
+    }
+    while (!list_empty(&volume->nodes)) {
+        struct node *node = LIST_ITEM(volume->nodes.next, struct node, link);
+
+        list_take(&node->link);
+        kernel_put(kernel, node, sizeof(*node));
+    }
+    if (volume->root >= 0) {
+        close(volume->root);
+    }
+    map_drop(&volume->by_inode);
+    kernel_put(kernel, volume, sizeof(*volume));
+    kernel->volume = NULL;
+}
+
+/* ---- the disk ---- */
+
+int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space)
 {
     struct kernel *kernel = thread->kernel;
 
-    switch (sim_disk_state(kernel->run->sim, kernel->number, dir)) {
+    if (!node->on_disk) {
+        return 0;
+    }
+    switch (sim_disk_state(kernel->run->sim, kernel->number, node->dir)) {
     case SIM_DISK_WORKS:
         break;
     case SIM_DISK_FULL:
@@ -215,71 +214,322 @@ int64_t volume_check(struct thread *thread, enum file_dir dir, bool needs_space)
     return 0;
 }
 
+bool volume_is_full(const struct kernel *kernel, const struct node *node)
+{
+    struct sim_disk disk;
+
+    sim_get_disk(kernel->run->sim, kernel->number, &disk);
+    return node->on_disk && disk.full;
+}
+
+uint64_t volume_space(const struct node *node)
+{
+    return node->stored > node->status.reserved ? node->stored : node->status.reserved;
+}
+
+int64_t volume_now_ns(const struct kernel *kernel)
+{
+    return sim_disk_time_ns(kernel->run->sim, kernel->number);
+}
+
+void volume_touch(const struct kernel *kernel, struct node *node)
+{
+    node->status.modified_ns = volume_now_ns(kernel);
+    node->status.changed_ns = node->status.modified_ns;
+}
+
+static void volume_emit(struct kernel *kernel, const struct node *node, struct effect effect)
+{
+    if (node->name[0] != 0) {
+        effect.dir = node->dir;
+        effect.name = fx_copy(kernel->fx, span_text(node->name));
+        effect.bytes = fx_copy(kernel->fx, effect.bytes);
+        fx_emit(kernel->fx, effect);
+    }
+}
+
+static void volume_emit_status(struct kernel *kernel, const struct node *node, enum sim_set what)
+{
+    volume_emit(kernel, node,
+                (struct effect){.kind = FX_TRUNCATE,
+                                .size = node->status.length,
+                                .c = what,
+                                .bytes = span_make(&node->status, sizeof(node->status))});
+}
+
+/* ---- names and status ---- */
+
+/* The simulator's own user stays anonymous, so that a fingerprint does not depend on it. */
+static void node_take_status(struct node *node, const struct stat *status)
+{
+    node->status.mode = status->st_mode & 07777;
+    node->status.user = status->st_uid == geteuid() ? SIM_OWN_ID : status->st_uid;
+    node->status.group = status->st_gid == getegid() ? SIM_OWN_ID : status->st_gid;
+}
+
+void volume_set_status(struct kernel *kernel, struct node *node)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+
+    node->status.changed_ns = volume_now_ns(kernel);
+    if (node->name[0] != 0) {
+        path[node_path(kernel, node, path).len - (is_folder(node) ? 2 : 1)] = 0;
+        if (strcmp(node->name, SIM_ROOT) == 0) { /* "." would need the permission to search it */
+            *strrchr(path, '/') = 0;
+        }
+        if (place_stat(kernel, path, &status)) {
+            node_take_status(node, &status);
+        }
+        volume_emit_status(kernel, node, SIM_SET_STATUS);
+    }
+}
+
+struct node *volume_create(struct kernel *kernel, const struct place *place)
+{
+    struct stat status;
+    struct node *node;
+
+    if (!place_stat(kernel, place->path, &status)) {
+        (void)kernel_fail(kernel, "has made a file that the simulator may not look at; make the "
+                                  "folders above it searchable");
+        return NULL;
+    }
+    node = volume_get(kernel, &status);
+    ENSURE(node != NULL);
+    volume_touch(kernel, place->folder);
+    volume_touch(kernel, node);
+    node->status.accessed_ns = node->status.modified_ns;
+    if (place->on_disk) {
+        node_set_name(node, place->dir, span_text(place->name), S_ISDIR(status.st_mode));
+        node_take_status(node, &status);
+        node->status.number = ++kernel->volume->last_number;
+        volume_emit_status(kernel, node, SIM_SET_NEW);
+    }
+    return node;
+}
+
+/* A removed file exists while it is open. */
+static void volume_forget(struct kernel *kernel, const struct place *place)
+{
+    struct node *node = place->node;
+
+    volume_touch(kernel, place->folder);
+    node->status.changed_ns = volume_now_ns(kernel);
+    node->name[0] = 0;
+    node->removed = !place->has_other_names;
+    node->users++;
+    volume_release(kernel, node);
+}
+
+void volume_remove(struct kernel *kernel, const struct place *place)
+{
+    volume_emit(kernel, place->node, (struct effect){.kind = FX_REMOVE});
+    volume_forget(kernel, place);
+}
+
+static bool node_is_within(const struct node *node, const struct node *folder)
+{
+    return node->dir == folder->dir && path_begins(node->name, folder->name);
+}
+
+bool volume_fits(const struct kernel *kernel, const struct node *node, const struct place *place)
+{
+    const struct list *nodes = &kernel->volume->nodes;
+    size_t below = 0;
+
+    for (struct list *at = nodes->next; node != NULL && is_folder(node) && at != nodes;
+         at = at->next) {
+        const struct node *inner = LIST_ITEM(at, struct node, link);
+
+        if (node_is_within(inner, node) && strlen(inner->name) > strlen(node->name) + below) {
+            below = strlen(inner->name) - strlen(node->name);
+        }
+    }
+    return strlen(place->name) + 1 + below < NAME_BYTES;
+}
+
+static void volume_rename_content(struct kernel *kernel, const struct node *old, const char *name)
+{
+    const struct list *nodes = &kernel->volume->nodes;
+
+    for (struct list *at = nodes->next; at != nodes; at = at->next) {
+        struct node *inner = LIST_ITEM(at, struct node, link);
+        char room[NAME_BYTES];
+        struct text text;
+
+        if (node_is_within(inner, old)) {
+            text_init(&text, room, sizeof(room));
+            text_format(&text, "%s%s", name, inner->name + strlen(old->name));
+            ENSURE(!text.cut);
+            memcpy(inner->name, room, text.len + 1);
+        }
+    }
+}
+
+void volume_rename(struct kernel *kernel, const struct place *from, const struct place *to)
+{
+    struct node *node = from->node;
+    const struct node old = *node;
+
+    if (to->node == node) {
+        return;
+    }
+    volume_touch(kernel, from->folder);
+    volume_touch(kernel, to->folder);
+    node->status.changed_ns = volume_now_ns(kernel);
+    if (old.name[0] == 0) {
+        if (to->node != NULL) {
+            volume_remove(kernel, to);
+        }
+        return;
+    }
+    if (to->node != NULL) {
+        volume_forget(kernel, to);
+    }
+    node_set_name(node, to->dir, span_text(to->name), is_folder(&old));
+    volume_emit(kernel, &old, (struct effect){.kind = FX_RENAME, .bytes = span_text(node->name)});
+    if (is_folder(&old)) {
+        volume_rename_content(kernel, &old, node->name);
+    }
+}
+
+/* ---- content ---- */
+
 void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
 {
-    node->length = length;
+    if (length < node->status.length && length < node->status.reserved) {
+        node->status.reserved = length;
+    }
+    node->status.length = length;
     node->stored = node->stored < length ? node->stored : length;
-    volume_emit(kernel, node, (struct effect){.kind = FX_TRUNCATE, .size = length});
+    volume_touch(kernel, node);
+    volume_emit_status(kernel, node, SIM_SET_LENGTH);
 }
 
 /* Padding and repeated bytes are left out, so that scenarios see a log grow by its records. */
 void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
                   size_t same)
 {
-    uint64_t end = offset + bytes.len;
-    uint64_t length = end > node->length ? end : node->length;
+    const uint64_t end = offset + bytes.len;
+    const uint64_t length = end > node->status.length ? end : node->status.length;
+    const bool leaves_hole = offset > volume_space(node);
     size_t len = bytes.len;
+    bool reserves;
 
+    ENSURE(same <= bytes.len);
     while (len > same && offset + len > node->stored && bytes.at[len - 1] == 0) {
         len--;
     }
     len = len > 0 && bytes.len - len < PADDING_MIN ? bytes.len : len;
-    if (len == same) {
-        if (length > node->length) {
-            volume_resize(kernel, node, length);
-        }
-        return;
+    if (len > same) {
+        node->status.length = length;
+        node->stored = offset + len > node->stored ? offset + len : node->stored;
+        volume_touch(kernel, node);
+        volume_emit(kernel, node,
+                    (struct effect){.kind = FX_APPEND,
+                                    .offset = offset + same,
+                                    .length = length,
+                                    .bytes = span_make(bytes.at + same, len - same)});
     }
-    node->length = length;
-    node->stored = offset + len > node->stored ? offset + len : node->stored;
-    volume_emit(kernel, node,
-                (struct effect){.kind = FX_APPEND,
-                                .offset = offset + same,
-                                .length = length,
-                                .bytes = span_make(bytes.at + same, len - same)});
+    reserves = !leaves_hole && end > volume_space(node);
+    if (reserves) {
+        node->status.reserved = end;
+    }
+    if (reserves || len == same) {
+        volume_resize(kernel, node, length);
+    }
 }
 
-int64_t volume_sync(struct thread *thread, struct node *node, int64_t result)
+/* ---- fsync ---- */
+
+void volume_sync(struct thread *thread, struct node *node, bool data_only)
 {
+    struct kernel *kernel = thread->kernel;
+    struct sync *sync;
+
     if (node->name[0] == 0) {
+        return;
+    }
+    sync = kernel_get(kernel, sizeof(*sync));
+    sync->tag = ++kernel->serial;
+    if (thread->now.disk_tag == 0) {
+        thread->now.disk_tag = sync->tag;
+    }
+    sync->call_tag = thread->now.disk_tag;
+    sync->node = node;
+    node->users++;
+    list_push(&kernel->volume->syncs, &sync->link);
+    volume_emit(
+        kernel, node,
+        (struct effect){.kind = FX_SYNC, .a = data_only ? SIM_SYNC_DATA : 0, .tag = sync->tag});
+}
+
+int64_t volume_await(struct thread *thread, int64_t result)
+{
+    if (thread->now.disk_tag == 0) {
         return result;
     }
     thread->state = THREAD_DISK;
     thread->deadline_ns = NEVER;
-    thread->now.disk_tag = ++thread->kernel->serial;
     thread->now.result = result;
-    volume_emit(thread->kernel, node,
-                (struct effect){.kind = FX_SYNC, .tag = thread->now.disk_tag});
     return CALL_WAITS;
+}
+
+/* The first waiting fsync with that tag, of its own or of its call; NULL if there is none. */
+static struct sync *sync_find(const struct volume *volume, uint64_t tag)
+{
+    for (struct list *at = volume->syncs.next; at != &volume->syncs; at = at->next) {
+        struct sync *sync = LIST_ITEM(at, struct sync, link);
+
+        if (sync->tag == tag || sync->call_tag == tag) {
+            return sync;
+        }
+    }
+    return NULL;
+}
+
+/* Since Linux 4.13, each open file reports a failure once (errseq_t), even if another one has
+ * caused it. A file that is opened after the report never does. sync has no errors. */
+static void sync_answer(struct thread *thread, const struct sync *sync, bool failed)
+{
+    const uint64_t call = thread->call.number;
+    struct object *file = NULL;
+
+    if (call != SYS_sync && call != SYS_syncfs && call != SYS_msync) {
+        file = file_find(thread, arg_int(thread, 0));
+    }
+    if (file != NULL && file->node == sync->node) {
+        failed = file->failures_seen != sync->node->failures;
+        file->failures_seen = sync->node->failures;
+    }
+    if (failed && call != SYS_sync) {
+        thread->now.result = -EIO;
+    }
+    if (sync_find(thread->kernel->volume, sync->call_tag) == NULL) {
+        thread_wake(thread);
+    }
 }
 
 /* The file is missing only if a fault has removed it behind the page cache. */
 void volume_done(struct kernel *kernel, const struct input *in)
 {
+    const bool failed = in->done.err != ERR_OK && in->done.err != ERR_MISSING;
+    struct sync *sync = sync_find(kernel->volume, in->done.tag);
+
+    ENSURE(sync != NULL);
+    list_take(&sync->link);
+    if (failed) {
+        sync->node->failures++;
+        sync->node->status.stale = true;
+    }
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
-        struct object *file;
 
-        if (thread->state != THREAD_DISK || thread->now.disk_tag != in->done.tag) {
-            continue;
-        }
-        thread_wake(thread);
-        file = descriptor_find(thread, arg_int(thread, 0));
-        if (in->done.err != ERR_OK && in->done.err != ERR_MISSING) {
-            thread->now.result = -EIO;
-            if (file != NULL && file->node != NULL) {
-                file->node->suspect = true;
-            }
+        if (thread->now.disk_tag == sync->call_tag) {
+            sync_answer(thread, sync, failed);
         }
     }
+    volume_release(kernel, sync->node);
+    kernel_put(kernel, sync, sizeof(*sync));
 }

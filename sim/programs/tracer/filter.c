@@ -1,4 +1,5 @@
 /* filter.c - the seccomp filter, which decides at which system calls a thread stops. */
+#define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
 #include <errno.h>
@@ -16,6 +17,11 @@
 #define LOAD(field)    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(action) BPF_STMT(BPF_RET | BPF_K, action)
 #define ALLOW(call)    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1), RETURN(SECCOMP_RET_ALLOW)
+/* The call stops only if its argument `nth` passes the test. */
+#define ALLOW_UNLESS(call, nth, test, value)                                        \
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 4), LOAD(args[nth]),               \
+        BPF_JUMP(BPF_JMP | (test) | BPF_K, value, 1, 0), RETURN(SECCOMP_RET_ALLOW), \
+        RETURN(SECCOMP_RET_TRACE)
 
 /* The calls that need no stop are frequent, never block, and have deterministic results. */
 const char *filter_install(void)
@@ -28,9 +34,7 @@ const char *filter_install(void)
         BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_CALLS, 0, 1),
         RETURN(SECCOMP_RET_ERRNO | ENOSYS),
         ALLOW(SYS_lseek),
-        ALLOW(SYS_mprotect),
         ALLOW(SYS_munmap),
-        ALLOW(SYS_madvise),
         ALLOW(SYS_mremap),
         ALLOW(SYS_brk),
         ALLOW(SYS_rt_sigprocmask),
@@ -39,7 +43,6 @@ const char *filter_install(void)
         ALLOW(SYS_gettid),
         ALLOW(SYS_getpid),
         ALLOW(SYS_getcwd),
-        ALLOW(SYS_getdents64),
         ALLOW(SYS_readlink),
         ALLOW(SYS_access),
         ALLOW(SYS_set_robust_list),
@@ -50,10 +53,9 @@ const char *filter_install(void)
         RETURN(SECCOMP_RET_TRACE),
         RETURN(SECCOMP_RET_ALLOW),
         /* A shared mapping could change a file behind the simulated disk. */
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_mmap, 0, 3),
-        LOAD(args[3]),
-        BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, MAP_SHARED, 1, 0),
-        RETURN(SECCOMP_RET_ALLOW),
+        ALLOW_UNLESS(SYS_mmap, 3, BPF_JSET, MAP_SHARED),
+        ALLOW_UNLESS(SYS_mprotect, 2, BPF_JSET, PROT_WRITE),
+        ALLOW_UNLESS(SYS_madvise, 2, BPF_JEQ, MADV_REMOVE),
         RETURN(SECCOMP_RET_TRACE),
     };
     const struct sock_fprog program = {sizeof(code) / sizeof(code[0]), code};

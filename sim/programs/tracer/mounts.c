@@ -115,6 +115,13 @@ static bool make_file(const struct tracer_file *file)
     return good && close(descriptor) == 0;
 }
 
+/* chown comes first, because it clears the set-user-ID bit. */
+static bool set_status(const struct tracer_file *file)
+{
+    return !file->has_status ||
+           (chown(file->path, file->user, file->group) == 0 && chmod(file->path, file->mode) == 0);
+}
+
 /* ---- mounts ---- */
 
 static int mount_at(const char *source, const char *path, const char *type, unsigned long flags,
@@ -204,6 +211,11 @@ const char *mounts_make(const struct tracer_launch *launch, const struct mounts_
     for (uint32_t i = 0; i < launch->file_count; i++) {
         if (!make_file(&launch->files[i])) {
             return "copying the simulated disk";
+        }
+    }
+    for (uint32_t i = launch->file_count; i-- > 0;) { /* a folder's mode may lock its content */
+        if (!set_status(&launch->files[i])) {
+            return "setting the modes and owners of the simulated disk";
         }
     }
     return chdir(plan->folder) == 0 ? NULL : "entering the working directory";

@@ -25,6 +25,8 @@ struct tracer_file {
     const char *path;
     struct span bytes;
     uint64_t length; /* zeros follow the bytes up to this length */
+    bool has_status;
+    uint32_t mode, user, group; /* as for chmod and chown, where -1 changes nothing */
 };
 struct tracer_launch {
     const char *path;
@@ -132,5 +134,18 @@ struct tracee_place {
 bool tracee_shared_place(const struct tracee *tracee, uint64_t at, struct tracee_place *place);
 /* A descriptor of this process for the same open file; -1 on failure. */
 int tracee_borrow(const struct tracee *tracee, int descriptor);
+
+/* ---- the program's view of the files ---- */
+/* A descriptor of this process for the program's "/"; -1 on failure. */
+int tracer_open_root(const struct tracer *tracer);
+struct tracee_mapping {
+    uint64_t end;
+    dev_t device;
+    uint64_t inode;
+    bool writable;
+};
+/* The first shared mapping that overlaps the addresses [from, end). False if there is none. */
+bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
+                        struct tracee_mapping *mapping);
 
 #endif

@@ -52,6 +52,8 @@ uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit)
 
 /* ---- the template's `except` and `also` lines ---- */
 
+#define KINDS_ALSO (KINDS_DAMAGE | BIT(SYNC_FAILS))
+
 /* The words after `head` in a line that begins with it; otherwise NULL. */
 static const char *words_after(const struct guest *guest, const char *line, const char *head)
 {
@@ -147,12 +149,12 @@ bool random_template_warning(const struct guest *guest, struct text *why)
     if (unknown.len > 0) {
         text_str(why, "`except` in the `worlds` template names an unknown kind of fault: \"");
     } else {
-        (void)listed(guest, "also", KINDS_DAMAGE, &unknown);
+        (void)listed(guest, "also", KINDS_ALSO, &unknown);
         if (unknown.len == 0) {
             return false;
         }
-        text_str(why, "`also` in the `worlds` template accepts only damage, wipe, old-disk and "
-                      "lie-fsync, found \"");
+        text_str(why, "`also` in the `worlds` template accepts only damage, wipe, old-disk, "
+                      "lie-fsync and fail-fsync, found \"");
     }
     text_quoted(why, unknown);
     text_char(why, '"');
@@ -304,8 +306,11 @@ void random_choose_kinds(struct world *world)
         kinds &= ~BIT(SUCCESSION);
     }
     /* After a failed sync, the restarted process can still read the data, and cannot know that a
-     * power loss would remove it. So these faults are not combined. */
-    kinds &= (kinds & BIT(SYNC_FAILS)) != 0 ? ~(BIT(POWER) | BIT(TEAR)) : UINT64_MAX;
+     * power loss would remove it. So these faults are combined only if the guest asks for it. */
+    if ((kinds & BIT(SYNC_FAILS) & ~listed(world->guest, "also", KINDS_ALSO, &(struct span){0})) !=
+        0) {
+        kinds &= ~(BIT(POWER) | BIT(TEAR));
+    }
     world->drawn = kinds;
     world->kinds = kinds & ~world->ask->omit;
     world->kinds &= (world->ask->omit & BIT(POWER)) != 0 ? ~BIT(TEAR) : UINT64_MAX;

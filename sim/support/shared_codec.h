@@ -2,8 +2,8 @@
  *
  * Set it with sim_set_codec(sim, SIM_PORT_SHARED, &shared.codec). It sees each datagram before the
  * guest's codec of port 0, which gets only those for which its `cut` returns 0. */
-#ifndef SIM_WORLD_SHARED_CODEC_H
-#define SIM_WORLD_SHARED_CODEC_H
+#ifndef SIM_SUPPORT_SHARED_CODEC_H
+#define SIM_SUPPORT_SHARED_CODEC_H
 
 #include "sim/sim.h"
 

@@ -1,0 +1,360 @@
+/* status.c - the calls that read and change the status of files: numbers, modes, owners and times.
+ *
+ * Linux keeps the modes and owners in the tmpfs. The model keeps the times, which follow the
+ * simulated clock as on a file system that is mounted with noatime. */
+#define _GNU_SOURCE
+#include "sim/programs/kernel/volume.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/statfs.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#define DISK_BLOCKS        (1u << 24)
+#define PRIVATE_DEVICE     1u   /* each enum file_dir is one of the next devices */
+#define STATFS_HAS_FLAGS   0x20 /* ST_VALID */
+#define TIME_SECONDS_MAX   (INT64_MAX / NS_PER_SECOND - 1)
+#define ENTRY_HEADER_BYTES offsetof(struct dirent64, d_type)
+
+/* ---- reading ---- */
+
+static int64_t stat_object(const struct thread *thread, const struct object *object, uint64_t at)
+{
+    struct stat status = {.st_mode = 0600, .st_nlink = 1, .st_blksize = BLOCK_BYTES};
+
+    if (object->socket != NULL) {
+        status.st_mode |= S_IFSOCK;
+    } else if (object->kind == OBJECT_PIPE) {
+        status.st_mode |= S_IFIFO;
+    } else if (object->kind == OBJECT_OUTPUT || object->kind == OBJECT_RANDOM) {
+        status.st_mode |= S_IFCHR;
+        status.st_rdev = object->kind == OBJECT_RANDOM ? makedev(1, 9) : makedev(136, 0);
+    }
+    return thread_put(thread, at, &status, sizeof(status));
+}
+
+static struct timespec time_from_ns(int64_t time_ns)
+{
+    int64_t rest_ns = time_ns % NS_PER_SECOND;
+
+    rest_ns += rest_ns < 0 ? NS_PER_SECOND : 0;
+    return (struct timespec){.tv_sec = (time_ns - rest_ns) / NS_PER_SECOND, .tv_nsec = rest_ns};
+}
+
+static void stat_node(const struct node *node, struct stat *status)
+{
+    status->st_dev = PRIVATE_DEVICE;
+    status->st_atim = time_from_ns(node->status.accessed_ns);
+    status->st_mtim = time_from_ns(node->status.modified_ns);
+    status->st_ctim = time_from_ns(node->status.changed_ns);
+    if (!node->on_disk) {
+        return;
+    }
+    status->st_dev = PRIVATE_DEVICE + 1 + node->dir;
+    status->st_ino = node->status.number;
+    status->st_blocks =
+        (blkcnt_t)((volume_space(node) + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512));
+    if (S_ISDIR(status->st_mode)) {
+        status->st_size = BLOCK_BYTES;
+    }
+}
+
+/* The files of the host keep their times of modification, which the JVM and Python compare with
+ * those in their caches. */
+static void stat_other(const struct kernel *kernel, struct stat *status)
+{
+    if (tracer_owns_device(kernel->tracer, status->st_dev)) {
+        status->st_ino = status->st_blksize == BLOCK_BYTES ? status->st_ino : 1; /* /proc */
+        status->st_dev = PRIVATE_DEVICE;
+        status->st_mtim = (struct timespec){.tv_sec = SIM_WALL_START_MS / 1000};
+    }
+    status->st_atim = status->st_mtim;
+    status->st_ctim = status->st_mtim;
+}
+
+static int64_t stat_into(struct thread *thread, const struct object *object, uint64_t at)
+{
+    const struct node *node;
+    struct stat status;
+    int64_t result;
+
+    if (object != NULL && object->kind != OBJECT_FILE) {
+        return stat_object(thread, object, at);
+    }
+    result = tracee_execute(thread->tracee);
+    if (result != 0 || !tracee_read(thread->tracee, at, &status, sizeof(status))) {
+        return result;
+    }
+    node = volume_find(thread->kernel, status.st_dev, status.st_ino);
+    if (node != NULL) {
+        stat_node(node, &status);
+    } else {
+        stat_other(thread->kernel, &status);
+    }
+    return thread_put(thread, at, &status, sizeof(status));
+}
+
+/* With AT_EMPTY_PATH, an empty path stands for the descriptor itself. */
+static bool path_is_descriptor(const struct thread *thread, struct path path, int flags)
+{
+    char first = 0;
+
+    return (flags & AT_EMPTY_PATH) != 0 && path.folder != AT_FDCWD &&
+           (path.at == 0 || (tracee_read(thread->tracee, path.at, &first, 1) && first == 0));
+}
+
+HANDLER(stat)
+{
+    const uint64_t status_at = arg(thread, 1);
+
+    return stat_into(thread, NULL, status_at);
+}
+
+HANDLER(fstat)
+{
+    const int descriptor = arg_int(thread, 0);
+    const uint64_t status_at = arg(thread, 1);
+
+    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
+}
+
+HANDLER(newfstatat)
+{
+    const struct path path = path_in_folder(thread, 0, true);
+    const uint64_t status_at = arg(thread, 2);
+    const int flags = arg_int(thread, 3);
+    const struct object *object = descriptor_find(thread, path.folder);
+
+    if (object != NULL && object->kind != OBJECT_FILE && path_is_descriptor(thread, path, flags)) {
+        return stat_into(thread, object, status_at);
+    }
+    return stat_into(thread, NULL, status_at);
+}
+
+/* Every file system looks like the simulated disk, which is half empty unless it is full. */
+static int64_t statfs_into(struct thread *thread, const struct node *node, uint64_t at)
+{
+    const bool full = node != NULL && volume_is_full(thread->kernel, node);
+    const struct statfs status = {.f_type = EXT4_SUPER_MAGIC,
+                                  .f_bsize = BLOCK_BYTES,
+                                  .f_frsize = BLOCK_BYTES,
+                                  .f_blocks = DISK_BLOCKS,
+                                  .f_bfree = full ? 0 : DISK_BLOCKS / 2,
+                                  .f_bavail = full ? 0 : DISK_BLOCKS / 2,
+                                  .f_files = DISK_BLOCKS,
+                                  .f_ffree = DISK_BLOCKS / 2,
+                                  .f_namelen = NAME_BYTES - 1,
+                                  .f_flags = STATFS_HAS_FLAGS | ST_NOATIME};
+    int64_t result = tracee_execute(thread->tracee);
+
+    if (result != 0) {
+        return result;
+    }
+    return thread_put(thread, at, &status, sizeof(status));
+}
+
+HANDLER(statfs)
+{
+    const uint64_t status_at = arg(thread, 1);
+    struct place place;
+    int64_t result = place_find(thread, path_plain(thread, 0, true), &place);
+
+    if (result != 0) {
+        return result;
+    }
+    return statfs_into(thread, place.node, status_at);
+}
+
+HANDLER(fstatfs)
+{
+    const struct object *file = file_find(thread, arg_int(thread, 0));
+    const uint64_t status_at = arg(thread, 1);
+
+    return statfs_into(thread, file == NULL ? NULL : file->node, status_at);
+}
+
+/* The entries get the numbers that stat reports. Both of their formats begin alike. */
+HANDLER(getdents)
+{
+    const struct object *file = file_find(thread, arg_int(thread, 0));
+    const uint64_t entries_at = arg(thread, 1);
+    struct kernel *kernel = thread->kernel;
+    struct dirent64 entry;
+    uint8_t *entries;
+    int64_t len;
+
+    if (file == NULL || !file->node->on_disk) {
+        return CALL_PASSES;
+    }
+    len = tracee_execute(thread->tracee);
+    if (len <= 0) {
+        return len;
+    }
+    entries = kernel_scratch(kernel, (size_t)len);
+    if (!tracee_read(thread->tracee, entries_at, entries, (size_t)len)) {
+        return -EFAULT;
+    }
+    for (int64_t at = 0; at < len; at += entry.d_reclen) {
+        const struct node *node;
+
+        memcpy(&entry, entries + at, ENTRY_HEADER_BYTES);
+        node = volume_find(kernel, kernel->volume->device, entry.d_ino);
+        if (node != NULL && node->on_disk) {
+            memcpy(entries + at, &node->status.number, sizeof(entry.d_ino));
+        }
+    }
+    (void)thread_put(thread, entries_at, entries, (size_t)len);
+    return len;
+}
+
+/* ---- changing ---- */
+
+/* Like clamping file systems, the model has a range of times: the years 1678 to 2262. */
+static void time_set(int64_t *time_ns, struct timespec time, int64_t now_ns)
+{
+    int64_t seconds = time.tv_sec;
+
+    if (time.tv_nsec == UTIME_OMIT) {
+        return;
+    }
+    seconds = seconds > TIME_SECONDS_MAX ? TIME_SECONDS_MAX : seconds;
+    seconds = seconds < -TIME_SECONDS_MAX ? -TIME_SECONDS_MAX : seconds;
+    *time_ns = time.tv_nsec == UTIME_NOW ? now_ns : seconds * NS_PER_SECOND + time.tv_nsec;
+}
+
+/* `times` is NULL, or the new times of access and modification. */
+static int64_t change_node(struct thread *thread, struct node *node, const struct timespec *times)
+{
+    int64_t result;
+
+    if (node == NULL) {
+        return CALL_PASSES;
+    }
+    result = volume_check(thread, node, false);
+    if (result != 0) {
+        return result;
+    }
+    result = tracee_execute(thread->tracee);
+    if (result != 0) {
+        return result;
+    }
+    if (times != NULL) {
+        time_set(&node->status.accessed_ns, times[0], volume_now_ns(thread->kernel));
+        time_set(&node->status.modified_ns, times[1], volume_now_ns(thread->kernel));
+    }
+    volume_set_status(thread->kernel, node);
+    return 0;
+}
+
+static int64_t change_descriptor(struct thread *thread, int descriptor,
+                                 const struct timespec *times)
+{
+    const struct object *file = file_find(thread, descriptor);
+
+    return change_node(thread, file == NULL ? NULL : file->node, times);
+}
+
+static int64_t change_path(struct thread *thread, struct path path, int flags,
+                           const struct timespec *times)
+{
+    struct place place;
+    int64_t result;
+
+    if (path_is_descriptor(thread, path, flags)) {
+        return change_descriptor(thread, path.folder, times);
+    }
+    path.follows = (flags & AT_SYMLINK_NOFOLLOW) == 0;
+    result = place_find_changed(thread, path, &place);
+    if (result != 0) {
+        return result;
+    }
+    return change_node(thread, place.node, times);
+}
+
+/* Also chown. */
+HANDLER(chmod)
+{
+    return change_path(thread, path_plain(thread, 0, true), 0, NULL);
+}
+
+/* Also fchown. */
+HANDLER(fchmod)
+{
+    const int descriptor = arg_int(thread, 0);
+
+    return change_descriptor(thread, descriptor, NULL);
+}
+
+HANDLER(fchmodat)
+{
+    return change_path(thread, path_in_folder(thread, 0, true), 0, NULL);
+}
+
+HANDLER(lchown)
+{
+    return change_path(thread, path_plain(thread, 0, false), AT_SYMLINK_NOFOLLOW, NULL);
+}
+
+HANDLER(fchownat)
+{
+    const int flags = arg_int(thread, 4);
+
+    return change_path(thread, path_in_folder(thread, 0, true), flags, NULL);
+}
+
+/* Two times of `fields` numbers each: seconds, and perhaps a fraction in `unit_ns`. NULL means now.
+ * Linux rejects an invalid fraction before it is used. */
+static int64_t change_times(struct thread *thread, struct path path, int flags, uint64_t times_at,
+                            uint64_t unit_ns)
+{
+    const size_t fields = unit_ns == NS_PER_SECOND ? 1 : 2;
+    struct timespec times[2] = {{.tv_nsec = UTIME_NOW}, {.tv_nsec = UTIME_NOW}};
+    uint64_t given[4];
+
+    if (times_at != 0 && !tracee_read(thread->tracee, times_at, given, 2 * fields * 8)) {
+        return -EFAULT;
+    }
+    for (size_t i = 0; times_at != 0 && i < 2; i++) {
+        times[i].tv_sec = (time_t)given[i * fields];
+        times[i].tv_nsec = fields == 1 ? 0 : (long)(given[i * fields + 1] * unit_ns);
+    }
+    if (unit_ns == 1 && times[0].tv_nsec == UTIME_OMIT && times[1].tv_nsec == UTIME_OMIT) {
+        return 0; /* utimensat(2): not even the path is checked */
+    }
+    if (path.at == 0) {
+        return change_descriptor(thread, path.folder, times);
+    }
+    return change_path(thread, path, flags, times);
+}
+
+HANDLER(utime)
+{
+    const uint64_t times_at = arg(thread, 1);
+
+    return change_times(thread, path_plain(thread, 0, true), 0, times_at, NS_PER_SECOND);
+}
+
+HANDLER(utimes)
+{
+    const uint64_t times_at = arg(thread, 1);
+
+    return change_times(thread, path_plain(thread, 0, true), 0, times_at, 1000);
+}
+
+HANDLER(futimesat)
+{
+    const uint64_t times_at = arg(thread, 2);
+
+    return change_times(thread, path_in_folder(thread, 0, true), 0, times_at, 1000);
+}
+
+HANDLER(utimensat)
+{
+    const uint64_t times_at = arg(thread, 2);
+    const int flags = arg_int(thread, 3);
+
+    return change_times(thread, path_in_folder(thread, 0, true), flags, times_at, 1);
+}

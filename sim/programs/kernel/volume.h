@@ -1,0 +1,106 @@
+/* volume.h - the files of a program: declarations that only the calls on files need.
+ *
+ * Linux executes those calls on the program's private tmpfs, which is its page cache. The model
+ * knows a file by its inode there, and repeats each change of a data file on the simulated disk. */
+#ifndef SIM_PROGRAMS_KERNEL_VOLUME_H
+#define SIM_PROGRAMS_KERNEL_VOLUME_H
+
+#include "sim/programs/kernel/kernel_in.h"
+
+#include <sys/stat.h>
+
+#define NAME_BYTES  256u /* of a path on the simulated disk, below its folder */
+#define BLOCK_BYTES 4096u
+
+/* A file or folder of the tmpfs. If it is not on the simulated disk, only its times count. */
+struct node {
+    struct list link;
+    uint64_t inode; /* in the tmpfs */
+    bool on_disk, removed;
+    enum file_dir dir;
+    char name[NAME_BYTES]; /* on the disk, with a slash after a folder; empty if it has none */
+    struct sim_file_status status;
+    uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
+    uint32_t users;
+    uint64_t failures; /* of fsyncs */
+};
+
+struct volume {
+    int root;     /* a descriptor of the simulator for the program's "/" */
+    dev_t device; /* of the tmpfs */
+    struct list nodes, syncs;
+    struct map by_inode;
+    uint64_t last_number;
+    bool fills_blocks; /* as on ext4, a full disk takes the rest of a file's last block */
+    bool mapped;       /* a data file has had a shared mapping */
+};
+
+/* ---- places.c ---- */
+/* A path argument: its address, and the descriptor at which a relative path begins. */
+struct path {
+    int folder;
+    uint64_t at;
+    bool follows; /* a symbolic link in its last part */
+};
+/* The path in argument `nth`. */
+struct path path_plain(const struct thread *thread, uint32_t nth, bool follows);
+/* The folder is argument `nth`, and the path follows it. */
+struct path path_in_folder(const struct thread *thread, uint32_t nth, bool follows);
+/* Where a path leads, if Linux accepts it. */
+struct place {
+    char path[PATH_BYTES]; /* absolute, and without links */
+    bool on_disk;
+    enum file_dir dir;
+    const char *name;    /* below the folder of `dir`; "." for that folder */
+    struct node *folder; /* NULL if it is missing, or outside the tmpfs; then so is `node` */
+    struct node *node;
+    bool has_other_names;
+};
+/* Returns 0, or else the result for the handler. */
+int64_t place_find(const struct thread *thread, struct path path, struct place *place);
+/* The same for calls that change something, from which /proc is hidden. */
+int64_t place_find_changed(const struct thread *thread, struct path path, struct place *place);
+/* `path` is absolute, and has no links before its last part. */
+bool place_stat(const struct kernel *kernel, const char *path, struct stat *status);
+static inline bool path_begins(const char *path, const char *start)
+{
+    return strncmp(path, start, strlen(start)) == 0;
+}
+
+/* ---- volume.c ---- */
+/* NULL if the inode is outside the tmpfs, or if nothing has happened to it. */
+struct node *volume_find(const struct kernel *kernel, dev_t device, uint64_t inode);
+/* The same, but NULL only outside the tmpfs. */
+struct node *volume_get(struct kernel *kernel, const struct stat *status);
+/* 0 if the disk accepts a request about the node now. Otherwise the result for the handler. */
+int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space);
+bool volume_is_full(const struct kernel *kernel, const struct node *node);
+/* The leading bytes of the file that have their space on the disk. */
+uint64_t volume_space(const struct node *node);
+int64_t volume_now_ns(const struct kernel *kernel);
+/* Its content has changed. */
+void volume_touch(const struct kernel *kernel, struct node *node);
+/* Would the new paths of the node and its content fit? `node` may be NULL. */
+bool volume_fits(const struct kernel *kernel, const struct node *node, const struct place *place);
+
+/* Linux has made these changes. */
+struct node *volume_create(struct kernel *kernel, const struct place *place);
+void volume_remove(struct kernel *kernel, const struct place *place);
+void volume_rename(struct kernel *kernel, const struct place *from, const struct place *to);
+/* `same` leading bytes were in the file already. */
+void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
+                  size_t same);
+void volume_resize(struct kernel *kernel, struct node *node, uint64_t length);
+/* Its mode or owner has changed in the tmpfs, or its times in node->status. */
+void volume_set_status(struct kernel *kernel, struct node *node);
+
+/* Start an fsync for the thread's call, which may start several. */
+void volume_sync(struct thread *thread, struct node *node, bool data_only);
+/* Wait for those, if there are any. The call then returns `result` or an error. */
+int64_t volume_await(struct thread *thread, int64_t result);
+
+/* ---- files.c ---- */
+/* NULL unless the descriptor is open for a file or folder of the tmpfs. */
+struct object *file_find(const struct thread *thread, int descriptor);
+
+#endif

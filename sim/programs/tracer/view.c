@@ -1,0 +1,62 @@
+/* view.c - lets the simulator look at a program's own view of the files. */
+#define _GNU_SOURCE
+#include "sim/programs/tracer/tracer_in.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/sysmacros.h>
+
+int tracer_open_root(const struct tracer *tracer)
+{
+    char path[40];
+    struct text text;
+
+    text_init(&text, path, sizeof(path));
+    text_format(&text, "/proc/%d/root", (int)tracer->init);
+    return open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+}
+
+/* A line of proc_pid_maps(5), such as "7f00-7f80 rw-s 00000000 00:2a 17 /tmp/a". */
+static bool mapping_parse(char *line, uint64_t *start, struct tracee_mapping *mapping)
+{
+    unsigned long major;
+    unsigned long minor;
+    bool shared;
+
+    *start = strtoull(line, &line, 16);
+    mapping->end = strtoull(line + 1, &line, 16);
+    mapping->writable = line[2] == 'w';
+    shared = line[4] == 's';
+    (void)strtoull(line + 5, &line, 16);
+    major = strtoul(line, &line, 16);
+    minor = strtoul(line + 1, &line, 16);
+    mapping->device = makedev((unsigned)major, (unsigned)minor);
+    mapping->inode = strtoull(line, NULL, 10);
+    return shared;
+}
+
+bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
+                        struct tracee_mapping *mapping)
+{
+    char path[40];
+    struct text text;
+    char *line = NULL;
+    size_t room = 0;
+    uint64_t start = 0;
+    bool found = false;
+    FILE *maps;
+
+    text_init(&text, path, sizeof(path));
+    text_format(&text, "/proc/%d/maps", (int)tracee->tid);
+    maps = from < end ? fopen(path, "re") : NULL;
+    if (maps == NULL) {
+        return false;
+    }
+    while (!found && start < end && getline(&line, &room, maps) > 0) {
+        found = mapping_parse(line, &start, mapping) && mapping->end > from && start < end;
+    }
+    free(line);
+    (void)fclose(maps);
+    return found;
+}

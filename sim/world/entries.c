@@ -1,0 +1,539 @@
+/* entries.c - the changes of a program's folders, modes and owners that are not durable yet.
+ *
+ * An entry is a name in a folder, and a folder is known by its identity, not by its path. A change
+ * leaves the list when it becomes durable, together with the earlier changes that it needs. A power
+ * loss undoes some of the rest, and then derives all paths again.
+ *
+ * ext4 and XFS commit their changes in order. Btrfs adds to such a prefix only what was fsynced. So
+ * the states of all three are a prefix of the changes, plus those that an fsync covers:
+ *
+ *     fsync of     covers                                              with POSIX alone
+ *     a file       its name and status, and the names of its folders   its status
+ *     a folder     the same, and its entries                           its status and entries
+ *
+ * fdatasync leaves out the status and renames. POSIX promises no order, so any change may be lost.
+ */
+#include "sim/world/world.h"
+
+#include "base/ensure.h"
+#include "sim/world/misuse.h"
+
+struct entry {
+    struct sim_file *folder; /* NULL: there is no entry */
+    int64_t folder_ns;       /* its time of modification before the change */
+    char name[SIM_FILE_NAME_MAX + 1];
+};
+/* A creation has only `to`, a removal only `from`, and a change of the status neither. */
+struct change {
+    uint64_t serial, at_us;
+    bool kept;
+    struct sim_file *file;
+    struct sim_file *replaced; /* the file that had the entry `to`, or NULL */
+    struct entry from, to;
+    struct sim_file_status before;
+    int64_t modified_ns; /* of the file after the change */
+};
+
+static struct span file_path(const struct sim_file *file)
+{
+    return span_make(file->name, file->name_len);
+}
+
+static bool is_folder(const struct sim_file *file)
+{
+    return cache_is_folder(file_path(file));
+}
+
+static bool is_of_status(const struct change *change)
+{
+    return change->from.folder == NULL && change->to.folder == NULL;
+}
+
+static bool is_creation(const struct change *change)
+{
+    return change->from.folder == NULL && change->to.folder != NULL;
+}
+
+/* The entry that a path names. Its name has no slash at the end. */
+static struct entry entry_at(struct sim *sim, struct sim_store *disk, enum file_dir dir,
+                             struct span path)
+{
+    size_t end = path.len - (cache_is_folder(path) ? 1 : 0);
+    size_t start = end;
+    struct entry entry = {0};
+
+    while (start > 0 && path.at[start - 1] != '/') {
+        start--;
+    }
+    if (start > 0) {
+        entry.folder = sim_file_find(disk, dir, span_make(path.at, start));
+    }
+    if (entry.folder == NULL) { /* a scenario can put a file into a folder that does not exist */
+        entry.folder = disk->cache->roots[dir];
+        start = 0;
+    }
+    entry.folder_ns = sim_inode_of(sim, disk, entry.folder)->status.modified_ns;
+    memcpy(entry.name, path.at + start, end - start);
+    return entry;
+}
+
+/* ---- recording ---- */
+
+void sim_entries_init(struct sim *sim, struct sim_cache *cache)
+{
+    for (uint32_t device = 0; device < DEVICES; device++) {
+        ring_init(&cache->changes[device], sim->mem, sizeof(struct change));
+    }
+}
+
+static void file_hold(struct sim_file *file)
+{
+    if (file != NULL) {
+        file->refs++;
+    }
+}
+
+static void file_release(struct sim *sim, struct sim_file *file)
+{
+    if (file != NULL) {
+        ENSURE(file->refs > 0);
+        file->refs--;
+        sim_file_free(sim, file);
+    }
+}
+
+static void entry_touch(const struct entry *entry, int64_t now_ns)
+{
+    if (entry->folder != NULL) {
+        entry->folder->inode->status.modified_ns = now_ns;
+        entry->folder->inode->status.changed_ns = now_ns;
+    }
+}
+
+static void change_record(struct sim *sim, struct sim_store *disk, struct change *change,
+                          int64_t now_ns)
+{
+    struct sim_cache *cache = disk->cache;
+    struct sim_inode *inode = sim_inode_of(sim, disk, change->file);
+
+    change->serial = cache->serial++;
+    change->at_us = sim->now_us;
+    change->before = inode->status;
+    inode->status.changed_ns = now_ns;
+    entry_touch(&change->from, now_ns);
+    entry_touch(&change->to, now_ns);
+    file_hold(change->file);
+    file_hold(change->replaced);
+    file_hold(change->from.folder);
+    file_hold(change->to.folder);
+    *(struct change *)sim_ring_push(sim, &cache->changes[sim_device(disk, change->file->dir)]) =
+        *change;
+}
+
+void sim_entries_create(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                        int64_t now_ns)
+{
+    struct change change = {.file = file, .to = entry_at(sim, disk, file->dir, file_path(file))};
+
+    change_record(sim, disk, &change, now_ns);
+    sim_file_link(sim, disk, file);
+}
+
+/* Only a file that a scenario has put behind the program's back can have that path already. */
+static void file_link_at(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                         const struct text *path)
+{
+    struct sim_file *other = sim_file_find(disk, file->dir, span_make(path->at, path->len));
+
+    if (other != NULL) {
+        sim_file_unlink(disk, other);
+        sim_file_free(sim, other);
+    }
+    sim_file_name(file, path->at, (uint32_t)path->len);
+    sim_file_link(sim, disk, file);
+}
+
+static void entries_too_long(struct sim *sim)
+{
+    sim_misuse(sim, SIM_NONE, MISUSE_PROGRAM,
+               span_text("a path on the simulated disk has grown beyond 255 bytes; configure "
+                         "shorter names for the program's folders"));
+}
+
+/* The path of a folder sorts directly before those of its content. */
+static void entries_rename(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                           struct span to)
+{
+    const struct sim_file old = *file;
+
+    while (file != NULL) {
+        char room[SIM_FILE_NAME_MAX + 1];
+        struct text path;
+
+        text_init(&path, room, sizeof(room));
+        text_span(&path, to);
+        text_str(&path, file->name + old.name_len);
+        if (path.cut) {
+            entries_too_long(sim);
+            return;
+        }
+        sim_file_unlink(disk, file);
+        file_link_at(sim, disk, file, &path);
+        file = is_folder(&old) ? sim_file_find_below(disk, old.dir, file_path(&old)) : NULL;
+    }
+}
+
+void sim_entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                      struct span name, int64_t now_ns)
+{
+    struct change change = {.file = file, .from = entry_at(sim, disk, file->dir, file_path(file))};
+
+    ENSURE(file->linked);
+    if (name.len == 0) {
+        change_record(sim, disk, &change, now_ns);
+        sim_file_unlink(disk, file);
+        return;
+    }
+    change.to = entry_at(sim, disk, file->dir, name);
+    change.replaced = sim_file_find(disk, file->dir, name);
+    ENSURE(change.replaced != file);
+    if (change.replaced != NULL) {
+        (void)sim_inode_of(sim, disk, change.replaced);
+    }
+    change_record(sim, disk, &change, now_ns);
+    entries_rename(sim, disk, file, name);
+}
+
+void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                            const struct sim_file_status *status)
+{
+    struct change change = {.file = file, .modified_ns = status->modified_ns};
+
+    change_record(sim, disk, &change, status->changed_ns);
+    file->inode->status = *status;
+}
+
+/* ---- what a change needs ---- */
+
+/* An inode whose *_pass is the current one needs its earlier changes of that kind. */
+static void need_entry(const struct sim_cache *cache, const struct sim_file *file)
+{
+    if (file != NULL) {
+        file->inode->entry_pass = cache->pass;
+    }
+}
+
+static bool change_is_needed(const struct sim_cache *cache, const struct change *change)
+{
+    const struct sim_inode *inode = change->file->inode;
+
+    if (is_of_status(change)) {
+        return inode->status_pass == cache->pass;
+    }
+    return inode->entry_pass == cache->pass ||
+           (change->from.folder != NULL && change->from.folder->inode->content_pass == cache->pass);
+}
+
+/* A name cannot be taken before the change that has freed it. */
+static void need_free_name(struct ring *changes, uint64_t index, const struct entry *entry)
+{
+    while (index-- > 0) {
+        struct change *earlier = ring_at(changes, index);
+
+        if (earlier->from.folder == entry->folder && strcmp(earlier->from.name, entry->name) == 0) {
+            earlier->kept = true;
+            return;
+        }
+    }
+}
+
+static void change_need_earlier(const struct sim_cache *cache, struct ring *changes, uint64_t index)
+{
+    const struct change *change = ring_at(changes, index);
+    const struct sim_file *removed = change->to.folder == NULL ? change->file : change->replaced;
+
+    if (is_of_status(change) || !cache->posix) {
+        change->file->inode->status_pass = cache->pass;
+    }
+    if (is_of_status(change)) {
+        return;
+    }
+    need_entry(cache, change->file);
+    need_entry(cache, change->replaced);
+    if (!cache->posix) {
+        need_entry(cache, change->from.folder);
+        need_entry(cache, change->to.folder);
+    }
+    if (removed != NULL) { /* a folder was empty by then */
+        removed->inode->content_pass = cache->pass;
+    }
+    if (change->to.folder != NULL && change->replaced == NULL) {
+        need_free_name(changes, index, &change->to);
+    }
+}
+
+/* Folders move in order, because two of them could otherwise end up inside each other. */
+static bool moves_folder(const struct change *change)
+{
+    return change->from.folder != NULL && change->to.folder != NULL &&
+           change->from.folder != change->to.folder && is_folder(change->file);
+}
+
+/* Also keep every change that a kept one among the first `count` needs. */
+static void changes_complete(const struct sim_cache *cache, struct ring *changes, uint64_t count)
+{
+    bool folder_moved = false;
+
+    for (uint64_t i = count; i-- > 0;) {
+        struct change *change = ring_at(changes, i);
+
+        change->kept = change->kept || change_is_needed(cache, change) ||
+                       (folder_moved && moves_folder(change));
+        if (change->kept) {
+            change_need_earlier(cache, changes, i);
+            folder_moved = folder_moved || moves_folder(change);
+        }
+    }
+}
+
+/* ---- becoming durable ---- */
+
+static void change_forget(struct sim *sim, const struct change *change)
+{
+    if (is_creation(change)) {
+        change->file->entry_durable = true;
+    }
+    file_release(sim, change->file);
+    file_release(sim, change->replaced);
+    file_release(sim, change->from.folder);
+    file_release(sim, change->to.folder);
+}
+
+static void changes_forget_kept(struct sim *sim, struct ring *changes)
+{
+    uint64_t left = 0;
+
+    for (uint64_t i = 0; i < ring_count(changes); i++) {
+        const struct change *change = ring_at(changes, i);
+
+        if (change->kept) {
+            change_forget(sim, change);
+        } else if (left++ != i) {
+            *(struct change *)ring_at(changes, left - 1) = *change;
+        }
+    }
+    while (ring_count(changes) > left) {
+        ring_pop_back(changes);
+    }
+}
+
+static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job,
+                        const struct change *change)
+{
+    if (change->from.folder == job->file || change->to.folder == job->file) {
+        return true;
+    }
+    if (change->file != job->file) {
+        return false;
+    }
+    if (cache->posix) {
+        return is_of_status(change) && !job->data_only;
+    }
+    return is_creation(change) || !job->data_only;
+}
+
+static void need_folders(struct sim *sim, struct sim_store *disk, const struct sim_file *file)
+{
+    while (file->linked) { /* a root is not */
+        file = entry_at(sim, disk, file->dir, file_path(file)).folder;
+        ENSURE(file != NULL);
+        need_entry(disk->cache, file);
+    }
+}
+
+void sim_entries_sync(struct sim *sim, struct sim_store *disk, const struct sim_job *job)
+{
+    struct sim_cache *cache = disk->cache;
+    struct ring *changes = &cache->changes[sim_device(disk, job->file->dir)];
+    struct change *change;
+    uint64_t count = 0;
+
+    while ((change = ring_at(changes, count)) != NULL && change->serial < job->changes_mark) {
+        change->kept = sync_covers(cache, job, change);
+        count++;
+    }
+    if (count == 0) {
+        return;
+    }
+    cache->pass++;
+    if (!cache->posix) {
+        need_folders(sim, disk, job->file);
+    }
+    changes_complete(cache, changes, count);
+    changes_forget_kept(sim, changes);
+}
+
+void sim_entries_settle(struct sim *sim, struct sim_store *disk, uint64_t until_us)
+{
+    for (uint32_t device = 0; disk->cache != NULL && device < DEVICES; device++) {
+        struct ring *changes = &disk->cache->changes[device];
+        const struct change *change;
+
+        while ((change = ring_at(changes, 0)) != NULL && change->at_us <= until_us) {
+            change_forget(sim, change);
+            ring_pop(changes);
+        }
+    }
+}
+
+/* ---- a power loss ----
+ *
+ * Meanwhile a file is not linked. It has its entry in inode->folder and in its name. */
+
+static void file_set_entry(struct sim_file *file, const struct entry *entry)
+{
+    char room[SIM_FILE_NAME_MAX + 1];
+    struct text name;
+
+    file->inode->folder = entry->folder;
+    if (entry->folder != NULL) {
+        text_init(&name, room, sizeof(room));
+        text_format(&name, "%s%s", entry->name, is_folder(file) ? "/" : "");
+        sim_file_name(file, room, (uint32_t)name.len);
+    }
+}
+
+/* Add the file to `files` unless it is there. Until then it has no entry. */
+static void files_add(struct sim *sim, const struct sim_cache *cache, struct ring *files,
+                      struct sim_file *file)
+{
+    if (file != NULL && file->inode->entry_pass != cache->pass) {
+        file->inode->entry_pass = cache->pass;
+        file->inode->folder = NULL;
+        file_hold(file);
+        *(struct sim_file **)sim_ring_push(sim, files) = file;
+    }
+}
+
+static void files_unlink_all(struct sim *sim, struct sim_store *disk, struct ring *files)
+{
+    while (disk->count > 0) { /* from the end, so that each file's folder is still linked */
+        struct sim_file *file = disk->files[disk->count - 1];
+        const struct entry entry = entry_at(sim, disk, file->dir, file_path(file));
+
+        (void)sim_inode_of(sim, disk, file);
+        files_add(sim, disk->cache, files, file);
+        sim_file_unlink(disk, file);
+        file_set_entry(file, &entry);
+    }
+}
+
+/* Link each file whose folder is linked, until none is left. The others are unreachable. */
+static void files_link_all(struct sim *sim, struct sim_store *disk, const struct ring *files)
+{
+    uint32_t count;
+
+    do {
+        count = disk->count;
+        for (uint64_t i = ring_count(files); i-- > 0;) {
+            struct sim_file *file = *(struct sim_file **)ring_at(files, i);
+            const struct sim_file *folder = file->inode->folder;
+            char room[SIM_FILE_NAME_MAX + 1];
+            struct text path;
+
+            if (folder == NULL || (!folder->linked && folder != disk->cache->roots[file->dir])) {
+                continue;
+            }
+            text_init(&path, room, sizeof(room));
+            text_format(&path, "%s%s", folder->linked ? folder->name : "", file->name);
+            if (path.cut) {
+                entries_too_long(sim);
+            }
+            file->inode->folder = NULL;
+            file->entry_durable = true;
+            file_link_at(sim, disk, file, &path);
+        }
+    } while (disk->count != count);
+}
+
+static void status_undo(const struct change *change)
+{
+    struct sim_file_status *status = &change->file->inode->status;
+
+    status->mode = change->before.mode;
+    status->user = change->before.user;
+    status->group = change->before.group;
+    status->accessed_ns = change->before.accessed_ns;
+    if (status->modified_ns == change->modified_ns) { /* unless it was written since */
+        status->modified_ns = change->before.modified_ns;
+        status->changed_ns = change->before.changed_ns;
+    }
+}
+
+static void change_undo(struct sim *sim, const struct sim_cache *cache, struct ring *files,
+                        const struct change *change)
+{
+    if (is_of_status(change)) {
+        status_undo(change);
+        return;
+    }
+    files_add(sim, cache, files, change->file);
+    files_add(sim, cache, files, change->replaced);
+    file_set_entry(change->file, &change->from);
+    if (change->replaced != NULL) {
+        file_set_entry(change->replaced, &change->to);
+    }
+    entry_touch(&change->to, change->to.folder_ns);
+    entry_touch(&change->from, change->from.folder_ns);
+}
+
+/* A new file must exist to be torn. The first draw is for a commit just before the power loss,
+ * without which the end of a long list would hardly ever survive. */
+static void changes_choose(struct sim *sim, struct sim_process *p, uint32_t device)
+{
+    const struct sim_disk *set = &p->disk.set;
+    struct sim_cache *cache = p->disk.cache;
+    struct ring *changes = &cache->changes[device];
+    uint64_t key = (uint64_t)device << 32;
+    bool all = sim_draw_ppm(sim, sim_draw_next(sim, DRAW_KEEP, p->index, ~key), set->keep_ppm);
+
+    for (uint64_t i = 0; i < ring_count(changes); i++) {
+        struct change *change = ring_at(changes, i);
+        uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, key + i);
+
+        change->kept = (all && !cache->posix) || sim_draw_ppm(sim, draw, set->keep_ppm) ||
+                       (change->from.folder == NULL &&
+                        sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), set->tear_ppm));
+        if (!change->kept && !cache->posix) {
+            break;
+        }
+    }
+    cache->pass++;
+    changes_complete(cache, changes, ring_count(changes));
+    changes_forget_kept(sim, changes);
+}
+
+void sim_entries_lose(struct sim *sim, struct sim_process *p)
+{
+    struct sim_store *disk = &p->disk;
+    struct sim_cache *cache = disk->cache;
+    struct ring files;
+
+    ring_init(&files, sim->mem, sizeof(struct sim_file *));
+    for (uint32_t device = 0; device < DEVICES; device++) {
+        changes_choose(sim, p, device);
+    }
+    cache->pass++;
+    files_unlink_all(sim, disk, &files);
+    for (uint32_t device = 0; device < DEVICES; device++) {
+        for (uint64_t i = ring_count(&cache->changes[device]); i-- > 0;) {
+            change_undo(sim, cache, &files, ring_at(&cache->changes[device], i));
+        }
+    }
+    files_link_all(sim, disk, &files);
+    sim_entries_settle(sim, disk, UINT64_MAX);
+    for (uint64_t i = 0; i < ring_count(&files); i++) {
+        file_release(sim, *(struct sim_file **)ring_at(&files, i));
+    }
+    ring_drop(&files);
+}

@@ -1,0 +1,286 @@
+#!/usr/bin/python3
+"""Tests the simulated disk of unmodified programs. usage: disk.py PROGRAM [CHECK...]"""
+import difflib
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+from harness import HERE, LONG, PYTHON, execute, main, play, printed, script, sim
+from support.checks import check, expect, expect_text
+
+DETAILS = ('--trace', 'messages')
+KILL, POWER, KEEP = (f'crash c1 {how} for 1ms' for how in ('kill', 'power', 'disk=keep'))
+
+
+def steps(*lines):
+    return ''.join(f'at +1s {line}\n' for line in lines) + 'at +1s end'
+
+
+# ---- the comparison with Linux ----
+
+def starts(output):
+    """The lines of each start of file_calls. The last one is the hash that only a restart must keep."""
+    lines = '\n'.join(printed(output)) + '\n'
+    return [start.splitlines() for start in re.findall(r'.*?^own \w+\n', lines, re.DOTALL | re.MULTILINE)]
+
+
+def on_linux(words):
+    os.mkdir('real')
+    lines = execute('./file_calls', 'real', *words.split(), stdin=subprocess.DEVNULL).splitlines()
+    shutil.rmtree('real')
+    return lines[:-1]
+
+
+def same(what, expected, found, words):
+    check(found == expected, f'{what}, with `file_calls FOLDER {words}` (add `verbose` for each call):\n' +
+          '\n'.join(list(difflib.unified_diff(expected, found, lineterm='', n=0))[:20]))
+
+
+def trees(lines):
+    return [line for line in lines if line.startswith(('tree', 'own'))]
+
+
+def sequences():
+    """Random calls have the results of Linux, and the disk has their effects after each kind of restart."""
+    execute('cc', '-O1', '-o', 'file_calls', HERE / 'file_calls.c')
+    extents = 'extents' if execute('stat', '-fc%T', '.').strip() in ('ext2/ext3', 'xfs') else ''
+    count = 500 if LONG else 150
+    for first in range(1, 10001 if LONG else 2, count):
+        words = f'{first} {count} {extents}'
+        real = on_linux(words)
+        ran, killed, synced = starts(play('disk c1 sync=1us\n' + steps(KILL, 'c1 input ""', POWER),
+                                          f'./file_calls {{data}} {words}', *DETAILS))
+        same('the calls', real, ran[:-1], words)
+        same('after a kill', trees(ran), killed, words)
+        same('after sync and a power loss', trees(ran), synced, words)
+        if first == 1:
+            expect('calls without both a success and an error',
+                   [line for line in real if line.startswith('made') and not line.endswith('success error')],
+                   ['made syncfs error'])
+        words = f'{first} {count // 5} links'
+        same('in /tmp', on_linux(words), starts(play('run 1s', f'./file_calls /tmp {words}', *DETAILS))[0][:-1], words)
+
+
+def random_losses():
+    """A power loss after random calls keeps everything if asked to, and always leaves a tree that can be mounted."""
+    execute('cc', '-O1', '-o', 'file_calls', HERE / 'file_calls.c')
+    for seed in range(1, 41 if LONG else 3):
+        rules, words = ('linux', 'posix')[seed % 2], f'{seed * 50} 50'
+        command = f'./file_calls {{data}} {words}'
+        ran, kept = starts(play(f'disk c1 sync=1us rules={rules}\n' + steps(KEEP), command, *DETAILS))
+        same('with disk=keep', trees(ran), kept, words)
+        output = play(f'disk c1 sync=1us rules={rules} keep=60% tear=50%\n' + steps(POWER, POWER), command, *DETAILS,
+                      '--seed', seed)
+        ran, lost, again = starts(output)
+        same('after a second power loss', lost, again, words)
+        check(rules == 'linux' or lost != trees(ran), 'nothing was lost')
+
+
+# ---- small experiments ----
+
+HELPERS = '''import ctypes, errno, os, shutil, sys, time
+from os import chmod, mkdir, remove, rename
+data = sys.argv[2]
+libc = ctypes.CDLL(None)
+libc.mmap.restype = ctypes.c_void_p
+def put(name, text='', offset=0):
+    os.pwrite(os.open(name, os.O_WRONLY | os.O_CREAT, 0o644), text.encode(), offset)
+def sync(*names, call=os.fsync):
+    for name in names:
+        call(os.open(name, os.O_RDONLY))
+def save(name, text=''):
+    put(name, text)
+    sync(name)
+def map_file(name):
+    return ctypes.c_void_p(libc.mmap(None, 1, 1, 1, os.open(name, os.O_RDWR), ctypes.c_long(0)))
+def attempt(call, *args):
+    try:
+        return call(*args) or 0
+    except OSError as error:
+        return errno.errorcode[error.errno]
+def show(name):
+    mode = os.stat(name).st_mode & 0o777
+    text = name[2:] + ('/' if os.path.isdir(name) else '=' + open(name).read().replace('\\0', '0'))
+    return text if mode in (0o644, 0o755) else '%s:%o' % (text, mode)
+def tree():
+    return ' '.join(sorted(show(f'{top}/{name}') for top, folders, files in os.walk('.') for name in folders + files))
+os.chdir(data)
+'''
+
+
+def run(code, *lines, setup='', words=(), exit_code=0):
+    """Each line `do STATEMENT` makes the program execute that statement. `code` runs at each start."""
+    lines = [f'c1 input "{line[3:]}"' if line.startswith('do ') else line for line in lines]
+    return play(setup + steps(*lines), script(f'{HELPERS}{code}\nfor line in sys.stdin: exec(line)'), *DETAILS, *words,
+                code=exit_code)
+
+
+def results(*args, **options):
+    return printed(run(*args, **options))
+
+
+# The durable state, the calls before the power loss, and what is left: at least, at least with POSIX, at most.
+LOSSES = {
+    'new file': ('', 'save("a", "x")', 'a=x', '', 'a=x'),
+    'new file in a new folder': ('', 'mkdir("d"); save("d/a", "x"); sync("d")', 'd/ d/a=x', '', 'd/ d/a=x'),
+    'only the folder': ('', 'put("a", "x"); sync(".")', 'a=', 'a=', 'a=x'),
+    'another folder': ('mkdir("d"); put("a")', 'rename("a", "b"); sync("d")', 'a= d/', 'a= d/', 'b= d/'),
+    'two renames': ('mkdir("d"); put("a"); put("d/a")', 'rename("a", "b"); rename("d/a", "d/b"); sync("d")',
+                    'a= d/ d/b=', 'a= d/ d/b=', 'b= d/ d/b='),
+    'renamed file': ('put("a")', 'put("a", "x"); rename("a", "b"); sync("b")', 'b=x', 'a=x', 'b=x'),
+    'fdatasync': ('put("a")', 'put("a", "x"); rename("a", "b"); chmod("b", 0o600); sync("b", call=os.fdatasync)',
+                  'a=x', 'a=x', 'b=x:600'),
+    'replaced file': ('put("a", "old")', 'save("t", "new"); rename("t", "a")', 'a=old t=new', 'a=old', 'a=new'),
+    'folder made again': ('mkdir("d"); put("d/old")', 'shutil.rmtree("d"); mkdir("d"); save("d/new")',
+                          'd/ d/new=', 'd/ d/old=', 'd/ d/new='),
+    'folder for a file': ('put("a")', 'remove("a"); mkdir("a"); save("a/b")', 'a/ a/b=', 'a=', 'a/ a/b='),
+    'rotated file': ('put("a", "old")', 'rename("a", "b"); save("a", "new")', 'a=new b=old', 'a=old', 'a=new b=old'),
+    'renamed folder': ('mkdir("d"); put("d/a")', 'rename("d", "e"); put("e/b"); sync("e")',
+                       'e/ e/a= e/b=', 'd/ d/a= d/b=', 'e/ e/a= e/b='),
+    'swapped folders': ('mkdir("d"); mkdir("d/e"); mkdir("f"); mkdir("d/e/g")',
+                        'rename("d/e", "f/e"); rename("d", "f/e/g/d"); sync("f/e/g")',
+                        *['f/ f/e/ f/e/g/ f/e/g/d/'] * 3),
+    'modes': ('put("a"); put("b")', 'chmod("a", 0o600); chmod("b", 0o600); sync("a")',
+              'a=:600 b=', 'a=:600 b=', 'a=:600 b=:600'),
+    'msync': ('put("a", "old")', 'put("a", "new"); libc.msync(map_file("a"), 3, 4)', *['a=new'] * 3),
+}
+
+
+def after_loss(names, *lines, **options):
+    code = f'''experiments = {({name: LOSSES[name][:2] for name in names})!r}
+def each(action):
+    for name in experiments:
+        os.chdir(f'{{data}}/{{name}}')
+        yield name, action(name)
+if os.listdir():
+    print(*(f'{{name}}|{{found}}' for name, found in each(lambda name: tree())), sep='\\n')
+else:
+    for name in experiments:
+        mkdir(name)
+    dict(each(lambda name: exec(experiments[name][0])))
+    libc.syncfs(os.open(data, os.O_RDONLY))
+    dict(each(lambda name: exec(experiments[name][1])))
+'''
+    return dict(line.split('|') for line in results(code, *lines, **options))
+
+
+def power_losses():
+    late = 'at 40s\n'
+    for what, column, found in (
+            ('at least', 2, after_loss(LOSSES, POWER)),
+            ('a kill before it', 2, after_loss(LOSSES, KILL, POWER)),
+            ('POSIX', 3, after_loss(LOSSES, POWER, setup='disk rules=posix\n' + late)),
+            ('at most', 4, after_loss(LOSSES, KEEP)),
+            ('write-back', 4, after_loss(LOSSES, POWER, setup=late))):
+        for name, row in LOSSES.items():
+            expect(f'{what}: {name}', found[name], row[column])
+
+
+def order_of_losses():
+    """Linux loses only the end of the unsynced changes, and POSIX any of them."""
+    for rules, states in (('linux', {'', 'a', 'ab', 'abc'}), ('posix', {'', 'a', 'b', 'c', 'ab', 'ac', 'bc', 'abc'})):
+        command = "sh -c 'cd {data}; while echo found $(ls) && rm -f ./* && sync && touch a b c; do read line; done'"
+        output = play(f'disk c1 rules={rules} keep=50%\n' + steps(*[POWER] * 40), command, *DETAILS, '--seed', '1')
+        expect(rules, {line[5:].replace(' ', '') for line in printed(output)}, states)
+
+
+def failed_fsyncs():
+    start = 'print(tree())'
+    fail = ('fail-fsync c1 for 1500ms', "do print(attempt(sync, 'a'))")
+    overwrite = ("do save('a', 'old')", "do put('a', 'newer')", *fail)
+    for what, lines, last in (
+            ('a second fsync', ("do sync('a')", POWER), 'a=old00'),
+            ('a kill', (KILL,), 'a=newer'),
+            ('writing a part again', ("do put('a', 'ew', 1); sync('a')", POWER), 'a=oew00'),
+            ('writing again after a restart', (KILL, "do save('a', 'newer')", POWER), 'a=newer'),
+            ('writing again without an fsync', ("do sync('a'); put('a', 'newer')", POWER), 'a=old00')):
+        found = results(start, *overwrite, *lines)
+        expect(what, (found[1], found[-1]), ('EIO', last))
+    expect('each open file reports the failure once', results(
+        'put("a", "x"); one, other = os.open("a", 0), os.open("a", 0)', 'fail-fsync c1 for 1500ms',
+        'do print(attempt(os.fsync, one))',
+        "do print(*(attempt(os.fsync, file) for file in (one, os.open('a', 0), other, other)))"), ['EIO', '0 0 EIO 0'])
+
+
+def full_disk():
+    code = '''def write(name, offset, count):
+    return attempt(os.pwrite, os.open(name, os.O_WRONLY), b'x' * count, offset)
+if not os.listdir():
+    put('zeros', '\\0' * 8192), put('sparse'), put('reserved'), put('log', 'record')
+    os.truncate('sparse', 8192)
+    os.posix_fallocate(os.open('reserved', os.O_WRONLY), 0, 8192)
+    os.sync()'''
+    writes = ("do print(write('reserved', 100, 10), write('zeros', 100, 10), write('sparse', 100, 10), "
+              "write('reserved', 8000, 500), write('log', 0, 3), write('log', 6, 5000), attempt(mkdir, 'new'), "
+              "attempt(mkdir, 'no/new'), os.statvfs('.').f_bavail, os.statvfs('/tmp').f_bavail > 0)")
+    expect('a full disk', results(code, POWER, 'full c1', writes), ['10 10 ENOSPC 192 3 ENOSPC ENOSPC ENOENT 0 True'])
+    appends = {results(code, 'full c1', "do print(write('log', 6, 5000))", words=('--seed', seed))[0]
+               for seed in range(1, 9)}
+    expect('an append with a seed', appends, {'ENOSPC', '4090'})
+
+
+def status():
+    code = '''def facts(*names):
+    return [(oct(s.st_mode & 0o7777), s.st_ino, s.st_mtime_ns // 10**9 % 10000, s.st_size) for s in map(os.stat, names)]
+if not os.listdir():
+    chmod('.', 0o750), mkdir('d', 0o700), os.open('d/key', os.O_CREAT, 0o600), os.truncate('d/key', 5000), os.sync()
+print(facts('.', 'd', 'd/key'))'''
+    found = results(code, KILL, "do put('d/key', 'x'); print(facts('d/key')[0][2])", POWER, 'backup c1',
+                    'crash c1', 'wipe c1', 'restore c1', 'start c1')
+    expect_text('modes', found[0], "'0o750'.*'0o700'.*'0o600'.*0, 5000")
+    expect('after a kill, a write, its loss, and a restored backup', found[1:], [found[0], '2', found[0], found[0]])
+    expect('a file without its folder', results('print(tree())', setup='file c1 data d/e/a "x"\n'), ['d/ d/e/ d/e/a=x'])
+
+
+def bypasses():
+    """Every way to a data file goes through the simulated disk, or is refused."""
+    os.symlink(results('print(data)')[0], 'fixed')
+    code = f'''print(tree())
+if not os.listdir():
+    os.symlink(data + '/b', '/tmp/link')
+    put('{os.getcwd()}/fixed/a', 'host'), put('/tmp/link', 'tmp'), put('/proc/self/cwd/c', 'proc')
+    put('/proc/self/fd/%d' % os.open('d', os.O_CREAT, 0o644), 'fd')
+    mkdir('{os.getcwd()}/fixed/../data/e'), put('f'), remove('{os.getcwd()}/fixed/f'), chmod('/tmp/link', 0o600)
+    print(attempt(rename, os.path.dirname(data), '/tmp/moved'), attempt(os.link, 'a', '/tmp/hard'),
+          attempt(put, '/proc/%d/cwd/g' % os.getpid()), attempt(remove, '/proc/%d/cwd/a' % os.getpid()))'''
+    expect('links', results(code, KILL)[-2:], ['EBUSY EXDEV ENOENT ENOENT', 'a=host b=tmp:600 c=proc d=fd e/'])
+    mapped = 'put("a", "x"); at = map_file("a")\n'
+    for call in ('libc.mprotect(at, 1, 3)', 'libc.madvise(at, 1, 9)'):
+        expect_text(call, run(mapped + call, exit_code=2), 'c1 uses a writable shared mapping')
+
+
+def limits():
+    """A program can continue without what the disk lacks."""
+    expect('the errors', results('''put('a'), mkdir('d' * 200)
+print(attempt(os.link, 'a', 'b'), attempt(os.symlink, 'a', 'b'), attempt(put, 'a', 'x', 20 << 30),
+      attempt(rename, 'a', 'd' * 200 + '/' + 'a' * 100), attempt(os.open, '.', os.O_TMPFILE | os.O_RDWR))'''),
+           ['EPERM EPERM EFBIG ENAMETOOLONG ENOTSUP'])
+
+
+# ---- programs with a bug ----
+
+def fuzz(kind, form, seeds, code):
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\nrun 4s\n')
+    return sim('fuzz', 'base.scn', '--plain', '--jobs', '1', '--findings', '1', '--seeds', seeds, '--program',
+               f'node={PYTHON} -IS {HERE}/clients/store.py {{data}} {kind} {form}', '--program',
+               f'client={PYTHON} -IS {HERE}/clients/service.py client', code=code)
+
+
+def finds_bug(kind):
+    output = fuzz(kind, 'buggy', '1..100', 1)
+    expect_text('the buggy form', output, 'violates linearizable')
+    print(output, fuzz(kind, 'correct', '1..200', 0))
+
+
+def retried_fsync():
+    finds_bug('log')
+
+
+def rename_without_fsync():
+    finds_bug('snapshot')
+
+
+main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
+      retried_fsync, rename_without_fsync])
