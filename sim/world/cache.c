@@ -238,11 +238,25 @@ void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file 
     stale_trim(sim, inode);
 }
 
+/* Any other change makes even an fdatasync commit the journal. */
+static bool cache_only_overwrites(const struct sim_file *file)
+{
+    for (uint64_t i = 0; i < ring_count(&file->writes); i++) {
+        const struct sim_write *write = ring_at(&file->writes, i);
+
+        if (!write->overwrites) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effect *effect,
                       struct sim_job *job)
 {
     job->changes_mark = disk->cache->serial;
-    job->data_only = effect->a == SIM_SYNC_DATA;
+    job->data_only = effect->a == SIM_SYNC_DATA &&
+                     (disk->cache->posix || job->file == NULL || cache_only_overwrites(job->file));
     if (job->file != NULL && job->err == ERR_OK && !disk->set.lie) {
         sim_inode_of(sim, disk, job->file)->submitted = job->mark;
     }

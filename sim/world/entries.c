@@ -8,11 +8,11 @@
  * the states of all three are a prefix of the changes, plus those that an fsync covers:
  *
  *     fsync of     covers                                              with POSIX alone
- *     a file       its name and status, and the names of its folders   its status
+ *     a file       its name and status, and its new folders            its status
  *     a folder     the same, and its entries                           its status and entries
  *
- * fdatasync leaves out the status and renames. POSIX promises no order, so any change may be lost.
- */
+ * An fdatasync of mere overwrites leaves out the status and renames, as on ext4. POSIX promises no
+ * order, so any change may be lost. */
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
@@ -223,6 +223,14 @@ static void need_entry(const struct sim_cache *cache, const struct sim_file *fil
     }
 }
 
+/* Btrfs saves the name of a folder for the sake of its content only if the folder is new. */
+static void need_new_folder(const struct sim_cache *cache, const struct sim_file *folder)
+{
+    if (folder != NULL && !folder->entry_durable) {
+        need_entry(cache, folder);
+    }
+}
+
 static bool change_is_needed(const struct sim_cache *cache, const struct change *change)
 {
     const struct sim_inode *inode = change->file->inode;
@@ -261,8 +269,8 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
     need_entry(cache, change->file);
     need_entry(cache, change->replaced);
     if (!cache->posix) {
-        need_entry(cache, change->from.folder);
-        need_entry(cache, change->to.folder);
+        need_new_folder(cache, change->from.folder);
+        need_new_folder(cache, change->to.folder);
     }
     if (removed != NULL) { /* a folder was empty by then */
         removed->inode->content_pass = cache->pass;
@@ -347,7 +355,7 @@ static void need_folders(struct sim *sim, struct sim_store *disk, const struct s
     while (file->linked) { /* a root is not */
         file = entry_at(sim, disk, file->dir, file_path(file)).folder;
         ENSURE(file != NULL);
-        need_entry(disk->cache, file);
+        need_new_folder(disk->cache, file);
     }
 }
 

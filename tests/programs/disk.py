@@ -121,7 +121,9 @@ def results(*args, **options):
     return printed(run(*args, **options))
 
 
+FDATASYNC = 'put("a", "x"); rename("a", "b"); chmod("b", 0o600); sync("b", call=os.fdatasync)'
 # The durable state, the calls before the power loss, and what is left: at least, at least with POSIX, at most.
+# Each least state was seen on ext4, XFS or Btrfs, in a copy of a mounted image.
 LOSSES = {
     'new file': ('', 'save("a", "x")', 'a=x', '', 'a=x'),
     'new file in a new folder': ('', 'mkdir("d"); save("d/a", "x"); sync("d")', 'd/ d/a=x', '', 'd/ d/a=x'),
@@ -130,8 +132,10 @@ LOSSES = {
     'two renames': ('mkdir("d"); put("a"); put("d/a")', 'rename("a", "b"); rename("d/a", "d/b"); sync("d")',
                     'a= d/ d/b=', 'a= d/ d/b=', 'b= d/ d/b='),
     'renamed file': ('put("a")', 'put("a", "x"); rename("a", "b"); sync("b")', 'b=x', 'a=x', 'b=x'),
-    'fdatasync': ('put("a")', 'put("a", "x"); rename("a", "b"); chmod("b", 0o600); sync("b", call=os.fdatasync)',
-                  'a=x', 'a=x', 'b=x:600'),
+    'fdatasync of an overwrite': ('put("a", "o")', FDATASYNC, 'a=x', 'a=x', 'b=x:600'),
+    'fdatasync of an append': ('put("a")', FDATASYNC, 'b=x:600', 'a=x', 'b=x:600'),
+    'file in a renamed folder': ('mkdir("d")', 'rename("d", "e"); save("e/a")', 'd/ d/a=', 'd/', 'e/ e/a='),
+    'file in a new, renamed folder': ('', 'mkdir("d"); rename("d", "e"); save("e/a")', 'e/ e/a=', '', 'e/ e/a='),
     'replaced file': ('put("a", "old")', 'save("t", "new"); rename("t", "a")', 'a=old t=new', 'a=old', 'a=new'),
     'folder made again': ('mkdir("d"); put("d/old")', 'shutil.rmtree("d"); mkdir("d"); save("d/new")',
                           'd/ d/new=', 'd/ d/old=', 'd/ d/new='),
