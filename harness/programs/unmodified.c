@@ -161,6 +161,7 @@ static bool can_play(const struct scenario *scenario)
 
 const struct cli_programs unmodified_programs = {.take = take,
                                                  .options = options,
+                                                 .hash = unmodified_hash,
                                                  .cpu_us = cpu_us,
                                                  .can_play = can_play,
                                                  .save_depends = unmodified_save_depends,

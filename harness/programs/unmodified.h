@@ -19,6 +19,8 @@ bool unmodified_parse(const char *option, const char *binding, struct program_co
 void unmodified_save_depends(const struct scenario *scenario, uint64_t seed);
 /* Is the file a saved finding that was found with a program of this name? */
 bool unmodified_was_saved_with(const struct scenario *scenario, const char *name);
+/* A hash of the executables of the programs, and of the files that their arguments name. */
+uint64_t unmodified_hash(void);
 void unmodified_compare_depends(const struct scenario *scenario);
 
 /* ---- unmodified_against.c ---- */

@@ -81,6 +81,24 @@ static bool file_hash(const char *path, uint64_t *hash)
     return file >= 0 && close(file) == 0;
 }
 
+uint64_t unmodified_hash(void)
+{
+    uint64_t sum = 0;
+    uint64_t hash;
+
+    for (uint32_t i = 0; i < programs.count; i++) {
+        const struct program_command *command = &programs.commands[i];
+
+        if (command->path != NULL && file_hash(command->path, &hash)) {
+            sum = hash_u64(hash, sum);
+        }
+        for (const char *const *word = command->words; word != NULL && *word != NULL; word++) {
+            sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
+        }
+    }
+    return sum;
+}
+
 /* ---- saving ---- */
 
 /* The tracer replaces the two files in /etc. */

@@ -37,7 +37,7 @@ static const struct cluster_workload workloads[] = {
 #define COMMON_OPTIONS                                                                             \
     [CLUSTER_NODES] = {"nodes", GUEST_NUMBER, LIMITED, "1..64", "3",                               \
                        "the number of servers: n1, n2, ..."},                                      \
-    [CLUSTER_LEADER] = {"leader", GUEST_TEXT, GUEST_KEYED, NULL, NULL,                             \
+    [CLUSTER_LEADER] = {"leader", GUEST_TEXT, GUEST_KEYED | PARAM_MATCHED, NULL, NULL,             \
                         "a text that a server prints when it becomes the leader"},                 \
     [CLUSTER_TIMEOUT] = {"timeout", GUEST_TIME, GUEST_KEYED, NULL, "1s",                           \
                          "how long a client waits for one reply"},                                 \
@@ -147,6 +147,7 @@ static void take_line(struct guest_run *run, uint32_t process, struct span line)
         !run_line_contains(line, cluster->leader_text, &rest)) {
         return;
     }
+    guest_option_matches(run, CLUSTER_LEADER);
     if (guest_state(run, process) != STATE_LEADING) {
         guest_say(run, GUEST_SAY_ROLE, process, span_text("becomes the leader"));
     }

@@ -279,6 +279,7 @@ static int campaign_report(struct campaign *campaign)
     const struct fuzz_settings *settings = campaign->settings;
     int result;
 
+    fuzz_report_close(&campaign->report, settings);
     if (settings->json) {
         fuzz_report_json(&campaign->report);
     } else {

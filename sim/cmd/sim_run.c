@@ -163,6 +163,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         .trace_line = trace_print,
         .history = settings->history_file != NULL ? history_print : NULL,
         .context = &context,
+        .sabotage = settings->sabotage,
         .outside = settings->realnet == NULL ? NULL : cli_host.realnet->outside(settings->realnet),
     };
     struct view *view = settings->view.path == NULL ? NULL : view_make();
@@ -190,6 +191,9 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     }
     if (!settings->json && !settings->quiet) {
         print_workload(settings, scenario, &report);
+    }
+    if (!settings->json) {
+        cli_print_checks_off(stdout, scenario->guest, &report.evidence);
     }
     if (result != CLI_OK && result != CLI_USAGE && sum != NULL &&
         may_compare(settings, scenario, false)) {
@@ -292,7 +296,7 @@ static int conclude_seeds(const struct sim_run *settings, struct run *run,
         cli_error(seeds->name, result->broken);
     } else if (facts.worst == CLI_OK && !facts.interrupted &&
                (settings->strict || !settings->json)) {
-        facts.warned = cli_complain_seeds(run, &result->idle, settings->strict);
+        facts.warned = cli_complain_seeds(run, result, settings->strict);
     }
     cli_conclude(&facts, seeds->name, &verdict);
     return verdict.exit_code;
@@ -323,6 +327,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     const struct scenario *scenario = run_scenario(run);
     const struct cli_seeds seeds = {.first = first,
                                     .last = last,
+                                    .sabotage = settings->sabotage,
                                     .progress = !settings->json,
                                     .must_fail = scenario->must != NULL && !scenario->must->lost,
                                     .jobs = (uint32_t)settings->jobs,
@@ -345,6 +350,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
         cli_report_workload_range(stdout, &result.workload);
     }
     if (!settings->json && result.broken == NULL) {
+        cli_print_checks_off(stdout, scenario->guest, &result.evidence);
         print_seeds(stdout, &seeds, &result);
     }
     if (junit_details() != NULL && result.broken == NULL) {

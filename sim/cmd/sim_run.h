@@ -8,6 +8,7 @@
 
 /* The options of the command, and its state while it runs. */
 struct sim_run {
+    const char *sabotage; /* see struct run_options */
     struct cli_files files;
     uint64_t seed, first, last, jobs;
     bool seeds_given;

@@ -3,9 +3,9 @@
 #include "command/files.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/sim_check_service.h"
+#include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
-#include "sim/pipe/pipe.h"
 #include "sim/programs/programs.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
@@ -13,6 +13,7 @@
 #include "sim/search/stop.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* sim_run_options.c - the command line and the help of `sim run`. */
@@ -296,20 +297,6 @@ static bool options_matter(const struct sim_run *settings)
     return cli_options_accepted(settings->strict);
 }
 
-/* Race detectors and leak checkers report through the exit status of the guest program. */
-static int end_guest(bool strict)
-{
-    char room[120];
-    struct text why;
-
-    text_init(&why, room, sizeof(room));
-    if (stop_asked() || pipe_guest_end(&why)) {
-        return CLI_OK;
-    }
-    fprintf(cli_message(), "--guest: %s%s\n", strict ? "" : "warning: ", room);
-    return strict ? CLI_USAGE : CLI_OK;
-}
-
 static int sim_run_main(const struct cli_command *command, int argc, char **argv)
 {
     struct sim_run settings = {.trace = SIM_TRACE_ROLES};
@@ -318,12 +305,18 @@ static int sim_run_main(const struct cli_command *command, int argc, char **argv
     if (result == CLI_OK && !options_matter(&settings)) {
         result = CLI_USAGE;
     }
+    settings.sabotage = getenv("TERRARIUM_SABOTAGE");
+    if (result == CLI_OK && settings.sabotage != NULL) {
+        cli_error("TERRARIUM_SABOTAGE", "a fault or a check is turned off, to test the simulator");
+    }
     if (result == CLI_OK) {
         stop_catch();
         settings.not_run = cli_files_keep_runnable(&settings.files);
         result = settings.files.count == 0 ? CLI_USAGE : sim_run_files(&settings);
         result = cli_worse(result, settings.not_run > 0 ? CLI_USAGE : CLI_OK);
-        result = cli_worse(result, end_guest(settings.strict));
+        if (!stop_asked() && guests_end(settings.strict) && settings.strict) {
+            result = cli_worse(result, CLI_USAGE);
+        }
     }
     if (settings.history_file != NULL && !history_close(settings.history_file)) {
         cli_error(settings.history, strerror(errno));

@@ -27,6 +27,7 @@ static struct {
     char options[OPTIONS_BYTES]; /* " --guest ./lease.so" */
     const struct guest *in_pipe;
     uint32_t given_count;
+    char failure[GUESTS_WHY_BYTES];
 } known;
 
 void guests_set(const struct guest *const *guests)
@@ -55,6 +56,39 @@ uint32_t guests_given_count(void)
 bool guests_in_pipe(const struct guest *guest)
 {
     return guest == known.in_pipe;
+}
+
+bool guests_have_program(void)
+{
+    return known.in_pipe != NULL;
+}
+
+void guests_close(char why[GUESTS_WHY_BYTES])
+{
+    char room[GUESTS_WHY_BYTES];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    if (!pipe_guest_end(&text)) {
+        memcpy(why, room, sizeof(room));
+    }
+}
+
+void guests_note_failure(const char *why)
+{
+    if (why[0] != 0) {
+        snprintf(known.failure, sizeof(known.failure), "%s", why);
+    }
+}
+
+bool guests_end(bool strict)
+{
+    guests_close(known.failure);
+    if (known.failure[0] != 0) {
+        fflush(stdout);
+        fprintf(cli_message(), "--guest: %s%s\n", strict ? "" : "warning: ", known.failure);
+    }
+    return known.failure[0] != 0;
 }
 
 void guests_put_first(const struct guest *guest)

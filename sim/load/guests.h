@@ -27,4 +27,14 @@ uint64_t cli_cpu_us(void);
 /* Does the guest run in an external program? Copying a world does not copy that program's state. */
 bool guests_in_pipe(const struct guest *guest);
 
+/* Race detectors and leak checkers report through the exit status of a guest program. guests_close
+ * ends the programs of this process, and writes the reason to `why` if one has failed. */
+#define GUESTS_WHY_BYTES 120u
+void guests_close(char why[GUESTS_WHY_BYTES]);
+/* Keep such a reason from a worker process. */
+void guests_note_failure(const char *why);
+/* Close the programs, and report a failure here or in a worker. Returns true if there was one. */
+bool guests_end(bool strict);
+bool guests_have_program(void);
+
 #endif

@@ -19,6 +19,7 @@ struct cli_realnet {
 struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */
     const char *(*options)(void);      /* those that were given, quoted for a shell */
+    uint64_t (*hash)(void);            /* of the files that their commands name */
     uint64_t (*cpu_us)(void);          /* of the programs that have ended */
     /* Can the lines of the file work? Also report what differs from when it was saved. */
     bool (*can_play)(const struct scenario *scenario);

@@ -45,13 +45,39 @@ const struct cli_shared cli_release_options = {options + 1, 1, NULL, take, NULL,
 const struct cli_shared cli_guest_options = {options + 2, 2, guests_take, take, is_for_guest, 0};
 const struct cli_shared cli_scenario_options = {options, 4, guests_take, take, is_for_guest, 2};
 
+static struct cli_tested tested;
+static bool tested_is_known;
+
+static void put_options(char room[CLI_TESTED_BYTES])
+{
+    snprintf(room, CLI_TESTED_BYTES, "%s%s", guests_options(),
+             cli_host.programs == NULL ? "" : cli_host.programs->options());
+}
+
+const struct cli_tested *cli_tested(void)
+{
+    if (!tested_is_known) {
+        put_options(tested.options);
+        tested.hash = cli_host.programs == NULL ? 0 : cli_host.programs->hash();
+        tested_is_known = true;
+    }
+    return &tested;
+}
+
+void cli_tested_set(const struct cli_tested *other)
+{
+    tested = *other;
+    tested_is_known = true;
+}
+
 const char *cli_again(const char *command)
 {
-    static char words[5200];
+    static char words[CLI_TESTED_BYTES + 200];
+    char own[CLI_TESTED_BYTES];
 
-    snprintf(words, sizeof(words), "%s%s%s%s%s%s", cli_program.sim, command, guests_options(),
-             cli_host.programs == NULL ? "" : cli_host.programs->options(),
-             cli_release() == NULL ? "" : " --release ",
+    put_options(own);
+    snprintf(words, sizeof(words), "%s%s%s%s%s", cli_program.sim, command,
+             tested_is_known ? tested.options : own, cli_release() == NULL ? "" : " --release ",
              cli_release() == NULL ? "" : cli_release());
     return words;
 }

@@ -11,4 +11,13 @@ extern const struct cli_shared cli_guest_options, cli_release_options,
  * ./lease.so". Valid until the next call. */
 const char *cli_again(const char *command);
 
+/* The programs under test. A merged report takes them from its summaries. */
+#define CLI_TESTED_BYTES 5200u
+struct cli_tested {
+    char options[CLI_TESTED_BYTES]; /* --guest and --program, quoted for a shell */
+    uint64_t hash;                  /* of the files that the --program commands name */
+};
+const struct cli_tested *cli_tested(void);
+void cli_tested_set(const struct cli_tested *other);
+
 #endif

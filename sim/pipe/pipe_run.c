@@ -2,6 +2,7 @@
 #include "sim/pipe/pipe_in.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/world/impact.h"
 
 #include <unistd.h>
 
@@ -92,6 +93,7 @@ static void put_buggify(struct pipe_writer *writer, const struct guest_run *run)
     uint32_t enabled = 0;
 
     for (uint32_t i = 0; i < pipe_only.guest.buggify_site_count; i++) {
+        sim_buggify_elsewhere(run->sim);
         if (run->buggify_ppm[i] == 0) {
             continue;
         }

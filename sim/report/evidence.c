@@ -45,6 +45,24 @@ static void print_checks(FILE *out, const struct guest *guest, const struct evid
     }
 }
 
+void cli_print_checks_off(FILE *out, const struct guest *guest, const struct evidence *evidence)
+{
+    uint64_t runs = evidence_all(evidence, EVIDENCE_RUNS);
+
+    for (uint32_t always = 2; always-- > 0;) {
+        bool any = false;
+
+        for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+            if (evidence->off[i] > 0 && (evidence->off[i] == runs) == (always == 1)) {
+                fputs(any ? "" : always == 1 ? "  checks off:" : "  checks off in some runs:", out);
+                fprintf(out, " %s", guest->checks[i].name);
+                any = true;
+            }
+        }
+        fputs(any ? "\n" : "", out);
+    }
+}
+
 void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence)
 {
     const struct evidence_count *counts = evidence->counts;
@@ -110,6 +128,14 @@ void cli_evidence_json(struct json *json, const struct guest *guest,
     }
     json_map_end(json);
     json_checks(json, guest, evidence);
+    json_put_map(json, "off");
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        if (evidence->off[i] > 0) {
+            json_key_span(json, span_text(guest->checks[i].name));
+            json_i64(json, (int64_t)evidence->off[i]);
+        }
+    }
+    json_map_end(json);
     json_map_end(json);
 }
 
@@ -146,6 +172,7 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
 {
     const struct json_value faults = cli_json_member(object, "faults");
     const struct json_value judged = cli_json_member(object, "judged");
+    const struct json_value off = cli_json_member(object, "off");
 
     for (uint32_t i = EVIDENCE_STARTS; i < EVIDENCE_KINDS; i++) {
         const struct json_value count = cli_json_member(object, evidence_kind_name(i));
@@ -160,6 +187,7 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
 
         evidence->judged[i] = count_of(&check);
         evidence->excused[i] = cli_json_count(&check, "excused");
+        evidence->off[i] = cli_json_count(&off, guest->checks[i].name);
     }
     (void)text_parse_hex(cli_json_member(object, "traced").text, &evidence->traced);
 }

@@ -11,6 +11,7 @@
  * file name, or NULL. */
 void cli_conclude(const struct verdict_facts *facts, const char *subject, struct verdict *verdict);
 /* Print what the runs did, and how much each check judged. */
+void cli_print_checks_off(FILE *out, const struct guest *guest, const struct evidence *evidence);
 void cli_evidence_print(FILE *out, const struct guest *guest, const struct evidence *evidence);
 /* Write the member "evidence" of a JSON object, and read its value. It lacks the counts of runs,
  * which a summary has as members of its own. */

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "command/json.h"
 #include "sim/load/folders.h"
+#include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/report/evidence.h"
 #include "sim/report/explore.h"
@@ -160,6 +161,7 @@ static void decide(const struct explore_search *search, const struct explore_tal
     struct verdict *verdict = &conclusion->verdict;
     struct text why;
 
+    facts.warned = guests_end(settings->strict) || facts.warned;
     if (plan->state == EXPLORE_READY && plan->warning[0] != 0) {
         fprintf(cli_message(), "%s: warning: %s\n", settings->file, plan->warning);
     }

@@ -1,7 +1,10 @@
 #include "sim/report/warnings.h"
 #include "command/command.h"
+#include "command/json.h"
 #include "sim/report/junit.h"
 #include "sim/search/stop.h"
+
+#include <string.h>
 
 /* warnings.c - prints the warnings of a run: lines that had no effect, and reports of the guest. */
 
@@ -33,6 +36,7 @@ static void json_noops(struct json *json, const struct run_report *report, bool 
             json_put_u64(json, "line", noop->line);
             json_put_str(json, "why", noop->why);
             json_put_str(json, "code", noop->code);
+            json_put_flag(json, "optional", noop->optional);
             json_map_end(json);
         }
     }
@@ -49,20 +53,22 @@ void cli_json_warnings(struct json *json, const struct run_report *report)
 static void complain(const char *file, const struct run_noop *noop, bool strict, uint64_t seed)
 {
     FILE *out = cli_message();
+    bool has_line = noop->line != 0 && noop->line != RUN_ASKED_ELSEWHERE;
 
     fputs(file, out);
-    if (noop->line != 0) {
+    if (has_line) {
         fprintf(out, ":%u:1", noop->line);
     }
-    fprintf(out, ": %s%s%s",
-            strict ? "" : "warning: ", noop->warning ? "" : "this line has no effect: ", noop->why);
+    fprintf(out, ": %s%s%s", strict ? "" : "warning: ",
+            noop->warning || !has_line || noop->part != 0 ? "" : "this line has no effect: ",
+            noop->why);
     if (seed != 0) {
         fprintf(out, " (seed %llu%s)", (unsigned long long)seed,
                 noop->warning ? "" : " and every other seed");
     }
     fputc('\n', out);
     if (junit_details() != NULL) {
-        fprintf(junit_details(), "warning: line %u: %s\n", noop->line, noop->why);
+        fprintf(junit_details(), "warning: line %u: %s\n", has_line ? noop->line : 0, noop->why);
     }
 }
 
@@ -79,22 +85,34 @@ bool cli_complain(const char *file, const struct run_report *report, bool strict
     return any;
 }
 
-/* ---- a range of seeds ---- */
+/* ---- many runs ---- */
 
-/* The workers send only line numbers, so one seed runs again to supply the reasons. */
-bool cli_complain_seeds(struct run *run, const struct cli_idle *idle, bool strict)
+bool cli_complain_open(const char *file, const struct obligations *obligations, bool strict)
 {
-    const struct run_options options = {.seed = idle->seed};
-    struct run_report report;
+    for (uint32_t i = 0; i < obligations->count; i++) {
+        const struct obligation *open = &obligations->open[i];
+        struct run_noop noop = {.line = open->line, .part = open->part};
 
-    if (!idle->warned && idle->line_count == 0) {
-        return false;
+        memcpy(noop.why, open->why, sizeof(noop.why));
+        complain(file, &noop, strict, obligations->seed);
     }
-    stop_play(run, &options, &report);
+    return obligations->count > 0;
+}
+
+/* The workers send no warnings, so one seed runs again to supply them. */
+bool cli_complain_seeds(struct run *run, const struct cli_seeds_result *result, bool strict)
+{
+    const struct run_options options = {.seed = result->warned_seed};
+    const char *file = run_scenario(run)->file;
+    struct run_report report = {0};
+
+    if (result->warned_seed != 0) {
+        stop_play(run, &options, &report);
+    }
     for (uint32_t i = 0; i < report.noop_count; i++) {
-        if (report.noops[i].warning || cli_idle_has_line(idle, report.noops[i].line)) {
-            complain(run_scenario(run)->file, &report.noops[i], strict, idle->seed);
+        if (report.noops[i].warning && !report.noops[i].optional) {
+            complain(file, &report.noops[i], strict, result->warned_seed);
         }
     }
-    return true;
+    return cli_complain_open(file, &result->obligations, strict) || result->warned_seed != 0;
 }

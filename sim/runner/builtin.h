@@ -20,6 +20,9 @@ struct guest_op *guest_op_begin_verb(struct guest_run *run, uint32_t process, ui
  * skipped instead of held. `why` continues "the check NAME was off: ", and must outlive the run. */
 void guest_check_is_off(struct guest_run *run, uint32_t check, const char *why);
 
+/* The same for a check that is on, but had no input. Summaries do not list it. */
+void guest_check_is_idle(struct guest_run *run, uint32_t check, const char *why);
+
 /* The check counts its opportunities with guest_check_meets. Otherwise a whole run is one. */
 void guest_check_counts(struct guest_run *run, uint32_t check);
 /* The check has met something that it could judge, such as a request, and has judged or excused
@@ -29,6 +32,11 @@ void guest_check_meets(struct guest_run *run, uint32_t check, bool judged);
 /* Unlike guest_warn, a range of seeds reports this only if the line had no effect with any seed.
  * `code` must outlive the run. */
 void guest_no_effect(struct guest_run *run, const char *code, const char *why);
+
+/* An option with PARAM_MATCHED, an index into the guest's `options`, has had its effect. */
+void guest_option_matches(struct guest_run *run, uint32_t option);
+/* The time from which the times of lines count: see `warmup`. */
+uint64_t guest_origin_us(const struct guest_run *run);
 
 /* ---- Byzantine nodes ---- */
 /* Call this whenever `process` departs from the protocol: one of its messages is altered, withheld

@@ -44,6 +44,7 @@ struct evidence {
     /* The opportunities of each check: see sim/checks_off.h. */
     struct evidence_count judged[EVIDENCE_CHECKS];
     uint64_t excused[EVIDENCE_CHECKS];
+    uint64_t off[EVIDENCE_CHECKS]; /* the runs in which the check was off */
 };
 
 static inline uint64_t evidence_all(const struct evidence *evidence, enum evidence_kind kind)

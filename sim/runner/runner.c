@@ -120,9 +120,10 @@ uint64_t guest_end_us(const struct guest_run *run)
 {
     const struct run *whole = (const void *)((const char *)run - offsetof(struct run, face));
     uint64_t length = run_length_us(whole) == 0 ? RUN_LIMIT_US : run_length_us(whole);
+    uint64_t end_us = run_time_us(whole, length);
     uint64_t limit_us = whole->options.limit_us;
 
-    return limit_us != 0 && limit_us < length ? limit_us : length;
+    return limit_us != 0 && limit_us < end_us ? limit_us : end_us;
 }
 
 static bool any_failed(const struct run *run, bool of_progress);
@@ -304,11 +305,6 @@ static void report_lists(struct run *run, struct run_report *report)
     run_evidence_report(run, report);
 }
 
-static void start_lines(void *context)
-{
-    run_chains_start(context);
-}
-
 bool run_begin(struct run *run, const struct run_options *options, struct run_report *report)
 {
     run_reset(run, options);
@@ -322,8 +318,7 @@ bool run_begin(struct run *run, const struct run_options *options, struct run_re
     run_claim_begin(run);
     run_states_begin(run);
     start_all(run);
-    run_fuzz_start(run);
-    sim_guard(run->sim, start_lines, run);
+    run_warmup_begin(run);
     return true;
 }
 
@@ -335,6 +330,10 @@ void run_finish(struct run *run, struct run_report *report)
     judge(run, report);
     if (report->result == RUN_NO_PROGRESS && report->claim.made && any_failed(run, true)) {
         report->result = RUN_VIOLATED; /* a claim covers liveness too */
+    }
+    if (report->result == RUN_GOOD && !report->inverted && !report->interrupted) {
+        run_review(run);
+        run_output_warn_died(run);
     }
     report->sim_us = run->end_us;
     report->fingerprint = sim_fingerprint(run->sim);

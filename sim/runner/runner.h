@@ -30,6 +30,7 @@
 #define RUN_CODE_HELD      "sim.held"
 #define RUN_CODE_VIOLATED  "sim.violated"
 #define RUN_CODE_END       "sim.end"
+#define RUN_CODE_WARMUP    "sim.warmup"
 
 /* A line of the timeline, as it happens. Programs use its code and values, never its words. */
 struct run_line {
@@ -83,6 +84,12 @@ struct run_options {
     uint64_t *conduct;
     /* If not NULL, RUN_STATES flags that the run sets for the abstract states that it reaches. */
     uint8_t *states;
+    /* The run is one world of a search. It then reports only the warnings of its guest, and the
+     * open obligations of the user's programs and options, and of the lines of `base`. */
+    bool generated;
+    const struct scenario *base; /* may be NULL */
+    /* For tests of the simulator: the fault with this name does nothing, or this check is blind. */
+    const char *sabotage;
 };
 
 enum run_result {
@@ -135,8 +142,12 @@ struct run_noop {
     uint64_t times;   /* how often it occurred */
     const char *code; /* stable, unlike `why`: "already-up" */
     char why[RUN_NOOP_WHY_MAX];
-    bool optional; /* `fuzz triggers=optional` allows it, so --strict does too */
+    bool optional; /* `optional` or `fuzz triggers=optional` allows it, so --strict does too */
+    uint32_t part; /* of the line: see obligations.h */
+    uint32_t
+        origin; /* in a search: the line of options.base, or RUN_ASKED_ELSEWHERE; else `line` */
 };
+#define RUN_ASKED_ELSEWHERE UINT32_MAX
 
 /* The data for the plot. Times are in microseconds; process numbers are those of the world. */
 struct run_bar {
@@ -299,6 +310,9 @@ void run_image_drop(struct run_image *image); /* NULL is allowed */
 uint64_t run_activity(const struct run *run);
 /* True if the event of this `on`, `before` or `whenever` line has occurred in the last run. */
 bool run_has_fired(const struct run *run, uint32_t line_index);
+/* True if a fault of the last run had one of these impacts (sim/world/impact.h), or if the verb or
+ * check `word` did something. `word` may be NULL. */
+bool run_has_tested(const struct run *run, uint64_t impacts, const char *word);
 /* The checks that the guest has turned off in the last run: bit i stands for guest->checks[i]. */
 uint64_t run_checks_off(const struct run *run);
 

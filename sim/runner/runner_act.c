@@ -192,6 +192,7 @@ static void crash_now(struct run *run, const struct scn_action *action, uint32_t
 
 struct act_end {
     const struct scn_action *action;
+    uint32_t line;
     struct guest_set set;
 };
 
@@ -267,6 +268,7 @@ static void act_end(struct sim *sim, void *context, uint64_t argument)
          p = guest_set_next(&end->set, p + 1)) {
         disturb_by(run, fault, p);
         tell_process_end(run, p, end->action->fault);
+        run_await_end(run, end->line, 0, p, p);
         process_end(run, end->action, p);
     }
     run_dirty(run);
@@ -367,6 +369,16 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
     return RUN_NOOP_NONE;
 }
 
+/* A new address shows on the links of the process. */
+static void await_process(struct run *run, const struct scn_action *action, uint32_t process)
+{
+    run_await(run, action, process, process);
+    for (uint32_t p = 0; action->fault->fault == SCN_MOVE && p < run->process_count; p++) {
+        run_await(run, action, process, p);
+        run_await(run, action, p, process);
+    }
+}
+
 static void process_fault(struct run *run, const struct scn_line *line,
                           const struct scn_action *action, const struct run_where *where)
 {
@@ -382,9 +394,9 @@ static void process_fault(struct run *run, const struct scn_line *line,
         return;
     }
     end->action = action;
+    end->line = line->number;
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
         enum run_noop_reason idle = process_idle(run, action->fault->fault, p);
-        uint64_t noops = run->noop_times;
 
         if (idle != RUN_NOOP_NONE) {
             if (p != where->self) { /* it was already crashed by the verdict */
@@ -394,8 +406,10 @@ static void process_fault(struct run *run, const struct scn_line *line,
         }
         hit_process(run, p, action);
         disturb_by(run, action->fault->fault, p);
-        process_act(run, line, action, p);
-        run_note_effect(run, line, noops);
+        await_process(run, action, p);
+        if (!run_is_sabotaged(run, action->fault->name)) {
+            process_act(run, line, action, p);
+        }
         guest_set_add(&end->set, p);
     }
     if (action->for_us > 0 && guest_set_count(&end->set) > 0) {
@@ -411,6 +425,7 @@ enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *
 
     tell_process(run, process, action);
     run_disturb(run);
+    run_await(run, action, process, process);
     if (action->fault->fault != SCN_RESTART) {
         run_crash_prepare(run, action, process, &kind);
     }
@@ -452,6 +467,7 @@ static void fault_act(struct run *run, const struct scn_line *line, const struct
         ENSURE(action->fault->fault == SCN_END);
         guest_say_line(&run->face, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_END,
                                                         NULL, span_text("end of the run")});
+        run_meet(run, line->number, 0);
         run->ended_by_line = true;
         sim_stop(run->sim);
         return;
@@ -593,13 +609,13 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
              const struct run_where *where)
 {
     uint32_t before = run->acting;
-    uint64_t noops = run->noop_times;
 
     if (line->lost || run->over || is_endless(run)) {
         return;
     }
     run->acting = line->number;
     run->activity++;
+    run_reach(run, line);
     run_workload_acts(run, action);
     if (action->fault != NULL) {
         run->last_fault = line;
@@ -608,7 +624,6 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
     } else {
         verb_act(run, line, action, where);
     }
-    run_note_effect(run, line, noops);
     run->acting = before;
     run_dirty(run);
 }

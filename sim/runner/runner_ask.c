@@ -181,7 +181,7 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
     return truth;
 }
 
-static bool none_runs(const struct run *run)
+bool run_none_runs(const struct run *run)
 {
     for (uint32_t p = 0; p < run->server_count; p++) {
         if (!run->down[p] && !guest_hides(&run->face, p)) {
@@ -196,14 +196,14 @@ static bool none_runs(const struct run *run)
 static bool is_vacuous(const struct run *run, const struct scn_line *line)
 {
     return run->scenario->guest->running_conditions &&
-           line->condition.negated == (line->kind == SCN_ALWAYS) && none_runs(run);
+           line->condition.negated == (line->kind == SCN_ALWAYS) && run_none_runs(run);
 }
 
 /* Terrarium's own guest has a maker, and its conditions are exact. */
 void run_warn_nodes(struct run *run, const struct scn_line *line)
 {
     if (line->condition.kind == SCN_IF_GUEST && !line->condition.negated &&
-        run->scenario->guest->maker == NULL && none_runs(run)) {
+        run->scenario->guest->maker == NULL && run_none_runs(run)) {
         run_warn(run, line, "nothing-running", "this line held while no server was running");
     }
 }
@@ -284,29 +284,4 @@ bool run_is_bound(const struct run *run, const struct scn_condition *condition)
         }
     }
     return true;
-}
-
-static bool roles_filled(struct run *run, const struct scn_roles *roles)
-{
-    const struct run_where where = {.self = SIM_NONE, .peer = SIM_NONE};
-    struct guest_set set;
-
-    run_resolve(run, roles, &where, NULL, &set);
-    return roles->count == 0 || guest_set_count(&set) > 0;
-}
-
-bool run_has_subject(struct run *run, const struct scn_condition *condition)
-{
-    const struct guest_condition *found;
-
-    if (condition->kind != SCN_IF_GUEST) {
-        return roles_filled(run, &condition->roles) && roles_filled(run, &condition->other);
-    }
-    found = &run->scenario->guest->conditions[condition->index];
-    for (uint32_t i = 0; i < found->param_count; i++) {
-        if (!roles_filled(run, &condition->args[i].roles)) {
-            return false;
-        }
-    }
-    return !run->scenario->guest->running_conditions || !none_runs(run);
 }

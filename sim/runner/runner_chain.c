@@ -39,8 +39,6 @@ void run_chains_make(struct run *run)
     run->watches = run_get(run, (count + 1) * sizeof(struct run_verdict *));
     run->verdicts = run_get(run, (count + 1) * sizeof(*run->verdicts));
     run->verdict_of = run_get(run, (count + 1) * sizeof(*run->verdict_of));
-    run->worked = run_get(run, count + 1);
-    run->worked_count = run->worked == NULL ? 0 : count + 1;
     run_workload_make(run);
     if (run->failed) {
         return;
@@ -136,6 +134,7 @@ static void verdict_hold(struct run *run, struct run_verdict *verdict)
     verdict->mark = RUN_HELD;
     verdict->at_us = sim_now(run->sim);
     verdict->why[0] = 0;
+    run_meet_expectation(run, verdict->line);
     tell_verdict(run, verdict, true);
     run_warn_nodes(run, verdict->line);
     run_warn_instant(run, verdict);
@@ -227,6 +226,7 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
         return false; /* no server has taken a step yet; the first poll asks again */
     }
     if (truth == GUEST_HOLDS) {
+        run->obligations.wait_ended_us = sim_now(run->sim);
         if (line->as != SCN_NONE) {
             run->bound[line->as] = where.self;
         }
@@ -260,7 +260,7 @@ static void every_timer(struct sim *sim, void *context, uint64_t argument)
 
     (void)argument;
     if (run->over || every->line_index < run->stopped_above ||
-        (line->until_us > 0 && sim_now(sim) > line->until_us)) {
+        (line->until_us > 0 && sim_now(sim) > run_time_us(run, line->until_us))) {
         return;
     }
     where.round = ++every->round;
@@ -317,7 +317,7 @@ static bool chain_step(struct run *run, uint32_t chain_index)
     }
     switch (line->kind) {
     case SCN_AT:
-        due = line->relative ? chain->base_us + line->time_us : line->time_us;
+        due = line->relative ? chain->base_us + line->time_us : run_time_us(run, line->time_us);
         if (due > now && !(line->ending && run_ending_is_due(run, chain_index))) {
             chain->wait = CHAIN_TIME;
             chain_schedule(run, chain_index, due);
@@ -398,14 +398,16 @@ void run_chains_start(struct run *run)
 {
     for (uint32_t i = 0; i < run->watch_count; i++) {
         if (run->watches[i]->line->time_us > 0) {
-            sim_schedule(run->sim, run->watches[i]->line->time_us, watch_begin, run, 0);
+            sim_schedule(run->sim, run_time_us(run, run->watches[i]->line->time_us), watch_begin,
+                         run, 0);
         }
     }
     for (uint32_t i = 0; i < run->chain_count; i++) {
+        run->chains[i].base_us = sim_now(run->sim);
         chain_go(run, i);
     }
     run_dirty(run); /* `sometimes` lines */
-    run->booted = !run->poll_scheduled;
+    run->booted = run->booted || !run->poll_scheduled;
 }
 
 void run_chain_fired(struct run *run, uint32_t chain_index)
@@ -413,6 +415,7 @@ void run_chain_fired(struct run *run, uint32_t chain_index)
     struct run_chain *chain = &run->chains[chain_index];
 
     ENSURE(chain->wait == CHAIN_EVENT);
+    run->obligations.wait_ended_us = sim_now(run->sim);
     chain->base_us = sim_now(run->sim);
     chain->next++;
     chain->wait = CHAIN_TIME; /* continue after the step that fired it */
@@ -429,7 +432,8 @@ void run_lasting_ask(struct run *run, struct run_verdict *verdict)
     uint32_t process;
     bool holds;
 
-    if (verdict->mark != (sometimes ? RUN_UNSEEN : RUN_OPEN) || sim_now(run->sim) < line->time_us ||
+    if (verdict->mark != (sometimes ? RUN_UNSEEN : RUN_OPEN) ||
+        (line->time_us > 0 && sim_now(run->sim) < run_time_us(run, line->time_us)) ||
         !run_is_bound(run, &line->condition)) {
         return;
     }
@@ -438,6 +442,7 @@ void run_lasting_ask(struct run *run, struct run_verdict *verdict)
         return;
     }
     verdict->evaluated = true;
+    run_meet_expectation(run, line);
     verdict->had_subject = verdict->had_subject || run_has_subject(run, &line->condition);
     text_init(&why, run->why, sizeof(run->why));
     holds = run_ask(run, line, &process, &why) == GUEST_HOLDS;
@@ -467,6 +472,7 @@ static void poll(struct sim *sim, void *context, uint64_t argument)
         run_lasting_ask(run, &run->verdicts[run->sometimes[i]]);
     }
     run_ended_ask(run);
+    run_warmup_poll(run);
     for (uint32_t i = 0; i < run->waiting_count;) {
         uint32_t index = run->waiting[i];
         struct run_chain *chain = &run->chains[index];
@@ -481,7 +487,8 @@ static void poll(struct sim *sim, void *context, uint64_t argument)
 
 void run_dirty(struct run *run)
 {
-    if (!run->poll_scheduled && !run->over && (run->watch_count > 0 || run_wait_any(run))) {
+    if (!run->poll_scheduled && !run->over &&
+        (run->watch_count > 0 || run_wait_any(run) || run_warmup_asks(run))) {
         run->poll_scheduled = true;
         sim_schedule(run->sim, sim_now(run->sim), poll, run, 0);
     }

@@ -1,5 +1,6 @@
 #include "sim/runner/runner_in.h"
 
+#include "base/hash.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 #include "sim/world/program.h"
@@ -54,6 +55,13 @@ static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fa
     return true;
 }
 
+static bool disk_has_fault(const struct sim_disk *disk, const struct sim_disk *base)
+{
+    return disk->lie || disk->eio || disk->full || disk->fail_sync || disk->stall ||
+           disk->stall_dirs != 0 || disk->sync_min_us != base->sync_min_us ||
+           disk->sync_max_us != base->sync_max_us;
+}
+
 static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
                      const struct scn_arg *args, bool on)
 {
@@ -94,6 +102,10 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         disk.sync_max_us = on ? (uint32_t)args[0].number_high : base->sync_max_us;
         break;
     case SCN_REPAIR:
+        if (disk_has_fault(&disk, base) || sim_has_glitch(run->sim, process)) {
+            sim_report_impact(run->sim, SIM_IMPACT_REPAIRED, process, process);
+        }
+        run_await_end(run, run->acting, IMPACTS_DISK, process, process);
         disk = *base;
         sim_set_glitch(run->sim, process, SIM_GLITCH_EIO, 0);
         break;
@@ -277,6 +289,9 @@ static void backup(struct run *run, uint32_t process)
         }
     }
     run->backups[process] = copy;
+    if (copy->count > 0) {
+        sim_report_impact(run->sim, SIM_IMPACT_SAVED, process, process);
+    }
 }
 
 static void restore(struct run *run, const struct scn_line *line, uint32_t process)
@@ -298,6 +313,36 @@ static void restore(struct run *run, const struct scn_line *line, uint32_t proce
     }
 }
 
+static uint64_t hash_files(const struct run *run, uint32_t process)
+{
+    struct file_view file;
+    uint64_t hash = 0;
+
+    for (uint32_t i = 0; sim_file_at(run->sim, process, i, &file); i++) {
+        hash = hash_bytes(file.bytes, hash_bytes(file.name, hash + file.size));
+    }
+    return hash;
+}
+
+/* Zeros may overwrite zeros, and a backup may equal the files. */
+static void change_files(struct run *run, const struct scn_line *line,
+                         const struct scn_action *action, uint32_t process)
+{
+    bool open = !run_is_met(run, line->number, 0);
+    uint64_t before = open ? hash_files(run, process) : 0;
+
+    if (action->fault->fault == SCN_WIPE) {
+        sim_disk_wipe(run->sim, process, false);
+    } else if (action->fault->fault == SCN_RESTORE) {
+        restore(run, line, process);
+    } else {
+        damage(run, line, action, process);
+    }
+    if (open && hash_files(run, process) != before) {
+        sim_report_impact(run->sim, SIM_IMPACT_DAMAGED, process, process);
+    }
+}
+
 void run_disk_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
                     uint32_t process)
 {
@@ -308,27 +353,13 @@ void run_disk_fault(struct run *run, const struct scn_line *line, const struct s
 
     if (needs_down && sim_is_up(run->sim, process)) {
         run_noop(run, line, RUN_NOOP_NOT_DOWN);
-        return;
-    }
-    switch (fault) {
-    case SCN_WIPE:
-        sim_disk_wipe(run->sim, process, false);
-        return;
-    case SCN_ROT:
-    case SCN_MISDIRECT:
-    case SCN_BLANK_OUT:
-    case SCN_SHORTEN:
-    case SCN_LOSE:
-        damage(run, line, action, process);
-        return;
-    case SCN_BACKUP:
-        backup(run, process);
-        return;
-    case SCN_RESTORE:
-        restore(run, line, process);
-        return;
-    default:
+    } else if (fault < SCN_WIPE) {
         disk_set(run, process, fault, action->args, true);
         return;
+    } else if (fault == SCN_BACKUP) {
+        backup(run, process);
+    } else {
+        change_files(run, line, action, process);
     }
+    run_await_end(run, line->number, 0, process, process);
 }

@@ -292,7 +292,8 @@ static uint64_t fuzz_when(const struct run *run, enum scn_fuzz_param feature, ui
     uint64_t end = run_length_us(run);
     uint64_t quiet = (uint64_t)fuzz_arg(run, SCN_FUZZ_QUIET)->number;
 
-    end = end > quiet ? end - quiet : 0;
+    from = run_time_us(run, from);
+    end = run_time_us(run, end > quiet ? end - quiet : 0);
     if ((nth & FUZZ_ANEW) != 0 && from <= run->redrawn_us) {
         from = run->redrawn_us + 1;
     }
@@ -606,7 +607,7 @@ void run_fuzz_start(struct run *run)
     if (quiet > 0) {
         uint64_t length = run_length_us(run);
 
-        fuzz_schedule(run, length > quiet ? length - quiet : 0, fuzz_quiet, 0);
+        fuzz_schedule(run, run_time_us(run, length > quiet ? length - quiet : 0), fuzz_quiet, 0);
     }
 }
 

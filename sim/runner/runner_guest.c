@@ -99,7 +99,7 @@ void guest_fail(struct guest_run *run, const char *check, struct span why)
     struct text text;
     struct text values;
 
-    if (run_violation_find(whole, check) != NULL) {
+    if (run_violation_find(whole, check) != NULL || run_is_sabotaged(whole, check)) {
         return;
     }
     if (run->telling) {
@@ -248,6 +248,7 @@ void guest_op_end(struct guest_run *run, uint64_t tag, enum guest_fate fate, str
     op->end_us = sim_now(whole->sim);
     if (fate == GUEST_OP_OK) {
         run_count(whole, EVIDENCE_ACKNOWLEDGED);
+        run_warmup_progress(whole);
     }
     run_workload_ended(whole, op);
     run_batch_ended(whole, op);

@@ -2,6 +2,7 @@
 #ifndef SIM_RUNNER_RUNNER_IN_H
 #define SIM_RUNNER_RUNNER_IN_H
 
+#include "sim/runner/obligations.h"
 #include "sim/runner/runner.h"
 #include "sim/runner/runner_twin.h"
 #include "sim/scenario/verbs.h"
@@ -99,6 +100,8 @@ struct run_output {
     struct guest_set signalled;
     bool (*epilogue)(struct guest_run *run);
     bool in_epilogue;
+    bool has_program;
+    struct span *died; /* by process: the error of an application that nothing has restarted */
 };
 
 struct act_end;
@@ -166,8 +169,8 @@ struct run {
     struct run_noop noops[RUN_NOOPS_MAX];
     uint32_t noop_count;
     uint64_t noop_times; /* including repetitions */
-    bool *worked;        /* by line number: its action has had an effect */
-    uint32_t worked_count;
+    struct run_obligations obligations;
+    struct run_warmup warmup;
     struct run_later later[RUN_LATER_MAX];
     uint32_t later_count;
     bool later_scheduled, poll_scheduled;
@@ -183,6 +186,7 @@ struct run {
     uint64_t last_fault_us;
     struct evidence evidence;
     bool exit_warned;
+    uint64_t idle_checks;    /* bit i: guest->checks[i] is off only because it has no input */
     uint64_t counted_checks; /* bit i: guest->checks[i] counts its own opportunities */
     bool booted;             /* the servers that start at time 0 have taken their first step */
 
@@ -313,7 +317,13 @@ enum run_noop_reason {
 void run_noop(struct run *run, const struct scn_line *line, enum run_noop_reason reason);
 void run_noop_text(struct run *run, const struct scn_line *line, const char *code, const char *why);
 void run_noop_error(struct run *run, const struct scn_line *line, enum err err);
-/* An action has been applied. It had an effect unless run->noop_times has grown since `before`. */
+void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, const char *code,
+                   const char *why);
+/* False for the faults and operations of a random world, which may find nothing to act on. */
+bool run_is_required(const struct run *run, const struct scn_line *line);
+/* "the run ended at 5s, before WHAT; ..." */
+void run_put_ended(const struct run *run, const char *what, struct text *text);
+/* A verb of the guest has run. It had an effect unless run->noop_times has grown since `before`. */
 void run_note_effect(struct run *run, const struct scn_line *line, uint64_t before);
 /* Warn about a line that had only part of its effect. */
 void run_warn(struct run *run, const struct scn_line *line, const char *code, const char *why);
@@ -352,6 +362,7 @@ enum guest_truth run_ask(struct run *run, const struct scn_line *line, uint32_t 
                          struct text *why);
 /* Does every name in the condition refer to something by now? */
 bool run_is_bound(const struct run *run, const struct scn_condition *condition);
+bool run_none_runs(const struct run *run);
 /* Does some process have each role of the condition now? */
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
 /* Warn if the line has held while no server was running, and the guest may not have noticed. */
@@ -484,6 +495,10 @@ void run_count_trace(struct run *run, uint32_t kind);
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt);
 /* True if the file waits for a process to exit, or expects one to be down. */
 bool run_waits_for_exit(const struct scenario *scenario);
+/* The same for one process. */
+bool run_expects_exit(struct run *run, uint32_t process);
+/* Has this check compared anything, so that it could have failed? */
+bool run_check_has_judged(const struct run *run, uint32_t check);
 /* The report must have its result and its claim. */
 void run_evidence_report(const struct run *run, struct run_report *report);
 
@@ -494,6 +509,8 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
 /* A line about the output does not hold if no program has printed its text. */
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);
+/* Warn about the applications that have exited with an error, and were not restarted. */
+void run_output_warn_died(struct run *run);
 
 /* ---- mistakes of the guest: runner_misuse.c ---- */
 /* Warn if `check` is not declared. `user` says where the guest uses it. */

@@ -72,6 +72,34 @@ static uint32_t *link_rate(struct sim_link *link, enum scn_fault fault)
     }
 }
 
+static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
+{
+    const struct sim_link *base = &run->base_links[from * run->process_count + to];
+    struct sim_link link;
+
+    sim_get_link(run->sim, from, to, &link);
+    return link.cut != base->cut || link.stall != base->stall ||
+           link.delay_max_us != base->delay_max_us || link.lose_ppm != base->lose_ppm ||
+           link.reset_ppm != base->reset_ppm || link.late_ppm != base->late_ppm ||
+           link.kib_s != base->kib_s || link.lookup_max_us != base->lookup_max_us ||
+           link.nameless != base->nameless ||
+           sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE)->rate_ppm != 0 ||
+           sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY)->rate_ppm != 0;
+}
+
+/* Includes the faults that delay nothing. */
+static bool link_has_fault(const struct run *run, uint32_t from, uint32_t to)
+{
+    const struct sim_link *base = &run->base_links[from * run->process_count + to];
+    struct sim_link link;
+
+    sim_get_link(run->sim, from, to, &link);
+    return link_is_unwell(run, from, to) || link.delay_min_us != base->delay_min_us ||
+           link.double_ppm != base->double_ppm || link.reorder_ppm != base->reorder_ppm ||
+           link.chop_ppm != base->chop_ppm || link.dead != base->dead ||
+           sim_is_rerouted(run->sim, from, to);
+}
+
 /* A `heal` of an intact link is no fault of that link. */
 static void link_change(struct run *run, uint32_t from, uint32_t to, const struct sim_link *link)
 {
@@ -197,6 +225,10 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
         sim_reroute(run->sim, from, to, to);
         return;
     case SCN_HEAL:
+        if (link_has_fault(run, from, to)) {
+            sim_report_impact(run->sim, SIM_IMPACT_HEALED, from, to);
+        }
+        run_await_end(run, 0, IMPACTS_NETWORK & ~IMPACT(MISDIALED) & ~IMPACT(BROKEN), from, to);
         sim_reroute(run->sim, from, to, to);
         link = before;
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE));
@@ -223,6 +255,7 @@ struct link_scope {
     const struct scn_action *action;
     struct guest_set instead; /* REROUTE: the one process that answers */
     uint32_t serial;          /* link_serial when it began */
+    uint32_t line;
 };
 
 static bool scope_has(const struct link_scope *scope, uint32_t from, uint32_t to)
@@ -277,6 +310,9 @@ static bool scope_apply(struct run *run, const struct link_scope *scope, bool se
                 continue;
             }
             any = true;
+            if (!set) {
+                run_await_end(run, scope->line, 0, from, to);
+            }
             if (makes_stragglers(scope->action)) {
                 stragglers_apply(run, from, to, scope->action, set);
             } else if (set && fault != SCN_HEAL) {
@@ -438,6 +474,20 @@ static void scope_warn(struct run *run, const struct scn_line *line, const struc
     }
 }
 
+/* Call run_await, or run_await_end, for each direction that the action changes. */
+static void scope_await(struct run *run, const struct link_scope *scope, bool begins)
+{
+    for (uint32_t from = 0; from < run->process_count; from++) {
+        for (uint32_t to = 0; to < run->process_count; to++) {
+            if (scope_has(scope, from, to) && begins) {
+                run_await(run, scope->action, from, to);
+            } else if (scope_has(scope, from, to)) {
+                run_await_end(run, scope->line, 0, from, to);
+            }
+        }
+    }
+}
+
 void run_link_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
                     const struct run_where *where)
 {
@@ -450,7 +500,8 @@ void run_link_fault(struct run *run, const struct scn_line *line, const struct s
     *scope = (struct link_scope){.group_count = action->group_count,
                                  .form = action->link,
                                  .action = action,
-                                 .serial = run->link_serial};
+                                 .serial = run->link_serial,
+                                 .line = line->number};
     for (uint32_t i = 0; i < action->group_count; i++) {
         run_resolve(run, &action->groups[i], where, &named, &scope->groups[i]);
         if (guest_set_count(&scope->groups[i]) == 0) {
@@ -465,18 +516,26 @@ void run_link_fault(struct run *run, const struct scn_line *line, const struct s
     scope_tell(run, scope, false);
     scope_hit(run, scope);
     run_disturb(run);
+    scope_await(run, scope, true);
+    if (run_is_sabotaged(run, action->fault->name)) {
+        return;
+    }
     if (action->fault->fault == SCN_HEAL && action->group_count == 0) {
         run_fuzz_heal(run);
         run->healed_before_us = sim_now(run->sim) + 1;
     }
     if (action->fault->fault == SCN_BREAK) {
         link_break(run, scope);
+        scope_await(run, scope, false);
         return;
     }
     if (action->fault->fault == SCN_REROUTE) {
         link_reroute(run, scope);
     } else {
         (void)scope_apply(run, scope, true);
+    }
+    if (action->fault->fault == SCN_HEAL) {
+        scope_await(run, scope, false);
     }
     if (action->for_us > 0) {
         sim_schedule(run->sim, sim_now(run->sim) + action->for_us, scope_end, run,
@@ -488,20 +547,7 @@ bool run_link_is_well(const struct run *run)
 {
     for (uint32_t from = 0; run->base_links != NULL && from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            const struct sim_link *base = &run->base_links[from * run->process_count + to];
-            struct sim_link link;
-
-            if (from == to) {
-                continue;
-            }
-            sim_get_link(run->sim, from, to, &link);
-            if (link.cut != base->cut || link.stall != base->stall ||
-                link.delay_max_us != base->delay_max_us || link.lose_ppm != base->lose_ppm ||
-                link.reset_ppm != base->reset_ppm || link.late_ppm != base->late_ppm ||
-                link.kib_s != base->kib_s || link.lookup_max_us != base->lookup_max_us ||
-                link.nameless != base->nameless ||
-                sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE)->rate_ppm != 0 ||
-                sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY)->rate_ppm != 0) {
+            if (from != to && link_is_unwell(run, from, to)) {
                 return false;
             }
         }

@@ -17,6 +17,12 @@ struct output_entry {
     struct span text;
 };
 
+#define FRACTION_ONE 1000000000000000000 /* 18 decimals; further ones are ignored */
+struct output_number {
+    int64_t whole, fraction; /* both have its sign */
+    struct span text;
+};
+
 /* What one condition has concluded from the entries before `cursor`. */
 struct output_reader {
     struct output_reader *next;
@@ -26,7 +32,7 @@ struct output_reader {
     uint32_t cursor;
     bool seen;     /* a line has contained `begin` */
     char why[200]; /* of the first violation; empty if there is none */
-    int64_t highest;
+    struct output_number highest;
     uint32_t highest_by;
     struct {
         bool matched; /* it has printed `begin`; for `exclusive`, and no `end` since */
@@ -98,6 +104,35 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
                                         RUN_CODE_OUTPUT, NULL, span_make(room, text.len)});
 }
 
+/* Does a condition or an event of the file look for a text in this line? */
+static bool is_checked(const struct scenario *scenario, struct span printed)
+{
+    struct span rest;
+
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+        const struct guest_condition *condition =
+            line->condition.words.len > 0 && line->condition.kind == SCN_IF_GUEST
+                ? &scenario->guest->conditions[line->condition.index]
+                : NULL;
+        bool of_output = condition != NULL && (condition->ask == output_ask_printed ||
+                                               condition->ask == output_ask_exclusive ||
+                                               condition->ask == output_ask_increasing);
+
+        if (line->pattern != NULL && line->pattern->prints &&
+            run_line_contains(printed, line->pattern->printed, &rest)) {
+            return true;
+        }
+        for (uint32_t k = 0; of_output && k < condition->param_count; k++) {
+            if (condition->params[k].kind == GUEST_TEXT &&
+                run_line_contains(printed, line->condition.args[k].text, &rest)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void run_output_add(struct run *run, const struct sim_event *event)
 {
     struct run_output *output = &run->output;
@@ -113,6 +148,10 @@ void run_output_add(struct run *run, const struct sim_event *event)
     if (event->at == SIM_AT_TRACE) {
         entry.text = bump_copy(&run->bump, event->effect->bytes);
         run_count(run, EVIDENCE_OBSERVED);
+        if (!guest_set_has(&run->obligations.programs, entry.process) &&
+            is_checked(run->scenario, entry.text)) {
+            run_program_works(run, entry.process);
+        }
         if (run->face.telling) {
             tell_line(run, event->process, entry.text, event->effect->b != 0);
         }
@@ -201,7 +240,7 @@ static uint64_t reached_us(const struct run *run)
             return chain->base_us;
         }
     }
-    return line->time_us;
+    return line->time_us == 0 || line->kind == SCN_WARMUP ? 0 : run_time_us(run, line->time_us);
 }
 
 enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
@@ -321,8 +360,23 @@ const struct guest_param output_increasing_params[2] = {
     {.name = "strictly", .kind = GUEST_FLAG, .help = "a number must not repeat either"},
 };
 
+/* Read the decimals at `len`, if there are any, and return the offset after them. */
+static size_t fraction_read(struct span rest, size_t len, struct output_number *number)
+{
+    int64_t weight = rest.at[0] == '-' ? -FRACTION_ONE : FRACTION_ONE;
+
+    if (len + 1 >= rest.len || rest.at[len] != '.' || !is_digit(rest.at[len + 1])) {
+        return len;
+    }
+    for (len++; len < rest.len && is_digit(rest.at[len]); len++) {
+        weight /= 10;
+        number->fraction += weight * (rest.at[len] - '0');
+    }
+    return len;
+}
+
 /* The decimal or hexadecimal number at the start of `rest`, after blanks, = and :. */
-static bool number_read(struct span rest, int64_t *number)
+static bool number_read(struct span rest, struct output_number *number)
 {
     uint64_t value = 0;
     size_t len = 1;
@@ -330,10 +384,11 @@ static bool number_read(struct span rest, int64_t *number)
     while (rest.len > 0 && rest.at[0] != 0 && strchr(" \t=:", rest.at[0]) != NULL) {
         rest = span_make(rest.at + 1, rest.len - 1);
     }
+    *number = (struct output_number){0};
     if (rest.len > 2 && rest.at[0] == '0' && rest.at[1] == 'x') {
         while (len + 2 <= rest.len &&
                text_parse_hex(span_make(rest.at + 2, len), &value) == ERR_OK) {
-            *number = (int64_t)value;
+            number->whole = (int64_t)value;
             len++;
         }
         return len > 1;
@@ -341,7 +396,28 @@ static bool number_read(struct span rest, int64_t *number)
     while (len < rest.len && is_digit(rest.at[len])) {
         len++;
     }
-    return rest.len > 0 && text_parse_i64(span_make(rest.at, len), number) == ERR_OK;
+    if (rest.len == 0 || text_parse_i64(span_make(rest.at, len), &number->whole) != ERR_OK) {
+        return false;
+    }
+    number->text = span_make(rest.at, fraction_read(rest, len, number));
+    return true;
+}
+
+static int number_compare(const struct output_number *one, const struct output_number *other)
+{
+    if (one->whole != other->whole) {
+        return one->whole < other->whole ? -1 : 1;
+    }
+    return (one->fraction > other->fraction) - (one->fraction < other->fraction);
+}
+
+static void number_put(const struct output_number *number, struct text *text)
+{
+    if (number->fraction == 0) {
+        text_i64(text, number->whole);
+    } else {
+        text_span(text, number->text);
+    }
 }
 
 static void take_increasing(struct run *run, struct output_reader *reader,
@@ -350,7 +426,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
     const char *name = run_process_name(run, entry->process);
     struct span rest;
     struct text why;
-    int64_t number;
+    struct output_number number;
 
     if (reader->why[0] != 0 || !has_text(entry, reader->begin, &rest)) {
         return;
@@ -359,10 +435,11 @@ static void take_increasing(struct run *run, struct output_reader *reader,
     if (!number_read(rest, &number)) {
         text_format(&why, "%s has printed the text without a number after it: ", name);
         text_quoted(&why, entry->text);
-    } else if (reader->seen &&
-               (number < reader->highest || (number == reader->highest && reader->option != 0))) {
-        text_format(&why, "%s has printed %lld after %s printed %lld", name, (long long)number,
-                    run_process_name(run, reader->highest_by), (long long)reader->highest);
+    } else if (reader->seen && number_compare(&number, &reader->highest) < reader->option) {
+        text_format(&why, "%s has printed ", name);
+        number_put(&number, &why);
+        text_format(&why, " after %s printed ", run_process_name(run, reader->highest_by));
+        number_put(&reader->highest, &why);
     } else {
         reader->highest = number;
         reader->highest_by = entry->process;
@@ -485,24 +562,103 @@ enum err output_run_signal(struct guest_run *run, const struct guest_call *call)
 
 /* ---- the end of a program, and of the run ---- */
 
+/* The delay of supervisor=; -1 if the process has none. */
+static int64_t supervisor_us(const struct run *run, uint32_t process)
+{
+    const struct scenario *scenario = run->scenario;
+
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        if (line->kind == SCN_CLIENT &&
+            run->client_process[scenario->names[line->name].index] == process) {
+            const struct scn_arg *arg =
+                &line->args[scenario->guest->client_option_count + SCN_CLIENT_SUPERVISOR];
+
+            return arg->given ? arg->number : -1;
+        }
+    }
+    return -1;
+}
+
+static void supervisor_restart(struct sim *sim, void *context, uint64_t process)
+{
+    struct run *run = context;
+
+    if (!run->over && !sim_is_up(sim, (uint32_t)process) && !run->stopped[process]) {
+        run_tell_fault(run, (uint32_t)process, RUN_CODE_FAULT, "kind=start",
+                       span_text("start by its supervisor"));
+        sim_start(sim, (uint32_t)process);
+    }
+}
+
+/* A fault explains the error, but an application must also get over it. */
+static void exit_after_fault(struct run *run, uint32_t process, const struct effect *halt)
+{
+    if (!run->process_client[process] || run->scenario->guest->service != NULL) {
+        return;
+    }
+    if (run->output.died == NULL) {
+        run->output.died = run_get(run, run->process_count * sizeof(*run->output.died));
+    }
+    if (run->output.died != NULL) {
+        run->output.died[process] = bump_copy(&run->bump, halt->bytes);
+    }
+}
+
 void run_output_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
     static const uint8_t of_bugs[] = {4, 6, 7, 8, 11}; /* ILL, ABRT, BUS, FPE and SEGV */
     bool bug = halt->code > PROGRAM_SIGNALLED &&
                memchr(of_bugs, (int)(halt->code - PROGRAM_SIGNALLED), sizeof(of_bugs)) != NULL;
     bool asked = guest_set_has(&run->output.signalled, process);
+    bool expected = run_expects_exit(run, process);
+    int64_t delay_us = supervisor_us(run, process);
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     run->output.signalled.bits[process / 64] &= ~(1ull << process % 64);
-    if (halt->code == 0 || run_waits_for_exit(run->scenario) ||
-        (!bug && (asked || evidence_faults(&run->evidence) > 0))) {
+    if (expected) {
+        run_program_works(run, process);
+    }
+    if (halt->code == 0 || (asked && !bug)) {
+        return;
+    }
+    if (run_waits_for_exit(run->scenario) || (!bug && evidence_faults(&run->evidence) > 0)) {
+        if (delay_us >= 0) {
+            sim_schedule(run->sim, sim_now(run->sim) + (uint64_t)delay_us, supervisor_restart, run,
+                         process);
+        } else if (!expected) {
+            exit_after_fault(run, process, halt);
+        }
         return;
     }
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s has ended with ", run_process_name(run, process));
     text_span(&why, halt->bytes);
     guest_fail(&run->face, OUTPUT_EXIT_CHECK, span_make(room, why.len));
+}
+
+/* A random world starts every process after its faults, which is no sign of a supervisor. */
+void run_output_warn_died(struct run *run)
+{
+    const struct scn_line *fuzz = run->scenario->fuzz;
+    bool random = fuzz != NULL && fuzz->args[SCN_FUZZ_TRIGGERS].number != 0;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t p = 0; run->output.died != NULL && p < run->process_count; p++) {
+        if (run->output.died[p].len > 0 &&
+            (random || (run->down[p] && guest_set_has(&run->exited, p)))) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why,
+                        "%s gave up after a fault; if a supervisor restarts it, add supervisor=1s "
+                        "to its `client` line; it ended with ",
+                        run_process_name(run, p));
+            text_span(&why, run->output.died[p]);
+            guest_warn(&run->face, "exited", span_make(room, why.len));
+        }
+    }
 }
 
 void guest_set_epilogue(struct guest_run *run, bool (*step)(struct guest_run *run))

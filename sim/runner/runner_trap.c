@@ -163,7 +163,7 @@ bool run_fits(struct run *run, const struct scn_pattern *pattern, const struct s
     const struct run_where where = {.self = event->process, .peer = event->peer};
     struct span rest;
 
-    if (pattern->until_us > 0 && sim_now(run->sim) > pattern->until_us) {
+    if (pattern->until_us > 0 && sim_now(run->sim) > run_time_us(run, pattern->until_us)) {
         return false;
     }
     if (pattern->prints && (!sim_is_output(run->sim, event) ||
@@ -262,7 +262,9 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
     if (line->lost) {
         return SIM_GO;
     }
-    if (action->fault != NULL && takes_verdict(event->at)) {
+    run_reach(run, line);
+    if (action->fault != NULL && takes_verdict(event->at) &&
+        !run_is_sabotaged(run, action->fault->name)) {
         enum scn_fault fault = action->fault->fault;
         struct guest_set set;
 
@@ -270,6 +272,8 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
             run_disturb(run);
             run_touch_link(run, event->process, event->peer);
             run_hit(run, event->process, "drop");
+            run_await(run, action, event->process, event->process);
+            sim_report_impact(run->sim, SIM_IMPACT_LOST, event->process, event->process);
             run_tell_fault(run, event->process, RUN_CODE_FAULT, "kind=drop",
                            span_text("loses a message"));
             return SIM_DROP;
@@ -384,6 +388,7 @@ static void process_event(struct run *run, const struct sim_event *event)
 
     switch (event->at) {
     case SIM_AT_START:
+        sim_report_impact(run->sim, SIM_IMPACT_STARTED, p, p);
         run->any_started = run->any_started || p < run->server_count;
         run->started_us[p] = event->now_us;
         if (p < run->server_count) {
@@ -412,10 +417,12 @@ static void process_event(struct run *run, const struct sim_event *event)
         run_crash_happened(run, p);
         break;
     case SIM_AT_PAUSE:
+        sim_report_impact(run->sim, SIM_IMPACT_PAUSED, p, p);
         run->paused[p] = true;
         run_record_state(run, p, SCN_STATE_PAUSED);
         break;
     case SIM_AT_RESUME:
+        sim_report_impact(run->sim, SIM_IMPACT_RESUMED, p, p);
         run->paused[p] = false;
         run_record_state(run, p, run->state[p]);
         break;
@@ -471,6 +478,9 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (run->later_count > 0 && event->effect != NULL) {
         run_later_do(run, false);
     }
+    if (run->output.has_program && (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE)) {
+        run_find_names(run, event);
+    }
     shown = run_twins_mask(run, event, &room);
     shown = run_shows(run, event) ? shown : NULL;
     if (event->at == SIM_AT_TRACE && guest->trace == NULL) {
@@ -524,6 +534,9 @@ void run_taps_add(struct run *run)
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         if (scenario->lines[i].pattern != NULL) {
             mask |= 1u << scenario->lines[i].pattern->at;
+        }
+        if (scenario->lines[i].unnamed.len > 0) {
+            mask |= 1u << SIM_AT_SEND | 1u << SIM_AT_RECEIVE;
         }
         if (watches_steps(scenario->guest, &scenario->lines[i])) {
             mask |= 1u << SIM_AT_STEPPED;

@@ -404,6 +404,7 @@ static bool set_up_trace_events(struct run *run)
 
 bool run_set_up(struct run *run)
 {
+    run_obligations_make(run);
     if (!open_world(run) || !set_up_face(run) || !set_up_trace_events(run) || !build_servers(run) ||
         !build_clients(run) || !run_twins_build(run) || !set_up_processes(run) ||
         !set_up_lines(run)) {
@@ -423,6 +424,7 @@ bool run_set_up(struct run *run)
         run->options.viewer->open(run->options.viewer->context, run);
     }
     run_taps_add(run);
+    run_obligations_begin(run);
     run_rounds_set_up(run);
     if (run->scenario->guest->begin != NULL) {
         run->scenario->guest->begin(&run->face);

@@ -17,6 +17,9 @@
  * defines. It must also be PARAM_LIMITED. */
 #define PARAM_CLIENTS (1u << 28)
 
+/* An option of the cluster that counts as applied only after guest_option_matches. */
+#define PARAM_MATCHED (1u << 20)
+
 /* Remove the next word from a PARAM_INTEGERS list, and return it. It is empty at the end. */
 static inline struct span param_next_word(struct span *list)
 {

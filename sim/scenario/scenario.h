@@ -101,6 +101,7 @@ struct scn_action {
     const struct scn_arg *args; /* in the order of the verb's params */
     struct span words;          /* verb and arguments, canonical */
     uint64_t for_us;            /* `for 5s`; 0: no end */
+    bool for_no_time;           /* `for 0s`, which lasts 1 us */
     uint32_t as;                /* name of the operation, or SCN_NONE */
     uint32_t times;             /* repetitions at once; 0: not given, and $n does not number them */
 };
@@ -224,6 +225,7 @@ enum scn_kind {
     SCN_BYZ,
     SCN_TWIN, /* the original in `from`, the twin in `name` */
     SCN_ROUND,
+    SCN_WARMUP,
     SCN_AT,
     SCN_WHEN,
     SCN_ON,
@@ -244,10 +246,11 @@ struct scn_line {
     bool indented;
     bool relative;     /* AT: +TIME */
     bool optional;     /* WHENEVER: the event need not occur; WHEN: `within TIME await` */
+    bool waived;       /* it ends with `optional`, so it need not have an effect */
     bool ending;       /* AT: `at end by TIME` */
     bool lost;         /* refers to something that no line defines: does nothing */
     uint32_t parent;   /* ACTION: the line above it (index in lines); SCN_NONE: does nothing */
-    uint64_t time_us;  /* AT, WITHIN, EVERY, RUN, and an optional WHEN */
+    uint64_t time_us;  /* AT, WITHIN, EVERY, RUN, WARMUP, and an optional WHEN */
     uint64_t until_us; /* EVERY: 0 = to the end */
     uint32_t as;       /* WHEN, WITHIN: bound process; else SCN_NONE */
     /* The `for each` line that repeats this one, or NULL. Its timed lines are not `indented`. */
@@ -266,6 +269,8 @@ struct scn_line {
     const struct guest_verb *setup;
     uint32_t name;      /* CLIENT; BUGGIFY: index in guest->buggify_sites */
     struct span target; /* MUST: name of the check that must fail, or "expectation" */
+    /* A name in the condition that no action mentions, so a program must use it. */
+    struct span unnamed;
 };
 
 /* True for an expectation that is evaluated after every change. */
@@ -292,8 +297,8 @@ struct scenario {
     struct scn_name *names;
     uint32_t name_count;
     uint32_t server_count, twin_count;
-    uint32_t measure_count;                             /* conditions of kind SCN_IF_MEASURE */
-    const struct scn_line *cluster, *run, *fuzz, *must; /* NULL when absent */
+    uint32_t measure_count; /* conditions of kind SCN_IF_MEASURE */
+    const struct scn_line *cluster, *run, *fuzz, *must, *warmup; /* NULL when absent */
     const struct scn_arg *cluster_args; /* with default values when there is no line */
     const struct scn_arg *common_args;  /* of cluster: sim/scenario/verbs.h, scn_cluster_params */
     struct scn_problem problems[SCN_PROBLEMS_MAX];

@@ -59,7 +59,8 @@ static bool fault_parse(struct scn_parse *parse, struct scn_action *action)
         if (!scn_parse_time(parse, &action->for_us)) {
             return false;
         }
-        action->for_us += action->for_us == 0 ? 1 : 0; /* 0 would mean no end */
+        action->for_no_time = action->for_us == 0;
+        action->for_us += action->for_no_time ? 1 : 0; /* 0 would mean no end */
         action->words = scn_words(parse, start, parse->at);
     }
     return scn_line_end(parse);

@@ -599,6 +599,16 @@ static void put_set_up(struct explain *explain, const struct scn_line *line)
         put(explain, "the run lasts ");
         put_time(explain, line->time_us);
         return;
+    case SCN_WARMUP:
+        put(explain, "the timed lines begin, and their times count from, when ");
+        if (line->condition.words.len > 0) {
+            put_condition(explain, &line->condition);
+        } else {
+            put(explain, "the service is up");
+        }
+        put(explain, ", at the latest after ");
+        put_time(explain, line->time_us);
+        return;
     case SCN_FUZZ:
         put(explain, "choose faults and timing at random for each seed");
         put_params(explain, line, scn_fuzz_params, SCN_FUZZ_PARAMS);
@@ -756,6 +766,6 @@ void scenario_explain(const struct scenario *scenario, struct bytes *out)
                 put_timed(&explain, line);
             }
         }
-        put(&explain, "\n");
+        put(&explain, line->waived ? " (it need not have an effect)\n" : "\n");
     }
 }

@@ -265,6 +265,15 @@ static bool parse_expect(struct scn_parse *parse)
     return scn_line_end(parse);
 }
 
+static bool parse_warmup(struct scn_parse *parse)
+{
+    parse->scenario->warmup = parse->line;
+    return scn_parse_time(parse, &parse->line->time_us) &&
+           (!scn_take_word(parse, "until") ||
+            scn_parse_condition(parse, &parse->line->condition)) &&
+           scn_line_end(parse);
+}
+
 static bool parse_setup(struct scn_parse *parse)
 {
     const struct guest_verb *setup = parse->line->setup;
@@ -314,6 +323,8 @@ bool scn_parse_body(struct scn_parse *parse)
         return scn_parse_twin(parse);
     case SCN_ROUND:
         return scn_parse_round(parse);
+    case SCN_WARMUP:
+        return parse_warmup(parse);
     case SCN_AT:
         return parse_at(parse);
     case SCN_WHEN:

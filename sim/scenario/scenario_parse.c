@@ -47,7 +47,7 @@ bool scenario_guest_has_setup(const struct guest *guest, const char *word)
 static bool head_yields(const struct guest *guest, const struct scn_head *head)
 {
     return (head->kind == SCN_RELEASE || head->kind == SCN_BUGGIFY || head->kind == SCN_TWIN ||
-            head->kind == SCN_ROUND) &&
+            head->kind == SCN_ROUND || head->kind == SCN_WARMUP) &&
            scenario_guest_has_setup(guest, head->name);
 }
 
@@ -106,6 +106,8 @@ static bool head_once(struct scn_parse *parse)
         return once(parse, scenario->fuzz);
     case SCN_MUST:
         return once(parse, scenario->must);
+    case SCN_WARMUP:
+        return once(parse, scenario->warmup);
     default:
         return true;
     }
@@ -117,6 +119,34 @@ static bool can_have_actions(enum scn_kind kind)
            kind == SCN_EVERY || kind == SCN_WITHIN;
 }
 
+/* Parse the line, which may end with `optional`. That word keeps its meaning where earlier releases
+ * accept it, such as the data of a `create`. */
+static bool parse_waivable(struct scn_parse *parse, bool (*body)(struct scn_parse *parse))
+{
+    struct scenario *scenario = parse->scenario;
+    struct scn_line *line = parse->line;
+    const struct scn_line unparsed = *line;
+    const struct scn_token *last =
+        line->token_count < 2 ? NULL : &line->tokens[line->token_count - 1];
+    const uint32_t counts[] = {parse->at, scenario->problem_count, scenario->error_count,
+                               scenario->measure_count};
+    bool good = body(parse);
+
+    if (good || last == NULL || last->kind != SCN_WORD || !span_is(last->text, "optional")) {
+        return good;
+    }
+    parse->at = counts[0];
+    scenario->problem_count = counts[1];
+    scenario->error_count = counts[2];
+    scenario->measure_count = counts[3];
+    *line = unparsed;
+    line->waived = true;
+    line->token_count--;
+    good = body(parse);
+    line->token_count++;
+    return good;
+}
+
 static void line_parse(struct scn_parse *parse, uint32_t index, uint32_t *head)
 {
     struct scenario *scenario = parse->scenario;
@@ -124,13 +154,14 @@ static void line_parse(struct scn_parse *parse, uint32_t index, uint32_t *head)
 
     parse->line = line;
     parse->at = 0;
-    if (!head_find(parse) || !head_once(parse) || !scn_parse_body(parse) ||
+    if (!head_find(parse) || !head_once(parse) || !parse_waivable(parse, scn_parse_body) ||
         !scn_each_allows(parse)) {
         line->kind = SCN_WRONG;
         return;
     }
     if (line->kind == SCN_ACTION) {
         line->parent = *head;
+        line->waived = line->waived || (*head != SCN_NONE && scenario->lines[*head].waived);
         if (*head == SCN_NONE) {
             line->lost = true;
             scn_warn(parse, 1,
@@ -234,7 +265,7 @@ static bool cluster_first(struct scn_parse *parse)
     }
     parse->line = line;
     parse->at = line == &none ? 0 : 1;
-    if (!scn_parse_cluster(parse)) {
+    if (!parse_waivable(parse, scn_parse_cluster)) {
         return false;
     }
     if (line == &none) {

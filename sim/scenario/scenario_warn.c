@@ -1,8 +1,29 @@
 #include "sim/scenario/scenario_in.h"
 
+#include "sim/programs/programs.h"
+
 /* warns about valid words that refer to nothing in this file: a role that no process can have, a
  * node that no line creates, a server that does not exist. A condition on them is always or never
  * true, whatever the servers do. The line still runs unchanged. */
+
+/* What an application does is known only when it runs. `sim fuzz` also adds its clients. */
+static bool has_application(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < programs.count; i++) {
+        if (programs.commands[i].kind == PROGRAM_APPLICATION) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        for (uint32_t t = 0;
+             scenario->lines[i].kind == SCN_CLIENT && t < scenario->lines[i].token_count; t++) {
+            if (span_is(scenario->lines[i].tokens[t].key, "program")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
 
 /* ---- roles ---- */
 
@@ -40,6 +61,7 @@ void scn_warn_role(struct scn_parse *parse, const struct scn_token *token,
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         clients += scenario->names[i].kind == SCN_NAME_CLIENT ? 1 : 0;
     }
+    clients = clients == 0 && has_application(scenario) ? GUEST_PROCESS_MAX : clients;
     if (role->kind == SCN_ROLE_NAME) {
         warn_turn(parse, token, role->index);
     }
@@ -259,6 +281,16 @@ static uint32_t column_of(const struct scn_line *line, struct span word)
     return 1;
 }
 
+static void warn_unnamed(struct scn_parse *parse, struct span name)
+{
+    if (has_application(parse->scenario)) {
+        parse->line->unnamed = name;
+    } else if (!parse->line->waived) {
+        scn_warn(parse, column_of(parse->line, name),
+                 "this line tests nothing: no action or set-up line mentions ", name);
+    }
+}
+
 static void warn_args(struct scn_parse *parse, const struct guest_param *params, uint32_t count,
                       const struct scn_arg *args)
 {
@@ -276,8 +308,7 @@ static void warn_args(struct scn_parse *parse, const struct guest_param *params,
                      text);
         } else if ((params[i].flags & GUEST_NAMED) != 0 &&
                    !begins_with_one(params[i].words, text) && !is_named(scenario, text)) {
-            scn_warn(parse, column_of(parse->line, text),
-                     "this line tests nothing: no action or set-up line mentions ", text);
+            warn_unnamed(parse, text);
         }
         unknown = (params[i].flags & GUEST_PROCESSES) != 0 ? first_unknown_process(scenario, text)
                                                            : (struct span){0};

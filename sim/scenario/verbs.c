@@ -296,6 +296,8 @@ const struct guest_param scn_client_params[] = {
                           .flags = GUEST_KEYED,
                           .standard = "0ms",
                           .help = "start time of the client"},
+    [SCN_CLIENT_SUPERVISOR] =
+        KEY("supervisor", GUEST_TIME, "restart its program this long after it exits with an error"),
 };
 const struct guest_param scn_link_params[] = {
     [SCN_LINK_DELAY] = KEY("delay", GUEST_TIMES, "latency of each segment or datagram"),
@@ -410,6 +412,8 @@ const struct scn_head scn_heads[] = {
     {"round", SCN_ROUND,
      "round ROUNDS partition|cut|isolate ... [on RECORD, ...] [from TIME] [until TIME]",
      "a partition that applies only to the messages of these rounds"},
+    {"warmup", SCN_WARMUP, "warmup TIME [until CONDITION]",
+     "begin the timed lines when the service is up, or after this time"},
     {"at", SCN_AT, "at TIME ACTION | at +TIME ACTION",
      "act at that time, or after that delay from the previous line"},
     {"when", SCN_WHEN, "when CONDITION [as NAME]", "wait until the condition holds"},

@@ -98,6 +98,7 @@ enum scn_cluster_param {
 extern const struct guest_param scn_cluster_params[];
 enum scn_client_param {
     SCN_CLIENT_START,
+    SCN_CLIENT_SUPERVISOR,
     SCN_CLIENT_PARAMS
 };
 extern const struct guest_param scn_client_params[];

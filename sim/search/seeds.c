@@ -16,50 +16,6 @@ void cli_seeds_hint(const char *value)
     }
 }
 
-bool cli_idle_has_line(const struct cli_idle *idle, uint32_t line)
-{
-    for (uint32_t i = 0; i < idle->line_count; i++) {
-        if (idle->lines[i] == line) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void cli_idle_join(struct cli_idle *sum, const struct cli_idle *more)
-{
-    uint32_t kept = 0;
-
-    if (sum->seed == 0) {
-        *sum = *more;
-        return;
-    }
-    for (uint32_t i = 0; i < sum->line_count; i++) {
-        if (cli_idle_has_line(more, sum->lines[i])) {
-            sum->lines[kept++] = sum->lines[i];
-        }
-    }
-    sum->line_count = kept;
-    if (more->warned && !sum->warned) {
-        sum->warned = true;
-        sum->seed = more->seed;
-    }
-}
-
-void cli_idle_add(struct cli_idle *sum, uint64_t seed, const struct run_report *report)
-{
-    struct cli_idle idle = {.seed = seed};
-
-    for (uint32_t i = 0; i < report->noop_count; i++) {
-        if (report->noops[i].warning) {
-            idle.warned = true;
-        } else if (!report->noops[i].partial && !report->noops[i].optional) {
-            idle.lines[idle.line_count++] = report->noops[i].line;
-        }
-    }
-    cli_idle_join(sum, &idle);
-}
-
 bool cli_seeds_of(const struct scenario *scenario, uint64_t *first, uint64_t *last)
 {
     const struct scn_arg *seeds;
@@ -90,7 +46,8 @@ struct slot {
     uint64_t sim_us, fingerprint;
     struct sim_counts counts;
     struct sometimes sometimes;
-    struct cli_idle idle;
+    bool warned;
+    struct obligations obligations;
     struct evidence evidence;
     struct workload_summary workload;
 };
@@ -112,7 +69,8 @@ static bool play_seed(void *context, uint64_t task, void *room)
     const struct run_options options = {.seed = loop->seeds->first + task,
                                         .stop_at_failure = true,
                                         .elsewhere = loop->seeds->elsewhere,
-                                        .fill = loop->seeds->fill};
+                                        .fill = loop->seeds->fill,
+                                        .sabotage = loop->seeds->sabotage};
     struct slot *slot = room;
     struct sometimes *sometimes = &slot->sometimes;
     struct run_report report;
@@ -127,7 +85,10 @@ static bool play_seed(void *context, uint64_t task, void *room)
                           .counts = report.counts,
                           .evidence = report.evidence,
                           .workload = report.workload};
-    cli_idle_add(&slot->idle, options.seed, &report);
+    obligations_take(&slot->obligations, options.seed, &report);
+    for (uint32_t i = 0; i < report.noop_count; i++) {
+        slot->warned = slot->warned || (report.noops[i].warning && !report.noops[i].optional);
+    }
     for (uint32_t i = 0; i < report.verdict_count && sometimes->count < SCN_SOMETIMES_MAX; i++) {
         const struct run_verdict *verdict = &report.verdicts[i];
 
@@ -155,7 +116,10 @@ static void add_slot(struct loop *loop, const struct slot *slot)
     result->counts.message_bytes += slot->counts.message_bytes;
     result->counts.syncs += slot->counts.syncs;
     result->counts.crashes += slot->counts.crashes;
-    cli_idle_join(&result->idle, &slot->idle);
+    obligations_join(&result->obligations, &slot->obligations);
+    if (slot->warned && result->warned_seed == 0) {
+        result->warned_seed = slot->obligations.seed;
+    }
     evidence_join(&result->evidence, &slot->evidence);
     workload_range_add(&result->workload, &slot->workload);
     for (uint32_t i = 0; i < slot->sometimes.count; i++) {

@@ -3,24 +3,14 @@
 #define SIM_SEARCH_SEEDS_H
 
 #include "sim/runner/runner.h"
+#include "sim/search/obligations.h"
 #include "sim/search/workers.h"
-
-/* The warnings of a range of seeds. Random faults may leave a line without effect in some runs, so
- * a line counts only if it never had an effect, with any seed. One other warning is enough. */
-struct cli_idle {
-    uint64_t seed; /* a seed that shows them; 0 before the first run */
-    bool warned;
-    uint32_t lines[RUN_NOOPS_MAX];
-    uint32_t line_count;
-};
-bool cli_idle_has_line(const struct cli_idle *idle, uint32_t line);
-void cli_idle_add(struct cli_idle *sum, uint64_t seed, const struct run_report *report);
-void cli_idle_join(struct cli_idle *sum, const struct cli_idle *more);
 
 struct cli_seeds {
     uint64_t first, last;
-    bool elsewhere; /* see struct run_options */
+    bool elsewhere; /* see struct run_options, like the next two */
     uint8_t fill;
+    const char *sabotage;
     bool progress;    /* show a progress line on a terminal */
     bool keep_going;  /* do not stop at the first failure */
     bool must_fail;   /* the scenario has a `must fail` line */
@@ -37,7 +27,8 @@ struct cli_seeds_result {
     bool interrupted;     /* by a signal, after `completed` seeds */
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */
-    struct cli_idle idle;
+    struct obligations obligations;
+    uint64_t warned_seed; /* the first seed with a warning; 0 if none had one */
     struct evidence evidence;
     struct workload_range workload;
     char death[64];     /* how the first failed seed ended its worker process; "" if it did not */

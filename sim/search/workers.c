@@ -3,6 +3,7 @@
 #define _GNU_SOURCE /* pipe2 */
 #include "sim/search/workers.h"
 
+#include "sim/load/guests.h"
 #include "sim/search/crashes.h"
 #include "sim/search/stop.h"
 
@@ -37,7 +38,9 @@ struct head {
 
 struct shared {
     _Atomic uint64_t wanted; /* the task whose end wakes the parent */
+    _Atomic bool ending;     /* take no more tasks */
     uint64_t running[WORKERS_MAX];
+    char guest_failures[WORKERS_MAX][GUESTS_WHY_BYTES];
 };
 
 struct pool {
@@ -75,7 +78,7 @@ static _Noreturn void worker_loop(const struct pool *pool, uint32_t job, int wak
 
     close(pool->tasks[1]);
     stop_child();
-    while (!stop_asked() && !crashes_seen() &&
+    while (!stop_asked() && !crashes_seen() && !pool->shared->ending &&
            read(pool->tasks[0], task, sizeof(*task)) == (ssize_t)sizeof(*task)) {
         uint64_t number = *task;
         bool good;
@@ -89,6 +92,9 @@ static _Noreturn void worker_loop(const struct pool *pool, uint32_t job, int wak
         if (pool->shared->wanted == number && write(wake, "", 1) < 0) {
             break;
         }
+    }
+    if (!stop_asked() && !crashes_seen()) {
+        guests_close(pool->shared->guest_failures[job]);
     }
     _exit(0);
 }
@@ -256,7 +262,9 @@ static enum workers_end pool_run(struct pool *pool)
     }
     (void)fcntl(pool->tasks[1], F_SETFL, O_NONBLOCK);
     end = pool_loop(pool);
-    if (end != WORKERS_COMPLETE) {
+    pool->shared->ending = true;
+    /* The exit status of a guest program counts after a time limit, too. */
+    if (end != WORKERS_COMPLETE && (end != WORKERS_STOPPED || !guests_have_program())) {
         (void)workers_signal(pool, SIGKILL);
     }
     close(pool->tasks[1]);
@@ -268,6 +276,7 @@ static enum workers_end pool_run(struct pool *pool)
             worker_reap(pool, i);
         }
         pool->broken = end == WORKERS_COMPLETE ? pool->broken : broken;
+        guests_note_failure(pool->shared->guest_failures[i]);
     }
     return pool->broken != NULL ? WORKERS_BROKEN : end;
 }

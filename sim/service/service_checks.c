@@ -378,7 +378,7 @@ static void report_no_success(struct guest_run *run)
     const char *why = "no operation succeeded, so there was nothing to check";
 
     if (!state->workload.given) {
-        guest_check_is_off(run, check, "no operation succeeded");
+        guest_check_is_idle(run, check, "no operation succeeded");
         if (state->history.op_count > 0) {
             guest_warn(run, "nothing-succeeded", span_text(why));
         }
@@ -412,7 +412,7 @@ static void warn_linearizable(struct guest_run *run)
         }
     }
     if (!checks->observed) {
-        guest_check_is_off(run, check, "no operation returned a result");
+        guest_check_is_idle(run, check, "no operation returned a result");
     }
     if (state->workload.given && (!checks->observed || checks->begun[1] == 0)) {
         guest_warn(run, "one-sided",
@@ -430,13 +430,13 @@ static void warn_responsive(struct guest_run *run)
         const struct service_client *client = &state->clients[i];
 
         if (client->streaks[0].count > 0 || client->streaks[1].count > 0) {
-            guest_check_is_off(run, check,
-                               "a client was still not served when the run ended, but had waited "
-                               "for less than the recovery time; lengthen the run");
+            guest_check_is_idle(run, check,
+                                "a client was still not served when the run ended, but had waited "
+                                "for less than the recovery time; lengthen the run");
         }
     }
     if (!state->checks.served_in_calm) {
-        guest_check_is_off(run, check, "no client tried every server while there were no faults");
+        guest_check_is_idle(run, check, "no client tried every server while there were no faults");
     }
 }
 
@@ -444,8 +444,8 @@ static void warn_cut_short(struct guest_run *run)
 {
     const struct service_run *state = service_run(run);
 
-    if (state->workload.until_us > sim_now(run->sim) && state->workload.until_us != UINT64_MAX &&
-        !state->verify.begun) {
+    if (state->workload.until_us > sim_now(run->sim) - guest_origin_us(run) &&
+        state->workload.until_us != UINT64_MAX && !state->verify.begun) {
         guest_warn(run, "cut-short",
                    span_text("the run ended before the until= time of the workload; add or "
                              "lengthen the `run` line"));
@@ -471,8 +471,8 @@ void service_checks_finish(struct guest_run *run)
     } else if (promise == SERVICE_LINEARIZABLE && finish_linearizable(run)) {
         warn_linearizable(run);
     } else if (promise == SERVICE_EVENTUAL && !state->eventual.judged) {
-        guest_check_is_off(run, index_of(run, CHECK_RESULTS),
-                           "no read returned all acknowledged values; add `verify`");
+        guest_check_is_idle(run, index_of(run, CHECK_RESULTS),
+                            "no read returned all acknowledged values; add `verify`");
     }
     if (!state->checks.violated) {
         warn_cut_short(run);

@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/runner/builtin.h"
 
 /* service_workload.c - the operations that clients choose by themselves: those of a `workload`
  * line, and the final ones of `verify`.
@@ -98,6 +99,14 @@ static enum service_op choose_op(const struct guest_run *run, const struct servi
     return ops[1];
 }
 
+/* The workload begins with the run, because its first success ends a warm-up. */
+static bool is_over(struct guest_run *run, uint64_t at_us)
+{
+    uint64_t origin_us = guest_origin_us(run);
+
+    return at_us > origin_us && at_us - origin_us > service_run(run)->workload.until_us;
+}
+
 static void work(struct guest_run *run, struct service_client *client, uint64_t draw)
 {
     const struct service_workload *workload = &service_run(run)->workload;
@@ -106,7 +115,7 @@ static void work(struct guest_run *run, struct service_client *client, uint64_t 
     uint32_t members;
 
     if (client->current != NULL || client->first != NULL || !sim_is_up(run->sim, client->process) ||
-        service_run(run)->verify.begun || sim_now(run->sim) > workload->until_us) {
+        service_run(run)->verify.begun || is_over(run, sim_now(run->sim))) {
         return;
     }
     task.request.op = choose_op(run, client, draw, key);
@@ -147,7 +156,7 @@ static void schedule_slot(struct guest_run *run, const struct service_client *cl
     uint64_t due_us = workload->from_us + (slot - 1) * slot_us +
                       choose(draw_for(run, client, slot), FOR_TIME, slot_us);
 
-    if (due_us <= workload->until_us) { /* the pace changes with sim_redraw */
+    if (!is_over(run, due_us)) { /* the pace changes with sim_redraw */
         sim_schedule(run->sim, due_us > sim_now(run->sim) ? due_us : sim_now(run->sim), on_slot,
                      run, slot * GUEST_PROCESS_MAX + client->process);
     }

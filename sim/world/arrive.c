@@ -12,10 +12,14 @@ static bool arrive_blocked(struct sim *sim, struct sim_conn *conn, uint32_t side
 {
     struct sim_flow *flow = &conn->flows[side];
     struct sim_segment *head = sim_flow_segment(flow, 0);
+    uint32_t from = conn->ends[side].process;
+    uint32_t to = conn->ends[1 - side].process;
 
     if (head->mark == SEGMENT_SYN || head->mark == SEGMENT_ACCEPT || head->mark == SEGMENT_GONE) {
         return false;
     }
+    sim_impact_if(sim, sim_pair_at(sim, from, to)->link.cut, SIM_IMPACT_BLOCKED, from, to);
+    sim_impact_if(sim, flow->stalled, SIM_IMPACT_HELD, from, to);
     if (head->mark != SEGMENT_OPEN && head->mark != SEGMENT_REFUSED) {
         flow->waiting = true;
         return true;
@@ -103,6 +107,7 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
                                whole ? (size_t)(passage.end - passage.start) : 0),
         };
         enum sim_verdict verdict = SIM_GO;
+        uint32_t breaks = conn->breaks;
 
         if (passage.end > flow->arrived) {
             break;
@@ -116,6 +121,13 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
         }
         if (!conn->live || !end->open) {
             return SIM_DROP;
+        }
+        if (conn->breaks != breaks) { /* a tap has broken the connection before this record */
+            sim_flow_remove(flow, passage.start > shown ? passage.start : shown, flow->arrived);
+            while (ring_count(&flow->passages) > 0) {
+                ring_pop(&flow->passages);
+            }
+            break;
         }
         if (verdict == SIM_DROP && passage.start >= shown) {
             sim_flow_remove(flow, passage.start, passage.end);
@@ -310,6 +322,7 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
     }
     if ((end->throttled || p->deaf) &&
         (mark == SEGMENT_BYTES || mark == SEGMENT_END || mark == SEGMENT_HALF)) {
+        sim_impact_if(sim, p->deaf, SIM_IMPACT_UNREAD, p->index, p->index);
         flow->waiting = true;
         return;
     }

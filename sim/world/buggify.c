@@ -65,12 +65,24 @@ bool guest_buggify(const char *site)
     for (uint32_t i = 0; site != NULL && i < sim->buggify.count; i++) {
         if (strcmp(site, sim->buggify.sites[i]) == 0) {
             uint32_t ppm = sim->buggify.rates_ppm[i];
-
             /* During `make` the process has no seed yet. */
-            return ppm != 0 && !sim->stepping->starting &&
-                   buggify_next(sim->stepping) % 1000000 < ppm;
+            bool taken =
+                ppm != 0 && !sim->stepping->starting && buggify_next(sim->stepping) % 1000000 < ppm;
+
+            sim->buggify.taken |= taken ? 1ull << i % 64 : 0;
+            return taken;
         }
     }
     buggify_refuse(sim, site);
     return false;
+}
+
+bool sim_has_buggified(const struct sim *sim, uint32_t site)
+{
+    return (sim->buggify.taken >> site % 64 & 1) != 0;
+}
+
+void sim_buggify_elsewhere(struct sim *sim)
+{
+    sim->buggify.taken = UINT64_MAX;
 }

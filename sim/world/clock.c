@@ -93,6 +93,11 @@ void sim_set_clock(struct sim *sim, uint32_t process, const struct sim_clock *cl
     if (clock->rate_ppm != p->clock.rate_ppm || clock->frozen != p->clock.frozen) {
         p->rate_set_us = sim->now_us;
     }
+    sim_impact_if(sim,
+                  p->up &&
+                      (clock->offset_ms != p->clock.offset_ms ||
+                       clock->rate_ppm != p->clock.rate_ppm || clock->frozen != p->clock.frozen),
+                  SIM_IMPACT_CLOCK, process, process);
     p->clock = *clock;
     if (p->up) { /* a program may be waiting for a time of day */
         sim_wake_set(sim, p, jumps && p->program != NULL ? mono_us : p->wake_mono_us);

@@ -90,12 +90,17 @@ static void post_launch(struct sim *sim, const struct sim_event *send, const str
     uint64_t copy_us = POST_ON_TIME;
 
     if (pair->link.cut || fate->lost) {
+        sim_impact_if(sim, true, pair->link.cut ? SIM_IMPACT_BLOCKED : SIM_IMPACT_LOST,
+                      send->process, send->peer);
         return;
     }
     if (post_may_straggle(pair)) {
         late_us = post_straggle_us(sim, send, SIM_STRAGGLER_LATE, false);
         copy_us = post_straggle_us(sim, send, SIM_STRAGGLER_COPY, false);
     }
+    sim_link_carries(sim, send->process, send->peer, fate);
+    sim_impact_if(sim, late_us != POST_ON_TIME, SIM_IMPACT_LATE, send->process, send->peer);
+    sim_impact_if(sim, copy_us != POST_ON_TIME, SIM_IMPACT_DOUBLED, send->process, send->peer);
     sim->counts.messages++;
     sim->counts.message_bytes += send->bytes.len;
     if (late_us != POST_ON_TIME) {
@@ -210,6 +215,7 @@ void sim_post_due(struct sim *sim, struct sim_scheduled *scheduled)
     ENSURE(!p->starting);
     ENSURE(sim_takes_input(p));
     if (sim_pair_at(sim, scheduled->id, p->index)->link.cut && !scheduled->straggler) {
+        sim_impact_if(sim, true, SIM_IMPACT_BLOCKED, scheduled->id, p->index);
         return;
     }
     if (sim_watched(sim, SIM_AT_RECEIVE) && !scheduled->shown) {

@@ -19,6 +19,9 @@ void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable);
 /* The nth effect from 0 that waits until a replace of `process` is durable; NULL after the last. */
 const struct effect *sim_waiting_effect(const struct sim *sim, uint32_t process, uint32_t nth);
 
+/* True between sim_reroute and its end. */
+bool sim_is_rerouted(const struct sim *sim, uint32_t from, uint32_t to);
+
 /* The arrival of the last segment that a link has lost, delayed or reset at random. */
 uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
 
@@ -36,6 +39,8 @@ enum sim_disk_glitch {
 };
 /* Only the nth operation from now fails, as with that flag of struct sim_disk. 0 cancels it. */
 void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth);
+/* True while that operation is still to come. */
+bool sim_has_glitch(const struct sim *sim, uint32_t process);
 /* When the last such failure is reported to the process; 0 if there was none. */
 uint64_t sim_glitch_us(const struct sim *sim, uint32_t process);
 

@@ -228,12 +228,14 @@ static void flow_queue_link(struct sim *sim, struct sim_conn *conn, uint32_t sid
     struct sim_fate fate;
 
     if (__builtin_expect(sim_link_is_plain(sim, link), 1)) {
+        sim_link_carries(sim, from, to, &(struct sim_fate){0});
         flow_queue(sim, conn, side, end,
                    (struct sim_segment){.due_us = sim->now_us + link->delay_min_us,
                                         .mark = SEGMENT_BYTES});
         return;
     }
     sim_fate_stream(sim, from, to, key, len, &fate);
+    sim_link_carries(sim, from, to, &fate);
     flow_queue_fate(sim, conn, side, end, &fate);
 }
 

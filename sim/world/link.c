@@ -129,6 +129,7 @@ static void link_replace(struct sim *sim, uint32_t from, uint32_t to, const stru
     bool widened = old->kib_s != 0 && link->kib_s == 0;
 
     *old = *link;
+    sim_pair_at(sim, from, to)->link_changed = true;
     if (sim->options.outside != NULL) {
         sim->options.outside->link(sim->options.outside->context, from, to, link);
         return;
@@ -149,6 +150,11 @@ void sim_reroute(struct sim *sim, uint32_t from, uint32_t to, uint32_t instead)
 {
     ENSURE(from < sim->process_count && to < sim->process_count && instead < sim->process_count);
     sim_pair_at(sim, from, to)->rerouted = instead == to ? 0 : instead + 1;
+}
+
+bool sim_is_rerouted(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    return sim_pair_at(sim, from, to)->rerouted != 0;
 }
 
 void sim_set_link(struct sim *sim, uint32_t from, uint32_t to, const struct sim_link *link)
@@ -201,9 +207,11 @@ uint64_t sim_link_busy(struct sim *sim, uint32_t from, uint32_t to, uint64_t len
 }
 
 /* Most delays are in the range of the link, a few are far above it. */
-static uint64_t link_delay_drawn(const struct sim *sim, const struct sim_link *link, uint64_t base)
+static uint64_t link_delay_drawn(const struct sim *sim, const struct sim_link *link, uint64_t base,
+                                 bool *late)
 {
-    if (sim_draw_ppm(sim, sim_draw_more(base, DRAW_LATE), link->late_ppm)) {
+    *late = sim_draw_ppm(sim, sim_draw_more(base, DRAW_LATE), link->late_ppm);
+    if (*late) {
         return sim_draw_range(sim, sim_draw_more(base, DRAW_LATE_DELAY), link->delay_max_us,
                               20ull * link->delay_max_us);
     }
@@ -235,7 +243,8 @@ void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, 
 
     *fate = (struct sim_fate){.delay_us = link->delay_min_us};
     if (!sim_link_draws(sim, link)) {
-        fate->delay_us += link->lose_ppm >= 1000000 ? link->retransmit_us : 0;
+        fate->lost = link->lose_ppm >= 1000000;
+        fate->delay_us += fate->lost ? link->retransmit_us : 0;
         fate->delay_us += sim_link_busy(sim, from, to, len);
         fate->chop_at = link->chop_ppm >= 1000000 ? len / 2 : 0;
         fate->reset = link->reset_ppm >= 1000000;
@@ -247,10 +256,10 @@ void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, 
         fate->delay_us = sim_draw_range(sim, base, link->delay_min_us, link->delay_max_us);
         return;
     }
-    fate->delay_us = link_delay_drawn(sim, link, base) + sim_link_busy(sim, from, to, len);
-    if (sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm)) {
-        fate->delay_us += link->retransmit_us;
-    }
+    fate->delay_us =
+        link_delay_drawn(sim, link, base, &fate->late) + sim_link_busy(sim, from, to, len);
+    fate->lost = sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm);
+    fate->delay_us += fate->lost ? link->retransmit_us : 0;
     if (len > 1 && sim_draw_ppm(sim, sim_draw_more(base, DRAW_CHOP), link->chop_ppm)) {
         fate->chop_at = sim_draw_range(sim, sim_draw_more(base, DRAW_CHOP_AT), 1, len - 1);
         fate->chop_delay_us =
@@ -258,6 +267,21 @@ void sim_fate_stream(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, 
     }
     fate->reset = sim_draw_ppm(sim, sim_draw_more(base, DRAW_RESET), link->reset_ppm);
     (void)link_note(sim, from, to, fate->delay_us, fate->reset);
+}
+
+void sim_link_report(const struct sim *sim, uint32_t from, uint32_t to, const struct sim_fate *fate)
+{
+    const struct sim_pair *pair = sim_pair_at(sim, from, to);
+
+    sim_impact_if(sim, from != to, SIM_IMPACT_SENT, from, from);
+    sim_impact_if(sim, pair->link_changed, SIM_IMPACT_DELAYED, from, to);
+    sim_impact_if(sim, pair->link.kib_s != 0, SIM_IMPACT_NARROWED, from, to);
+    sim_impact_if(sim, fate->lost, SIM_IMPACT_LOST, from, to);
+    sim_impact_if(sim, fate->doubled, SIM_IMPACT_DOUBLED, from, to);
+    sim_impact_if(sim, fate->reordered, SIM_IMPACT_REORDERED, from, to);
+    sim_impact_if(sim, fate->chop_at != 0, SIM_IMPACT_CHOPPED, from, to);
+    sim_impact_if(sim, fate->reset, SIM_IMPACT_RESET, from, to);
+    sim_impact_if(sim, fate->late, SIM_IMPACT_LATE, from, to);
 }
 
 uint64_t sim_fate_delay(const struct sim *sim, uint32_t from, uint32_t to, uint64_t key)
@@ -268,8 +292,9 @@ uint64_t sim_fate_delay(const struct sim *sim, uint32_t from, uint32_t to, uint6
 
     if (sim_link_draws(sim, link)) {
         uint64_t base = sim_draw_peek(sim, DRAW_LINK, link_who(from, to), key);
+        bool late;
 
-        delay_us = link_delay_drawn(sim, link, base);
+        delay_us = link_delay_drawn(sim, link, base, &late);
         lost = sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm);
     }
     return link_note(sim, from, to, delay_us + (lost ? link->retransmit_us : 0), false);
@@ -288,7 +313,7 @@ void sim_fate_post(struct sim *sim, uint32_t from, uint32_t to, uint64_t key, st
     if (sim->options.seed != 0) {
         base = sim_draw_next(sim, DRAW_POST, link_who(from, to), key);
     }
-    fate->delay_us = link_delay_drawn(sim, link, base);
+    fate->delay_us = link_delay_drawn(sim, link, base, &fate->late);
     fate->lost = sim_draw_ppm(sim, sim_draw_more(base, DRAW_LOSE), link->lose_ppm);
     fate->doubled = sim_draw_ppm(sim, sim_draw_more(base, DRAW_DOUBLE), link->double_ppm);
     fate->double_delay_us = sim_draw_range(sim, sim_draw_more(base, DRAW_DOUBLE_DELAY),

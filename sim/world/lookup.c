@@ -44,6 +44,9 @@ struct sim_route sim_look_up(struct sim *sim, const struct sim_process *p, uint3
         }
     }
     route.lost = lookup->known_us != 0 && lookup->known_us < sim->processes[host]->moved_us;
+    sim_impact_if(sim, link->lookup_max_us > 0 || link->nameless || link->dead > 0,
+                  SIM_IMPACT_LOOKED_UP, p->index, host);
+    sim_impact_if(sim, route.lost, SIM_IMPACT_MISDIALED, p->index, host);
     if (route.found && !route.lost && lookup->tried != link->dead) {
         route.from_us += (uint64_t)link->dead * LOOKUP_NEXT_US;
         lookup->tried = link->dead; /* the working address is tried first from now on */

@@ -150,11 +150,14 @@ void sim_feed(struct sim *sim, struct sim_process *p, const struct input *in)
 
 void sim_step(struct sim *sim, struct sim_process *p, struct input *in, struct sim_end *end)
 {
+    uint64_t refused = p->mem->refused;
+
     ENSURE(p->up);
     ENSURE(!p->barrier);
     in->mono_us = sim_clock_mono(p, sim->now_us);
     in->wall_ms = sim_clock_wall_ms(p, in->mono_us);
     sim_feed(sim, p, in);
+    sim_impact_if(sim, p->mem->refused != refused, SIM_IMPACT_STARVED, p->index, p->index);
     sim_wake_set(sim, p, sim->fx.wake_us);
     if (end != NULL) {
         uint32_t side;
@@ -302,6 +305,8 @@ static void process_crash(struct sim *sim, struct sim_process *p, enum sim_crash
     if (sim->options.outside != NULL) {
         sim->options.outside->end(sim->options.outside->context, sim, p->index, false);
     }
+    sim_impact_if(sim, true, kind == SIM_POWER ? SIM_IMPACT_POWERED_OFF : SIM_IMPACT_KILLED,
+                  p->index, p->index);
     (void)process_tell(sim, SIM_AT_CRASH, p->index);
     p->reborn = false;
     p->power_off = kind == SIM_POWER;
@@ -439,6 +444,8 @@ void sim_boot(struct sim *sim, struct sim_process *p)
     in.boot.count = count;
     in.boot.seed = rand_keyed(sim->options.seed, DRAW_BOOT, p->index, p->incarnation);
     sim_buggify_boot(p, in.boot.seed);
+    sim_impact_if(sim, p->clock.offset_ms != 0 || p->clock.rate_ppm != 0 || p->clock.frozen,
+                  SIM_IMPACT_CLOCK, p->index, p->index);
     sim_step(sim, p, &in, NULL);
     sim_put(sim, views, count * sizeof(*views));
 }
@@ -500,6 +507,7 @@ void sim_deafen(struct sim *sim, uint32_t process, bool deaf)
         if (sim_traces(sim, SIM_TRACE_ROLES)) {
             sim_trace_life(sim, p, deaf ? "deaf" : "hears", "");
         }
+        sim_impact_if(sim, !deaf, SIM_IMPACT_RESUMED, process, process);
         sim_stream_hears(sim, p);
     }
 }

@@ -267,12 +267,19 @@ static uint32_t stream_host(struct sim *sim, const struct sim_process *p, struct
         return span_is(host, "localhost") || span_is(host, "127.0.0.1") ? p->index : SIM_NONE;
     }
     rerouted = sim_pair_at(sim, p->index, process)->rerouted;
+    sim_impact_if(sim, rerouted != 0, SIM_IMPACT_REROUTED, p->index, process);
     return rerouted == 0 ? sim_twin_dialed(sim, p, process) : rerouted - 1;
 }
 
+/* Does a cut stop a connection attempt? */
 static bool stream_cut(const struct sim *sim, uint32_t a, uint32_t b)
 {
-    return sim_pair_at(sim, a, b)->link.cut || sim_pair_at(sim, b, a)->link.cut;
+    bool there = sim_pair_at(sim, a, b)->link.cut;
+    bool back = sim_pair_at(sim, b, a)->link.cut;
+
+    sim_impact_if(sim, there, SIM_IMPACT_BLOCKED, a, b);
+    sim_impact_if(sim, back, SIM_IMPACT_BLOCKED, b, a);
+    return there || back;
 }
 
 /* Send the dialer's SYN, or schedule the failure of the dial. */
@@ -766,6 +773,8 @@ void sim_break(struct sim *sim, uint32_t a, uint32_t b, uint32_t hears)
         struct sim_conn *conn = sim_conn_of(LIST_ITEM(at, struct sim_end, link), &side);
 
         if (conn->ends[1 - side].process == b && conn->accepted && !conn->severed) {
+            sim_impact_if(sim, true, SIM_IMPACT_BROKEN, a, b);
+            conn->breaks++;
             stream_break(sim, conn, hears);
         }
     }

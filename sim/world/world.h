@@ -18,6 +18,7 @@
 #include "sim/sim.h"
 #include "sim/world/arena.h"
 #include "sim/world/faults.h"
+#include "sim/world/impact.h"
 #include "sim/world/misuse.h"
 #include "sim/world/outside.h"
 #include "sim/world/program.h"
@@ -152,6 +153,7 @@ struct sim_conn {
     uint32_t index;
     uint32_t next_free;
     uint32_t port;
+    uint32_t breaks; /* by sim_break */
     bool live;
     bool accepted; /* the acceptor's end was opened */
     bool severed;  /* nothing gets through any more */
@@ -274,6 +276,7 @@ static inline bool cache_is_folder(struct span name)
 
 struct sim_store {
     struct sim_disk set;
+    bool changed;            /* `set` has been set */
     struct sim_file **files; /* sorted by directory, then name */
     uint32_t count, room;
     struct sim_file *last; /* the file used last: most effects name it again */
@@ -389,6 +392,7 @@ struct sim_pair {
     uint64_t mishap_us;    /* sim_mishap_us */
     uint32_t rerouted;     /* 1 + the process that dials reach instead; 0: none */
     uint32_t uses;         /* see sim_link_uses */
+    bool link_changed;     /* `link` has been set */
 };
 struct sim_tap_entry {
     uint32_t mask;
@@ -404,6 +408,7 @@ struct sim_buggify {
     const char *const *sites;
     const uint32_t *rates_ppm;
     uint32_t count;
+    uint64_t taken; /* bit i % 64: the branch of site i */
 };
 
 struct sim {
@@ -449,6 +454,7 @@ struct sim {
     const struct sim_trace_event *trace_events;
     uint32_t trace_event_count;
     struct sim_buggify buggify;
+    struct sim_impacts impacts;
     uint32_t *cells;
     uint8_t *variables; /* isolate.c: the copy of the variables for the guest's own state */
 };
@@ -472,6 +478,14 @@ enum sim_verdict sim_tell(struct sim *sim, struct sim_event *event);
 static inline bool sim_watched(const struct sim *sim, enum sim_at at)
 {
     return (sim->tap_mask & (1u << at)) != 0;
+}
+/* Report an impact if it has `happened`, and is wanted. */
+static inline void sim_impact_if(const struct sim *sim, bool happened, enum sim_impact impact,
+                                 uint32_t from, uint32_t to)
+{
+    if (__builtin_expect((sim->impacts.wanted >> impact & 1) != 0, 0) && happened) {
+        sim->impacts.call(sim->impacts.context, impact, from, to);
+    }
 }
 static inline bool sim_traces(const struct sim *sim, enum sim_trace level)
 {
@@ -558,13 +572,23 @@ struct sim_fate {
     uint64_t chop_at;       /* length of the first piece; 0 whole */
     uint64_t chop_delay_us; /* of the second piece */
     uint64_t double_delay_us;
-    bool lost, doubled, reordered, reset;
+    bool lost, doubled, reordered, reset, late;
 };
 static inline struct sim_pair *sim_pair_at(const struct sim *sim, uint32_t from, uint32_t to)
 {
     return &sim->pairs[(size_t)from * sim->pair_room + to];
 }
 void sim_pairs_grow(struct sim *sim);
+/* A segment or datagram leaves with this fate: report what the link does to it. */
+void sim_link_report(const struct sim *sim, uint32_t from, uint32_t to,
+                     const struct sim_fate *fate);
+static inline void sim_link_carries(const struct sim *sim, uint32_t from, uint32_t to,
+                                    const struct sim_fate *fate)
+{
+    if ((sim->impacts.wanted & (IMPACTS_NETWORK | IMPACT(SENT))) != 0) {
+        sim_link_report(sim, from, to, fate);
+    }
+}
 /* An end is about to shut. If it is the first one, data still in flight counts as settled from now
  * on (sim_settled_us). */
 void sim_link_forget(struct sim *sim, const struct sim_conn *conn);

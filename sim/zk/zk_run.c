@@ -203,7 +203,9 @@ void zk_report_checks_off(struct zk_run *zk)
     for (uint32_t check = 0; check < ZK_CHECKS; check++) {
         const char *why = why_off(zk, (enum zk_check)check);
 
-        if (why != NULL) {
+        if (why != NULL && check == ZK_CHECK_IDENTITY && zk->identity == NULL) {
+            guest_check_is_idle(zk->run, check, why);
+        } else if (why != NULL) {
             guest_check_is_off(zk->run, check, why);
         }
     }

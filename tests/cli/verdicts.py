@@ -19,10 +19,12 @@ SOURCE = Path(sys.argv[2]).resolve()
 
 # All nodes decide one value. The variable BUG selects a defect.
 GUEST = r"""
-import itertools, os, signal
+import atexit, itertools, os, signal
 from terrarium_sim import Checks, Condition, Node, Violation, main
 BUG = os.environ["BUG"]
 SERIALS = itertools.count()
+if BUG == "leaks":
+    atexit.register(os._exit, 66)
 
 class Server(Node):
     value = None
@@ -95,12 +97,13 @@ def broken_guests():
     worlds = '--profile quiet --seeds 1..3 --findings 1 -j 1'
     for bug, code, explored in [('', 0, 0), ('never decides', 1, 2), ('disagrees', 1, 2), ('disagrees on disk', 1, 2),
                                 ('disagrees silently', 2, 2), ('raises', 70, 2), ('exits', 70, 2),
-                                ('one halts', 2, 2)]:
+                                ('one halts', 2, 2), ('leaks', 2, 2)]:
         for words in [f'run {file}', f'run {file} --seeds 1..3', f'fuzz --plain {worlds}', f'fuzz --guided {worlds}']:
             expect(f'{words} --strict {PYTHON}', code, bug=bug)
         expect(f'explore {file} --faults pause --for 100ms --strict {PYTHON}', explored, bug=bug)
     expect(f'fuzz --plain {worlds} --strict {PYTHON}', 1, 'no fault explains', 'halts')
     expect(f'fuzz --plain {worlds} {PYTHON}', 70, 'seed 1 violates the program crashes', 'kills its worker')
+    expect(f'fuzz --plain --profile quiet --budget 200ms --strict {PYTHON}', 2, 'status 66', 'leaks')
     expect(f'twice {file} --seeds 1..3 {PYTHON}', 4, bug='counts')
     expect(f'twice {file} --seeds 1..3 {PYTHON}', 0)
 

@@ -97,6 +97,7 @@ programs_test(disk simulation 10 disk.py sequences random_losses power_losses or
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(words simulation 6 words.py)
+program_test(cli.obligations simulation 15 - COMMAND ${python} tests/cli/obligations.py ${program})
 programs_test(servers simulation 25 servers.py failover worlds shutdown read_back planted)
 programs_test(services simulation 20 clusters.py workloads mistakes topologies broadcast kinds failed_restart placeholders)
 programs_test(starter install 40 starters.py kazoo)

@@ -6,6 +6,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/world/impact.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -203,10 +204,16 @@ int64_t volume_check(struct thread *thread, const struct node *node, bool needs_
     case SIM_DISK_WORKS:
         break;
     case SIM_DISK_FULL:
-        return needs_space ? -ENOSPC : 0;
+        if (!needs_space) {
+            return 0;
+        }
+        sim_report_impact(kernel->run->sim, SIM_IMPACT_NO_SPACE, kernel->number, kernel->number);
+        return -ENOSPC;
     case SIM_DISK_FAILS:
+        sim_report_impact(kernel->run->sim, SIM_IMPACT_IO_FAILED, kernel->number, kernel->number);
         return -EIO;
     case SIM_DISK_STALLS:
+        sim_report_impact(kernel->run->sim, SIM_IMPACT_STALLED, kernel->number, kernel->number);
         thread->state = THREAD_DISK;
         thread->deadline_ns = kernel->now_ns + STALL_RETRY_NS;
         return CALL_WAITS;

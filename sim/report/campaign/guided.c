@@ -327,6 +327,7 @@ int guided_report_end(struct guided_report *report)
             shrink(report, &report->sum.kinds[i], &report->findings[i]);
         }
     }
+    fuzz_report_close(&report->sum, settings);
     if (settings->json) {
         print_summary_json(report);
     } else {

@@ -1,5 +1,7 @@
 #include "base/json.h"
 #include "command/command.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
 #include "sim/load/release.h"
 #include "sim/report/campaign/summary.h"
 #include "sim/report/evidence.h"
@@ -17,10 +19,16 @@
 
 #define SHARDS_MAX (1u << 20)
 
+struct seed_range {
+    uint64_t first, last;
+};
+
 struct merge {
     struct fuzz_report sum;
     bool *seen; /* by shard */
     uint64_t shards;
+    struct seed_range *ranges; /* of the summaries without --shard */
+    uint32_t range_count;
     uint64_t skipped; /* lines that are not JSON */
     char guest[FUZZ_NAME_BYTES];
     const char *path;
@@ -246,6 +254,29 @@ static void take_sometimes(const struct json_value *list, struct fuzz_report *re
     }
 }
 
+static void take_obligations(const struct json_value *object, struct fuzz_report *report)
+{
+    const struct json_value file = cli_json_member(object, "file");
+    const struct json_value list = cli_json_member(object, "open");
+    struct json_reader in;
+    struct json_value item;
+
+    take_text(&file, report->file, sizeof(report->file));
+    report->obligations.seed = cli_json_count(object, "seed");
+    json_open(&in, &list);
+    while (json_next_item(&in, &item)) {
+        const struct json_value code = cli_json_member(&item, "code");
+        const struct json_value why = cli_json_member(&item, "why");
+        struct obligation open = {.line = (uint32_t)cli_json_count(&item, "line"),
+                                  .part = (uint32_t)cli_json_count(&item, "part")};
+
+        open.line = open.line == 0 ? RUN_ASKED_ELSEWHERE : open.line;
+        take_text(&code, open.code, sizeof(open.code));
+        take_text(&why, open.why, sizeof(open.why));
+        obligations_add(&report->obligations, &open);
+    }
+}
+
 static void take_member(struct span key, const struct json_value *value, struct fuzz_report *report)
 {
     struct evidence_count *counts = report->evidence.counts;
@@ -282,6 +313,8 @@ static void take_member(struct span key, const struct json_value *value, struct 
         report->failed = span_is(value->text, "true");
     } else if (span_is(key, "sometimes")) {
         take_sometimes(value, report);
+    } else if (span_is(key, "obligations")) {
+        take_obligations(value, report);
     } else if (span_is(key, "evidence")) {
         cli_evidence_read(value, fuzz_guest(), &report->evidence);
     } else if (span_is(key, "interrupted")) {
@@ -310,6 +343,8 @@ static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
     sum->wall_us += report->wall_us;
     sum->found += report->found;
     evidence_join(&sum->evidence, &report->evidence);
+    obligations_join(&sum->obligations, &report->obligations);
+    memcpy(sum->file, report->file, sizeof(sum->file));
     sum->warned = sum->warned || report->warned;
     sum->missing = sum->missing || report->failed;
     sum->seen |= report->seen;
@@ -383,13 +418,44 @@ static bool merge_fits(struct merge *merge, const struct fuzz_report *report)
     return true;
 }
 
+/* Summaries without --shard may come from a retry, too. Sets *again if these seeds are counted
+ * already, and returns false if only some of them are. */
+static bool merge_range(struct merge *merge, const struct fuzz_report *report, bool *again)
+{
+    const struct seed_range range = {report->first, report->first + report->worlds - 1};
+    struct seed_range *ranges;
+
+    for (uint32_t i = 0; i < merge->range_count && report->worlds > 0; i++) {
+        if (range.first >= merge->ranges[i].first && range.last <= merge->ranges[i].last) {
+            *again = true;
+            (void)merge_complain(merge, "note: these seeds are counted already");
+            return true;
+        }
+        if (range.first <= merge->ranges[i].last && range.last >= merge->ranges[i].first) {
+            return merge_complain(merge, "some seeds of this summary are in an earlier one, too; "
+                                         "leave one of them out");
+        }
+    }
+    ranges = realloc(merge->ranges, (merge->range_count + 1) * sizeof(*ranges));
+    if (ranges == NULL) {
+        return merge_complain(merge, "out of memory");
+    }
+    merge->ranges = ranges;
+    ranges[merge->range_count] = range;
+    merge->range_count += report->worlds > 0 ? 1 : 0;
+    return true;
+}
+
 static bool merge_take(struct merge *merge, struct fuzz_report *report)
 {
+    bool again = false;
+
     if (report->shard.of > SHARDS_MAX ||
         (report->shard.of > 0 && report->shard.nth >= report->shard.of)) {
         return merge_complain(merge, "the shard number in this summary is out of range");
     }
-    if (!merge_fits(merge, report)) {
+    if (!merge_fits(merge, report) ||
+        (report->shard.of == 0 && !merge_range(merge, report, &again))) {
         return false;
     }
     if (report->warned || report->failed) {
@@ -405,7 +471,7 @@ static bool merge_take(struct merge *merge, struct fuzz_report *report)
         return true;
     }
     merge->sum.interrupted = merge->sum.interrupted || report->interrupted;
-    if (report->shard.of == 0 || !merge->seen[report->shard.nth]) {
+    if (report->shard.of == 0 ? !again : !merge->seen[report->shard.nth]) {
         merge->seen[report->shard.nth] = true;
         merge_add(&merge->sum, report);
     } else {
@@ -418,6 +484,8 @@ static bool merge_take(struct merge *merge, struct fuzz_report *report)
 static bool merge_guest(struct merge *merge, const struct json_value *value)
 {
     char name[sizeof(merge->guest)];
+    uint32_t count;
+    const struct guest *const *guests = cli_guests(&count);
 
     take_text(value, name, sizeof(name));
     if (merge->guest[0] != 0) {
@@ -425,12 +493,45 @@ static bool merge_guest(struct merge *merge, const struct json_value *value)
                merge_complain(merge, "this summary is from a different run: its protocol differs");
     }
     memcpy(merge->guest, name, sizeof(name));
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(name, guests[i]->name) == 0 && guests[i]->probe_count == 0) {
+            guests_put_first(guests[i]);
+        }
+    }
     if (strcmp(name, fuzz_guest()->name) != 0) {
         cli_option_warn("merge",
                         "the summaries are from another protocol, so the commands and probes in "
                         "this report are wrong; add the --guest option of the shards");
     }
     return true;
+}
+
+/* The first summary also selects the programs. */
+static bool merge_programs(const struct merge *merge, struct span line)
+{
+    struct cli_tested tested = {.hash = 0};
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+
+    json_open_line(&in, line);
+    while (json_next_member(&in, &key, &value)) {
+        if (span_is(key, "programs")) {
+            take_text(&value, tested.options, sizeof(tested.options));
+        } else if (span_is(key, "programs_hash")) {
+            (void)text_parse_hex(value.text, &tested.hash);
+        }
+    }
+    if (merge->shards == 0) {
+        cli_tested_set(&tested);
+    }
+    if (strcmp(tested.options, cli_tested()->options) != 0) {
+        return merge_complain(
+            merge, "this summary is from a different run: its --program or --guest options differ");
+    }
+    return tested.hash == cli_tested()->hash ||
+           merge_complain(merge, "this summary is from a different run: the files of its programs "
+                                 "or of its checks differ");
 }
 
 /* The first summary selects the release, so that the commands in the report repeat its worlds. */
@@ -480,7 +581,7 @@ static bool merge_line(struct merge *merge, struct span line, fuzz_probes *probe
     if (in.wrong != NULL) {
         return merge_complain(merge, "this summary is truncated or is not valid JSON");
     }
-    return same ? merge_take(merge, &report)
+    return same ? merge_programs(merge, line) && merge_take(merge, &report)
                 : merge_complain(merge, "this summary is from a different build; merge it with the "
                                         "program that wrote it");
 }
@@ -561,6 +662,7 @@ int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict
         }
         result = fuzz_report_conclude(&merge.sum, strict, CLI_OK);
     }
+    free(merge.ranges);
     free(merge.seen);
     free(room);
     return result;

@@ -1,11 +1,14 @@
 #include "sim/report/campaign/summary.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 #include "command/json.h"
+#include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
+#include "sim/report/warnings.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
 
@@ -154,6 +157,11 @@ int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int erro
     struct verdict verdict;
     int worst = CLI_OK;
 
+    if (report->found == 0 && !report->interrupted &&
+        cli_complain_open(report->file[0] == 0 ? "sim fuzz" : report->file, &report->obligations,
+                          strict)) {
+        facts.warned = true;
+    }
     for (uint32_t i = 0; i < report->kind_count; i++) {
         worst = cli_worse(worst, (int)report->kinds[i].result);
         junit_kind(report, &report->kinds[i]);
@@ -187,6 +195,7 @@ void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *out
              "this world was cut short: at least one of its expectations was not evaluated");
     }
     evidence_join(&report->evidence, &outcome->evidence);
+    obligations_join(&report->obligations, &outcome->obligations);
     report->seen |= outcome->seen;
     if (outcome->unseen[0] != 0) {
         memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
@@ -196,6 +205,18 @@ void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *out
     report->events += outcome->events;
     report->messages += outcome->messages;
     report->sim_us += outcome->sim_us;
+}
+
+void fuzz_report_close(struct fuzz_report *report, const struct fuzz_settings *settings)
+{
+    const struct scenario *base = settings->ask.base;
+    struct cli_tested tested = *cli_tested();
+
+    tested.hash = base == NULL ? tested.hash : hash_bytes(base->text, tested.hash);
+    cli_tested_set(&tested);
+    snprintf(report->file, sizeof(report->file), "%s", base == NULL ? "" : base->file);
+    report->warned = (!stop_asked() && guests_end(settings->strict)) || report->warned ||
+                     (base != NULL && base->problem_count > 0);
 }
 
 /* ---- text ---- */
@@ -268,6 +289,7 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
         printf("go on: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), report->world,
                (unsigned long long)report->next, (unsigned long long)last);
     }
+    cli_print_checks_off(stdout, fuzz_guest(), &report->evidence);
     print_probes(report, probes);
     if (probes) {
         cli_evidence_print(stdout, fuzz_guest(), &report->evidence);
@@ -317,6 +339,26 @@ static void json_warnings(struct json *json, const struct fuzz_report *report)
     json_list_end(json);
 }
 
+static void json_obligations(struct json *json, const struct fuzz_report *report)
+{
+    json_put_map(json, "obligations");
+    json_put_str(json, "file", report->file);
+    json_put_u64(json, "seed", report->obligations.seed);
+    json_put_list(json, "open");
+    for (uint32_t i = 0; i < report->obligations.count; i++) {
+        const struct obligation *open = &report->obligations.open[i];
+
+        json_put_map(json, NULL);
+        json_put_u64(json, "line", open->line == RUN_ASKED_ELSEWHERE ? 0 : open->line);
+        json_put_u64(json, "part", open->part);
+        json_put_str(json, "code", open->code);
+        json_put_str(json, "why", open->why);
+        json_map_end(json);
+    }
+    json_list_end(json);
+    json_map_end(json);
+}
+
 void fuzz_report_json(const struct fuzz_report *report)
 {
     struct json json = json_begin_file(stdout);
@@ -325,6 +367,8 @@ void fuzz_report_json(const struct fuzz_report *report)
     json_put_str(&json, "commit", cli_program.commit);
     json_put_str(&json, "guest", fuzz_guest()->name);
     json_put_str(&json, "release", cli_release() == NULL ? RELEASE_CURRENT : cli_release());
+    json_put_str(&json, "programs", cli_tested()->options);
+    json_put_hex(&json, "programs_hash", cli_tested()->hash, 16);
     json_put_str(&json, "world", report->world);
     json_put_u64(&json, "first", report->first);
     json_put_u64(&json, "last", report->last);
@@ -354,6 +398,7 @@ void fuzz_report_json(const struct fuzz_report *report)
     json_list_end(&json);
     fuzz_probes_json(&json, report->probes);
     json_warnings(&json, report);
+    json_obligations(&json, report);
     cli_evidence_json(&json, fuzz_guest(), &report->evidence);
     json_end_line(&json);
 }

@@ -8,6 +8,7 @@
 #include "sim/search/campaign/settings.h"
 
 #define FUZZ_KINDS_MAX   64u /* kinds of findings that are counted separately */
+#define FUZZ_FILE_BYTES  512u
 #define FUZZ_AGAIN_BYTES (FUZZ_WORLD_BYTES + 80u)
 
 struct fuzz_kind {
@@ -28,6 +29,8 @@ struct fuzz_report {
     struct fuzz_shard shard;
     uint64_t worlds, events, messages, sim_us, wall_us, found;
     struct evidence evidence;
+    struct obligations obligations;
+    char file[FUZZ_FILE_BYTES]; /* of the user, to which their lines refer; or "" */
     struct fuzz_kind kinds[FUZZ_KINDS_MAX];
     uint32_t kind_count;
     fuzz_probes *probes; /* borrowed */
@@ -73,6 +76,8 @@ struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
  * such as "seed 7". `show`: a progress line must be cleared first. */
 void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
                       const char *noun, uint64_t number, bool show);
+/* All worlds have run: take the warnings about the file and the guest program. */
+void fuzz_report_close(struct fuzz_report *report, const struct fuzz_settings *settings);
 /* The number of worlds whose checks were undecided. */
 uint64_t fuzz_report_undecided(const struct fuzz_report *report);
 /* Print the report as text, with every probe if `probes`. */

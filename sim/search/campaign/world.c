@@ -17,6 +17,7 @@
 #define FAULTY_MAX   63u
 #define SIZES_SAMPLE 200u /* seeds that together have every size of cluster */
 #define VOTERS_MOST  5u   /* of ZooKeeper, without --servers */
+#define PROFILE_PART 63u  /* no line has so many options */
 #define NOT_THE_SAME "not the same twice: sim twice shows the first event that differs"
 
 const struct guest *fuzz_guest(void)
@@ -199,7 +200,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
     take_properties(report, outcome);
     take_byzantine(report, outcome);
     for (uint32_t i = 0; i < report->noop_count && outcome->note[0] == 0; i++) {
-        if (report->noops[i].warning) {
+        if (report->noops[i].warning && !report->noops[i].optional) {
             note_line(outcome->note, scenario->text, report->noops[i].line, report->noops[i].why);
         }
     }
@@ -214,6 +215,27 @@ static void take_report(const struct scenario *scenario, const struct run_report
         text_init(&name, outcome->name, sizeof(outcome->name));
         text_str(&name, report->lost ? FUZZ_LOSS : "");
         shrink_name(scenario, report, &name);
+    }
+}
+
+static void take_obligations(const struct random_ask *ask, const struct run *run,
+                             const struct run_report *report, struct obligations *obligations)
+{
+    const struct random_maker *maker = random_maker_of(ask->guest);
+    const struct random_purpose *purpose = &maker->purposes[ask->profile];
+    struct obligation open = {
+        .line = RUN_ASKED_ELSEWHERE, .part = PROFILE_PART, .code = "no-fault"};
+
+    if (report->result != RUN_GOOD || report->inverted) {
+        return;
+    }
+    obligations_take(obligations, ask->seed, report);
+    if (purpose->missing != NULL && !run_has_tested(run, purpose->impacts, purpose->word)) {
+        snprintf(open.why, sizeof(open.why),
+                 "the profile %s tested nothing, because %s; run more worlds, or choose faults "
+                 "that apply to these processes",
+                 maker->profiles[ask->profile], purpose->missing);
+        obligations_add(obligations, &open);
     }
 }
 
@@ -253,6 +275,8 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
                                         .conduct =
                                             how.conduct == NULL ? NULL : how.conduct->digests,
                                         .states = how.states,
+                                        .generated = true,
+                                        .base = ask->base,
                                         .elsewhere = how.elsewhere,
                                         .fill = how.elsewhere ? FILL_ELSEWHERE : 0};
     uint64_t start_cpu_us = cpu_us();
@@ -273,6 +297,7 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
     }
     stop_play(run, &options, &report);
     take_report(scenario, &report, outcome);
+    take_obligations(ask, run, &report, &outcome->obligations);
     for (uint32_t i = 0;
          how.probes != NULL && report.reached != NULL && i < fuzz_guest()->probe_count; i++) {
         how.probes[i] += report.reached[i] > 0 ? 1 : 0;

@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "sim/runner/runner.h"
+#include "sim/search/obligations.h"
 #include "sim/search/random/random.h"
 
 #define FUZZ_NAME_BYTES    200u
@@ -57,6 +58,7 @@ struct fuzz_outcome {
     uint32_t only;     /* FUZZ_ROW_SEVERAL, unless this is the finding of one of the trials */
     uint8_t effects[FUZZ_ROWS]; /* enum fuzz_effect */
     struct evidence evidence;
+    struct obligations obligations; /* of a world that has passed */
 };
 static inline bool fuzz_was(const struct fuzz_outcome *outcome, enum evidence_kind kind)
 {

@@ -1,10 +1,15 @@
 /* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
 #include "base/ensure.h"
+#include "base/rand.h"
+#include "sim/programs/programs.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/verbs.h"
 #include "sim/search/random/random_twins.h"
 
 #define WORLD_KIND     0x616e79ull /* key for random values */
 #define WORLD_LIMIT_MS 120000u     /* time allowed for the expectations after the faults */
+#define WARMUP_US      120000000u
+#define COLD_ONE_IN    10u /* worlds with faults during the first start of programs */
 
 /* ---- the protocol's own lines ---- */
 
@@ -26,7 +31,8 @@ void random_put_base(const struct scenario *base, bool late, struct bytes *out)
         const uint8_t *from;
         const uint8_t *end;
 
-        if (line->kind == SCN_RUN || line->token_count == 0 || (head->kind == SCN_WITHIN) != late) {
+        if (line->kind == SCN_RUN || line->kind == SCN_WARMUP || line->token_count == 0 ||
+            (head->kind == SCN_WITHIN) != late) {
             continue;
         }
         from = line->tokens[0].text.at - (line->tokens[0].column - 1);
@@ -34,6 +40,41 @@ void random_put_base(const struct scenario *base, bool late, struct bytes *out)
         bytes_raw(out, from, (size_t)((end == NULL ? text_end : end) - from));
         bytes_u8(out, '\n');
     }
+}
+
+/* The service may need the timed lines of the file in order to come up. */
+static bool acts_early(const struct scenario *base)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_action *action = base->lines[i].action;
+
+        if (action != NULL && (action->verb != NULL || action->fault->fault == SCN_START)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out)
+{
+    const struct scn_line *own = ask->base == NULL ? NULL : ask->base->warmup;
+    bool cold = rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN == 0 ||
+                (own == NULL && acts_early(ask->base));
+    struct span condition =
+        own != NULL ? own->condition.words : span_text(until == NULL ? "" : until);
+    char room[40];
+    struct text time;
+
+    if (programs.count == 0) {
+        return;
+    }
+    text_init(&time, room, sizeof(room));
+    scenario_print_time(&time, cold ? 0 : (int64_t)(own != NULL ? own->time_us : WARMUP_US));
+    draws_put(out, "warmup    ");
+    draws_put(out, room);
+    draws_put(out, condition.len > 0 ? " until " : "");
+    bytes_raw(out, condition.at, condition.len);
+    draws_put(out, own != NULL && own->waived ? " optional\n" : "\n");
 }
 
 /* The file of the user has its own cluster line, and may have a workload. */
@@ -223,6 +264,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     uint64_t limit_ms;
     size_t late;
 
+    random_put_warmup(ask, NULL, out);
     if (ask->base == NULL || ask->base->fuzz == NULL) {
         random_write_fuzz_line(&world);
     }
@@ -271,8 +313,12 @@ static void write_recovery(const struct scenario *scenario, struct bytes *out)
     }
 }
 
+/* The Byzantine profiles have their own test: see fuzz_byzantine_untested. */
+static const struct random_purpose purposes[PROFILES] = {RANDOM_COMMON_PURPOSES(PROFILE_)};
+
 const struct random_maker random_any = {
     .profiles = random_profile_names,
+    .purposes = purposes,
     .usual = PROFILE_ALL,
     .kinds = random_kind_names,
     .kinds_of = kinds_of,

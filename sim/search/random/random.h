@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "sim/world/impact.h"
 
 struct draws_script;
 struct guest;
@@ -44,10 +45,26 @@ struct random_rarity {
     uint64_t details[2]; /* the streams that choose its variant; 0: none */
 };
 
+/* What a profile is for. Some world of a search must have a fault with one of these impacts
+ * (sim/world/impact.h), or use this verb or check. Without either, the profile needs nothing. */
+struct random_purpose {
+    uint64_t impacts;
+    const char *word;
+    const char *missing; /* "no network fault had an effect" */
+};
+#define RANDOM_COMMON_PURPOSES(prefix)                                                        \
+    [prefix##NETWORK] = {IMPACTS_NETWORK, NULL, "no network fault had an effect"},            \
+    [prefix##CRASH] = {IMPACTS_CRASH, NULL, "no process crashed"},                            \
+    [prefix##DISK] = {IMPACTS_DISK, NULL, "no disk fault had an effect"},                     \
+    [prefix##CLOCK] = {IMPACT(CLOCK), NULL, "no clock fault had an effect"},                  \
+    [prefix##DAMAGE] = {IMPACT(DAMAGED) | IMPACT(SYNC_IGNORED), NULL, "no file was damaged"}, \
+    [prefix##ALL] = {IMPACTS_FAULTS, NULL, "no fault had an effect"}
+
 struct random_maker {
-    const char *const *profiles; /* names, ended by NULL */
-    uint32_t usual;              /* index of the default profile */
-    const char *const *kinds;    /* fault names, ended by NULL; bit i of a set stands for name i */
+    const char *const *profiles;           /* names, ended by NULL */
+    const struct random_purpose *purposes; /* by profile */
+    uint32_t usual;                        /* index of the default profile */
+    const char *const *kinds; /* fault names, ended by NULL; bit i of a set stands for name i */
     uint64_t (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
     /* Write the world into `out` (cleared first) as a scenario file, to be run with the same
      * seed. */
@@ -79,6 +96,8 @@ uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
 /* Append the lines of ask->base for the time after the faults, which are its `within` lines, or all
  * the others. Its `run` line is left out, since that gives the duration of the faults. */
 void random_put_base(const struct scenario *base, bool late, struct bytes *out);
+/* Append the `warmup` line of a world with programs; `until` is its condition, or NULL. */
+void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have
  * optional triggers (`fuzz triggers=optional`). */
 void random_write(const struct random_ask *ask, struct bytes *out);

@@ -314,7 +314,7 @@ void zk_service_lost(struct zk_run *zk, const struct zk_client *client)
 void zk_service_end(struct zk_run *zk)
 {
     if (!zk->has_door && !zk->has_asked) {
-        guest_check_is_off(zk->run, ZK_CHECK_ANSWERED, "no client sent a request");
+        guest_check_is_idle(zk->run, ZK_CHECK_ANSWERED, "no client sent a request");
     }
     for (uint32_t p = 0; p < zk->server_count; p++) {
         zk_budgets_check(zk, p);

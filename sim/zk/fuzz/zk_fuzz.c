@@ -426,6 +426,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     }
     write_cluster(&fuzz);
     write_clients(&fuzz);
+    random_put_warmup(ask, "leader ready", out);
     write_fuzz_line(&fuzz);
     fuzz_write_devices(&fuzz);
     fuzz_write_sasl(&fuzz);
@@ -465,8 +466,14 @@ static const struct random_rarity rarities[] = {
     {60, 0, 3, 0, {61}},
 };
 
+static const struct random_purpose purposes[ZK_FUZZ_PROFILES] = {
+    RANDOM_COMMON_PURPOSES(ZK_FUZZ_),
+    [ZK_FUZZ_RECONFIG] = {0, "reconfig", "no reconfiguration was requested"},
+    [ZK_FUZZ_SASL] = {0, "identity", "no SASL login was checked"}};
+
 const struct random_maker zk_fuzz = {
     .profiles = profile_names,
+    .purposes = purposes,
     .usual = ZK_FUZZ_ALL,
     .kinds = kind_names,
     .kinds_of = kinds_of,

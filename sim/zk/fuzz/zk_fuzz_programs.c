@@ -179,6 +179,7 @@ void fuzz_write_applications(struct fuzz *fuzz)
     if (base.clients == 0) {
         put_copies(fuzz);
     }
+    random_put_warmup(fuzz->ask, NULL, fuzz->out);
     if (!base.has_fuzz) {
         fuzz_print(fuzz, "fuzz      delay=[50..500]us..[600..20000]us\n");
     }

@@ -6,25 +6,55 @@
 /* The warnings of a run: lines that had no effect, and what a guest reports with guest_warn. None
  * of them changes the verdict, but `sim run --strict` fails for each. */
 
+static const struct scn_line *line_at(const struct run *run, uint32_t number)
+{
+    return number == 0 || number > run->scenario->line_count ? NULL
+                                                             : &run->scenario->lines[number - 1];
+}
+
+/* A full list gives up an optional entry, which could otherwise hide one that fails --strict. */
+static struct run_noop *free_entry(struct run *run)
+{
+    if (run->noop_count < RUN_NOOPS_MAX) {
+        return &run->noops[run->noop_count++];
+    }
+    for (uint32_t i = RUN_NOOPS_MAX; i-- > 0;) {
+        if (run->noops[i].optional) {
+            return &run->noops[i];
+        }
+    }
+    return NULL;
+}
+
 /* Keep one entry for each line and code, so that a repeated line cannot push out the others. */
 static void keep(struct run *run, const struct run_noop *like, struct span why)
 {
+    const struct scn_line *line = line_at(run, like->line);
+    uint32_t origin = !run->options.generated ? like->line
+                      : line == NULL          ? RUN_ASKED_ELSEWHERE
+                                              : run_origin(run, line);
     struct run_noop *noop;
     struct text text;
 
+    if (run->options.generated && origin == 0 && !like->warning) {
+        return;
+    }
     for (uint32_t i = 0; i < run->noop_count; i++) {
         noop = &run->noops[i];
-        if (noop->line == like->line && strcmp(noop->code, like->code) == 0 &&
-            (!like->warning || span_is(why, noop->why))) {
+        if (noop->line == like->line && noop->part == like->part &&
+            strcmp(noop->code, like->code) == 0 && (!like->warning || span_is(why, noop->why))) {
             noop->times++;
             return;
         }
     }
-    if (run->noop_count == RUN_NOOPS_MAX) {
+    noop = free_entry(run);
+    if (noop == NULL) {
         return;
     }
-    noop = &run->noops[run->noop_count++];
     *noop = *like;
+    noop->optional =
+        line != NULL && (line->waived || (!like->warning && !run_is_required(run, line)));
+    noop->origin = origin;
     noop->times = 1;
     noop->at_us = run->sim == NULL ? 0 : sim_now(run->sim);
     text_init(&text, noop->why, sizeof(noop->why));
@@ -45,34 +75,32 @@ void run_warn(struct run *run, const struct scn_line *line, const char *code, co
          span_text(why));
 }
 
-/* The commands of an interactive run come after the last line. */
-static bool has_worked(const struct run *run, const struct scn_line *line)
-{
-    return line->number < run->worked_count && run->worked[line->number];
-}
-
 void run_note_effect(struct run *run, const struct scn_line *line, uint64_t before)
 {
-    if (run->noop_times != before || line->number >= run->worked_count || has_worked(run, line)) {
-        return;
-    }
-    run->worked[line->number] = true;
-    for (uint32_t i = 0; i < run->noop_count; i++) {
-        run->noops[i].partial = run->noops[i].partial || run->noops[i].line == line->number;
+    if (run->noop_times == before) {
+        run_meet(run, line->number, 0);
     }
 }
 
-/* The faults and operations of a random world may find nothing to act on. Its expectations must
- * still be evaluated. */
-static bool is_optional(const struct run *run, const struct scn_line *line)
+bool run_is_required(const struct run *run, const struct scn_line *line)
 {
     const struct scn_line *fuzz = run->scenario->fuzz;
 
-    return fuzz != NULL && fuzz->args[SCN_FUZZ_TRIGGERS].number != 0 &&
-           (line->kind < SCN_WITHIN || line->kind > SCN_SOMETIMES);
+    if (run->options.generated) {
+        return run_origin(run, line) != 0;
+    }
+    return fuzz == NULL || fuzz->args[SCN_FUZZ_TRIGGERS].number == 0 || line->kind == SCN_CLUSTER ||
+           line->kind == SCN_CLIENT || line->kind == SCN_WARMUP ||
+           (line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES);
 }
 
 void run_noop_text(struct run *run, const struct scn_line *line, const char *code, const char *why)
+{
+    run_noop_part(run, line, 0, code, why);
+}
+
+void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, const char *code,
+                   const char *why)
 {
     char room[RUN_NOOP_WHY_MAX + 40];
     char value_room[64];
@@ -82,11 +110,11 @@ void run_noop_text(struct run *run, const struct scn_line *line, const char *cod
     run->noop_times++;
     keep(run,
          &(struct run_noop){.line = line->number,
+                            .part = part,
                             .code = code,
-                            .partial = has_worked(run, line),
-                            .optional = is_optional(run, line)},
+                            .partial = !run->over && run_is_met(run, line->number, 0)},
          span_text(why));
-    if (run->face.telling) {
+    if (run->face.telling && !run->over) {
         text_init(&text, room, sizeof(room));
         text_format(&text, "line %u has no effect: %s", line->number, why);
         text_init(&values, value_room, sizeof(value_room));

@@ -83,6 +83,7 @@ void sim_set_disk(struct sim *sim, uint32_t process, const struct sim_disk *disk
 
     ENSURE(disk->sync_min_us <= disk->sync_max_us);
     p->disk.set = *disk;
+    p->disk.changed = true;
     for (uint32_t i = 0; i < LANES; i++) {
         if (!sim_store_is_stalled(&p->disk, i / DEVICE_LANES)) {
             p->disk.lanes[i].waiting = false;
@@ -189,7 +190,13 @@ static struct sim_job *disk_job(struct sim *sim, struct sim_process *p, uint32_t
     uint32_t index = sim_device(&p->disk, effect->dir) * DEVICE_LANES + kind;
     struct sim_lane *lane = &p->disk.lanes[index];
     struct sim_job *job = sim_ring_push(sim, &lane->jobs);
+    bool failed = err == ERR_IO;
 
+    sim_impact_if(sim, failed && p->disk.set.eio, SIM_IMPACT_IO_FAILED, p->index, p->index);
+    sim_impact_if(sim, failed && p->disk.set.fail_sync, SIM_IMPACT_SYNC_FAILED, p->index, p->index);
+    sim_impact_if(sim, sim_store_is_stalled(&p->disk, index / DEVICE_LANES), SIM_IMPACT_STALLED,
+                  p->index, p->index);
+    sim_impact_if(sim, err == ERR_NO_SPACE, SIM_IMPACT_NO_SPACE, p->index, p->index);
     lane->last_due_us = due_us < lane->last_due_us ? lane->last_due_us : due_us;
     job->due_us = lane->last_due_us;
     job->asked_us = sim->now_us;
@@ -218,6 +225,7 @@ static uint64_t disk_due(struct sim *sim, const struct sim_process *p, const str
     const struct sim_disk *set = &p->disk.set;
     uint64_t draw = 0;
 
+    sim_impact_if(sim, p->disk.changed, SIM_IMPACT_SYNCED, p->index, p->index);
     if (sim->options.seed != 0 && set->sync_min_us != set->sync_max_us) {
         draw = sim_draw_next(sim, DRAW_SYNC, p->index, sim_hash(effect->name) + effect->dir);
     }
@@ -467,6 +475,11 @@ void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind
     sim->processes[process]->disk.glitch_nth = nth;
 }
 
+bool sim_has_glitch(const struct sim *sim, uint32_t process)
+{
+    return sim->processes[process]->disk.glitch_nth > 0;
+}
+
 uint64_t sim_glitch_us(const struct sim *sim, uint32_t process)
 {
     return sim->processes[process]->disk.glitch_us;
@@ -541,6 +554,8 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
         return;
     }
     if (p->disk.set.lie) {
+        sim_impact_if(sim, job->kind != FX_APPEND && job->kind != FX_READ, SIM_IMPACT_SYNC_IGNORED,
+                      p->index, p->index);
         if (job->kind == FX_SYNC || job->kind == FX_TRUNCATE) {
             job->file->told = job->mark;
             job->file->lied = true;
@@ -604,6 +619,7 @@ void sim_lane_due(struct sim *sim, struct sim_process *p, uint32_t index)
         return;
     }
     if (sim_store_is_stalled(&p->disk, index / DEVICE_LANES)) {
+        sim_impact_if(sim, true, SIM_IMPACT_STALLED, p->index, p->index);
         lane->waiting = true;
         return;
     }

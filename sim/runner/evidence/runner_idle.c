@@ -15,6 +15,14 @@ static bool is_optional(const struct run *run)
     return fuzz != NULL && fuzz->args[SCN_FUZZ_TRIGGERS].number != 0;
 }
 
+void run_put_ended(const struct run *run, const char *what, struct text *text)
+{
+    text_str(text, "the run ended at ");
+    scenario_print_time(text, (int64_t)(run->over ? run->end_us : sim_now(run->sim)));
+    text_format(text, ", before %s; %s", what,
+                run->ended_by_line ? "an `end` action stopped it" : MORE_TIME);
+}
+
 static void noop_ended(struct run *run, const struct scn_line *line, const char *code,
                        const char *what)
 {
@@ -22,10 +30,7 @@ static void noop_ended(struct run *run, const struct scn_line *line, const char 
     struct text text;
 
     text_init(&text, room, sizeof(room));
-    text_str(&text, "the run ended at ");
-    scenario_print_time(&text, (int64_t)sim_now(run->sim));
-    text_format(&text, ", before %s; %s", what,
-                run->ended_by_line ? "an `end` action stopped it" : MORE_TIME);
+    run_put_ended(run, what, &text);
     run_noop_text(run, line, code, room);
 }
 
@@ -64,19 +69,21 @@ static void idle_every(struct run *run, const struct run_every *every)
 {
     const struct scn_line *line = &run->scenario->lines[every->line_index];
     uint64_t now_us = sim_now(run->sim);
+    uint64_t until_us = run_time_us(run, line->until_us);
     char room[RUN_NOOP_WHY_MAX];
     struct text text;
 
     if (!has_actions(run->scenario, line)) {
         run_noop(run, line, RUN_NOOP_NO_ACTION);
-    } else if (every->round == 0 && line->until_us > 0 && every->due_us > line->until_us) {
+    } else if (every->round == 0 && line->until_us > 0 && every->due_us > until_us) {
         run_noop(run, line, RUN_NOOP_TOO_LATE);
     } else if (every->round == 0) {
         noop_ended(run, line, "not-reached", "the first repetition");
-    } else if (every->due_us <= line->until_us && now_us < line->until_us && !run->ended_by_line) {
+    } else if (line->until_us > 0 && every->due_us <= until_us && now_us < until_us &&
+               !run->ended_by_line) {
         text_init(&text, room, sizeof(room));
         text_str(&text, "this line is cut short: it repeats until ");
-        scenario_print_time(&text, (int64_t)line->until_us);
+        scenario_print_time(&text, (int64_t)until_us);
         text_str(&text, ", but the run ended at ");
         scenario_print_time(&text, (int64_t)now_us);
         text_str(&text, "; " MORE_TIME);
@@ -99,25 +106,6 @@ static void idle_traps(struct run *run)
             run_noop(run, trap->line, RUN_NOOP_NEVER_FIRED);
         }
     }
-}
-
-/* Without a `run` line, the run ends with its last line. The servers then never react to it. */
-static void idle_last_fault(struct run *run)
-{
-    if (run->last_fault == NULL || !run->worked[run->last_fault->number] ||
-        run->last_fault_us != sim_now(run->sim) || run->ended_by_line) {
-        return;
-    }
-    for (uint32_t i = 0; i < run->verdict_count; i++) {
-        const struct run_verdict *verdict = &run->verdicts[i];
-
-        if (verdict->line->kind == SCN_FINALLY ||
-            (verdict->line->kind == SCN_WITHIN && verdict->line > run->last_fault &&
-             verdict->at_us == run->last_fault_us)) {
-            return;
-        }
-    }
-    noop_ended(run, run->last_fault, "ends-at-fault", "any process could react to this fault");
 }
 
 /* ---- expectations ---- */
@@ -162,14 +150,23 @@ void guest_check_is_off(struct guest_run *run, uint32_t check, const char *why)
     }
 }
 
+void guest_check_is_idle(struct guest_run *run, uint32_t check, const char *why)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    if (check < SCN_CHECKS_MAX && whole->check_off[check] == NULL) {
+        whole->check_off[check] = why;
+        whole->idle_checks |= 1ull << check;
+    }
+}
+
 void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
 {
     const struct guest *guest = run->scenario->guest;
     char room[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    if (verdict->mark != RUN_HELD || verdict->line->condition.kind != SCN_IF_CHECKS ||
-        verdict->line->kind == SCN_WITHIN) {
+    if (verdict->mark != RUN_HELD || verdict->line->condition.kind != SCN_IF_CHECKS) {
         return;
     }
     for (uint32_t i = 0; i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
@@ -312,7 +309,6 @@ void run_find_idle(struct run *run)
     }
     idle_traps(run);
     run_rounds_idle(run);
-    idle_last_fault(run);
     for (uint32_t i = 0; i < run->verdict_count; i++) {
         idle_verdict(run, &run->verdicts[i]);
     }

@@ -22,6 +22,7 @@ void evidence_join(struct evidence *sum, const struct evidence *more)
     for (uint32_t i = 0; i < EVIDENCE_CHECKS; i++) {
         count_join(&sum->judged[i], more->judged[i]);
         sum->excused[i] += more->excused[i];
+        sum->off[i] += more->off[i];
     }
     sum->traced |= more->traced;
 }
@@ -86,7 +87,8 @@ void guest_check_meets(struct guest_run *run, uint32_t check, bool judged)
     struct run *whole = (struct run *)(void *)run;
     struct evidence *evidence = &whole->evidence;
 
-    if (check < EVIDENCE_CHECKS && judged && whole->check_off[check] == NULL) {
+    if (check < EVIDENCE_CHECKS && judged && whole->check_off[check] == NULL &&
+        !run_is_sabotaged(whole, run->guest->checks[check].name)) {
         count_join(&evidence->judged[check], (struct evidence_count){1, 1});
     } else if (check < EVIDENCE_CHECKS) {
         evidence->excused[check]++;
@@ -147,20 +149,40 @@ void run_count_trace(struct run *run, uint32_t kind)
 
 /* ---- servers that exit ---- */
 
-bool run_waits_for_exit(const struct scenario *scenario)
+static bool is_about_exit(const struct scenario *scenario, const struct scn_line *line)
 {
-    for (uint32_t i = 0; i < scenario->line_count; i++) {
-        const struct scn_line *line = &scenario->lines[i];
-        const struct scn_condition *condition = &line->condition;
+    const struct scn_condition *condition = &line->condition;
 
-        if (line->kind == SCN_NEVER) {
-            continue;
-        }
-        if ((line->pattern != NULL && line->pattern->at == SIM_AT_HALT) ||
+    return line->kind != SCN_NEVER &&
+           ((line->pattern != NULL && line->pattern->at == SIM_AT_HALT) ||
             (condition->words.len > 0 && condition->kind == SCN_IF_STATE &&
              condition->index == (condition->negated ? SCN_STATE_UP : SCN_STATE_DOWN)) ||
             (condition->words.len > 0 && condition->kind == SCN_IF_GUEST &&
-             strcmp(scenario->guest->conditions[condition->index].name, "halted") == 0)) {
+             strcmp(scenario->guest->conditions[condition->index].name, "halted") == 0));
+}
+
+bool run_waits_for_exit(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        if (is_about_exit(scenario, &scenario->lines[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool run_expects_exit(struct run *run, uint32_t process)
+{
+    const struct run_where where = {.self = process, .peer = SIM_NONE};
+
+    for (uint32_t i = 0; i < run->scenario->line_count; i++) {
+        const struct scn_line *line = &run->scenario->lines[i];
+        const struct scn_roles *roles =
+            line->pattern != NULL ? &line->pattern->who : &line->condition.roles;
+
+        if (is_about_exit(run->scenario, line) &&
+            (roles->count == 0 ? process < run->server_count
+                               : run_in(run, roles, &where, process))) {
             return true;
         }
     }
@@ -218,20 +240,35 @@ bool run_checks_had_input(const struct guest *guest, const struct run_report *re
 }
 
 /* A check that counts nothing smaller has one opportunity in each run. */
-static void count_whole_run(const struct run *run, struct evidence *evidence)
+static struct evidence_count judged_by(const struct run *run, uint32_t check)
 {
     const struct guest *guest = run->scenario->guest;
-    struct evidence_count input = evidence->counts[EVIDENCE_OBSERVED];
+    struct evidence_count input = run->evidence.counts[EVIDENCE_OBSERVED];
+    bool judged;
 
-    count_join(&input, evidence->counts[EVIDENCE_ACKNOWLEDGED]);
-    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
-        bool judged = run->check_off[i] == NULL && (run->undecided_checks >> i & 1) == 0 &&
-                      (input.all > 0 || guest->trace_event_count == 0);
+    if ((run->counted_checks >> check & 1) != 0) {
+        return run->evidence.judged[check];
+    }
+    count_join(&input, run->evidence.counts[EVIDENCE_ACKNOWLEDGED]);
+    judged = run->check_off[check] == NULL && (run->undecided_checks >> check & 1) == 0 &&
+             (input.all > 0 || guest->trace_event_count == 0) &&
+             !run_is_sabotaged(run, guest->checks[check].name);
+    return (struct evidence_count){judged, judged && input.late > 0};
+}
 
+bool run_check_has_judged(const struct run *run, uint32_t check)
+{
+    return judged_by(run, check).all > 0;
+}
+
+static void count_whole_run(const struct run *run, struct evidence *evidence)
+{
+    for (uint32_t i = 0; i < run->scenario->guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        evidence->judged[i] = judged_by(run, i);
         if ((run->counted_checks >> i & 1) == 0) {
-            evidence->judged[i] = (struct evidence_count){judged, judged && input.late > 0};
-            evidence->excused[i] = !judged;
+            evidence->excused[i] = evidence->judged[i].all == 0;
         }
+        evidence->off[i] = run->check_off[i] != NULL && (run->idle_checks >> i & 1) == 0;
     }
 }
 

@@ -1,0 +1,322 @@
+/* runner_review.c - reports the obligations that are still open at the end of a run. */
+#include "sim/runner/runner_in.h"
+
+#include "base/hash.h"
+#include "sim/scenario/param_limits.h"
+
+#define MARK     "; add `optional` if that is intended"
+#define REACT_US 20000u /* a run must continue so long after a fault */
+
+/* ---- which lines the user has asked for ---- */
+
+static bool is_same_line(const struct scn_line *one, const struct scn_line *other)
+{
+    if (one->kind != other->kind || one->token_count != other->token_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < one->token_count; i++) {
+        if (!span_equal(one->tokens[i].text, other->tokens[i].text) ||
+            !span_equal(one->tokens[i].key, other->tokens[i].key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The generator adds words to the `cluster` and `fuzz` lines. */
+uint32_t run_origin(const struct run *run, const struct scn_line *line)
+{
+    const struct scenario *base = run->options.base;
+
+    for (uint32_t i = 0; base != NULL && line->token_count > 0 && i < base->line_count; i++) {
+        const struct scn_line *own = &base->lines[i];
+
+        if (is_same_line(own, line) ||
+            (own->kind == line->kind &&
+             (line->kind == SCN_CLUSTER || line->kind == SCN_FUZZ || line->kind == SCN_WARMUP))) {
+            return own->number;
+        }
+    }
+    return line->kind == SCN_CLUSTER || line->kind == SCN_CLIENT || line->kind == SCN_WARMUP
+               ? RUN_ASKED_ELSEWHERE
+               : 0;
+}
+
+static bool is_reported(const struct run *run, uint32_t line)
+{
+    for (uint32_t i = 0; i < run->noop_count; i++) {
+        if (run->noops[i].line == line && run->noops[i].part == 0 && !run->noops[i].partial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report(struct run *run, const struct scn_line *line, uint32_t part, const char *code,
+                   const struct text *why)
+{
+    run_noop_part(run, line, part, code, why->at);
+}
+
+/* ---- faults and operations ---- */
+
+static const char *missing_impact(uint64_t impacts)
+{
+    static const char *const words[] = {
+#define X(name, missing) missing,
+        SIM_IMPACT_MAP(X)
+#undef X
+    };
+
+    return impacts == 0 ? "it found nothing to act on" : words[__builtin_ctzll(impacts)];
+}
+
+/* A line may have waited for the reaction, and `finally` may be about the immediate result. */
+static bool is_too_late(const struct run *run, const struct scn_verb *fault, uint64_t since_us)
+{
+    if (fault->fault == SCN_END || run->obligations.wait_ended_us > since_us ||
+        since_us + (scn_breaks(fault->fault) ? REACT_US : 1) <= run->end_us) {
+        return false;
+    }
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        const struct run_verdict *verdict = &run->verdicts[i];
+
+        if ((verdict->line->kind == SCN_WITHIN || verdict->line->kind == SCN_FINALLY) &&
+            verdict->at_us == since_us) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* One report is enough for the lines that wait for each other, and for their actions. */
+static bool is_explained_above(const struct run *run, const struct scn_line *line)
+{
+    const struct scn_line *head =
+        line->kind == SCN_ACTION ? &run->scenario->lines[line->parent] : line;
+
+    if (head->kind == SCN_WHENEVER && head->optional) {
+        return true;
+    }
+    for (uint32_t i = 0; i < run->chain_count; i++) {
+        const struct run_chain *chain = &run->chains[i];
+
+        if (chain->next < chain->last && run->steps[chain->next] < head->number &&
+            head->number <= run->steps[chain->last - 1] + 1 &&
+            (is_reported(run, run->steps[chain->next] + 1) ||
+             (chain->next + 1 < chain->last &&
+              is_reported(run, run->steps[chain->next + 1] + 1)))) {
+            return true;
+        }
+    }
+    return is_reported(run, head->number);
+}
+
+static void review_action(struct run *run, const struct scn_line *line, struct text *why)
+{
+    const struct run_obligation *it = run_obligation_of(run, line->number);
+    const struct scn_verb *fault = line->action->fault;
+    bool met = (it->met & 1) != 0;
+
+    if (!it->reached) {
+        text_str(why, "its action never ran, because the wait above it ended first" MARK);
+        if (!is_explained_above(run, line)) {
+            report(run, line, 0, "not-reached", why);
+        }
+    } else if (fault != NULL && is_too_late(run, fault, it->since_us)) {
+        run_put_ended(run, "any process could react to this fault", why);
+        report(run, line, 0, "ends-at-fault", why);
+    } else if (fault != NULL && line->action->for_no_time) {
+        text_str(why, "`for 0s` ends the fault as it begins; give it a duration, such as 1us");
+        report(run, line, 0, "no-duration", why);
+    } else if (!met) {
+        text_format(why, "%s" MARK, missing_impact(it->awaited));
+        report(run, line, 0, "no-impact", why);
+    }
+}
+
+/* ---- set-up lines ---- */
+
+static void review_param(struct run *run, const struct scn_line *line, uint32_t param)
+{
+    const struct guest_param *params = line->kind == SCN_LINK   ? scn_link_params
+                                       : line->kind == SCN_DISK ? scn_disk_params
+                                                                : scn_fuzz_params;
+    uint64_t impacts = run_param_impacts(line, param);
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    if (impacts == 0 || run_is_met(run, line->number, param + 1)) {
+        return;
+    }
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s= did nothing, because %s" MARK, params[param].name,
+                missing_impact(impacts));
+    report(run, line, param + 1, "no-impact", &why);
+}
+
+static void review_program(struct run *run, const struct scn_line *line, uint32_t process)
+{
+    const char *name = run_process_name(run, process);
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (sim_is_program(run->sim, process) && !guest_set_has(&run->obligations.programs, process)) {
+        text_format(
+            &why,
+            "the program of %s never sent a message, and printed no line that the file "
+            "checks; check its command, or use `sim run --trace messages` to see its output",
+            name);
+        /* The numbers of processes differ between random worlds, but their names do not. */
+        report(run, line, (uint32_t)hash_bytes(span_text(name), 0) | RUN_PARTS, "program-idle",
+               &why);
+    } else if (line->kind == SCN_CLIENT && !run->options.generated &&
+               sim_incarnation(run->sim, process) == 0) {
+        text_format(&why, "the run ended before %s was started", name);
+        report(run, line, 0, "not-reached", &why);
+    } else if (line->kind == SCN_CLIENT && !sim_is_program(run->sim, process) &&
+               line->args[run->scenario->guest->client_option_count + SCN_CLIENT_SUPERVISOR]
+                   .given) {
+        text_str(&why, "supervisor= applies only to unmodified programs");
+        report(run, line, 1, "ignored-option", &why);
+    }
+}
+
+static void review_cluster(struct run *run, const struct scn_line *line)
+{
+    const struct guest *guest = run->scenario->guest;
+    bool has_builtin = false;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
+        if (p < run->server_count) {
+            review_program(run, line, p);
+        }
+    }
+    for (uint32_t i = 0; i < guest->option_count; i++) {
+        if ((guest->options[i].flags & PARAM_MATCHED) != 0 && run->options_given[i].given &&
+            (run->obligations.options >> i & 1) == 0) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why, "no server printed the text of %s=" MARK, guest->options[i].name);
+            report(run, line, i + 2, "ignored-option", &why);
+        }
+    }
+    if (run->scenario->common_args[SCN_CLUSTER_MEMORY].given && !has_builtin) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "memory= does not apply to unmodified programs");
+        report(run, line, 1, "ignored-option", &why);
+    }
+}
+
+static void review_warmup(struct run *run, const struct scn_line *line, struct text *why)
+{
+    if (run->warmup.up) {
+        text_str(why, "the service was up only at ");
+        scenario_print_time(why, (int64_t)(run->warmup.up_us / 1000 * 1000));
+        text_str(why, ", and no fault hit it later; write a `warmup` line with a longer time");
+    } else if (line->condition.words.len > 0) {
+        text_format(why, "the service was never up: `%.*s` never became true",
+                    (int)line->condition.words.len, (const char *)line->condition.words.at);
+    } else {
+        text_format(why, "the service was never up: %s",
+                    run->scenario->guest->service != NULL || !run->output.has_program
+                        ? "no operation was acknowledged"
+                        : "no program sent a message or printed a line that the file checks");
+    }
+    report(run, line, 0, "not-up", why);
+}
+
+/* ---- expectations ---- */
+
+static void review_checks(struct run *run, const struct scn_line *line)
+{
+    const struct guest *guest = run->scenario->guest;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t i = 0; i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
+        if ((line->condition.checks >> i & 1) != 0 && !run_check_has_judged(run, i)) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why, "the check %s had nothing to judge, so it could not fail" MARK,
+                        guest->checks[i].name);
+            report(run, line, i + 1, "not-judged", &why);
+        }
+    }
+}
+
+static void review_expectation(struct run *run, const struct scn_line *line, struct text *why)
+{
+    const struct run_obligation *it = run_obligation_of(run, line->number);
+
+    if (line->condition.kind == SCN_IF_CHECKS) {
+        review_checks(run, line);
+    } else if ((it->met & 1) == 0 && line->kind != SCN_SOMETIMES &&
+               !is_explained_above(run, line)) {
+        text_str(why, it->lacks == NULL ? "it was never evaluated" : it->lacks);
+        report(run, line, 0, it->lacks == NULL ? "not-reached" : "no-subject", why);
+    }
+}
+
+/* ---- all lines ---- */
+
+static void review_line(struct run *run, const struct scn_line *line)
+{
+    const struct run_obligation *it = run_obligation_of(run, line->number);
+    bool met = (it->met & 1) != 0;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (line->action != NULL) {
+        review_action(run, line, &why);
+    } else if (line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES) {
+        review_expectation(run, line, &why);
+    } else if (line->kind == SCN_CLUSTER) {
+        review_cluster(run, line);
+    } else if (line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_FUZZ) {
+        for (uint32_t param = 0; param < SCN_FUZZ_PARAMS; param++) {
+            review_param(run, line, param);
+        }
+    } else if ((line->kind == SCN_CLOCK || line->kind == SCN_FILE) && !met) {
+        text_format(&why, "%s" MARK, missing_impact(it->awaited));
+        report(run, line, 0, "no-impact", &why);
+    } else if (line->kind == SCN_WARMUP && !met) {
+        review_warmup(run, line, &why);
+    } else if (line->kind == SCN_BUGGIFY && scenario_buggify_ppm(run->scenario, line->name) > 0 &&
+               (!sim_has_buggified(run->sim, line->name))) {
+        text_str(&why, "no process took that branch" MARK);
+        report(run, line, 0, "no-impact", &why);
+    }
+}
+
+void run_review(struct run *run)
+{
+    const struct scenario *scenario = run->scenario;
+    uint32_t client = 0;
+
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        if (line->kind != SCN_BLANK && !line->lost && run_is_required(run, line) &&
+            !is_reported(run, line->number)) {
+            review_line(run, line);
+        }
+    }
+    if (scenario->cluster == NULL) {
+        review_cluster(run, &(struct scn_line){.kind = SCN_CLUSTER});
+    }
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        const struct scn_name *name = &scenario->names[i];
+
+        if (name->kind == SCN_NAME_CLIENT) {
+            const struct scn_line *line = &scenario->lines[name->line - 1];
+
+            review_program(
+                run, line->kind == SCN_CLIENT ? line : &(struct scn_line){.kind = SCN_CLUSTER},
+                run->client_process[client++]);
+        }
+    }
+}

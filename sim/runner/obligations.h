@@ -1,0 +1,85 @@
+/* obligations.h - everything that a scenario asks for starts as not yet tested.
+ *
+ * An obligation is a line, or one part of a line, such as an option or a named check. Only the code
+ * that has the effect meets it. run_review reports those that are still open at the end, so a
+ * forgotten call causes a false warning, and never a false pass (docs/verdicts.md). */
+#ifndef SIM_RUNNER_OBLIGATIONS_H
+#define SIM_RUNNER_OBLIGATIONS_H
+
+#include "sim/runner/runner.h"
+#include "sim/world/impact.h"
+#include "sim/world/program.h"
+
+#define RUN_PARTS 64u /* of one line; the line as a whole is part 0 */
+
+struct run_wait;
+struct run_obligation {
+    uint64_t met;      /* bit i: part i */
+    uint64_t awaited;  /* the impacts for which part 0 has waited */
+    bool reached;      /* its action has run */
+    uint64_t since_us; /* when part 0 was met; until then, when its action last ran */
+    const char *lacks; /* of an expectation: why its last evaluation had no subject */
+};
+struct run_obligations {
+    struct run_obligation *lines; /* by line number; 0 is for what no line asks for */
+    uint32_t count;
+    struct run_wait *waits;
+    struct guest_set programs; /* those that have done their job */
+    uint64_t options;          /* bit i: guest->options[i] has matched */
+    uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
+    uint64_t tested;           /* the impacts of the faults so far */
+};
+
+/* ---- runner_obligations.c ---- */
+void run_obligations_make(struct run *run);
+/* Wait for the impacts that the set-up lines and the programs must have. */
+void run_obligations_begin(struct run *run);
+/* The commands of an interactive run come after the last line, and get a NULL. */
+struct run_obligation *run_obligation_of(const struct run *run, uint32_t line);
+bool run_is_met(const struct run *run, uint32_t line, uint32_t part);
+void run_meet(struct run *run, uint32_t line, uint32_t part);
+/* The action of this line runs now. */
+void run_reach(struct run *run, const struct scn_line *line);
+/* Call this before applying the fault of the running action, for each direction of a link. For a
+ * process, `from` and `to` are equal. The first impact of that fault there meets the line. */
+void run_await(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to);
+/* The fault of this line has ended there. For line 0, all faults with these impacts have. */
+void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to);
+/* The impacts that a parameter of a `link`, `disk` or `fuzz` line must have; 0 if it needs none. */
+uint64_t run_param_impacts(const struct scn_line *line, uint32_t param);
+/* A program has sent something, or has printed a line or ended as the file expects. */
+void run_program_works(struct run *run, uint32_t process);
+/* True if a test has turned off the fault or the check with this name: see run_options.sabotage. */
+bool run_is_sabotaged(const struct run *run, const char *name);
+
+/* ---- runner_subject.c ---- */
+/* Meet an expectation that is being evaluated now, if it has a subject. */
+void run_meet_expectation(struct run *run, const struct scn_line *line);
+/* A program sends or receives a message, which may have a name that a condition is about. */
+void run_find_names(struct run *run, const struct sim_event *event);
+
+/* ---- runner_review.c ---- */
+/* Report the open obligations of a run that has passed. */
+void run_review(struct run *run);
+/* In a random world: the number of the equal line in options.base, RUN_ASKED_ELSEWHERE for a line
+ * that the user's options have caused, or 0 if the generator has made it up. */
+uint32_t run_origin(const struct run *run, const struct scn_line *line);
+
+/* ---- runner_warmup.c ---- */
+struct run_warmup {
+    bool waiting;       /* the timed lines have not begun */
+    bool up;            /* the service has come up */
+    uint64_t up_us;     /* when it did */
+    uint64_t origin_us; /* the times of the lines count from here */
+};
+/* Begin the timed lines and the random faults, now or after the warm-up. */
+void run_warmup_begin(struct run *run);
+/* An operation was acknowledged, or a program has done its job. */
+void run_warmup_progress(struct run *run);
+/* Evaluate the condition of the `warmup` line, while run_warmup_asks. */
+bool run_warmup_asks(const struct run *run);
+void run_warmup_poll(struct run *run);
+/* The time of the world for a time in a line. During the warm-up, this is the latest possible. */
+uint64_t run_time_us(const struct run *run, uint64_t time_us);
+
+#endif

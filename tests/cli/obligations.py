@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""Tests that what a file or an option asks for counts only when it has happened (docs/verdicts.md).
+
+usage: obligations.py PROGRAM
+"""
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from support.checks import finish, verify, verify_run
+
+PROGRAM = os.path.realpath(sys.argv[1])
+START = 'cluster zookeeper voters=3; client c1 servers=s1; when leader ready as L; when connected c1; '
+WRITE = 'at +0s c1 create /a as w1; within 5s expect w1 is acknowledged'
+
+# The code of the open obligation, and lines in which the last one that ends with ! has it.
+OPEN = [
+    ('no-impact', 'at +1s eio s1 for 10ms !; at +1s'),
+    ('no-impact', 'at +1s heal !; at +1s'),
+    ('no-impact', 'at +1s repair s1 !; at +1s'),
+    ('no-impact', 'at +100ms cut s1 <-> c1 !; at +1ms heal; at +1ms cut s1 <-> c1 for 50ms; ' + WRITE),
+    ('no-impact', 'at +1s full s1 !; at +1ms repair s1; at +1ms full s1 for 1s; at +0s c1 create /a; at +1s'),
+    ('no-impact', 'at +1s break c1 <-> s2 !; at +1s'),
+    ('no-impact', 'link lose=1ppm !; fuzz seeds=1..1; run 1s'),
+    ('no-impact', 'disk keep=50% !; at +1s'),
+    ('no-duration', 'at +1s crash s2 for 0s !; at +1s'),
+    ('ends-at-fault', 'at +1s crash L !; at +1ms end; finally expect c1 is up'),
+    ('not-reached', 'within 1s await s1 is down;     crash L !; at +1s'),
+    ('no-subject', 'at +0s isolate c1; at +0s c1 create /a as w1; at +100ms; never expect w1 is failed !'),
+    ('no-subject', 'at +0s pause L; at +30s; finally expect L is leading !'),
+    ('not-judged', WRITE + '; always expect client-notified !'),
+    ('check-off', 'at +0s allow-fork; within 1s expect committed-kept !'),
+    ('not-up', 'warmup 1s until s1 is down !; at +1s'),
+]
+
+
+def sim(words):
+    return subprocess.run([PROGRAM, 'sim', *shlex.split(words)], capture_output=True, text=True, stdin=subprocess.DEVNULL,
+                          check=False)
+
+
+def expect(words, code, text=''):
+    done = sim(words)
+    verify_run(text, done.returncode == code and text in done.stdout + done.stderr, done)
+    return done
+
+
+def scenario(lines):
+    Path('a.scn').write_text(lines.replace('; ', '\n') + '\n')
+    return 'a.scn'
+
+
+def app(script):
+    return '--program ' + shlex.quote('app=sh -c ' + shlex.quote(script))
+
+
+def summary(words, path):
+    Path(path).write_text(sim(f'fuzz --json --quiet --plain --jobs 1 {words}').stdout)
+    return json.loads(Path(path).read_text())
+
+
+def open_lines():
+    for code, lines in OPEN:
+        number = [line.endswith('!') for line in (START + lines).split('; ')].index(True) + 1
+        file = scenario(START + lines.replace(' !', ''))
+        run = json.loads(expect(f'run --json {file}', 0).stdout.splitlines()[0])
+        found = {(it['code'], it['line']) for it in run['no_effect'] + run['warnings']}
+        verify(found == {(code, number)}, lines, found)
+        expect(f'run --strict {file}', 2, f'a.scn:{number}:')
+        expect('run --strict ' + scenario(START + lines.replace('!', 'optional')), 0)
+
+
+def optional_as_data():
+    expect('run --strict ' + scenario(START + 'at +0s c1 create /a optional; within 1s expect value /a "optional"'), 0)
+
+
+def any_seed_is_enough():
+    file = scenario(START + 'fuzz seeds=1..8 crash=0..1 down=1s; run 3s')
+    codes = {sim(f'run --strict --seed {seed} {file}').returncode for seed in range(1, 9)}
+    verify(codes == {0, 2}, 'single seeds', codes)
+    expect(f'run --strict {file}', 0)
+
+
+def break_before_a_reply():
+    expect('run --strict ' + scenario(START + 'at +10ms c1 create /a as w1; before c1 receives REPLY;     break c1 <-> all; '
+                                      'within 5s expect w1 is unknown; within 5s expect connected c1'), 0)
+
+
+def applications():
+    lines = 'cluster zookeeper voters=1; client c1 program=app%s; at 1s pause s1 for 1ms; run 10s; always expect exclusive "in" "out"'
+    dies = app('echo in; sleep 3; echo out; exit 1')
+    expect(f'run --strict {scenario(lines % "")} {dies}', 2, 'supervisor=')
+    expect(f'run --strict {scenario(lines % " supervisor=2s")} {dies}', 0, 'start by its supervisor')
+    expect(f'run --strict {scenario(lines % "" + "; at 9s start c1")} {dies}', 0)
+    expect(f'run --strict {scenario("cluster zookeeper voters=1; client c1 program=app; run 1s")} --program app=true', 2, 'a.scn:2:')
+    file = scenario('cluster zookeeper voters=1; client c1 program=app; run 1s; always expect increasing "n" strictly')
+    for numbers, code in ('1.5 1.3', 1), ('1.50 1.5', 1), ('-0.1 -0.2', 1), ('-0.5 0.25 1 1.05 1.1 2.', 0):
+        expect(f'run --strict {file} ' + app(f'for n in {numbers}; do echo n $n; done'), code)
+    creates = '--program ' + shlex.quote(f'app={PROGRAM} cli -server {{hosts}} create /made')
+    lines = 'cluster zookeeper voters=1; client c1 program=app start=1s; run 3s; '
+    expect(f'run --strict {scenario(lines + "finally expect present /made")} {creates}', 0)
+    expect(f'run --strict {scenario(lines + "never expect present /misspelt")} {creates}', 2, 'a.scn:4:')
+
+
+def warm_up():
+    file = scenario('cluster zookeeper voters=1; client c1 program=app; warmup 60s; at 1s crash c1; run 2s; '
+                    'finally expect printed c1 "ready"')
+    run = json.loads(expect(f'run --strict --json {file} ' + app('sleep 21; echo ready; sleep 99'), 0).stdout.splitlines()[0])
+    verify(23 <= run['sim_seconds'] < 24, 'the times count from the end of the warm-up', run['sim_seconds'])
+    worlds = [sim(f'fuzz --print --program app=true --seeds {seed}..{seed}').stdout for seed in range(1, 41)]
+    cold = sum('warmup    0' in world for world in worlds)
+    verify(all('warmup' in world for world in worlds) and 1 <= cold <= 10, 'worlds with faults during the first start', cold)
+
+
+def campaigns():
+    fuzz = 'fuzz --strict --plain --jobs 1 --seeds 1..3 '
+    expect(fuzz + '--program app=true', 2, 'never up')
+    for profile, kind in ('sasl', 'sasl'), ('damage', 'decay'), ('reconfig', 'reconfig'):
+        expect(fuzz + f'--profile {profile} --omit {kind}', 2, f'the profile {profile} tested nothing')
+        expect(f'fuzz --strict --plain --jobs 1 --seeds 1..12 --profile {profile}', 0)
+    prints = app('while sleep 20; do echo acquired; done')
+    lines = 'never expect printed clients "Traceback"; within 60s expect printed clients "acquired" again'
+    expect(f'{fuzz} {scenario(lines)} {prints}', 0)
+    expect(f'{fuzz} {scenario(lines + "; at 5s eio c1 for 1s")} {prints}', 2, 'a.scn:3:')
+    expect('fuzz --plain --seeds 1..1 --profile quiet --program servers=binary', 0, 'checks off: vote-truth')
+
+
+def merges():
+    idle = [summary(f'--profile sasl --omit sasl --seeds {seed}..{seed}', f'{seed}.json') for seed in (1, 2)]
+    verify(all(it['obligations']['open'] for it in idle), 'open obligations', idle)
+    expect('fuzz --merge --strict 1.json 2.json', 2, 'the profile sasl tested nothing')
+    has_open = {bool(summary(f'--profile damage --seeds {seed}..{seed}', f'{seed}.json')['obligations']['open']): seed
+                for seed in range(1, 16)}
+    verify(len(has_open) == 2, 'worlds with and without damage', has_open)
+    expect('fuzz --merge --strict ' + ' '.join(f'{seed}.json' for seed in has_open.values()), 0)
+
+    summary('--seeds 1..3', 'a.json')
+    summary('--seeds 3..5', 'b.json')
+    verify(json.loads(expect('fuzz --merge --json a.json a.json', 0).stdout)['seeds'] == 3, 'a retry counts once')
+    expect('fuzz --merge a.json b.json', 2, 'in an earlier one')
+    for seed, script in (1, 'exit 1'), (2, 'exit 2'):
+        Path('app.sh').write_text(script)
+        summary(f"--seeds {seed}..{seed} --program 'app=sh app.sh'", f'{seed}.json')
+    summary('--seeds 2..2 --program app=false', 'other.json')
+    expect('fuzz --merge 1.json', 1, "--program 'app=sh app.sh'")
+    expect('fuzz --merge 1.json 2.json', 2, 'the files of its programs')
+    expect('fuzz --merge 1.json other.json', 2, '--program or --guest')
+
+
+with tempfile.TemporaryDirectory() as work:
+    os.chdir(work)
+    for test in [open_lines, optional_as_data, any_seed_is_enough, break_before_a_reply, applications, warm_up, campaigns, merges]:
+        test()
+finish()
