@@ -261,6 +261,9 @@ def limits():
 print(attempt(os.link, 'a', 'b'), attempt(os.symlink, 'a', 'b'), attempt(put, 'a', 'x', 20 << 30),
       attempt(rename, 'a', 'd' * 200 + '/' + 'a' * 100), attempt(os.open, '.', os.O_TMPFILE | os.O_RDWR))'''),
            ['EPERM EPERM EFBIG ENAMETOOLONG ENOTSUP'])
+    expect('a sparse file, and a link to an unnamed one', results('''put('a', '\\0', 20 << 30)
+os.link('/proc/self/fd/%d' % os.open('/tmp', os.O_TMPFILE | os.O_RDWR), '/tmp/b', src_dir_fd=0)
+print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'])
 
 
 # ---- programs with a bug ----

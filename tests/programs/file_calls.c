@@ -280,7 +280,7 @@ static void call_direct(long file)
         if (CALL(pwrite64, file, fill(), ONE_OF(4096, 8192, 100), at) > 0) {
             CALL(pread64, file, (long)data, ONE_OF(4096, 100), at);
         }
-        CALL(fcntl, file, F_SETFL, 0);
+        forget_time(CALL(fcntl, file, F_SETFL, 0), (int)file); /* ext4 sets it before it fails */
     }
 }
 

@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
+#include "sim/world/impact.h"
+
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -98,6 +100,11 @@ static size_t file_fitting_bytes(const struct kernel *kernel, const struct node 
     return end - offset < len ? end - offset : len;
 }
 
+static bool is_zeros(const uint8_t *bytes, size_t len)
+{
+    return bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0;
+}
+
 /* The simulator writes through a copy of the descriptor, which saves a stop. */
 static int64_t file_write_at(struct thread *thread, struct object *file,
                              const struct transfer *transfer, uint64_t offset, size_t len)
@@ -110,7 +117,8 @@ static int64_t file_write_at(struct thread *thread, struct object *file,
     if (bytes == NULL) {
         return -EFAULT;
     }
-    if (offset > node->stored + HOLE_BYTES_MAX && offset <= (uint64_t)INT64_MAX - len) {
+    if (offset > node->stored + HOLE_BYTES_MAX && offset <= (uint64_t)INT64_MAX - len &&
+        !is_zeros(bytes, len)) {
         return unsupported(thread, EFBIG, "a data file with a hole of more than 1 GiB",
                            "configure smaller files");
     }
@@ -131,6 +139,7 @@ static int64_t file_write_at(struct thread *thread, struct object *file,
 static int64_t file_write(struct thread *thread, struct object *file,
                           const struct transfer *transfer)
 {
+    const struct kernel *kernel = thread->kernel;
     const struct node *node = file->node;
     size_t len = transfer->len < WRITE_BYTES_MAX ? transfer->len : WRITE_BYTES_MAX;
     int64_t result = file_borrow(thread, file);
@@ -144,8 +153,14 @@ static int64_t file_write(struct thread *thread, struct object *file,
     if ((file->flags & O_DIRECT) != 0 && !transfer_is_aligned(transfer, offset)) {
         return -EINVAL;
     }
-    if (volume_is_full(thread->kernel, node)) {
-        len = file_fitting_bytes(thread->kernel, node, offset, len);
+    if (volume_is_full(kernel, node)) {
+        const size_t fitting = file_fitting_bytes(kernel, node, offset, len);
+
+        if (fitting > 0 && fitting < len) {
+            sim_report_impact(kernel->run->sim, SIM_IMPACT_NO_SPACE, kernel->number,
+                              kernel->number);
+        }
+        len = fitting;
     }
     result = volume_check(thread, node, len == 0);
     if (result != 0) {

@@ -77,6 +77,38 @@ static bool is_hidden(const char *path)
     return path_begins(path, "/proc/") || path_begins(path, "/sys/");
 }
 
+/* Runtimes and libraries read these for their metrics and tuning. */
+static bool is_probed(const char *path)
+{
+    static const char *const names[] = {
+        "auxv",         "cgroup",    "cgroups", "comm",       "coredump_filter", "cpuinfo",
+        "filesystems",  "if_inet6",  "io",      "ipv6_route", "limits",          "loadavg",
+        "meminfo",      "mountinfo", "mounts",  "netstat",    "oom_score_adj",   "smaps",
+        "smaps_rollup", "stat",      "statm",   "status",     "uptime",          "version"};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(names); i++) {
+        if (strcmp(strrchr(path, '/') + 1, names[i]) == 0) {
+            return true;
+        }
+    }
+    return path_begins(path, "/sys/") || path_begins(path, "/proc/sys/");
+}
+
+static int64_t open_hidden(struct thread *thread, const char *path)
+{
+    char room[80];
+    struct text what;
+
+    if (is_probed(path)) {
+        return unsupported_probe(thread, ENOENT, "statistics and settings in /proc or /sys",
+                                 "sandboxes often hide them");
+    }
+    text_init(&what, room, sizeof(room));
+    text_str(&what, "the file ");
+    text_quoted(&what, span_text(path));
+    return unsupported(thread, ENOENT, room, NO_ADVICE);
+}
+
 static int64_t open_check(struct thread *thread, const struct place *place, int flags)
 {
     if (place->node == NULL) {
@@ -170,7 +202,7 @@ static int64_t open_path(struct thread *thread, struct path path, int flags)
         return descriptor_open(thread, object, flags);
     }
     if (is_hidden(place.path)) {
-        return -ENOENT;
+        return open_hidden(thread, place.path);
     }
     return open_on_host(thread, path, &place, flags);
 }
@@ -303,23 +335,16 @@ HANDLER(unlinkat)
     return remove_path(thread, path_in_folder(thread, 0, false), flags);
 }
 
-static int64_t places_find(const struct thread *thread, struct path old, struct path new,
-                           struct place *from, struct place *to)
-{
-    int64_t result = place_find_changed(thread, old, from);
-
-    if (result != 0) {
-        return result;
-    }
-    return place_find_changed(thread, new, to);
-}
-
 static int64_t rename_path(struct thread *thread, struct path old, struct path new, uint32_t flags)
 {
     struct place from;
     struct place to;
-    int64_t result = places_find(thread, old, new, &from, &to);
+    int64_t result = place_find_changed(thread, old, &from);
 
+    if (result != 0) {
+        return result;
+    }
+    result = place_find_changed(thread, new, &to);
     if (result != 0) {
         return result;
     }
@@ -375,8 +400,12 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
 {
     struct place from;
     struct place to;
-    int64_t result = places_find(thread, old, new, &from, &to);
+    int64_t result = place_find(thread, old, &from);
 
+    if (result != 0) {
+        return result;
+    }
+    result = place_find_changed(thread, new, &to);
     if (result != 0) {
         return result;
     }

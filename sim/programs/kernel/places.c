@@ -220,10 +220,13 @@ int64_t place_find(const struct thread *thread, struct path path, struct place *
 
     walk.thread = thread;
     walk.path = place->path;
-    if (walk_begin(&walk, path) != 0) {
+    result = walk_begin(&walk, path);
+    if (result == 0) {
+        result = walk_parts(&walk, true, path.follows);
+    }
+    if (result == -EFAULT || result == -EBADF || result == -ELOOP) {
         return CALL_PASSES; /* Linux fails too, and knows which error comes first */
     }
-    result = walk_parts(&walk, true, path.follows);
     if (result != 0) {
         return result;
     }
@@ -237,12 +240,12 @@ int64_t place_find(const struct thread *thread, struct path path, struct place *
     return 0;
 }
 
-int64_t place_find_changed(const struct thread *thread, struct path path, struct place *place)
+int64_t place_find_changed(struct thread *thread, struct path path, struct place *place)
 {
     int64_t result = place_find(thread, path, place);
 
     if (result == 0 && path_begins(place->path, "/proc/")) {
-        return -ENOENT;
+        return unsupported(thread, ENOENT, "a change of a file through /proc", NO_ADVICE);
     }
     return result;
 }

@@ -59,7 +59,7 @@ struct place {
 /* Returns 0, or else the result for the handler. */
 int64_t place_find(const struct thread *thread, struct path path, struct place *place);
 /* The same for calls that change something, from which /proc is hidden. */
-int64_t place_find_changed(const struct thread *thread, struct path path, struct place *place);
+int64_t place_find_changed(struct thread *thread, struct path path, struct place *place);
 /* `path` is absolute, and has no links before its last part. */
 bool place_stat(const struct kernel *kernel, const char *path, struct stat *status);
 static inline bool path_begins(const char *path, const char *start)
