@@ -1,6 +1,7 @@
 #include "sim/service/service_in.h"
 
 #include "sim/scenario/scenario.h"
+#include "sim/world/program.h"
 
 /* service_worlds.c - completes the template of a guest's random worlds. */
 
@@ -54,6 +55,8 @@ static const char *take_line(struct service_whole *whole, struct text *line)
 const char *const *service_worlds(struct service_whole *whole)
 {
     const char *const *own = whole->inner->worlds;
+    /* The connections of programs may still be waiting to retransmit when the faults end. */
+    const uint64_t back_off_us = whole->form.add_client == NULL ? 0 : SIM_TCP_BACK_OFF_MAX_US;
     uint32_t own_count = 0;
     uint32_t count = 0;
     const char **lines;
@@ -81,7 +84,8 @@ const char *const *service_worlds(struct service_whole *whole)
     }
     lines[count++] = "at +0s    verify";
     text_str(&line, "within ");
-    scenario_print_time(&line, (int64_t)(whole->service.recovery_us + VERIFY_MARGIN_US));
+    scenario_print_time(&line,
+                        (int64_t)(whole->service.recovery_us + VERIFY_MARGIN_US + back_off_us));
     text_str(&line, " expect verified");
     lines[count++] = take_line(whole, &line);
     return whole->tables.mem.refused > 0 ? NULL : lines;

@@ -245,7 +245,7 @@ static void arrive_mark(struct sim *sim, struct sim_conn *conn, uint32_t side,
         sim_stream_closed(sim, conn, 0, ERR_REFUSED);
         return;
     case SEGMENT_END:
-        sim_stream_closed(sim, conn, 1 - side, ERR_OK);
+        sim_stream_ended(sim, conn, 1 - side);
         return;
     case SEGMENT_HALF:
         sim_stream_closed_half(sim, conn, 1 - side);
@@ -291,6 +291,10 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
         return;
     }
     pair->uses++;
+    if (__builtin_expect(conn->ends[0].tcp.used || conn->ends[1].tcp.used, 0) &&
+        sim_tcp_holds(sim, conn, side)) {
+        return;
+    }
     if ((flow->stalled || pair->link.cut) && arrive_blocked(sim, conn, side)) {
         return;
     }
@@ -446,7 +450,9 @@ static void arrive_check_drained(struct sim *sim, struct sim_conn *conn, uint32_
 {
     struct sim_flow *flow = &conn->flows[side];
 
-    if (flow->tell_drained && conn->ends[side].usable && sim_flow_queued(flow) == 0) {
+    if (flow->tell_drained && conn->ends[side].usable &&
+        (conn->ends[side].tcp.used ? sim_tcp_is_drained(sim, conn, side)
+                                   : sim_flow_queued(flow) == 0)) {
         flow->tell_drained = false;
         sim_flow_tell_queued(sim, conn, side);
     }

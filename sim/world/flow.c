@@ -464,7 +464,8 @@ void sim_flow_send(struct sim *sim, struct sim_conn *conn, uint32_t side, struct
     const struct sim_end *peer = &conn->ends[1 - side];
 
     ENSURE(conn->ends[side].open);
-    if (conn->accepted && !peer->open && !peer->vanished && !conn->severed) {
+    if (conn->accepted && !peer->open && !peer->vanished && !conn->severed &&
+        !conn->ends[side].tcp.used) {
         return;
     }
     if (conn->ends[side].vanished) { /* its host knows of the break, the process not yet */

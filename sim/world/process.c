@@ -349,6 +349,7 @@ void sim_crash(struct sim *sim, uint32_t process, enum sim_crash_kind kind)
         /* The process was already dead. Now the machine loses power, too, and with it unsynced
          * data. */
         p->power_off = true;
+        sim_tcp_power_off(p);
         sim_store_crash(sim, p, kind);
     }
 }

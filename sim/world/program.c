@@ -20,6 +20,7 @@ uint32_t sim_add_program(struct sim *sim, const char *name, struct sim_program *
     p->ops = &program_ops; /* it needs no isolation */
     p->program = program;
     p->sends_elsewhere = true;
+    ring_init(&p->remnants, sim->mem, sizeof(struct sim_tcp_remnant));
     return process;
 }
 
@@ -45,8 +46,9 @@ bool sim_is_connected(struct sim *sim, uint32_t process, uint32_t conn)
 {
     struct sim_conn *found;
     uint32_t side;
+    const struct sim_end *end = sim_end_find(sim, sim->processes[process], conn, &found, &side);
 
-    return sim_end_find(sim, sim->processes[process], conn, &found, &side) != NULL;
+    return end != NULL && !end->tcp.ended;
 }
 
 bool sim_is_listening(const struct sim *sim, uint32_t process, uint32_t port)

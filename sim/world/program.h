@@ -1,7 +1,7 @@
 /* program.h - what a world offers to unmodified programs (sim/programs/) beyond the step contract.
  *
  * A program keeps its state outside the world, so a world with programs cannot be saved. Its
- * connections can be half closed. Its disk follows the rules of Linux instead of the contract:
+ * connections follow Linux's TCP. Its disk follows the rules of Linux instead of the contract:
  *
  * - FX_APPEND writes at any offset, and sets the file's `length`. Zeros between the stored bytes
  *   and that length take no memory.
@@ -17,7 +17,7 @@
 
 /* FX_TRACE: bytes = a line of output, a = its descriptor, b = 1 if the line is a message. */
 #define SIM_TRACE_OUTPUT 0x6f757470u
-#define SIM_CLOSE_HALF   2u /* FX_CLOSE: only stop sending. The peer's IN_CLOSED has ERR_SHORT */
+#define SIM_CLOSE_HALF   2u /* FX_CLOSE: only stop sending */
 
 /* Something that a program has used, and that its kernel lacks. */
 #define SIM_UNSUPPORTED_MAX 48u
@@ -34,6 +34,8 @@ struct sim_program {
     /* Of all its incarnations, in the order of their first use. */
     struct sim_unsupported unsupported[SIM_UNSUPPORTED_MAX];
     uint32_t unsupported_count;
+    /* How many more connections from that port of another host fit into the listener's backlog. */
+    int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };
 /* Like sim_add. `program` must stay valid until sim_close. Its sim_self is always NULL. */
 uint32_t sim_add_program(struct sim *sim, const char *name, struct sim_program *program,
@@ -90,5 +92,56 @@ enum sim_disk_state sim_disk_state(const struct sim *sim, uint32_t process, enum
 /* The number of leading bytes of the i-th file that an fsync has reported as durable, or that the
  * process has found at its start. */
 uint64_t sim_file_synced_bytes(const struct sim *sim, uint32_t process, uint32_t index);
+
+/* ---- its connections ----
+ *
+ * Linux's rules for TCP are in the world, not in the program's kernel, because they go on while
+ * the program is paused and after it has died. Beyond the step contract:
+ *
+ * - FX_DIAL has the local port in `b`, and its limit_us may be as long as Linux's.
+ * - FX_CLOSE with SIM_CLOSE_HALF only stops sending.
+ * - IN_CLOSED with SIM_TCP_END_OF_FILE leaves the connection open. It may come twice. */
+#define SIM_TCP_END_OF_FILE ERR_SHORT
+#define SIM_TCP_TIMED_OUT   ERR_BUSY
+/* What a host acknowledges of the input that its process does not read. */
+#define SIM_TCP_WINDOW_BYTES    262144u
+#define SIM_TCP_BACK_OFF_MAX_US 120000000u
+
+struct sim_tcp_options {
+    uint32_t keep_idle_s; /* 0: no keepalive */
+    uint32_t keep_interval_s, keep_count;
+    uint32_t user_timeout_ms; /* 0: none */
+    uint32_t drained_bytes;   /* IN_DRAINED waits until no more than this is unacknowledged */
+};
+/* These three ignore a connection that has ended. */
+void sim_tcp_configure(struct sim *sim, uint32_t process, uint32_t number,
+                       const struct sim_tcp_options *options);
+uint64_t sim_tcp_unacknowledged(struct sim *sim, uint32_t process, uint32_t number);
+/* The program is being killed, and closing this socket resets its connection. */
+void sim_tcp_will_reset(struct sim *sim, uint32_t process, uint32_t number);
+
+/* Both count from the first SYN: when the one after `elapsed_us` is sent, and when connect gives up
+ * if TCP_SYNCNT is `retries`. */
+uint64_t sim_tcp_next_syn_us(uint64_t elapsed_us);
+uint64_t sim_tcp_connect_limit_us(uint32_t retries);
+
+/* A fault has effects until the segments that it has lost are sent again. Returns the last such
+ * time, which may be in the future, or 0. Segments for a host without power do not count. */
+uint64_t sim_tcp_recovered_us(const struct sim *sim);
+
+/* The next ephemeral port. The sequence continues after a restart. */
+uint16_t sim_tcp_next_port(struct sim *sim, uint32_t process);
+/* A port that a closed connection still occupies, in FIN_WAIT2 or TIME_WAIT. It outlasts the
+ * program, but not a power loss. */
+struct sim_tcp_remnant {
+    uint32_t address, peer_address;
+    uint16_t port, peer_port;
+    bool reuse_address, reuse_port;
+    uint64_t until_us; /* the world sets it */
+};
+void sim_tcp_add_remnant(struct sim *sim, uint32_t process, const struct sim_tcp_remnant *remnant);
+/* The next one on that port, or NULL. `*cursor` begins at 0. Setting until_us to 0 removes it. */
+struct sim_tcp_remnant *sim_tcp_next_remnant(struct sim *sim, uint32_t process, uint16_t port,
+                                             uint64_t *cursor);
 
 #endif

@@ -7,7 +7,8 @@
  *
  * An end is `open` while its process uses the number. When both ends are shut, the connection is
  * freed, with all data in flight. An end is `vanished` when its host died silently: a peer that
- * sends to it gets a reset once the host is back, or after SIM_FATAL_US. */
+ * sends to it gets a reset once the host is back, or after SIM_FATAL_US. The ends of programs have
+ * the timeouts of tcp.c instead. */
 #include "base/ensure.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
@@ -151,6 +152,7 @@ static void end_open(struct sim *sim, struct sim_conn *conn, uint32_t side, stru
     end->process = p->index;
     end->number = number;
     end->open = true;
+    end->tcp.used = p->program != NULL;
     list_push(&p->ends, &end->link);
     numbers_put(sim, &p->numbers,
                 (struct sim_number){.number = number, .value = conn->index * 2 + side + 1});
@@ -292,7 +294,10 @@ static void stream_connect(struct sim *sim, struct sim_conn *conn, struct sim_pr
     conn->dial_us = route.from_us;
     if (!route.found) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us);
-    } else if (route.lost || (route.from_us == sim->now_us && stream_cut(sim, p->index, target))) {
+    } else if (route.lost && p->program != NULL) {
+        return; /* no SYN gets a response, so the dial runs into its limit */
+    } else if (route.lost || (route.from_us == sim->now_us && p->program == NULL &&
+                              stream_cut(sim, p->index, target))) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us + conn->limit_us);
     } else {
         sim_flow_mark(sim, conn, 0, SEGMENT_SYN,
@@ -300,15 +305,14 @@ static void stream_connect(struct sim *sim, struct sim_conn *conn, struct sim_pr
     }
 }
 
-/* The driver ends the dial at its timeout, even if a response is in flight. */
-static void stream_limit(struct sim *sim, const struct sim_conn *conn, struct sim_process *p)
+void sim_stream_limit(struct sim *sim, const struct sim_conn *conn, uint32_t side, uint64_t due_us)
 {
     struct sim_scheduled *scheduled =
-        sim_scheduled_make(sim, SCHEDULED_LATE, p->index, span_make(NULL, 0));
+        sim_scheduled_make(sim, SCHEDULED_LATE, conn->ends[side].process, span_make(NULL, 0));
 
-    scheduled->id = conn->ends[0].number;
+    scheduled->id = conn->ends[side].number;
     scheduled->tag = conn->dial_us;
-    sim_scheduled_send(sim, scheduled, conn->dial_us + conn->limit_us);
+    sim_scheduled_send(sim, scheduled, due_us);
 }
 
 void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, uint64_t dial_us)
@@ -317,6 +321,10 @@ void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, ui
     uint32_t side;
     struct sim_end *end = sim_end_find(sim, p, number, &conn, &side);
 
+    if (end != NULL && end->tcp.timed_out) {
+        sim_stream_closed(sim, conn, side, SIM_TCP_TIMED_OUT);
+        return;
+    }
     if (end == NULL || end->usable || conn->dial_us != dial_us) {
         return;
     }
@@ -324,7 +332,12 @@ void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, ui
         sim_flow_mark(sim, conn, 0, SEGMENT_RESET,
                       sim->now_us + sim_link_delay(sim, p->index, conn->ends[1].process, DRAW_END));
     }
-    sim_stream_closed(sim, conn, 0, ERR_REFUSED);
+    sim_stream_closed(sim, conn, 0, end->tcp.used ? SIM_TCP_TIMED_OUT : ERR_REFUSED);
+}
+
+uint16_t sim_stream_next_port(struct sim_process *p)
+{
+    return (uint16_t)(STREAM_PORT_FIRST + p->next_port++ % STREAM_PORT_COUNT);
 }
 
 void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect *effect)
@@ -350,9 +363,11 @@ void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect
     conn->codec = sim_codec_find(sim, port);
     conn->codec = conn->codec != NULL ? conn->codec : sim_codec_find(sim, SIM_PORT_OTHER);
     conn->dial_us = sim->now_us;
-    conn->limit_us =
-        effect->limit_us == 0 || effect->limit_us > SIM_DIAL_US ? SIM_DIAL_US : effect->limit_us;
-    conn->ends[0].port = (uint16_t)(STREAM_PORT_FIRST + p->next_port++ % STREAM_PORT_COUNT);
+    conn->limit_us = effect->limit_us;
+    if (p->program == NULL && (effect->limit_us == 0 || effect->limit_us > SIM_DIAL_US)) {
+        conn->limit_us = SIM_DIAL_US;
+    }
+    conn->ends[0].port = p->program != NULL ? (uint16_t)effect->b : sim_stream_next_port(p);
     conn->ends[1].process = target;
     host.len = host.len > SIM_NAME_MAX ? SIM_NAME_MAX : host.len;
     memcpy(conn->host, host.at == NULL ? (const uint8_t *)"" : host.at, host.len);
@@ -368,9 +383,19 @@ void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect
     } else {
         stream_connect(sim, conn, p, target);
     }
-    if (effect->limit_us != 0) {
-        stream_limit(sim, conn, p);
+    if (effect->limit_us != 0) { /* it ends the dial even if a response is in flight */
+        sim_stream_limit(sim, conn, 0, conn->dial_us + conn->limit_us);
     }
+}
+
+static void stream_lose_syn(struct sim *sim, struct sim_conn *conn)
+{
+    if (conn->ends[0].tcp.used) {
+        sim_tcp_retry_dial(sim, conn, 0);
+        return;
+    }
+    sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, conn->dial_us + conn->limit_us);
+    sim_flow_clear(&conn->flows[0]);
 }
 
 bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
@@ -383,8 +408,7 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
 
     ENSURE(!conn->accepted);
     if (stream_cut(sim, from, p->index) || p->power_off) {
-        sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, conn->dial_us + conn->limit_us);
-        sim_flow_clear(&conn->flows[0]);
+        stream_lose_syn(sim, conn);
         return false;
     }
     back_us = sim->now_us + sim_link_delay(sim, p->index, from, DRAW_ACCEPT);
@@ -397,6 +421,10 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
     if (listener == 0) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, back_us);
         sim_flow_clear(&conn->flows[0]);
+        return false;
+    }
+    if (p->program != NULL && sim_tcp_backlog_room(p, conn) <= 0) {
+        stream_lose_syn(sim, conn);
         return false;
     }
     conn->ends[1].listener = listener;
@@ -458,6 +486,7 @@ void sim_stream_opened(struct sim *sim, struct sim_conn *conn, uint32_t side)
         return;
     }
     end->usable = true;
+    end->tcp.opened_us = sim->now_us;
     if (conn->flows[side].tell_drained) {
         sim_flow_tell_drained(sim, conn, side); /* requested before the connection was open */
     }
@@ -483,12 +512,24 @@ void sim_stream_closed(struct sim *sim, struct sim_conn *conn, uint32_t side, en
     struct input in = {.kind = IN_CLOSED, .closed = {.conn = end->number, .err = err}};
     uint32_t incarnation = p->incarnation;
 
-    stream_tell(sim, SIM_AT_CLOSED, conn, side);
+    if (!end->tcp.ended) {
+        stream_tell(sim, SIM_AT_CLOSED, conn, side);
+    }
     if (!p->up || p->incarnation != incarnation || !conn->live || !end->open) {
         return;
     }
-    sim_end_shut(sim, conn, side);
+    if (err == SIM_TCP_END_OF_FILE) {
+        end->tcp.ended = true;
+    } else {
+        sim_end_shut(sim, conn, side);
+    }
     sim_step(sim, p, &in, NULL);
+}
+
+/* TCP cannot tell a close from a half close, so a program may still send. */
+void sim_stream_ended(struct sim *sim, struct sim_conn *conn, uint32_t side)
+{
+    sim_stream_closed(sim, conn, side, conn->ends[side].tcp.used ? SIM_TCP_END_OF_FILE : ERR_OK);
 }
 
 void sim_stream_close(struct sim *sim, struct sim_process *p, uint32_t number, bool abort)
@@ -504,6 +545,9 @@ void sim_stream_close(struct sim *sim, struct sim_process *p, uint32_t number, b
     }
     peer = conn->ends[1 - side].process;
     reached = conn->ends[1 - side].open;
+    if (abort && end->tcp.used) {
+        sim_tcp_abort(conn, side);
+    }
     if (abort && reached) {
         uint64_t draw = sim_draw_next(sim, DRAW_ABORT, p->index, peer);
 
@@ -524,7 +568,7 @@ static void stream_end_sending(struct sim *sim, struct sim_conn *conn, uint32_t 
 {
     const struct sim_end *peer = &conn->ends[1 - side];
 
-    if (peer->open) {
+    if (peer->open || (peer->vanished && conn->ends[side].tcp.used)) {
         sim_flow_mark(sim, conn, side, mark,
                       sim->now_us +
                           sim_link_delay(sim, conn->ends[side].process, peer->process, DRAW_END));
@@ -546,7 +590,8 @@ void sim_stream_closed_half(struct sim *sim, struct sim_conn *conn, uint32_t sid
 {
     const struct sim_end *end = &conn->ends[side];
     struct sim_process *p = sim->processes[end->process];
-    struct input in = {.kind = IN_CLOSED, .closed = {.conn = end->number, .err = ERR_SHORT}};
+    struct input in = {.kind = IN_CLOSED,
+                       .closed = {.conn = end->number, .err = SIM_TCP_END_OF_FILE}};
 
     if (p->program != NULL) {
         sim_step(sim, p, &in, NULL);
@@ -604,36 +649,60 @@ void sim_stream_hears(struct sim *sim, struct sim_process *p)
     }
 }
 
+/* The host of a killed process closes its sockets. Between two built-in processes, that is always
+ * a reset. */
+static void stream_killed(struct sim *sim, struct sim_conn *conn, uint32_t side, bool forgotten)
+{
+    const uint32_t from = conn->ends[side].process;
+    const uint32_t to = conn->ends[1 - side].process;
+    const bool has_program = conn->ends[0].tcp.used || conn->ends[1].tcp.used;
+
+    if (has_program && forgotten) {
+        conn->ends[side].vanished = true;
+        return;
+    }
+    if (has_program && !sim_tcp_kill_resets(sim, conn, side)) {
+        stream_end_sending(sim, conn, side, SEGMENT_END);
+        return;
+    }
+    if (conn->ends[side].tcp.used) {
+        sim_tcp_abort(conn, side);
+    }
+    if (sim_draw_ppm(sim, sim_draw_next(sim, DRAW_ABORT, from, to), 250000)) {
+        sim_flow_clear(&conn->flows[side]);
+    }
+    stream_end_sending(sim, conn, side, SEGMENT_RESET);
+}
+
 void sim_stream_died(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind)
 {
     while (!list_empty(&p->ends)) {
         struct sim_end *end = LIST_ITEM(p->ends.next, struct sim_end, link);
         uint32_t side;
         struct sim_conn *conn = sim_conn_of(end, &side);
-        uint32_t peer = conn->ends[1 - side].process;
         struct sim_flow *flow = &conn->flows[side];
+        const bool forgotten = end->vanished;
 
         end->vanished = kind == SIM_POWER;
         end->throttled = false; /* a peer that sends to it must eventually be notified */
-        if (p->deaf && conn->flows[1 - side].waiting) {
+        if ((p->deaf || conn->ends[1 - side].tcp.used) && conn->flows[1 - side].waiting) {
             conn->flows[1 - side].waiting = false;
             sim_flow_arm(sim, conn, 1 - side);
         }
         if (conn->ends[1 - side].open) {
             if (kind == SIM_KILL) {
-                uint64_t draw = sim_draw_next(sim, DRAW_ABORT, p->index, peer);
-
-                if (sim_draw_ppm(sim, draw, 250000)) {
-                    sim_flow_clear(flow);
-                }
-                sim_flow_mark(sim, conn, side, SEGMENT_RESET,
-                              sim->now_us + sim_link_delay(sim, p->index, peer, DRAW_END));
+                stream_killed(sim, conn, side, forgotten);
+            } else if (end->tcp.lost_us != 0) {
+                sim_tcp_drop_output(conn, side);
             } else if (flow->waiting) {
                 /* Data that the link held back was still in the memory of the host. */
                 sim_flow_clear(flow);
             }
         }
         sim_end_shut(sim, conn, side);
+    }
+    if (kind == SIM_POWER) {
+        sim_tcp_power_off(p);
     }
     ENSURE(p->numbers.count == 0);
     p->deaf = false;
@@ -744,14 +813,19 @@ static void stream_break(struct sim *sim, struct sim_conn *conn, uint32_t hears)
     for (uint32_t side = 0; side < 2; side++) {
         sim_flow_clear(&conn->flows[side]);
         conn->flows[side].tried_us = 0; /* a reset in flight is lost; another will follow */
+        if (conn->ends[side].tcp.used) {
+            sim_tcp_drop_output(conn, side);
+        }
     }
     conn->severed = hears == SIM_NONE;
     for (uint32_t side = 0; side < 2; side++) {
         bool hears_here = hears == SIM_ALL || conn->ends[side].process == hears;
 
         if (!hears_here && side == 0 && conn->ends[0].open && !conn->ends[0].usable) {
-            /* This end still waits for the response to its dial, and will time out. */
-            sim_flow_mark(sim, conn, 1, SEGMENT_GONE, conn->dial_us + conn->limit_us);
+            /* This end still waits for the response to its dial, and will time out. A program
+             * would send its SYN again, so it is not kept waiting. */
+            sim_flow_mark(sim, conn, 1, SEGMENT_GONE,
+                          conn->ends[0].tcp.used ? sim->now_us : conn->dial_us + conn->limit_us);
         }
         if (hears_here && conn->ends[side].open) {
             conn->ends[side].vanished = hears != SIM_ALL;

@@ -55,7 +55,7 @@ enum scheduled_kind {
     SCHEDULED_DRAINED,
     SCHEDULED_REPLACED, /* a replace that became durable during a pause */
     SCHEDULED_OFFER,    /* offer bytes again that were not taken */
-    SCHEDULED_LATE,     /* a dial has timed out */
+    SCHEDULED_LATE,     /* a dial, or a program's connection, has timed out */
 };
 struct sim_scheduled {
     uint64_t token;
@@ -135,6 +135,18 @@ struct sim_flow {
     void *codec_state;
     struct ring passages;
 };
+/* What an end has in addition if it belongs to a program (tcp.c). A time is 0 for "none". */
+struct sim_tcp {
+    bool used;
+    bool ended;     /* the peer's close has arrived */
+    bool aborted;   /* its own reset is on the way, and is not sent again */
+    bool timed_out; /* the program does not know that yet */
+    struct sim_tcp_options options;
+    uint32_t probes; /* of keepalive, without a response */
+    uint64_t opened_us, probed_us, answered_us;
+    uint64_t lost_us;                           /* the first loss of its first segment */
+    uint64_t retry_us, keepalive_us, window_us; /* timers */
+};
 struct sim_end {
     struct list link; /* in process->ends while open */
     uint32_t process;
@@ -146,6 +158,7 @@ struct sim_end {
     bool throttled;
     bool vanished; /* gone silently: a peer that sends to it eventually gets a reset */
     bool offering; /* a SCHEDULED_OFFER is scheduled */
+    struct sim_tcp tcp;
 };
 struct sim_conn {
     struct sim_end ends[2];   /* [0] is the dialer */
@@ -159,7 +172,7 @@ struct sim_conn {
     bool severed;  /* nothing gets through any more */
     const struct sim_codec *codec;
     uint64_t dial_us;            /* start of the connection attempt */
-    uint64_t limit_us;           /* its timeout; at most SIM_DIAL_US */
+    uint64_t limit_us;           /* its timeout; at most SIM_DIAL_US, except for programs */
     char host[SIM_NAME_MAX + 1]; /* as dialed */
 };
 
@@ -345,6 +358,7 @@ struct sim_process {
     uint32_t listener_count;
     uint32_t next_accepted;
     uint16_t next_port;
+    struct ring remnants; /* of a program: struct sim_tcp_remnant, oldest first */
     struct ring held; /* struct sim_held: inputs that were due while the process could take none */
     uint32_t released_asks; /* requests that were held, and are due again */
     struct fx *rest;        /* effects after a replace */
@@ -431,6 +445,8 @@ struct sim {
     struct sim_link link_default, link_self; /* for processes that will be added */
     struct sim_conn **conns;
     uint32_t conn_count, conn_room, conn_free;
+    uint64_t retry_us;     /* tcp.c: no lost segment is due later */
+    uint64_t recovered_us; /* tcp.c: when a lost segment last got through */
     struct sim_scheduled **scheduled;
     uint32_t scheduled_count, scheduled_room, scheduled_free;
     struct fx fx;
@@ -699,12 +715,31 @@ void sim_stream_heal(struct sim *sim, uint32_t from, uint32_t to, bool widened);
 bool sim_stream_syn(struct sim *sim, struct sim_conn *conn);
 void sim_stream_opened(struct sim *sim, struct sim_conn *conn, uint32_t side);
 void sim_stream_closed(struct sim *sim, struct sim_conn *conn, uint32_t side, enum err err);
-/* The peer of `side` has closed its half of the connection. */
+/* The peer of `side` has closed the connection in order, or only its half of it. */
+void sim_stream_ended(struct sim *sim, struct sim_conn *conn, uint32_t side);
 void sim_stream_closed_half(struct sim *sim, struct sim_conn *conn, uint32_t side);
 
 /* The timeout that the process set has passed: end the dial, unless it has succeeded. */
 void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, uint64_t dial_us);
 
+/* Call sim_stream_late for the end at `due_us`, or later if its process takes no input then. */
+void sim_stream_limit(struct sim *sim, const struct sim_conn *conn, uint32_t side, uint64_t due_us);
+uint16_t sim_stream_next_port(struct sim_process *p);
+/* ---- tcp/: for connections with a program at one end or both ---- */
+/* The first segment of flow `side` is due. True if it does not arrive now. */
+bool sim_tcp_holds(struct sim *sim, struct sim_conn *conn, uint32_t side);
+/* The first segment of flow `side` is part of the handshake, and has been lost. */
+void sim_tcp_retry_dial(struct sim *sim, struct sim_conn *conn, uint32_t side);
+/* How many more connections such as `conn` the program's listener takes. */
+int64_t sim_tcp_backlog_room(const struct sim_process *p, const struct sim_conn *conn);
+/* Like sim_flow_clear, and the back-off ends. */
+void sim_tcp_drop_output(struct sim_conn *conn, uint32_t side);
+/* The end is about to send a reset and to shut. */
+void sim_tcp_abort(struct sim_conn *conn, uint32_t side);
+/* The end's process has been killed: does Linux send a reset instead of an end of file? */
+bool sim_tcp_kill_resets(const struct sim *sim, const struct sim_conn *conn, uint32_t side);
+bool sim_tcp_is_drained(const struct sim *sim, const struct sim_conn *conn, uint32_t side);
+void sim_tcp_power_off(struct sim_process *p);
 /* ---- lookup.c ---- */
 struct sim_route sim_look_up(struct sim *sim, const struct sim_process *p, uint32_t host);
 

@@ -7,7 +7,6 @@
 
 #include <fcntl.h>
 #include <linux/close_range.h>
-#include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -65,7 +64,7 @@ void object_release(struct kernel *kernel, struct object *object)
     }
     epoll_forget(kernel, object);
     if (object->kind == OBJECT_SOCKET) {
-        network_close(kernel, object);
+        connection_close(kernel, object);
     } else if (object->kind == OBJECT_PIPE) {
         pipe_close(kernel, object);
     } else if (object->kind == OBJECT_OUTPUT) {
@@ -269,11 +268,13 @@ HANDLER(ioctl)
     if (object->kind == OBJECT_OUTPUT) {
         return ioctl_terminal(thread, request);
     }
-    if (request == FIONREAD ||
-        ((request == SIOCOUTQ || request == SIOCOUTQNSD) && object->socket != NULL)) {
-        number = request == FIONREAD ? (int)object_unread(object) : 0;
+    if (object->socket != NULL) {
+        return socket_ioctl(thread, object);
+    }
+    if (request == FIONREAD) {
+        number = (int)object_unread(object);
         thread->now.polled = number == 0;
         return thread_put(thread, arg(thread, 2), &number, sizeof(number));
     }
-    return object->socket != NULL ? options_interfaces(thread) : -ENOTTY;
+    return -ENOTTY;
 }

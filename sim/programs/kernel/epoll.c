@@ -16,14 +16,25 @@ struct item {
     struct object *object;
     int descriptor;
     struct epoll_event wanted;
-    uint64_t seen; /* object->changes when it was last reported */
+    uint64_t seen; /* item_changes when it was last reported */
     bool disabled;
 };
+
+/* New data is no edge for an item that does not wait for input. */
+static uint64_t item_changes(const struct item *item)
+{
+    const struct object *object = item->object;
+
+    if (object->socket != NULL && (item->wanted.events & (EPOLLIN | EPOLLRDNORM)) == 0) {
+        return object->changes - object->socket->arrivals;
+    }
+    return object->changes;
+}
 
 static uint32_t item_events(const struct item *item)
 {
     if (item->disabled ||
-        ((item->wanted.events & EPOLLET) != 0 && item->seen == item->object->changes &&
+        ((item->wanted.events & EPOLLET) != 0 && item->seen == item_changes(item) &&
          item->object->kind != OBJECT_EPOLL)) {
         return 0;
     }
@@ -74,8 +85,13 @@ void epoll_forget(struct kernel *kernel, struct object *object)
 HANDLER(epoll_create)
 {
     const int flags = thread->call.number == SYS_epoll_create1 ? arg_int(thread, 0) : 0;
-    struct object *epoll = object_make(thread->kernel, OBJECT_EPOLL, O_RDWR);
+    const int size = thread->call.number == SYS_epoll_create ? arg_int(thread, 0) : 1;
+    struct object *epoll;
 
+    if (size <= 0 || (flags & ~EPOLL_CLOEXEC) != 0) {
+        return -EINVAL;
+    }
+    epoll = object_make(thread->kernel, OBJECT_EPOLL, O_RDWR);
     list_push(&thread->kernel->epolls, &epoll->member);
     return descriptor_open(thread, epoll, flags);
 }
@@ -116,6 +132,17 @@ static struct item *item_find(const struct object *epoll, const struct object *o
     return NULL;
 }
 
+/* EPOLLEXCLUSIVE has no other effect, since it allows more than one waiter to wake up. */
+static bool exclusive_is_valid(int operation, uint32_t events, const struct object *object)
+{
+    const uint32_t allowed =
+        EPOLLEXCLUSIVE | EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET;
+
+    return (events & EPOLLEXCLUSIVE) == 0 ||
+           (operation == EPOLL_CTL_ADD && object->kind != OBJECT_EPOLL && (events & ~allowed) == 0);
+}
+
+/* The order of the checks is that of Linux fs/eventpoll.c, do_epoll_ctl. */
 HANDLER(epoll_ctl)
 {
     const int epoll_descriptor = arg_int(thread, 0);
@@ -128,23 +155,23 @@ HANDLER(epoll_ctl)
     struct item *item;
     int64_t result = epoll_find(thread, epoll_descriptor, &epoll);
 
-    if (result != 0) {
-        return result;
+    if (operation != EPOLL_CTL_DEL &&
+        !tracee_read(thread->tracee, wanted_at, &wanted, sizeof(wanted))) {
+        return -EFAULT;
     }
-    if (!descriptor_is_open(thread, descriptor)) {
+    if (result == -EBADF || !descriptor_is_open(thread, descriptor)) {
         return -EBADF;
     }
     if (object == NULL || object->kind == OBJECT_FILE) {
         return -EPERM; /* a file is always ready */
     }
-    if (operation != EPOLL_CTL_DEL &&
-        !tracee_read(thread->tracee, wanted_at, &wanted, sizeof(wanted))) {
-        return -EFAULT;
-    }
-    if (object == epoll) {
+    if (result != 0 || object == epoll || !exclusive_is_valid(operation, wanted.events, object)) {
         return -EINVAL;
     }
-    if (would_loop(epoll, object, 0)) {
+    if (operation < EPOLL_CTL_ADD || operation > EPOLL_CTL_MOD) {
+        return -EINVAL;
+    }
+    if (operation == EPOLL_CTL_ADD && would_loop(epoll, object, 0)) {
         return -ELOOP;
     }
     item = item_find(epoll, object, descriptor);
@@ -153,6 +180,9 @@ HANDLER(epoll_ctl)
     }
     if (operation != EPOLL_CTL_ADD && item == NULL) {
         return -ENOENT;
+    }
+    if (operation == EPOLL_CTL_MOD && (item->wanted.events & EPOLLEXCLUSIVE) != 0) {
+        return -EINVAL;
     }
     if (operation == EPOLL_CTL_DEL) {
         item_drop(thread->kernel, item);
@@ -184,7 +214,7 @@ static int epoll_collect(struct object *epoll, struct epoll_event *events, int m
         events[count] = (struct epoll_event){item_events(item), item->wanted.data};
         if (events[count].events != 0) {
             count++;
-            item->seen = item->object->changes;
+            item->seen = item_changes(item);
             item->disabled = (item->wanted.events & EPOLLONESHOT) != 0;
             list_take(at);
             list_push(&reported, at);
@@ -201,11 +231,16 @@ HANDLER(epoll_wait)
     const int most = arg_int(thread, 2);
     const uint64_t timeout_ns = polling_timeout(arg_int(thread, 3));
     const uint64_t mask_at = thread->call.number == SYS_epoll_pwait ? arg(thread, 4) : 0;
+    const uint64_t mask_len = arg(thread, 5);
     struct epoll_event events[EVENTS_MAX];
     struct object *epoll;
-    int64_t result = epoll_find(thread, descriptor, &epoll);
+    int64_t result = polling_check_mask(thread, mask_at, mask_len);
     int count;
 
+    if (result != 0) {
+        return result;
+    }
+    result = epoll_find(thread, descriptor, &epoll);
     if (result != 0) {
         return result;
     }

@@ -1,9 +1,10 @@
-/* interfaces.c - the ioctls that describe the network interfaces of a host: lo and eth0. */
+/* interfaces.c - the ioctls of sockets. Most describe the interfaces of the host: lo and eth0. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
 
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -52,8 +53,12 @@ static bool interface_describe(const struct kernel *kernel, uint32_t index, uint
         request->ifr_flags = IFF_UP | IFF_RUNNING | (index == 0 ? IFF_LOOPBACK : IFF_BROADCAST);
     } else if (question == SIOCGIFINDEX) {
         request->ifr_ifindex = (int)index + 1;
+    } else if (question == SIOCGIFNAME) {
+        memset(request->ifr_name, 0, IFNAMSIZ);
+        memcpy(request->ifr_name, interfaces[index], strlen(interfaces[index]));
+        request->ifr_ifindex = (int)index + 1;
     } else if (question == SIOCGIFMTU) {
-        request->ifr_mtu = 1500;
+        request->ifr_mtu = index == 0 ? 65536 : 1500;
     } else if (question == SIOCGIFADDR || question == SIOCGIFBRDADDR) {
         put_address(request, question == SIOCGIFADDR ? address : address | ~mask);
     } else if (question == SIOCGIFNETMASK) {
@@ -67,24 +72,71 @@ static bool interface_describe(const struct kernel *kernel, uint32_t index, uint
     return true;
 }
 
-int64_t options_interfaces(struct thread *thread)
+static int64_t interfaces_lack(struct thread *thread, uint32_t question)
 {
-    uint32_t question = (uint32_t)arg(thread, 1);
+    char room[48];
+    struct text what;
+
+    text_init(&what, room, sizeof(room));
+    text_format(&what, "ioctl %u on a socket", (unsigned)question);
+    return unsupported(thread, ENOTTY, room, NO_ADVICE);
+}
+
+static int64_t interfaces_ask(struct thread *thread, uint32_t question, uint64_t at)
+{
     struct ifreq request;
 
+    if (!tracee_read(thread->tracee, at, &request, sizeof(request))) {
+        return -EFAULT;
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(interfaces); i++) {
+        if (question == SIOCGIFNAME ? request.ifr_ifindex != (int)i + 1
+                                    : strncmp(request.ifr_name, interfaces[i], IFNAMSIZ) != 0) {
+            continue;
+        }
+        if (!interface_describe(thread->kernel, i, question, &request)) {
+            return interfaces_lack(thread, question);
+        }
+        return thread_put(thread, at, &request, sizeof(request));
+    }
+    return -ENODEV;
+}
+
+static int64_t socket_count_bytes(struct thread *thread, struct object *object, bool input,
+                                  uint64_t at)
+{
+    int count;
+
+    if (object->socket->state == SOCKET_LISTENS) {
+        return -EINVAL;
+    }
+    if (!input) {
+        network_count_queued(thread->kernel, object->socket);
+    }
+    count = (int)(input ? object_unread(object) : connection_queued(object->socket));
+    thread->now.polled = input == (count == 0);
+    return thread_put(thread, at, &count, sizeof(count));
+}
+
+int64_t socket_ioctl(struct thread *thread, struct object *object)
+{
+    const uint32_t question = (uint32_t)arg(thread, 1);
+    const uint64_t at = arg(thread, 2);
+
+    if (question == SIOCINQ || question == SIOCOUTQ || question == SIOCOUTQNSD) {
+        return socket_count_bytes(thread, object, question == SIOCINQ, at);
+    }
+    if (question == SIOCATMARK) { /* there is no urgent data */
+        return thread_put(thread, at, &(int){0}, sizeof(int));
+    }
     if (question == SIOCGIFCONF) {
         return interfaces_list(thread);
     }
-    if (question < SIOCGIFNAME || question > SIOCGIFINDEX ||
-        !tracee_read(thread->tracee, arg(thread, 2), &request, sizeof(request))) {
-        return -ENOTTY;
+    if (question >= SIOCGIFNAME && question <= SIOCGIFINDEX) {
+        return interfaces_ask(thread, question, at);
     }
-    for (uint32_t i = 0; i < ARRAY_COUNT(interfaces); i++) {
-        if (strncmp(request.ifr_name, interfaces[i], IFNAMSIZ) == 0) {
-            return interface_describe(thread->kernel, i, question, &request)
-                       ? thread_put(thread, arg(thread, 2), &request, sizeof(request))
-                       : -EINVAL;
-        }
+    if (_IOC_TYPE(question) == SOCK_IOC_TYPE) {
+        return interfaces_lack(thread, question);
     }
-    return -ENODEV;
+    return -ENOTTY;
 }

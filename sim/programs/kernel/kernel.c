@@ -231,6 +231,7 @@ static void kernel_end(struct sim_program *program)
     struct kernel *kernel = (struct kernel *)program;
 
     if (kernel->tracer != NULL) {
+        network_end(kernel);
         tracer_end(kernel->tracer);
         kernel->tracer = NULL;
         kernel_free(kernel);
@@ -246,9 +247,10 @@ struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
     if (kernel == NULL) {
         return NULL;
     }
-    *kernel = (struct kernel){.program = {.step = kernel_step, .end = kernel_end},
-                              .run = run,
-                              .number = process,
-                              .setup = setup};
+    *kernel = (struct kernel){
+        .program = {.step = kernel_step, .end = kernel_end, .backlog_room = network_backlog_room},
+        .run = run,
+        .number = process,
+        .setup = setup};
     return &kernel->program;
 }

@@ -178,6 +178,8 @@ struct kernel {
     struct thread *urgent;  /* runs next; may be NULL */
     struct object *input, *probe;
     struct map connections;
+    uint32_t listener_count; /* in the world */
+    bool dials_again;        /* a local connect may be waiting for a full backlog */
     struct bytes scratch;
     struct rand entropy, schedule;
     uint64_t switch_one_in;
@@ -445,6 +447,8 @@ HANDLER(getsockopt);
 uint32_t object_ready(const struct object *object);
 /* A timeout in milliseconds, as poll and epoll_wait take it. */
 uint64_t polling_timeout(int timeout_ms);
+/* Check the signal mask that a call wants during its wait. Returns 0 or -errno. */
+int64_t polling_check_mask(const struct thread *thread, uint64_t at, uint64_t len);
 HANDLER(poll);
 HANDLER(select);
 bool epoll_is_ready(const struct object *epoll);

@@ -1,18 +1,14 @@
 /* network.c - connects TCP sockets to the simulated network. Process N has the address 10.0.0.N+1.
  *
- * The world has one listener for each port, whose number is that port. */
+ * The world has one listener for each port that other hosts can reach, whose number is that port.
+ * It also runs the timers of these connections (sim/world/tcp/). */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
 
-#include <poll.h>
-#include <sys/socket.h>
-
-#define NETWORK_BASE    0x0a000001u
-#define SEND_BYTES_MAX  SEND_LOW_MARK /* in one call */
-#define RECEIVE_BYTES   262144u
-#define DIAL_TIMEOUT_NS 4000000000u /* a dial that fails later has had no response */
-#define LISTENERS_MAX   16u
+#define NETWORK_BASE   0x0a000001u
+#define LISTENERS_MAX  16u
+#define SEND_BYTES_MAX (1u << 20) /* a send buffer grows up to this size */
 
 /* ---- addresses ---- */
 
@@ -79,304 +75,285 @@ static struct span network_print(const struct kernel *kernel, uint32_t host, in_
 
 /* ---- listeners ---- */
 
-/* A listener on the port, for a peer on this host or another one. Counts all listeners. */
-static struct object *listener_find(const struct kernel *kernel, in_port_t port, bool local,
-                                    uint32_t *count)
+static struct object *network_listener(const struct kernel *kernel, in_port_t port,
+                                       in_port_t peer_port)
 {
-    struct object *found = NULL;
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = port, .sin_addr = network_address(kernel->number)};
 
-    for (struct list *at = kernel->objects.next; at != &kernel->objects; at = at->next) {
-        struct object *object = LIST_ITEM(at, struct object, link);
-        const struct socket *socket = object->socket;
-
-        if (socket == NULL || socket->state != SOCKET_LISTENS) {
-            continue;
-        }
-        ++*count;
-        if (socket->local.sin_port == port &&
-            (network_is_loopback(socket->local.sin_addr) ? local : found == NULL)) {
-            found = object;
-        }
-    }
-    return found;
+    return port_listener(kernel, address, peer_port);
 }
 
-int64_t network_listen(struct kernel *kernel, struct object *object)
+/* Is this the only socket that makes its port reachable from other hosts? */
+static bool network_needs_listener(const struct kernel *kernel, const struct socket *socket)
 {
-    in_port_t port = object->socket->local.sin_port;
-    uint32_t count = 0;
+    ENSURE(socket->state != SOCKET_LISTENS);
+    return !network_is_loopback(socket->local.sin_addr) &&
+           network_listener(kernel, socket->local.sin_port, 0) == NULL;
+}
+
+int64_t network_listen(struct kernel *kernel, const struct socket *socket)
+{
+    const in_port_t port = socket->local.sin_port;
     char room[80];
 
-    if (listener_find(kernel, port, true, &count) == NULL) {
-        if (count >= LISTENERS_MAX) {
-            return kernel_refuse(kernel, "more than 16 listening sockets", "turn some ports off");
-        }
-        fx_listen(kernel->fx, ntohs(port), network_print(kernel, kernel->number, port, room));
+    if (!network_needs_listener(kernel, socket)) {
+        return 0;
     }
-    object->socket->state = SOCKET_LISTENS;
+    if (kernel->listener_count == LISTENERS_MAX) {
+        return kernel_refuse(kernel, "more than 16 listening sockets", "turn some ports off");
+    }
+    kernel->listener_count++;
+    fx_listen(kernel->fx, ntohs(port), network_print(kernel, kernel->number, port, room));
     return 0;
 }
 
-/* NULL if no listener takes connections from that peer. */
-static struct object *network_accept(struct kernel *kernel, in_port_t port,
-                                     struct sockaddr_in remote)
+void network_unlisten(struct kernel *kernel, const struct socket *socket)
 {
-    bool local = network_find(kernel, remote.sin_addr) == kernel->number;
-    uint32_t count = 0;
-    struct object *listener = listener_find(kernel, port, local, &count);
-    struct object *object;
-    struct socket *socket;
+    if (network_needs_listener(kernel, socket)) {
+        ENSURE(kernel->listener_count > 0);
+        kernel->listener_count--;
+        fx_unlisten(kernel->fx, ntohs(socket->local.sin_port));
+    }
+}
 
-    if (listener == NULL) {
-        return NULL;
-    }
-    object = socket_make(kernel, OBJECT_SOCKET, AF_INET, SOCK_STREAM);
-    socket = object->socket;
-    *socket = *listener->socket; /* with its options */
-    list_init(&socket->backlog);
-    socket->state = SOCKET_OPEN;
-    socket->reported = true;
-    socket->remote = remote;
-    if (socket->local.sin_addr.s_addr == INADDR_ANY) {
-        socket->local.sin_addr =
-            local ? (struct in_addr){htonl(INADDR_LOOPBACK)} : network_address(kernel->number);
-    }
-    socket->remote.sin_addr = local ? socket->local.sin_addr : remote.sin_addr;
-    object->users++;
-    list_push(&listener->socket->backlog, &object->member);
-    object_touch(kernel, listener);
-    return object;
+int64_t network_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port)
+{
+    const struct object *listener =
+        network_listener((struct kernel *)program, htons(port), htons(peer_port));
+
+    return listener == NULL ? 0 : port_backlog_room(listener);
 }
 
 /* ---- effects ---- */
 
 static void network_attach(struct kernel *kernel, struct object *object, uint32_t conn)
 {
+    object->socket->wire = WIRE_WORLD;
     object->socket->conn = conn;
     ENSURE(map_put(&kernel->connections, conn, object) == ERR_OK);
 }
 
-static void network_detach(struct kernel *kernel, struct object *object)
+void network_detach(struct kernel *kernel, struct socket *socket, bool reset)
 {
-    if (object->socket->probe) {
+    if (socket->wire == WIRE_PROBE) {
         kernel->probe = NULL;
-    } else {
-        (void)map_take(&kernel->connections, object->socket->conn);
+        fx_answer(kernel->fx, PROGRAM_ASK_PROBE, span_text(""));
+    } else if (map_take(&kernel->connections, socket->conn) != NULL) {
+        fx_close(kernel->fx, socket->conn, reset);
     }
-    object->socket->state = SOCKET_ENDED;
-    object->socket->unsent = 0;
-    object->in_ended = true;
+    socket->wire = WIRE_LOCAL;
+    socket->queued = 0;
+    socket->awaits_room = false;
+    socket->throttled = false;
 }
 
 void network_dial(struct kernel *kernel, struct object *object, uint32_t host)
 {
-    struct socket *socket = object->socket;
+    const struct socket *socket = object->socket;
     char room[80];
 
-    socket->state = SOCKET_DIALS;
-    socket->local.sin_port = 0; /* the world chooses it */
-    socket->dial_ns = kernel->now_ns;
     network_attach(kernel, object, (uint32_t)(++kernel->serial % CONN_ACCEPTED));
-    fx_dial(kernel->fx, socket->conn, network_print(kernel, host, socket->remote.sin_port, room));
+    fx_dial_within(kernel->fx, socket->conn,
+                   network_print(kernel, host, socket->remote.sin_port, room),
+                   connection_dial_limit_us(socket));
+    if (!kernel->fx->failed) {
+        kernel->fx->list[kernel->fx->count - 1].b = ntohs(socket->local.sin_port);
+    }
 }
 
-int64_t network_send(struct thread *thread, struct object *object, const struct transfer *transfer)
+static void network_await_room(struct kernel *kernel, struct socket *socket)
 {
-    struct kernel *kernel = thread->kernel;
-    struct socket *socket = object->socket;
-    size_t len = transfer->len < SEND_BYTES_MAX ? transfer->len : SEND_BYTES_MAX;
-    int error = object->error;
-    const uint8_t *bytes;
+    if (socket->queued > connection_writable_bytes(socket) && !socket->awaits_room) {
+        socket->awaits_room = true;
+        fx_tell_drained(kernel->fx, socket->conn);
+    }
+}
 
-    object->error = 0;
-    if (error != 0 || object->out_ended || socket->state <= SOCKET_LISTENS) {
-        return error != 0 ? -error : -EPIPE;
+void network_configure(struct kernel *kernel, struct object *object)
+{
+    struct socket *socket = object->socket;
+    const struct socket_options *set = &socket->options;
+    const struct sim_tcp_options options = {.keep_idle_s =
+                                                set->keepalive ? (uint32_t)set->keep_idle_s : 0,
+                                            .keep_interval_s = (uint32_t)set->keep_interval_s,
+                                            .keep_count = (uint32_t)set->keep_count,
+                                            .user_timeout_ms = (uint32_t)set->user_timeout_ms,
+                                            .drained_bytes = connection_writable_bytes(socket)};
+
+    if (socket->wire == WIRE_WORLD && socket->state == SOCKET_OPEN) {
+        sim_tcp_configure(kernel->run->sim, kernel->number, socket->conn, &options);
+        network_await_room(kernel, socket);
+        network_throttle(kernel, object);
     }
-    if (socket->state == SOCKET_DIALS || socket->unsent >= SEND_LOW_MARK) {
-        return -EAGAIN;
+}
+
+void network_count_queued(struct kernel *kernel, struct socket *socket)
+{
+    if (socket->wire != WIRE_WORLD) {
+        return;
     }
-    bytes = transfer_gather(thread, transfer, len);
-    if (bytes == NULL || len == 0) {
-        return bytes == NULL ? -EFAULT : 0;
-    }
-    if (socket->state == SOCKET_ENDED) { /* the peer has closed, and responds with a reset */
-        object->out_ended = true;
-        object_touch(kernel, object);
-    } else if (socket->probe) {
-        fx_answer(kernel->fx, PROGRAM_ASK_PROBE, span_make(bytes, len));
-    } else {
-        fx_send(kernel->fx, socket->conn, span_make(bytes, len));
-        socket->unsent += len;
-        if (socket->unsent >= SEND_LOW_MARK) {
-            fx_tell_drained(kernel->fx, socket->conn);
+    socket->queued = sim_tcp_unacknowledged(kernel->run->sim, kernel->number, socket->conn);
+    for (uint32_t i = 0; i < kernel->fx->count; i++) { /* the world has not seen these yet */
+        const struct effect *effect = &kernel->fx->list[i];
+
+        if (effect->kind == FX_SEND && effect->conn == socket->conn) {
+            socket->queued += effect->bytes.len;
         }
     }
-    return (int64_t)len;
+    network_await_room(kernel, socket);
 }
 
-void network_taken(struct kernel *kernel, struct object *object)
+void network_send(struct kernel *kernel, struct object *object, struct span bytes)
 {
     struct socket *socket = object->socket;
-    bool full = object_unread(object) >= RECEIVE_BYTES;
 
-    if (socket->state == SOCKET_OPEN && !socket->probe && full != socket->throttled) {
+    if (socket->wire == WIRE_PROBE) {
+        fx_answer(kernel->fx, PROGRAM_ASK_PROBE, bytes);
+        return;
+    }
+    fx_send(kernel->fx, socket->conn, bytes);
+    socket->queued += bytes.len;
+    network_await_room(kernel, socket);
+}
+
+void network_throttle(struct kernel *kernel, struct object *object)
+{
+    struct socket *socket = object->socket;
+    const bool full = object_unread(object) >= connection_receive_bytes(socket);
+
+    if (socket->wire == WIRE_WORLD && full != socket->throttled) {
         socket->throttled = full;
         fx_throttle(kernel->fx, socket->conn, full);
     }
 }
 
-static void listener_close(struct kernel *kernel, struct socket *socket)
+void network_send_fin(struct kernel *kernel, const struct socket *socket)
 {
-    uint32_t count = 0;
-
-    socket->state = SOCKET_FRESH;
-    if (listener_find(kernel, socket->local.sin_port, true, &count) == NULL) {
-        fx_unlisten(kernel->fx, ntohs(socket->local.sin_port));
-    }
-    while (!list_empty(&socket->backlog)) {
-        struct object *waiting = LIST_ITEM(socket->backlog.next, struct object, member);
-
-        waiting->error = ECONNRESET;
-        list_take(&waiting->member);
-        object_release(kernel, waiting);
-    }
-}
-
-/* As on Linux, unread data or a linger time of 0 resets the connection. */
-void network_close(struct kernel *kernel, struct object *object)
-{
-    struct socket *socket = object->socket;
-    const void *option = options_find(socket, SOL_SOCKET, SO_LINGER);
-    struct linger linger = {0};
-
-    if (socket->state == SOCKET_LISTENS) {
-        listener_close(kernel, socket);
-    }
-    if (socket->state != SOCKET_DIALS && socket->state != SOCKET_OPEN) {
-        return;
-    }
-    if (option != NULL) {
-        memcpy(&linger, option, sizeof(linger));
-    }
-    if (socket->probe) {
-        fx_answer(kernel->fx, PROGRAM_ASK_PROBE, span_text(""));
-    } else {
-        fx_close(kernel->fx, socket->conn,
-                 object_unread(object) > 0 || object->error != 0 ||
-                     (linger.l_onoff != 0 && linger.l_linger == 0));
-    }
-    network_detach(kernel, object);
-    object->out_ended = true;
-}
-
-uint32_t network_ready(const struct object *object)
-{
-    const struct socket *socket = object->socket;
-    uint32_t events = socket->unsent < SEND_LOW_MARK || object->out_ended ? POLLOUT : 0;
-
-    switch (socket->state) {
-    case SOCKET_FRESH:
-        return POLLOUT | POLLHUP;
-    case SOCKET_LISTENS:
-        return list_empty(&socket->backlog) ? 0 : POLLIN;
-    case SOCKET_DIALS:
-        return 0;
-    case SOCKET_OPEN:
-    case SOCKET_ENDED:
-        break;
-    }
-    events |= object_unread(object) > 0 ? POLLIN : 0;
-    events |= object->in_ended ? POLLIN | POLL_READ_ENDED : 0;
-    events |= object->in_ended && object->out_ended ? POLLHUP : 0;
-    return events | (object->error != 0 ? POLLERR : 0);
+    fx_emit(kernel->fx,
+            (struct effect){.kind = FX_CLOSE, .conn = socket->conn, .abort = SIM_CLOSE_HALF});
 }
 
 /* ---- inputs ---- */
 
-static void network_opened(struct kernel *kernel, const struct input *in)
+static struct object *network_socket(const struct kernel *kernel, uint32_t conn)
 {
+    struct object *object = map_find(&kernel->connections, conn);
+
+    ENSURE(object != NULL);
+    return object;
+}
+
+static void network_accept(struct kernel *kernel, const struct input *in)
+{
+    const struct sockaddr_in remote = network_parse(kernel, in->opened.peer);
     struct sockaddr_in local = network_parse(kernel, in->opened.local);
+    struct object *listener = network_listener(kernel, local.sin_port, remote.sin_port);
     struct object *object;
 
-    if (in->opened.listener == 0) {
-        object = map_find(&kernel->connections, in->opened.conn);
-        ENSURE(object != NULL);
-        object->socket->state = SOCKET_OPEN;
-        object->socket->local.sin_port = local.sin_port;
-        object_touch(kernel, object);
+    if (listener == NULL) { /* it has been closed since the handshake */
+        fx_close(kernel->fx, in->opened.conn, true);
         return;
     }
-    object = network_accept(kernel, local.sin_port, network_parse(kernel, in->opened.peer));
-    if (object == NULL) {
-        fx_close(kernel->fx, in->opened.conn, true);
-    } else {
-        network_attach(kernel, object, in->opened.conn);
-    }
+    object = connection_accept(kernel, listener, local, remote);
+    network_attach(kernel, object, in->opened.conn);
+    connection_opened(kernel, object);
+}
+
+/* Like Linux, enlarge a send buffer that has limited a connection which makes progress. */
+static void network_drained(struct kernel *kernel, struct object *object)
+{
+    struct socket *socket = object->socket;
+
+    socket->send_bytes =
+        socket->send_bytes < SEND_BYTES_MAX / 2 ? 2 * socket->send_bytes : SEND_BYTES_MAX;
+    socket->awaits_room = false;
+    network_count_queued(kernel, socket);
+    network_configure(kernel, object);
+    object_touch(kernel, object);
 }
 
 static void network_closed(struct kernel *kernel, struct object *object, enum err err)
 {
-    const struct socket *socket = object->socket;
-
-    if (err == ERR_SHORT) {
-        object->in_ended = true;
+    if (err == SIM_TCP_END_OF_FILE) {
+        connection_got_fin(kernel, object);
         return;
     }
-    if (socket->state == SOCKET_DIALS) {
-        object->error =
-            kernel->now_ns - socket->dial_ns >= DIAL_TIMEOUT_NS ? ETIMEDOUT : ECONNREFUSED;
-    } else if (err != ERR_OK) {
-        object->error = ECONNRESET;
+    (void)map_take(&kernel->connections, object->socket->conn);
+    if (err == SIM_TCP_TIMED_OUT) {
+        connection_fail(kernel, object, ETIMEDOUT);
+    } else {
+        connection_got_reset(kernel, object);
     }
-    object->out_ended = object->out_ended || object->error != 0;
-    network_detach(kernel, object);
 }
 
 void network_input(struct kernel *kernel, const struct input *in)
 {
-    struct object *object = NULL;
-
-    if (in->kind == IN_OPENED) {
-        network_opened(kernel, in);
+    if (in->kind == IN_OPENED && in->opened.listener != 0) {
+        network_accept(kernel, in);
+    } else if (in->kind == IN_OPENED) {
+        connection_opened(kernel, network_socket(kernel, in->opened.conn));
     } else if (in->kind == IN_BYTES) {
-        object = map_find(&kernel->connections, in->bytes.conn);
-        ENSURE(object != NULL);
-        bytes_raw(&object->in, in->bytes.span.at, in->bytes.span.len);
         kernel->fx->taken = in->bytes.span.len;
-        network_taken(kernel, object);
-    } else if (in->kind == IN_DRAINED &&
-               (object = map_find(&kernel->connections, in->drained.conn)) != NULL) {
-        object->socket->unsent = 0;
+        connection_got_bytes(kernel, network_socket(kernel, in->bytes.conn), in->bytes.span);
+    } else if (in->kind == IN_DRAINED) {
+        network_drained(kernel, network_socket(kernel, in->drained.conn));
     } else if (in->kind == IN_CLOSED) {
-        object = map_find(&kernel->connections, in->closed.conn);
-        ENSURE(object != NULL);
-        network_closed(kernel, object, in->closed.err);
+        network_closed(kernel, network_socket(kernel, in->closed.conn), in->closed.err);
     }
-    if (object != NULL) {
-        object_touch(kernel, object);
+}
+
+static void network_dial_probe(struct kernel *kernel, struct span port_text)
+{
+    const struct sockaddr_in self = {AF_INET, htons(UINT16_MAX), {htonl(INADDR_LOOPBACK)}, {0}};
+    struct sockaddr_in local = self;
+    struct object *listener;
+    uint64_t port = 0;
+
+    if (kernel->probe != NULL) { /* the program keeps it, but nobody listens any more */
+        kernel->probe->socket->wire = WIRE_LOCAL;
+        kernel->probe = NULL;
     }
+    (void)text_parse_u64(port_text, &port);
+    local.sin_port = htons((uint16_t)port);
+    if (port_listener(kernel, local, self.sin_port) == NULL) {
+        local.sin_addr = network_address(kernel->number);
+    }
+    listener = port_listener(kernel, local, self.sin_port);
+    if (listener == NULL) {
+        fx_answer(kernel->fx, PROGRAM_ASK_PROBE, span_text(""));
+        return;
+    }
+    kernel->probe = connection_accept(kernel, listener, local, self);
+    kernel->probe->socket->remote.sin_addr = local.sin_addr;
+    kernel->probe->socket->wire = WIRE_PROBE;
+    connection_opened(kernel, kernel->probe);
 }
 
 void network_probe(struct kernel *kernel, const struct input *in)
 {
-    const struct sockaddr_in self = {AF_INET, htons(UINT16_MAX), {htonl(INADDR_LOOPBACK)}, {0}};
-    struct object *probe = kernel->probe;
-    uint64_t port = 0;
-
-    if (probe != NULL && in->ask.tag == PROGRAM_ASK_PROBE) {
-        bytes_raw(&probe->in, in->ask.span.at, in->ask.span.len);
-        object_touch(kernel, probe);
+    if (in->ask.tag == PROGRAM_ASK_PROBE && kernel->probe != NULL) {
+        connection_got_bytes(kernel, kernel->probe, in->ask.span);
     } else if (in->ask.tag == PROGRAM_ASK_DIAL) {
-        if (probe != NULL) { /* the program keeps it, but nobody listens any more */
-            probe->socket->probe = false;
-            probe->socket->state = SOCKET_ENDED;
+        network_dial_probe(kernel, in->ask.span);
+    }
+}
+
+void network_end(struct kernel *kernel)
+{
+    for (struct list *at = kernel->objects.next; at != &kernel->objects; at = at->next) {
+        const struct object *object = LIST_ITEM(at, struct object, link);
+        const struct socket *socket = object->socket;
+        bool resets;
+
+        if (socket == NULL || socket->state != SOCKET_OPEN) {
+            continue;
         }
-        (void)text_parse_u64(in->ask.span, &port);
-        kernel->probe = network_accept(kernel, htons((uint16_t)port), self);
-        if (kernel->probe == NULL) {
-            fx_answer(kernel->fx, PROGRAM_ASK_PROBE, span_text(""));
-        } else {
-            kernel->probe->socket->probe = true;
+        resets = connection_close_resets(object) || !list_empty(&object->member); /* a backlog */
+        if (resets && socket->wire == WIRE_WORLD) {
+            sim_tcp_will_reset(kernel->run->sim, kernel->number, socket->conn);
+        } else if (!resets && !socket->fin_received) {
+            port_linger(kernel, socket);
         }
     }
 }

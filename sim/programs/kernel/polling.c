@@ -6,11 +6,11 @@
 
 #define SELECT_WORDS (DESCRIPTORS_MAX / 64)
 
-uint32_t object_ready(const struct object *object)
+static uint32_t polling_plain_events(const struct object *object)
 {
     switch (object->kind) {
     case OBJECT_SOCKET:
-        return network_ready(object);
+        return connection_ready(object);
     case OBJECT_PIPE:
         return pipe_ready(object);
     case OBJECT_EVENT:
@@ -20,6 +20,7 @@ uint32_t object_ready(const struct object *object)
     case OBJECT_EPOLL:
         return epoll_is_ready(object) ? POLLIN : 0;
     case OBJECT_UNUSABLE:
+        return object->in_ended ? POLLIN | POLL_READ_ENDED | POLLOUT : POLLOUT;
     case OBJECT_OUTPUT:
         return POLLOUT;
     case OBJECT_RANDOM:
@@ -29,9 +30,39 @@ uint32_t object_ready(const struct object *object)
     return POLLIN | POLLOUT;
 }
 
+static uint32_t polling_add_synonyms(uint32_t events)
+{
+    return events | ((events & POLLIN) != 0 ? POLLRDNORM : 0) |
+           ((events & POLLOUT) != 0 ? POLLWRNORM : 0);
+}
+
+uint32_t object_ready(const struct object *object)
+{
+    const uint32_t events = polling_plain_events(object);
+
+    /* Linux reports no POLLRDNORM or POLLWRNORM for these two. */
+    if (object->kind == OBJECT_EVENT || object->kind == OBJECT_TIMER) {
+        return events;
+    }
+    return polling_add_synonyms(events);
+}
+
 uint64_t polling_timeout(int timeout_ms)
 {
     return timeout_ms < 0 ? NEVER : (uint64_t)timeout_ms * 1000000;
+}
+
+int64_t polling_check_mask(const struct thread *thread, uint64_t at, uint64_t len)
+{
+    uint64_t mask;
+
+    if (at == 0) {
+        return 0;
+    }
+    if (len != sizeof(mask)) {
+        return -EINVAL;
+    }
+    return tracee_read(thread->tracee, at, &mask, sizeof(mask)) ? 0 : -EFAULT;
 }
 
 /* The events of a descriptor now. The thread watches for `wanted`, in case it has to wait. */
@@ -40,7 +71,8 @@ static uint32_t polling_look(struct thread *thread, int descriptor, uint32_t wan
     struct object *object = descriptor_find(thread, descriptor);
 
     if (object == NULL) {
-        return descriptor_is_open(thread, descriptor) ? POLLIN | POLLOUT : POLLNVAL;
+        return descriptor_is_open(thread, descriptor) ? polling_add_synonyms(POLLIN | POLLOUT)
+                                                      : POLLNVAL;
     }
     thread_watch(thread, object, wanted);
     return object_ready(object);
@@ -61,12 +93,8 @@ static int64_t poll_fill(struct thread *thread, struct pollfd *list, uint32_t co
 
     for (uint32_t i = 0; i < count; i++) {
         uint32_t wanted = (uint16_t)list[i].events | POLLERR | POLLHUP | POLLNVAL;
-        uint32_t plain = wanted | ((wanted & POLLRDNORM) != 0 ? POLLIN : 0) |
-                         ((wanted & POLLWRNORM) != 0 ? POLLOUT : 0);
-        uint32_t events = list[i].fd < 0 ? 0 : polling_look(thread, list[i].fd, plain);
+        uint32_t events = list[i].fd < 0 ? 0 : polling_look(thread, list[i].fd, wanted);
 
-        events |=
-            ((events & POLLIN) != 0 ? POLLRDNORM : 0) | ((events & POLLOUT) != 0 ? POLLWRNORM : 0);
         list[i].revents = (short)(events & wanted);
         ready += list[i].revents != 0 ? 1 : 0;
     }
@@ -80,10 +108,15 @@ HANDLER(poll)
     const uint32_t count = (uint32_t)arg(thread, 1);
     const uint64_t timeout_at = precise ? arg(thread, 2) : 0;
     const uint64_t mask_at = precise ? arg(thread, 3) : 0;
+    const uint64_t mask_len = arg(thread, 4);
     uint64_t timeout_ns = polling_timeout(arg_int(thread, 2));
     int64_t result = precise ? clocks_read(thread, timeout_at, 1, &timeout_ns) : 0;
     struct pollfd *list;
 
+    if (result != 0) {
+        return result;
+    }
+    result = polling_check_mask(thread, mask_at, mask_len);
     if (result != 0) {
         return result;
     }
@@ -132,6 +165,18 @@ static int64_t select_filter(struct thread *thread, uint64_t *set, int count, ui
     return ready;
 }
 
+/* pselect6 has too few arguments, so its last one points to the mask's address and size. */
+static int64_t select_get_mask(const struct thread *thread, uint64_t at, uint64_t *mask_at)
+{
+    uint64_t mask[2] = {0};
+
+    if (at != 0 && !tracee_read(thread->tracee, at, mask, sizeof(mask))) {
+        return -EFAULT;
+    }
+    *mask_at = mask[0];
+    return polling_check_mask(thread, mask[0], mask[1]);
+}
+
 HANDLER(select)
 {
     /* Source: Linux fs/select.c, POLLIN_SET, POLLOUT_SET and POLLEX_SET. */
@@ -145,8 +190,13 @@ HANDLER(select)
     const size_t len = ((size_t)count + 63) / 64 * sizeof(uint64_t);
     uint64_t sets[3][SELECT_WORDS];
     uint64_t timeout_ns;
+    uint64_t mask_at;
     int64_t result = clocks_read(thread, timeout_at, unit_ns, &timeout_ns);
 
+    if (result != 0) {
+        return result;
+    }
+    result = select_get_mask(thread, mask_pointer_at, &mask_at);
     if (result != 0) {
         return result;
     }
@@ -169,10 +219,7 @@ HANDLER(select)
         result += ready;
     }
     if (result == 0) {
-        if (mask_pointer_at != 0) {
-            (void)tracee_read(thread->tracee, mask_pointer_at, &thread->now.mask_at,
-                              sizeof(uint64_t));
-        }
+        thread->now.mask_at = mask_at;
         result =
             thread_wait(thread, (struct wait){.state = THREAD_POLLS, .timeout_ns = timeout_ns});
     }

@@ -192,7 +192,7 @@ static uint64_t schedule_wake(struct kernel *kernel, uint64_t *next_ns)
 {
     uint64_t ready = 0;
 
-    *next_ns = timers_fire(kernel);
+    *next_ns = connection_retry(kernel, timers_fire(kernel));
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 

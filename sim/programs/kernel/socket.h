@@ -1,4 +1,9 @@
-/* socket.h - the sockets of the kernel model. Include kernel_in.h instead of this file. */
+/* socket.h - the sockets of the kernel model. Include kernel_in.h instead of this file.
+ *
+ *     sockets.c, options.c    the system calls
+ *     ports.c                 which socket may have a port, and which listener gets a connection
+ *     connection.c            the states of a TCP connection
+ *     network.c               addresses, and the connections that cross the simulated network */
 #ifndef SIM_PROGRAMS_KERNEL_SOCKET_H
 #define SIM_PROGRAMS_KERNEL_SOCKET_H
 
@@ -13,56 +18,145 @@ struct thread;
 struct transfer;
 
 enum socket_state {
-    SOCKET_FRESH,
+    SOCKET_CLOSED, /* before and after a connection */
     SOCKET_LISTENS,
     SOCKET_DIALS,
-    SOCKET_OPEN,
-    SOCKET_ENDED /* the world has no connection for it any more */
+    SOCKET_OPEN
 };
-#define SOCKET_OPTIONS_MAX 24u
-struct socket_option {
-    int level, name;
-    uint32_t len;
-    uint8_t value[16];
+/* What connect has told the program. As on Linux, this lags behind the state. */
+enum socket_phase {
+    PHASE_UNCONNECTED,
+    PHASE_CONNECTING,
+    PHASE_CONNECTED,
+    PHASE_ABANDONED /* shutdown has followed a connect that failed */
 };
-struct socket {
-    enum socket_state state;
-    int domain, type;
-    uint32_t conn;
-    struct sockaddr_in local, remote;
-    struct list backlog; /* of a listener: connections that it has not accepted */
-    uint64_t dial_ns;
-    size_t unsent;  /* bytes sent since the connection was last known to be drained */
-    bool reported;  /* connect has returned its result */
-    bool throttled; /* too much input is unread */
-    bool probe;
-    struct socket_option options[SOCKET_OPTIONS_MAX];
-    uint32_t option_count;
+enum socket_wire {
+    WIRE_LOCAL, /* to a socket of the same host, without any delay */
+    WIRE_WORLD,
+    WIRE_PROBE /* to a check of the simulator (PROGRAM_ASK_DIAL) */
 };
 
+#define SOCKET_HARMLESS_MAX 32u
+/* An accepted socket inherits these from its listener. */
+struct socket_options {
+    int reuse_address, reuse_port;
+    int keepalive, keep_idle_s, keep_interval_s, keep_count;
+    int user_timeout_ms, syn_retries;
+    int receive_low_bytes;
+    int send_bytes, receive_bytes; /* 0: the kernel sizes the buffer */
+    int lingers, linger_s;
+    uint64_t receive_timeout_ns, send_timeout_ns; /* NEVER: none */
+    int harmless[SOCKET_HARMLESS_MAX];            /* those without an effect (options.c) */
+    char congestion[16];
+};
+
+struct socket {
+    enum socket_state state;
+    enum socket_phase phase;
+    enum socket_wire wire;
+    int domain, type;
+    struct sockaddr_in local, remote;
+    bool has_port;                  /* getsockname still shows a port that has been given up */
+    bool keeps_port, keeps_address; /* bind has named it, so it outlasts a connection */
+    bool fin_sent, fin_received;
+    struct socket_options options;
+    uint32_t send_bytes; /* the size that the kernel has chosen for the send buffer */
+    uint64_t arrivals;   /* how many of the object's changes were only new data */
+    struct list backlog; /* LISTENS: connections that it has not accepted */
+    uint32_t backlog_count, backlog_max;
+    struct object *peer;        /* LOCAL; NULL once that socket is closed */
+    uint64_t dial_ns, retry_ns; /* LOCAL: its first and its next SYN */
+    uint32_t conn;              /* WORLD */
+    uint64_t queued;            /* WORLD: at least the unacknowledged bytes */
+    bool awaits_room;           /* WORLD: it has asked for an IN_DRAINED */
+    bool throttled;             /* WORLD: too much input is unread */
+};
+
+/* ---- sockets.c ---- */
 /* The socket that the first argument of the call names. Returns 0 or -errno. */
 int64_t socket_find(const struct thread *thread, struct object **object);
-int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
-                           const struct sockaddr_in *address);
 /* Wait until the object has these events, unless it or `flags` forbid that. */
 int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags);
 int64_t socket_send_unusable(struct thread *thread, const struct object *object);
+int64_t socket_receive_unusable(const struct object *object, int flags);
+
+/* ---- options.c, interfaces.c ---- */
+void options_init(struct socket_options *options);
+int64_t socket_ioctl(struct thread *thread, struct object *object);
+
+/* ---- ports.c ---- */
+/* Give the socket that port at its local address, or any free one for 0. Returns 0 or -errno. */
+int64_t port_take(struct kernel *kernel, struct object *object, in_port_t port);
+/* The same for connect, once the socket has both addresses. */
+int64_t port_take_for_peer(struct kernel *kernel, struct object *object);
+/* The socket has closed first, so its port stays in use for a minute. */
+void port_linger(struct kernel *kernel, const struct socket *socket);
+/* End that for the connection between these two. */
+void port_forget(struct kernel *kernel, struct sockaddr_in local, struct sockaddr_in remote);
+/* The listener for a connection to that address from that port; NULL if there is none. */
+struct object *port_listener(const struct kernel *kernel, struct sockaddr_in address,
+                             in_port_t peer_port);
+/* How many more connections its backlog takes. */
+int64_t port_backlog_room(const struct object *listener);
+
+/* ---- connection.c ---- */
+/* Begin to connect to socket->remote, which is on `host`. */
+void connection_dial(struct kernel *kernel, struct object *object, uint32_t host);
+/* Send the local SYNs that are due. Returns the time of the next one, or `next_ns` if earlier. */
+uint64_t connection_retry(struct kernel *kernel, uint64_t next_ns);
+uint64_t connection_dial_limit_us(const struct socket *socket);
+/* Put a new connection into the listener's backlog. */
+struct object *connection_accept(struct kernel *kernel, struct object *listener,
+                                 struct sockaddr_in local, struct sockaddr_in remote);
+/* What the wire reports. */
+void connection_opened(struct kernel *kernel, struct object *object);
+void connection_got_bytes(struct kernel *kernel, struct object *object, struct span bytes);
+void connection_got_fin(struct kernel *kernel, struct object *object);
+void connection_got_reset(struct kernel *kernel, struct object *object);
+void connection_fail(struct kernel *kernel, struct object *object, int error);
+/* The sizes of its buffers, and how much of the send buffer may be used if it is writable. */
+uint32_t connection_send_bytes(const struct socket *socket);
+uint32_t connection_receive_bytes(const struct socket *socket);
+uint32_t connection_writable_bytes(const struct socket *socket);
+/* The bytes in its send buffer. */
+uint64_t connection_queued(const struct socket *socket);
+uint32_t connection_ready(const struct object *object);
+/* Send as much as fits, and return that number or -errno. */
+int64_t connection_send(struct thread *thread, struct object *object,
+                        const struct transfer *transfer);
+/* The result of a read that finds no data. */
+int64_t connection_nothing_to_read(const struct thread *thread, struct object *object);
+/* The program has read `len` bytes. */
+void connection_taken(struct kernel *kernel, struct object *object, size_t len);
+void connection_send_fin(struct kernel *kernel, struct object *object);
+/* Reset the connection or stop listening, and make the socket usable again. */
+void connection_disconnect(struct kernel *kernel, struct object *object);
+bool connection_close_resets(const struct object *object);
+void connection_close(struct kernel *kernel, struct object *object);
+
+/* ---- network.c ---- */
 /* The simulated host at an address; SIM_NONE if there is none. */
 uint32_t network_find(const struct kernel *kernel, struct in_addr address);
 struct in_addr network_address(uint32_t process);
 bool network_is_loopback(struct in_addr address);
 void network_hosts(const struct kernel *kernel, struct bytes *out);
+/* Call these while the socket does not listen: before it begins, and after it has stopped. */
+int64_t network_listen(struct kernel *kernel, const struct socket *socket);
+void network_unlisten(struct kernel *kernel, const struct socket *socket);
+int64_t network_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port);
+void network_dial(struct kernel *kernel, struct object *object, uint32_t host);
+/* Pass the options of an open connection on to the world. */
+void network_configure(struct kernel *kernel, struct object *object);
+/* Make socket->queued exact. */
+void network_count_queued(struct kernel *kernel, struct socket *socket);
+void network_send(struct kernel *kernel, struct object *object, struct span bytes);
+void network_throttle(struct kernel *kernel, struct object *object);
+void network_send_fin(struct kernel *kernel, const struct socket *socket);
+/* Close the wire, unless the world has done so. */
+void network_detach(struct kernel *kernel, struct socket *socket, bool reset);
 void network_input(struct kernel *kernel, const struct input *in);
 void network_probe(struct kernel *kernel, const struct input *in);
-uint32_t network_ready(const struct object *object);
-int64_t network_listen(struct kernel *kernel, struct object *object);
-void network_dial(struct kernel *kernel, struct object *object, uint32_t host);
-int64_t network_send(struct thread *thread, struct object *object, const struct transfer *transfer);
-/* The program has read from the socket. */
-void network_taken(struct kernel *kernel, struct object *object);
-void network_close(struct kernel *kernel, struct object *object);
-/* The value of an option that the program has set; NULL if it has not. */
-const void *options_find(const struct socket *socket, int level, int name);
-int64_t options_interfaces(struct thread *thread);
+/* The program is being killed: tell the world how Linux would close its sockets. */
+void network_end(struct kernel *kernel);
 
 #endif

@@ -5,11 +5,11 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/time.h>
 
-/* Above the ports that the world gives to outgoing connections. */
-#define PORTS_FIRST 61000u
-#define PORTS_COUNT 4000u
+#define BACKLOG_MAX     4096u /* the default of somaxconn */
+#define SEND_BYTES_IDLE 16384u
+#define TYPE_MASK       0xf
+#define PORT_DNS        53u
 
 struct object *socket_make(struct kernel *kernel, enum object_kind kind, int domain, int type)
 {
@@ -20,6 +20,8 @@ struct object *socket_make(struct kernel *kernel, enum object_kind kind, int dom
     socket->type = type;
     socket->local.sin_family = (sa_family_t)domain;
     socket->remote.sin_family = (sa_family_t)domain;
+    socket->send_bytes = SEND_BYTES_IDLE;
+    options_init(&socket->options);
     list_init(&socket->backlog);
     object->socket = socket;
     return object;
@@ -39,17 +41,30 @@ int64_t socket_find(const struct thread *thread, struct object **object)
     return 0;
 }
 
-/* The address of bind or connect. */
+/* The address of bind or connect. It is zero beyond the length that the program gives. */
 static int64_t socket_get_address(const struct thread *thread, struct sockaddr_in *address)
 {
     const uint64_t at = arg(thread, 1);
     const uint32_t len = (uint32_t)arg(thread, 2);
 
-    if (len < sizeof(*address)) {
+    *address = (struct sockaddr_in){0};
+    if (len > sizeof(struct sockaddr_storage) || len < sizeof(address->sin_family)) {
         return -EINVAL;
     }
-    if (!tracee_read(thread->tracee, at, address, sizeof(*address))) {
+    if (!tracee_read(thread->tracee, at, address,
+                     len < sizeof(*address) ? len : sizeof(*address))) {
         return -EFAULT;
+    }
+    memset(address->sin_zero, 0, sizeof(address->sin_zero));
+    return 0;
+}
+
+static int64_t socket_check_address(const struct thread *thread, const struct sockaddr_in *address)
+{
+    const uint32_t len = (uint32_t)arg(thread, 2);
+
+    if (len < sizeof(*address)) {
+        return -EINVAL;
     }
     if (address->sin_family != AF_INET) {
         return -EAFNOSUPPORT;
@@ -57,19 +72,19 @@ static int64_t socket_get_address(const struct thread *thread, struct sockaddr_i
     return 0;
 }
 
-int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
-                           const struct sockaddr_in *address)
+static int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
+                                  const struct sockaddr_in *address)
 {
-    socklen_t len = address->sin_family == AF_INET ? sizeof(*address) : sizeof(sa_family_t);
-    socklen_t room;
+    const int len = address->sin_family == AF_INET ? sizeof(*address) : sizeof(sa_family_t);
+    int room;
 
-    if (at == 0) {
-        return 0;
-    }
     if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
         return -EFAULT;
     }
-    if (!tracee_write(thread->tracee, at, address, room < len ? room : len)) {
+    if (room < 0) {
+        return -EINVAL;
+    }
+    if (!tracee_write(thread->tracee, at, address, (size_t)(room < len ? room : len))) {
         return -EFAULT;
     }
     return thread_put(thread, len_at, &len, sizeof(len));
@@ -77,150 +92,228 @@ int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t le
 
 int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags)
 {
-    const void *option = object->socket == NULL
-                             ? NULL
-                             : options_find(object->socket, SOL_SOCKET,
-                                            events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO);
-    struct timeval limit = {0};
-    uint64_t timeout_ns;
+    const struct socket *socket = object->socket;
+    uint64_t timeout_ns = NEVER;
 
     if ((object->flags & O_NONBLOCK) != 0 || (flags & MSG_DONTWAIT) != 0) {
         return -EAGAIN;
     }
-    if (option != NULL) {
-        memcpy(&limit, option, sizeof(limit));
+    if (socket != NULL) {
+        timeout_ns =
+            events == POLLIN ? socket->options.receive_timeout_ns : socket->options.send_timeout_ns;
     }
-    timeout_ns = (uint64_t)limit.tv_sec * NS_PER_SECOND + (uint64_t)limit.tv_usec * 1000;
-    timeout_ns = timeout_ns == 0 || limit.tv_sec > INT32_MAX ? NEVER : timeout_ns;
     thread_watch(thread, object, events);
-    return thread_wait(thread,
-                       (struct wait){THREAD_POLLS, timeout_ns, -EAGAIN, timeout_ns == NEVER});
+    return thread_wait(thread, (struct wait){.state = THREAD_POLLS,
+                                             .timeout_ns = timeout_ns,
+                                             .timed_out = -EAGAIN,
+                                             .restarts = timeout_ns == NEVER});
 }
 
-/* Nothing listens on this host or outside the world, so datagrams for metrics or logs only fail.
- * Other simulated hosts would expect them. */
+/* A datagram to an address outside the world fails as it would without a route. */
 int64_t socket_send_unusable(struct thread *thread, const struct object *object)
 {
     struct sockaddr_in to = object->socket->remote;
     uint64_t at = thread->call.number == SYS_sendto ? arg(thread, 4) : 0;
     uint32_t host;
 
-    if (object->socket->domain != AF_INET) {
-        return -ENOTCONN;
-    }
     if (thread->call.number == SYS_sendmsg) {
         (void)tracee_read(thread->tracee, arg(thread, 1), &at, sizeof(at)); /* msg_name */
+    }
+    if (object->socket->domain != AF_INET) {
+        return at != 0 && object->socket->type == SOCK_DGRAM ? -ENOENT : -ENOTCONN;
+    }
+    if (at == 0 && to.sin_port == 0) {
+        return -EDESTADDRREQ;
     }
     if (at != 0 && !tracee_read(thread->tracee, at, &to, sizeof(to))) {
         return -EFAULT;
     }
     host = network_find(thread->kernel, to.sin_addr);
-    return host == SIM_NONE || host == thread->kernel->number
-               ? -ENETUNREACH
-               : kernel_refuse(thread->kernel, "UDP", "configure it to use TCP");
+    if (host == SIM_NONE) {
+        return -ENETUNREACH;
+    }
+    if (host == thread->kernel->number && ntohs(to.sin_port) == PORT_DNS) {
+        return unsupported_probe(thread, ENETUNREACH, "a name server",
+                                 "all simulated hosts are in /etc/hosts");
+    }
+    if (host != thread->kernel->number) {
+        return kernel_refuse(thread->kernel, "UDP", "configure it to use TCP");
+    }
+    return unsupported(thread, ENETUNREACH, "UDP", "configure it to use TCP");
+}
+
+/* Nothing ever arrives, and a program that sends to this socket is told so. */
+int64_t socket_receive_unusable(const struct object *object, int flags)
+{
+    const bool blocks = (object->flags & O_NONBLOCK) == 0 && (flags & MSG_DONTWAIT) == 0;
+
+    if (object->socket->type != SOCK_DGRAM) {
+        return -EINVAL;
+    }
+    return object->in_ended && blocks ? 0 : -EAGAIN;
+}
+
+static int64_t socket_lacks_domain(struct thread *thread, int domain)
+{
+    char room[48];
+    struct text what;
+
+    if (domain == AF_INET6) {
+        return unsupported_probe(thread, EAFNOSUPPORT, "IPv6", "many hosts have only IPv4");
+    }
+    if (domain == AF_NETLINK) { /* glibc's getaddrinfo asks for the addresses of the host */
+        return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket",
+                                 "many sandboxes forbid these, too");
+    }
+    if (domain <= AF_UNSPEC || domain >= AF_MAX) {
+        return -EAFNOSUPPORT;
+    }
+    text_init(&what, room, sizeof(room));
+    text_format(&what, "a socket of address family %u", (unsigned)domain);
+    return unsupported(thread, EAFNOSUPPORT, room, "configure it to use TCP over IPv4");
+}
+
+static int64_t socket_check_protocol(struct thread *thread, int domain, int type, int protocol)
+{
+    if (domain == AF_UNIX) {
+        return protocol == 0 || protocol == PF_UNIX ? 0 : -EPROTONOSUPPORT;
+    }
+    if (protocol < 0 || protocol >= IPPROTO_MAX) {
+        return -EINVAL;
+    }
+    if (type == SOCK_RAW) {
+        return unsupported(thread, EPERM, "a raw socket", NO_ADVICE);
+    }
+    if (protocol == IPPROTO_MPTCP) { /* Go's listeners try it first */
+        return unsupported_probe(thread, EPROTONOSUPPORT, "Multipath TCP",
+                                 "many kernels are built without it");
+    }
+    if (protocol != 0 && protocol != IPPROTO_TCP && protocol != IPPROTO_UDP) {
+        return unsupported(thread, EPROTONOSUPPORT, "a protocol other than TCP",
+                           "configure it to use TCP");
+    }
+    if (type != SOCK_STREAM && type != SOCK_DGRAM) {
+        return -ESOCKTNOSUPPORT;
+    }
+    if (protocol != 0 && (protocol == IPPROTO_TCP) != (type == SOCK_STREAM)) {
+        return -EPROTONOSUPPORT;
+    }
+    return 0;
 }
 
 HANDLER(socket)
 {
-    int domain = arg_int(thread, 0);
-    int flags = arg_int(thread, 1) & (O_NONBLOCK | O_CLOEXEC);
-    int type = arg_int(thread, 1) & ~flags;
-    bool tcp = domain == AF_INET && type == SOCK_STREAM;
+    const int domain = arg_int(thread, 0);
+    const int type = arg_int(thread, 1) & TYPE_MASK;
+    const int flags = arg_int(thread, 1) & ~TYPE_MASK;
+    const int protocol = arg_int(thread, 2);
+    const bool tcp = domain == AF_INET && type == SOCK_STREAM;
     struct object *object;
+    int64_t result;
 
+    if ((flags & ~(O_NONBLOCK | O_CLOEXEC)) != 0 || type > SOCK_PACKET) {
+        return -EINVAL;
+    }
     if (domain != AF_INET && domain != AF_UNIX) {
-        return -EAFNOSUPPORT;
+        return socket_lacks_domain(thread, domain);
     }
-    if (domain == AF_INET && !tcp && type != SOCK_DGRAM) {
-        return -EPERM;
-    }
-    if (tcp && arg_int(thread, 2) != 0 && arg_int(thread, 2) != IPPROTO_TCP) {
-        return -EPROTONOSUPPORT;
+    result = socket_check_protocol(thread, domain, type, protocol);
+    if (result != 0) {
+        return result;
     }
     object = socket_make(thread->kernel, tcp ? OBJECT_SOCKET : OBJECT_UNUSABLE, domain, type);
     object->flags |= flags & O_NONBLOCK;
     return descriptor_open(thread, object, flags);
 }
 
+static int64_t socket_lacks_names(struct thread *thread)
+{
+    return unsupported(thread, EOPNOTSUPP, "a named Unix socket", "configure it to use TCP");
+}
+
 /* ---- listening ---- */
 
-static bool port_is_taken(const struct kernel *kernel, const struct sockaddr_in *address)
-{
-    for (struct list *at = kernel->objects.next; at != &kernel->objects; at = at->next) {
-        const struct socket *other = LIST_ITEM(at, struct object, link)->socket;
-
-        if (other != NULL && other->state == SOCKET_LISTENS &&
-            other->local.sin_port == address->sin_port &&
-            (other->local.sin_addr.s_addr == address->sin_addr.s_addr ||
-             other->local.sin_addr.s_addr == INADDR_ANY ||
-             address->sin_addr.s_addr == INADDR_ANY)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void port_choose(struct kernel *kernel, struct sockaddr_in *address)
-{
-    while (address->sin_port == 0) {
-        address->sin_port = htons((uint16_t)(PORTS_FIRST + ++kernel->serial % PORTS_COUNT));
-        address->sin_port = port_is_taken(kernel, address) ? 0 : address->sin_port;
-    }
-}
-
+/* Source: Linux net/ipv4/af_inet.c, __inet_bind. */
 HANDLER(bind)
 {
-    struct kernel *kernel = thread->kernel;
+    const uint32_t len = (uint32_t)arg(thread, 2);
     struct sockaddr_in address;
     struct object *object;
+    struct socket *socket;
     int64_t result = socket_find(thread, &object);
 
     if (result != 0) {
         return result;
     }
-    if (object->socket->domain != AF_INET) {
+    socket = object->socket;
+    if (socket->domain != AF_INET) {
         /* Clients of the system's journal let Linux choose a name, which nobody else needs. */
-        return arg(thread, 2) == sizeof(sa_family_t)
-                   ? 0
-                   : kernel_refuse(kernel, "a named Unix socket", "configure it to use TCP");
+        return len == sizeof(sa_family_t) ? 0 : socket_lacks_names(thread);
     }
     result = socket_get_address(thread, &address);
     if (result != 0) {
         return result;
     }
-    if (object->socket->local.sin_port != 0) {
-        return -EINVAL;
+    if (address.sin_family == AF_UNSPEC && address.sin_addr.s_addr == INADDR_ANY) {
+        address.sin_family = AF_INET;
     }
-    if (network_find(kernel, address.sin_addr) != kernel->number) {
+    result = socket_check_address(thread, &address);
+    if (result != 0) {
+        return result;
+    }
+    if (network_find(thread->kernel, address.sin_addr) != thread->kernel->number) {
         return -EADDRNOTAVAIL;
     }
-    if (object->kind == OBJECT_SOCKET && port_is_taken(kernel, &address)) {
-        return -EADDRINUSE;
+    if (socket->state != SOCKET_CLOSED || socket->has_port) {
+        return -EINVAL;
     }
-    port_choose(kernel, &address);
-    object->socket->local = address;
+    socket->local.sin_addr = address.sin_addr;
+    result = port_take(thread->kernel, object, address.sin_port);
+    if (result != 0) {
+        socket->local.sin_addr.s_addr = INADDR_ANY;
+        return result;
+    }
+    socket->keeps_address = socket->keeps_address || address.sin_addr.s_addr != INADDR_ANY;
+    socket->keeps_port = address.sin_port != 0;
+    socket->remote = (struct sockaddr_in){.sin_family = AF_INET};
     return 0;
 }
 
 HANDLER(listen)
 {
+    const uint32_t backlog = (uint32_t)arg(thread, 1);
     struct object *object;
+    struct socket *socket;
     int64_t result = socket_find(thread, &object);
 
     if (result != 0) {
         return result;
     }
-    if (object->kind != OBJECT_SOCKET) {
+    socket = object->socket;
+    if (socket->domain != AF_INET && object->kind == OBJECT_UNUSABLE) {
+        return socket_lacks_names(thread);
+    }
+    if (socket->type != SOCK_STREAM) {
         return -EOPNOTSUPP;
     }
-    if (object->socket->state != SOCKET_FRESH) {
-        return object->socket->state == SOCKET_LISTENS ? 0 : -EINVAL;
+    if (object->kind != OBJECT_SOCKET || socket->phase != PHASE_UNCONNECTED) {
+        return -EINVAL;
     }
-    port_choose(thread->kernel, &object->socket->local);
-    if (port_is_taken(thread->kernel, &object->socket->local)) {
-        return -EADDRINUSE;
+    socket->backlog_max = backlog < BACKLOG_MAX ? backlog : BACKLOG_MAX;
+    if (socket->state == SOCKET_LISTENS) {
+        return 0;
     }
-    return network_listen(thread->kernel, object);
+    /* Sockets with SO_REUSEADDR can share a port only until one of them listens. */
+    result = port_take(thread->kernel, object, socket->has_port ? socket->local.sin_port : 0);
+    if (result != 0) {
+        return result;
+    }
+    result = network_listen(thread->kernel, socket);
+    if (result != 0) {
+        return result;
+    }
+    socket->state = SOCKET_LISTENS;
+    return 0;
 }
 
 HANDLER(accept)
@@ -232,8 +325,14 @@ HANDLER(accept)
     struct object *object;
     int64_t result = socket_find(thread, &listener);
 
+    if (result != -EBADF && (flags & ~(O_NONBLOCK | O_CLOEXEC)) != 0) {
+        return -EINVAL;
+    }
     if (result != 0) {
         return result;
+    }
+    if (listener->socket->type != SOCK_STREAM) {
+        return -EOPNOTSUPP;
     }
     if (listener->socket->state != SOCKET_LISTENS) {
         return -EINVAL;
@@ -242,7 +341,9 @@ HANDLER(accept)
         return socket_wait(thread, listener, POLLIN, 0);
     }
     object = LIST_ITEM(listener->socket->backlog.next, struct object, member);
-    result = socket_put_address(thread, address_at, len_at, &object->socket->remote);
+    if (address_at != 0) {
+        result = socket_put_address(thread, address_at, len_at, &object->socket->remote);
+    }
     if (result != 0) {
         return result;
     }
@@ -250,6 +351,7 @@ HANDLER(accept)
     if (result >= 0) {
         object->flags |= flags & O_NONBLOCK;
         list_take(&object->member);
+        listener->socket->backlog_count--;
         object_release(thread->kernel, object);
     }
     return result;
@@ -257,13 +359,14 @@ HANDLER(accept)
 
 /* ---- connecting ---- */
 
-static int64_t connect_begin(struct thread *thread, struct object *object)
+/* Choose the addresses and the port. Source: Linux net/ipv4/tcp_ipv4.c, tcp_v4_connect. */
+static int64_t connect_route(struct thread *thread, struct object *object, struct sockaddr_in to)
 {
     struct kernel *kernel = thread->kernel;
     struct socket *socket = object->socket;
-    struct sockaddr_in address;
-    int64_t result = socket_get_address(thread, &address);
-    uint32_t host = result == 0 ? network_find(kernel, address.sin_addr) : SIM_NONE;
+    struct in_addr from = socket->local.sin_addr;
+    const uint32_t host = network_find(kernel, to.sin_addr);
+    int64_t result = socket_check_address(thread, &to);
 
     if (result != 0) {
         return result;
@@ -271,66 +374,115 @@ static int64_t connect_begin(struct thread *thread, struct object *object)
     if (host == SIM_NONE) {
         return -ENETUNREACH;
     }
-    if (address.sin_addr.s_addr == INADDR_ANY) {
-        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    if (host != kernel->number && network_is_loopback(from)) {
+        return -EINVAL;
     }
-    socket->remote = address;
-    socket->local.sin_addr =
-        network_is_loopback(address.sin_addr) ? address.sin_addr : network_address(kernel->number);
-    if (object->kind == OBJECT_SOCKET) {
-        network_dial(kernel, object, host);
+    if (from.s_addr == INADDR_ANY) {
+        from = to.sin_addr.s_addr == INADDR_ANY || network_is_loopback(to.sin_addr)
+                   ? (struct in_addr){htonl(INADDR_LOOPBACK)}
+                   : network_address(kernel->number);
     }
+    if (to.sin_addr.s_addr == INADDR_ANY) {
+        to.sin_addr = from;
+    }
+    socket->local.sin_addr = from;
+    socket->remote = to;
+    result = port_take_for_peer(kernel, object);
+    if (result != 0) {
+        socket->has_port = socket->has_port && socket->keeps_port;
+        connection_disconnect(kernel, object);
+    }
+    return result;
+}
+
+static int64_t connect_begin(struct thread *thread, struct object *object, struct sockaddr_in to)
+{
+    struct socket *socket = object->socket;
+    int64_t result;
+
+    if (socket->state != SOCKET_CLOSED) {
+        return -EISCONN;
+    }
+    result = connect_route(thread, object, to);
+    if (result != 0) {
+        return result;
+    }
+    socket->phase = PHASE_CONNECTING;
+    connection_dial(thread->kernel, object, network_find(thread->kernel, to.sin_addr));
     return 0;
+}
+
+/* Source: Linux net/ipv4/af_inet.c, __inet_stream_connect. */
+static int64_t connect_stream(struct thread *thread, struct object *object, struct sockaddr_in to)
+{
+    struct socket *socket = object->socket;
+    const bool begins = !thread->now.again && socket->phase == PHASE_UNCONNECTED;
+    int64_t result;
+
+    if (socket->phase == PHASE_ABANDONED) {
+        return -EINVAL;
+    }
+    if (!thread->now.again && socket->phase == PHASE_CONNECTED) {
+        return -EISCONN;
+    }
+    result = begins ? connect_begin(thread, object, to) : 0;
+    if (result != 0) {
+        return result;
+    }
+    if (begins && (object->flags & O_NONBLOCK) != 0) {
+        return -EINPROGRESS; /* even over loopback */
+    }
+    if (socket->state == SOCKET_DIALS) {
+        result = socket_wait(thread, object, POLLOUT, 0);
+        if (result != -EAGAIN) {
+            return result;
+        }
+        return thread->now.again ? -EINPROGRESS : -EALREADY;
+    }
+    if (socket->state == SOCKET_OPEN) {
+        socket->phase = PHASE_CONNECTED;
+        return 0;
+    }
+    result = object->error != 0 ? -object->error : -ECONNABORTED;
+    object->error = 0;
+    socket->phase = PHASE_UNCONNECTED; /* the program may try again */
+    connection_disconnect(thread->kernel, object);
+    return result;
 }
 
 HANDLER(connect)
 {
+    struct sockaddr_in to;
     struct object *object;
-    struct socket *socket;
     int64_t result = socket_find(thread, &object);
-    bool begins;
 
     if (result != 0) {
         return result;
     }
     if (object->socket->domain != AF_INET) {
-        return -ENOENT;
+        return -ENOENT; /* no socket has a name, and those of the host are out of reach */
     }
-    socket = object->socket;
-    begins = socket->state == SOCKET_FRESH;
-    result = begins ? connect_begin(thread, object) : 0;
-    if (result != 0 || object->kind != OBJECT_SOCKET) {
+    result = socket_get_address(thread, &to);
+    if (result != 0) {
         return result;
     }
-    if (socket->state == SOCKET_DIALS) {
-        result = socket_wait(thread, object, POLLOUT, 0);
-        return result != -EAGAIN ? result
-                                 : (begins || thread->now.again ? -EINPROGRESS : -EALREADY);
-    }
-    if (socket->state == SOCKET_LISTENS || socket->reported) {
-        return -EISCONN;
-    }
-    if (socket->local.sin_port != 0) {
-        socket->reported = true;
+    if (to.sin_family == AF_UNSPEC) {
+        object->socket->phase = PHASE_UNCONNECTED;
+        connection_disconnect(thread->kernel, object);
         return 0;
     }
-    result = object->error != 0 ? -object->error : -ECONNABORTED;
-    socket->state = SOCKET_FRESH; /* the program may try again */
-    object->error = 0;
-    object->in_ended = false;
-    object->out_ended = false;
-    return result;
+    if (object->kind == OBJECT_UNUSABLE) { /* this is how programs learn their own address */
+        return connect_route(thread, object, to);
+    }
+    return connect_stream(thread, object, to);
 }
 
 static bool socket_is_connected(const struct object *object)
 {
-    const struct socket *socket = object->socket;
-
     if (object->kind == OBJECT_SOCKET) {
-        return socket->state == SOCKET_OPEN ||
-               (socket->state == SOCKET_ENDED && !object->out_ended);
+        return object->socket->state == SOCKET_OPEN;
     }
-    return object->kind == OBJECT_PIPE || socket->remote.sin_port != 0;
+    return object->kind == OBJECT_PIPE || object->socket->remote.sin_port != 0;
 }
 
 HANDLER(socket_name)
@@ -351,12 +503,15 @@ HANDLER(socket_name)
                               peer ? &object->socket->remote : &object->socket->local);
 }
 
+/* Source: Linux net/ipv4/af_inet.c, inet_shutdown. */
 HANDLER(shutdown)
 {
+    const int how = arg_int(thread, 1);
     struct kernel *kernel = thread->kernel;
-    int how = arg_int(thread, 1);
     struct object *object;
+    struct socket *socket;
     int64_t result = socket_find(thread, &object);
+    bool connected;
 
     if (result != 0) {
         return result;
@@ -364,24 +519,29 @@ HANDLER(shutdown)
     if (how < SHUT_RD || how > SHUT_RDWR) {
         return -EINVAL;
     }
-    object_touch(kernel, object);
-    if (object->socket->state == SOCKET_LISTENS || object->socket->state == SOCKET_DIALS) {
-        network_close(kernel, object); /* this ends a waiting accept or connect */
+    socket = object->socket;
+    connected = socket_is_connected(object);
+    if (socket->state == SOCKET_LISTENS && how == SHUT_WR) {
         return 0;
     }
-    if (!socket_is_connected(object)) {
-        return -ENOTCONN;
+    if (socket->state == SOCKET_LISTENS || socket->state == SOCKET_DIALS) {
+        socket->phase = PHASE_UNCONNECTED;
+        connection_disconnect(kernel, object); /* this ends a waiting accept or connect */
+        return 0;
     }
-    if (how != SHUT_RD && !object->out_ended && object->peer != NULL) {
-        object->peer->in_ended = true;
-        object_touch(kernel, object->peer);
-    } else if (how != SHUT_RD && !object->out_ended && object->socket->state == SOCKET_OPEN &&
-               !object->socket->probe) {
-        fx_emit(kernel->fx, (struct effect){.kind = FX_CLOSE,
-                                            .conn = object->socket->conn,
-                                            .abort = SIM_CLOSE_HALF});
+    if (socket->phase == PHASE_CONNECTING) {
+        socket->phase = connected ? PHASE_CONNECTED : PHASE_ABANDONED;
     }
     object->in_ended = object->in_ended || how != SHUT_WR;
     object->out_ended = object->out_ended || how != SHUT_RD;
-    return 0;
+    object_touch(kernel, object);
+    if (how != SHUT_RD) {
+        connection_send_fin(kernel, object);
+    }
+    if (object->peer != NULL) { /* a socket pair */
+        object->peer->in_ended = object->peer->in_ended || how != SHUT_RD;
+        object->peer->out_ended = object->peer->out_ended || how != SHUT_WR;
+        object_touch(kernel, object->peer);
+    }
+    return connected ? 0 : -ENOTCONN;
 }

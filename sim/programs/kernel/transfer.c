@@ -34,9 +34,12 @@ static int64_t transfer_message(struct thread *thread, struct transfer *transfer
     if (!tracee_read(thread->tracee, message_at, &message, sizeof(message))) {
         return -EFAULT;
     }
+    if (message.msg_iovlen > PARTS_MAX) {
+        return -EMSGSIZE;
+    }
     if (transfer->writes && message.msg_controllen > 0) {
-        return kernel_refuse(thread->kernel, "a control message of sendmsg",
-                             "do not pass descriptors or credentials through a socket");
+        return unsupported(thread, EINVAL, "a control message of sendmsg",
+                           "turn off the passing of descriptors between its processes");
     }
     if (!transfer->writes) {
         message.msg_namelen = 0;
@@ -116,18 +119,20 @@ static int64_t transfer_scatter(const struct thread *thread, const struct transf
 static int64_t stream_receive(struct thread *thread, struct object *object,
                               const struct transfer *transfer)
 {
-    size_t len = object_unread(object) < transfer->len ? object_unread(object) : transfer->len;
-    const int error = object->error;
-    int64_t result;
+    const bool tcp = object->kind == OBJECT_SOCKET;
+    const size_t unread = object_unread(object);
+    const size_t len = unread < transfer->len ? unread : transfer->len;
+    int64_t result = (int64_t)len;
 
-    if (object_unread(object) == 0) {
-        object->error = 0;
-        if (error != 0) {
-            return -error;
-        }
-        return object->in_ended || transfer->len == 0 ? 0 : -EAGAIN;
+    if (unread == 0 && tcp) {
+        return connection_nothing_to_read(thread, object);
     }
-    result = transfer_scatter(thread, transfer, object->in.at + object->in_from, len);
+    if (unread == 0) {
+        return object->in_ended ? 0 : -EAGAIN;
+    }
+    if (!tcp || (transfer->flags & MSG_TRUNC) == 0) { /* with it, TCP discards the data */
+        result = transfer_scatter(thread, transfer, object->in.at + object->in_from, len);
+    }
     if (result < 0 || (transfer->flags & MSG_PEEK) != 0) {
         return result;
     }
@@ -136,8 +141,8 @@ static int64_t stream_receive(struct thread *thread, struct object *object,
         bytes_consume(&object->in, object->in_from);
         object->in_from = 0;
     }
-    if (object->kind == OBJECT_SOCKET) {
-        network_taken(thread->kernel, object);
+    if (tcp) {
+        connection_taken(thread->kernel, object, len);
     } else if (object->peer != NULL) {
         object_touch(thread->kernel, object->peer);
     }
@@ -178,13 +183,11 @@ static int64_t transfer_try(struct thread *thread, struct object *object,
 
     switch (object->kind) {
     case OBJECT_SOCKET:
-        if (transfer->writes) {
-            return network_send(thread, object, transfer);
-        }
-        return object->socket->state <= SOCKET_LISTENS ? -ENOTCONN
-                                                       : stream_receive(thread, object, transfer);
+        return transfer->writes ? connection_send(thread, object, transfer)
+                                : stream_receive(thread, object, transfer);
     case OBJECT_UNUSABLE:
-        return transfer->writes ? socket_send_unusable(thread, object) : -EAGAIN;
+        return transfer->writes ? socket_send_unusable(thread, object)
+                                : socket_receive_unusable(object, transfer->flags);
     case OBJECT_PIPE:
         return transfer->writes ? pipe_send(thread, object, transfer)
                                 : stream_receive(thread, object, transfer);
@@ -210,20 +213,30 @@ static int64_t transfer_try(struct thread *thread, struct object *object,
 
 /* ---- the call ---- */
 
-/* A blocking write, and a read with MSG_WAITALL, continue until all is done. A signal or a timeout
- * ends them with the count so far. */
+/* The number of bytes for which a blocking call continues. */
+static size_t transfer_target(const struct object *object, const struct transfer *transfer)
+{
+    if ((object->flags & O_NONBLOCK) != 0 || (transfer->flags & (MSG_DONTWAIT | MSG_PEEK)) != 0 ||
+        object->kind == OBJECT_EVENT) {
+        return 1;
+    }
+    if (transfer->writes || (transfer->flags & MSG_WAITALL) != 0) {
+        return SIZE_MAX;
+    }
+    return object->kind == OBJECT_SOCKET ? (size_t)object->socket->options.receive_low_bytes : 1;
+}
+
+/* A signal, a timeout or an error ends a blocking call with the count so far. */
 static int64_t transfer_stream(struct thread *thread, struct object *object,
                                struct transfer *transfer)
 {
-    bool blocks = (object->flags & O_NONBLOCK) == 0 && (transfer->flags & MSG_DONTWAIT) == 0;
-    bool whole = blocks && object->kind != OBJECT_EVENT &&
-                 (transfer->writes || (transfer->flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL);
+    const size_t target = transfer_target(object, transfer);
     int64_t result;
 
     while ((result = transfer_try(thread, object, transfer)) > 0) {
         thread->now.moved += (size_t)result;
         transfer_skip(transfer, (size_t)result);
-        if (!whole || transfer->len == 0) {
+        if (thread->now.moved >= target || transfer->len == 0) {
             return (int64_t)thread->now.moved;
         }
     }
@@ -234,6 +247,32 @@ static int64_t transfer_stream(struct thread *thread, struct object *object,
         return (int64_t)thread->now.moved;
     }
     return result == -EPIPE ? signals_broken_pipe(thread, transfer->flags) : result;
+}
+
+/* The flags that are neither modelled nor checked here are harmless. MSG_MORE and MSG_EOR only
+ * influence where packets end. MSG_DONTROUTE and MSG_CONFIRM concern routes, MSG_CMSG_CLOEXEC
+ * control messages, and Linux ignores MSG_ZEROCOPY without its socket option. */
+static int64_t transfer_check_flags(struct thread *thread, const struct object *object,
+                                    const struct transfer *transfer)
+{
+    const int flags = transfer->flags;
+
+    if ((flags & MSG_OOB) != 0) {
+        return unsupported(thread, EOPNOTSUPP, "urgent data (MSG_OOB)", NO_ADVICE);
+    }
+    if (transfer->writes && (flags & MSG_FASTOPEN) != 0) {
+        return unsupported(thread, EOPNOTSUPP, "MSG_FASTOPEN", "turn off TCP Fast Open");
+    }
+    if (!transfer->writes && (flags & (MSG_PEEK | MSG_WAITALL)) == (MSG_PEEK | MSG_WAITALL) &&
+        (flags & MSG_DONTWAIT) == 0 && (object->flags & O_NONBLOCK) == 0 &&
+        object->kind == OBJECT_SOCKET && !object->in_ended &&
+        object_unread(object) < transfer->len) {
+        return unsupported(thread, EOPNOTSUPP, "MSG_PEEK with MSG_WAITALL", NO_ADVICE);
+    }
+    if (!transfer->writes && (flags & MSG_ERRQUEUE) != 0 && object->socket->domain == AF_INET) {
+        return -EAGAIN; /* that queue is always empty */
+    }
+    return 0;
 }
 
 HANDLER(transfer)
@@ -261,11 +300,19 @@ HANDLER(transfer)
     if (object->kind == OBJECT_FILE) {
         return files_transfer(thread, object, &transfer);
     }
-    if ((transfer.flags & MSG_OOB) != 0) {
-        return kernel_refuse(thread->kernel, "urgent data (MSG_OOB)", "send it as ordinary data");
-    }
     if (transfer.offset >= 0) {
         return -ESPIPE;
+    }
+    if (transfer.len == 0 && (call == SYS_readv || call == SYS_writev)) {
+        return 0;
+    }
+    if (transfer.len == 0 && call == SYS_read &&
+        (object->socket != NULL || object->kind == OBJECT_PIPE)) {
+        return 0;
+    }
+    result = transfer_check_flags(thread, object, &transfer);
+    if (result != 0) {
+        return result;
     }
     return transfer_stream(thread, object, &transfer);
 }
