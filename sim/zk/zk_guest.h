@@ -409,6 +409,8 @@ struct zk_session {
     bool expired;        /* by a leader */
     bool unheard;        /* it expired when a fault or its client may have withheld heartbeats */
     bool closing;        /* its client has sent closeSession */
+    bool may_own;        /* its client has asked for an ephemeral node */
+    bool unaware;        /* its client was connected when it expired, without an excuse */
     uint64_t sent_us;    /* of the last packet of its client */
     uint64_t sent_to;    /* the servers to which its client has sent packets */
     uint64_t lapsed_us;  /* when its client last ended a silence that can expire it */
@@ -549,6 +551,16 @@ void zk_text_session(const struct zk_run *zk, struct text *text, int64_t session
 /* Report a violation; `text` describes it. Only the first one counts, or with Byzantine servers
  * the first one of each check. */
 void zk_fail(struct zk_run *zk, enum zk_check check, const struct text *text);
+/* Would zk_fail report a violation now, if the check is on? */
+bool zk_may_fail(const struct zk_run *zk, enum zk_check check);
+/* Call this before a check compares something that could violate it. `judged` is false if the check
+ * excuses the case. A check that never gets here has tested nothing (docs/verdicts.md). */
+static inline void zk_meets(struct zk_run *zk, enum zk_check check, bool judged)
+{
+    bool is_plain = !zk->failed && !zk->ledger.failed && !zk->liar_speaks;
+
+    guest_check_meets(zk->run, check, judged && (is_plain || zk_may_fail(zk, check)));
+}
 /* Why the check cannot judge the programs of this run; NULL if it can. */
 const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check);
 /* The server to which a client is connected; SIM_NONE if there is none. */
@@ -558,8 +570,9 @@ void zk_report_checks_off(struct zk_run *zk);
 
 /* ---- zk_faulty.c ---- */
 bool zk_has_faulty_server(const struct zk_run *zk);
-/* In a run with Byzantine servers: is this violation reported? If so, remember that it was. */
-bool zk_faulty_counts(struct zk_run *zk, enum zk_check check);
+/* In a run with Byzantine servers: is a violation of this check reported? */
+bool zk_faulty_counts(const struct zk_run *zk, enum zk_check check);
+void zk_faulty_reported(struct zk_run *zk, enum zk_check check);
 
 /* May the checks rely on the model of the tree, and on what the clients have received? */
 bool zk_is_modelled(const struct zk_run *zk);

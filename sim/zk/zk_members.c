@@ -284,6 +284,7 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
     if (zxid_counter(version) == 0) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_MEMBERS, true);
     if (members == NULL) {
         members_fail(zk, process, version, ", which no server has proposed");
         return;

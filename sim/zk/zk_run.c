@@ -211,15 +211,25 @@ void zk_report_checks_off(struct zk_run *zk)
     }
 }
 
+static bool is_defence(enum zk_check check)
+{
+    return check == ZK_CHECK_NO_EXIT || check == ZK_CHECK_BLAME || check == ZK_CHECK_REJOINS;
+}
+
+bool zk_may_fail(const struct zk_run *zk, enum zk_check check)
+{
+    return is_defence(check) ||
+           (zk_has_faulty_server(zk) ? zk_faulty_counts(zk, check)
+                                     : !zk->failed && !zk->ledger.failed && !zk->liar_speaks);
+}
+
 void zk_fail(struct zk_run *zk, enum zk_check check, const struct text *text)
 {
-    if (why_off(zk, check) != NULL) {
+    if (why_off(zk, check) != NULL || !zk_may_fail(zk, check)) {
         return;
     }
-    if (check != ZK_CHECK_NO_EXIT && check != ZK_CHECK_BLAME && check != ZK_CHECK_REJOINS &&
-        (zk_has_faulty_server(zk) ? !zk_faulty_counts(zk, check)
-                                  : zk->failed || zk->ledger.failed || zk->liar_speaks)) {
-        return;
+    if (zk_has_faulty_server(zk)) {
+        zk_faulty_reported(zk, check);
     }
     zk->failed = true;
     guest_fail(zk->run, check_name(check), span_make(text->at, text->len));

@@ -129,6 +129,7 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process)
     if (server == NULL || !server->booted) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_BUDGETS, true);
     leader = &server->leader;
     check_connections(zk, process, server->connections);
     check_work(zk, process, server->connections);

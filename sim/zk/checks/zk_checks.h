@@ -166,8 +166,6 @@ uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session 
                                uint32_t leader);
 
 /* zk_service.c */
-/* Before the run: name the checks that count their opportunities. */
-void zk_service_begin(struct zk_run *zk);
 void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask *op);
 /* `done`: the request was not rejected. */
 void zk_service_answered(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
@@ -203,8 +201,6 @@ void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event);
 /* zk_maintenance.c */
 /* A server's log is durable up to `zxid`. server->durable still has the previous value. */
 void zk_maintenance_logged(struct zk_run *zk, uint32_t process, int64_t zxid);
-/* Has the server been able to commit for long enough to do its maintenance? */
-bool zk_must_maintain(const struct zk_run *zk, uint32_t process);
 void zk_maintenance_snapshot(struct zk_run *zk, uint32_t process);
 void zk_maintenance_check_end(struct zk_run *zk, uint32_t process);
 /* Check a leader's tree at the end of the run. */

@@ -110,6 +110,9 @@ static void client_sees(struct zk_run *zk, struct zk_client *client, int64_t zxi
     if (zxid <= 0) {
         return;
     }
+    if (client->seen_zxid > 0) {
+        zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
+    }
     if (zxid < client->seen_zxid) {
         text_begin(zk, &text, room, client);
         text_str(&text, " receives a reply at zxid ");
@@ -324,7 +327,11 @@ static void check_taken(struct zk_run *zk, const struct zk_client *client, uint3
     struct text text;
 
     if (process == SIM_NONE || guest_lies(zk->run, process) || !zk_view(zk, process, &view) ||
-        view.tree == NULL || !view.serving || tree_zxid(view.tree) >= client->seen_zxid) {
+        view.tree == NULL || !view.serving || client->seen_zxid == 0) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
+    if (tree_zxid(view.tree) >= client->seen_zxid) {
         return;
     }
     text_begin(zk, &text, room, client);
@@ -430,7 +437,7 @@ void zk_clients_committed(struct zk_run *zk, const struct zk_txn *txn)
     if (session == NULL) {
         return;
     }
-    guest_check_meets(zk->run, ZK_CHECK_SESSION_END, true);
+    zk_meets(zk, ZK_CHECK_SESSION_END, true);
     if (session->closed_zxid != 0 && txn->type != OP_ERROR && !txn->refused &&
         txn->type != OP_CLOSE_SESSION) {
         text_init(&text, room, sizeof(room));
@@ -474,6 +481,7 @@ static void check_ephemeral(struct zk_run *zk, uint32_t process, const struct se
     if (session == NULL || op->zxid > now || !zk_ledger_contains(&zk->ledger, now, op->zxid)) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_EPHEMERALS, true);
     wanted = session->closed_zxid == 0 || session->closed_zxid > now;
     if ((node != NULL && node_owner(node) == op->session) == wanted) {
         return;
@@ -502,6 +510,12 @@ void zk_clients_check_tree(struct zk_run *zk, uint32_t process, const struct ser
 
 /* ---- operations ---- */
 
+static bool creates_ephemeral(const struct zk_ask *op)
+{
+    return (op->op == OP_CREATE || op->op == OP_CREATE2) &&
+           (op->flags == MODE_EPHEMERAL || op->flags == MODE_EPHEMERAL_SEQUENTIAL);
+}
+
 static void on_sent(struct zk_run *zk, struct zk_client *client, const struct effect *effect)
 {
     uint64_t tag = zk_recipes_tag(client, effect->a);
@@ -517,6 +531,9 @@ static void on_sent(struct zk_run *zk, struct zk_client *client, const struct ef
     op->session = (int64_t)effect->c;
     op->sent_us = sim_now(zk->run->sim);
     op->digests &= client->digests;
+    if (creates_ephemeral(op) && zk_session_find(zk, op->session) != NULL) {
+        zk_session_find(zk, op->session)->may_own = true;
+    }
     client->leaves = client->leaves || op->op == OP_CLOSE_SESSION; /* asked before it connected */
     if (shown != NULL) {
         shown->a = effect->c;
@@ -538,6 +555,7 @@ static void check_acknowledged(struct zk_run *zk, struct zk_client *client, cons
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    zk_meets(zk, ZK_CHECK_ACKNOWLEDGED, true);
     if (txn == NULL) {
         what = ", but no transaction has that zxid";
     } else if (!txn->committed) {
@@ -634,11 +652,8 @@ void zk_clients_answer(struct zk_run *zk, const struct sim_event *event)
     if (answer.has_reply) {
         zk_result_keep(zk, op, &answer);
     }
-    if (answer.code == ZK_OK && answer.has_reply && !zk->liar_speaks) {
-        if ((op->op == OP_CREATE || op->op == OP_CREATE2) &&
-            (op->flags == MODE_EPHEMERAL || op->flags == MODE_EPHEMERAL_SEQUENTIAL)) {
-            keep_ephemeral(zk, event->effect->b, op);
-        }
+    if (answer.code == ZK_OK && answer.has_reply && !zk->liar_speaks && creates_ephemeral(op)) {
+        keep_ephemeral(zk, event->effect->b, op);
     }
     zk_watches_answer(zk, op, answer.zxid);
 }
@@ -693,6 +708,7 @@ void zk_clients_trace(struct zk_run *zk, const struct sim_event *event)
     } else if (effect->id == TRACE_SESSION_CLOSED) {
         if (effect->b > 0) {
             zk_probe_milestone(zk, ZK_MILESTONE_SESSION_LEFT_NODES);
+            zk_meets(zk, ZK_CHECK_EPHEMERALS, true);
         }
         on_session_closed(zk, event->process, effect);
     } else if (effect->id == TRACE_SESSION_EXPIRED) {

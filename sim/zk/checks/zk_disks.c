@@ -11,8 +11,12 @@ void zk_disks_replace(struct zk_run *zk, uint32_t process, const struct effect *
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (effect->no_barrier == 1 || effect->dir == DIR_CONF || !zk_is_server(zk, process) ||
-        !zk->servers[process].serving || !zk_view(zk, process, &view) || !view.serving) {
+    if (effect->dir == DIR_CONF || !zk_is_server(zk, process) || !zk->servers[process].serving ||
+        !zk_view(zk, process, &view) || !view.serving) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_UNBLOCKED, true);
+    if (effect->no_barrier == 1) {
         return;
     }
     text_init(&text, room, sizeof(room));

@@ -28,22 +28,22 @@ static bool survives_fork(enum zk_check check)
            check == ZK_CHECK_PREFIX || check == ZK_CHECK_WATCH_ONCE || check == ZK_CHECK_ANSWERED;
 }
 
-bool zk_faulty_counts(struct zk_run *zk, enum zk_check check)
+bool zk_faulty_counts(const struct zk_run *zk, enum zk_check check)
 {
-    struct zk_faulty *faulty = &zk->faulty;
+    const struct zk_faulty *faulty = &zk->faulty;
     bool counts = !zk->ledger.failed && (!zk->liar_speaks || check == ZK_CHECK_ONE_HISTORY) &&
                   (!faulty->forked || survives_fork(check));
 
-    if (check == ZK_CHECK_BUDGETS) {
-        counts = true;
-    }
-    if (!counts || (faulty->reported >> check & 1) != 0) {
-        return false;
-    }
+    return (counts || check == ZK_CHECK_BUDGETS) && (faulty->reported >> check & 1) == 0;
+}
+
+void zk_faulty_reported(struct zk_run *zk, enum zk_check check)
+{
+    struct zk_faulty *faulty = &zk->faulty;
+
     faulty->reported |= UINT64_C(1) << check;
     faulty->forked = faulty->forked || check == ZK_CHECK_ONE_HISTORY ||
                      check == ZK_CHECK_ONE_LEADER || check == ZK_CHECK_PREFIX;
-    return true;
 }
 
 enum zk_check zk_fork_check(const struct zk_run *zk, enum zk_check check)
@@ -105,8 +105,11 @@ static void check_has(struct zk_run *zk, uint32_t process, struct zk_witness now
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (now.epoch <= before.epoch || guest_lies(zk->run, witness) ||
-        may_be_hidden(zk, before.zxid) || zk_ledger_contains(&zk->ledger, now.zxid, before.zxid)) {
+    if (now.epoch <= before.epoch || before.zxid == 0 || guest_lies(zk->run, witness)) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_COMMITTED_KEPT, !may_be_hidden(zk, before.zxid));
+    if (may_be_hidden(zk, before.zxid) || zk_ledger_contains(&zk->ledger, now.zxid, before.zxid)) {
         return;
     }
     text_begin(zk, &text, room, process);
@@ -168,7 +171,13 @@ void zk_faulty_served(struct zk_run *zk, uint32_t process, struct zk_txn *txn, u
         txn->served = true;
         txn->served_by = process;
         txn->served_hash = hash;
-    } else if (txn->served_hash != hash && zk_has_faulty_server(zk)) {
+        return;
+    }
+    if (!zk_has_faulty_server(zk)) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_AGREEMENT, true);
+    if (txn->served_hash != hash) {
         text_begin(zk, &text, room, process);
         text_str(&text, " serves a different transaction at zxid ");
         zk_text_zxid(&text, txn->zxid);
@@ -267,6 +276,7 @@ void zk_faulty_check_blame(struct zk_run *zk, uint32_t process, const struct eff
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    zk_meets(zk, ZK_CHECK_BLAME, blamed != SIM_NONE && !guest_lies(zk->run, process));
     if (blamed == SIM_NONE || guest_lies(zk->run, blamed) || guest_lies(zk->run, process)) {
         return;
     }
@@ -292,6 +302,7 @@ void zk_faulty_check_rejoins(struct zk_run *zk, uint32_t process)
         rejoins->since_us = now_us;
         rejoins->count = 0;
     }
+    zk_meets(zk, ZK_CHECK_REJOINS, true);
     if (++rejoins->count <= REJOINS_MAX) {
         return;
     }

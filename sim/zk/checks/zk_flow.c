@@ -66,7 +66,7 @@ static void check_heard(struct zk_run *zk, const struct zk_client *client, uint6
                   !session->expired && !session->closing && session->closed_zxid == 0 &&
                   !connection->session.superseded && is_undisturbed(zk, client, client->owed_us);
 
-    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, judged);
+    zk_meets(zk, ZK_CHECK_FLOW_CONTROL, judged);
     if (judged && sim_mono_us(zk->run->sim, client->server) >
                       connection->lease.heard_us + age_us + age_us / 8u) {
         fail(zk, client->server, "has not noticed the heartbeats of", client->session,
@@ -118,7 +118,7 @@ static void check_cut(struct zk_run *zk, uint32_t process, const struct connecti
                is_undisturbed(zk, client, client->state_us)) {
         wrong = " for memory, although its client is not frozen";
     }
-    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, true);
+    zk_meets(zk, ZK_CHECK_FLOW_CONTROL, true);
     if (wrong != NULL) {
         fail(zk, process, "closes the connection of", (int64_t)effect->a, wrong);
     } else if (client != NULL && client->server == process) {
@@ -142,7 +142,7 @@ static void check_wait(struct zk_run *zk, uint32_t process, const struct connect
 
         holders += connection->unread.sent_bytes + connection->held.bytes > 0 ? 1u : 0u;
     }
-    guest_check_meets(zk->run, ZK_CHECK_FLOW_CONTROL, true);
+    zk_meets(zk, ZK_CHECK_FLOW_CONTROL, true);
     if (holders < 2 && connections->values.listed == NULL) {
         fail(zk, process, "delays a read of", session,
              " for memory that a single other client holds");

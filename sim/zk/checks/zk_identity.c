@@ -15,6 +15,11 @@ void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *ro
     text_format(text, "%s: ", sim_name(zk->run->sim, zk->clients[client].process));
 }
 
+void zk_identity_meets(struct zk_run *zk)
+{
+    zk_meets(zk, ZK_CHECK_IDENTITY, guest_set_count(&zk->run->liars) == 0);
+}
+
 void zk_identity_fail(struct zk_run *zk, struct text *text, uint32_t users)
 {
     const struct zk_access *access = &zk->identity->access;
@@ -333,6 +338,7 @@ static void on_login_reply(struct zk_run *zk, uint32_t index, int32_t code, stru
     if (code == ZK_OK) {
         (void)wire_reply_decode(OP_SASL, record, &reply);
     }
+    zk_identity_meets(zk);
     if (!client->responds) {
         on_challenge(zk, index, directive(reply.data, "nonce"));
     } else if (directive(reply.data, "rspauth").len == 0) {
@@ -377,6 +383,9 @@ static void on_op_reply(struct zk_run *zk, const struct zk_ask *op, int32_t code
 {
     struct wire_reply reply;
 
+    if (zk->identity->enforced || op->op == OP_WHO_AM_I) {
+        zk_identity_meets(zk);
+    }
     if (zk->identity->enforced && zk->identity->proved[op->login.connection] == 0 &&
         op->op != OP_CLOSE_SESSION && (zk_oracle_is_judged(code) || code == ZK_NOAUTH)) {
         report(zk, op->client, "a login is required, but the server executes its ",

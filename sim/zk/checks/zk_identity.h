@@ -65,6 +65,8 @@ void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *ro
                             uint32_t client);
 /* End it with the users that the connection has proved, and report it. */
 void zk_identity_fail(struct zk_run *zk, struct text *text, uint32_t users);
+/* zk_meets for this check. */
+void zk_identity_meets(struct zk_run *zk);
 
 /* ---- zk_identity_access.c ---- */
 /* A transaction is committed, and the model does not have it yet. `op` may be NULL. */

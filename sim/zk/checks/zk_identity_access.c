@@ -28,6 +28,9 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    if (code == ZK_NOAUTH && grant != ZK_UNDECIDED) {
+        zk_identity_meets(zk);
+    }
     if (code == ZK_OK ? grant != ZK_DENIED || may_be_super(zk, op->client)
                       : code != ZK_NOAUTH || grant != ZK_GRANTED) {
         return;

@@ -253,6 +253,12 @@ void zk_judge_answer(struct zk_run *zk, const struct zk_ask *op, const struct cl
     }
     op->call->session = op->session;
     found = zk_parts_of_answer(&zk->judge.parts, answer, op->call);
+    /* A client whose requests have all failed has seen nothing of the tree. */
+    if (answer->code == ZK_OK || zk->clients[op->client].seen_zxid > 0) {
+        zk_meets(zk, ZK_CHECK_HISTORY,
+                 found != NULL && !zk->judge.blind &&
+                     !zk_model_has_failed(&zk->judge.oracle.model));
+    }
     if (found != NULL && !zk->judge.blind) {
         if (zk->identity != NULL) {
             zk_identity_answer(zk, op, answer->zxid, found);

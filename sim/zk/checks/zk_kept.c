@@ -202,6 +202,10 @@ void zk_kept_trace(struct zk_run *zk, const struct sim_event *event)
     if (guest_set_count(&zk->run->liars) > 0) {
         return; /* a Byzantine leader can forge a lineage */
     }
+    if (kept->committed_zxid > 0 &&
+        (effect->id == TRACE_TRUNCATED || (effect->id == TRACE_SNAPSHOT && effect->c != 0))) {
+        zk_meets(zk, ZK_CHECK_HISTORY_KEPT, true);
+    }
     if (effect->id == TRACE_SERVING) {
         kept->standalone = server->role == ROLE_STANDALONE;
     } else if (effect->id == TRACE_RETIRED && server->serving) {

@@ -240,7 +240,7 @@ void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
     client = &zk->clients[session->client];
     judged = client->session == session->id && must_have_noticed(zk, session);
     if (is_owner(zk, session, session->closed_zxid)) {
-        guest_check_meets(zk->run, ZK_CHECK_CLIENT_NOTIFIED, judged);
+        zk_meets(zk, ZK_CHECK_CLIENT_NOTIFIED, judged);
     }
     if (!judged || client->state != CLIENT_CONNECTED) {
         return;
@@ -264,6 +264,16 @@ void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader)
     zk_leases_check_released(zk, process);
 }
 
+static bool has_served_client(const struct zk_run *zk, uint32_t process)
+{
+    for (uint32_t i = 0; i < zk->client_count; i++) {
+        if (zk->clients[i].session != 0 && zk->clients[i].served_by == process) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void zk_leases_check_released(struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
@@ -272,8 +282,15 @@ void zk_leases_check_released(struct zk_run *zk, uint32_t process)
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (server->serving || server->joins == 0 || waited_us <= tick_us + tick_us / 8u ||
-        !keeps_clients(zk, process) || !keeps_time(zk, process, waited_us)) {
+    if (server->serving || server->joins == 0 || waited_us < tick_us - tick_us / 8u) {
+        return;
+    }
+    if (has_served_client(zk, process)) {
+        zk_meets(zk, ZK_CHECK_CLIENTS_RELEASED,
+                 !guest_is_paused(zk->run, process) && keeps_time(zk, process, waited_us));
+    }
+    if (waited_us <= tick_us + tick_us / 8u || !keeps_clients(zk, process) ||
+        !keeps_time(zk, process, waited_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));

@@ -22,7 +22,8 @@ static uint64_t commits_calm_us(const struct zk_run *zk, uint32_t process)
     return since_us == GUEST_UNWELL ? 0 : sim_now(zk->run->sim) - since_us;
 }
 
-bool zk_must_maintain(const struct zk_run *zk, uint32_t process)
+/* Has the server been able to commit for long enough to do its maintenance? */
+static bool must_maintain(const struct zk_run *zk, uint32_t process)
 {
     return commits_calm_us(zk, process) > SNAPSHOT_US;
 }
@@ -46,7 +47,7 @@ static uint64_t count_max(const struct zk_run *zk, uint32_t process)
 /* Has the server had the time and the conditions for a snapshot that is long overdue? */
 static bool is_overdue(const struct zk_run *zk, uint32_t process)
 {
-    return zk_must_maintain(zk, process) &&
+    return must_maintain(zk, process) &&
            zk->servers[process].unsnapped > 2 * count_max(zk, process);
 }
 
@@ -96,6 +97,10 @@ void zk_maintenance_check_end(struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
 
+    /* A server that never took a snapshot would be overdue by now. */
+    if (zk->config.snap_count != 0 && zk->ledger.count > 2 * count_max(zk, process)) {
+        zk_meets(zk, ZK_CHECK_UPKEEP, must_maintain(zk, process));
+    }
     if (server->snap_due_us != 0 && sim_now(zk->run->sim) - server->logged_us > SNAPSHOT_US &&
         is_overdue(zk, process)) {
         fail_overdue(zk, process);
@@ -148,6 +153,19 @@ static bool is_left_over(const struct zk_run *zk, const struct node *node, uint6
     return healthy_us > least_us && sim_now(zk->run->sim) - txn->committed_us > least_us;
 }
 
+/* A container that was removed is judged if it would be overdue by now. */
+static void count_removals(struct zk_run *zk, uint64_t least_us, uint64_t healthy_us)
+{
+    for (uint32_t i = 0; i < zk->ledger.count; i++) {
+        const struct zk_txn *txn = &zk->ledger.txns[i];
+
+        if (txn->type == OP_DELETE_CONTAINER && txn->committed) {
+            zk_meets(zk, ZK_CHECK_UPKEEP,
+                     healthy_us > least_us && sim_now(zk->run->sim) - txn->committed_us > least_us);
+        }
+    }
+}
+
 void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree)
 {
     uint64_t least_us = REMOVAL_US + 2 * config_us(zk->config.container_check_ms);
@@ -156,6 +174,7 @@ void zk_maintenance_check_tree(struct zk_run *zk, uint32_t process, const struct
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    count_removals(zk, least_us, healthy_us);
     for (const struct node *node = tree_kind_first(tree, NODE_CONTAINER); node != NULL;
          node = tree_linked_next(tree, node)) {
         if (is_left_over(zk, node, least_us, healthy_us)) {

@@ -248,6 +248,7 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
         return; /* a newer connection of this learner has replaced it */
     }
     rule = zk_stream_from_leader(stream, packet);
+    zk_meets(zk, ZK_CHECK_PACKET_ORDER, true);
     if (rule == NULL || order_xid_was_reused(zk, &stream->overtaker)) {
         return;
     }
@@ -269,6 +270,9 @@ void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event)
     }
     /* A forged or dropped packet breaks the order without a bug in any server. */
     if (zk->record_dropped || zk->has_door || guest_set_count(&zk->run->liars) > 0) {
+        if (!event->dialer) {
+            zk_meets(zk, ZK_CHECK_PACKET_ORDER, false);
+        }
         return;
     }
     if (strcmp(event->record->name, "SNAPSHOT") == 0 ||

@@ -91,6 +91,9 @@ void zk_peer_login_on_send(struct zk_run *zk, const struct sim_event *event)
     if (own == NULL || event->port == ZK_PORT_CLIENT || zk->has_door) {
         return;
     }
+    if (event->dialer ? own->sasl_learner_required : own->sasl_server_required) {
+        zk_meets(zk, ZK_CHECK_PEER_IDENTITY, true);
+    }
     if (wire_auth_next(event->bytes, INT32_MAX, &packet, &used) == ERR_OK) {
         on_login_packet(zk, event, own, packet.status);
     } else if (!event->dialer && own->sasl_server_required &&

@@ -137,6 +137,9 @@ static void check_result(struct zk_run *zk, const struct zk_ask *op, const struc
     if (acl == ZK_MODEL_ACL_UNKNOWN) {
         return;
     }
+    if (acl != ZK_MODEL_ACL_OPEN || code == ZK_NOAUTH) {
+        zk_meets(zk, ZK_CHECK_PERMISSIONS, code == ZK_NOAUTH || !has_other_identities(zk));
+    }
     if (code == ZK_NOAUTH &&
         zk_access_grant(&zk->access, acl, need.perms, op->digests) == ZK_GRANTED) {
         report(zk, op, part, " fails with NOAUTH, although the ACL permits it");
@@ -295,6 +298,7 @@ static void check_list(struct zk_run *zk, const struct zk_ask *op, const struct 
         (code == ZK_OK && part->acl == ZK_MODEL_ACL_OPEN && stored_hash == ZK_MODEL_ACL_OPEN)) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_PERMISSIONS, true);
     if (list_validity(zk, op, asked) == (code == ZK_OK ? ZK_DENIED : ZK_GRANTED)) {
         report(zk, op, part,
                code == ZK_OK ? " succeeds with an invalid ACL"
@@ -372,6 +376,7 @@ void zk_permissions_refused(struct zk_run *zk, const struct zk_ask *op)
     if (!zk_is_modelled(zk)) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_PERMISSIONS, need.perms != 0);
     for (uint32_t steps = 0; zxid <= until; steps++) {
         uint64_t acl = acl_at(zk, need, zxid);
 
@@ -393,6 +398,7 @@ static void check_returned(struct zk_run *zk, const struct zk_ask *op, uint64_t 
     struct acl_list stored;
     struct acl entry;
 
+    zk_meets(zk, ZK_CHECK_PERMISSIONS, true);
     if (zk_parts_acl(returned) != acl &&
         (zk_access_grant(&zk->access, acl, PERM_ADMIN, op->digests) == ZK_GRANTED ||
          (get_list(zk, acl, &stored) &&

@@ -40,6 +40,7 @@ static void judge(struct zk_run *zk, uint32_t process, struct span path, struct 
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    zk_meets(zk, ZK_CHECK_QUOTA, true);
     if (told.count == is.count && told.bytes == is.bytes) {
         return;
     }
@@ -155,6 +156,7 @@ static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
     if (count_max < 0 && bytes_max < 0) {
         return EXCESS_NONE;
     }
+    zk_meets(zk, ZK_CHECK_QUOTA, true);
     used = usage_of(tree, path);
     return (part->op != OP_SET_DATA && count_max >= 0 && used.count + 1 > count_max) ||
                    (bytes != 0 && bytes_max >= 0 && used.bytes + bytes > bytes_max)

@@ -112,6 +112,9 @@ void zk_recipes_check_held(struct zk_run *zk, uint64_t tag)
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    if (is_turn(now->op)) {
+        zk_meets(zk, ZK_CHECK_ONE_HOLDER, session_lives(zk, now->session));
+    }
     for (uint32_t i = 0; i < zk->recipe_count && is_turn(now->op); i++) {
         const struct zk_ask *other = recipe_at(zk, i);
         const char *why = other == now ? NULL : why_not_both(zk, now, other);
@@ -158,6 +161,7 @@ static void check_orphans(struct zk_run *zk, const struct zk_client *client,
 {
     uint32_t nodes = 0;
     uint32_t claims = 0;
+    bool has_asked = false;
     char room[ZK_WORDS_MAX];
     struct text text;
 
@@ -170,8 +174,13 @@ static void check_orphans(struct zk_run *zk, const struct zk_client *client,
     for (uint32_t i = 0; i < zk->recipe_count; i++) {
         const struct zk_ask *op = recipe_at(zk, i);
 
-        claims += is_turn(op->op) && &zk->clients[op->client] == client &&
-                  (!op->answered || is_told_held(op));
+        if (is_turn(op->op) && &zk->clients[op->client] == client) {
+            has_asked = true;
+            claims += !op->answered || is_told_held(op);
+        }
+    }
+    if (has_asked) {
+        zk_meets(zk, ZK_CHECK_NO_ORPHAN, true);
     }
     if (nodes > claims) {
         text_init(&text, room, sizeof(room));
@@ -248,17 +257,32 @@ static bool may_be_there(const struct zk_run *zk, const struct zk_ask *list, str
     return !known;
 }
 
+static bool has_registered(const struct zk_run *zk, struct span path)
+{
+    for (uint32_t i = 0; i < zk->recipe_count; i++) {
+        if (recipe_at(zk, i)->op == RECIPE_OP_REGISTER &&
+            span_equal(recipe_at(zk, i)->path, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void zk_recipes_check_members(struct zk_run *zk, const struct zk_ask *list, struct span answer)
 {
     struct recipe_answer members;
     struct recipe_answer cursor;
     uint32_t server = zk->clients[list->client].server;
+    bool read_only = zk_is_server(zk, server) && zk->servers[server].read_only;
     struct span name;
     struct span data;
 
-    if (recipe_answer_decode(answer, &members) != ERR_OK ||
-        (zk_is_server(zk, server) && zk->servers[server].read_only)) {
-        return; /* a read-only server also shows uncommitted data */
+    if (recipe_answer_decode(answer, &members) != ERR_OK || !has_registered(zk, list->path)) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_REGISTRY, !read_only && !is_touched(zk, list->path));
+    if (read_only) {
+        return; /* such a server also shows uncommitted data */
     }
     for (uint32_t i = 0; i < zk->recipe_count; i++) {
         const struct zk_ask *op = recipe_at(zk, i);
@@ -343,6 +367,7 @@ static int64_t element_balance(struct zk_run *zk, const struct tree *tree, const
 static void check_queues(struct zk_run *zk, const struct tree *tree)
 {
     const struct zk_ask *lost = NULL;
+    struct span counted = {0};
     int64_t missing = 0;
 
     for (uint32_t i = 0; i < zk->recipe_count; i++) {
@@ -354,6 +379,10 @@ static void check_queues(struct zk_run *zk, const struct tree *tree)
         }
         if (op->op != RECIPE_OP_ENQUEUE || is_repeated(zk, i)) {
             continue;
+        }
+        if (op->answered && op->code == ZK_OK && !span_equal(op->path, counted)) {
+            counted = op->path;
+            zk_meets(zk, ZK_CHECK_EXACTLY_ONCE, !is_touched(zk, op->path));
         }
         balance = element_balance(zk, tree, op);
         if (balance < 0) {
@@ -392,6 +421,7 @@ static void check_counter(struct zk_run *zk, const struct tree *tree, struct spa
     if (node != NULL && node->data_len > 0 && text_parse_i64(node_data(node), &is) != ERR_OK) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_EXACTLY_ONCE, !is_touched(zk, path));
     if (is < low || is > high) {
         fail_at(zk, ZK_CHECK_EXACTLY_ONCE, path,
                 ": the counter does not equal the sum of its increments");

@@ -161,6 +161,7 @@ void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_
         (int64_t)before->version != zk->servers[process].members) {
         return; /* the same step has committed a change */
     }
+    zk_meets(zk, ZK_CHECK_MEMBERS, true);
     if (code == ZK_OK) {
         check_accepted(zk, process, txn->zxid, before, &request);
     } else if ((code == ZK_RECONFIGINPROGRESS && !is_changing(zk, before, txn->zxid)) ||

@@ -115,6 +115,13 @@ static bool has_reason(const struct zk_run *zk, const struct zk_ask *op, int32_t
     }
 }
 
+/* `quota` and `expiry` judge the reasons of these codes, but only with built-in servers. */
+static bool is_left_to_others(const struct zk_run *zk, const struct zk_ask *op)
+{
+    return zk->programs.has_server &&
+           (op->code == ZK_QUOTAEXCEEDED || op->code == ZK_SESSIONEXPIRED);
+}
+
 /* ---- effects ---- */
 
 static bool has_failed(const struct zk_ask *op)
@@ -133,6 +140,7 @@ static void check_turn(struct zk_run *zk, const struct zk_commit *commit, uint64
     struct zk_session *session = zk_session_find(zk, commit->moment.session);
     const struct zk_ask *op = zk_op_at(zk, tag);
 
+    zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
     if (has_effect(op->call)) {
         report(zk, ZK_CHECK_SESSION_ORDER, op, "is committed twice", "");
     } else if (session != NULL && !op->inner) {
@@ -182,7 +190,13 @@ void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
 {
     const struct zk_session *session;
 
-    if (op->call == NULL || op->xid == 0 || op->op == OP_RECONFIG || !zk_is_modelled(zk)) {
+    if (op->call == NULL || op->xid == 0 || op->op == OP_RECONFIG) {
+        return;
+    }
+    if (has_failed(op)) {
+        zk_meets(zk, ZK_CHECK_REFUSALS, zk_is_modelled(zk) && !is_left_to_others(zk, op));
+    }
+    if (!zk_is_modelled(zk)) {
         return;
     }
     if (has_failed(op) && op->call->part_count > 0 && has_effect(op->call)) {
@@ -193,6 +207,7 @@ void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
                zk_code_name(op->code));
     } else if (op->code == ZK_OK && zk->config.local_sessions && has_ephemeral(op->call)) {
         session = zk_session_find(zk, op->session);
+        zk_meets(zk, ZK_CHECK_EPHEMERALS, !zk->standalone && session != NULL);
         if (!zk->standalone && session != NULL && session->opened_zxid == 0) {
             report(zk, ZK_CHECK_EPHEMERALS, op, "creates an ephemeral node for a local session",
                    "");

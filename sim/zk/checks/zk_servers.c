@@ -177,6 +177,7 @@ static void on_accepted(struct zk_run *zk, uint32_t process, int64_t epoch)
 {
     struct zk_server *server = &zk->servers[process];
 
+    zk_meets(zk, ZK_CHECK_EPOCHS, true);
     if (epoch < server->accepted) {
         epoch_fail(zk, process, ": acceptedEpoch decreases from ", server->accepted, epoch);
     } else if (epoch < server->current) {
@@ -195,6 +196,9 @@ static void recover_epochs(struct zk_run *zk, uint32_t process, int64_t current,
 {
     struct zk_server *server = &zk->servers[process];
 
+    if (server->current_durable > 0) {
+        zk_meets(zk, ZK_CHECK_EPOCHS, true);
+    }
     if (current < server->current_durable) {
         epoch_fail(zk, process, ": after a restart, currentEpoch has decreased from ",
                    server->current_durable, current);
@@ -245,6 +249,12 @@ static void on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid, int6
     server->durable = zxid;
     server->applied = zxid;
     server->pledged = seen && !view.trusted && view.promised > 0 ? view.promised : 0;
+    if (server->promised != 0 || server->had_all) {
+        zk_meets(zk, ZK_CHECK_RECOVERY,
+                 server->promised != 0 ||
+                     (!server->may_lose && !sim_is_program(zk->run->sim, process) &&
+                      guest_set_count(&zk->run->liars) == 0));
+    }
     if (!zk_ledger_contains(&zk->ledger, zxid, server->promised) &&
         !zk_ledger_contains(&zk->ledger, server->pledged, server->promised)) {
         text_begin(zk, &text, room, process);
@@ -279,6 +289,7 @@ static void epoch_led(struct zk_run *zk, uint32_t process, int64_t number)
     if (epoch == NULL) {
         return;
     }
+    zk_meets(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), true);
     if (epoch->is_led && epoch->leader != process) {
         text_begin(zk, &text, room, process);
         text_format(&text, " leads epoch %" PRId64 ", which %s has led already", number,
@@ -313,6 +324,7 @@ static void on_current(struct zk_run *zk, uint32_t process, int64_t epoch)
 {
     struct zk_server *server = &zk->servers[process];
 
+    zk_meets(zk, ZK_CHECK_EPOCHS, true);
     if (epoch < server->current) {
         epoch_fail(zk, process, ": currentEpoch decreases from ", server->current, epoch);
     } else if (epoch > server->accepted && !server->forgiven) {
@@ -357,6 +369,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     server->members_at_look = members_in_view(zk, process);
     server->follows = 0;
     zk_offers_add(zk, zk_sid(zk, process), zxid, epoch);
+    zk_meets(zk, ZK_CHECK_VOTE_TRUTH, zxid >= 0);
     if (zxid < 0 || (zxid == server->durable && epoch == server->current)) {
         return; /* zxid < 0: an observer, or a server without a vote */
     }
@@ -505,8 +518,11 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
         zk->servers[learner].synced_by = leader;
         zk->servers[learner].synced_from = zxid;
     }
-    if (effect->b != SYNC_DIFF || zxid_counter(zxid) == 0 || !zk_view(zk, leader, &view) ||
-        zk_ledger_contains(&zk->ledger, view.last_zxid, zxid)) {
+    if (zxid_counter(zxid) == 0 || !zk_view(zk, leader, &view)) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_SYNC_CHOICE, true);
+    if (effect->b != SYNC_DIFF || zk_ledger_contains(&zk->ledger, view.last_zxid, zxid)) {
         return;
     }
     text_begin(zk, &text, room, leader);
@@ -531,6 +547,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
         server->syncing = false;
         return;
     }
+    zk_meets(zk, ZK_CHECK_ACK_DURABLE, true);
     /* From outside, only the committed part of what a learner acknowledges is known. */
     if ((sim_is_program(zk->run->sim, process)
              ? !zk_ledger_contains(&zk->ledger, server->durable, zxid)
@@ -603,6 +620,7 @@ static void on_established(struct zk_run *zk, uint32_t process, int64_t number, 
             bits |= 1ull << p;
         }
     }
+    zk_meets(zk, ZK_CHECK_COMMIT_DURABLE, true);
     if (!zk_has_quorum_for(zk, bits, zxid)) {
         established_fail(zk, process, ZK_CHECK_COMMIT_DURABLE, number, zxid,
                          ", which is not on the disks of a quorum");
@@ -613,6 +631,9 @@ static void on_established(struct zk_run *zk, uint32_t process, int64_t number, 
     }
     if (number < zk->epoch) {
         return; /* too late to get anything committed: the others refuse its epoch */
+    }
+    if (zk->ledger.committed != 0) {
+        zk_meets(zk, zk_fork_check(zk, ZK_CHECK_COMMITTED_KEPT), true);
     }
     if (!zk_ledger_contains(&zk->ledger, zxid, zk->ledger.committed)) {
         char room[80];
@@ -652,6 +673,9 @@ static void on_serving(struct zk_run *zk, uint32_t process, int64_t epoch, int64
     }
     server->applied = zxid;
     set_lane(zk, process);
+    if (zxid_counter(zxid) != 0 && !zk->standalone) {
+        zk_meets(zk, ZK_CHECK_PREFIX, true);
+    }
     if (!zk_ledger_contains(&zk->ledger, zk->ledger.committed, zxid) && !zk->standalone) {
         text_begin(zk, &text, room, process);
         text_str(&text, " serves clients at zxid ");

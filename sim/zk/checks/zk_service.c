@@ -1,7 +1,6 @@
 /* zk_service.c - checks the obligations of healthy servers to their clients and to each other: to
  * respond in time, to answer a sync with the newest state, and to send nothing that the receiver
  * must reject. */
-#include "base/array.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
@@ -221,6 +220,11 @@ void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask 
     }
     if (op->op == OP_SYNC) {
         op->epoch = zk->epoch;
+        /* A correct server of an older epoch never answers, so check_sync does not see this. */
+        if (zk_is_server(zk, client->server) &&
+            zk->servers[client->server].serves_epoch < op->epoch) {
+            zk_meets(zk, ZK_CHECK_SYNC, true);
+        }
     }
 }
 
@@ -233,6 +237,7 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    zk_meets(zk, ZK_CHECK_SYNC, !zk->standalone);
     if (zk->standalone || server->serves_epoch >= op->epoch) {
         return;
     }
@@ -247,17 +252,6 @@ static void check_sync(struct zk_run *zk, const struct zk_client *client, const 
 
 /* ---- evidence ---- */
 
-void zk_service_begin(struct zk_run *zk)
-{
-    static const enum zk_check counted[] = {
-        ZK_CHECK_ANSWERED, ZK_CHECK_IN_TURN,         ZK_CHECK_EXPIRY,      ZK_CHECK_LEADER_KEPT,
-        ZK_CHECK_UPKEEP,   ZK_CHECK_CLIENT_NOTIFIED, ZK_CHECK_SESSION_END, ZK_CHECK_FLOW_CONTROL};
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(counted); i++) {
-        guest_check_counts(zk->run, counted[i]);
-    }
-}
-
 /* A request is judged if its deadline is running when it ends. */
 static void count_requests(struct zk_run *zk, const struct zk_client *client, uint32_t count)
 {
@@ -265,19 +259,18 @@ static void count_requests(struct zk_run *zk, const struct zk_client *client, ui
     bool judged = count > 0 && well_since_us(zk, client, &slow_us) != GUEST_UNWELL;
 
     for (uint32_t i = 0; i < count; i++) {
-        guest_check_meets(zk->run, ZK_CHECK_ANSWERED, judged);
+        zk_meets(zk, ZK_CHECK_ANSWERED, judged);
     }
 }
 
-/* These checks wait for an event that a correct server never causes. Some of the responses sample
- * whether they would report it. */
+/* These checks wait for an event that a correct server never causes. Some of the responses, and
+ * the end of the run, sample whether they would report it. */
 static void sample_guards(struct zk_run *zk, const struct zk_client *client)
 {
-    guest_check_meets(zk->run, ZK_CHECK_IN_TURN, zk_must_keep_client(zk, client));
-    guest_check_meets(zk->run, ZK_CHECK_EXPIRY, zk_must_keep_session(zk, client));
-    guest_check_meets(zk->run, ZK_CHECK_UPKEEP, zk_must_maintain(zk, client->server));
+    zk_meets(zk, ZK_CHECK_IN_TURN, zk_must_keep_client(zk, client));
+    zk_meets(zk, ZK_CHECK_EXPIRY, zk_must_keep_session(zk, client));
     if (zk->servers[client->server].role == ROLE_FOLLOWING) {
-        guest_check_meets(zk->run, ZK_CHECK_LEADER_KEPT, zk_must_keep_leader(zk, client->server));
+        zk_meets(zk, ZK_CHECK_LEADER_KEPT, zk_must_keep_leader(zk, client->server));
     }
 }
 
@@ -289,6 +282,12 @@ void zk_service_answered(struct zk_run *zk, struct zk_client *client, const stru
     }
     check_waits(zk, client);
     count_requests(zk, client, 1);
+    /* The client would reject a response that is out of order. Counting all of them would hide the
+     * samples below. */
+    if (client->waits > 1 && zk_xid_index(client, op->xid) < SAMPLED) {
+        zk_meets(zk, ZK_CHECK_IN_TURN,
+                 !zk->record_dropped && guest_set_count(&zk->run->liars) == 0);
+    }
     if ((uint32_t)op->xid % SAMPLED == 1 && client->state == CLIENT_CONNECTED &&
         zk_is_server(zk, client->server)) {
         sample_guards(zk, client);
@@ -318,6 +317,9 @@ void zk_service_end(struct zk_run *zk)
     }
     for (uint32_t p = 0; p < zk->server_count; p++) {
         zk_budgets_check(zk, p);
+        if (zk->servers[p].role == ROLE_FOLLOWING) {
+            zk_meets(zk, ZK_CHECK_LEADER_KEPT, zk_must_keep_leader(zk, p));
+        }
     }
     for (uint32_t i = 0; i < zk->client_count; i++) {
         const struct zk_client *client = &zk->clients[i];
@@ -326,6 +328,9 @@ void zk_service_end(struct zk_run *zk)
             count_requests(zk, client, client->waits);
             check_waits(zk, client);
             zk_service_check_event(zk, client);
+            if (zk_is_server(zk, client->server)) {
+                sample_guards(zk, client);
+            }
         }
     }
 }
@@ -356,6 +361,7 @@ static void check_not_byzantine(struct zk_run *zk, uint32_t process, int64_t oth
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    zk_meets(zk, ZK_CHECK_LEADER_KEPT, true);
     for (; *reasons != REASON_NONE; reasons++) {
         if (reason == *reasons) {
             text_init(&text, room, sizeof(room));

@@ -144,6 +144,7 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
             is_unheard(zk, session, process, config_us(zk->clients[session->client].timeout_ms));
         return;
     }
+    zk_meets(zk, ZK_CHECK_EXPIRY, !guest_lies(zk->run, zk->clients[session->client].process));
     /* Clocks may be 10 % off. A Byzantine client may have reconnected with a shorter timeout. */
     if (!guest_lies(zk->run, zk->clients[session->client].process) &&
         sim_now(zk->run->sim) - timers_began_us(zk, process) < 875u * (uint64_t)timeout_ms) {
@@ -175,6 +176,9 @@ void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op)
 
     if (session == NULL || !zk_is_server(zk, client->server)) {
         return;
+    }
+    if (op->code == ZK_EPHEMERALONLOCALSESSION) {
+        zk_meets(zk, ZK_CHECK_EPHEMERALS, true);
     }
     if (op->code == ZK_SESSIONEXPIRED && !session->expired && !session->read_only &&
         session->closed_zxid == 0 && !client->leaves) {
@@ -278,6 +282,9 @@ void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct s
         const struct zk_session *session = &zk->sessions[i];
         bool known = tree_session_find(view->tree, session->id, &timeout_ms);
 
+        if (session->may_own) {
+            zk_meets(zk, ZK_CHECK_EPHEMERALS, true);
+        }
         if (session->closed_zxid != 0 && session->closed_zxid <= zxid &&
             (known || tree_ephemeral_first(view->tree, session->id) != NULL)) {
             fail_session(zk, ZK_CHECK_EPHEMERALS, process, " still has session ", session,

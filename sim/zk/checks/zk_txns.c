@@ -126,6 +126,10 @@ static void on_propose(struct zk_run *zk, uint32_t process, const struct effect 
     const struct zk_epoch *epoch = zk_ledger_epoch(&zk->ledger, zxid_epoch(zxid));
     struct zk_txn *txn = zk_ledger_find(&zk->ledger, zxid);
 
+    zk_meets(zk, ZK_CHECK_ONE_LEADER, true);
+    if (zxid_counter(zxid) > 1 && !zk->standalone) {
+        zk_meets(zk, ZK_CHECK_PREFIX, true);
+    }
     if (!zk->standalone && (epoch == NULL || !epoch->established || epoch->leader != process)) {
         fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), process, " proposes zxid ", zxid,
                   ", but is not the established leader of that epoch");
@@ -246,8 +250,11 @@ void zk_txns_check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool w
 {
     uint32_t newest = newest_log(zk, process);
 
-    if (newest != SIM_NONE && zk->config.force_sync && !sim_is_program(zk->run->sim, process) &&
-        !sim_file_is_durable(zk->run->sim, process, newest, wrote) &&
+    if (newest == SIM_NONE || sim_is_program(zk->run->sim, process)) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_ACK_DURABLE, zk->config.force_sync);
+    if (zk->config.force_sync && !sim_file_is_durable(zk->run->sim, process, newest, wrote) &&
         !is_in_snapshot(zk, process, zxid)) {
         fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process, " reports that its log is durable up to zxid ",
                   zxid, ", but the data is not fsynced and a power loss could destroy it");
@@ -271,6 +278,7 @@ static void on_ack(struct zk_run *zk, uint32_t process, int64_t zxid)
 {
     struct zk_server *server = &zk->servers[process];
 
+    zk_meets(zk, ZK_CHECK_ACK_DURABLE, true);
     if (!zk_ledger_contains(&zk->ledger, server->durable, zxid)) {
         fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process, " acknowledges zxid ", zxid,
                   ", which is not on its disk");
@@ -310,8 +318,12 @@ void zk_txns_check_kept(struct zk_run *zk, uint32_t process)
 {
     uint64_t has;
 
-    if (zk->ledger.committed == 0 || zk_check_needs_builtin(zk, ZK_CHECK_COMMIT_DURABLE) != NULL ||
-        zk_ledger_contains(&zk->ledger, zk->servers[process].durable, zk->ledger.committed)) {
+    if (zk->ledger.committed == 0 || zk_check_needs_builtin(zk, ZK_CHECK_COMMIT_DURABLE) != NULL) {
+        return;
+    }
+    zk_meets(zk, zk_has_faulty_server(zk) ? ZK_CHECK_COMMITTED_QUORUM : ZK_CHECK_COMMITTED_KEPT,
+             true);
+    if (zk_ledger_contains(&zk->ledger, zk->servers[process].durable, zk->ledger.committed)) {
         return;
     }
     has = durable_bits(zk, zk->ledger.committed) | pledged_bits(zk, zk->ledger.committed);
@@ -370,6 +382,9 @@ static void on_commit(struct zk_run *zk, uint32_t process, const struct effect *
                   ", which no server has proposed");
         return;
     }
+    if (zk_has_faulty_server(zk)) {
+        zk_meets(zk, ZK_CHECK_ONE_HISTORY, true);
+    }
     if (txn->hash != effect->b) {
         fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_AGREEMENT), process,
                   " commits a transaction at zxid ", zxid, " that differs from the proposal");
@@ -382,6 +397,7 @@ static void on_commit(struct zk_run *zk, uint32_t process, const struct effect *
         fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_PREFIX), process, " commits zxid ", zxid,
                   " out of order");
     }
+    zk_meets(zk, ZK_CHECK_COMMIT_DURABLE, true);
     if (!zk_has_quorum_for(zk, durable_bits(zk, zxid) | pledged_bits(zk, zxid), zxid)) {
         fail_zxid(zk, ZK_CHECK_COMMIT_DURABLE, process, " commits zxid ", zxid,
                   ", which is not on the disks of a quorum");
@@ -397,6 +413,11 @@ static void on_commit(struct zk_run *zk, uint32_t process, const struct effect *
 }
 
 /* ---- applies ---- */
+
+static bool is_program(const struct zk_run *zk, uint32_t process)
+{
+    return zk->programs.has_server && process != SIM_NONE && sim_is_program(zk->run->sim, process);
+}
 
 static void digest_fail(struct zk_run *zk, uint32_t process, int64_t zxid, uint32_t other)
 {
@@ -424,7 +445,11 @@ static void digest_check(struct zk_run *zk, struct zk_txn *txn, uint32_t process
         txn->has_digest = true;
         txn->digest = digest;
         txn->digest_from = process;
-    } else if (txn->digest != digest) {
+        return;
+    }
+    /* The trees of unmodified servers are all computed by zk_shadow.c. */
+    zk_meets(zk, ZK_CHECK_DIGEST, !is_program(zk, process) || !is_program(zk, txn->digest_from));
+    if (txn->digest != digest) {
         digest_fail(zk, process, txn->zxid, txn->digest_from);
     }
 }
@@ -445,6 +470,10 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
     struct zk_txn *txn = zk_ledger_find(&zk->ledger, zxid);
     int64_t before = zk_ledger_before(&zk->ledger, zxid);
 
+    if (txn != NULL && !is_program(zk, process)) { /* otherwise the ledger is its only source */
+        zk_meets(zk, ZK_CHECK_PREFIX, true);
+        zk_meets(zk, ZK_CHECK_AGREEMENT, !zk_has_faulty_server(zk));
+    }
     if (server->applied >= 0 && before >= 0 && before != server->applied) {
         char room[80];
         struct text text;

@@ -163,6 +163,9 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
     char room[ZK_WORDS_MAX];
     struct text text;
 
+    if (armed != NULL && armed->kinds != 0) {
+        zk_meets(zk, ZK_CHECK_WATCH_ORDER, (armed->kinds & ~armed->doubtful) != 0);
+    }
     if (armed == NULL || !shows_unreported_change(armed, op)) {
         return;
     }
@@ -253,6 +256,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
     if (kinds == 0) {
         return;
     }
+    zk_meets(zk, ZK_CHECK_WATCH_ONCE, true);
     armed = armed_find(client, path);
     if (armed != NULL && is_told_again(armed, type, zxid)) {
         return;
@@ -300,6 +304,7 @@ void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct 
                    sizeof(*client->heard))) {
         client->heard[client->heard_count++] = event;
     }
+    zk_meets(zk, ZK_CHECK_WATCH_ORDER, true);
     zk_events_heard(zk, client, armed_find(client, path), &event);
     watch_use(zk, client, path, type, zxid);
 }
@@ -349,10 +354,13 @@ static void check_found(struct zk_run *zk, const struct zk_client *client, const
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (op->code != (has ? ZK_NOWATCHER : ZK_OK) || !zk_is_modelled(zk) ||
-        zk->config.compat == CONFIG_COMPAT_38 ||
+    if (!zk_is_modelled(zk) || zk->config.compat == CONFIG_COMPAT_38 ||
         (armed != NULL && (armed->stale || armed->doubtful != 0 ||
                            !zk_places_covers(&zk->judge.oracle.model.places, armed->place)))) {
+        return;
+    }
+    zk_meets(zk, has ? ZK_CHECK_WATCH_ORDER : ZK_CHECK_WATCH_ONCE, true);
+    if (op->code != (has ? ZK_NOWATCHER : ZK_OK)) {
         return;
     }
     text_begin(zk, &text, room, client);

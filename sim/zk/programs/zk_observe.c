@@ -216,6 +216,10 @@ void zk_observe_txn(struct zk_run *zk, uint32_t process, struct span bytes)
         return;
     }
     known = zk_ledger_find(&zk->ledger, header.zxid);
+    if (known != NULL) {
+        zk_meets(zk, ZK_CHECK_AGREEMENT,
+                 known->bytes.len > 0 && (known->committed || !zk->standalone));
+    }
     if (known != NULL && is_same_txn(zk, known, bytes)) {
         return;
     }

@@ -307,9 +307,7 @@ static void say_checks_off(struct sim *sim, void *context, uint64_t argument)
 
 void zk_programs_begin(struct zk_run *zk)
 {
-    guest_check_counts(zk->run, ZK_CHECK_READ_BACK);
     if (zk->programs.processes == NULL) {
-        guest_check_counts(zk->run, ZK_CHECK_PROGRAM_EXIT);
         return;
     }
     zk_report_checks_off(zk);

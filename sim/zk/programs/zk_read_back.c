@@ -199,7 +199,7 @@ static void conclude(struct zk_run *zk, struct zk_read_back *read, const char *u
     struct text text;
 
     text_init(&text, room, sizeof(room));
-    guest_check_meets(zk->run, ZK_CHECK_READ_BACK, unread == NULL);
+    zk_meets(zk, ZK_CHECK_READ_BACK, unread == NULL);
     if (unread == NULL && read->why[0] != 0) {
         text_str(&text, read->why);
         zk_fail(zk, ZK_CHECK_READ_BACK, &text);

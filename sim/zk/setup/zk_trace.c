@@ -41,7 +41,9 @@ bool zk_run_init(struct zk_run *zk)
         return false;
     }
     zk_report_checks_off(zk);
-    zk_service_begin(zk);
+    for (uint32_t check = 0; check < ZK_CHECKS; check++) {
+        guest_check_counts(zk->run, check);
+    }
     return zk_members_init(zk);
 }
 
@@ -188,6 +190,9 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
         break;
     }
     if (zk->programs.processes != NULL && sim_is_program(run->sim, event->process)) {
+        if (event->at == SIM_AT_START) { /* the runner reports this check, not zk_fail */
+            guest_check_meets(run, ZK_CHECK_PROGRAM_EXIT, true);
+        }
         zk_programs_event(zk, event);
     }
     return SIM_GO;
@@ -237,6 +242,9 @@ void zk_finish(struct guest_run *run)
     zk_replay_end(zk);
     zk_record_end(zk);
     zk->liar_speaks = false;
+    if (guest_set_count(&run->liars) > 0) {
+        zk_meets(zk, ZK_CHECK_NO_EXIT, true);
+    }
     for (uint32_t p = 0; p < zk->server_count; p++) {
         if (!guest_lies(run, p) && !sim_is_program(run->sim, p) && zk_view(zk, p, &view) &&
             view.serving) {
