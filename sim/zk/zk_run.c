@@ -157,6 +157,16 @@ static const char *check_name(enum zk_check check)
 }
 
 #define BIT(name) (UINT64_C(1) << ZK_CHECK_##name)
+static bool are_programs(const struct zk_run *zk, uint32_t from, uint32_t count)
+{
+    for (uint32_t p = from; p < from + count; p++) {
+        if (!sim_is_program(zk->run->sim, p)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
 {
     const uint64_t of_memory = BIT(VOTE_TRUTH) | BIT(EXPIRY) | BIT(IN_TURN) | BIT(LEADER_KEPT) |
@@ -164,10 +174,25 @@ const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
                                BIT(UPKEEP) | BIT(CLIENT_NOTIFIED) | BIT(CLIENTS_RELEASED) |
                                BIT(BUDGETS) | BIT(HISTORY_KEPT) | BIT(BLAME) | BIT(REJOINS) |
                                BIT(IDENTITY) | BIT(PEER_IDENTITY) | BIT(FLOW_CONTROL);
-    const uint64_t of_disks = BIT(EPOCHS) | BIT(ACK_DURABLE) | BIT(RECOVERY) | BIT(COMMIT_DURABLE);
+    const uint64_t of_disks = BIT(EPOCHS) | BIT(ACK_DURABLE) | BIT(RECOVERY) | BIT(COMMIT_DURABLE) |
+                              BIT(COMMITTED_QUORUM);
+    const uint64_t of_clients = BIT(ACKNOWLEDGED) | BIT(SESSION_ORDER) | BIT(WATCH_ORDER) |
+                                BIT(WATCH_ONCE) | BIT(EXPIRY) | BIT(IN_TURN) | BIT(ANSWERED) |
+                                BIT(SYNC) | BIT(ONE_HOLDER) | BIT(REGISTRY) | BIT(EXACTLY_ONCE) |
+                                BIT(NO_ORPHAN) | BIT(CLIENT_NOTIFIED) | BIT(PERMISSIONS) |
+                                BIT(REFUSALS);
 
     if (zk->programs.has_server && (of_memory >> check & 1) != 0) {
         return "it needs the memory of built-in servers";
+    }
+    if (zk->programs.has_server && check == ZK_CHECK_DIGEST &&
+        are_programs(zk, 0, zk->server_count)) {
+        return "it needs the tree of a built-in server; expect read-back instead";
+    }
+    if (zk->programs.has_client && (of_clients >> check & 1) != 0 &&
+        are_programs(zk, zk->server_count, zk->client_count)) {
+        return "it follows only built-in clients; for the output of a program, use `exclusive` or "
+               "`increasing`";
     }
     if (zk->programs.has_apache && ((of_disks | BIT(SYNC) | BIT(REFUSALS)) >> check & 1) != 0) {
         return "Apache ZooKeeper does not give this guarantee";

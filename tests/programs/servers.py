@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Tests the real server and Apache ZooKeeper in the simulator. usage: servers.py PROGRAM [CHECK...]"""
+import json
 import os
 import sys
 from pathlib import Path
@@ -67,6 +68,27 @@ def lost_write():
     sim('run', scenario, '--program', f'servers={APACHE_39}')
 
 
+def two_holders():
+    """Apache's follower goes on answering behind a partition. A paused holder is nobody's fault."""
+    scenario, apache = SCENARIOS / 'two_holders.scn', ('--program', 'servers=apache')
+    expect_text('Apache', sim('run', scenario, *apache, code=1), 'VIOLATED one-holder')
+    sim('run', '--strict', scenario, *BINARY)
+    sim('run', '--strict', Path(ROOT, 'scenarios/recipes/holder_paused.scn'), *BINARY)
+
+
+def checks_on():
+    """A check that is reported as on has something to compare."""
+    Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1\nwhen connected c1\nat +0s c1 count /n by=1\n'
+                                'at +0s c1 lock /l\nrun 2s\nalways expect exactly-once no-orphan ephemerals\n')
+    judged = json.loads(sim('run', '--json', '--trace', 'none', 'test.scn', *BINARY).splitlines()[0])['evidence']['judged']
+    for name in ('exactly-once', 'no-orphan', 'ephemerals', 'one-holder', 'agreement', 'program-exit'):
+        expect(f'{name} was judged', judged.get(name, {'all': 0})['all'] > 0, True)
+    Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1\nrun 1s\nalways expect digest\n')
+    expect_text('digest', sim('run', '--strict', 'test.scn', *BINARY, code=2), 'digest was off')
+    Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1 program=app\nrun 1s\nalways expect one-holder\n')
+    expect_text('an application', sim('run', '--strict', 'test.scn', '--program', 'app=cat', code=2), 'one-holder was off')
+
+
 def shut_out():
     scenario = SCENARIOS / 'shut_out.scn'
     expect_text('an Apache leader', sim('run', scenario, '--program', f's3={APACHE_39}', code=1), 's2 is not serving')
@@ -112,4 +134,5 @@ def against():
             expect(f'{scenario} with {driver}', worse(scenario, driver, timeout_ms, code=0), [])
 
 
-main([failover, worlds, shutdown, read_back, planted, lost_write, shut_out, mixed_worlds, against_release, against])
+main([failover, worlds, shutdown, read_back, planted, two_holders, checks_on, lost_write, shut_out,
+      mixed_worlds, against_release, against])

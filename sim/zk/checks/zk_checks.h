@@ -94,7 +94,9 @@ uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session
 /* Was the last input of the client delayed beyond the bounds of the guarantee? */
 bool zk_leases_heard_late(const struct zk_run *zk, const struct zk_client *client);
 /* The closeSession by which a leader expired a session is committed. */
-void zk_leases_expired(struct zk_run *zk, const struct zk_session *session);
+void zk_leases_expired(struct zk_run *zk, struct zk_session *session);
+/* Has the session expired while servers kept its client connected, and is nothing else to blame? */
+bool zk_leases_misled(const struct zk_run *zk, const struct zk_session *session);
 void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader);
 /* Does the server still keep clients that it should have released? */
 void zk_leases_check_released(struct zk_run *zk, uint32_t process);

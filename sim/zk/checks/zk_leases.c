@@ -227,7 +227,7 @@ static bool must_have_noticed(const struct zk_run *zk, const struct zk_session *
            (client->state == CLIENT_CONNECTED && was_kept(zk, client));
 }
 
-void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
+void zk_leases_expired(struct zk_run *zk, struct zk_session *session)
 {
     const struct zk_client *client;
     char room[ZK_WORDS_MAX];
@@ -245,12 +245,19 @@ void zk_leases_expired(struct zk_run *zk, const struct zk_session *session)
     if (!judged || client->state != CLIENT_CONNECTED) {
         return;
     }
+    session->unaware = true;
     text_init(&text, room, sizeof(room));
     text_str(&text, "session ");
     zk_text_session(zk, &text, session->id);
     text_format(&text, " has expired, but its client still considers itself connected to %s",
                 sim_name(zk->run->sim, client->server));
     zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
+}
+
+bool zk_leases_misled(const struct zk_run *zk, const struct zk_session *session)
+{
+    return session->unaware && guest_set_count(&zk->run->liars) == 0 &&
+           is_within_bounds(zk, session);
 }
 
 void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader)

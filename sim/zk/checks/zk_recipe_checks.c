@@ -84,21 +84,37 @@ static bool session_lives(const struct zk_run *zk, int64_t id)
     return session != NULL && session->closed_zxid == 0;
 }
 
+/* Does its client believe that it holds the path, although the servers could have prevented that?
+ * With built-in servers, `client-notified` has already failed. */
+static bool is_misled(const struct zk_run *zk, const struct zk_ask *op)
+{
+    const struct zk_session *session = zk_session_find(zk, op->session);
+
+    return op->claim == RECIPE_CLAIM_HELD && session != NULL && zk_leases_misled(zk, session);
+}
+
 /* Why `now`, which was just granted the path, and `other` cannot both hold it; NULL: they can. A
- * claim whose session has ended does not count: its server may not know that yet, or the reply may
- * have been delayed. */
+ * claim whose session has ended does not count if its client was paused, or the reply delayed. */
 static const char *why_not_both(const struct zk_run *zk, const struct zk_ask *now,
                                 const struct zk_ask *other)
 {
     bool shared = now->op == RECIPE_OP_LOCK_SHARED && other->op == RECIPE_OP_LOCK_SHARED;
 
-    if (!session_lives(zk, now->session) || !is_turn(other->op) ||
-        !span_equal(now->path, other->path) || shared || other->number == now->number ||
-        other->claim == RECIPE_CLAIM_NONE) {
+    if (!is_turn(other->op) || !span_equal(now->path, other->path) || shared ||
+        other->number == now->number || other->claim == RECIPE_CLAIM_NONE) {
         return NULL; /* equal fences: the same node, claimed twice by one owner */
+    }
+    if (!session_lives(zk, now->session)) {
+        return is_misled(zk, now) && other->claim == RECIPE_CLAIM_HELD &&
+                       session_lives(zk, other->session)
+                   ? " in an expired session, while it is held by "
+                   : NULL;
     }
     if (is_told_held(other) && session_lives(zk, other->session)) {
         return " while it is held by ";
+    }
+    if (is_misled(zk, other)) {
+        return " while a server hides the expiry of its session from the holder ";
     }
     if (other->op != RECIPE_OP_LOCK_SHARED && other->number > now->number) {
         return " with a smaller fencing token than was given to ";
@@ -113,7 +129,7 @@ void zk_recipes_check_held(struct zk_run *zk, uint64_t tag)
     struct text text;
 
     if (is_turn(now->op)) {
-        zk_meets(zk, ZK_CHECK_ONE_HOLDER, session_lives(zk, now->session));
+        zk_meets(zk, ZK_CHECK_ONE_HOLDER, session_lives(zk, now->session) || is_misled(zk, now));
     }
     for (uint32_t i = 0; i < zk->recipe_count && is_turn(now->op); i++) {
         const struct zk_ask *other = recipe_at(zk, i);

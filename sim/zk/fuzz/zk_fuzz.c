@@ -160,7 +160,11 @@ static void write_cluster(struct fuzz *fuzz)
         fuzz->kinds &= ~(1ull << KIND_RECONFIG);
     }
     if (fuzz_has_program(PROGRAM_APACHE)) { /* it has no short epochs, and purges only hourly */
-        fuzz_print(fuzz, " snapcount=[40..1000] config=\"extendedTypesEnabled=true\"");
+        struct fuzz ahead = *fuzz;          /* leaves the present stream as it is */
+
+        fuzz_print(fuzz, " snapcount=[40..1000] config=\"extendedTypesEnabled=true");
+        /* Apache has no leases, so `one-holder` would keep reporting that known difference. */
+        fuzz_put(fuzz, fuzz_has_recipes(&ahead) ? "\\nterrarium.confirmHeartbeats=false\"" : "\"");
     } else {
         put_snapshots(fuzz);
         put_config(fuzz);

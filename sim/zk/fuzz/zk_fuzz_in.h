@@ -289,6 +289,7 @@ void fuzz_write_mixed(struct fuzz *fuzz);
 void fuzz_write_mixed_rounds(struct fuzz *fuzz, uint64_t rounds, uint64_t period_ms);
 /* In some worlds, four-letter words and admin commands until that time: zk_fuzz_planned.c. */
 void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms);
+bool fuzz_has_recipes(struct fuzz *fuzz);
 void fuzz_write_recipes(struct fuzz *fuzz);
 void fuzz_write_names(struct fuzz *fuzz);
 /* SASL: zk_fuzz_sasl.c. The parts are zoo.cfg lines, options of the cluster line, an option of a

@@ -253,10 +253,15 @@ static void put_recipe(struct fuzz *fuzz, uint64_t client, uint64_t recipe)
 /* One world in three uses recipes. A recipe restarts when its connection is lost, so worlds with
  * short epochs are excluded: there all connections close every few transactions, and many recipes
  * would never finish. */
-void fuzz_write_recipes(struct fuzz *fuzz)
+bool fuzz_has_recipes(struct fuzz *fuzz)
 {
     fuzz_stream(fuzz, 7);
-    if (!fuzz_one_in(fuzz, 3) || fuzz->short_epochs) {
+    return fuzz_one_in(fuzz, 3) && !fuzz->short_epochs;
+}
+
+void fuzz_write_recipes(struct fuzz *fuzz)
+{
+    if (!fuzz_has_recipes(fuzz)) {
         return;
     }
     for (uint64_t client = 1; client <= fuzz->clients; client++) {

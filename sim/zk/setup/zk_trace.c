@@ -246,8 +246,13 @@ void zk_finish(struct guest_run *run)
         zk_meets(zk, ZK_CHECK_NO_EXIT, true);
     }
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (!guest_lies(run, p) && !sim_is_program(run->sim, p) && zk_view(zk, p, &view) &&
-            view.serving) {
+        if (guest_lies(run, p) || !zk_view(zk, p, &view) || !view.serving || view.tree == NULL) {
+            continue;
+        }
+        if (sim_is_program(run->sim, p)) { /* `read-back` shows that it really has this tree */
+            zk_clients_check_tree(zk, p, &view);
+            zk_recipes_check_tree(zk, p, view.tree);
+        } else {
             zk_txns_check_tree(zk, p, &view);
             zk_faulty_check_kept(zk, p, &view);
             zk_clients_check_tree(zk, p, &view);
