@@ -419,7 +419,11 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
         return unsupported(thread, EPERM, "a hard link on the simulated disk",
                            "configure it to copy or rename its files");
     }
-    return CALL_PASSES;
+    result = tracee_execute(thread->tracee);
+    if (result == 0) {
+        volume_touch(thread->kernel, to.folder);
+    }
+    return result;
 }
 
 HANDLER(link)
