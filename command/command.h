@@ -108,6 +108,7 @@ void cli_error(const char *what, const char *why);
 void cli_option_warn(const char *option, const char *why);
 /* Returns false, after printing an error, if `strict` is set and there was such a warning. */
 bool cli_options_accepted(bool strict);
+bool cli_options_have_warned(void);
 /* Report an unknown word and suggest the closest of `words` (NULL-terminated). Returns
  * CLI_USAGE. */
 int cli_unknown(const char *what, const char *found, const char *const *words);

@@ -14,6 +14,11 @@ void cli_error(const char *what, const char *why)
 
 static bool option_warned;
 
+bool cli_options_have_warned(void)
+{
+    return option_warned;
+}
+
 void cli_option_warn(const char *option, const char *why)
 {
     option_warned = true;

@@ -44,6 +44,9 @@ static bool take(const char *binding)
     if (!unmodified_parse("--program", binding, &commands[programs.count])) {
         return false;
     }
+    if (programs_find(span_text(commands[programs.count].name)) != NULL) {
+        cli_option_warn("program", "this name is given twice, so only its last command runs");
+    }
     programs.commands = commands;
     programs.count++;
     text_init(&options, given + len, sizeof(given) - len);
@@ -117,6 +120,30 @@ static const char *word_refused(const struct scenario *scenario, const struct sc
     return NULL;
 }
 
+/* `servers`, `node` and `client` do not apply to a process that has a command of its own. */
+static bool is_overridden(const struct scenario *scenario, const struct program_command *command)
+{
+    bool of_clients = strcmp(command->name, "client") == 0;
+
+    if (strcmp(command->name, "servers") != 0 &&
+        (!cluster_is_guest(scenario->guest) ||
+         (strcmp(command->name, "node") != 0 && !of_clients))) {
+        return false;
+    }
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        if (scenario->names[i].kind == (of_clients ? SCN_NAME_CLIENT : SCN_NAME_SERVER) &&
+            programs_find(scenario->names[i].text) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool runs(const struct scenario *scenario, uint32_t index)
+{
+    return is_used(scenario, &commands[index]) && !is_overridden(scenario, &commands[index]);
+}
+
 static bool can_play(const struct scenario *scenario)
 {
     bool has_server = false;
@@ -126,6 +153,9 @@ static bool can_play(const struct scenario *scenario)
         const struct program_command *command = &programs.commands[i];
 
         has_server = has_server || command->kind > PROGRAM_BUILTIN;
+        if (is_used(scenario, command) && is_overridden(scenario, command)) {
+            cli_option_warn("program", "one command never runs, because each process has its own");
+        }
         /* Shrinking may have removed its process, and the same options must still work. */
         if (is_used(scenario, command) || unmodified_was_saved_with(scenario, command->name)) {
             continue;
@@ -163,6 +193,7 @@ const struct cli_programs unmodified_programs = {.take = take,
                                                  .options = options,
                                                  .hash = unmodified_hash,
                                                  .cpu_us = cpu_us,
+                                                 .runs = runs,
                                                  .can_play = can_play,
                                                  .save_depends = unmodified_save_depends,
                                                  .take_rival = unmodified_take_rival,

@@ -206,6 +206,9 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
         warn_ignored(given & OPTION(SERVERS),
                      "this option has no effect on this protocol; set its size with --with");
     }
+    if (settings->ask.with != NULL && strstr(settings->ask.with, "voters=") != NULL) {
+        warn_ignored(given & OPTION(SERVERS), "voters= in --with overrides this option");
+    }
     if (omit != 0 && (fuzz_kinds_possible(&settings->ask, 0) & omit) != omit) {
         cli_option_warn("omit",
                         "one of these kinds of faults does not occur in this profile anyway");

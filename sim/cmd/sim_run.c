@@ -1,5 +1,6 @@
 #include "sim/cmd/sim_run.h"
 
+#include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
@@ -527,6 +528,27 @@ static bool check_jobs(const struct sim_run *settings, struct scenario *const *s
     return cli_options_accepted(settings->strict);
 }
 
+/* Warn if no file tests a guest that was given. False if --strict refuses that, or another option. */
+static bool check_guests(const struct sim_run *settings, struct scenario *const *scenarios)
+{
+    uint32_t count;
+    const struct guest *const *guests = cli_guests(&count);
+    bool used = guests_given_count() == 0;
+
+    if (settings->against != NULL && settings->strict) {
+        cli_option_warn("strict", "--against only compares two runs, and judges no obligation");
+    }
+    for (uint32_t g = 0; g < guests_given_count(); g++) {
+        for (uint32_t i = 0; i < settings->files.count; i++) {
+            used = used || strcmp(scenarios[i]->guest->name, guests[g]->name) == 0;
+        }
+    }
+    if (!used) {
+        cli_option_warn("guest", "this protocol is not tested, because no file names it");
+    }
+    return cli_options_accepted(settings->strict);
+}
+
 /* With --live, first check that every file can run on real processes. With --check, stop there. */
 static int set_stage(struct sim_run *settings, struct scenario *const *scenarios)
 {
@@ -630,7 +652,9 @@ int sim_run_files(struct sim_run *settings)
             return CLI_USAGE;
         }
     }
-    result = check_jobs(settings, scenarios) ? set_stage(settings, scenarios) : CLI_USAGE;
+    result = check_jobs(settings, scenarios) && check_guests(settings, scenarios)
+                 ? set_stage(settings, scenarios)
+                 : CLI_USAGE;
     if (result == CLI_OK && !settings->check && !history_open(settings)) {
         result = CLI_USAGE;
     }

@@ -21,6 +21,8 @@ struct cli_programs {
     const char *(*options)(void);      /* those that were given, quoted for a shell */
     uint64_t (*hash)(void);            /* of the files that their commands name */
     uint64_t (*cpu_us)(void);          /* of the programs that have ended */
+    /* Does some process of the file run programs.commands[index]? */
+    bool (*runs)(const struct scenario *scenario, uint32_t index);
     /* Can the lines of the file work? Also report what differs from when it was saved. */
     bool (*can_play)(const struct scenario *scenario);
     /* Record, next to a saved finding, what its replay depends on. */

@@ -10,12 +10,17 @@
 #include "sim/world/impact.h"
 #include "sim/world/program.h"
 
-#define RUN_PARTS 64u /* of one line; the line as a whole is part 0 */
+/* The line as a whole is part 0. */
+#define RUN_PART_SEQUEL 1u /* of an action: see run_await_sequel */
+
+#define RUN_REACT_US 20000u /* a run must continue so long after a fault */
 
 struct run_wait;
+struct run_where;
 struct run_obligation {
     uint64_t met;      /* bit i: part i */
     uint64_t awaited;  /* the impacts for which part 0 has waited */
+    uint64_t sequel;   /* the same for RUN_PART_SEQUEL */
     bool reached;      /* its action has run */
     uint64_t since_us; /* when part 0 was met; until then, when its action last ran */
     const char *lacks; /* of an expectation: why its last evaluation had no subject */
@@ -27,7 +32,8 @@ struct run_obligations {
     struct guest_set programs; /* those that have done their job */
     uint64_t options;          /* bit i: guest->options[i] has matched */
     uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
-    uint64_t tested;           /* the impacts of the faults so far */
+    uint64_t acknowledged_before; /* operations, before the first fault */
+    uint64_t tested;              /* the impacts of the faults so far */
 };
 
 /* ---- runner_obligations.c ---- */
@@ -43,6 +49,8 @@ void run_reach(struct run *run, const struct scn_line *line);
 /* Call this before applying the fault of the running action, for each direction of a link. For a
  * process, `from` and `to` are equal. The first impact of that fault there meets the line. */
 void run_await(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to);
+/* The running action matters only if one of these impacts follows at the process. */
+void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process);
 /* The fault of this line has ended there. For line 0, all faults with these impacts have. */
 void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to);
 /* The impacts that a parameter of a `link`, `disk` or `fuzz` line must have; 0 if it needs none. */
@@ -55,12 +63,17 @@ bool run_is_sabotaged(const struct run *run, const char *name);
 /* ---- runner_subject.c ---- */
 /* Meet an expectation that is being evaluated now, if it has a subject. */
 void run_meet_expectation(struct run *run, const struct scn_line *line);
+/* Does each of the roles select a process now? */
+bool run_roles_filled(struct run *run, const struct scn_roles *roles,
+                      const struct run_where *where);
 /* A program sends or receives a message, which may have a name that a condition is about. */
 void run_find_names(struct run *run, const struct sim_event *event);
 
 /* ---- runner_review.c ---- */
 /* Report the open obligations of a run that has passed. */
 void run_review(struct run *run);
+/* Is this timed line or expectation in every world, because the guest's template has it? */
+bool run_is_of_template(const struct run *run, const struct scn_line *line);
 /* In a random world: the number of the equal line in options.base, RUN_ASKED_ELSEWHERE for a line
  * that the user's options have caused, or 0 if the generator has made it up. */
 uint32_t run_origin(const struct run *run, const struct scn_line *line);

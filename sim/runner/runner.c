@@ -133,7 +133,7 @@ static void play(struct run *run)
     bool recorded = run->options.record;
 
     run->playing = run->sim;
-    if (!run->interrupted) {
+    if (!run->interrupted && !run->ended_by_line) {
         sim_run(run->sim, guest_end_us(&run->face));
     }
     run->playing = NULL;

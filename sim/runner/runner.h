@@ -145,7 +145,8 @@ struct run_noop {
     bool optional; /* `optional` or `fuzz triggers=optional` allows it, so --strict does too */
     uint32_t part; /* of the line: see obligations.h */
     uint32_t
-        origin; /* in a search: the line of options.base, or RUN_ASKED_ELSEWHERE; else `line` */
+        origin;   /* in a search: the line of options.base, or RUN_ASKED_ELSEWHERE; else `line` */
+    uint32_t key; /* identifies the part among those with this origin, in all runs */
 };
 #define RUN_ASKED_ELSEWHERE UINT32_MAX
 

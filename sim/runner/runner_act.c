@@ -393,6 +393,9 @@ static void process_fault(struct run *run, const struct scn_line *line,
         run_noop(run, line, RUN_NOOP_NO_ROLE);
         return;
     }
+    if (action->groups[0].count > 1 && !run_roles_filled(run, &action->groups[0], where)) {
+        run_noop(run, line, RUN_NOOP_NO_ROLE);
+    }
     end->action = action;
     end->line = line->number;
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {

@@ -227,6 +227,9 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
     }
     if (truth == GUEST_HOLDS) {
         run->obligations.wait_ended_us = sim_now(run->sim);
+        if (line->kind == SCN_WHEN) {
+            run_meet(run, line->number, 0);
+        }
         if (line->as != SCN_NONE) {
             run->bound[line->as] = where.self;
         }
@@ -416,6 +419,7 @@ void run_chain_fired(struct run *run, uint32_t chain_index)
 
     ENSURE(chain->wait == CHAIN_EVENT);
     run->obligations.wait_ended_us = sim_now(run->sim);
+    run_meet(run, run->steps[chain->next] + 1, 0);
     chain->base_us = sim_now(run->sim);
     chain->next++;
     chain->wait = CHAIN_TIME; /* continue after the step that fired it */

@@ -84,6 +84,9 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
     switch (fault) {
     case SCN_LIE_FSYNC:
         disk.lie = on || base->lie;
+        if (on) {
+            run_await_sequel(run, IMPACT(POWERED_OFF), process);
+        }
         break;
     case SCN_FAIL_FSYNC:
         disk.fail_sync = on || base->fail_sync;
@@ -98,6 +101,9 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         disk_set_stall(&disk, base, &args[0], on);
         break;
     case SCN_SLOW:
+        if (on && args[0].number == disk.sync_min_us && args[0].number_high == disk.sync_max_us) {
+            run_await_end(run, run->acting, 0, process, process);
+        }
         disk.sync_min_us = on ? (uint32_t)args[0].number : base->sync_min_us;
         disk.sync_max_us = on ? (uint32_t)args[0].number_high : base->sync_max_us;
         break;
@@ -360,6 +366,9 @@ void run_disk_fault(struct run *run, const struct scn_line *line, const struct s
         backup(run, process);
     } else {
         change_files(run, line, action, process);
+        if (!sim_is_up(run->sim, process)) {
+            run_await_sequel(run, IMPACT(STARTED), process);
+        }
     }
     run_await_end(run, line->number, 0, process, process);
 }

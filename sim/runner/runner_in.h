@@ -413,6 +413,8 @@ void run_workload_locate(const struct run *run, struct run_verdict *verdict);
 void run_workload_finish(struct run *run);
 /* Does the action that is running now belong to an `every` or `whenever` line? */
 bool run_acting_repeats(const struct run *run);
+/* A server's verb that is not an operation, such as `shutdown`, counts as a fault. */
+bool run_disturbs(const struct scn_action *action);
 /* Note an action, in case it is a fault that the workload conditions should measure. */
 void run_workload_acts(struct run *run, const struct scn_action *action);
 /* A `within` line that has held does not see the faults in the rest of its time. */
@@ -493,6 +495,8 @@ void run_count_fault(struct run *run, const char *word);
 void run_count_trace(struct run *run, uint32_t kind);
 /* A server has exited by itself. Warns if nothing explains that. */
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt);
+/* Could a fault have made the process give up? */
+bool run_has_excuse(const struct run *run, uint32_t process);
 /* True if the file waits for a process to exit, or expects one to be down. */
 bool run_waits_for_exit(const struct scenario *scenario);
 /* The same for one process. */

@@ -133,6 +133,9 @@ static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault
         (*hold_depth(run, from, to))++;
         break;
     case SCN_DELAY:
+        if (args[0].number == link.delay_min_us && args[0].number_high == link.delay_max_us) {
+            run_await_end(run, run->acting, 0, from, to);
+        }
         link.delay_min_us = (uint32_t)args[0].number;
         link.delay_max_us = (uint32_t)args[0].number_high;
         break;

@@ -8,6 +8,7 @@
 
 #define SHOWN_BYTES      300u
 #define EPILOGUE_STEP_US 1000u
+#define RECOVERY_US      10000000u
 
 /* A line, or a change in the life of a program. */
 struct output_entry {
@@ -30,8 +31,9 @@ struct output_reader {
     struct span begin, end;
     int64_t option; /* the grace time or -1; whether the increase is strict */
     uint32_t cursor;
-    bool seen;     /* a line has contained `begin` */
-    char why[200]; /* of the first violation; empty if there is none */
+    uint32_t numbers; /* that `increasing` has read */
+    bool seen;        /* a line has contained `begin` */
+    char why[200];    /* of the first violation; empty if there is none */
     struct output_number highest;
     uint32_t highest_by;
     struct {
@@ -443,6 +445,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
     } else {
         reader->highest = number;
         reader->highest_by = entry->process;
+        reader->numbers++;
     }
     reader->seen = true;
 }
@@ -454,6 +457,25 @@ enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest
         .take = take_increasing, .begin = values[0].text, .option = values[1].given};
 
     return reader_truth(reader_find((struct run *)(void *)run, &like), answer);
+}
+
+/* Both conditions compare two things. Why this one could not; NULL if it could. */
+static const char *nothing_to_compare(struct run *run, const struct scn_condition *condition)
+{
+    uint32_t count = 0;
+
+    if (run->scenario->guest->conditions[condition->index].ask == output_ask_exclusive) {
+        for (uint32_t p = 0; p < run->process_count; p++) {
+            count += sim_is_program(run->sim, p) ? 1 : 0;
+        }
+        return count < 2 ? "there is only one program, so there cannot be two holders" : NULL;
+    }
+    for (const struct output_reader *it = run->output.readers; it != NULL; it = it->next) {
+        if (it->take == take_increasing && span_equal(it->begin, condition->args[0].text)) {
+            count = it->numbers;
+        }
+    }
+    return count < 2 ? "only one number was printed, so it could not decrease" : NULL;
 }
 
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
@@ -478,6 +500,8 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
         run_noop_text(run, verdict->line, "not-printed", room);
+    } else if (nothing_to_compare(run, condition) != NULL) {
+        run_noop_text(run, verdict->line, "no-subject", nothing_to_compare(run, condition));
     }
 }
 
@@ -606,6 +630,28 @@ static void exit_after_fault(struct run *run, uint32_t process, const struct eff
     }
 }
 
+static void turn_exit_check_off(struct run *run)
+{
+    const struct guest *guest = run->scenario->guest;
+
+    for (uint32_t i = 0; i < guest->check_count; i++) {
+        if (strcmp(guest->checks[i].name, OUTPUT_EXIT_CHECK) == 0) {
+            guest_check_is_off(&run->face, i, "a program failed while the file waited for an exit");
+        }
+    }
+}
+
+/* The servers may need some time to serve again after the last fault. */
+static bool all_servers_run(const struct run *run)
+{
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        if (run->down[p] || run->paused[p]) {
+            return false;
+        }
+    }
+    return sim_now(run->sim) > run->disturbed_us + RECOVERY_US;
+}
+
 void run_output_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
     static const uint8_t of_bugs[] = {4, 6, 7, 8, 11}; /* ILL, ABRT, BUS, FPE and SEGV */
@@ -618,7 +664,7 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
     struct text why;
 
     run->output.signalled.bits[process / 64] &= ~(1ull << process % 64);
-    if (expected) {
+    if (expected || asked) {
         run_program_works(run, process);
     }
     if (halt->code == 0 || (asked && !bug)) {
@@ -628,8 +674,16 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
         if (delay_us >= 0) {
             sim_schedule(run->sim, sim_now(run->sim) + (uint64_t)delay_us, supervisor_restart, run,
                          process);
-        } else if (!expected) {
+        }
+        if (bug || evidence_faults(&run->evidence) == 0) {
+            turn_exit_check_off(run);
+        }
+        if (!expected && delay_us < 0) {
             exit_after_fault(run, process, halt);
+        } else if (!expected && !run_has_excuse(run, process) && all_servers_run(run)) {
+            guest_warn(
+                &run->face, "exited",
+                span_text("a supervised program keeps failing although all faults have ended"));
         }
         return;
     }
@@ -652,7 +706,7 @@ void run_output_warn_died(struct run *run)
             (random || (run->down[p] && guest_set_has(&run->exited, p)))) {
             text_init(&why, room, sizeof(room));
             text_format(&why,
-                        "%s gave up after a fault; if a supervisor restarts it, add supervisor=1s "
+                        "%s gave up with an error; if a supervisor restarts it, add supervisor=1s "
                         "to its `client` line; it ended with ",
                         run_process_name(run, p));
             text_span(&why, run->output.died[p]);

@@ -115,6 +115,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
             tell(run, rounds->at[i].line, event, number);
         }
         rounds->at[i].dropped = true;
+        run->obligations.tested |= IMPACT(LOST);
         run_disturb(run);
         run_touch_link(run, event->process, event->peer);
         run_hit(run, event->process, "drop");

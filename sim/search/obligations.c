@@ -15,7 +15,7 @@ void obligations_take(struct obligations *one, uint64_t seed, const struct run_r
     one->count = 0;
     for (uint32_t i = 0; i < report->noop_count; i++) {
         const struct run_noop *noop = &report->noops[i];
-        struct obligation open = {.line = noop->origin, .part = noop->part};
+        struct obligation open = {.line = noop->origin, .part = noop->key};
 
         if (!noop->warning && !noop->partial && !noop->optional) {
             snprintf(open.code, sizeof(open.code), "%s", noop->code);

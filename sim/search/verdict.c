@@ -51,7 +51,8 @@ static void find_warnings(const struct verdict_facts *facts, struct verdict *ver
     warn_if(verdict, idle && (facts->generated || !facts->warned), "checks-idle",
             "no process reported a trace event, so the checks saw none");
     warn_if(verdict,
-            many && counts[EVIDENCE_OPERATIONS].all > 0 && counts[EVIDENCE_ACKNOWLEDGED].all == 0,
+            facts->generated && counts[EVIDENCE_OPERATIONS].all > 0 &&
+                counts[EVIDENCE_ACKNOWLEDGED].all == 0,
             "nothing-acknowledged",
             "no operation was acknowledged, so the checks saw no successful one");
     warn_if(verdict, many && counts[EVIDENCE_UNTRIGGERED].all > 0 && evidence_faults(evidence) == 0,

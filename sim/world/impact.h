@@ -16,7 +16,7 @@
     X(REORDERED, "no datagram was reordered")                                      \
     X(CHOPPED, "no stream segment was split")                                      \
     X(RESET, "no stream segment reset its connection")                             \
-    X(DELAYED, "no message was sent with that latency")                            \
+    X(DELAYED, "no message got a different latency")                               \
     X(LATE, "no message was late")                                                 \
     X(NARROWED, "no message was sent with that bandwidth")                         \
     X(BROKEN, "there was no connection to break")                                  \
@@ -37,7 +37,7 @@
     X(IO_FAILED, "no disk operation failed")                                       \
     X(NO_SPACE, "no write met the full disk")                                      \
     X(STALLED, "no disk operation hung")                                           \
-    X(SYNCED, "no fsync began")                                                    \
+    X(SYNCED, "no fsync took a different time")                                    \
     X(REPAIRED, "no disk had a fault")                                             \
     X(DAMAGED, "no file changed")                                                  \
     X(SAVED, "there was no file to back up")                                       \

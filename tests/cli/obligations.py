@@ -29,9 +29,20 @@ OPEN = [
     ('no-impact', 'disk keep=50% !; at +1s'),
     ('no-duration', 'at +1s crash s2 for 0s !; at +1s'),
     ('ends-at-fault', 'at +1s crash L !; at +1ms end; finally expect c1 is up'),
-    ('not-reached', 'within 1s await s1 is down;     crash L !; at +1s'),
+    ('not-reached', 'within 1s await s1 is down !;     crash L; at +1s'),
+    ('not-reached', 'when s1 is down !; at end by 1s; within 1s expect leader ready'),
+    ('ends-at-fault', 'at +0s L hand-over !; within 1s expect leader ready'),
+    ('no-impact', 'fuzz seeds=1..1 crash=1..1 from=1999ms !; run 2s'),
     ('no-subject', 'at +0s isolate c1; at +0s c1 create /a as w1; at +100ms; never expect w1 is failed !'),
     ('no-subject', 'at +0s pause L; at +30s; finally expect L is leading !'),
+    ('no-impact', 'at +0s delay s1 -> s3 500us !; ' + WRITE + '; at +1s'),
+    ('no-impact', 'at +0s lie-fsync s1 !; ' + WRITE + '; at +1s'),
+    ('no-impact', WRITE + '; at +0s crash s2; at +0s wipe s2 !; at +1s'),
+    ('no-impact', 'at +0s s2 shed !; at +1s'),
+    ('no-role', 'at +0s crash {s2, observer 1} !; at +1s'),
+    ('ends-at-fault', WRITE + '; at +1s crash s2 for 10s !; within 20s expect converged'),
+    ('ends-at-fault', 'at +1s c1 create /b "x" !'),
+    ('no-subject', WRITE + '; at +0s crash s2; at +1s; within 1s expect not present /a at s2 !'),
     ('not-judged', WRITE + '; always expect client-notified !'),
     ('check-off', 'at +0s allow-fork; within 1s expect committed-kept !'),
     ('not-up', 'warmup 1s until s1 is down !; at +1s'),
@@ -91,7 +102,7 @@ def break_before_a_reply():
 
 
 def applications():
-    lines = 'cluster zookeeper voters=1; client c1 program=app%s; at 1s pause s1 for 1ms; run 10s; always expect exclusive "in" "out"'
+    lines = 'cluster zookeeper voters=1; client c1 program=app%s; at 1s pause s1 for 1ms; run 10s; always expect printed c1 "in" from 1s'
     dies = app('echo in; sleep 3; echo out; exit 1')
     expect(f'run --strict {scenario(lines % "")} {dies}', 2, 'supervisor=')
     expect(f'run --strict {scenario(lines % " supervisor=2s")} {dies}', 0, 'start by its supervisor')
@@ -100,6 +111,9 @@ def applications():
     file = scenario('cluster zookeeper voters=1; client c1 program=app; run 1s; always expect increasing "n" strictly')
     for numbers, code in ('1.5 1.3', 1), ('1.50 1.5', 1), ('-0.1 -0.2', 1), ('-0.5 0.25 1 1.05 1.1 2.', 0):
         expect(f'run --strict {file} ' + app(f'for n in {numbers}; do echo n $n; done'), code)
+    expect(f'run --strict {file} ' + app('echo n 1'), 2, 'only one number')
+    expect('run --strict --program servers=binary ' + scenario('cluster zookeeper voters=1; within 1s expect leader ready; client c1; '
+                                                               'within 1s expect connected c1'), 0)
     creates = '--program ' + shlex.quote(f'app={PROGRAM} cli -server {{hosts}} create /made')
     lines = 'cluster zookeeper voters=1; client c1 program=app start=1s; run 3s; '
     expect(f'run --strict {scenario(lines + "finally expect present /made")} {creates}', 0)
@@ -122,6 +136,9 @@ def campaigns():
     for profile, kind in ('sasl', 'sasl'), ('damage', 'decay'), ('reconfig', 'reconfig'):
         expect(fuzz + f'--profile {profile} --omit {kind}', 2, f'the profile {profile} tested nothing')
         expect(f'fuzz --strict --plain --jobs 1 --seeds 1..12 --profile {profile}', 0)
+    expect(fuzz + '--profile quiet --servers 1 --program s3=binary', 2, 'no process runs --program s3')
+    expect('fuzz --strict --plain --seeds 1..3 --guest pbft --enumerate 900..901', 2, '--enumerate')
+    expect(f'run --strict --guest paxos {scenario(START + WRITE)}', 2, 'no file names it')
     prints = app('while sleep 20; do echo acquired; done')
     lines = 'never expect printed clients "Traceback"; within 60s expect printed clients "acquired" again'
     expect(f'{fuzz} {scenario(lines)} {prints}', 0)

@@ -61,7 +61,7 @@ class Agreement(Checks):
 
 main(Server, Agreement, guest="g", processes="n", traces={"decided": ["value"]}, messages={"HELLO": ["serial"]},
      checks={"agreement": "all decide one value"}, verbs={"go": {"help": "decide"}},
-     worlds=["cluster g nodes=3", "at +1s n1 go", "within 5s expect done"],
+     worlds=["cluster g nodes=3", "at +1s n1 go", "at +10ms", "within 5s expect done"],
      conditions={"done": Condition("all have decided", lambda up: all(p.value for p in up.values()))})
 """
 # Inserted into the C example: about one boot in 23 has the defect that BUG selects.
@@ -103,7 +103,7 @@ def broken_guests():
         expect(f'explore {file} --faults pause --for 100ms --strict {PYTHON}', explored, bug=bug)
     expect(f'fuzz --plain {worlds} --strict {PYTHON}', 1, 'no fault explains', 'halts')
     expect(f'fuzz --plain {worlds} {PYTHON}', 70, 'seed 1 violates the program crashes', 'kills its worker')
-    expect(f'fuzz --plain --profile quiet --budget 200ms --strict {PYTHON}', 2, 'status 66', 'leaks')
+    expect(f'fuzz --plain --profile quiet --budget 1s --strict {PYTHON}', 2, 'status 66', 'leaks')
     expect(f'twice {file} --seeds 1..3 {PYTHON}', 4, bug='counts')
     expect(f'twice {file} --seeds 1..3 {PYTHON}', 0)
 

@@ -216,7 +216,7 @@ void fuzz_report_close(struct fuzz_report *report, const struct fuzz_settings *s
     cli_tested_set(&tested);
     snprintf(report->file, sizeof(report->file), "%s", base == NULL ? "" : base->file);
     report->warned = (!stop_asked() && guests_end(settings->strict)) || report->warned ||
-                     (base != NULL && base->problem_count > 0);
+                     (base != NULL && base->problem_count > 0) || cli_options_have_warned();
 }
 
 /* ---- text ---- */

@@ -191,7 +191,7 @@ bool run_expects_exit(struct run *run, uint32_t process)
 
 /* A server may give up because of any fault in its lifetime, or because of what a faulty disk or a
  * Byzantine node has left behind. */
-static bool has_excuse(const struct run *run, uint32_t process)
+bool run_has_excuse(const struct run *run, uint32_t process)
 {
     const uint64_t *faults = run->evidence.faults;
     struct sim_disk disk;
@@ -214,7 +214,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
     struct text why;
 
     run_count(run, EVIDENCE_EXITS);
-    if (halt == NULL || halt->code == 0 || run->exit_warned || has_excuse(run, process) ||
+    if (halt == NULL || halt->code == 0 || run->exit_warned || run_has_excuse(run, process) ||
         run_waits_for_exit(run->scenario)) {
         return;
     }
@@ -239,6 +239,19 @@ bool run_checks_had_input(const struct guest *guest, const struct run_report *re
             (guest->service != NULL && evidence_all(&report->evidence, EVIDENCE_ACKNOWLEDGED) > 0));
 }
 
+/* Servers that have never exchanged a message have shown nothing about their protocol. */
+static bool has_talked(const struct run *run)
+{
+    struct sim_counts counts;
+
+    if (run->sim == NULL || run->server_count < 2 || run->scenario->guest->record_count == 0 ||
+        run->output.has_program || evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0) {
+        return true;
+    }
+    sim_get_counts(run->sim, &counts);
+    return counts.messages > 0;
+}
+
 /* A check that counts nothing smaller has one opportunity in each run. */
 static struct evidence_count judged_by(const struct run *run, uint32_t check)
 {
@@ -251,7 +264,7 @@ static struct evidence_count judged_by(const struct run *run, uint32_t check)
     }
     count_join(&input, run->evidence.counts[EVIDENCE_ACKNOWLEDGED]);
     judged = run->check_off[check] == NULL && (run->undecided_checks >> check & 1) == 0 &&
-             (input.all > 0 || guest->trace_event_count == 0) &&
+             (input.all > 0 || guest->trace_event_count == 0) && has_talked(run) &&
              !run_is_sabotaged(run, guest->checks[check].name);
     return (struct evidence_count){judged, judged && input.late > 0};
 }

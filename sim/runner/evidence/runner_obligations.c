@@ -2,6 +2,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/world/foresee.h"
 
 #define STRETCHES (IMPACT(DELAYED) | IMPACT(SYNCED)) /* in a set-up line, these are no faults */
 
@@ -199,10 +200,21 @@ static void take_impact(struct run *run, const struct run_wait *wait, enum sim_i
     uint64_t fault = 1ull << impact & IMPACTS_FAULTS & (wait->of_action ? UINT64_MAX : ~STRETCHES);
 
     run_meet(run, wait->line, wait->part);
+    if (fault != 0 && run->obligations.tested == 0) {
+        run->obligations.acknowledged_before = evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED);
+    }
     run->obligations.tested |= fault;
     if (fault != 0 && wait->of_action && run->warmup.up) {
         run_meet(run, run->scenario->warmup->number, 0);
     }
+}
+
+/* The review finds an action that came too late. A random fault must be followed by another. */
+static bool is_last_moment(const struct run *run, const struct run_wait *wait)
+{
+    return &run->scenario->lines[wait->line - 1] == run->scenario->fuzz &&
+           (wait->impacts & STRETCHES) == 0 &&
+           sim_now(run->sim) + RUN_REACT_US > guest_end_us(&run->face) && sim_now(run->sim) > 0;
 }
 
 static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint32_t to)
@@ -219,7 +231,8 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     for (struct run_wait **at = &run->obligations.waits; *at != NULL;) {
         const struct run_wait *wait = *at;
 
-        if ((wait->impacts >> impact & 1) != 0 && wait->places[from * run->process_count + to]) {
+        if ((wait->impacts >> impact & 1) != 0 && wait->places[from * run->process_count + to] &&
+            !is_last_moment(run, wait)) {
             take_impact(run, wait, impact);
             *at = wait->next;
             changed = true;
@@ -281,6 +294,21 @@ void run_await(struct run *run, const struct scn_action *action, uint32_t from, 
         wait->of_action = true;
         wait_set(run, wait, from, to, true);
     }
+}
+
+void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process)
+{
+    struct run_wait *wait = wait_for(run, run->acting, RUN_PART_SEQUEL, impacts);
+
+    if (wait != NULL) {
+        run->obligations.lines[run->acting].sequel = impacts;
+        wait_set(run, wait, process, process, true);
+    }
+}
+
+void guest_await_start(struct guest_run *run, uint32_t process)
+{
+    run_await_sequel((struct run *)(void *)run, IMPACT(STARTED), process);
 }
 
 void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to)

@@ -4,8 +4,7 @@
 #include "base/hash.h"
 #include "sim/scenario/param_limits.h"
 
-#define MARK     "; add `optional` if that is intended"
-#define REACT_US 20000u /* a run must continue so long after a fault */
+#define MARK "; add `optional` if that is intended"
 
 /* ---- which lines the user has asked for ---- */
 
@@ -23,6 +22,23 @@ static bool is_same_line(const struct scn_line *one, const struct scn_line *othe
     return true;
 }
 
+bool run_is_of_template(const struct run *run, const struct scn_line *line)
+{
+    const struct span whole = run->scenario->text;
+    const uint8_t *at = line->token_count == 0 ? NULL : line->tokens[0].text.at;
+
+    for (const char *const *it = run->scenario->guest->worlds;
+         at != NULL && line->kind >= SCN_AT && it != NULL && *it != NULL; it++) {
+        size_t len = strlen(*it);
+
+        if (len < (size_t)(whole.at + whole.len - at) && memcmp(at, *it, len) == 0 &&
+            at[len] == '\n') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The generator adds words to the `cluster` and `fuzz` lines. */
 uint32_t run_origin(const struct run *run, const struct scn_line *line)
 {
@@ -37,7 +53,8 @@ uint32_t run_origin(const struct run *run, const struct scn_line *line)
             return own->number;
         }
     }
-    return line->kind == SCN_CLUSTER || line->kind == SCN_CLIENT || line->kind == SCN_WARMUP
+    return line->kind == SCN_CLUSTER || line->kind == SCN_CLIENT || line->kind == SCN_WARMUP ||
+                   run_is_of_template(run, line)
                ? RUN_ASKED_ELSEWHERE
                : 0;
 }
@@ -71,22 +88,40 @@ static const char *missing_impact(uint64_t impacts)
     return impacts == 0 ? "it found nothing to act on" : words[__builtin_ctzll(impacts)];
 }
 
-/* A line may have waited for the reaction, and `finally` may be about the immediate result. */
-static bool is_too_late(const struct run *run, const struct scn_verb *fault, uint64_t since_us)
+/* Is the expectation about the immediate result of a fault at that time? */
+static bool looks_at(const struct run_verdict *verdict, uint64_t since_us)
 {
-    if (fault->fault == SCN_END || run->obligations.wait_ended_us > since_us ||
-        since_us + (scn_breaks(fault->fault) ? REACT_US : 1) <= run->end_us) {
+    const struct scn_line *line = verdict->line;
+    bool of_life = line->condition.kind == SCN_IF_STATE && line->condition.index >= SCN_STATE_UP;
+
+    if (line->kind != SCN_WITHIN && line->kind != SCN_FINALLY) {
         return false;
     }
-    for (uint32_t i = 0; i < run->verdict_count; i++) {
-        const struct run_verdict *verdict = &run->verdicts[i];
+    if (verdict->at_us == since_us) {
+        return of_life || line->kind == SCN_FINALLY;
+    }
+    return verdict->at_us > since_us && of_life && line->condition.index != SCN_STATE_UP;
+}
 
-        if ((verdict->line->kind == SCN_WITHIN || verdict->line->kind == SCN_FINALLY) &&
-            verdict->at_us == since_us) {
+/* Has the run ended before anything could react to the action? */
+static bool is_too_late(const struct run *run, const struct scn_action *action, uint64_t since_us)
+{
+    const struct scn_verb *fault = action->fault;
+    uint64_t react_us = run_disturbs(action) ? RUN_REACT_US : 1;
+
+    if (run->obligations.wait_ended_us > since_us || since_us + react_us <= run->end_us) {
+        return false;
+    }
+    if (fault == NULL && !run_disturbs(action)) {
+        return action->verb->operation && run->op_count > 0 &&
+               run->ops[run->op_count - 1]->fate == GUEST_OP_OPEN;
+    }
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        if (looks_at(&run->verdicts[i], since_us)) {
             return false;
         }
     }
-    return true;
+    return fault == NULL || fault->fault != SCN_END;
 }
 
 /* One report is enough for the lines that wait for each other, and for their actions. */
@@ -123,14 +158,21 @@ static void review_action(struct run *run, const struct scn_line *line, struct t
         if (!is_explained_above(run, line)) {
             report(run, line, 0, "not-reached", why);
         }
-    } else if (fault != NULL && is_too_late(run, fault, it->since_us)) {
-        run_put_ended(run, "any process could react to this fault", why);
+    } else if (is_too_late(run, line->action, it->since_us)) {
+        run_put_ended(run,
+                      fault != NULL || run_disturbs(line->action)
+                          ? "any process could react to this fault"
+                          : "this operation could leave its client",
+                      why);
         report(run, line, 0, "ends-at-fault", why);
     } else if (fault != NULL && line->action->for_no_time) {
         text_str(why, "`for 0s` ends the fault as it begins; give it a duration, such as 1us");
         report(run, line, 0, "no-duration", why);
     } else if (!met) {
         text_format(why, "%s" MARK, missing_impact(it->awaited));
+        report(run, line, 0, "no-impact", why);
+    } else if (it->sequel != 0 && !run_is_met(run, line->number, RUN_PART_SEQUEL)) {
+        text_format(why, "it matters only later, but %s" MARK, missing_impact(it->sequel));
         report(run, line, 0, "no-impact", why);
     }
 }
@@ -169,7 +211,7 @@ static void review_program(struct run *run, const struct scn_line *line, uint32_
             "checks; check its command, or use `sim run --trace messages` to see its output",
             name);
         /* The numbers of processes differ between random worlds, but their names do not. */
-        report(run, line, (uint32_t)hash_bytes(span_text(name), 0) | RUN_PARTS, "program-idle",
+        report(run, line, (uint32_t)hash_bytes(span_text(name), 0) | 1u << 31, "program-idle",
                &why);
     } else if (line->kind == SCN_CLIENT && !run->options.generated &&
                sim_incarnation(run->sim, process) == 0) {
@@ -183,16 +225,29 @@ static void review_program(struct run *run, const struct scn_line *line, uint32_
     }
 }
 
+/* Unlike scn_arg.given, this is false for a default value. */
+static bool has_option(const struct scn_line *line, const char *name)
+{
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        if (span_is(line->tokens[i].key, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void review_cluster(struct run *run, const struct scn_line *line)
 {
     const struct guest *guest = run->scenario->guest;
+    bool serves = guest->service != NULL && evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0;
     bool has_builtin = false;
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t p = 0; p < run->process_count; p++) {
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
-        if (p < run->server_count) {
+        /* The clients of a service may happen to use only its other servers. */
+        if (p < run->server_count && (!serves || guest_set_has(&run->exited, p))) {
             review_program(run, line, p);
         }
     }
@@ -204,7 +259,7 @@ static void review_cluster(struct run *run, const struct scn_line *line)
             report(run, line, i + 2, "ignored-option", &why);
         }
     }
-    if (run->scenario->common_args[SCN_CLUSTER_MEMORY].given && !has_builtin) {
+    if (has_option(line, "memory") && !has_builtin) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "memory= does not apply to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
@@ -227,6 +282,30 @@ static void review_warmup(struct run *run, const struct scn_line *line, struct t
                         : "no program sent a message or printed a line that the file checks");
     }
     report(run, line, 0, "not-up", why);
+}
+
+/* A workload exists for the checks of its results, whether a line names them or not. */
+static void review_workload(struct run *run, const struct scn_line *line, struct text *why)
+{
+    const struct guest *guest = run->scenario->guest;
+    uint64_t acknowledged = evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED);
+
+    if (acknowledged == 0) {
+        text_str(why, "no operation was acknowledged");
+    } else if (run->obligations.tested != 0 &&
+               acknowledged == run->obligations.acknowledged_before) {
+        text_str(why, "no operation was acknowledged after the first fault; add `verify`, or "
+                      "lengthen the workload");
+    }
+    for (uint32_t i = 0; why->len == 0 && i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
+        if ((run->idle_checks >> i & 1) != 0 && strcmp(guest->checks[i].name, "responsive") != 0) {
+            text_format(why, "the check %s judged nothing: %s", guest->checks[i].name,
+                        run->check_off[i]);
+        }
+    }
+    if (why->len > 0) {
+        report(run, line, 0, "not-judged", why);
+    }
 }
 
 /* ---- expectations ---- */
@@ -274,6 +353,13 @@ static void review_line(struct run *run, const struct scn_line *line)
         review_action(run, line, &why);
     } else if (line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES) {
         review_expectation(run, line, &why);
+    } else if ((line->kind == SCN_WHEN || line->kind == SCN_ON) && !met &&
+               !is_explained_above(run, line)) {
+        text_str(&why, "what it waits for did not happen in time" MARK);
+        report(run, line, 0, "not-reached", &why);
+    } else if (line->kind == SCN_SETUP && run->scenario->guest->service != NULL &&
+               strcmp(line->setup->name, "workload") == 0) {
+        review_workload(run, line, &why);
     } else if (line->kind == SCN_CLUSTER) {
         review_cluster(run, line);
     } else if (line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_FUZZ) {

@@ -7,12 +7,22 @@
 
 static const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
 
-static bool roles_filled(struct run *run, const struct scn_roles *roles)
+bool run_roles_filled(struct run *run, const struct scn_roles *roles, const struct run_where *where)
 {
     struct guest_set set;
 
-    run_resolve(run, roles, &nowhere, NULL, &set);
-    return roles->count == 0 || guest_set_count(&set) > 0;
+    for (uint32_t i = 0; i < roles->count; i++) {
+        run_resolve(run, &(struct scn_roles){&roles->at[i], 1}, where, NULL, &set);
+        if (guest_set_count(&set) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool roles_filled(struct run *run, const struct scn_roles *roles)
+{
+    return run_roles_filled(run, roles, &nowhere);
 }
 
 bool run_has_subject(struct run *run, const struct scn_condition *condition)
@@ -57,6 +67,32 @@ static bool awaits_outcome(const struct run *run, const struct scn_line *line)
            (op == NULL || op->fate == GUEST_OP_OPEN);
 }
 
+static bool asks_output(const struct run *run, const struct scn_condition *condition)
+{
+    return run->scenario->guest->conditions[condition->index].ask == output_ask_printed;
+}
+
+/* A condition of the guest is false for a server that is down, whatever its state. So is `printed`
+ * for one that is no program. True if the line names processes, and all of them are like that. */
+static bool is_false_anyway(struct run *run, const struct scn_condition *condition)
+{
+    const struct guest_condition *found = &run->scenario->guest->conditions[condition->index];
+    bool any = false;
+    struct guest_set set;
+
+    for (uint32_t i = 0; i < found->param_count; i++) {
+        run_resolve(run, &condition->args[i].roles, &nowhere, NULL, &set);
+        for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
+            if (asks_output(run, condition) ? sim_is_program(run->sim, p)
+                                            : !run->down[p] || run->process_client[p]) {
+                return false;
+            }
+            any = true;
+        }
+    }
+    return any;
+}
+
 /* Why an evaluation now tests nothing; NULL if it does. */
 static const char *find_lack(struct run *run, const struct scn_line *line)
 {
@@ -69,6 +105,12 @@ static const char *find_lack(struct run *run, const struct scn_line *line)
     if (condition->kind == SCN_IF_STATE && condition->index < SCN_STATE_UP &&
         are_paused(run, &condition->roles)) {
         return "the process was paused, so its state could not change; resume it first";
+    }
+    if (condition->kind == SCN_IF_GUEST && condition->negated != (line->kind == SCN_NEVER) &&
+        is_false_anyway(run, condition)) {
+        return asks_output(run, condition)
+                   ? "only an unmodified program can print"
+                   : "the server was down, so the condition could not be true";
     }
     if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN)) {
         return "no program has sent or received the name in this condition; check its spelling";

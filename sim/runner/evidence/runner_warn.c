@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 #include "sim/runner/builtin.h"
 
 /* The warnings of a run: lines that had no effect, and what a guest reports with guest_warn. None
@@ -24,6 +25,23 @@ static struct run_noop *free_entry(struct run *run)
         }
     }
     return NULL;
+}
+
+/* Its number differs between random worlds, so its words identify it. */
+static void name_template_line(const struct scn_line *line, struct run_noop *noop, struct text *why)
+{
+    uint64_t hash = noop->part;
+
+    text_str(why, "; in the template's line `");
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        hash = hash_bytes(line->tokens[i].text, hash);
+        text_str(why, i == 0 ? "" : " ");
+        text_span(why, line->tokens[i].key);
+        text_str(why, line->tokens[i].kind == SCN_KEYED ? "=" : "");
+        text_span(why, line->tokens[i].text);
+    }
+    text_char(why, '`');
+    noop->key = (uint32_t)hash | 1u << 31;
 }
 
 /* Keep one entry for each line and code, so that a repeated line cannot push out the others. */
@@ -55,10 +73,15 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
     noop->optional =
         line != NULL && (line->waived || (!like->warning && !run_is_required(run, line)));
     noop->origin = origin;
+    noop->key = like->part;
     noop->times = 1;
     noop->at_us = run->sim == NULL ? 0 : sim_now(run->sim);
     text_init(&text, noop->why, sizeof(noop->why));
     text_span(&text, why);
+    if (!like->warning && origin == RUN_ASKED_ELSEWHERE && line != NULL &&
+        run_is_of_template(run, line)) {
+        name_template_line(line, noop, &text);
+    }
 }
 
 void guest_warn(struct guest_run *run, const char *code, struct span why)

@@ -2,8 +2,7 @@
  * or the period that they are about. */
 #include "sim/runner/runner_meter.h"
 
-/* A server's verb that is not an operation, such as `shutdown`, counts as a fault. */
-static bool disturbs(const struct scn_action *action)
+bool run_disturbs(const struct scn_action *action)
 {
     return action->fault != NULL
                ? scn_breaks(action->fault->fault)
@@ -15,7 +14,7 @@ void run_workload_acts(struct run *run, const struct scn_action *action)
     uint64_t now_us = sim_now(run->sim);
 
     /* A repeated fault continues to the end of the run, so its last repetition is not special. */
-    if (run_acting_repeats(run) || !disturbs(action)) {
+    if (run_acting_repeats(run) || !run_disturbs(action)) {
         return;
     }
     for (uint32_t i = 0; i < run->meter_count; i++) {

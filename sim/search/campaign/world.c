@@ -6,6 +6,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
+#include "sim/programs/programs.h"
 #include "sim/search/random/twins_space.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
@@ -13,12 +14,14 @@
 #include <string.h>
 #include <time.h>
 
-#define KINDS_SAMPLE 2000u /* seeds that together have every kind of fault of a profile */
-#define FAULTY_MAX   63u
-#define SIZES_SAMPLE 200u /* seeds that together have every size of cluster */
-#define VOTERS_MOST  5u   /* of ZooKeeper, without --servers */
-#define PROFILE_PART 63u  /* no line has so many options */
-#define NOT_THE_SAME "not the same twice: sim twice shows the first event that differs"
+#define KINDS_SAMPLE  2000u /* seeds that together have every kind of fault of a profile */
+#define FAULTY_MAX    63u
+#define SIZES_SAMPLE  200u /* seeds that together have every size of cluster */
+#define VOTERS_MOST   5u   /* of ZooKeeper, without --servers */
+#define PROFILE_PART  63u  /* no line has so many options */
+#define ROUNDS_PART   62u
+#define PROGRAMS_PART 128u
+#define NOT_THE_SAME  "not the same twice: sim twice shows the first event that differs"
 
 const struct guest *fuzz_guest(void)
 {
@@ -236,6 +239,20 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
                  "that apply to these processes",
                  maker->profiles[ask->profile], purpose->missing);
         obligations_add(obligations, &open);
+    }
+    if (ask->rounds > 0 && !run_has_tested(run, IMPACT(LOST), NULL)) {
+        open.part = ROUNDS_PART;
+        snprintf(open.why, sizeof(open.why),
+                 "no partition of --enumerate met a message of its round");
+        obligations_add(obligations, &open);
+    }
+    for (uint32_t i = 0; i < programs.count; i++) {
+        if (!cli_host.programs->runs(run_scenario(run), i)) {
+            open = (struct obligation){RUN_ASKED_ELSEWHERE, PROGRAMS_PART + i, "program-idle", ""};
+            snprintf(open.why, sizeof(open.why), "no process runs --program %.100s",
+                     programs.commands[i].name);
+            obligations_add(obligations, &open);
+        }
     }
 }
 

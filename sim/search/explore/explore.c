@@ -85,6 +85,16 @@ static void read_lines(struct explore *explore)
 
 /* ---- the file's own run ---- */
 
+/* The repairs below `at end` are meant for the faults that the search adds. */
+static bool is_recovery(const struct explore *explore, const struct run_report *report,
+                        uint32_t line)
+{
+    const struct scn_action *action = line == 0 ? NULL : explore->scenario->lines[line - 1].action;
+
+    return report->ending.begun && line > explore->own_ending && action != NULL &&
+           action->fault != NULL && scn_repairs(action->fault->fault);
+}
+
 static void run_alone(struct explore *explore)
 {
     const struct run_options options = {.seed = explore->options.seed};
@@ -102,7 +112,7 @@ static void run_alone(struct explore *explore)
     }
     for (uint32_t i = 0; i < report.noop_count && plan->warning[0] == 0; i++) {
         text_init(&why, plan->warning, sizeof(plan->warning));
-        if (!report.noops[i].optional) {
+        if (!report.noops[i].optional && !is_recovery(explore, &report, report.noops[i].line)) {
             if (report.noops[i].line != 0) {
                 text_format(&why, "line %u: ", report.noops[i].line);
             }

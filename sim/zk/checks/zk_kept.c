@@ -1,4 +1,5 @@
 #include "sim/zk/zk_kept.h"
+#include "sim/runner/builtin.h"
 
 #include "protocol/store/store_mark.h"
 #include "protocol/store/store_note.h"
@@ -60,6 +61,7 @@ enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)
             kept_print_standalone(kept->member_config, &text);
         }
         sim_set_config(run->sim, p, span_make(room, text.len));
+        guest_await_start(run, p);
     }
     return zk_run_allow_fork(run, call);
 }

@@ -49,9 +49,18 @@ enum err zk_run_hand_over(struct guest_run *run, const struct guest_call *call)
 
 enum err zk_run_shed(struct guest_run *run, const struct guest_call *call)
 {
+    const struct zk_run *zk = run->state;
+    bool has_client = zk->has_door || zk->programs.has_client;
     char room[80];
     struct text text;
 
+    for (uint32_t i = 0; i < zk->client_count; i++) {
+        has_client = has_client || zk->clients[i].server == call->process ||
+                     zk->clients[i].state == CLIENT_CONNECTING;
+    }
+    if (!has_client || call->values[0].number < 10000) {
+        guest_no_effect(run, "no-impact", "the server has no connection to shed at that rate");
+    }
     text_init(&text, room, sizeof(room));
     text_str(&text, "shed_connections\n" CREDENTIALS "percentage=");
     text_i64(&text, call->values[0].number / 10000);
