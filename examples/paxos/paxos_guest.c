@@ -491,6 +491,7 @@ static const char *const worlds[] = {
     "70% every [20ms..200ms] until [calm] p3 propose \"c$n\"",
     "run [200ms..10s]", /* often short, since many decisions come early */
     "at +3s p1 propose \"last\"",
+    "at +100ms",
     "within 30s expect converged",
     NULL,
 };

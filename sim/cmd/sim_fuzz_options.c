@@ -206,8 +206,10 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
         warn_ignored(given & OPTION(SERVERS),
                      "this option has no effect on this protocol; set its size with --with");
     }
-    if (settings->ask.with != NULL && strstr(settings->ask.with, "voters=") != NULL) {
-        warn_ignored(given & OPTION(SERVERS), "voters= in --with overrides this option");
+    if (fuzz_maker() != &random_any &&
+        ((settings->ask.with != NULL && strstr(settings->ask.with, "voters=") != NULL) ||
+         (settings->ask.base != NULL && settings->ask.base->cluster != NULL))) {
+        warn_ignored(given & OPTION(SERVERS), "voters= of --with or of the file overrides it");
     }
     if (omit != 0 && (fuzz_kinds_possible(&settings->ask, 0) & omit) != omit) {
         cli_option_warn("omit",

@@ -1,6 +1,5 @@
 #include "sim/cmd/sim_run.h"
 
-#include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
@@ -528,23 +527,11 @@ static bool check_jobs(const struct sim_run *settings, struct scenario *const *s
     return cli_options_accepted(settings->strict);
 }
 
-/* Warn if no file tests a guest that was given. False if --strict refuses that, or another option. */
-static bool check_guests(const struct sim_run *settings, struct scenario *const *scenarios)
+/* False if --strict refuses this or another option. */
+static bool check_against(const struct sim_run *settings)
 {
-    uint32_t count;
-    const struct guest *const *guests = cli_guests(&count);
-    bool used = guests_given_count() == 0;
-
     if (settings->against != NULL && settings->strict) {
         cli_option_warn("strict", "--against only compares two runs, and judges no obligation");
-    }
-    for (uint32_t g = 0; g < guests_given_count(); g++) {
-        for (uint32_t i = 0; i < settings->files.count; i++) {
-            used = used || strcmp(scenarios[i]->guest->name, guests[g]->name) == 0;
-        }
-    }
-    if (!used) {
-        cli_option_warn("guest", "this protocol is not tested, because no file names it");
     }
     return cli_options_accepted(settings->strict);
 }
@@ -652,7 +639,7 @@ int sim_run_files(struct sim_run *settings)
             return CLI_USAGE;
         }
     }
-    result = check_jobs(settings, scenarios) && check_guests(settings, scenarios)
+    result = check_jobs(settings, scenarios) && check_against(settings)
                  ? set_stage(settings, scenarios)
                  : CLI_USAGE;
     if (result == CLI_OK && !settings->check && !history_open(settings)) {

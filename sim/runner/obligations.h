@@ -32,7 +32,7 @@ struct run_obligations {
     struct guest_set programs; /* those that have done their job */
     uint64_t options;          /* bit i: guest->options[i] has matched */
     uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
-    uint64_t acknowledged_before; /* operations, before the first fault */
+    uint64_t acknowledged_before; /* operations, before the last fault */
     uint64_t tested;              /* the impacts of the faults so far */
 };
 

@@ -510,6 +510,8 @@ void run_evidence_report(const struct run *run, struct run_report *report);
 /* A program has printed a line, ended, paused or resumed. */
 void run_output_add(struct run *run, const struct sim_event *event);
 void run_output_exit(struct run *run, uint32_t process, const struct effect *halt);
+/* Is it `exclusive` or `increasing`? */
+bool run_output_is_lasting(const struct run *run, const struct scn_condition *condition);
 /* A line about the output does not hold if no program has printed its text. */
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);

@@ -459,6 +459,14 @@ enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest
     return reader_truth(reader_find((struct run *)(void *)run, &like), answer);
 }
 
+bool run_output_is_lasting(const struct run *run, const struct scn_condition *condition)
+{
+    const struct guest_condition *all = run->scenario->guest->conditions;
+
+    return condition->kind == SCN_IF_GUEST && (all[condition->index].ask == output_ask_exclusive ||
+                                               all[condition->index].ask == output_ask_increasing);
+}
+
 /* Both conditions compare two things. Why this one could not; NULL if it could. */
 static const char *nothing_to_compare(struct run *run, const struct scn_condition *condition)
 {
@@ -481,14 +489,11 @@ static const char *nothing_to_compare(struct run *run, const struct scn_conditio
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
 {
     const struct scn_condition *condition = &verdict->line->condition;
-    const struct guest_condition *all = run->scenario->guest->conditions;
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
     uint32_t process;
 
-    if (verdict->mark != RUN_HELD || condition->kind != SCN_IF_GUEST ||
-        (all[condition->index].ask != output_ask_exclusive &&
-         all[condition->index].ask != output_ask_increasing)) {
+    if (verdict->mark != RUN_HELD || !run_output_is_lasting(run, condition)) {
         return;
     }
     text_init(&why, room, sizeof(room));
@@ -678,7 +683,12 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
         if (bug || evidence_faults(&run->evidence) == 0) {
             turn_exit_check_off(run);
         }
-        if (!expected && delay_us < 0) {
+        if (bug) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why, "%s has crashed with ", run_process_name(run, process));
+            text_span(&why, halt->bytes);
+            guest_warn(&run->face, "exited", span_make(room, why.len));
+        } else if (!expected && delay_us < 0) {
             exit_after_fault(run, process, halt);
         } else if (!expected && !run_has_excuse(run, process) && all_servers_run(run)) {
             guest_warn(

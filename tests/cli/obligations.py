@@ -138,7 +138,8 @@ def campaigns():
         expect(f'fuzz --strict --plain --jobs 1 --seeds 1..12 --profile {profile}', 0)
     expect(fuzz + '--profile quiet --servers 1 --program s3=binary', 2, 'no process runs --program s3')
     expect('fuzz --strict --plain --seeds 1..3 --guest pbft --enumerate 900..901', 2, '--enumerate')
-    expect(f'run --strict --guest paxos {scenario(START + WRITE)}', 2, 'no file names it')
+    for guest in 'paxos', 'twophase', 'pbft':
+        expect(f'fuzz --strict --plain --jobs 1 --seeds 1..10 --guest {guest}', 0)
     prints = app('while sleep 20; do echo acquired; done')
     lines = 'never expect printed clients "Traceback"; within 60s expect printed clients "acquired" again'
     expect(f'{fuzz} {scenario(lines)} {prints}', 0)

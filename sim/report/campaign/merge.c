@@ -654,6 +654,7 @@ int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict
             fprintf(cli_message(), "note: %llu lines are not JSON, and were skipped\n",
                     (unsigned long long)merge.skipped);
         }
+        merge.sum.warned = merge.sum.warned || cli_options_have_warned();
         merge.sum.shard = (struct fuzz_shard){0};
         if (json) {
             fuzz_report_json(&merge.sum);

@@ -200,7 +200,7 @@ static void take_impact(struct run *run, const struct run_wait *wait, enum sim_i
     uint64_t fault = 1ull << impact & IMPACTS_FAULTS & (wait->of_action ? UINT64_MAX : ~STRETCHES);
 
     run_meet(run, wait->line, wait->part);
-    if (fault != 0 && run->obligations.tested == 0) {
+    if (fault != 0) {
         run->obligations.acknowledged_before = evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED);
     }
     run->obligations.tested |= fault;

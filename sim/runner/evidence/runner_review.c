@@ -154,7 +154,7 @@ static void review_action(struct run *run, const struct scn_line *line, struct t
     bool met = (it->met & 1) != 0;
 
     if (!it->reached) {
-        text_str(why, "its action never ran, because the wait above it ended first" MARK);
+        text_str(why, "the run never reached this action" MARK);
         if (!is_explained_above(run, line)) {
             report(run, line, 0, "not-reached", why);
         }
@@ -294,7 +294,7 @@ static void review_workload(struct run *run, const struct scn_line *line, struct
         text_str(why, "no operation was acknowledged");
     } else if (run->obligations.tested != 0 &&
                acknowledged == run->obligations.acknowledged_before) {
-        text_str(why, "no operation was acknowledged after the first fault; add `verify`, or "
+        text_str(why, "no operation was acknowledged after the last fault; add `verify`, or "
                       "lengthen the workload");
     }
     for (uint32_t i = 0; why->len == 0 && i < guest->check_count && i < SCN_CHECKS_MAX; i++) {

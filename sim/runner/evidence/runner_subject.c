@@ -112,6 +112,10 @@ static const char *find_lack(struct run *run, const struct scn_line *line)
                    ? "only an unmodified program can print"
                    : "the server was down, so the condition could not be true";
     }
+    if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
+        run_output_is_lasting(run, condition)) {
+        return "this condition holds until it fails, so `within` does not wait; use `always`";
+    }
     if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN)) {
         return "no program has sent or received the name in this condition; check its spelling";
     }

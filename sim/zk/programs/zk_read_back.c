@@ -236,6 +236,11 @@ bool zk_read_back_step(struct guest_run *run)
         read->until_us = sim_now(run->sim) + PATIENCE_US;
         begin_attempt(zk, read);
     } else if (sim_now(run->sim) > read->until_us) {
+        if (guest_process_well_us(run, read->process) != GUEST_UNWELL && guest_calm_us(run) > 0) {
+            guest_warn(run, "not-responding",
+                       span_text("a server that seemed to serve did not respond at the end, "
+                                 "although no fault was active"));
+        }
         conclude(zk, read, "it does not respond");
     } else if (!read->open) {
         begin_attempt(zk, read);
