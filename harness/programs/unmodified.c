@@ -14,6 +14,8 @@
 #include "sim/programs/tracer/tracer.h"
 #endif
 
+#define MEMORY_MIB_MAX 1000000u
+
 static struct program_command commands[UNMODIFIED_MAX];
 static char given[4096];
 
@@ -52,6 +54,23 @@ static bool take(const char *binding)
     text_init(&options, given + len, sizeof(given) - len);
     text_str(&options, " --program ");
     cli_shell_word(&options, binding);
+    return true;
+}
+
+static bool take_memory(const char *mib)
+{
+    size_t len = strlen(given);
+    struct text options;
+    uint64_t limit;
+
+    if (mib == NULL || text_parse_u64(text_trim(span_text(mib)), &limit) != ERR_OK || limit == 0 ||
+        limit > MEMORY_MIB_MAX) {
+        cli_error("--program-memory", "expected a number of MiB from 1 to 1000000, such as 8192");
+        return false;
+    }
+    programs.memory_mib = limit;
+    text_init(&options, given + len, sizeof(given) - len);
+    text_format(&options, " --program-memory %llu", (unsigned long long)limit);
     return true;
 }
 
@@ -190,6 +209,7 @@ static bool can_play(const struct scenario *scenario)
 }
 
 const struct cli_programs unmodified_programs = {.take = take,
+                                                 .take_memory = take_memory,
                                                  .options = options,
                                                  .hash = unmodified_hash,
                                                  .cpu_us = cpu_us,

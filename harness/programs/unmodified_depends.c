@@ -7,22 +7,51 @@
 #include "command/files.h"
 #include "sim/runner/runner.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #ifdef __x86_64__
 #include "sim/programs/kernel/kernel.h"
+#include "sim/programs/tracer/tracer.h"
 #endif
 
 #define SHOWN_MAX  8u
 #define FACT_BYTES 4200u
 
-static const char *const facts[] = {"terrarium", "processor", "options"};
+#define RDRAND_LINE "rdrand visible"
+
+/* X(NAME, the first words of its line, what differs). The last ones are the variables that
+ * unmodified_commands.c passes on. */
+#define FACT_MAP(X)                                     \
+    X(TERRARIUM, "terrarium", "another Terrarium")      \
+    X(PROCESSOR, "processor", "another processor")      \
+    X(OPTIONS, "options", "other options")              \
+    X(LINUX, "linux", "another Linux")                  \
+    X(USER, "user", "another user and group")           \
+    X(FOLDER, "directory", "another working directory") \
+    X(PATH, "variable PATH", "another PATH")            \
+    X(HOME, "variable HOME", "another HOME")            \
+    X(JAVA_HOME, "variable JAVA_HOME", "another JAVA_HOME")
+enum fact {
+#define X(name, key, other) FACT_##name,
+    FACT_MAP(X)
+#undef X
+    FACTS
+};
+static const struct {
+    const char *key, *other;
+} facts[] = {
+#define X(name, key, other) {key, other},
+    FACT_MAP(X)
+#undef X
+};
 static struct {
     char **paths;
     size_t count;
@@ -51,12 +80,28 @@ static void processor_name(char value[FACT_BYTES])
 
 static void fact_get(uint32_t fact, char value[FACT_BYTES])
 {
+    struct utsname names;
+    const char *text = NULL;
+
     value[0] = 0;
-    if (fact == 1) {
+    if (fact == FACT_TERRARIUM) {
+        text = cli_program.commit;
+    } else if (fact == FACT_PROCESSOR) {
         processor_name(value);
+    } else if (fact == FACT_OPTIONS) {
+        text = unmodified_programs.options();
+    } else if (fact == FACT_LINUX) {
+        text = uname(&names) == 0 ? names.release : NULL;
+    } else if (fact == FACT_USER) {
+        snprintf(value, FACT_BYTES, "%u:%u", (unsigned)geteuid(), (unsigned)getegid());
+    } else if (fact == FACT_FOLDER) {
+        text = getcwd(value, FACT_BYTES) == NULL ? "?" : NULL;
     } else {
-        snprintf(value, FACT_BYTES, "%s",
-                 fact == 0 ? cli_program.commit : unmodified_programs.options());
+        text = getenv(strchr(facts[fact].key, ' ') + 1);
+        text = text == NULL ? "(not set)" : text;
+    }
+    if (text != NULL) {
+        snprintf(value, FACT_BYTES, "%s", text);
     }
     for (char *at = value; *at != 0; at++) {
         *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
@@ -99,6 +144,21 @@ uint64_t unmodified_hash(void)
     return sum;
 }
 
+/* Of the names in a folder, in the order in which a program gets them. */
+static bool folder_hash(const char *path, uint64_t *hash)
+{
+    DIR *folder = opendir(path);
+
+    *hash = 0;
+    if (folder == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+        *hash = hash_bytes(span_text(entry->d_name), *hash);
+    }
+    return closedir(folder) == 0;
+}
+
 /* ---- saving ---- */
 
 /* The tracer replaces the two files in /etc. */
@@ -118,27 +178,52 @@ __attribute__((unused)) static void note_path(const char *path)
     }
 }
 
+/* Each program has folders of its own in these places. */
+static bool is_private(const char *path)
+{
+    const struct span top = span_make(path, 1 + strcspn(path + 1, "/"));
+
+    return span_is(top, "/tmp") || span_is(top, "/dev") || span_is(top, "/proc");
+}
+
 static int by_name(const void *one, const void *other)
 {
     return strcmp(*(char *const *)one, *(char *const *)other);
 }
 
-/* Files below the working directory are relative, so that a project can be moved. */
+/* Paths below the working directory are relative, so that a project can be moved. Its own listing
+ * is left out, because saving a finding changes it. */
+static void print_path(FILE *out, const char *folder, const char *path)
+{
+    const size_t len = strlen(folder);
+    const bool below = len > 1 && strncmp(path, folder, len) == 0 && path[len] == '/';
+    const char *shown = below ? path + len + 1 : path;
+    uint64_t hash;
+
+    if (file_hash(path, &hash)) {
+        fprintf(out, "file %016llx %s\n", (unsigned long long)hash, shown);
+    } else if (strcmp(path, folder) == 0 || (!below && is_private(path))) {
+        return;
+    } else if (folder_hash(path, &hash)) {
+        fprintf(out, "list %016llx %s\n", (unsigned long long)hash, shown);
+    } else if (access(path, F_OK) != 0) {
+        fprintf(out, "absent %s\n", shown);
+    }
+}
+
 static void print_files(FILE *out)
 {
     char folder[PATH_MAX] = "";
-    size_t len = getcwd(folder, sizeof(folder)) == NULL ? 0 : strlen(folder);
 
+    if (getcwd(folder, sizeof(folder)) == NULL) {
+        folder[0] = 0;
+    }
     if (opened.count > 0) {
         qsort(opened.paths, opened.count, sizeof(*opened.paths), by_name);
     }
     for (size_t i = 0; i < opened.count; i++) {
-        const char *path = opened.paths[i];
-        uint64_t hash;
-
-        if ((i == 0 || strcmp(path, opened.paths[i - 1]) != 0) && file_hash(path, &hash)) {
-            path += len > 1 && strncmp(path, folder, len) == 0 && path[len] == '/' ? len + 1 : 0;
-            fprintf(out, "file %016llx %s\n", (unsigned long long)hash, path);
+        if (i == 0 || strcmp(opened.paths[i], opened.paths[i - 1]) != 0) {
+            print_path(out, folder, opened.paths[i]);
         }
     }
     while (opened.count > 0) {
@@ -157,15 +242,16 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
     FILE *out = run == NULL || !path_of(scenario, path) ? NULL : open_memstream(&text, &len);
 
     if (out != NULL) {
+        fprintf(out, "# An exact replay depends on these. `terrarium sim run` reports changes.\n");
 #ifdef __x86_64__
         kernel_reads = note_path;
         run_play(run, &(struct run_options){.seed = seed, .stop_at_failure = true}, &report);
         kernel_reads = NULL;
+        fputs(tracer_traps_cpuid() ? "" : RDRAND_LINE "\n", out);
 #endif
-        fprintf(out, "# An exact replay depends on these. `terrarium sim run` reports changes.\n");
-        for (uint32_t fact = 0; fact < 3; fact++) {
+        for (uint32_t fact = 0; fact < FACTS; fact++) {
             fact_get(fact, value);
-            fprintf(out, "%s %s\n", facts[fact], value + strspn(value, " "));
+            fprintf(out, "%s %s\n", facts[fact].key, value + strspn(value, " "));
         }
         print_files(out);
         if (fclose(out) == 0) {
@@ -187,27 +273,32 @@ static void compare_line(char *line, struct text *why)
     uint64_t saved;
     uint64_t hash;
 
-    if (strncmp(line, "file ", 5) == 0 && strlen(line) > 22 &&
+    if (strcmp(line, RDRAND_LINE) == 0) {
+        text_str(why,
+                 "the processor could not hide RDRAND, whose random numbers a program may use");
+    }
+    if (strncmp(line, "absent ", 7) == 0 && programs.count > 0 && access(line + 7, F_OK) == 0) {
+        text_quoted(why, span_text(line + 7));
+        text_str(why, " is new");
+    }
+    if ((strncmp(line, "file ", 5) == 0 || strncmp(line, "list ", 5) == 0) && strlen(line) > 22 &&
         text_parse_hex(span_make(line + 5, 16), &saved) == ERR_OK) {
-        bool exists = file_hash(line + 22, &hash);
+        bool exists = (line[0] == 'f' ? file_hash : folder_hash)(line + 22, &hash);
 
         if (programs.count > 0 && (!exists || hash != saved)) {
             text_quoted(why, span_text(line + 22));
             text_str(why, exists ? " has changed" : " is missing");
         }
     }
-    for (uint32_t fact = 0; fact < 3; fact++) {
-        size_t len = strlen(facts[fact]);
+    for (uint32_t fact = 0; fact < FACTS; fact++) {
+        size_t len = strlen(facts[fact].key);
 
-        if (strncmp(line, facts[fact], len) != 0 || line[len] != ' ') {
+        if (strncmp(line, facts[fact].key, len) != 0 || line[len] != ' ') {
             continue;
         }
         fact_get(fact, value);
         if (!span_equal(text_trim(span_text(line + len)), text_trim(span_text(value)))) {
-            text_format(why, "it was saved with %s: ",
-                        fact == 0   ? "another Terrarium"
-                        : fact == 1 ? "another processor"
-                                    : "other options");
+            text_format(why, "it was saved with %s: ", facts[fact].other);
             text_quoted(why, text_trim(span_text(line + len)));
         }
     }

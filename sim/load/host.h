@@ -18,9 +18,10 @@ struct cli_realnet {
 /* Unmodified programs, for --program: harness/programs/. The functions print their errors. */
 struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */
-    const char *(*options)(void);      /* those that were given, quoted for a shell */
-    uint64_t (*hash)(void);            /* of the files that their commands name */
-    uint64_t (*cpu_us)(void);          /* of the programs that have ended */
+    bool (*take_memory)(const char *mib);
+    const char *(*options)(void); /* those that were given, quoted for a shell */
+    uint64_t (*hash)(void);       /* of the files that their commands name */
+    uint64_t (*cpu_us)(void);     /* of the programs that have ended */
     /* Does some process of the file run programs.commands[index]? */
     bool (*runs)(const struct scenario *scenario, uint32_t index);
     /* Can the lines of the file work? Also report what differs from when it was saved. */

@@ -10,6 +10,8 @@ static const struct cli_option options[] = {
      "run an unmodified program (docs/programs.md): app=\"java -jar app.jar {hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
      "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
+    {"program-memory", 0, "MIB",
+     "end the run if a process of such a program uses more memory (default: 4096)"},
     {"release", 0, "RELEASE",
      "use the server defaults of release " RELEASE_LIST ";\n"
      "overrides the `release` line of a scenario file"},
@@ -23,13 +25,17 @@ static const struct cli_option options[] = {
 /* guests_take has already applied --guest and --pipe, since they affect how the rest is parsed. */
 static bool take(const struct cli_option *option, const char *value)
 {
-    if (option != &options[0]) {
-        return option != &options[1] || cli_release_set(value);
+    const bool is_program = option == &options[0];
+
+    if (!is_program && option != &options[1]) {
+        return option != &options[2] || cli_release_set(value);
     }
     if (cli_host.programs == NULL) {
-        cli_error("--program", "this option is available only in the terrarium program");
+        cli_error(is_program ? "--program" : "--program-memory",
+                  "this option is available only in the terrarium program");
+        return false;
     }
-    return cli_host.programs != NULL && cli_host.programs->take(value);
+    return is_program ? cli_host.programs->take(value) : cli_host.programs->take_memory(value);
 }
 
 /* Only ZooKeeper has a maker. */
@@ -41,9 +47,9 @@ static bool is_for_guest(void)
     return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
 }
 
-const struct cli_shared cli_release_options = {options + 1, 1, NULL, take, NULL, 1};
-const struct cli_shared cli_guest_options = {options + 2, 2, guests_take, take, is_for_guest, 0};
-const struct cli_shared cli_scenario_options = {options, 4, guests_take, take, is_for_guest, 2};
+const struct cli_shared cli_release_options = {options + 2, 1, NULL, take, NULL, 1};
+const struct cli_shared cli_guest_options = {options + 3, 2, guests_take, take, is_for_guest, 0};
+const struct cli_shared cli_scenario_options = {options, 5, guests_take, take, is_for_guest, 3};
 
 static struct cli_tested tested;
 static bool tested_is_known;

@@ -1,6 +1,6 @@
 #include "sim/programs/programs.h"
 
-struct programs programs;
+struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
 
 const struct program_command *programs_find(struct span name)
 {

@@ -10,8 +10,9 @@
 #include "sim/world/program.h"
 
 /* The folder of a program that contains its simulated disk. */
-#define PROGRAM_DISK      "/tmp/simulated-disk"
-#define PROGRAM_FILES_MAX 4u
+#define PROGRAM_DISK       "/tmp/simulated-disk"
+#define PROGRAM_FILES_MAX  4u
+#define PROGRAM_MEMORY_MIB 4096u
 
 enum program_kind {
     PROGRAM_APPLICATION, /* `name` is for program= in client lines */
@@ -47,6 +48,7 @@ struct program_setup {
 struct programs {
     const struct program_command *commands;
     uint32_t count;
+    uint64_t memory_mib; /* the limit for each process of a program */
     /* Returns NULL when out of memory. `setup` and the result are in run->mem. */
     struct sim_program *(*make)(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);

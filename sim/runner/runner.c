@@ -339,6 +339,7 @@ void run_finish(struct run *run, struct run_report *report)
     report->fingerprint = sim_fingerprint(run->sim);
     sim_get_counts(run->sim, &report->counts);
     run_workload_summarise(run, &report->workload);
+    run_unsupported_report(run, report);
     report_lists(run, report);
 }
 
@@ -357,6 +358,7 @@ static void play_once(struct run *run, const struct run_options *options, bool r
         run->face.repeatable = repeatable;
         run_finish(run, report);
         run_close(run);
+        run_unsupported_blame(run, options, report);
     }
 }
 

@@ -67,6 +67,7 @@ struct run_options {
     uint64_t seed;               /* 0: no seed, nothing is random */
     bool stop_at_failure;        /* end a run at its first failed expectation (loops over seeds) */
     uint64_t limit_us;           /* end the run at this time at the latest; 0: no limit */
+    bool without_faults;         /* leave out every fault */
     bool record;                 /* record the data for the plot */
     bool elsewhere;              /* map the world at another base address */
     uint8_t fill;                /* the byte that fills new memory */

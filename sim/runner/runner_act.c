@@ -613,7 +613,7 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
 {
     uint32_t before = run->acting;
 
-    if (line->lost || run->over || is_endless(run)) {
+    if (line->lost || run->over || run_leaves_out(run, action) || is_endless(run)) {
         return;
     }
     run->acting = line->number;

@@ -599,7 +599,7 @@ void run_fuzz_start(struct run *run)
 {
     uint64_t quiet;
 
-    if (!fuzzing(run)) {
+    if (!fuzzing(run) || run->options.without_faults) {
         return;
     }
     fuzz_features(run);

@@ -102,6 +102,10 @@ struct run_output {
     bool in_epilogue;
     bool has_program;
     struct span *died; /* by process: the error of an application that nothing has restarted */
+    uint32_t exited;   /* the process that has violated the check for exits */
+    /* What may have made a program exit or hang; NULL if nothing has. */
+    const struct sim_unsupported *suspect;
+    uint32_t suspect_process;
 };
 
 struct act_end;
@@ -517,6 +521,17 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);
 /* Warn about the applications that have exited with an error, and were not restarted. */
 void run_output_warn_died(struct run *run);
+
+/* ---- runner_unsupported.c ---- */
+/* After the verdict, while the world is open: list what the programs have missed. */
+void run_unsupported_report(struct run *run, const struct run_report *report);
+/* After run_close: withdraw the verdict if a missing feature has caused it. */
+void run_unsupported_blame(struct run *run, const struct run_options *options,
+                           struct run_report *report);
+static inline bool run_leaves_out(const struct run *run, const struct scn_action *action)
+{
+    return run->options.without_faults && action->fault != NULL && scn_breaks(action->fault->fault);
+}
 
 /* ---- mistakes of the guest: runner_misuse.c ---- */
 /* Warn if `check` is not declared. `user` says where the guest uses it. */

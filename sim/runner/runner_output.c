@@ -143,8 +143,9 @@ void run_output_add(struct run *run, const struct sim_event *event)
     if (output->shown == NULL) {
         output->shown = run_get(run, run->process_count * sizeof(*output->shown));
     }
-    if (output->shown == NULL ||
+    if (output->shown == NULL || run->bump.mem.refused > 0 ||
         !run_reserve(run, &output->entries, &output->room, output->count, sizeof(entry))) {
+        sim_stop(run->sim); /* the run has no verdict, and a program may print without end */
         return;
     }
     if (event->at == SIM_AT_TRACE) {
@@ -700,6 +701,9 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s has ended with ", run_process_name(run, process));
     text_span(&why, halt->bytes);
+    if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        run->output.exited = process;
+    }
     guest_fail(&run->face, OUTPUT_EXIT_CHECK, span_make(room, why.len));
 }
 

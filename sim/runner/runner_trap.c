@@ -259,7 +259,7 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
     const struct scn_action *action = line->action;
     enum sim_verdict verdict = SIM_GO;
 
-    if (line->lost) {
+    if (line->lost || run_leaves_out(run, action)) {
         return SIM_GO;
     }
     run_reach(run, line);

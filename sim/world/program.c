@@ -29,6 +29,11 @@ bool sim_is_program(const struct sim *sim, uint32_t process)
     return process < sim->process_count && sim->processes[process]->program != NULL;
 }
 
+const struct sim_program *sim_get_program(const struct sim *sim, uint32_t process)
+{
+    return process < sim->process_count ? sim->processes[process]->program : NULL;
+}
+
 void sim_note_for(struct sim *sim, uint32_t process, const struct effect *trace)
 {
     struct sim_process *p = sim->processes[process];

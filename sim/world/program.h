@@ -34,6 +34,7 @@ struct sim_program {
     /* Of all its incarnations, in the order of their first use. */
     struct sim_unsupported unsupported[SIM_UNSUPPORTED_MAX];
     uint32_t unsupported_count;
+    const struct sim_unsupported *unsupported_last; /* used, except probes; may be NULL */
     /* How many more connections from that port of another host fit into the listener's backlog. */
     int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };
@@ -41,6 +42,8 @@ struct sim_program {
 uint32_t sim_add_program(struct sim *sim, const char *name, struct sim_program *program,
                          struct span config);
 bool sim_is_program(const struct sim *sim, uint32_t process);
+/* NULL if the process is not a program. */
+const struct sim_program *sim_get_program(const struct sim *sim, uint32_t process);
 static inline bool sim_is_output(const struct sim *sim, const struct sim_event *event)
 {
     return event->at == SIM_AT_TRACE && event->effect->id == SIM_TRACE_OUTPUT &&

@@ -120,7 +120,7 @@ def errors():
     os.environ['TERRARIUM_BUSY_SECONDS'] = '1'
     for text, message in (
             ('while True: pass', r'c1 .*busy loop'),
-            ('import ctypes; ctypes.CDLL(None).inotify_init()', r'inotify_init.*turn off the watching'),
+            ('import ctypes; assert ctypes.CDLL(None).inotify_init() >= 0', r'inotify_init.*turn off the watching'),
             ('import mmap, sys; f = open(sys.argv[2] + "/a", "w+b", 0); f.write(b"a"); mmap.mmap(f.fileno(), 1)',
              r'c1 uses .*mapping'),
             ('import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))', r'c1 uses .*UDP')):
@@ -195,6 +195,12 @@ print("ended")
            ['gettimeofday 200', 'time 200', 'monotonic 200', 'raw 200', 'ended'])
 
 
+def terminal():
+    """Node.js restores the settings of its terminal when it exits."""
+    command = script('import termios\ntermios.tcsetattr(1, termios.TCSANOW, termios.tcgetattr(1))\nprint("set")')
+    expect('the output', printed(play('run 1s', command)), ['set'])
+
+
 def host_locks():
     """A lock on a file of the host neither waits for a real lock, nor is one."""
     command = script('''import fcntl
@@ -210,4 +216,4 @@ print("locked")
 
 
 main([system_calls, time_calls, process_calls, racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
-      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, host_locks])
+      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, terminal, host_locks])

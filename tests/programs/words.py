@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Tests the scenario words and the options for unmodified programs. usage: words.py PROGRAM [CHECK...]"""
 import json
+import os
+import re
 from pathlib import Path
 
 from harness import main, play, printed, script, sim
@@ -109,6 +111,24 @@ def bystander():
     expect_text('a new name', sim('run', 'one.scn', *programs, '--program', 's9=binary', code=2), 's9 has no effect')
 
 
+def depends():
+    """A finding knows the other inputs from the host."""
+    Path('app.sh').write_text('cat extra.conf conf/* 2>/dev/null; echo x\n')
+    os.mkdir('conf')
+    Path('x.scn').write_text('client c1 program=app\nnever expect printed c1 "x"\nrun 1s\n')
+    app = ('--program', 'app=sh app.sh')
+    sim('shrink', 'x.scn', '-o', 'saved.scn', *app)
+    hidden = 'cpuid_fault' in Path('/proc/cpuinfo').read_text()
+    expect('warnings', sim('run', 'saved.scn', *app, code=1).count('may differ'), 0 if hidden else 1)
+    Path('extra.conf').touch()
+    Path('conf/a').touch()
+    with open('saved.depends', 'a') as file:
+        file.write('rdrand visible\n')
+    output = sim('run', 'saved.scn', *app, code=1, env={**os.environ, 'PATH': os.environ['PATH'] + ':/opt'})
+    for change in ('another PATH', r'extra\.conf is new', 'conf has changed', 'could not hide RDRAND'):
+        expect_text('changed inputs', output, 'may differ: .*' + change)
+
+
 def findings():
     """A finding is shrunk and replays exactly. It knows the files that it depends on."""
     Path('app.sh').write_text('sleep 1; echo locked; cat\n')
@@ -117,7 +137,7 @@ def findings():
     sim('fuzz', 'checks.scn', *app, '--seeds', '1..1', '--plain', '--save', 'found', code=1)
     [saved] = Path('found').glob('*.scn')
     output = sim('run', saved, *app, code=1)
-    check('may differ' not in output, output)
+    check(not re.search('may differ(?!.*RDRAND)', output), output)
     expect_text('the fingerprint', saved.read_text(), output.split()[-1])
     sim('twice', saved, *app, code=(0, 1))
     Path('app.sh').write_text('sleep 2; echo locked; cat\n')
@@ -131,4 +151,4 @@ def explored():
     expect_text('explore', sim('explore', 'test.scn', '--program', 'app=cat', '--budget', '2s', code=(0, 3)), 'runs')
 
 
-main([exclusive, increasing, lines, exits, mistakes, bystander, findings, explored])
+main([exclusive, increasing, lines, exits, mistakes, bystander, depends, findings, explored])

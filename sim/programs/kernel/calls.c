@@ -9,9 +9,9 @@
 
 #include <sys/syscall.h>
 
-/* Programs expect that a kernel may lack the calls from this number on: clone3, io_uring, pidfds,
- * openat2 and later ones. They fall back to older calls. */
-#define RECENT_CALLS 424u
+#ifndef SYS_fchmodat2 /* the headers of Linux before 6.6 lack it */
+#define SYS_fchmodat2 452
+#endif
 
 enum support {
     SUPPORT_UNLISTED,
@@ -19,8 +19,7 @@ enum support {
     SUPPORT_PASSED,   /* Linux executes it, which is harmless for the given reason */
     SUPPORT_IGNORED,  /* it succeeds without an effect, which is harmless for the given reason */
     SUPPORT_PROBED,   /* unsupported_probe, with the reason why its failure is harmless */
-    SUPPORT_MISSING,  /* unsupported, with advice */
-    SUPPORT_REFUSED   /* kernel_refuse, with advice */
+    SUPPORT_MISSING   /* unsupported, with advice */
 };
 struct call {
     enum support support;
@@ -33,7 +32,6 @@ struct call {
 #define IGNORED(name, reason)        [SYS_##name] = {SUPPORT_IGNORED, 0, NULL, #name, reason}
 #define PROBED(name, error, reason)  [SYS_##name] = {SUPPORT_PROBED, error, NULL, #name, reason}
 #define MISSING(name, error, advice) [SYS_##name] = {SUPPORT_MISSING, error, NULL, #name, advice}
-#define REFUSED(name, advice)        [SYS_##name] = {SUPPORT_REFUSED, 0, NULL, #name, advice}
 
 /* Reasons. */
 #define OWN_STATE      "it never waits, and concerns only the program's own processes"
@@ -57,6 +55,9 @@ static const struct call calls[] = {
     MODELLED(clone, clone),
     MODELLED(fork, fork),
     MODELLED(vfork, vfork),
+    PROBED(clone3, ENOSYS, OLDER_CALL),
+    PROBED(pidfd_open, ENOSYS, OLDER_CALL),
+    PROBED(pidfd_send_signal, ENOSYS, OLDER_CALL),
     MODELLED(execve, execve),
     MODELLED(exit, exit),
     MODELLED(exit_group, exit_group),
@@ -71,11 +72,22 @@ static const struct call calls[] = {
     PASSED(setpgid, OWN_STATE),
     PASSED(getsid, OWN_STATE),
     PASSED(setsid, OWN_STATE),
-    REFUSED(execveat, "use execve"),
-    REFUSED(ptrace, "run it without a debugger or LeakSanitizer"),
-    REFUSED(mount, NO_CONTAINER),
-    REFUSED(unshare, NO_CONTAINER),
-    REFUSED(chroot, NO_CONTAINER),
+    MISSING(execveat, ENOSYS, "start the other program directly"),
+    MISSING(ptrace, ENOSYS, "run it without a debugger or LeakSanitizer"),
+    MISSING(mount, ENOSYS, NO_CONTAINER),
+    MISSING(unshare, ENOSYS, NO_CONTAINER),
+    MISSING(chroot, ENOSYS, NO_CONTAINER),
+    MISSING(setns, ENOSYS, NO_CONTAINER),
+    MISSING(pivot_root, ENOSYS, NO_CONTAINER),
+    MISSING(umount2, ENOSYS, NO_CONTAINER),
+    MISSING(sethostname, ENOSYS, NO_CONTAINER),
+    MISSING(capset, ENOSYS, NO_CONTAINER),
+    MISSING(personality, ENOSYS, NO_CONTAINER),
+    MISSING(landlock_create_ruleset, ENOSYS, NO_CONTAINER),
+    MISSING(pidfd_getfd, ENOSYS, NO_ADVICE),
+    MISSING(process_vm_readv, ENOSYS, NO_ADVICE),
+    MISSING(kcmp, ENOSYS, NO_ADVICE),
+    MISSING(futex_waitv, ENOSYS, NO_ADVICE),
 
     /* signals */
     MODELLED(kill, kill),
@@ -88,8 +100,8 @@ static const struct call calls[] = {
     MODELLED(rt_sigsuspend, sigsuspend),
     MODELLED(rt_sigtimedwait, sigtimedwait),
     PASSED(rt_sigpending, OWN_STATE),
-    REFUSED(signalfd, "use a signal handler or sigwait"),
-    REFUSED(signalfd4, "use a signal handler or sigwait"),
+    MISSING(signalfd, ENOSYS, "use a build that waits for signals without signalfd"),
+    MISSING(signalfd4, ENOSYS, "use a build that waits for signals without signalfd"),
 
     /* time */
     MODELLED(clock_gettime, clock_gettime),
@@ -112,6 +124,7 @@ static const struct call calls[] = {
     MISSING(settimeofday, EPERM, NO_CLOCK_SETTING),
     MISSING(clock_settime, EPERM, NO_CLOCK_SETTING),
     MISSING(adjtimex, EPERM, NO_CLOCK_SETTING),
+    MISSING(clock_adjtime, EPERM, NO_CLOCK_SETTING),
 
     /* the machine */
     MODELLED(getrandom, getrandom),
@@ -132,6 +145,11 @@ static const struct call calls[] = {
     PASSED(sched_getparam, OWN_STATE),
     PASSED(sched_get_priority_min, OWN_STATE),
     PASSED(sched_get_priority_max, OWN_STATE),
+    MISSING(sched_getattr, ENOSYS, NO_ADVICE),
+    MISSING(sched_setattr, ENOSYS, NO_ADVICE),
+    MISSING(sched_rr_get_interval, ENOSYS, NO_ADVICE),
+    PROBED(ioprio_get, ENOSYS, ONLY_FASTER),
+    PROBED(ioprio_set, ENOSYS, ONLY_FASTER),
     PASSED(getrlimit, OWN_STATE),
     PASSED(setrlimit, OWN_STATE),
     PASSED(prlimit64, OWN_STATE),
@@ -154,6 +172,10 @@ static const struct call calls[] = {
     PROBED(membarrier, ENOSYS, ONLY_FASTER),
     MISSING(seccomp, ENOSYS, "turn off the program's own sandbox"),
     MISSING(perf_event_open, ENOSYS, "turn off profiling"),
+    MISSING(bpf, ENOSYS, NO_ADVICE),
+    MISSING(keyctl, ENOSYS, NO_ADVICE),
+    MISSING(add_key, ENOSYS, NO_ADVICE),
+    MISSING(userfaultfd, ENOSYS, NO_ADVICE),
 
     /* memory */
     MODELLED(mmap, mmap),
@@ -163,17 +185,20 @@ static const struct call calls[] = {
     PASSED(mincore, OWN_STATE),
     PASSED(memfd_create, OWN_STATE),
     IGNORED(mlock, NO_SWAP),
+    IGNORED(mlock2, NO_SWAP),
     IGNORED(munlock, NO_SWAP),
     IGNORED(mlockall, NO_SWAP),
     IGNORED(munlockall, NO_SWAP),
     PROBED(mbind, ENOSYS, ONE_NODE),
     PROBED(get_mempolicy, ENOSYS, ONE_NODE),
     PROBED(set_mempolicy, ENOSYS, ONE_NODE),
+    PROBED(move_pages, ENOSYS, ONE_NODE),
+    PROBED(migrate_pages, ENOSYS, ONE_NODE),
     PROBED(pkey_alloc, ENOSYS, "many processors lack protection keys"),
-    REFUSED(shmget, NO_SYSTEM_V),
-    REFUSED(semget, NO_SYSTEM_V),
-    REFUSED(msgget, NO_SYSTEM_V),
-    REFUSED(mq_open, NO_SYSTEM_V),
+    MISSING(shmget, ENOSYS, NO_SYSTEM_V),
+    MISSING(semget, ENOSYS, NO_SYSTEM_V),
+    MISSING(msgget, ENOSYS, NO_SYSTEM_V),
+    MISSING(mq_open, ENOSYS, NO_SYSTEM_V),
 
     /* descriptors */
     MODELLED(close, close),
@@ -208,8 +233,11 @@ static const struct call calls[] = {
     MISSING(recvmmsg, ENOSYS, NO_ADVICE),
     MISSING(sendfile, EINVAL, NO_ZERO_COPY),
     MISSING(splice, EINVAL, NO_ZERO_COPY),
-    MISSING(copy_file_range, ENOSYS, NO_ZERO_COPY),
-    REFUSED(io_setup, "turn off asynchronous or direct I/O"),
+    PROBED(copy_file_range, ENOSYS, OLDER_CALL),
+    MISSING(io_setup, ENOSYS, "turn off asynchronous or direct I/O"),
+    MISSING(io_uring_setup, ENOSYS, "turn off io_uring; for Node.js, set UV_USE_IO_URING=0"),
+    MISSING(tee, EINVAL, NO_ZERO_COPY),
+    MISSING(vmsplice, EINVAL, NO_ZERO_COPY),
 
     /* waiting for descriptors */
     MODELLED(poll, poll),
@@ -221,6 +249,7 @@ static const struct call calls[] = {
     MODELLED(epoll_ctl, epoll_ctl),
     MODELLED(epoll_wait, epoll_wait),
     MODELLED(epoll_pwait, epoll_wait),
+    PROBED(epoll_pwait2, ENOSYS, OLDER_CALL),
 
     /* sockets */
     MODELLED(socket, socket),
@@ -266,6 +295,9 @@ static const struct call calls[] = {
     MODELLED(fadvise64, file_advice),
     MODELLED(readahead, file_advice),
     PROBED(statx, ENOSYS, OLDER_CALL),
+    PROBED(openat2, ENOSYS, OLDER_CALL),
+    PROBED(faccessat2, ENOSYS, OLDER_CALL),
+    PROBED(fchmodat2, ENOSYS, OLDER_CALL),
     PASSED(readlinkat, OWN_FILES),
     PASSED(faccessat, OWN_FILES),
     PASSED(chdir, OWN_FILES),
@@ -294,10 +326,15 @@ static const struct call calls[] = {
     MISSING(setxattr, ENOTSUP, "turn off extended attributes"),
     MISSING(lsetxattr, ENOTSUP, "turn off extended attributes"),
     MISSING(fsetxattr, ENOTSUP, "turn off extended attributes"),
-    REFUSED(inotify_init, "turn off the watching of files"),
-    REFUSED(inotify_init1, "turn off the watching of files"),
-    REFUSED(mknod, "use an unnamed pipe"),
-    REFUSED(mknodat, "use an unnamed pipe"),
+    PROBED(removexattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(lremovexattr, ENOTSUP, NO_ATTRIBUTES),
+    PROBED(fremovexattr, ENOTSUP, NO_ATTRIBUTES),
+    MISSING(inotify_init, ENOSYS, "turn off the watching of files"),
+    MISSING(inotify_init1, ENOSYS, "turn off the watching of files"),
+    MISSING(fanotify_init, ENOSYS, "turn off the watching of files"),
+    MISSING(name_to_handle_at, ENOSYS, NO_ADVICE),
+    MISSING(mknod, EPERM, "configure it not to create named pipes or devices"),
+    MISSING(mknodat, EPERM, "configure it not to create named pipes or devices"),
     MODELLED(sync, sync),
     MODELLED(syncfs, syncfs),
 };
@@ -308,12 +345,9 @@ static int64_t calls_unlisted(struct thread *thread)
     char room[48];
     struct text what;
 
-    if (thread->call.number >= RECENT_CALLS) {
-        return -ENOSYS;
-    }
     text_init(&what, room, sizeof(room));
     text_format(&what, "system call number %u of x86-64", (unsigned)thread->call.number);
-    return kernel_refuse(thread->kernel, room, NO_ADVICE);
+    return unsupported(thread, ENOSYS, room, NO_ADVICE);
 }
 
 static int64_t calls_unsupported(struct thread *thread, const struct call *call)
@@ -326,10 +360,7 @@ static int64_t calls_unsupported(struct thread *thread, const struct call *call)
     if (call->support == SUPPORT_PROBED) {
         return unsupported_probe(thread, call->error, room, call->note);
     }
-    if (call->support == SUPPORT_MISSING) {
-        return unsupported(thread, call->error, room, call->note);
-    }
-    return kernel_refuse(thread->kernel, room, call->note);
+    return unsupported(thread, call->error, room, call->note);
 }
 
 int64_t calls_handle(struct thread *thread)
@@ -351,7 +382,6 @@ int64_t calls_handle(struct thread *thread)
         return 0;
     case SUPPORT_PROBED:
     case SUPPORT_MISSING:
-    case SUPPORT_REFUSED:
         return calls_unsupported(thread, call);
     }
     UNREACHABLE();

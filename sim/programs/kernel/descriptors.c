@@ -238,6 +238,10 @@ static int64_t ioctl_terminal(struct thread *thread, uint32_t request)
     if (request == TCGETS) {
         return thread_put(thread, arg(thread, 2), settings, sizeof(settings));
     }
+    /* The settings only concern input and display. Node.js aborts if it cannot restore them. */
+    if (request == TCSETS || request == TCSETSW || request == TCSETSF) {
+        return 0;
+    }
     if (request == TIOCGWINSZ) {
         return thread_put(thread, arg(thread, 2), &size, sizeof(size));
     }

@@ -98,6 +98,7 @@ static struct tracee *launch(struct kernel *kernel, struct text *why)
     struct tracer_launch launch = {.path = kernel->setup->path,
                                    .words = kernel->setup->words,
                                    .environment = kernel->setup->environment,
+                                   .memory_mib = programs.memory_mib,
                                    .seed = rand_next(&kernel->entropy)};
     struct tracee *first = NULL;
     struct bytes files;

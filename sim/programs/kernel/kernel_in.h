@@ -187,6 +187,8 @@ struct kernel {
     int64_t wall_ns;           /* the wall clock minus now_ns */
     uint64_t serial;           /* the last number for a connection, port, tag or futex wait */
     uint64_t busy_stops;
+    uint64_t busy_writes; /* of output, since it last waited */
+    uint64_t output_bytes;
     uint64_t unlocks; /* calls that may have released a lock on a file */
     bool has_locks;
     bool has_doomed;

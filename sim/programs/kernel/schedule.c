@@ -340,6 +340,7 @@ void schedule_run(struct kernel *kernel)
 
         if (ready == 0) {
             kernel->busy_stops = 0;
+            kernel->busy_writes = 0;
         } else if (!kernel->frozen && kernel->now_ns >= kernel->limit_ns) {
             next_ns = kernel->now_ns; /* the world must catch up */
             ready = 0;

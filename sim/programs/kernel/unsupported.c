@@ -8,17 +8,20 @@ static void unsupported_record(struct sim_program *program, const char *what, co
 {
     struct sim_unsupported entry = {.note = note, .harmless = harmless};
     struct text text;
+    uint32_t i = 0;
 
     text_init(&text, entry.what, sizeof(entry.what));
     text_str(&text, what);
-    for (uint32_t i = 0; i < program->unsupported_count; i++) {
-        if (strcmp(program->unsupported[i].what, entry.what) == 0) {
-            return;
-        }
+    while (i < program->unsupported_count &&
+           strcmp(program->unsupported[i].what, entry.what) != 0) {
+        i++;
     }
     /* Probes may fill only half of the list, so that they never hide anything else. */
-    if (program->unsupported_count < SIM_UNSUPPORTED_MAX / (harmless ? 2 : 1)) {
+    if (i == program->unsupported_count && i < SIM_UNSUPPORTED_MAX / (harmless ? 2 : 1)) {
         program->unsupported[program->unsupported_count++] = entry;
+    }
+    if (!harmless && i < program->unsupported_count) {
+        program->unsupported_last = &program->unsupported[i];
     }
 }
 

@@ -141,7 +141,7 @@ int tracee_borrow(const struct tracee *tracee, int descriptor)
 
 /* ---- its status ---- */
 
-/* The last number in the line of a status file that begins with `key`. */
+/* The number after the last tab in the line of a status file that begins with `key`. */
 static uint64_t status_field(const char *status, const char *key, int base)
 {
     const char *line = strstr(status, key);
@@ -175,6 +175,15 @@ struct tracee_ids tracee_get_ids(const struct tracee *tracee)
     return (struct tracee_ids){.thread = (pid_t)status_field(status, "\nNSpid:", 10),
                                .group = (pid_t)status_field(status, "\nNSpgid:", 10),
                                .session = (pid_t)status_field(status, "\nNSsid:", 10)};
+}
+
+uint64_t tracee_memory_kib(const struct tracee *tracee)
+{
+    char status[STATUS_BYTES];
+
+    status_read(tracee->tid, status);
+    return status_field(status, "\nRssAnon:", 10) + status_field(status, "\nRssShmem:", 10) +
+           status_field(status, "\nVmSwap:", 10);
 }
 
 pid_t tracee_host_pid(const struct tracee *tracee)

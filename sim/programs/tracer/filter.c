@@ -12,8 +12,6 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
-#define X32_CALLS 0x40000000u
-
 #define LOAD(field)    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(action) BPF_STMT(BPF_RET | BPF_K, action)
 #define ALLOW(call)    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1), RETURN(SECCOMP_RET_ALLOW)
@@ -31,8 +29,6 @@ const char *filter_install(void)
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AUDIT_ARCH_X86_64, 1, 0),
         RETURN(SECCOMP_RET_ERRNO | ENOSYS),
         LOAD(nr),
-        BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_CALLS, 0, 1),
-        RETURN(SECCOMP_RET_ERRNO | ENOSYS),
         ALLOW(SYS_lseek),
         ALLOW(SYS_munmap),
         ALLOW(SYS_mremap),

@@ -177,7 +177,8 @@ static struct tracee *reach_program(struct tracer *tracer)
     int status;
 
     tracer_fail(tracer, &why);
-    status = watchdog_wait(tracer->init, tracer->init, &why);
+    status = watchdog_wait(
+        &(struct tracee){.tracer = tracer, .tid = tracer->init, .pid = tracer->init}, &why);
     if (status != -1 && !WIFSTOPPED(status)) {
         tracer->init = 0;
     }
@@ -187,10 +188,8 @@ static struct tracee *reach_program(struct tracer *tracer)
     (void)ptrace(PTRACE_GETEVENTMSG, tracer->init, NULL, &pid);
     (void)ptrace(PTRACE_DETACH, tracer->init, NULL, NULL);
     first = tracee_add(tracer, (pid_t)pid, (pid_t)pid);
-    return watchdog_wait(first->tid, first->pid, &why) != -1 &&
-                   tracee_run(first, &call) == TRACEE_CALLS
-               ? first
-               : NULL;
+    return watchdog_wait(first, &why) != -1 && tracee_run(first, &call) == TRACEE_CALLS ? first
+                                                                                        : NULL;
 }
 
 static const char *inside(const struct tracer *tracer, const char *path, char room[80])
@@ -271,6 +270,7 @@ struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **
     }
     list_init(&tracer->tracees);
     rand_init(&tracer->entropy, launch->seed);
+    tracer->memory_mib = launch->memory_mib;
     watchdog_start();
     *first = start_with(tracer, launch, channel, why);
     close(channel[0]);

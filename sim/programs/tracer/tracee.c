@@ -50,7 +50,7 @@ static int tracee_wait(struct tracee *tracee)
     int status;
 
     tracer_fail(tracee->tracer, &why); /* only text makes it a failure */
-    status = watchdog_wait(tracee->tid, tracee->pid, &why);
+    status = watchdog_wait(tracee, &why);
     if (status != -1 && !WIFSTOPPED(status)) {
         tracee->gone = true;
         text_str(&why, "was killed from outside the simulator, perhaps for lack of memory");

@@ -33,8 +33,9 @@ struct tracer_launch {
     char *const *words, *const *environment;
     const struct tracer_file *files; /* of two with the same path, the later one counts */
     uint32_t file_count;
-    struct span hosts; /* /etc/hosts */
-    uint64_t seed;     /* of the random bytes that Linux gives to each new process */
+    struct span hosts;   /* /etc/hosts */
+    uint64_t memory_mib; /* the limit for each process */
+    uint64_t seed;       /* of the random bytes that Linux gives to each new process */
 };
 /* `first` is stopped at its call of execve. Returns NULL on failure, and then sets `why`. */
 struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **first,

@@ -18,6 +18,7 @@ struct tracer {
     uint8_t *shared;     /* the two pages of vdso.c */
     dev_t devices[3];
     struct rand entropy;
+    uint64_t memory_mib;
     char why[TRACER_WHY_MAX]; /* empty until something has failed */
 };
 
@@ -26,10 +27,11 @@ struct tracee {
     struct tracer *tracer;
     pid_t tid, pid;
     struct user_regs_struct registers;
-    bool changed;  /* `registers` must be written before it runs */
-    bool at_entry; /* its call has not been executed */
-    bool gone;     /* it has been reaped */
-    int signal;    /* to deliver when it runs */
+    bool changed;          /* `registers` must be written before it runs */
+    bool at_entry;         /* its call has not been executed */
+    bool gone;             /* it has been reaped */
+    uint64_t unchecked_ns; /* real time for which it has run since its memory was measured */
+    int signal;            /* to deliver when it runs */
 };
 
 /* ---- tracee.c ---- */
@@ -44,8 +46,13 @@ void tracee_load(struct tracee *tracee);
 /* ---- watchdog.c ---- */
 void watchdog_start(void);
 void watchdog_stop(void);
-/* waitpid for a thread of process `pid`. Returns -1 and sets `why` if it takes too long. */
-int watchdog_wait(pid_t tid, pid_t pid, struct text *why);
+/* waitpid for the thread. Returns -1 and sets `why` if that takes too long, or if its process uses
+ * too much memory. */
+int watchdog_wait(struct tracee *tracee, struct text *why);
+
+/* ---- access.c ---- */
+/* The memory of its process, without files of the host and without pages that it never used. */
+uint64_t tracee_memory_kib(const struct tracee *tracee);
 
 /* ---- mounts.c, filter.c: these run in the new namespaces, and must not allocate ---- */
 #define MOUNTS_KEPT_MAX 32u

@@ -1,7 +1,11 @@
-/* watchdog.c - ends the wait for a thread that never reaches its next system call.
+/* watchdog.c - ends the wait for a thread that never reaches its next system call, or whose process
+ * uses too much memory.
  *
- * A timer signal arrives each second while programs exist. It restarts interrupted calls, so the
- * rest of the simulator does not notice it. Only during a long wait does it interrupt waitpid. */
+ * A timer signal arrives regularly while programs exist. It restarts interrupted calls, so the rest
+ * of the simulator does not notice it. Only during a long wait does it interrupt waitpid.
+ *
+ * Memory is measured, because RLIMIT_AS and RLIMIT_DATA also count what the JVM, Go and sanitizers
+ * only reserve. */
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
@@ -12,9 +16,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define BUSY_SECONDS    10u /* of CPU time */
-#define BLOCKED_FACTOR  6u  /* a thread that uses no CPU time gets so many times as long */
-#define WATCHDOG_SIGNAL (SIGRTMIN + 3)
+#define BUSY_SECONDS     10u /* of CPU time */
+#define BLOCKED_FACTOR   6u  /* a thread that uses no CPU time gets so many times as long */
+#define TICKS_PER_SECOND 10u
+#define MEMORY_CHECK_NS  5000000u /* a thread can fill some tens of MiB in this time */
+#define WATCHDOG_SIGNAL  (SIGRTMIN + 3)
 
 static struct {
     pid_t owner; /* a forked process does not inherit the timer */
@@ -44,9 +50,10 @@ static void on_tick(int number)
     }
 }
 
-static void set_period(time_t seconds)
+static void set_period(long period_ns)
 {
-    const struct itimerspec period = {.it_interval.tv_sec = seconds, .it_value.tv_sec = seconds};
+    const struct itimerspec period = {.it_interval.tv_nsec = period_ns,
+                                      .it_value.tv_nsec = period_ns};
 
     (void)timer_settime(watchdog.timer, 0, &period, NULL);
 }
@@ -62,7 +69,7 @@ void watchdog_start(void)
         (void)timer_create(CLOCK_MONOTONIC, &event, &watchdog.timer);
     }
     if (watchdog.users++ == 0) {
-        set_period(1);
+        set_period(1000000000 / TICKS_PER_SECOND);
     }
 }
 
@@ -98,7 +105,7 @@ static uint64_t cpu_ms(pid_t pid)
 struct long_wait {
     bool begun;
     uint64_t first_ms, last_ms; /* CPU time of the process */
-    uint64_t idle_seconds;
+    uint64_t idle_ticks;
 };
 
 static bool has_lasted_too_long(struct long_wait *wait, pid_t pid, struct text *why)
@@ -107,7 +114,7 @@ static bool has_lasted_too_long(struct long_wait *wait, pid_t pid, struct text *
     unsigned long long seconds = busy_seconds();
 
     wait->first_ms = wait->begun ? wait->first_ms : now_ms;
-    wait->idle_seconds = wait->begun && now_ms == wait->last_ms ? wait->idle_seconds + 1 : 0;
+    wait->idle_ticks = wait->begun && now_ms == wait->last_ms ? wait->idle_ticks + 1 : 0;
     wait->last_ms = now_ms;
     wait->begun = true;
     if (now_ms - wait->first_ms >= seconds * 1000) {
@@ -118,36 +125,65 @@ static bool has_lasted_too_long(struct long_wait *wait, pid_t pid, struct text *
                     seconds);
         return true;
     }
-    if (wait->idle_seconds >= seconds * BLOCKED_FACTOR) {
-        text_format(why,
-                    "has waited for %llu s for something outside the simulation, such as a file "
-                    "lock or a named pipe; remove that wait, or raise TERRARIUM_BUSY_SECONDS",
-                    seconds * BLOCKED_FACTOR);
+    if (wait->idle_ticks >= seconds * BLOCKED_FACTOR * TICKS_PER_SECOND) {
+        text_format(
+            why,
+            "has waited for %llu s for something outside the simulation, such as a named pipe; "
+            "remove that wait, or raise TERRARIUM_BUSY_SECONDS",
+            seconds * BLOCKED_FACTOR);
         return true;
     }
     return false;
 }
 
-int watchdog_wait(pid_t tid, pid_t pid, struct text *why)
+static uint64_t real_ns(void)
 {
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+static bool uses_too_much(struct tracee *tracee, struct text *why)
+{
+    const unsigned long long limit_mib = tracee->tracer->memory_mib;
+
+    tracee->unchecked_ns = 0;
+    if (tracee_memory_kib(tracee) <= limit_mib * 1024) {
+        return false;
+    }
+    text_format(why,
+                "has a process that uses more than %llu MiB of memory; if it needs so much, raise "
+                "--program-memory",
+                limit_mib);
+    return true;
+}
+
+int watchdog_wait(struct tracee *tracee, struct text *why)
+{
+    const uint64_t start_ns = real_ns();
     struct long_wait wait = {0};
     int status = -1;
     bool interrupts;
 
     ticks_in_wait = 0;
-    while (waitpid(tid, &status, __WALL) < 0) {
+    while (waitpid(tracee->tid, &status, __WALL) < 0) {
         status = -1;
         if (errno != EINTR) {
             text_format(why, "cannot be traced: waitpid: %s", strerror(errno));
             break;
         }
-        if (has_lasted_too_long(&wait, pid, why)) {
+        if (uses_too_much(tracee, why) || has_lasted_too_long(&wait, tracee->pid, why)) {
             break;
         }
     }
     interrupts = __atomic_exchange_n(&ticks_in_wait, -1, __ATOMIC_SEQ_CST) > 0;
     if (interrupts) {
         install(SA_RESTART);
+    }
+    tracee->unchecked_ns += real_ns() - start_ns;
+    if (status != -1 && tracee->unchecked_ns >= MEMORY_CHECK_NS && uses_too_much(tracee, why)) {
+        return -1;
     }
     return status;
 }

@@ -3,7 +3,8 @@
 #include "base/array.h"
 #include "sim/search/random/random_world.h"
 
-#define STORM_MAX_MS 8000u
+#define STORM_MAX_MS          8000u
+#define STORM_PROGRAM_CRASHES 6u
 
 /* ---- one fault at one event ---- */
 
@@ -84,12 +85,45 @@ static void put_bridge(struct world *world, const uint8_t *order, uint64_t at_ms
     }
 }
 
+/* A start of an unmodified program may cost seconds of CPU time, and most send as soon as they
+ * start. So a storm crashes one only a few times, and lets it send some messages in between. */
+static void put_program_crashes(struct world *world, struct span server, uint64_t at_ms,
+                                uint64_t until_ms)
+{
+    (void)random_put_if(world, 0, "at #ms\n", &at_ms);
+    for (uint32_t i = 0; i < STORM_PROGRAM_CRASHES; i++) {
+        draws_put(world->out, "on ");
+        bytes_raw(world->out, server.at, server.len);
+        draws_put(world->out, " sends any");
+        random_put_until(world, until_ms, draws_spread(&world->draws, 1, 20));
+        random_put(world, "crash self<power> for [1ms..20ms]\n");
+    }
+}
+
+static void put_crashes(struct world *world, uint64_t server, uint64_t at_ms, uint64_t until_ms)
+{
+    const struct guest *guest = world->guest;
+
+    if (world->ask->base != NULL) {
+        put_program_crashes(world, world->names[server], at_ms, until_ms);
+        return;
+    }
+    (void)random_put_if(world, 0, "at #ms\nwhenever optional ", &at_ms);
+    random_put_name(world, server);
+    draws_put(world->out, " sends ");
+    draws_put(world->out,
+              guest->record_count == 0 || draws_one_in(&world->draws, 2)
+                  ? "any"
+                  : guest->records[draws_below(&world->draws, guest->record_count)].name);
+    (void)random_put_if(world, 0, " until #ms\n          crash self<power> for [1ms..20ms]\n",
+                        &until_ms);
+}
+
 /* For a while, a server crashes right after it has sent a message, and is back before its peers
  * notice. It must remember what it has promised in that message. This matters most if it is the
  * only server that two quorums have in common, so it is often the bridge of a partition. */
 static void put_storm(struct world *world, uint64_t at_ms)
 {
-    const struct guest *guest = world->guest;
     const struct random_row *disruption =
         random_choose_row(world, disruptions, ARRAY_COUNT(disruptions));
     uint64_t until_ms = at_ms + draws_spread(&world->draws, 500, STORM_MAX_MS);
@@ -98,15 +132,7 @@ static void put_storm(struct world *world, uint64_t at_ms)
 
     until_ms = until_ms < world->calm_ms ? until_ms : world->calm_ms - 1;
     random_choose_servers(world, world->servers, order);
-    (void)random_put_if(world, 0, "at #ms\nwhenever optional ", &at_ms);
-    random_put_name(world, order[0]);
-    draws_put(world->out, " sends ");
-    draws_put(world->out,
-              guest->record_count == 0 || draws_one_in(&world->draws, 2)
-                  ? "any"
-                  : guest->records[draws_below(&world->draws, guest->record_count)].name);
-    (void)random_put_if(world, 0, " until #ms\n          crash self<power> for [1ms..20ms]\n",
-                        &until_ms);
+    put_crashes(world, order[0], at_ms, until_ms);
     if (!draws_one_in(&world->draws, 3)) {
         put_bridge(world, order, at_ms, until_ms - at_ms + 1);
     }
@@ -134,10 +160,14 @@ static void put_full_storm(struct world *world)
     for_ms = for_ms < STORM_MAX_MS ? for_ms : STORM_MAX_MS;
     random_choose_servers(world, world->servers, order);
     world->focus = world->names[order[0]];
-    (void)random_put_if(world, 0,
-                        "at 0s\nwhenever optional <focus> sends any until #ms\n"
-                        "          crash self<power> for [1ms..5ms]\n",
-                        &for_ms);
+    if (world->ask->base != NULL) {
+        put_program_crashes(world, world->focus, 0, for_ms);
+    } else {
+        (void)random_put_if(world, 0,
+                            "at 0s\nwhenever optional <focus> sends any until #ms\n"
+                            "          crash self<power> for [1ms..5ms]\n",
+                            &for_ms);
+    }
     put_bridge(world, order, 0, for_ms);
     if (world->servers > 1) {
         (void)random_put_if(world, BIT(SLOW_LINK),

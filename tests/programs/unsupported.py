@@ -1,0 +1,111 @@
+#!/usr/bin/python3
+"""Tests the reports of unsupported features, and the limits for runaway programs.
+
+usage: unsupported.py PROGRAM [CHECK...]
+"""
+import re
+import resource
+from pathlib import Path
+
+from harness import HERE, LONG, execute, main, objects, play, printed, script, sim
+from support.checks import check, expect, expect_text
+
+PROLOGUE = '''import ctypes, errno, os, socket, sys, time
+libc = ctypes.CDLL(None, use_errno=True)
+def attempt(result):
+    print(errno.errorcode[ctypes.get_errno()] if result < 0 else "works")
+    return result >= 0
+'''
+WATCH = 'attempt(libc.inotify_init())'
+BLAMED = r'INVALID limits of the tracer.*c1 uses the system call inotify_init.*turn off the watching of files\. After'
+FAULT = 'at 100ms pause c1 for 10ms\n'
+DONE = 'within 5s expect printed c1 "done"\nrun 10s'
+
+
+def program(text):
+    return script(PROLOGUE + text + '\n')
+
+
+def fallback():
+    """A program with a fallback goes on. One run lists everything, once, and --strict fails."""
+    command = program(f'{WATCH}\n{WATCH}\nattempt(libc.shmget(0, 1, 0))\nattempt(libc.syscall(999))\nprint("done")')
+    output = play(DONE, command, clients=2)
+    expect('the results', set(printed(output)), {'ENOSYS', 'done'})
+    expect('the list', re.findall(r'^  warning +c1 uses (.*?), which', output, re.MULTILINE),
+           ['the system call inotify_init', 'the system call shmget', 'system call number 999 of x86-64'])
+    check('c2 uses' not in output, output)
+    expect('the codes', [each['code'] for each in objects(play(DONE, command, '--json'))[0]['warnings']],
+           ['unsupported'] * 3)
+    expect_text('--strict', play(DONE, command, '--strict', code=2), 'inotify_init')
+    expect_text('--strict with seeds', play(DONE, command, '--strict', '--seeds', '1..2', code=2), 'inotify_init')
+    output = play('never expect printed c1 "done"\nrun 1s', command, code=1)
+    expect_text('another violation', output, r'(?s)VIOLATED.*warning +c1 uses the system call shmget')
+
+
+def probes():
+    """Harmless probes pass --strict, and excuse no exit."""
+    probe = 'attempt(libc.syscall(435, 0, 0))\n'
+    output = play(DONE, program(probe + 'print("done")'), '--strict', '--trace', 'messages')
+    expect_text('a probe', output, 'has probed in vain for the system call clone3')
+    expect_text('an exit', play('run 1s', program(probe + 'sys.exit(1)'), code=1), r'(?s)clone3.*VIOLATED program-exit')
+
+
+def exits():
+    command = program(f'time.sleep(1)\nattempt(libc.shmget(0, 1, 0))\n{WATCH} or os.abort()')
+    expect_text('no faults', play('run 2s', command, code=2), BLAMED + '.*signal 6')
+    expect_text('with a fault too', play(FAULT + 'run 2s', command, code=2), BLAMED)
+    Path('checks.scn').write_text('client c1 program=app\nrun 2s\n')
+    expect_text('random worlds', sim('fuzz', 'checks.scn', '--program', 'app=' + command, '--seeds', '1..1', code=2),
+                'inotify_init')
+    command = program(f'{WATCH}\nos.path.exists(sys.argv[2] + "/a") and os.abort()\nos.mkdir(sys.argv[2] + "/a")\ninput()')
+    expect_text('only after a fault', play('at 1s crash c1 for 1ms\nrun 2s', command, code=1),
+                r'(?s)warning +c1 uses the system call inotify_init.*VIOLATED program-exit')
+
+
+def hangs():
+    command = program(f'{WATCH} or input()\nprint("done")')
+    expect_text('no faults', play(DONE, command, code=2), BLAMED + '.*no progress')
+    expect_text('a line that waits', play('on c1 prints "done"\nrun 2s', command, code=2), BLAMED)
+    expect_text('with a fault too', play(FAULT + DONE, command, code=2), BLAMED)
+    command = program(f'{WATCH}\ntime.sleep(1)\ntime.monotonic() - start > 2 and input()\nprint("done")'.replace(
+        WATCH, f'start = time.monotonic()\n{WATCH}'))
+    expect_text('only after a fault', play('at 100ms pause c1 for 3s\n' + DONE, command, code=1), 'c1 uses')
+    takeover = 'on c1 prints "ENOSYS"\n crash c1 for 1s\n'
+    expect_text('a line that needs its fault', play(takeover + DONE, program(f'{WATCH}\ninput()'), code=1), 'c1 uses')
+
+
+def guards():
+    """Each limit ends a runaway program within 10 CPU seconds."""
+    execute('cc', '-O1', '-pthread', '-o', 'runaway', HERE / 'runaway.c')
+    small = ('--program-memory', '64')
+    cases = [('memory', small, 'more than 64 MiB of memory.*--program-memory'), ('shared', small, 'more than 64 MiB'),
+             ('zombies', (), 'more than 2000 threads')]
+    if LONG:
+        cases += [('memory', (), 'more than 4096 MiB'), ('threads', (), 'more than 2000 threads'),
+                  ('forks', (), 'more than 2000 threads'), ('lines', (), 'without ever waiting'),
+                  ('long-lines', (), '1 GiB'), ('many-lines', (), '1 GiB'), ('one-line', (), '1 GiB')]
+    for mode, options, message in cases:
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        expect_text(mode, play('run 600s', f'./runaway {mode}', *options, '--quiet', code=2), message)
+        seconds = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
+        print(f'{mode}: stopped after {seconds:.1f} CPU seconds')
+        check(seconds < 10, f'{mode} took too long')
+    expect('memory that is only reserved', printed(play('run 1s', './runaway reserve', *small)), ['reserved'])
+    expect_text('a wrong limit', play('run 1s', 'cat', '--program-memory', '4G', code=2), 'a number of MiB')
+
+
+def burst():
+    """The fault restarts a server that sends at each start only a few times."""
+    execute('cc', '-O1', '-pthread', '-o', 'runaway', HERE / 'runaway.c')
+    Path('checks.scn').write_text('cluster programs nodes=3\nrun 4s\n')
+    node = ('--program', 'node=./runaway greetings')
+    restarts = []
+    for seed in range(1, 13):
+        world = sim('fuzz', 'checks.scn', '--profile', 'crash', '--seeds', f'{seed}..{seed}', '--print', *node)
+        if 'sends any' in world:
+            Path('world.scn').write_text(world)
+            restarts.append(sim('run', 'world.scn', '--seed', seed, *node).count('start after crash'))
+    check(6 <= max(restarts) <= 60, restarts)
+
+
+main([fallback, probes, exits, hangs, guards, burst])
