@@ -237,6 +237,7 @@ static void test_descriptors(void)
 {
     int ends[2];
     int one = 1;
+    char link[40] = "";
 
     SHOW(RAW(pipe2, ends, 1));
     SHOW(RAW(pipe, BAD));
@@ -246,6 +247,10 @@ static void test_descriptors(void)
     SHOW(eventfd(0, 0x40));
     SHOW(RAW(eventfd, 1));
     SHOW(RAW(pipe, ends) + fcntl(ends[0], F_GETPIPE_SZ));
+    SHOW(dup2(ends[0], 60) + readlink("/proc/self/fd/60", link, 6) + !strcmp(link, "pipe:["));
+    SHOW(dup2(eventfd(0, 0), 60) + readlinkat(AT_FDCWD, "/proc/self/fd/60", link, sizeof(link)));
+    SHOW(RAW(readlink, "/proc/self/fd/60", link, 0));
+    SHOW(RAW(readlink, "/proc/self/fd/60", BAD, 9));
     SHOW(fcntl(ends[0], 9999));
     SHOW(fcntl(999, F_SETLK, &(struct flock){0}));
     SHOW(fcntl(ends[0], F_DUPFD_CLOEXEC, 70) + fcntl(70, F_GETFD));

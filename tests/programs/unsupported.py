@@ -62,6 +62,20 @@ def exits():
                 r'(?s)warning +c1 uses the system call inotify_init.*VIOLATED program-exit')
 
 
+def features():
+    """What every Linux has either works, or is named as the cause of an exit."""
+    for text, name in (
+            ('s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("127.0.0.1", 0)); s.sendto(b"a", s.getsockname())',
+             'UDP'),
+            ('one, other = socket.socketpair(); os.sendfile(one.fileno(), os.open("app.py", 0), 0, 10)', 'sendfile'),
+            ('s = socket.create_server(("", 0), reuse_port=True)\n'
+             'socket.create_server(s.getsockname(), reuse_port=True)', 'SO_REUSEPORT'),
+            ('open("/proc/self/stat")', 'the file /proc/self/stat'),
+            ('os.makedirs(os.path.join(sys.argv[2], *["folder" * 10] * 5))', 'a path of more than')):
+        expect_text(text, play('run 1s', program(text + '\nprint("works")'), code=(0, 2)),
+                    f'prints: works|INVALID .*c1 uses .*{name}')
+
+
 def hangs():
     command = program(f'{WATCH} or input()\nprint("done")')
     expect_text('no faults', play(DONE, command, code=2), BLAMED + '.*no progress')
@@ -108,4 +122,4 @@ def burst():
     check(6 <= max(restarts) <= 60, restarts)
 
 
-main([fallback, probes, exits, hangs, guards, burst])
+main([fallback, probes, exits, features, hangs, guards, burst])

@@ -387,6 +387,12 @@ HANDLER(arch_prctl);
 HANDLER(yield);
 HANDLER(prctl);
 
+/* ---- procfs.c ---- */
+/* The result of opening a file of /proc or /sys that would describe the host. */
+int64_t procfs_hide(struct thread *thread, const char *path);
+HANDLER(readlink);
+HANDLER(readlinkat);
+
 /* ---- descriptors.c ---- */
 struct object *object_make(struct kernel *kernel, enum object_kind kind, int flags);
 /* Give up one use. The last one closes the object. */

@@ -39,7 +39,6 @@ const char *filter_install(void)
         ALLOW(SYS_gettid),
         ALLOW(SYS_getpid),
         ALLOW(SYS_getcwd),
-        ALLOW(SYS_readlink),
         ALLOW(SYS_access),
         ALLOW(SYS_set_robust_list),
         /* The flags for SIGCHLD decide what a parent learns about its children. */
