@@ -61,6 +61,14 @@ static bool has_hung(const struct run_report *report)
     return !report->found && report->harm == RUN_HARM_LIVENESS;
 }
 
+/* An exit with an error after a fault is no violation by itself. */
+static bool has_given_up(const struct run *run, const struct run_report *report, uint32_t process)
+{
+    return run->output.died != NULL && run->output.died[process].len > 0 &&
+           evidence_faults(&run->evidence) > 0 && !report->found &&
+           report->harm <= RUN_HARM_LIVENESS;
+}
+
 void run_unsupported_report(struct run *run, const struct run_report *report)
 {
     for (uint32_t p = 0; p < run->process_count; p++) {
@@ -71,8 +79,8 @@ void run_unsupported_report(struct run *run, const struct run_report *report)
             continue;
         }
         list_uses(run, p, program, exited);
-        if (run->output.suspect == NULL && (exited || has_hung(report)) &&
-            run_is_failure(report->result) && !report->interrupted) {
+        if (run->output.suspect == NULL && !report->inverted && !report->interrupted &&
+            (exited || has_hung(report) || has_given_up(run, report, p))) {
             run->output.suspect = program->unsupported_last;
             run->output.suspect_process = p;
         }
@@ -120,6 +128,7 @@ void run_unsupported_blame(struct run *run, const struct run_options *options,
     const uint32_t process = run->output.suspect_process;
     const struct sim_finding exit = report->finding;
     const bool exited = has_exited(report);
+    const bool gave_up = use != NULL && has_given_up(run, report, process);
     struct text why;
 
     if (use == NULL ||
@@ -134,5 +143,11 @@ void run_unsupported_blame(struct run *run, const struct run_options *options,
                                            .assertion = true};
     text_init(&why, report->finding.why, sizeof(report->finding.why));
     put_use(run, process, use, &why);
-    text_format(&why, ". After that, %s", exited ? exit.why : "the run has made no progress");
+    text_str(&why, ". After that, ");
+    if (gave_up) {
+        text_str(&why, "it has ended with ");
+        text_span(&why, run->output.died[process]);
+    } else {
+        text_str(&why, exited ? exit.why : "the run has made no progress");
+    }
 }

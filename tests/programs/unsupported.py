@@ -54,6 +54,8 @@ def exits():
     command = program(f'time.sleep(1)\nattempt(libc.shmget(0, 1, 0))\n{WATCH} or os.abort()')
     expect_text('no faults', play('run 2s', command, code=2), BLAMED + '.*signal 6')
     expect_text('with a fault too', play(FAULT + 'run 2s', command, code=2), BLAMED)
+    expect_text('an error after a fault', play(FAULT + 'run 2s', program(f'time.sleep(1)\n{WATCH} or sys.exit(1)'),
+                                               code=2), BLAMED + '.*exit code 1')
     Path('checks.scn').write_text('client c1 program=app\nrun 2s\n')
     expect_text('random worlds', sim('fuzz', 'checks.scn', '--program', 'app=' + command, '--seeds', '1..1', code=2),
                 'inotify_init')
