@@ -9,7 +9,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, play, printed, script
+from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, play, printed, script, sim
 from support.checks import check, expect, expect_text, wait_until
 
 DETAILS = ('--trace', 'messages')
@@ -195,6 +195,16 @@ print("ended")
            ['gettimeofday 200', 'time 200', 'monotonic 200', 'raw 200', 'ended'])
 
 
+def wall_clock_lease():
+    """Random worlds find a lease on the wall clock. No lease survives a clock that stops."""
+    execute('cc', '-O1', '-o', 'lease', HERE / 'clients/lease.c')
+    Path('checks.scn').write_text('cluster programs nodes=3\nalways expect exclusive "holds" "released" grace=100ms\n')
+    words = ('fuzz', 'checks.scn', '--omit', 'freeze-clock', '--plain', '--jobs', '1', '--findings', '1', '--program')
+    output = sim(*words, 'node=./lease {id} wall', '--seeds', '1..100', code=1)
+    expect_text('the wall clock', output, 'two holders')
+    print(output, sim(*words, 'node=./lease {id} monotonic', '--seeds', '1..200'))
+
+
 def terminal():
     """Node.js restores the settings of its terminal when it exits."""
     command = script('import termios\ntermios.tcsetattr(1, termios.TCSANOW, termios.tcgetattr(1))\nprint("set")')
@@ -216,4 +226,4 @@ print("locked")
 
 
 main([system_calls, time_calls, process_calls, racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
-      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, terminal, host_locks])
+      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks])
