@@ -12,6 +12,8 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 
 #define PAGE 4096
@@ -332,6 +334,27 @@ static void test_locks(void)
     SHOW(close(file) + error + (status_of(child, 0) >> 8));
 }
 
+/* Errors of calls on files that the random sequences do not reach. */
+static void test_file_errors(void)
+{
+    const int file = open("lock", O_RDONLY);
+    char text[8];
+
+    SHOW(dup2(999, 70));
+    SHOW(RAW(readv, file, BAD, 1));
+    SHOW(RAW(preadv, file, NULL, 0, -1L, 0));
+    SHOW(RAW(pwritev, file, &(struct iovec){text, 1}, 1, 0L, 0));
+    SHOW(readlinkat(999, "a", text, sizeof(text)));
+    SHOW(RAW(fstatfs, file, BAD));
+    SHOW(RAW(mprotect, BAD, PAGE, PROT_READ | PROT_WRITE));
+    SHOW(fchmod(file, 0600));
+    SHOW(fchmod(999, 0600));
+    SHOW(link("/missing/a", "/missing/b"));
+    SHOW(linkat(999, "a", 999, "b", 0));
+    SHOW(symlink("/missing/a", "/missing/b"));
+    SHOW(symlinkat("a", 999, "b"));
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2 || chdir(argv[1]) != 0 || setvbuf(stdout, NULL, _IOLBF, 0) != 0 ||
@@ -346,6 +369,7 @@ int main(int argc, char **argv)
     test_orphans();
     test_shared_memory();
     test_locks();
+    test_file_errors();
     puts("done");
     return 0;
 }

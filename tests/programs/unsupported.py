@@ -59,7 +59,7 @@ def exits():
     Path('checks.scn').write_text('client c1 program=app\nrun 2s\n')
     expect_text('random worlds', sim('fuzz', 'checks.scn', '--program', 'app=' + command, '--seeds', '1..1', code=2),
                 'inotify_init')
-    command = program(f'{WATCH}\nos.path.exists(sys.argv[2] + "/a") and os.abort()\nos.mkdir(sys.argv[2] + "/a")\ninput()')
+    command = program(f'{WATCH}\nos.chdir(sys.argv[2])\nos.path.exists("a") and os.abort()\nos.mkdir("a")\ninput()')
     expect_text('only after a fault', play('at 1s crash c1 for 1ms\nrun 2s', command, code=1),
                 r'(?s)warning +c1 uses the system call inotify_init.*VIOLATED program-exit')
 
@@ -83,8 +83,7 @@ def hangs():
     expect_text('no faults', play(DONE, command, code=2), BLAMED + '.*no progress')
     expect_text('a line that waits', play('on c1 prints "done"\nrun 2s', command, code=2), BLAMED)
     expect_text('with a fault too', play(FAULT + DONE, command, code=2), BLAMED)
-    command = program(f'{WATCH}\ntime.sleep(1)\ntime.monotonic() - start > 2 and input()\nprint("done")'.replace(
-        WATCH, f'start = time.monotonic()\n{WATCH}'))
+    command = program(f'{WATCH}\nend = time.time() + 2\ntime.sleep(1)\ntime.time() > end and input()\nprint("done")')
     expect_text('only after a fault', play('at 100ms pause c1 for 3s\n' + DONE, command, code=1), 'c1 uses')
     takeover = 'on c1 prints "ENOSYS"\n crash c1 for 1s\n'
     expect_text('a line that needs its fault', play(takeover + DONE, program(f'{WATCH}\ninput()'), code=1), 'c1 uses')

@@ -388,8 +388,6 @@ HANDLER(yield);
 HANDLER(prctl);
 
 /* ---- procfs.c ---- */
-/* The result of opening a file of /proc or /sys that would describe the host. */
-int64_t procfs_hide(struct thread *thread, const char *path);
 HANDLER(readlink);
 HANDLER(readlinkat);
 

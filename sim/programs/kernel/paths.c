@@ -85,9 +85,16 @@ static bool is_probed(const char *path)
         "filesystems",  "if_inet6",  "io",      "ipv6_route", "limits",          "loadavg",
         "meminfo",      "mountinfo", "mounts",  "netstat",    "oom_score_adj",   "smaps",
         "smaps_rollup", "stat",      "statm",   "status",     "uptime",          "version"};
+    const char *name = strrchr(path, '/') + 1;
 
+    if (strcmp(path, "/proc/self/stat") == 0) { /* many readers have no fallback, such as Node.js */
+        return false;
+    }
+    if (strspn(name, "0123456789") == strlen(name)) { /* the JVM looks up its threads */
+        return true;
+    }
     for (uint32_t i = 0; i < ARRAY_COUNT(names); i++) {
-        if (strcmp(strrchr(path, '/') + 1, names[i]) == 0) {
+        if (strcmp(name, names[i]) == 0) {
             return true;
         }
     }

@@ -1,63 +1,11 @@
-/* procfs.c - what a program learns instead of the parts of /proc and /sys that show the host. */
+/* procfs.c - the links in /proc/self/fd, for the objects of the model. */
 #include "sim/programs/kernel/kernel_in.h"
-
-#include "base/array.h"
 
 #include <fcntl.h>
 
 static bool begins(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;
-}
-
-/* Runtimes read these at their start, to adapt to the machine, and have defaults. */
-static bool is_probe(const char *path)
-{
-    static const char *const starts[] = {"/sys/",
-                                         "/proc/sys/",
-                                         "/proc/cpuinfo",
-                                         "/proc/meminfo",
-                                         "/proc/stat",
-                                         "/proc/cgroups",
-                                         "/proc/filesystems",
-                                         "/proc/mounts",
-                                         "/proc/version",
-                                         "/proc/net/if_inet6",
-                                         "/proc/net/ipv6_route",
-                                         "/proc/self/auxv",
-                                         "/proc/self/cgroup",
-                                         "/proc/self/mount",
-                                         "/proc/self/coredump_filter"};
-    const char *rest;
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(starts); i++) {
-        if (begins(path, starts[i])) {
-            return true;
-        }
-    }
-    /* The JVM looks up its threads, and the start time of each process that it creates. */
-    rest = path + strlen("/proc/");
-    rest += strspn(rest, "0123456789");
-    if (rest[0] == 0 || strcmp(rest, "/stat") == 0) {
-        return true;
-    }
-    return strcmp(strrchr(path, '/'), "/comm") == 0; /* the name of a thread */
-}
-
-int64_t procfs_hide(struct thread *thread, const char *path)
-{
-    char room[100];
-    struct text what;
-
-    if (is_probe(path)) {
-        return unsupported_probe(thread, ENOENT, "the description of the machine in /proc and /sys",
-                                 "many containers hide it too");
-    }
-    text_init(&what, room, sizeof(room));
-    text_str(&what, "the file ");
-    text_quoted(&what, span_text(path));
-    return unsupported(thread, ENOENT, room,
-                       "turn off its metrics of processes and of the machine");
 }
 
 static const char *object_link(const struct object *object)
