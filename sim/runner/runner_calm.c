@@ -3,7 +3,6 @@
 
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
-#include "sim/world/program.h"
 
 static const struct run *run_of(const struct guest_run *face)
 {
@@ -93,7 +92,6 @@ uint64_t guest_calm_us(struct guest_run *run)
         }
         since_us = later(since_us, sim_glitch_us(whole->sim, p));
     }
-    since_us = later(since_us, sim_tcp_recovered_us(whole->sim));
     return run_link_is_well(whole) && now_us > since_us ? now_us - since_us : 0;
 }
 

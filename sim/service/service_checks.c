@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/program.h"
 
 /* service_checks.c - records the history, and runs the checks `linearizable` and `responsive`.
  *
@@ -315,9 +316,22 @@ static bool is_reliable(const struct guest_run *run)
     return true;
 }
 
+/* A fault lasts until the connections of programs have sent again what it has lost. */
+static uint64_t recovered_for_us(struct guest_run *run)
+{
+    const uint64_t now_us = sim_now(run->sim);
+    const uint64_t since_us = sim_tcp_recovered_us(run->sim);
+    const uint64_t calm_us = guest_calm_us(run);
+
+    if (since_us >= now_us) {
+        return 0;
+    }
+    return calm_us < now_us - since_us ? calm_us : now_us - since_us;
+}
+
 uint64_t service_calm_us(struct guest_run *run)
 {
-    return is_reliable(run) ? guest_calm_us(run) : 0;
+    return is_reliable(run) ? recovered_for_us(run) : 0;
 }
 
 static void report_unresponsive(struct guest_run *run, const struct service_task *task,
@@ -351,10 +365,11 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
 
     if (problem.len == 0) {
         *streak = (struct service_streak){0};
-        checks->served_in_calm = checks->served_in_calm || service_calm_us(run) > 0;
+        checks->served_in_calm =
+            checks->served_in_calm || (is_reliable(run) && guest_calm_us(run) > 0);
         return;
     }
-    calm_us = guest_calm_us(run);
+    calm_us = recovered_for_us(run);
     if (streak->calm_from_us != sim_now(run->sim) - calm_us || !is_reliable(run)) {
         *streak = (struct service_streak){.calm_from_us = sim_now(run->sim) - calm_us};
     }

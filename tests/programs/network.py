@@ -173,6 +173,14 @@ for line in sys.stdin:
     output = sim('run', 'test.scn', '--program', f'node={server}', '--program', f'client={PYTHON} -IS client.py')
     expect_text('the gap', output, r'write gap +longest 2\d{4}\.')
     check('met the cut link' not in output, output)
+    # A client that is served while another connection backs off has still exercised the check.
+    Path('test.scn').write_text('cluster programs nodes=1 service=counter\nworkload clients=1 every=500ms from=16s\n'
+                                'at 1s cut c1 <-> n1 for 14s\nat 25s end\nalways expect responsive\n')
+    server = script('import socket, time\npeer = socket.create_server(("", 7000)).accept()[0]\ntime.sleep(1)\n'
+                    'peer.send(b"a")\ntime.sleep(99)')
+    Path('client.py').write_text(Path('client.py').read_text().replace('peer.recv(100)', ''))
+    output = sim('run', 'test.scn', '--program', f'node={server}', '--program', f'client={PYTHON} -IS client.py')
+    expect_text('the check', output, 'held +line 5')
 
 
 def bugs():

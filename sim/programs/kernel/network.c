@@ -275,6 +275,10 @@ static void network_drained(struct kernel *kernel, struct object *object)
 
 static void network_closed(struct kernel *kernel, struct object *object, enum err err)
 {
+    if (err == SIM_TCP_END_OF_FILE && object->socket->state == SOCKET_DIALS) {
+        connection_got_reset(kernel, object); /* the peer gave up before its response arrived */
+        return;
+    }
     if (err == SIM_TCP_END_OF_FILE) {
         connection_got_fin(kernel, object);
         return;
