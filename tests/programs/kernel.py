@@ -201,7 +201,7 @@ def wall_clock_lease():
     Path('checks.scn').write_text('cluster programs nodes=3\nalways expect exclusive "holds" "released" grace=100ms\n')
     words = ('fuzz', 'checks.scn', '--omit', 'freeze-clock', '--plain', '--jobs', '1', '--findings', '1', '--program')
     output = sim(*words, 'node=./lease {id} wall', '--seeds', '1..100', code=1)
-    expect_text('the wall clock', output, 'two holders')
+    expect_text('the wall clock', output, 'violates exclusive')
     print(output, sim(*words, 'node=./lease {id} monotonic', '--seeds', '1..200'))
 
 
