@@ -264,6 +264,9 @@ print(attempt(os.link, 'a', 'b'), attempt(os.symlink, 'a', 'b'), attempt(put, 'a
     expect('a sparse file, and a link to an unnamed one', results('''put('a', '\\0', 20 << 30)
 os.link('/proc/self/fd/%d' % os.open('/tmp', os.O_TMPFILE | os.O_RDWR), '/tmp/b', src_dir_fd=0)
 print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'])
+    expect_text('a missing file of /proc', run('open("/proc/diskstats")', exit_code=2),
+                'uses the file .*/proc/diskstats')
+    check('does not support' not in run('attempt(open, "/proc/meminfo")'), 'a usual probe is reported as unsupported')
 
 
 # ---- programs with a bug ----
