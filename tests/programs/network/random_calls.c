@@ -26,12 +26,14 @@
 static uint64_t state, hash;
 static int details, base_port, epoll;
 static int sockets[SLOTS];
-/* Only recent kernels refuse to listen on a socket that has connected, or the reverse. */
+/* Only recent kernels refuse to listen on a socket that has connected, or the reverse. Only they
+ * pass a failed shutdown on to the connections that the socket accepts later. */
 static enum {
     NONE,
     LISTENER,
     PEER
 } roles[SLOTS];
+static int is_shut[SLOTS];
 static char data[2000];
 
 static unsigned below(unsigned limit)
@@ -91,6 +93,7 @@ static void do_close(int slot)
     }
     sockets[slot] = -1;
     roles[slot] = NONE;
+    is_shut[slot] = 0;
 }
 
 /* Without TCP_NODELAY, the arrival of data would depend on Linux's delayed acknowledgements. */
@@ -117,7 +120,7 @@ static void do_listen(int slot)
 {
     const int backlog = (int)below(4);
 
-    if (roles[slot] != PEER) {
+    if (roles[slot] != PEER && !is_shut[slot]) {
         roles[slot] = LISTENER;
         show(listen(sockets[slot], backlog), "listen %d %d", slot, backlog);
     }
@@ -216,7 +219,7 @@ static void do_shutdown(int slot)
 {
     const int how = below(2) == 0 ? SHUT_WR : (int)below(4);
 
-    show(shutdown(sockets[slot], how), "shutdown %d %d", slot, how);
+    is_shut[slot] |= show(shutdown(sockets[slot], how), "shutdown %d %d", slot, how) < 0;
 }
 
 static void do_linger(int slot)
