@@ -26,7 +26,8 @@ enum check_option {
     CHECK_JSON,
     CHECK_STEPS,
     CHECK_EXPORT,
-    CHECK_PLOT
+    CHECK_PLOT,
+    CHECK_INITIAL
 };
 static const struct cli_option check_options[] = {
     [CHECK_SYNC] = {"sync", 0, "strict|weak",
@@ -38,6 +39,7 @@ static const struct cli_option check_options[] = {
     [CHECK_STEPS] = CLI_CHECK_STEPS,
     [CHECK_EXPORT] = CLI_CHECK_EXPORT,
     [CHECK_PLOT] = CLI_CHECK_PLOT,
+    [CHECK_INITIAL] = CLI_CHECK_INITIAL,
 };
 
 struct check_text {
@@ -310,9 +312,11 @@ static int check_zookeeper(struct check_run *run)
     struct zk_check *check;
     int result;
 
-    if (run->judge.steps != 0 || run->judge.export != NULL || run->judge.plot != NULL) {
-        cli_error(run->files[0], "--steps, --plot and --export apply only to the history of a "
-                                 "service, and this file does not begin with the header of one");
+    if (run->judge.steps != 0 || run->judge.export != NULL || run->judge.plot != NULL ||
+        run->judge.initial != NULL) {
+        cli_error(run->files[0],
+                  "--initial, --steps, --plot and --export apply only to the history of a "
+                  "service, and this file does not begin with the header of one");
         return CLI_USAGE;
     }
     if (!check_distinct(run)) {
@@ -424,7 +428,9 @@ const struct cli_command cli_sim_check = {
         "transactions, also pass those of a server, as printed by `log --json`.\n"
         "The history of a service (kv, log, set, counter or lock) is checked for linearizability "
         "instead,\n"
-        "each file on its own. So is a Jepsen history (EDN) of a register or a key-value store.\n"
+        "each file on its own. So is a Jepsen history (EDN, JSON or history.txt) of registers, a "
+        "mutex,\n"
+        "a set or a counter.\n"
         "Exit code: 0 all guarantees hold, 1 a guarantee is violated, 2 a file is not a "
         "valid history (the\n"
         "message gives the file, line and column), or nothing in the history can be checked,\n"

@@ -31,6 +31,7 @@ struct judged {
     struct history_result result;
     uint32_t outcomes[HISTORY_OUTCOME_COUNT];
     uint64_t wall_us;
+    struct bytes initial; /* a value for --initial that removes the violation; may be empty */
 };
 
 bool cli_check_option(struct cli_check *judge, const char *name, const char *value)
@@ -42,6 +43,8 @@ bool cli_check_option(struct cli_check *judge, const char *name, const char *val
     } else if (strcmp(name, "plot") == 0) {
         judge->plot = value;
         return cli_plot_name(value);
+    } else if (strcmp(name, "initial") == 0) {
+        judge->initial = value[0] == 0 ? "\"\"" : value;
     } else if (strcmp(name, "steps") == 0) {
         return cli_number("steps", value, 1, UINT64_MAX / 4, &judge->steps);
     } else {
@@ -89,8 +92,19 @@ bool cli_is_service_history(struct span text)
     return judge_look(text) != HISTORY_LOOK_OTHER;
 }
 
+static bool has_registers(const struct history_ops *history)
+{
+    return history->named && history->service == HISTORY_KV && !history->mutex;
+}
+
+static const char *kind_of(const struct history_ops *history)
+{
+    return history->mutex ? "mutex" : history_service_name(history->service);
+}
+
 /* Prints an error on failure. Call judged_drop in either case. */
-static bool judged_read(struct judged *judged, const char *path, struct span text)
+static bool judged_read(struct judged *judged, const char *path, struct span text,
+                        const char *initial)
 {
     struct history_problem problem = {.line = 1};
     enum err err;
@@ -98,6 +112,7 @@ static bool judged_read(struct judged *judged, const char *path, struct span tex
     *judged = (struct judged){.path = path, .text = text};
     mem_heap_init(&judged->heap, JUDGE_BYTES_MAX);
     bytes_init(&judged->converted, &judged->heap.mem);
+    bytes_init(&judged->initial, &judged->heap.mem);
     history_ops_init(&judged->history, &judged->heap.mem, HISTORY_KV);
     err = encoding_plain(&judged->text, &judged->converted);
     if (err == ERR_FORMAT) {
@@ -105,7 +120,8 @@ static bool judged_read(struct judged *judged, const char *path, struct span tex
         return false;
     }
     if (err == ERR_OK) {
-        err = history_read(&judged->history, &judged->heap.mem, judged->text, &problem);
+        err = history_read_from(&judged->history, &judged->heap.mem, judged->text,
+                                span_text(initial == NULL ? "" : initial), &problem);
         if (err == ERR_FORMAT) {
             fprintf(cli_message(), "%s:%u:%u: %s\n", path, problem.line, problem.column,
                     problem.why);
@@ -118,6 +134,10 @@ static bool judged_read(struct judged *judged, const char *path, struct span tex
                 "operations\n",
                 path, problem.line);
     }
+    if (err == ERR_OK && initial != NULL && !has_registers(&judged->history)) {
+        cli_error(path, "--initial applies only to the registers of a history from Jepsen");
+        return false;
+    }
     return err == ERR_OK;
 }
 
@@ -125,6 +145,7 @@ static void judged_drop(struct judged *judged)
 {
     history_ops_drop(&judged->history);
     bytes_drop(&judged->converted);
+    bytes_drop(&judged->initial);
 }
 
 static bool is_edn(const char *path)
@@ -138,7 +159,8 @@ static bool judged_export(struct judged *judged, const char *path)
     bool good;
 
     if (judged->history.named) {
-        cli_error("--export", "this option converts JSON lines, but the history is in EDN");
+        cli_error("--export", "this option converts JSON lines, but the history is in EDN or "
+                              "another of Jepsen's formats");
         return false;
     }
     bytes_init(&out, &judged->heap.mem);
@@ -173,10 +195,10 @@ bool cli_history_finish(const char *path)
         return false;
     }
     if (judge_look(span_make(text.at, text.len)) == HISTORY_LOOK_HEADER) {
-        good = judged_read(&judged, path, span_make(text.at, text.len)) &&
+        good = judged_read(&judged, path, span_make(text.at, text.len), NULL) &&
                judged_export(&judged, path);
         judged_drop(&judged);
-    } else {
+    } else if (text.len < 2 || memcmp(text.at, "{:", 2) != 0) { /* it may be EDN already */
         cli_error(path, "note: only the history of a service can be written as EDN; this file has "
                         "the protocol's own format");
     }
@@ -187,6 +209,56 @@ bool cli_history_finish(const char *path)
 static uint32_t judged_line(const struct judged *judged, uint32_t op)
 {
     return judged->history.ops[op].invoked_line;
+}
+
+/* A history does not say how its registers begin. Try the value that the violation is about. */
+static void judged_try_initial(struct judged *judged, uint64_t steps)
+{
+    const struct history_op *op = &judged->history.ops[judged->result.op];
+    int64_t value = op->outcome == HISTORY_OK ? op->result : op->value;
+    struct span name = history_name(&judged->history, (uint32_t)value);
+    struct history_result result = {.verdict = HISTORY_UNDECIDED};
+    struct history_problem problem;
+    struct history_ops other;
+
+    if (value == 0 || name.len > HISTORY_NAME_BYTES_MAX) {
+        return;
+    }
+    if (name.at[0] == '"') {
+        json_quote(&judged->initial, span_make(name.at + 1, name.len - 1));
+    } else {
+        bytes_raw(&judged->initial, name.at, name.len);
+    }
+    if (history_read_from(&other, &judged->heap.mem, judged->text, bytes_span(&judged->initial),
+                          &problem) == ERR_OK) {
+        history_check(&other, &judged->heap.mem, steps, &result);
+    }
+    history_ops_drop(&other);
+    if (result.verdict == HISTORY_UNDECIDED ||
+        (result.verdict == HISTORY_VIOLATED && result.event <= judged->result.event)) {
+        bytes_clear(&judged->initial);
+    }
+}
+
+static void judged_print_advice(const struct judged *judged)
+{
+    char value[8 * HISTORY_NAME_BYTES_MAX];
+    char word[sizeof(value)];
+    struct text text;
+
+    if (judged->initial.len > 0) {
+        text_init(&text, value, sizeof(value));
+        text_span(&text, bytes_span(&judged->initial));
+        text_init(&text, word, sizeof(word));
+        cli_shell_word(&text, value);
+        printf("  This is no violation if the register starts with that value. If so, add "
+               "--initial %s.\n",
+               word);
+    } else if (judged->history.named && judged->history.service != HISTORY_KV) {
+        printf("  Jepsen's checker for a %s demands less than linearizability, and may accept this "
+               "history.\n",
+               kind_of(&judged->history));
+    }
 }
 
 static void judged_print(const struct judged *judged)
@@ -210,6 +282,7 @@ static void judged_print(const struct judged *judged)
         if (!result->earliest) {
             printf("  The checker could not rule out a violation in an earlier line.\n");
         }
+        judged_print_advice(judged);
     } else if (result->verdict == HISTORY_UNDECIDED) {
         text_init(&words, room, sizeof(room));
         history_describe(&judged->history, result, &words);
@@ -221,10 +294,9 @@ static void judged_print(const struct judged *judged)
            ".%03" PRIu64 " ms\n",
            judged->path, cli_colour(stdout, colours[result->verdict]),
            history_verdict_name(result->verdict), cli_colour(stdout, CLI_PLAIN),
-           history_service_name(judged->history.service), judged->history.op_count,
-           judged->outcomes[HISTORY_OK], judged->outcomes[HISTORY_FAILED],
-           judged->outcomes[HISTORY_UNKNOWN], result->steps, judged->wall_us / 1000,
-           judged->wall_us % 1000);
+           kind_of(&judged->history), judged->history.op_count, judged->outcomes[HISTORY_OK],
+           judged->outcomes[HISTORY_FAILED], judged->outcomes[HISTORY_UNKNOWN], result->steps,
+           judged->wall_us / 1000, judged->wall_us % 1000);
 }
 
 static void judged_put_finding(struct json *json, const struct judged *judged)
@@ -239,6 +311,9 @@ static void judged_put_finding(struct json *json, const struct judged *judged)
     json_put_u64(json, "time_us", result->moment_us);
     json_put_bool(json, "earliest", result->earliest);
     json_put_str(json, "why", result->why);
+    if (judged->initial.len > 0) {
+        json_put_text(json, "initial", bytes_span(&judged->initial));
+    }
     json_put_list(json, "conflict");
     for (uint32_t i = 0; i < result->conflict_count; i++) {
         json_put_u64(json, NULL, judged_line(judged, result->conflict[i]));
@@ -254,7 +329,7 @@ static void judged_print_json(const struct judged *judged)
 
     json_put_str(&json, "verdict", history_verdict_name(result->verdict));
     json_put_str(&json, "file", judged->path);
-    json_put_str(&json, "service", history_service_name(judged->history.service));
+    json_put_str(&json, "service", kind_of(&judged->history));
     json_put_u64(&json, "operations", judged->history.op_count);
     json_put_u64(&json, "ok", judged->outcomes[HISTORY_OK]);
     json_put_u64(&json, "failed", judged->outcomes[HISTORY_FAILED]);
@@ -278,6 +353,7 @@ static int judged_check(struct judged *judged, const struct cli_check *judge)
                                 [HISTORY_VIOLATED] = CLI_VIOLATED,
                                 [HISTORY_UNDECIDED] = CLI_UNDECIDED};
     const struct history_ops *history = &judged->history;
+    uint64_t steps = judge->steps == 0 ? HISTORY_BUDGET_DEFAULT : judge->steps;
     uint64_t start_us = cli_wall_us();
     bool testable = false;
 
@@ -295,9 +371,12 @@ static int judged_check(struct judged *judged, const struct cli_check *judge)
                   "nothing was checked: no operation in the history returned a result");
         return CLI_USAGE;
     }
-    history_check(history, &judged->heap.mem,
-                  judge->steps == 0 ? HISTORY_BUDGET_DEFAULT : judge->steps, &judged->result);
+    history_check(history, &judged->heap.mem, steps, &judged->result);
     judged->wall_us = cli_wall_us() - start_us;
+    if (judged->result.verdict == HISTORY_VIOLATED && has_registers(history) &&
+        judge->initial == NULL) {
+        judged_try_initial(judged, steps);
+    }
     (judge->json ? judged_print_json : judged_print)(judged);
     fflush(stdout);
     if (judge->plot != NULL && judged->result.verdict != HISTORY_VIOLATED) {
@@ -313,7 +392,7 @@ int cli_check_service(const struct cli_check *judge, const char *path, struct sp
     struct judged judged;
     int result = CLI_USAGE;
 
-    if (judged_read(&judged, path, text) &&
+    if (judged_read(&judged, path, text, judge->initial) &&
         (judge->export == NULL || judged_export(&judged, judge->export))) {
         result = judged_check(&judged, judge);
     }
@@ -388,9 +467,12 @@ static int judge_file(const struct cli_check *judge, const char *path)
                 "%s: this protocol cannot check client histories: its struct guest has no `judge` "
                 "function, and %s is not the history of a service\n",
                 guest->name, path);
-    } else if (judge->json || judge->steps != 0 || judge->export != NULL || judge->plot != NULL) {
-        cli_error(path, "--json, --steps, --plot and --export do not apply to a history in the "
-                        "protocol's own format");
+    } else if (judge->json || judge->steps != 0 || judge->export != NULL || judge->plot != NULL ||
+               judge->initial != NULL) {
+        cli_error(
+            path,
+            "--initial, --json, --steps, --plot and --export do not apply to a history in the "
+            "protocol's own format");
     } else {
         result = judge_own(guest, path, text);
     }
@@ -432,7 +514,7 @@ static int sim_judge_main(const struct cli_command *command, int argc, char **ar
 }
 
 static const struct cli_option judge_options[] = {CLI_CHECK_JSON, CLI_CHECK_STEPS, CLI_CHECK_EXPORT,
-                                                  CLI_CHECK_PLOT};
+                                                  CLI_CHECK_PLOT, CLI_CHECK_INITIAL};
 
 const struct cli_command cli_sim_check_service = {
     .name = "sim check",

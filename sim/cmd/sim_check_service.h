@@ -22,10 +22,15 @@
         "plot", 0, "OUT",                                                              \
             "for a service: draw a violation to OUT.svg or OUT.png (requires gnuplot)" \
     }
+#define CLI_CHECK_INITIAL                                                                \
+    {                                                                                    \
+        "initial", 0, "VALUE",                                                           \
+            "for a history from Jepsen: the first value of each register (default: nil)" \
+    }
 struct cli_check {
     bool json, strict;
-    uint64_t steps;            /* 0: the default */
-    const char *export, *plot; /* may be NULL */
+    uint64_t steps;                      /* 0: the default */
+    const char *export, *plot, *initial; /* may be NULL */
 };
 /* Apply one of the options above, by its name. Prints an error on failure. */
 bool cli_check_option(struct cli_check *judge, const char *name, const char *value);

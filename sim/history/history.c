@@ -59,9 +59,12 @@ uint32_t history_members(enum history_service service, enum history_function fun
 
 uint32_t history_members_in(const struct history_ops *history, enum history_function function)
 {
-    return history->named && function == HISTORY_APPEND
-               ? (uint32_t)(HISTORY_HAS_KEY | HISTORY_HAS_VALUE)
-               : history_members(history->service, function);
+    if (!history->named) {
+        return history_members(history->service, function);
+    }
+    return HISTORY_HAS_KEY |
+           (function == HISTORY_APPEND ? (uint32_t)HISTORY_HAS_VALUE
+                                       : history_members(history->service, function));
 }
 
 void history_ops_init(struct history_ops *history, struct mem *mem, enum history_service service)

@@ -114,10 +114,11 @@ struct history_ops {
     struct map names_by_hash;
     bool incomplete; /* an event could not be recorded, so every check is undecided */
 
-    /* A kv history from EDN. Its values are indexes of names, and it can append text to a key. It
-     * cannot be written to a file. */
+    /* A history from Jepsen. Its values are indexes of names, except in a counter. Any operation
+     * can have a key, and a kv history can append text to one. It cannot be written to a file. */
     bool named;
     bool registers;   /* its operations are called read and write */
+    bool mutex;       /* a lock without an owner, as a register: both operations are a cas */
     uint32_t initial; /* the name to show for the value 0 */
 };
 
@@ -195,7 +196,7 @@ void history_write_edn(const struct history_ops *history, struct bytes *out);
 
 enum history_look {
     HISTORY_LOOK_OTHER,
-    HISTORY_LOOK_SIMILAR, /* EDN, or a history without its header */
+    HISTORY_LOOK_SIMILAR, /* Jepsen's, or a history without its header */
     HISTORY_LOOK_HEADER   /* the file claims to be the history of a service */
 };
 /* Classify a file, in any encoding of base/encoding.h, by its first line. */
@@ -205,11 +206,15 @@ struct history_problem {
     uint32_t line, column; /* from 1 */
     char why[200];
 };
-/* Initialise `history` from the UTF-8 text of a file, in JSON lines or in Jepsen's EDN.
+/* Initialise `history` from the UTF-8 text of a file, in our format or one of Jepsen's.
  *
  * Errors: ERR_FORMAT, described in *problem; ERR_MEMORY; ERR_LONG past HISTORY_OPS_MAX.
  * Owns:   the caller calls history_ops_drop, also after an error. */
 enum err history_read(struct history_ops *history, struct mem *mem, struct span text,
                       struct history_problem *problem);
+/* Like history_read, but the registers of a `named` history begin with `initial`, unless that is
+ * empty. It is written as in EDN, and a bare word is a string. Other histories ignore it. */
+enum err history_read_from(struct history_ops *history, struct mem *mem, struct span text,
+                           struct span initial, struct history_problem *problem);
 
 #endif

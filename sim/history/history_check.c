@@ -189,6 +189,30 @@ static void check_explain_failed(struct check *check, struct history_result *res
     }
 }
 
+/* The anomalies of a register would speak of values. */
+static void check_explain_mutex(struct check *check, struct history_result *result)
+{
+    const struct history_ops *history = check->work.history;
+    bool acquires = history->ops[result->op].expected == 0;
+    struct history_finding finding = {"release of a free lock",
+                                      "$a succeeded, but too few acquires can precede it",
+                                      .ops = {result->op}};
+
+    for (uint32_t i = 0; acquires && i < check->violated.count; i++) {
+        uint32_t op = history->events[check->violated.events[i]];
+
+        if (op != result->op && history->ops[op].expected == 0 &&
+            history->ops[op].completed == check->violated.events[i] &&
+            history->ops[op].outcome == HISTORY_OK) {
+            finding = (struct history_finding){
+                "two holders", "$a succeeded after $b, but too few releases can precede it",
+                .ops = {result->op, op}};
+        }
+    }
+    check->work.explained = result;
+    history_report(&check->work, &finding);
+}
+
 static void check_explain(struct check *check, struct history_result *result)
 {
     struct history_work *work = &check->work;
@@ -204,6 +228,8 @@ static void check_explain(struct check *check, struct history_result *result)
         UINT64_MAX - work->steps > check->budget ? work->steps + check->budget : UINT64_MAX;
     if (history->ops[result->op].outcome == HISTORY_FAILED) {
         check_explain_failed(check, result);
+    } else if (history->mutex) {
+        check_explain_mutex(check, result);
     } else if (history->service == HISTORY_LOG || history->service == HISTORY_SET) {
         work->explained = result;
         (void)check_decide(check, check->violated, check->violated.count, &stuck);

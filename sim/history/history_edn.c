@@ -2,7 +2,8 @@
 
 /* history_edn.c - splits EDN into forms, without recursion or allocation. */
 
-#define EDN_DEPTH_MAX 64u
+#define EDN_DEPTH_MAX  64u
+#define EDN_LOOK_BYTES (1u << 20) /* a log begins with the set-up of the cluster */
 
 static bool edn_among(uint8_t c, const char *set)
 {
@@ -34,7 +35,7 @@ static bool edn_fail(struct edn_reader *in, const uint8_t *at, const char *wrong
 /* The next token. Of a collection, that is only its opening bracket. */
 static bool edn_token(struct edn_reader *in, struct edn_form *form)
 {
-    struct span rest = edn_skip(in->rest, ",");
+    struct span rest = edn_skip(in->rest, in->json ? ",:" : ",");
     size_t len = 1;
     uint8_t c;
 
@@ -138,7 +139,7 @@ bool edn_next(struct edn_reader *in, struct edn_form *form)
     return prefix != NULL && edn_fail(in, prefix, "a value must follow this #");
 }
 
-bool edn_is_history(struct span text)
+static bool edn_has_maps(struct span text)
 {
     text = edn_skip(text, ",([");
     if (text.len < 2) {
@@ -149,4 +150,63 @@ bool edn_is_history(struct span text)
         return text.len > 0 && text.at[0] == ':';
     }
     return text.at[0] == ';' || (text.at[0] == '#' && text.at[1] >= 'A');
+}
+
+/* Whether the first object has the members that Jepsen's operations have. */
+static bool edn_has_objects(struct span text)
+{
+    struct edn_reader in = {.rest = edn_skip(text, "["), .json = true};
+    struct edn_form name;
+    struct edn_form value;
+    bool has_f = false;
+    bool has_type = false;
+
+    if (!edn_token(&in, &name) || name.kind != EDN_MAP) {
+        return false;
+    }
+    while (edn_next(&in, &name) && edn_next(&in, &value)) {
+        has_f = has_f || span_is(name.text, "f");
+        has_type = has_type || span_is(name.text, "type");
+    }
+    return has_f && has_type;
+}
+
+struct span edn_find_operation(struct span line)
+{
+    static const char *const types[] = {":invoke", ":ok", ":fail", ":info"};
+    struct span last = {0};
+    uint64_t process;
+
+    for (struct span rest = edn_skip(line, ""); rest.len > 0; rest = edn_skip(rest, "")) {
+        struct span word = span_make(rest.at, 0);
+
+        while (word.len < rest.len && rest.at[word.len] > ' ') {
+            word.len++;
+        }
+        rest = edn_after(rest, word.len);
+        for (uint32_t i = 0; i < 4 && word.at[0] == ':'; i++) {
+            if (span_is(word, types[i]) &&
+                (span_is(last, ":nemesis") || text_parse_u64(last, &process) == ERR_OK)) {
+                return edn_after(line, (size_t)(last.at - line.at));
+            }
+        }
+        last = word;
+    }
+    return (struct span){0};
+}
+
+enum edn_format edn_format_of(struct span text)
+{
+    struct span start = edn_skip(text, "");
+
+    text.len = text.len < EDN_LOOK_BYTES ? text.len : EDN_LOOK_BYTES;
+    if (edn_has_maps(start)) {
+        return EDN_FORMAT_MAPS;
+    }
+    if (edn_has_objects(text)) {
+        return EDN_FORMAT_JSON;
+    }
+    return start.len > 0 && start.at[0] != '{' && edn_find_operation(text).len > 0
+               ? EDN_FORMAT_LINES
+               : EDN_FORMAT_NONE;
 }

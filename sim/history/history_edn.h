@@ -1,7 +1,7 @@
 /* history_edn.h - reads EDN in place, and Jepsen's histories from it.
  *
  * In a collection that the caller does not open, only strings and brackets are checked. Tags are
- * dropped, so a record reads as a map. */
+ * dropped, so a record reads as a map. JSON is EDN in which a colon is white space. */
 #ifndef SIM_HISTORY_HISTORY_EDN_H
 #define SIM_HISTORY_HISTORY_EDN_H
 
@@ -25,16 +25,27 @@ struct edn_form {
 };
 struct edn_reader {
     struct span rest;
+    bool json;
     const char *wrong; /* an error message, or NULL */
     const uint8_t *wrong_at;
 };
 /* The next form of `rest`; false at the end or on an error. */
 bool edn_next(struct edn_reader *in, struct edn_form *form);
-/* Whether the text begins like a history in EDN. */
-bool edn_is_history(struct span text);
+/* The part of a line of Jepsen's history.txt or log that is an operation, such as `3 :ok :read 5`.
+ * Empty if there is none. */
+struct span edn_find_operation(struct span line);
 
-/* history_jepsen.c: history_read for EDN. `history` is an empty kv history. */
-enum err history_read_jepsen(struct history_ops *history, struct span text,
+enum edn_format {
+    EDN_FORMAT_NONE,
+    EDN_FORMAT_MAPS,
+    EDN_FORMAT_JSON,
+    EDN_FORMAT_LINES
+};
+/* The form in which the text has a history from Jepsen, judged by its start. */
+enum edn_format edn_format_of(struct span text);
+
+/* history_jepsen.c: history_read_from for those formats. `history` is an empty kv history. */
+enum err history_read_jepsen(struct history_ops *history, struct span text, struct span initial,
                              struct history_problem *problem);
 
 #endif

@@ -2,18 +2,20 @@
 #include "base/json.h"
 #include "sim/history/history_edn.h"
 
-/* history_jepsen.c - turns Jepsen's operation maps into the events of a kv history.
+/* history_jepsen.c - turns Jepsen's operations into the events of a history. They are maps
+ * in EDN or JSON, or the lines of history.txt or of a log.
  *
  * A value becomes the index of its name. The name of a string is a quote and then its bytes, so
- * that "1" differs from 1. Name 0 is nil, the initial value.
+ * that "1" differs from 1. Name 0 is the initial value, which is usually nil.
  *
- * Source: knossos.history, knossos.model/CASRegister, jepsen.independent. */
+ * Source: knossos.history, knossos.model, jepsen.independent, jepsen.checker, jepsen.print. */
 
 #define JEPSEN_NAME_BYTES_MAX  (HISTORY_NAME_BYTES_MAX - 16u) /* leaves space for "process " */
 #define JEPSEN_VALUE_BYTES_MAX (1u << 20)
+#define JEPSEN_TYPES           ":type must be :invoke, :ok, :fail or :info"
 
 struct jepsen_map {
-    struct edn_form process, type, f, key, value, time;
+    struct edn_form process, type, f, key, value, time, client;
 };
 struct jepsen {
     struct history_ops *history;
@@ -21,7 +23,10 @@ struct jepsen {
     enum err err;
     const uint8_t *counted, *line_start;
     struct bytes client, key, value;
-    bool keyed;
+    struct bytes elements;
+    enum edn_format format;
+    struct edn_reader file, list; /* what remains of the file, and of a list of operations in it */
+    bool keyed, knows_keyed, has_initial;
 };
 
 static void jepsen_locate(struct jepsen *read, const uint8_t *at)
@@ -57,49 +62,149 @@ static bool jepsen_next(struct jepsen *read, struct edn_reader *in, struct edn_f
     return edn_next(in, form) || (in->wrong != NULL && jepsen_fail(read, in->wrong_at, in->wrong));
 }
 
-static bool jepsen_is(const struct edn_form *form, const char *word)
+/* A keyword is a string in JSON, with or without its colon. */
+static struct span jepsen_word(const struct edn_form *form)
 {
-    return form->kind == EDN_ATOM && span_is(form->text, word);
+    bool colon = form->text.len > 0 && form->text.at[0] == ':';
+
+    return form->kind == EDN_ATOM || form->kind == EDN_STRING
+               ? span_make(form->text.at + colon, form->text.len - colon)
+               : (struct span){0};
 }
 
-static bool jepsen_members(struct jepsen *read, struct span text, struct jepsen_map *map)
+/* Whether the form is one of the words, which are separated by blanks. _ counts as -. */
+static bool jepsen_is(const struct edn_form *form, const char *words)
 {
-    static const char *const names[] = {":process", ":type", ":f", ":key", ":value", ":time"};
-    struct edn_form *members[] = {&map->process, &map->type,  &map->f,
-                                  &map->key,     &map->value, &map->time};
-    struct edn_reader in = {.rest = text};
+    struct span word = jepsen_word(form);
+
+    while (word.len > 0) {
+        size_t at = 0;
+
+        while (at < word.len && words[at] > ' ' &&
+               words[at] == (word.at[at] == '_' ? '-' : (char)word.at[at])) {
+            at++;
+        }
+        if (at == word.len && words[at] <= ' ') {
+            return true;
+        }
+        while (words[at] > ' ') {
+            at++;
+        }
+        word.len = words[at] == 0 ? 0 : word.len;
+        words += at + 1;
+    }
+    return false;
+}
+
+static struct edn_reader jepsen_open(const struct jepsen *read, const struct edn_form *form)
+{
+    return (struct edn_reader){.rest = form->text, .json = read->format == EDN_FORMAT_JSON};
+}
+
+/* `names` and `members` end with NULL. */
+static bool jepsen_members(struct jepsen *read, const struct edn_form *map,
+                           const char *const *names, struct edn_form *const *members)
+{
+    struct edn_reader in = jepsen_open(read, map);
     struct edn_form name = {0};
     struct edn_form value = {0};
 
     while (jepsen_next(read, &in, &name)) {
+        uint32_t i = 0;
+
         if (!jepsen_next(read, &in, &value)) {
             return jepsen_fail(read, name.start, "this map has a key without a value");
         }
-        for (uint32_t i = 0; i < ARRAY_COUNT(names); i++) {
-            if (!jepsen_is(&name, names[i])) {
-                continue;
-            }
-            if (members[i]->kind != EDN_ABSENT) {
-                return jepsen_fail(read, name.start, "this key appears twice in the map");
-            }
+        while (names[i] != NULL && !jepsen_is(&name, names[i])) {
+            i++;
+        }
+        if (members[i] != NULL && members[i]->kind != EDN_ABSENT) {
+            return jepsen_fail(read, name.start, "this key appears twice in the map");
+        }
+        if (members[i] != NULL) {
             *members[i] = value;
         }
     }
     return read->err == ERR_OK;
 }
 
+/* ---- the next operation of a client; false at the end or on an error ---- */
+
+/* Other lines are skipped: a log has many, and an error can span several. */
+static bool jepsen_next_line(struct jepsen *read, struct jepsen_map *map)
+{
+    struct span *rest = &read->file.rest;
+
+    while (read->err == ERR_OK && rest->len > 0) {
+        const uint8_t *end = memchr(rest->at, '\n', rest->len);
+        struct span line = span_make(rest->at, end == NULL ? rest->len : (size_t)(end - rest->at));
+        struct edn_reader in = {.rest = edn_find_operation(line)};
+
+        *rest =
+            span_make(rest->at + line.len + (end != NULL), rest->len - line.len - (end != NULL));
+        if (in.rest.len == 0) {
+            in.rest = line;
+            if (edn_next(&in, &map->process) && line.at[0] >= '0' && line.at[0] <= '9' &&
+                edn_next(&in, &map->type) && *map->type.start == ':') {
+                return jepsen_fail(read, map->type.start, JEPSEN_TYPES);
+            }
+            continue;
+        }
+        jepsen_locate(read, in.rest.at);
+        if (jepsen_next(read, &in, &map->process) && jepsen_next(read, &in, &map->type) &&
+            !jepsen_is(&map->process, "nemesis") && jepsen_next(read, &in, &map->f) &&
+            jepsen_is(&map->type, "invoke ok") && !jepsen_next(read, &in, &map->value)) {
+            return jepsen_fail(read, NULL, "this line has no value; it may be truncated");
+        }
+        return read->err == ERR_OK;
+    }
+    return false;
+}
+
+static bool jepsen_next_map(struct jepsen *read, struct jepsen_map *map)
+{
+    static const char *const names[] = {"process", "type", "f",      "key",
+                                        "value",   "time", "client", NULL};
+    struct edn_form *const members[] = {&map->process, &map->type, &map->f,      &map->key,
+                                        &map->value,   &map->time, &map->client, NULL};
+    struct edn_form form = {0};
+
+    *map = (struct jepsen_map){0};
+    if (read->format == EDN_FORMAT_LINES) {
+        return jepsen_next_line(read, map);
+    }
+    while (!jepsen_next(read, &read->list, &form)) {
+        if (!jepsen_next(read, &read->file, &form)) {
+            return false;
+        }
+        if (form.kind != EDN_LIST) {
+            break;
+        }
+        read->list = jepsen_open(read, &form);
+    }
+    jepsen_locate(read, form.start);
+    return form.kind == EDN_MAP
+               ? jepsen_members(read, &form, names, members)
+               : jepsen_fail(read, NULL,
+                             "expected a map such as {:process 0, :type :invoke, :f :read}");
+}
+
+/* ---- values ---- */
+
 /* Append the name of a scalar. Equal values get equal names: 1, +1 and 1N are the same. */
 static bool jepsen_name(struct jepsen *read, const struct edn_form *form, struct bytes *out)
 {
     bool value = out == &read->value;
-    struct span text = form->kind == EDN_ABSENT ? span_text("nil") : form->text;
+    bool null =
+        read->format == EDN_FORMAT_JSON && form->kind == EDN_ATOM && span_is(form->text, "null");
+    struct span text = form->kind == EDN_ABSENT || null ? span_text("nil") : form->text;
     struct span digits = text;
     int64_t number = 0;
 
     if (form->kind > EDN_STRING) {
         return jepsen_fail(read, form->start,
-                           "expected a number, a string, a keyword or nil; only registers and "
-                           "key-value stores with such values can be checked");
+                           "expected a number, a string, a keyword or nil; Knossos can check a "
+                           "model with other values");
     }
     if (text.len > (value ? JEPSEN_VALUE_BYTES_MAX : JEPSEN_NAME_BYTES_MAX)) {
         return jepsen_fail(read, form->start,
@@ -132,67 +237,257 @@ static bool jepsen_value(struct jepsen *read, const struct edn_form *form, int64
     return read->err == ERR_OK;
 }
 
-static bool jepsen_pair(const struct edn_form *form, struct edn_form pair[2])
+/* The number of items in a list, of which the first three go to `items`; at most 4. */
+static uint32_t jepsen_items(const struct jepsen *read, const struct edn_form *form,
+                             struct edn_form items[4])
 {
-    struct edn_reader in = {.rest = form->text};
-    struct edn_form third;
+    struct edn_reader in = jepsen_open(read, form);
+    uint32_t count = 0;
 
-    return form->kind == EDN_LIST && edn_next(&in, &pair[0]) && edn_next(&in, &pair[1]) &&
-           !edn_next(&in, &third);
+    while (form->kind == EDN_LIST && count < 4 && edn_next(&in, &items[count])) {
+        count++;
+    }
+    return count;
 }
+
+static bool jepsen_number(struct jepsen *read, const struct edn_form *form, int64_t *value)
+{
+    bytes_clear(&read->value);
+    return (form->kind == EDN_ATOM && jepsen_name(read, form, &read->value) &&
+            text_parse_i64(bytes_span(&read->value), value) == ERR_OK) ||
+           jepsen_fail(read, form->start, "the values of a counter must be 64-bit integers");
+}
+
+static bool jepsen_elements(struct jepsen *read, const struct edn_form *form)
+{
+    struct edn_reader in = jepsen_open(read, form);
+    struct edn_form item = {0};
+    int64_t value;
+
+    bytes_clear(&read->elements);
+    if (form->kind != EDN_LIST && form->kind != EDN_SET) {
+        return jepsen_is(form, "nil null") ||
+               jepsen_fail(read, form->start, "a read of a set must return a collection");
+    }
+    while (jepsen_next(read, &in, &item) && jepsen_value(read, &item, &value)) {
+        bytes_raw(&read->elements, &value, sizeof(value));
+    }
+    read->err = read->elements.failed ? ERR_MEMORY : read->err;
+    return read->err == ERR_OK;
+}
+
+/* ---- the kind of history ---- */
+
+enum jepsen_kind {
+    JEPSEN_READS, /* any kind but a mutex */
+    JEPSEN_KV,
+    JEPSEN_MUTEX,
+    JEPSEN_ADDS, /* a set or a counter */
+    JEPSEN_OTHER
+};
+static const struct jepsen_function {
+    const char *words;
+    enum jepsen_kind kind;
+    enum history_function function;
+    const char *advice;
+} jepsen_functions[] = {
+    {"read r get", JEPSEN_READS, .function = HISTORY_GET},
+    {"write w put set", JEPSEN_KV, .function = HISTORY_PUT},
+    {"cas cas! compare-and-set compare-and-swap compareAndSet compareAndSwap", JEPSEN_KV,
+     .function = HISTORY_CAS},
+    {"append", JEPSEN_KV, .function = HISTORY_APPEND},
+    {"acquire lock release unlock", JEPSEN_MUTEX, .function = HISTORY_CAS},
+    {"add", JEPSEN_ADDS, .function = HISTORY_ADD},
+    {"txn", JEPSEN_OTHER, .advice = "transactions, which Elle checks"},
+    {"enqueue dequeue drain", JEPSEN_OTHER,
+     .advice = "a queue, which Jepsen's checker/total-queue checks"},
+    {"transfer", JEPSEN_OTHER, .advice = "a bank, which jepsen.tests.bank checks"},
+    {"send poll assign subscribe", JEPSEN_OTHER,
+     .advice = "Kafka-style logs, which jepsen.tests.kafka checks"},
+    {"generate", JEPSEN_OTHER, .advice = "unique IDs, which Jepsen's checker/unique-ids checks"},
+    {"broadcast", JEPSEN_OTHER, .advice = "a broadcast, which Jepsen's checker/set-full checks"},
+    {NULL, JEPSEN_OTHER, .advice = "another kind, for which Knossos needs a model of your own"},
+};
+
+static const struct jepsen_function *jepsen_look_up(const struct edn_form *f)
+{
+    const struct jepsen_function *found = jepsen_functions;
+
+    while (found->words != NULL && !jepsen_is(f, found->words)) {
+        found++;
+    }
+    return found;
+}
+
+static bool jepsen_refuse(struct jepsen *read, const struct edn_form *f, const char *advice)
+{
+    struct span word = jepsen_word(f);
+    char room[sizeof(read->problem->why)];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    text_str(&why, ":f must be an operation of a register, mutex, set or counter, but :");
+    text_quoted(&why, span_make(word.at, word.len < 24 ? word.len : 24));
+    text_format(&why, " belongs to a history of %s", advice);
+    return jepsen_fail(read, f->start, f->kind == EDN_ABSENT ? ":f is missing" : room);
+}
+
+/* The first operation that is not a read gives the kind. After an add, the first result does. */
+static void jepsen_classify(struct jepsen *read)
+{
+    struct history_problem problem = {0};
+    struct jepsen ahead = *read;
+    struct history_ops *history = read->history;
+    struct jepsen_map map;
+    struct edn_form items[4] = {0};
+    bool tuples = false;
+
+    ahead.problem = &problem; /* the second pass reports the errors, in their order */
+    while (jepsen_next_map(&ahead, &map)) {
+        const struct jepsen_function *found = jepsen_look_up(&map.f);
+
+        if (jepsen_is(&map.process, "nemesis") ||
+            (found->kind != JEPSEN_READS && !jepsen_is(&map.type, "invoke"))) {
+            continue;
+        }
+        if (found->kind == JEPSEN_OTHER) {
+            jepsen_refuse(read, &map.f, found->advice);
+        }
+        if (found->kind == JEPSEN_ADDS) {
+            history->service = HISTORY_SET;
+            tuples = map.key.kind == EDN_ABSENT && jepsen_items(read, &map.value, items) == 2;
+            read->keyed = tuples || map.key.kind != EDN_ABSENT;
+            read->knows_keyed = true;
+        } else if (found->kind != JEPSEN_READS) {
+            history->mutex = found->kind == JEPSEN_MUTEX && history->service == HISTORY_KV;
+            return;
+        } else if (history->service == HISTORY_SET && jepsen_is(&map.type, "ok")) {
+            map.value = tuples && jepsen_items(read, &map.value, items) == 2 ? items[1] : map.value;
+            if (!jepsen_is(&map.value, "nil null")) {
+                history->service = map.value.kind == EDN_ATOM ? HISTORY_COUNTER : HISTORY_SET;
+                return;
+            }
+        }
+    }
+}
+
+/* ---- events ---- */
 
 static bool jepsen_function(struct jepsen *read, const struct edn_form *f,
                             struct history_call *call)
 {
-    if (jepsen_is(f, ":read") || jepsen_is(f, ":write")) {
-        call->function = jepsen_is(f, ":read") ? HISTORY_GET : HISTORY_PUT;
-    } else if (jepsen_is(f, ":cas")) {
-        call->function = HISTORY_CAS;
-    } else if (jepsen_is(f, ":get") || jepsen_is(f, ":put") || jepsen_is(f, ":append")) {
-        call->function = jepsen_is(f, ":get")   ? HISTORY_GET
-                         : jepsen_is(f, ":put") ? HISTORY_PUT
-                                                : HISTORY_APPEND;
-        read->history->registers = false;
-    } else {
-        return jepsen_fail(read, f->start,
-                           ":f must be :read, :write, :cas, :get, :put or :append; only registers "
-                           "and key-value stores can be checked");
+    const struct jepsen_function *found = jepsen_look_up(f);
+    struct history_ops *history = read->history;
+    enum jepsen_kind kind = history->mutex                   ? JEPSEN_MUTEX
+                            : history->service == HISTORY_KV ? JEPSEN_KV
+                                                             : JEPSEN_ADDS;
+
+    if (found->kind != kind && (found->kind != JEPSEN_READS || kind == JEPSEN_MUTEX)) {
+        return jepsen_refuse(read, f,
+                             found->advice != NULL ? found->advice
+                                                   : "another kind than the earlier operations");
     }
+    if (found->function == HISTORY_APPEND && read->has_initial) {
+        return jepsen_fail(read, f->start, "a history with :append cannot have an initial value");
+    }
+    call->function =
+        kind == JEPSEN_ADDS && found->kind == JEPSEN_READS ? HISTORY_READ : found->function;
+    history->registers =
+        history->registers && kind != JEPSEN_ADDS && !jepsen_is(f, "get put append");
     return true;
 }
 
-/* Read the key and the values. The value of a read goes to call->value too. */
-static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct history_call *call)
+/* Move a key in the value to map->key, and the two values of a cas to `pair`. */
+static bool jepsen_unpack(struct jepsen *read, struct jepsen_map *map, bool cas,
+                          struct edn_form pair[2])
 {
+    static const char *const names[] = {"key k", "value v", "from old expected expect", "to new",
+                                        NULL};
+    struct edn_form items[4] = {0};
+    struct edn_form *const members[] = {&items[0], &items[1], &pair[0], &pair[1], NULL};
+    bool keyless =
+        map->key.kind == EDN_ABSENT && (read->history->service != HISTORY_SET || read->keyed);
+    uint32_t count = jepsen_items(read, &map->value, items);
+
+    if (map->value.kind == EDN_MAP && !jepsen_members(read, &map->value, names, members)) {
+        return false;
+    }
+    if (keyless && (map->value.kind == EDN_MAP ? items[0].kind != EDN_ABSENT
+                    : cas ? count == 3 || (count == 2 && items[1].kind == EDN_LIST)
+                          : count == 2)) {
+        map->key = items[0];
+        map->value = items[1];
+    }
+    if (!cas || (pair[0].kind != EDN_ABSENT && pair[1].kind != EDN_ABSENT)) {
+        return true;
+    }
+    if (count == 3 && keyless) {
+        pair[0] = items[1];
+        pair[1] = items[2];
+        return true;
+    }
+    count = jepsen_items(read, &map->value, items);
+    pair[0] = items[0];
+    pair[1] = items[1];
+    return count == 2 ||
+           jepsen_fail(read, map->value.start, "the value of :cas must be [expected new]");
+}
+
+/* Read the key and the values. The result of a read goes to call->value or read->elements. A read
+ * may name its key only at its end, and any operation only at its start, in `invoked`. */
+static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct history_call *call,
+                             const struct history_op *invoked)
+{
+    struct history_ops *history = read->history;
+    bool reads = call->function == HISTORY_GET || call->function == HISTORY_READ;
+    bool bare = invoked != NULL && !reads && map->value.kind == EDN_ABSENT;
     struct edn_form pair[2] = {0};
 
-    if (map->key.kind == EDN_ABSENT && jepsen_pair(&map->value, pair) &&
-        (call->function != HISTORY_CAS || pair[1].kind == EDN_LIST)) {
-        map->key = pair[0];
-        map->value = pair[1];
+    bytes_clear(&read->key);
+    if (!jepsen_unpack(read, map, call->function == HISTORY_CAS && !history->mutex && !bare,
+                       pair) ||
+        (map->key.kind != EDN_ABSENT && !jepsen_name(read, &map->key, &read->key))) {
+        return false;
     }
-    if (read->history->op_count > 0 && read->keyed != (map->key.kind != EDN_ABSENT)) {
+    call->key = read->key.len > 0 ? bytes_span(&read->key)
+                : invoked != NULL ? history_name(history, invoked->key)
+                                  : span_text("");
+    if (reads && invoked == NULL) {
+        return true;
+    }
+    if (read->knows_keyed && read->keyed != (call->key.len > 0)) {
         return jepsen_fail(read, map->value.start,
                            "either all operations or none must have a key, as :key or as "
                            ":value [key value]");
     }
-    read->keyed = map->key.kind != EDN_ABSENT;
-    bytes_clear(&read->key);
-    if (read->keyed && !jepsen_name(read, &map->key, &read->key)) {
-        return false;
+    read->keyed = call->key.len > 0;
+    read->knows_keyed = true;
+    if (history->mutex) {
+        bool acquires = jepsen_is(&map->f, "acquire lock");
+
+        *(acquires ? &call->value : &call->expected) = history_intern(history, span_text("locked"));
+        return invoked == NULL ||
+               !jepsen_is(&map->value, map->client.kind == EDN_ABSENT ? "false" : "0 1") ||
+               jepsen_fail(read, map->value.start,
+                           "a mutex has no results, and a refusal must have the type :fail; for "
+                           "a lock of the simulator, check the history in JSON lines");
     }
-    call->key = read->keyed ? bytes_span(&read->key) : span_text("");
+    if (bare) {
+        call->expected = invoked->expected;
+        call->value = invoked->value;
+        return true;
+    }
     if (call->function == HISTORY_APPEND && map->value.kind != EDN_STRING) {
-        return jepsen_fail(read, map->value.start, "the value of :append must be a string");
+        return jepsen_fail(read, map->value.start,
+                           "the value of :append must be a string; Elle checks appends to lists");
     }
-    if (call->function != HISTORY_CAS) {
-        return jepsen_value(read, &map->value, &call->value);
+    if (call->function == HISTORY_CAS) {
+        return jepsen_value(read, &pair[0], &call->expected) &&
+               jepsen_value(read, &pair[1], &call->value);
     }
-    if (!jepsen_pair(&map->value, pair)) {
-        return jepsen_fail(read, map->value.start, "the value of :cas must be [expected new]");
-    }
-    return jepsen_value(read, &pair[0], &call->expected) &&
-           jepsen_value(read, &pair[1], &call->value);
+    return history->service == HISTORY_COUNTER ? jepsen_number(read, &map->value, &call->value)
+           : call->function == HISTORY_READ    ? jepsen_elements(read, &map->value)
+                                               : jepsen_value(read, &map->value, &call->value);
 }
 
 /* After :fail and :info, clients put anything into :value, so only the invocation counts. */
@@ -200,24 +495,33 @@ static void jepsen_complete(struct jepsen *read, struct jepsen_map *map, struct 
                             uint32_t open)
 {
     struct history_op *op = &read->history->ops[open];
-    struct history_reply reply = {.outcome = jepsen_is(&map->type, ":ok")     ? HISTORY_OK
-                                             : jepsen_is(&map->type, ":fail") ? HISTORY_FAILED
-                                                                              : HISTORY_UNKNOWN,
+    struct history_reply reply = {.outcome = jepsen_is(&map->type, "ok")     ? HISTORY_OK
+                                             : jepsen_is(&map->type, "fail") ? HISTORY_FAILED
+                                                                             : HISTORY_UNKNOWN,
                                   .time_us = call->time_us};
+    bool reads = op->function == HISTORY_GET || op->function == HISTORY_READ;
     bool ok = reply.outcome == HISTORY_OK;
 
-    if (!jepsen_function(read, &map->f, call) || (ok && !jepsen_arguments(read, map, call))) {
+    if (!jepsen_function(read, &map->f, call) || (ok && !jepsen_arguments(read, map, call, op))) {
+        return;
+    }
+    if (ok && reads && history_name(read->history, op->key).len == 0) {
+        op->key = history_intern(read->history, call->key);
+    }
+    if (op->key == HISTORY_NONE) {
+        read->err = ERR_MEMORY;
         return;
     }
     if (op->function != call->function ||
         (ok && (!span_equal(history_name(read->history, op->key), call->key) ||
-                op->expected != call->expected ||
-                (op->function != HISTORY_GET && op->value != call->value)))) {
+                op->expected != call->expected || (!reads && op->value != call->value)))) {
         jepsen_fail(read, NULL,
                     "the operation or its arguments differ from those that this process invoked");
         return;
     }
     reply.result = op->function == HISTORY_CAS ? op->expected : call->value;
+    reply.values = (const int64_t *)(const void *)read->elements.at;
+    reply.value_count = (uint32_t)(read->elements.len / sizeof(int64_t));
     op->completed_line = read->problem->line;
     read->err = history_complete(read->history, open, &reply);
 }
@@ -226,23 +530,24 @@ static void jepsen_event(struct jepsen *read, struct jepsen_map *map)
 {
     struct history_call call = {.client = bytes_span(&read->client)};
     uint32_t op = history_open_op(read->history, call.client);
-    bool info = jepsen_is(&map->type, ":info");
+    bool info = jepsen_is(&map->type, "info");
 
     /* Times are only shown, so one that is not a count of nanoseconds is left out. */
     if (map->time.kind == EDN_ATOM && text_parse_u64(map->time.text, &call.time_us) == ERR_OK) {
         call.time_us /= 1000;
     }
-    if (jepsen_is(&map->type, ":invoke")) {
+    if (jepsen_is(&map->type, "invoke")) {
         if (op != HISTORY_NONE) {
             jepsen_fail(read, NULL, "this process's previous operation has not completed");
-        } else if (jepsen_function(read, &map->f, &call) && jepsen_arguments(read, map, &call)) {
+        } else if (jepsen_function(read, &map->f, &call) &&
+                   jepsen_arguments(read, map, &call, NULL)) {
             read->err = history_invoke(read->history, &call, &op);
         }
         if (read->err == ERR_OK) {
             read->history->ops[op].invoked_line = read->problem->line;
         }
-    } else if (!info && !jepsen_is(&map->type, ":ok") && !jepsen_is(&map->type, ":fail")) {
-        jepsen_fail(read, map->type.start, ":type must be :invoke, :ok, :fail or :info");
+    } else if (!info && !jepsen_is(&map->type, "ok fail")) {
+        jepsen_fail(read, map->type.start, JEPSEN_TYPES);
     } else if (op != HISTORY_NONE) {
         jepsen_complete(read, map, &call, op);
     } else if (!info) { /* an :info on its own is a log message */
@@ -250,21 +555,15 @@ static void jepsen_event(struct jepsen *read, struct jepsen_map *map)
     }
 }
 
-static void jepsen_operation(struct jepsen *read, const struct edn_form *form)
+static void jepsen_operation(struct jepsen *read, struct jepsen_map *map)
 {
-    struct jepsen_map map = {0};
-
-    jepsen_locate(read, form->start);
-    if (form->kind != EDN_MAP) {
-        jepsen_fail(read, NULL, "expected a map such as {:process 0, :type :invoke, :f :read}");
-    } else if (jepsen_members(read, form->text, &map) && !jepsen_is(&map.process, ":nemesis")) {
-        bytes_clear(&read->client);
-        bytes_raw(&read->client, "process ", strlen("process "));
-        if (map.process.kind == EDN_ABSENT) {
-            jepsen_fail(read, NULL, ":process is missing");
-        } else if (jepsen_name(read, &map.process, &read->client)) {
-            jepsen_event(read, &map);
-        }
+    bytes_clear(&read->client);
+    bytes_raw(&read->client, "process ", strlen("process "));
+    if (map->process.kind == EDN_ABSENT) {
+        jepsen_fail(read, NULL, ":process is missing");
+    } else if (!jepsen_is(&map->process, "nemesis") &&
+               jepsen_name(read, &map->process, &read->client)) {
+        jepsen_event(read, map);
     }
 }
 
@@ -273,7 +572,7 @@ static void jepsen_merge_empty(struct history_ops *history)
 {
     uint32_t empty = history_find_name(history, span_text("\""));
 
-    if (history->registers || empty == HISTORY_NONE) {
+    if (history->registers || history->service != HISTORY_KV || empty == HISTORY_NONE) {
         return;
     }
     history->initial = empty;
@@ -286,38 +585,62 @@ static void jepsen_merge_empty(struct history_ops *history)
     }
 }
 
-enum err history_read_jepsen(struct history_ops *history, struct span text,
+/* Make it name 0. */
+static void jepsen_set_initial(struct jepsen *read, struct span initial)
+{
+    struct edn_reader in = {.rest = initial};
+    struct edn_form form = {EDN_STRING, read->counted, initial};
+    struct edn_form token;
+    int64_t value;
+
+    if (initial.len == 0) {
+        form.kind = EDN_ABSENT;
+    } else if (edn_next(&in, &token) && in.rest.len == 0 && token.kind <= EDN_STRING &&
+               (token.kind == EDN_STRING || strchr(":+-0123456789", initial.at[0]) != NULL ||
+                jepsen_is(&token, "nil null true false"))) {
+        form.kind = token.kind == EDN_ATOM && jepsen_is(&token, "null") ? EDN_ABSENT : token.kind;
+        form.text = token.text;
+    }
+    read->has_initial = initial.len > 0;
+    if (!jepsen_value(read, &form, &value) && read->err == ERR_FORMAT) {
+        read->err = ERR_OK;
+        jepsen_fail(read, NULL, "the initial value has an invalid escape");
+    }
+}
+
+enum err history_read_jepsen(struct history_ops *history, struct span text, struct span initial,
                              struct history_problem *problem)
 {
-    struct jepsen read = {
-        .history = history, .problem = problem, .counted = text.at, .line_start = text.at};
-    struct edn_reader in = {.rest = text};
-    struct edn_form form = {0};
+    struct jepsen read = {.history = history,
+                          .problem = problem,
+                          .counted = text.at,
+                          .line_start = text.at,
+                          .format = edn_format_of(text)};
+    struct bytes *const buffers[] = {&read.client, &read.key, &read.value, &read.elements};
+    struct jepsen_map map;
     bool any = false;
 
     problem->line = 1;
     history->named = true;
     history->registers = true;
-    read.err = history_intern(history, span_text("nil")) == 0 ? ERR_OK : ERR_MEMORY;
-    bytes_init(&read.client, history->mem);
-    bytes_init(&read.key, history->mem);
-    bytes_init(&read.value, history->mem);
-    while (jepsen_next(&read, &in, &form)) {
-        struct edn_reader items = {.rest = form.text};
-        bool list = form.kind == EDN_LIST;
-
-        for (bool more = !list || jepsen_next(&read, &items, &form); more;
-             more = list && jepsen_next(&read, &items, &form)) {
-            jepsen_operation(&read, &form);
-            any = true;
-        }
+    read.file = jepsen_open(&read, &(struct edn_form){.text = text});
+    for (uint32_t i = 0; i < ARRAY_COUNT(buffers); i++) {
+        bytes_init(buffers[i], history->mem);
+    }
+    jepsen_set_initial(&read, initial);
+    jepsen_classify(&read);
+    while (jepsen_next_map(&read, &map)) {
+        jepsen_operation(&read, &map);
+        any = true;
     }
     if (!any) {
         jepsen_fail(&read, NULL, "the file has no operations");
     }
-    jepsen_merge_empty(history);
-    bytes_drop(&read.client);
-    bytes_drop(&read.key);
-    bytes_drop(&read.value);
+    if (!read.has_initial) {
+        jepsen_merge_empty(history);
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(buffers); i++) {
+        bytes_drop(buffers[i]);
+    }
     return read.err;
 }

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 /* history_read.c - reads a history from JSON lines (docs/formats/service-history.md). It
- * passes EDN on to history_jepsen.c. */
+ * passes Jepsen's formats on to history_jepsen.c. */
 
 #define READ_HEADER_BYTES_MAX 4096u
 
@@ -393,6 +393,9 @@ enum history_look history_look_at(struct span text, struct mem *scratch)
     struct span line;
     uint32_t number = 0;
 
+    if (edn_format_of(text) == EDN_FORMAT_LINES) { /* the first operation may come late */
+        return HISTORY_LOOK_SIMILAR;
+    }
     if (text.len > READ_HEADER_BYTES_MAX) {
         text.len = READ_HEADER_BYTES_MAX;
     }
@@ -403,7 +406,7 @@ enum history_look history_look_at(struct span text, struct mem *scratch)
         bytes_clear(&room);
         (void)encoding_plain(&text, &room);
     }
-    if (edn_is_history(text)) {
+    if (edn_format_of(text) != EDN_FORMAT_NONE) {
         look = HISTORY_LOOK_SIMILAR;
     } else if (read_next_line(&text, &number, &line)) {
         look = read_look_at_line(line);
@@ -415,13 +418,19 @@ enum history_look history_look_at(struct span text, struct mem *scratch)
 enum err history_read(struct history_ops *history, struct mem *mem, struct span text,
                       struct history_problem *problem)
 {
+    return history_read_from(history, mem, text, (struct span){0}, problem);
+}
+
+enum err history_read_from(struct history_ops *history, struct mem *mem, struct span text,
+                           struct span initial, struct history_problem *problem)
+{
     struct read read = {.history = history, .problem = problem};
     bool header = true;
 
     history_ops_init(history, mem, HISTORY_KV);
     *problem = (struct history_problem){0};
-    if (edn_is_history(text)) {
-        return history_read_jepsen(history, text, problem);
+    if (edn_format_of(text) != EDN_FORMAT_NONE) {
+        return history_read_jepsen(history, text, initial, problem);
     }
     text_init(&read.why, problem->why, sizeof(problem->why));
     bytes_init(&read.client, mem);

@@ -43,7 +43,7 @@ bool history_texts_make(struct history_work *work)
     const struct history_ops *history = work->history;
     struct history_texts *texts = &work->texts;
 
-    if (!history->named || history->registers) {
+    if (!history->named || history->registers || history->service != HISTORY_KV) {
         return true;
     }
     texts->count = 1;

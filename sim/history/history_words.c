@@ -1,8 +1,6 @@
 #include "base/ensure.h"
 #include "sim/history/history_in.h"
 
-#include <inttypes.h>
-
 /* history_words.c - puts operations and results into sentences. */
 
 #define WORDS_VALUES_SHOWN 4u  /* of a longer list, only the last ones are shown */
@@ -29,7 +27,7 @@ static void words_value(const struct history_ops *history, const char *before, i
                         struct text *text)
 {
     text_str(text, before);
-    if (history->named) {
+    if (history->named && history->service != HISTORY_COUNTER) {
         words_name(history, value == 0 ? history->initial : (uint32_t)value, text);
     } else {
         text_i64(text, value);
@@ -44,7 +42,8 @@ static void words_time(uint64_t time_us, struct text *text)
     text_char(text, 's');
 }
 
-static void words_values(const struct history_op *op, struct text *text)
+static void words_values(const struct history_ops *history, const struct history_op *op,
+                         struct text *text)
 {
     uint32_t first = op->value_count > WORDS_VALUES_SHOWN ? op->value_count - 2 : 0;
 
@@ -53,7 +52,7 @@ static void words_values(const struct history_op *op, struct text *text)
         text_format(text, "%u values, then ", first);
     }
     for (uint32_t i = first; i < op->value_count; i++) {
-        text_format(text, "%s%" PRId64, i == first ? "" : " ", op->values[i]);
+        words_value(history, i == first ? "" : " ", op->values[i], text);
     }
     text_char(text, ']');
 }
@@ -68,6 +67,10 @@ static void words_op(const struct history_ops *history, uint32_t index, uint32_t
 
     if (history->registers && op->function != HISTORY_CAS) {
         function = op->function == HISTORY_GET ? "read" : "write";
+    }
+    if (history->mutex) {
+        function = op->expected == 0 ? "acquire" : "release";
+        members &= HISTORY_HAS_KEY;
     }
     words_name(history, op->client, text);
     text_format(text, " %s", function);
@@ -91,7 +94,7 @@ static void words_op(const struct history_ops *history, uint32_t index, uint32_t
                (!history->named || op->function != HISTORY_CAS)) {
         words_value(history, " -> ", op->result, text);
     } else if ((members & HISTORY_HAS_VALUES) != 0) {
-        words_values(op, text);
+        words_values(history, op, text);
     }
 }
 

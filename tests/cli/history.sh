@@ -111,6 +111,71 @@ refused_edn "6s/5/$(printf '%070d' 0 | tr 0 '[')/" '6:.*nested more than 64'
 edn 0 invoke write "\"$(printf '%01048577d' 0)\"" >wrong.edn
 expect 2 'wrong.edn:1:.*limit of 1 MiB' check wrong.edn
 
+# history.txt, a log, and JSON as a list or in lines
+txt() { printf '%s\t:%s\t:%s\t%s\r\n' "$@"; }
+txt 0 invoke write 7 0 ok write 7 :nemesis info start '"cut [' 1 invoke cas '[7 8]' 1 info cas '[7 8]	timed "out' \
+    2 invoke read nil 2 ok read 8 2 invoke read nil 2 ok read 7 >history.txt
+expect 1 '^history.txt:9: linearizable: ' check history.txt
+{ seq -f 'INFO [12:00:01,062] jepsen.db: step %g' 200; sed '$d; s/^/INFO  jepsen.util - /; s/\t/  /g' history.txt; } >jepsen.log
+expect 0 '^jepsen.log holds kv, 4 operations (2 ok, 0 failed, 2 unknown)' check jepsen.log
+sed '7s/:ok/:okay/' history.txt >wrong.txt
+expect 2 'wrong.txt:7:.*:type must be' check wrong.txt
+sed '7s/8//' history.txt >wrong.txt
+expect 2 'wrong.txt:7:.*has no value' check wrong.txt
+json() { printf '{"process":%s, "type" : "%s","f":"%s","value":%s}\n' "$@"; }
+json 0 invoke cas '[null,"a:b"]' 0 ok cas '[null,"a:b"]' '"nemesis"' info kill '{"n":1}' 1 invoke read null 1 :ok read '"a:b"' >lines.json
+expect 0 '^lines.json holds kv, 2 operations' check lines.json
+{ echo '['; sed '$s/"a:b"/null/; $!s/$/,/; s/,"f"/,\n"f"/' lines.json; echo ']'; } >list.json
+expect 1 '^list.json:10: linearizable: stale read' check list.json
+
+# the spellings of a cas and of a key
+for cas in 'compare-and-set [:k [1 2]]' 'compare_and_swap [:k 1 2]' 'cas {:key :k, :from 1, :to 2}' 'cas [1 2], :key :k' \
+    'cas {:old 1, :new 2}, :key :k' 'cas {:key :k, :value [1 2]}'; do
+    for found in 2 1; do
+        edn 0 invoke w '{:key :k, :value 1}' 0 ok w '[:k 1]' 0 invoke "${cas%% *}" "${cas#* }" 0 ok "${cas%% *}" "${cas#* }" \
+            1 invoke read nil 1 ok read "[:k $found]" 1 invoke read 'nil, :key :j' 1 ok read nil >cas.edn
+        expect $((2 - found)) 'kv, 4 operations' check cas.edn
+    done
+done
+
+# a mutex, a set and a counter
+edn 0 invoke acquire nil 0 ok acquire nil 1 invoke acquire nil 1 fail acquire nil 0 invoke release nil 0 info release nil \
+    1 invoke acquire nil 1 ok acquire nil >mutex.edn
+expect 0 '^mutex.edn holds mutex, 4 operations' check mutex.edn
+sed '6s/info/fail/' mutex.edn >wrong.edn
+expect 1 '^wrong.edn:8: linearizable: two holders: `process 1 acquire` succeeded after `process 0 acquire`' check wrong.edn
+sed '2s/nil/0, :client "c1"/' mutex.edn >wrong.edn
+expect 2 'a mutex has no results' check wrong.edn
+edn 0 invoke read nil 0 ok read '#{}' 0 invoke add 1 0 ok add 1 0 invoke add :b 0 ok add :b 1 invoke read nil 1 ok read '[1 :b]' >set.edn
+expect 0 '^set.edn holds set, 4 operations' check set.edn
+sed '8s/1 :b/1/' set.edn >wrong.edn
+expect 1 'read -> \[1\]` lacks :b' check wrong.edn
+expect 1 "Jepsen's checker for a set demands less" check wrong.edn
+edn 0 invoke add '[:a 1]' 0 ok add '[:a 1]' 1 invoke read '[:b nil]' 1 ok read '[:b #{}]' 1 invoke read '[:a nil]' 1 ok read '[:a #{1}]' >sets.edn
+expect 0 '^sets.edn holds set, 3 operations' check sets.edn
+edn 0 invoke add 5 0 ok add 5 1 invoke add 2 1 info add 2 2 invoke read nil 2 ok read 7 >counter.edn
+expect 0 '^counter.edn holds counter, 3 operations' check counter.edn
+sed '6s/7/6/' counter.edn >wrong.edn
+expect 1 '^wrong.edn:6: linearizable: .*read -> 6' check wrong.edn
+for kind in 'txn Elle' 'enqueue total-queue' 'transfer jepsen.tests.bank' 'poll jepsen.tests.kafka' 'frob Knossos'; do
+    edn 0 invoke read nil 0 ok read '{0 5, 1 5}' 0 invoke "${kind% *}" '[[:r 1 nil]]' >other.edn
+    expect 2 "other.edn:3:.* :${kind% *} belongs to .*${kind#* }" check other.edn
+done
+
+# the initial value
+for value in 0 '"a b"' :none; do
+    edn 0 invoke cas "[$value 5]" 0 ok cas "[$value 5]" 0 invoke read nil 0 ok read 5 >initial.edn
+    expect 1 "add --initial '*$value" check initial.edn
+    expect 0 ' holds ' check initial.edn --initial "$value"
+done
+expect 1 '"initial":":none"' check initial.edn --json
+edn 0 invoke read nil 0 ok read nil >initial.edn
+expect 1 'read -> nil' check initial.edn --initial 0
+"$program" sim check history.txt | grep -e --initial && complain 'an initial value would not help'
+for file in counter.edn mutex.edn good.jsonl append.edn; do
+    expect 2 'initial' check $file --initial 0
+done
+
 # --- pictures ---
 expect 2 'ends in .svg or .png' check append.edn --plot out.pdf
 expect 2 'specify one HISTORY' check append.edn keys.edn --plot out.svg
