@@ -4,6 +4,9 @@
 
 #include "sim/guest.h"
 
+#define CLUSTER_WORKLOADS \
+    "echo|broadcast|g-set|lin-kv|unique-ids|g-counter|pn-counter|kafka|txn-rw-register"
+
 /* Servers with sockets of their own, and a client program that translates requests. */
 extern const struct guest programs_guest;
 /* Servers that exchange Maelstrom's messages on their standard input and output. */

@@ -8,7 +8,6 @@
 
 #include "sim/service/service_client.h"
 #include "sim/service/service_wire.h"
-#include "sim/world/misuse.h"
 
 #define LINE_SHOWN_BYTES 60u
 
@@ -107,24 +106,18 @@ static enum message_verdict node_take_setup(struct bridge *bridge, const struct 
 static enum message_verdict node_take_other(struct bridge *bridge, const struct message *message,
                                             struct text *why)
 {
-    struct sim *sim = bridge->run->sim;
+    struct cluster_run *cluster = cluster_run(bridge->run);
+    struct bytes *out = fx_out(bridge->fx);
 
-    if (span_is(message->dest, STORE_NAME)) {
-        struct bytes *out = fx_out(bridge->fx);
-
-        store_serve(bridge->run, message, span_text(sim_name(sim, bridge->process)), out);
+    if (store_serve(bridge->run, message, bridge->process, out)) {
         fx_post(bridge->fx, bridge->process, text_trim(bytes_span(out)));
-        return MESSAGE_GOOD;
+        cluster->messages++; /* the reply */
+        return traffic_count(bridge->run, why) ? MESSAGE_GOOD : MESSAGE_WRONG;
     }
-    if (span_is(message->dest, "seq-kv") || span_is(message->dest, "lww-kv") ||
-        span_is(message->dest, "lin-tso")) {
-        text_format(why, "%s uses Maelstrom's service %.*s, but only " STORE_NAME " is supported",
-                    sim_name(sim, bridge->process), (int)message->dest.len,
-                    (const char *)message->dest.at);
-        sim_misuse(sim, bridge->process, MISUSE_PROGRAM, span_make(why->at, why->len));
-        return MESSAGE_GOOD;
-    }
-    text_str(why, "has no node or client as its dest");
+    text_str(why, span_is(message->dest, "n0")
+                      ? "is for n0, but the first node is n1 (add first=0 to the cluster line for "
+                        "Maelstrom's names)"
+                      : "has no node or client as its dest");
     return MESSAGE_WRONG;
 }
 
@@ -139,7 +132,7 @@ static enum message_verdict node_take(struct bridge *bridge, const struct messag
 
     if (to < cluster_run(bridge->run)->node_count) {
         fx_post(bridge->fx, to, line);
-        return MESSAGE_GOOD;
+        return traffic_count(bridge->run, why) ? MESSAGE_GOOD : MESSAGE_WRONG;
     }
     if (to == SIM_NONE && !setup) {
         return node_take_other(bridge, message, why);
@@ -165,7 +158,9 @@ static enum message_verdict node_take(struct bridge *bridge, const struct messag
 /* Returns true if the input is for the program itself. */
 static bool node_input(struct bridge *bridge, const struct input *in)
 {
-    struct bytes *out = bridge->awaited == 0 ? &bridge->lines : &bridge->held;
+    /* A node may use a service before it replies to `init`. Those replies come from itself. */
+    bool urgent = in->kind == IN_POST && in->post.from == bridge->process;
+    struct bytes *out = bridge->awaited == 0 || urgent ? &bridge->lines : &bridge->held;
     struct service_request request;
 
     if (in->kind == IN_BOOT) {

@@ -18,20 +18,26 @@
 /* In the order of the option's words. The first row is for a line without that option. */
 static const struct cluster_workload services[] = {
     {.name = ""},
-    {"kv", SERVICE_KV, SERVICE_LINEARIZABLE, NULL, NULL, "value"},
-    {"log", SERVICE_LOG, SERVICE_LINEARIZABLE, NULL, NULL, "value"},
-    {"set", SERVICE_SET, SERVICE_LINEARIZABLE, "add", "element", "value"},
-    {"counter", SERVICE_COUNTER, SERVICE_LINEARIZABLE, "add", "delta", "value"},
-    {"lock", SERVICE_LOCK, SERVICE_LINEARIZABLE, NULL, NULL, "value"},
-    {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", "value"},
+    {"kv", SERVICE_KV, SERVICE_LINEARIZABLE, .read = "value"},
+    {"log", SERVICE_LOG, SERVICE_LINEARIZABLE, .read = "value"},
+    {"set", SERVICE_SET, SERVICE_LINEARIZABLE, "add", "element", .read = "value"},
+    {"counter", SERVICE_COUNTER, SERVICE_LINEARIZABLE, "add", "delta", .read = "value"},
+    {"lock", SERVICE_LOCK, SERVICE_LINEARIZABLE, .read = "value"},
+    {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", .read = "value"},
 };
 static const struct cluster_workload workloads[] = {
     {.name = ""},
-    {"echo", SERVICE_SET, SERVICE_ECHOES, "echo", "echo", NULL},
-    {"broadcast", SERVICE_SET, SERVICE_EVENTUAL, "broadcast", "message", "messages"},
-    {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", "value"},
-    {"lin-kv", SERVICE_KV, SERVICE_LINEARIZABLE, NULL, NULL, "value"},
+    {"echo", SERVICE_SET, SERVICE_ECHOES, "echo", .added = "echo"},
+    {"broadcast", SERVICE_SET, SERVICE_EVENTUAL, "broadcast", "message", .read = "messages"},
+    {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", .read = "value"},
+    {"lin-kv", SERVICE_KV, SERVICE_LINEARIZABLE, .read = "value"},
+    {"unique-ids", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_ids},
+    {"g-counter", SERVICE_COUNTER, SERVICE_EVENTUAL, "add", "delta", .read = "value"},
+    {"pn-counter", SERVICE_COUNTER, SERVICE_EVENTUAL, "add", "delta", .read = "value"},
+    {"kafka", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_kafka},
+    {"txn-rw-register", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_txn},
 };
+#define WORKLOADS_FROM_N1 4 /* the first ones, which release 0.4 had */
 
 /* clang-format off */
 #define COMMON_OPTIONS                                                                             \
@@ -51,12 +57,19 @@ static const struct guest_param programs_options[] = {
 };
 static const struct guest_param maelstrom_options[] = {
     COMMON_OPTIONS,
-    [CLUSTER_WORKLOAD] = {"workload", GUEST_CHOICE, GUEST_KEYED, "echo|broadcast|g-set|lin-kv",
-                          NULL, "the workload of Maelstrom; the others are not supported"},
+    [CLUSTER_WORKLOAD] = {"workload", GUEST_CHOICE, GUEST_KEYED, CLUSTER_WORKLOADS, NULL,
+                          "the workload of Maelstrom"},
     [CLUSTER_TOPOLOGY] = {"topology", GUEST_CHOICE, GUEST_KEYED, "grid|line|tree|total", "grid",
                           "the neighbours that broadcast suggests"},
     [CLUSTER_DURABLE] = {"durable", GUEST_CHOICE, GUEST_KEYED, "no|yes", "no",
                          "the nodes keep their state in {data}, so random worlds may crash them"},
+    [CLUSTER_FIRST] = {"first", GUEST_NUMBER, LIMITED, "0..1", NULL,
+                       "the number of the first node; Maelstrom's is n0 (default: 1 for echo, "
+                       "broadcast, g-set and lin-kv, otherwise 0)"},
+    [CLUSTER_ISOLATION] = {"isolation", GUEST_WORD, GUEST_KEYED, NULL, NULL,
+                           "for txn-rw-register: read-uncommitted, or read-committed (default)"},
+    [CLUSTER_FLOOD] = {"flood", GUEST_NUMBER, LIMITED, "1..1000000000", NULL,
+                       "the most messages that the nodes may exchange in one second"},
 };
 
 static bool is_maelstrom(const struct guest *guest)
@@ -73,6 +86,52 @@ bool cluster_runs(const struct guest *guest, const char *program, struct span pr
 {
     return cluster_is_guest(guest) && !(client && is_maelstrom(guest)) &&
            (span_is(process, program) || strcmp(program, client ? "client" : "node") == 0);
+}
+
+static uint32_t first_node(const struct guest_value *options)
+{
+    return options[CLUSTER_FIRST].given ? (uint32_t)options[CLUSTER_FIRST].number
+                                        : options[CLUSTER_WORKLOAD].number < WORKLOADS_FROM_N1;
+}
+
+static bool name_node(const struct guest_value *options, uint32_t index, uint32_t first,
+                      char name[32])
+{
+    struct text text;
+
+    text_init(&text, name, 32);
+    text_format(&text, "n%u", index + first);
+    return (int64_t)index < options[CLUSTER_NODES].number;
+}
+
+static bool programs_name(const struct guest_value *options, uint32_t index, char name[32])
+{
+    return name_node(options, index, 1, name);
+}
+
+static bool maelstrom_name(const struct guest_value *options, uint32_t index, char name[32])
+{
+    return name_node(options, index, first_node(options), name);
+}
+
+static bool take_isolation(struct guest_run *run, struct text *why)
+{
+    const struct guest_value *level = &run->options[CLUSTER_ISOLATION];
+
+    if (!level->given) {
+        return true;
+    }
+    if (cluster_run(run)->workload->custom != &custom_txn) {
+        text_str(why, "an isolation level applies only to the workload txn-rw-register");
+        return false;
+    }
+    service_custom(run)->uncommitted = span_is(level->text, "read-uncommitted");
+    if (!service_custom(run)->uncommitted && !span_is(level->text, "read-committed")) {
+        text_str(why, "the isolation level must be read-uncommitted or read-committed; for a "
+                      "stronger one, add --history OUT.edn and check that file with Elle");
+        return false;
+    }
+    return true;
 }
 
 /* The protocol is unknown, so each write to a connection counts as one message. */
@@ -106,9 +165,15 @@ static enum err build(struct guest_run *run, struct text *why)
                                     .leader_text = bytes_span(&leader)};
     cluster->workload =
         (cluster->maelstrom ? workloads : services) + (chosen->given ? chosen->number + 1 : 0);
-    map_init(&cluster->store, run->mem, 0);
+    cluster->first = cluster->maelstrom ? first_node(options) : 1;
+    for (uint32_t i = 0; i < STORE_COUNT; i++) {
+        map_init(&cluster->stores[i].entries, run->mem, 0);
+    }
     if (cluster->maelstrom && !chosen->given) {
-        text_str(why, "add workload=echo, broadcast, g-set or lin-kv to the cluster line");
+        text_str(why, "add workload=" CLUSTER_WORKLOADS " to the cluster line");
+        return ERR_RANGE;
+    }
+    if (cluster->maelstrom && !take_isolation(run, why)) {
         return ERR_RANGE;
     }
     if (cluster->maelstrom) {
@@ -173,6 +238,9 @@ static void finish(struct guest_run *run)
     char room[160];
     struct text why;
 
+    if (cluster_run(run)->maelstrom) {
+        traffic_report(run);
+    }
     if (node != SIM_NONE && sim_is_up(run->sim, node) && guest_calm_us(run) > TIMEOUT_USUAL_US) {
         text_init(&why, room, sizeof(room));
         text_format(&why, "%s has not answered `init` or `topology`, so it got no other message",
@@ -197,6 +265,17 @@ static const struct guest_role roles[] = {
     {"leader", false, "the server that was the last to print the text of leader=", resolve_leader},
 };
 static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS};
+/* `stable-latency` must be last: only a set has it. */
+static const struct guest_condition maelstrom_conditions[] = {
+    OUTPUT_CONDITIONS,
+    {"messages-per-op", traffic_messages_params, 2,
+     "the number of messages between nodes and services, for each operation, is {COMPARISON} "
+     "{BOUND}",
+     traffic_ask_messages},
+    {"stable-latency", traffic_stable_params, 3,
+     "the {RANK} of the time until every read returns a value is {COMPARISON} {BOUND}",
+     traffic_ask_stable},
+};
 static const struct guest_verb verbs[] = {OUTPUT_VERBS};
 static const struct guest_check checks[] = {
     {OUTPUT_EXIT_CHECK, OUTPUT_EXIT_HELP},
@@ -217,16 +296,17 @@ static const char *const volatile_worlds[] = {
 static const struct guest *programs_variant(const struct scn_line *cluster);
 static const struct guest *maelstrom_variant(const struct scn_line *cluster);
 
-#define COMMON_MEMBERS                                                                        \
-    GUEST_TABLE(condition, conditions), GUEST_TABLE(verb, verbs), GUEST_TABLE(state, states), \
-        GUEST_TABLE(check, checks), .state_bytes = sizeof(struct cluster_run),                \
-                                    .server_name = cluster_server_name, .build = build,       \
-                                    .trace = trace, .finish = finish
+#define COMMON_MEMBERS                                                                \
+    GUEST_TABLE(verb, verbs), GUEST_TABLE(state, states), GUEST_TABLE(check, checks), \
+        .state_bytes = sizeof(struct cluster_run), .build = build, .trace = trace,    \
+        .finish = finish
 const struct guest programs_guest = {
     .name = "programs",
     .summary = "Any replicated service, as unmodified programs (--program node=COMMAND).",
     GUEST_TABLE(option, programs_options),
     GUEST_TABLE(record, records),
+    GUEST_TABLE(condition, conditions),
+    .server_name = programs_name,
     COMMON_MEMBERS,
     .add_client = add_application,
     .worlds = programs_worlds,
@@ -236,6 +316,8 @@ const struct guest maelstrom_guest = {
     .name = "maelstrom",
     .summary = "Unmodified nodes for Maelstrom's workloads (--program node=COMMAND).",
     GUEST_TABLE(option, maelstrom_options),
+    GUEST_TABLE(condition, maelstrom_conditions),
+    .server_name = maelstrom_name,
     COMMON_MEMBERS,
     .worlds = volatile_worlds,
     .variant = maelstrom_variant};
@@ -250,8 +332,11 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
                                         const struct cluster_workload *workload, bool leader,
                                         bool durable)
 {
-    const struct service_form form = {
-        .promise = workload->promise, .add_verb = workload->add, .add_client = cluster_add_client};
+    const struct service_form form = {.promise = workload->promise,
+                                      .add_verb = workload->add,
+                                      .custom = workload->custom,
+                                      .subtracts = strcmp(workload->name, "pn-counter") == 0,
+                                      .add_client = cluster_add_client};
     struct guest *guest = &variant->inner;
     bool holder = workload->kind == 0;
     char room[200];
@@ -261,6 +346,10 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     guest->roles = roles + (holder ? 0 : 1);
     guest->role_count = (holder ? 1u : 0) + (leader ? 1u : 0);
     guest->worlds = durable ? durable_worlds : base->worlds;
+    if (is_maelstrom(base) &&
+        (workload->kind != SERVICE_SET || workload->promise != SERVICE_EVENTUAL)) {
+        guest->condition_count--;
+    }
     if (workload->kind == 0) {
         return guest;
     }
@@ -276,7 +365,7 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
 static const struct guest *variant_of(const struct guest *base, const struct scn_line *cluster,
                                       const struct cluster_workload *all, uint32_t count)
 {
-    static struct variant made[2][ARRAY_COUNT(services)][2][2];
+    static struct variant made[2][ARRAY_COUNT(workloads)][2][2];
     struct variant *variant;
     uint32_t chosen = is_maelstrom(base) ? 1 : 0;
     bool leader = false;
@@ -310,6 +399,6 @@ static const struct guest *programs_variant(const struct scn_line *cluster)
 
 static const struct guest *maelstrom_variant(const struct scn_line *cluster)
 {
-    _Static_assert(ARRAY_COUNT(workloads) <= ARRAY_COUNT(services), "variant_of has room");
+    _Static_assert(ARRAY_COUNT(services) <= ARRAY_COUNT(workloads), "variant_of has room");
     return variant_of(&maelstrom_guest, cluster, workloads, ARRAY_COUNT(workloads));
 }

@@ -24,8 +24,11 @@ enum cluster_option {
     CLUSTER_LEADER,
     CLUSTER_TIMEOUT,
     CLUSTER_RECOVERY,
-    CLUSTER_TOPOLOGY, /* this and the next: only maelstrom_guest */
-    CLUSTER_DURABLE
+    CLUSTER_TOPOLOGY, /* from here on: only maelstrom_guest */
+    CLUSTER_DURABLE,
+    CLUSTER_FIRST,
+    CLUSTER_ISOLATION,
+    CLUSTER_FLOOD
 };
 enum cluster_topology {
     TOPOLOGY_GRID,
@@ -41,18 +44,30 @@ struct cluster_workload {
     enum service_promise promise;
     const char *add, *added; /* the type of an add, and the member with its value */
     const char *read;        /* the member with the result of a read */
+    const struct custom_workload *custom;
+};
+
+#define STORE_COUNT 3u
+struct cluster_store {
+    struct map entries;
+    uint64_t version;                 /* the number of changes; of requests, for lww-kv */
+    uint64_t seen[CLUSTER_NODES_MAX]; /* seq-kv: the version at which each node has arrived */
+    uint64_t merged[2], clocks[2];    /* lww-kv: for each replica, its last merge and its time */
 };
 
 struct cluster_run {
     const struct cluster_workload *workload;
     bool maelstrom;
-    uint32_t node_count;
+    uint32_t node_count, first; /* `first` is the number in the name of the first node */
     enum cluster_topology topology;
     uint64_t timeout_us;
     struct span leader_text;
     const struct program_placeholder *const *peers;
     struct guest_set starting; /* Maelstrom nodes that have never answered `init` */
-    struct map store;          /* of the service lin-kv */
+    struct cluster_store stores[STORE_COUNT];
+    uint64_t store_requests, timestamp;
+    uint64_t messages;                   /* between nodes, and to and from services */
+    uint64_t second_us, second_messages; /* the start of a second, and `messages` at that time */
 };
 
 static inline struct cluster_run *cluster_run(const struct guest_run *run)
@@ -62,7 +77,6 @@ static inline struct cluster_run *cluster_run(const struct guest_run *run)
 
 /* ---- processes: cluster_processes.c ---- */
 
-bool cluster_server_name(const struct guest_value *options, uint32_t index, char name[32]);
 enum err cluster_add_nodes(struct guest_run *run, struct text *why);
 enum err cluster_add_client(struct guest_run *run, const char *name, struct text *why);
 
@@ -111,11 +125,21 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
 
 extern const struct sim_codec message_codec;
 
-/* ---- Maelstrom's service lin-kv: cluster_store.c ---- */
+/* ---- Maelstrom's services: cluster_store.c ---- */
 
-#define STORE_NAME "lin-kv"
-/* Carry out the request of a node, and write the reply. */
-void store_serve(struct guest_run *run, const struct message *request, struct span node,
+/* Carry out the request of a node, and write the reply. False if it is not for a service. */
+bool store_serve(struct guest_run *run, const struct message *request, uint32_t node,
                  struct bytes *out);
+
+/* ---- the cost of a Maelstrom workload: cluster_traffic.c ---- */
+
+/* Count a message. False, with the reason in `why`, if it exceeds flood=. */
+bool traffic_count(struct guest_run *run, struct text *why);
+void traffic_report(struct guest_run *run);
+extern const struct guest_param traffic_messages_params[2], traffic_stable_params[3];
+enum guest_truth traffic_ask_messages(struct guest_run *run, const struct guest_value *values,
+                                      struct guest_answer *answer);
+enum guest_truth traffic_ask_stable(struct guest_run *run, const struct guest_value *values,
+                                    struct guest_answer *answer);
 
 #endif

@@ -16,16 +16,7 @@
 
 bool message_member(const struct message *message, const char *name, struct json_value *value)
 {
-    struct json_reader in;
-    struct span key;
-
-    json_open(&in, &message->body);
-    while (json_next_member(&in, &key, value)) {
-        if (span_is(key, name)) {
-            return true;
-        }
-    }
-    return false;
+    return custom_member(&message->body, name, value);
 }
 
 bool message_number(const struct message *message, const char *name, int64_t *number)
@@ -147,8 +138,15 @@ void message_put_topology(const struct guest_run *run, uint32_t node, struct byt
 
 /* ---- requests ---- */
 
-static const char *type_of(const struct cluster_workload *workload, enum service_op op)
+static const char *type_of(const struct guest_run *run, const struct service_request *request)
 {
+    const struct cluster_workload *workload = cluster_run(run)->workload;
+    const struct custom_op *custom = service_custom_op(run, request);
+    enum service_op op = request->op;
+
+    if (custom != NULL) {
+        return workload->custom->verbs[custom->verb].name;
+    }
     return op == SERVICE_GET   ? "read"
            : op == SERVICE_PUT ? "write"
            : op == SERVICE_ADD ? workload->add
@@ -183,14 +181,19 @@ void message_put_request(const struct guest_run *run, const struct service_reque
     const struct cluster_workload *workload = cluster_run(run)->workload;
     uint32_t members = service_op_members(request->op);
     struct json json = message_begin(out, name_of(run, request->client), name_of(run, node),
-                                     type_of(workload, request->op));
+                                     type_of(run, request));
+    const struct custom_op *custom = service_custom_op(run, request);
     char room[32];
 
     json_put_u64(&json, "msg_id", request->id);
     if ((members & SERVICE_HAS_KEY) != 0) {
         put_key(cluster_run(run), &json, request->key);
     }
-    if (request->op == SERVICE_CAS) {
+    if (custom != NULL) {
+        if (workload->custom->put_request != NULL) {
+            workload->custom->put_request(custom, &json);
+        }
+    } else if (request->op == SERVICE_CAS) {
         json_put_i64(&json, "from", request->expected);
         json_put_i64(&json, "to", request->value);
     } else if (workload->promise == SERVICE_ECHOES) {
@@ -288,9 +291,19 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
         take_error(run, message, request, reply);
         return MESSAGE_GOOD;
     }
-    if (!is_ok_of(message->type, type_of(workload, request->op))) {
-        text_format(why, "should have the type %s_ok or error", type_of(workload, request->op));
+    if (!is_ok_of(message->type, type_of(run, request))) {
+        text_format(why, "should have the type %s_ok or error", type_of(run, request));
         return MESSAGE_WRONG;
+    }
+    if (workload->custom != NULL) {
+        const struct custom_op *op = service_custom_op(run, request);
+        bool good;
+
+        bytes_clear(values);
+        good = op != NULL && workload->custom->take_reply(op, &message->body, values, why);
+        reply->values = (const int64_t *)(const void *)values->at;
+        reply->value_count = (uint32_t)(values->len / sizeof(int64_t));
+        return good && !values->failed ? MESSAGE_GOOD : MESSAGE_WRONG;
     }
     if (workload->promise == SERVICE_ECHOES && (!message_member(message, "echo", &value) ||
                                                 !span_equal(value.text, echo_of(request, room)))) {

@@ -17,14 +17,15 @@ struct identity {
     char name[32], id[12], address[16];
 };
 
-static void identity_init(struct identity *identity, const char *name, uint32_t process)
+static void identity_init(struct identity *identity, const char *name, uint32_t process,
+                          uint32_t first)
 {
     struct text text;
 
     text_init(&text, identity->name, sizeof(identity->name));
     text_str(&text, name);
     text_init(&text, identity->id, sizeof(identity->id));
-    text_u64(&text, process + 1);
+    text_u64(&text, process + first);
     text_init(&text, identity->address, sizeof(identity->address));
     text_format(&text, "10.0.%u.%u", (process + 1) / 256, (process + 1) % 256);
     identity->table[AT_NAME] =
@@ -52,10 +53,10 @@ static struct sim_program *prepare(struct guest_run *run, const char *name, cons
                     name, kind);
         return NULL;
     }
-    identity_init(&own, name, sim_count(run->sim));
+    identity_init(&own, name, sim_count(run->sim), cluster->first);
     text_init(&peers, room, sizeof(room));
     for (uint32_t node = 0; node < cluster->node_count; node++) {
-        text_format(&peers, "%sn%u", node == 0 ? "" : ",", node + 1);
+        text_format(&peers, "%sn%u", node == 0 ? "" : ",", node + cluster->first);
     }
     return programs_prepare(
         run, command, &setup,
@@ -78,15 +79,6 @@ static enum err add(struct guest_run *run, const char *name, struct sim_program 
     return ERR_OK;
 }
 
-bool cluster_server_name(const struct guest_value *options, uint32_t index, char name[32])
-{
-    struct text text;
-
-    text_init(&text, name, 32);
-    text_format(&text, "n%u", index + 1);
-    return (int64_t)index < options[CLUSTER_NODES].number;
-}
-
 enum err cluster_add_nodes(struct guest_run *run, struct text *why)
 {
     struct cluster_run *cluster = cluster_run(run);
@@ -101,8 +93,8 @@ enum err cluster_add_nodes(struct guest_run *run, struct text *why)
     for (uint32_t node = 0; node < count; node++) {
         char name[32];
 
-        (void)cluster_server_name(run->options, node, name);
-        identity_init(&nodes[node], name, node);
+        (void)run->guest->server_name(run->options, node, name);
+        identity_init(&nodes[node], name, node, cluster->first);
         peers[node] = nodes[node].table;
     }
     cluster->peers = peers;

@@ -5,6 +5,7 @@
 #include "command/command.h"
 
 extern const struct cli_command cli_sim_run, cli_sim_twice, cli_sim_explain, cli_sim_format,
-    cli_sim_shrink, cli_sim_fuzz, cli_sim_mutants, cli_sim_explore, cli_sim_check_service;
+    cli_sim_shrink, cli_sim_fuzz, cli_sim_mutants, cli_sim_explore, cli_sim_check_service,
+    cli_sim_maelstrom;
 
 #endif

@@ -125,11 +125,23 @@ static enum err parse_as_meant(const char *path, struct span text, struct scenar
     return err;
 }
 
+static struct {
+    const char *name;
+    struct span text;
+} supplied;
+
+void cli_scenario_supply(const char *name, struct span text)
+{
+    supplied.name = name;
+    supplied.text = text;
+}
+
 struct scenario *cli_scenario(const char *typed, bool warnings)
 {
     char path[PATH_MAX];
     struct scenario *scenario = NULL;
-    struct cli_text text;
+    struct cli_text text = {0};
+    bool is_supplied = supplied.name != NULL && strcmp(typed, supplied.name) == 0;
     uint32_t count;
     enum err err;
 
@@ -138,10 +150,13 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
         cli_error(typed, "this program has no built-in protocol; load one with --guest");
         return NULL;
     }
-    if (!shipped_find(typed, path) || !cli_read_text(path, &text)) {
+    if (is_supplied) {
+        snprintf(path, sizeof(path), "%s", typed);
+    } else if (!shipped_find(typed, path) || !cli_read_text(path, &text)) {
         return NULL;
     }
-    err = parse_as_meant(path, span_make(text.at, text.len), &scenario);
+    err =
+        parse_as_meant(path, is_supplied ? supplied.text : span_make(text.at, text.len), &scenario);
     free(text.at);
     if (scenario == NULL) {
         cli_error(path, err_text(err));

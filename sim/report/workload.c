@@ -28,6 +28,35 @@ static void print_latencies(FILE *out, const struct workload_summary *summary)
     fprintf(out, "  latency     %s\n", room);
 }
 
+static uint64_t per_hundred_operations(const struct workload_summary *summary)
+{
+    return summary->traffic.messages * 100 / summary->traffic.operations;
+}
+
+static void print_traffic(FILE *out, const struct workload_summary *summary)
+{
+    const struct workload_traffic *traffic = &summary->traffic;
+    char room[80];
+    struct text text;
+
+    fprintf(out, "  messages    %llu between servers, %llu.%02u per operation\n",
+            (unsigned long long)traffic->messages,
+            (unsigned long long)per_hundred_operations(summary) / 100,
+            (unsigned)(per_hundred_operations(summary) % 100));
+    text_init(&text, room, sizeof(room));
+    for (uint32_t i = 0; traffic->has_stable && i < 2; i++) {
+        text_str(&text, i == 0 ? "p50 " : ", max ");
+        if (traffic->stable_us[i] == WORKLOAD_NEVER) {
+            text_str(&text, "unbounded");
+        } else {
+            workload_put_ms(&text, traffic->stable_us[i]);
+        }
+    }
+    if (traffic->has_stable) {
+        fprintf(out, "  stable      %s until a value is in every read\n", room);
+    }
+}
+
 void cli_report_workload(FILE *out, const struct workload_summary *summary)
 {
     const struct workload_counts *counts = &summary->counts;
@@ -50,6 +79,9 @@ void cli_report_workload(FILE *out, const struct workload_summary *summary)
         fprintf(out, "  write gap   longest %s\n", room);
     }
     print_latencies(out, summary);
+    if (summary->traffic.operations > 0) {
+        print_traffic(out, summary);
+    }
 }
 
 static void print_omissions(FILE *out)
@@ -135,6 +167,15 @@ void cli_json_workload(struct json *json, const struct workload_summary *summary
         json_map_end(json);
     }
     json_put_fixed(json, "per_second", summary->per_kilosecond, 3);
+    if (summary->traffic.operations > 0) {
+        json_put_fixed(json, "messages_per_op", per_hundred_operations(summary), 2);
+    }
+    if (summary->traffic.has_stable) {
+        json_put_map(json, "stable_latency_seconds");
+        json_time(json, "p50", summary->traffic.stable_us[0]);
+        json_time(json, "max", summary->traffic.stable_us[1]);
+        json_map_end(json);
+    }
     json_put_map(json, "latency_seconds");
     for (uint32_t i = 0; i < WORKLOAD_RANKS; i++) {
         json_time(json, rank_names[i], summary->latency_us[i]);

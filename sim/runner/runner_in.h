@@ -196,6 +196,7 @@ struct run {
 
     struct guest_op **ops; /* tag - 1 */
     uint32_t op_count, op_room;
+    struct workload_traffic traffic;
     struct run_meter *meters; /* by scn_measure.index; the last one is for the summary */
     uint32_t meter_count;
     uint32_t elected_state;      /* see scn_elected_state */

@@ -591,6 +591,17 @@ void run_workload_finish(struct run *run)
     }
 }
 
+void guest_report_traffic(struct guest_run *run, uint64_t messages, uint32_t operations,
+                          const uint64_t *stable_us)
+{
+    struct workload_traffic *traffic = &((struct run *)(void *)run)->traffic;
+
+    *traffic = (struct workload_traffic){operations, stable_us != NULL, messages, {0}};
+    if (stable_us != NULL) {
+        memcpy(traffic->stable_us, stable_us, sizeof(traffic->stable_us));
+    }
+}
+
 void run_workload_summarise(const struct run *run, struct workload_summary *summary)
 {
     static const uint32_t ranks_ppm[WORKLOAD_RANKS] = {
@@ -605,6 +616,7 @@ void run_workload_summarise(const struct run *run, struct workload_summary *summ
     }
     meter = &run->meters[run->meter_count - 1];
     *summary = (struct workload_summary){
+        .traffic = run->traffic,
         .counts = meter->counts,
         .has_writes = meter->writes > 0,
         .gap = longest_gap(run, meter),

@@ -27,7 +27,16 @@ struct workload_gap {
     bool open; /* no acknowledged write has ended it */
 };
 
+/* From guest_report_traffic. */
+struct workload_traffic {
+    uint32_t operations; /* 0: there is no report */
+    bool has_stable;
+    uint64_t messages;
+    uint64_t stable_us[2]; /* p50 and max */
+};
+
 struct workload_summary {
+    struct workload_traffic traffic;
     struct workload_counts counts;
     bool has_writes;
     struct workload_gap gap; /* the longest one, if has_writes */
@@ -45,6 +54,12 @@ struct workload_range {
     } per_kilosecond, p50_us, p99_us;
 };
 void workload_range_add(struct workload_range *range, const struct workload_summary *summary);
+
+/* For Terrarium's own guests. Add to the summary: the messages between servers that so many
+ * operations took, and the median and maximum time until a write is visible (may be NULL). */
+struct guest_run;
+void guest_report_traffic(struct guest_run *run, uint64_t messages, uint32_t operations,
+                          const uint64_t *stable_us);
 
 /* "27.5 per second" */
 void workload_put_rate(struct text *text, uint64_t per_kilosecond);

@@ -16,25 +16,62 @@
 #define SCRATCH_BYTES (1ull << 30)
 /* Above this fraction of the bound, the latency of a link or a disk excuses slow service. */
 #define SLOW_DIVISOR 20u
+/* So many requests of one kind cannot all fail by bad luck. */
+#define ATTEMPTS_ENOUGH 20u
 
-#define RESPONSIVE                                                                             \
-    {                                                                                          \
-        "responsive", "while there are no faults, a client that tries every server is served " \
-                      "within the recovery time"                                               \
+void service_checks_name(struct service_whole *whole)
+{
+    static const struct guest_check results[] = {
+        [SERVICE_LINEARIZABLE] = {"linearizable", "every operation appears to take effect at one "
+                                                  "moment between its request and its reply"},
+        [SERVICE_EVENTUAL] = {"eventual",
+                              "a read returns only values that were added, and all "
+                              "acknowledged ones after the recovery time without faults"},
+        [SERVICE_ECHOES] = {"echoes", "a reply contains the payload of its request"}};
+    const struct custom_workload *custom = whole->form.custom;
+
+    whole->checks[CHECK_RESULTS] = custom == NULL
+                                       ? results[whole->form.promise]
+                                       : (struct guest_check){custom->check, custom->help};
+    if (whole->form.promise == SERVICE_EVENTUAL && whole->service.kind == SERVICE_COUNTER) {
+        whole->checks[CHECK_RESULTS].help = "after the recovery time without faults and adds, a "
+                                            "read returns the sum of the adds";
     }
-const struct guest_check service_checks[SERVICE_ECHOES + 1][SERVICE_CHECK_COUNT] = {
-    [SERVICE_LINEARIZABLE] = {{"linearizable", "every operation appears to take effect at one "
-                                               "moment between its request and its reply"},
-                              RESPONSIVE},
-    [SERVICE_EVENTUAL] = {{"eventual", "a read returns only values that were added, and all "
-                                       "acknowledged ones after the recovery time without faults"},
-                          RESPONSIVE},
-    [SERVICE_ECHOES] = {{"echoes", "a reply contains the payload of its request"}, RESPONSIVE},
-};
+    whole->checks[CHECK_RESPONSIVE] = (struct guest_check){
+        "responsive", "while there are no faults, a client that tries every server is served "
+                      "within the recovery time"};
+}
 
 static uint32_t index_of(const struct guest_run *run, enum service_check check)
 {
     return service_whole(run)->inner->check_count + check;
+}
+
+static bool is_eventual_counter(const struct guest_run *run)
+{
+    return service_whole(run)->form.promise == SERVICE_EVENTUAL &&
+           service_whole(run)->service.kind == SERVICE_COUNTER;
+}
+
+void service_checks_judged(struct guest_run *run)
+{
+    service_run(run)->checks.judged = true;
+    guest_check_meets(run, index_of(run, CHECK_RESULTS), true);
+}
+
+static uint32_t sum_of(const uint32_t counts[SERVICE_OPS_MAX])
+{
+    uint32_t sum = 0;
+
+    for (uint32_t i = 0; i < SERVICE_OPS_MAX; i++) {
+        sum += counts[i];
+    }
+    return sum;
+}
+
+uint32_t service_operations(const struct guest_run *run)
+{
+    return service_run(run)->checks.operations;
 }
 
 /* ---- linearizable ---- */
@@ -201,6 +238,9 @@ void service_checks_init(struct guest_run *run)
 
     history_ops_init(&state->history, run->mem, services[service_whole(run)->service.kind]);
     map_init(&state->eventual.by_value, run->mem, 0);
+    if (is_eventual_counter(run)) {
+        service_sums_init(&state->eventual.sums, run->mem);
+    }
     state->checks =
         (struct service_checks){.budget = HISTORY_BUDGET_DEFAULT, .credit = CREDIT_FIRST};
 }
@@ -209,7 +249,10 @@ void service_checks_begin(struct guest_run *run)
 {
     struct service_run *state = service_run(run);
 
-    if (run->recording) {
+    if (is_eventual_counter(run) || service_whole(run)->form.custom != NULL) {
+        guest_check_counts(run, index_of(run, CHECK_RESULTS));
+    }
+    if (run->recording && service_whole(run)->form.custom == NULL) {
         bytes_clear(&state->scratch);
         history_write_header(&state->history, &state->scratch);
         guest_record(run, bytes_span(&state->scratch));
@@ -230,6 +273,9 @@ static void write_last_event(struct guest_run *run)
 /* The index for service_checks.begun and succeeded. */
 static uint32_t class_of(const struct guest_run *run, const struct service_task *task)
 {
+    if (service_whole(run)->form.custom != NULL) {
+        return task->verb;
+    }
     return task->request.op == service_ops_of(service_whole(run))[0] ? 0 : 1;
 }
 
@@ -249,6 +295,11 @@ void service_checks_invoked(struct guest_run *run, struct service_task *task)
                                       .time_us = sim_now(run->sim)};
 
     service_run(run)->checks.begun[class_of(run, task)]++;
+    service_run(run)->checks.operations += task->origin != FROM_VERIFY;
+    if (service_whole(run)->form.custom != NULL) {
+        service_custom_invoked(run, task);
+        return;
+    }
     if (service_whole(run)->form.promise == SERVICE_EVENTUAL) {
         service_eventual_invoked(run, task);
     }
@@ -264,6 +315,10 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
     struct service_checks *checks = &state->checks;
     enum service_promise promise = service_whole(run)->form.promise;
 
+    if (promise == SERVICE_CUSTOM) {
+        checks->succeeded[task->verb] += reply->outcome == HISTORY_OK;
+        service_custom_completed(run, task, reply);
+    }
     if (task->recorded == HISTORY_NONE ||
         history_complete(&state->history, task->recorded, reply) != ERR_OK) {
         return;
@@ -394,14 +449,14 @@ static void report_no_success(struct guest_run *run)
 
     if (!state->workload.given) {
         guest_check_is_idle(run, check, "no operation succeeded");
-        if (state->history.op_count > 0) {
+        if (sum_of(state->checks.begun) > 0) {
             guest_warn(run, "nothing-succeeded", span_text(why));
         }
         return;
     }
     if (state->client_count == 0) {
         why = "the workload has no clients; add clients=3 to its line";
-    } else if (state->history.op_count == 0) {
+    } else if (sum_of(state->checks.begun) == 0) {
         why = "the workload began no operation; lengthen the run, or check from= and until=";
     }
     guest_check_is_undecided(run, check, span_text(why));
@@ -433,6 +488,39 @@ static void warn_linearizable(struct guest_run *run)
         guest_warn(run, "one-sided",
                    span_text("the workload only read or only wrote, so it cannot show a lost "
                              "write; change reads=, lengthen the run, or add `verify`"));
+    }
+}
+
+/* Like Maelstrom, expect each kind of request to succeed at least once. */
+static void warn_custom(struct guest_run *run)
+{
+    const struct custom_workload *custom = service_whole(run)->form.custom;
+    const struct service_checks *checks = &service_run(run)->checks;
+    char room[120];
+    struct text why;
+
+    for (uint32_t i = 0; i < SERVICE_OPS_MAX; i++) {
+        if (checks->begun[i] >= ATTEMPTS_ENOUGH && checks->succeeded[i] == 0) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why, "none of %u requests of the type %s succeeded", checks->begun[i],
+                        custom->verbs[i].name);
+            guest_check_is_undecided(run, index_of(run, CHECK_RESULTS), span_text(room));
+            return;
+        }
+    }
+    if (!checks->judged) {
+        guest_check_is_idle(run, index_of(run, CHECK_RESULTS), custom->unjudged);
+    }
+}
+
+static void warn_counter(struct guest_run *run)
+{
+    if (service_run(run)->eventual.sums.lost) {
+        guest_check_is_undecided(run, index_of(run, CHECK_RESULTS),
+                                 span_text("the adds have too many possible sums; use small ones"));
+    } else if (!service_run(run)->checks.judged) {
+        guest_check_is_idle(run, index_of(run, CHECK_RESULTS),
+                            "no read returned the sum after the last add; add `verify`");
     }
 }
 
@@ -481,10 +569,14 @@ void service_checks_finish(struct guest_run *run)
     if (sim_get_finding(run->sim, &finding) || state->checks.violated) {
         return;
     }
-    if (state->checks.succeeded[0] == 0 && state->checks.succeeded[1] == 0) {
+    if (sum_of(state->checks.succeeded) == 0) {
         report_no_success(run);
     } else if (promise == SERVICE_LINEARIZABLE && finish_linearizable(run)) {
         warn_linearizable(run);
+    } else if (promise == SERVICE_CUSTOM && service_custom_finish(run)) {
+        warn_custom(run);
+    } else if (is_eventual_counter(run)) {
+        warn_counter(run);
     } else if (promise == SERVICE_EVENTUAL && !state->eventual.judged) {
         guest_check_is_idle(run, index_of(run, CHECK_RESULTS),
                             "no read returned all acknowledged values; add `verify`");

@@ -10,11 +10,12 @@
 #include "sim/service.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_guest.h"
+#include "sim/service/service_sums.h"
 #include "sim/support/bump.h"
 #include "sim/support/shared_codec.h"
 
 #define SERVICE_WORKLOAD_KEYS_MAX 64u
-#define SERVICE_OPS_MAX           3u /* operations of one kind of service */
+#define SERVICE_OPS_MAX           4u /* operations of one kind of service */
 
 /* ---- the complete guest ---- */
 
@@ -23,6 +24,7 @@ struct service_whole {
     const struct guest *inner;
     struct service service; /* with the defaults filled in */
     struct service_form form;
+    struct guest_check checks[2];      /* by enum service_check */
     size_t state_at;                   /* the offset of struct service_run in run->state */
     struct service_whole *made_before; /* all of them are in one list */
     struct bump tables;
@@ -54,6 +56,7 @@ enum service_origin {
 struct service_task {
     struct service_request request;
     enum service_origin origin;
+    uint32_t verb;    /* of a custom workload */
     uint32_t via;     /* the only server to use, or SIM_NONE */
     uint32_t replier; /* after it has succeeded */
     uint64_t draw;    /* a random value for its choices */
@@ -89,10 +92,13 @@ struct service_client {
     uint64_t maybe_held;  /* a bit for each lock of the workload */
     uint32_t verify_step; /* the number of its final operations that have succeeded */
     bool verify_waits;    /* one of them is under way */
+    /* These two are for a custom workload. */
+    uint32_t verify_turns; /* how often a final operation has turned to the next server */
+    uint32_t unknowns;     /* its operations with an unknown outcome */
 };
 
 struct service_workload {
-    bool given;
+    bool given, steady;
     uint32_t key_count, reads_ppm;
     enum service_route route;
     uint64_t every_us, from_us, until_us;
@@ -113,9 +119,12 @@ struct service_checks {
     int64_t credit; /* steps that checks during the run may still use */
     uint64_t cost;  /* the expected steps of the next one */
     uint32_t checked_events;
-    /* Index 0 counts reads (or releases of locks), and index 1 the other operations. */
-    uint32_t begun[2], succeeded[2];
-    bool observed; /* an operation has returned a result */
+    /* Index 0 counts reads (or releases of locks), and index 1 the other operations. A custom
+     * workload has an index for each verb. */
+    uint32_t begun[SERVICE_OPS_MAX], succeeded[SERVICE_OPS_MAX];
+    uint32_t operations; /* see service_operations */
+    bool judged;         /* for a counter that is eventual, and a custom workload */
+    bool observed;       /* an operation has returned a result */
     bool scheduled, violated, served_in_calm;
 };
 
@@ -127,6 +136,8 @@ struct service_added {
     uint32_t seen_by;  /* the last read that returned it, counted from 1 */
     bool acknowledged;
     uint64_t acknowledged_us;
+    uint64_t known_us;           /* when it was first acknowledged or read; 0: not yet */
+    uint64_t seen_us, missed_us; /* when the last reads with and without it began */
 };
 struct service_eventual {
     struct map by_value;
@@ -134,6 +145,13 @@ struct service_eventual {
     uint32_t reads;
     bool lacking; /* the last read lacked an acknowledged value */
     bool judged;  /* a read has had all acknowledged values, and there were some */
+    uint64_t stable_us[2];
+    uint32_t stable_events; /* the length of the history for which those were computed */
+    /* A counter. */
+    struct service_sums sums;
+    uint32_t open_adds;
+    uint64_t added_us; /* when the last add ended */
+    bool changed;      /* an add other than 0 was acknowledged */
 };
 
 struct service_run {
@@ -146,6 +164,8 @@ struct service_run {
     struct service_verify verify;
     struct service_checks checks;
     struct service_eventual eventual;
+    struct custom custom;
+    uint32_t custom_events; /* the lines of its history */
     struct bytes scratch;
     bool warned_stray;
 };
@@ -240,7 +260,8 @@ enum service_check {
     CHECK_RESPONSIVE,
     SERVICE_CHECK_COUNT
 };
-extern const struct guest_check service_checks[SERVICE_ECHOES + 1][SERVICE_CHECK_COUNT];
+/* Fill whole->checks. */
+void service_checks_name(struct service_whole *whole);
 
 void service_checks_init(struct guest_run *run);
 void service_checks_begin(struct guest_run *run);
@@ -250,6 +271,8 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
 /* A persistent task has ended. `problem` is empty if it succeeded. */
 void service_checks_waited(struct guest_run *run, struct service_client *client,
                            const struct service_task *task, struct span problem);
+/* The check of the results has compared something, and could have failed. */
+void service_checks_judged(struct guest_run *run);
 void service_checks_finish(struct guest_run *run);
 /* The time for which there has been no fault, not even one that the world began with. */
 uint64_t service_calm_us(struct guest_run *run);
@@ -259,5 +282,14 @@ uint64_t service_calm_us(struct guest_run *run);
 void service_eventual_invoked(struct guest_run *run, const struct service_task *task);
 void service_eventual_completed(struct guest_run *run, const struct service_task *task,
                                 const struct history_reply *reply);
+
+/* ---- a custom workload: service_custom.c ---- */
+
+void service_custom_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb);
+void service_custom_invoked(struct guest_run *run, struct service_task *task);
+void service_custom_completed(struct guest_run *run, const struct service_task *task,
+                              const struct history_reply *reply);
+/* False after a violation. */
+bool service_custom_finish(struct guest_run *run);
 
 #endif

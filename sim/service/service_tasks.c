@@ -18,8 +18,18 @@
 void service_put_request(const struct guest_run *run, struct text *text,
                          const struct service_request *request)
 {
+    const struct custom_workload *custom = service_whole(run)->form.custom;
     uint32_t members = service_op_members(request->op);
 
+    if (custom != NULL) {
+        const struct custom_op *op = service_custom_op(run, request);
+
+        if (op != NULL) {
+            text_format(text, "%s ", custom->verbs[op->verb].name);
+            custom->put_value(op, text);
+        }
+        return;
+    }
     text_str(text, service_verb_name(service_whole(run), request->op));
     if ((members & SERVICE_HAS_KEY) != 0) {
         text_char(text, ' ');
@@ -116,6 +126,10 @@ static void choose_times(const struct guest_run *run, const struct service_clien
     } else if (task->origin == FROM_VERB) {
         order->deadline_us = service->recovery_us;
     }
+    /* A retry could hide the effects of a refused attempt, and Maelstrom makes none. */
+    if (service_whole(run)->form.custom != NULL) {
+        order->deadline_us = 0;
+    }
 }
 
 static void start_next(struct guest_run *run, struct service_client *client)
@@ -147,14 +161,19 @@ static void start_next(struct guest_run *run, struct service_client *client)
 }
 
 static struct guest_op *begin_op(struct guest_run *run, const struct service_client *client,
-                                 const struct service_request *request)
+                                 const struct service_task *task)
 {
+    const struct service_request *request = &task->request;
     const struct service_whole *whole = service_whole(run);
     const enum service_op *ops = service_ops_of(whole);
     uint32_t index = 0;
     char room[200];
     struct text words;
 
+    if (whole->form.custom != NULL) {
+        return guest_op_begin_verb(run, client->process, whole->inner->verb_count + task->verb,
+                                   span_text(whole->form.custom->verbs[task->verb].name));
+    }
     while (ops[index] != request->op) {
         ENSURE(ops[index] != 0);
         index++;
@@ -177,7 +196,7 @@ void service_submit(struct guest_run *run, struct service_client *client,
     *copy = *task;
     copy->recorded = HISTORY_NONE;
     copy->next = NULL;
-    if (copy->op == NULL && (copy->op = begin_op(run, client, &task->request)) == NULL) {
+    if (copy->op == NULL && (copy->op = begin_op(run, client, task)) == NULL) {
         return;
     }
     if (client->first == NULL) {
@@ -213,6 +232,9 @@ static void end_task(struct guest_run *run, struct service_client *client,
         bare = result.len;
         service_put_result(&result, &service_run(run)->history, task->recorded);
         result.len = result.len == bare ? 0 : result.len;
+    } else if (run->telling && service_custom_op(run, &task->request) != NULL) {
+        text_str(&result, problem.len > 0 ? ": " : "");
+        service_whole(run)->form.custom->put_value(service_custom_op(run, &task->request), &result);
     }
     guest_op_end(run, task->op->tag, fates[reply->outcome], span_make(result.at, result.len));
     if (task->persistent) {

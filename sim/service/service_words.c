@@ -63,7 +63,8 @@ static enum err take_arguments(struct guest_run *run, const struct guest_value *
                                struct service_task *task)
 {
     struct service_request *request = &task->request;
-    uint32_t members = service_op_members(request->op);
+    uint32_t members =
+        service_whole(run)->form.custom != NULL ? 0 : service_op_members(request->op);
     bool good = true;
 
     if ((members & SERVICE_HAS_KEY) != 0) {
@@ -99,7 +100,11 @@ static enum err run_operation(struct guest_run *run, const struct guest_call *ca
     struct service_task task = {.origin = FROM_VERB, .via = SIM_NONE, .op = call->op};
     enum err err;
 
-    task.request.op = service_ops_of(whole)[call->op->verb - whole->inner->verb_count];
+    if (whole->form.custom != NULL) {
+        service_custom_set_verb(run, &task, call->op->verb - whole->inner->verb_count);
+    } else {
+        task.request.op = service_ops_of(whole)[call->op->verb - whole->inner->verb_count];
+    }
     task.draw = sim_draw(run->sim, VERB_KIND, call->process, call->op->tag);
     err = take_arguments(run, call->values, &task);
     if (err == ERR_OK) {
@@ -259,7 +264,8 @@ enum workload_param {
     WORKLOAD_ROUTE,
     WORKLOAD_FROM,
     WORKLOAD_UNTIL,
-    WORKLOAD_SEED
+    WORKLOAD_SEED,
+    WORKLOAD_PACE
 };
 static const struct guest_param workload_params[] = {
     [WORKLOAD_CLIENTS] = {"clients", GUEST_NUMBER, LIMITED | PARAM_CLIENTS, "1..64", NULL, NULL},
@@ -271,6 +277,7 @@ static const struct guest_param workload_params[] = {
     [WORKLOAD_FROM] = {"from", GUEST_TIME, GUEST_KEYED, NULL, NULL, NULL},
     [WORKLOAD_UNTIL] = {"until", GUEST_TIME, GUEST_KEYED, NULL, NULL, NULL},
     [WORKLOAD_SEED] = {"seed", GUEST_NUMBER, LIMITED, "1..999999999999", NULL, NULL},
+    [WORKLOAD_PACE] = {"pace", GUEST_CHOICE, GUEST_KEYED, "varied|steady", "varied", NULL},
 };
 
 static enum err run_workload(struct guest_run *run, const struct guest_call *call)
@@ -280,8 +287,10 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
     const struct guest_value *reads = &values[WORKLOAD_READS];
     enum service_kind kind = service_whole(run)->service.kind;
     struct service_workload *workload = &service_run(run)->workload;
+    const struct custom_workload *custom = service_whole(run)->form.custom;
+    bool keyed = custom != NULL && custom->key_count > 0;
 
-    if (keys->given && kind != SERVICE_KV && kind != SERVICE_LOCK) {
+    if (keys->given && kind != SERVICE_KV && kind != SERVICE_LOCK && !keyed) {
         guest_warn(run, "ignored-option",
                    span_text("keys= of the workload is ignored, because this service has no keys"));
     }
@@ -289,9 +298,16 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
         guest_warn(run, "ignored-option",
                    span_text("reads= of the workload is ignored, because a lock has no reads"));
     }
+    if (reads->given && custom != NULL && !keyed) {
+        guest_warn(run, "ignored-option",
+                   span_text("reads= of the workload is ignored, because this one has no reads"));
+    }
     *workload = (struct service_workload){
         .given = true,
-        .key_count = keys->given ? (uint32_t)keys->number : 1,
+        .steady = values[WORKLOAD_PACE].number == 1,
+        .key_count = keys->given ? (uint32_t)keys->number
+                     : keyed     ? custom->key_count
+                                 : 1,
         .reads_ppm = reads->given ? (uint32_t)reads->number : 500000,
         .route = (enum service_route)values[WORKLOAD_ROUTE].number,
         .every_us = (uint64_t)values[WORKLOAD_EVERY].number,
@@ -301,6 +317,9 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
         .seed = (uint64_t)values[WORKLOAD_SEED].number,
     };
     ENSURE(workload->key_count <= SERVICE_WORKLOAD_KEYS_MAX);
+    _Static_assert(SERVICE_WORKLOAD_KEYS_MAX <= CUSTOM_KEYS_MAX, "each key has a slot");
+    service_custom(run)->key_count = workload->key_count;
+    service_custom(run)->reads_ppm = workload->reads_ppm;
     return ERR_OK;
 }
 
@@ -383,6 +402,10 @@ enum err service_add_client(struct guest_run *run, const char *name,
         text_str(why, "server= leaves no choice of server; remove prefer= and route=");
         return ERR_RANGE;
     }
+    if (values[CLIENT_DEADLINE].given && form->custom != NULL) {
+        text_str(why, "the clients of this workload never retry; remove deadline=");
+        return ERR_RANGE;
+    }
     if (!mem_reserve(run->mem, &state->clients, &state->client_room, state->client_count,
                      sizeof(client))) {
         return ERR_MEMORY;
@@ -405,9 +428,19 @@ enum err service_add_client(struct guest_run *run, const char *name,
 
 void service_words(const struct service_whole *whole, struct guest_verb *verbs, struct guest *words)
 {
+    const struct custom_workload *custom = whole->form.custom;
     uint32_t count = 0;
 
-    for (const enum service_op *op = service_ops_of(whole); *op != 0; op++) {
+    for (; custom != NULL && custom->verbs[count].name != NULL; count++) {
+        verbs[count] = (struct guest_verb){.name = custom->verbs[count].name,
+                                           .subject = GUEST_ON_CLIENT,
+                                           .operation = true,
+                                           .writes = custom->verbs[count].writes,
+                                           PARAMS(no_params),
+                                           .help = custom->verbs[count].help,
+                                           .run = run_operation};
+    }
+    for (const enum service_op *op = service_ops_of(whole); custom == NULL && *op != 0; op++) {
         struct guest_verb *verb = &verbs[count++];
 
         *verb = operations[*op];
@@ -425,6 +458,11 @@ void service_words(const struct service_whole *whole, struct guest_verb *verbs, 
                             .verb_count = count,
                             GUEST_TABLE(condition, conditions),
                             GUEST_TABLE(setup, setups),
-                            GUEST_TABLE(check, service_checks[whole->form.promise]),
+                            GUEST_TABLE(check, whole->checks),
                             GUEST_TABLE(client_option, client_params)};
+    if (custom != NULL) { /* `returned` and `checker` need the history of a kind of service */
+        words->conditions++;
+        words->condition_count--;
+        words->setup_count--;
+    }
 }

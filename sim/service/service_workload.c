@@ -56,6 +56,11 @@ static void set_key(struct service_request *request, uint32_t key)
  * problem, which would leave the checker undecided. */
 static int64_t new_value(struct guest_run *run, uint64_t draw)
 {
+    const struct service_form *form = &service_whole(run)->form;
+
+    if (service_whole(run)->service.kind == SERVICE_COUNTER && form->promise == SERVICE_EVENTUAL) {
+        return 4 - (int64_t)choose(draw, FOR_WRITE, form->subtracts ? 10 : 5); /* as in Maelstrom */
+    }
     if (service_whole(run)->service.kind == SERVICE_COUNTER) {
         return 1 + (int64_t)choose(draw, FOR_WRITE, 3);
     }
@@ -112,10 +117,19 @@ static void work(struct guest_run *run, struct service_client *client, uint64_t 
     const struct service_workload *workload = &service_run(run)->workload;
     struct service_task task = {.origin = FROM_WORKLOAD, .via = SIM_NONE, .draw = draw};
     uint32_t key = (uint32_t)choose(draw, FOR_KEY, workload->key_count);
+    const struct custom_workload *custom = service_whole(run)->form.custom;
     uint32_t members;
 
     if (client->current != NULL || client->first != NULL || !sim_is_up(run->sim, client->process) ||
         service_run(run)->verify.begun || is_over(run, sim_now(run->sim))) {
+        return;
+    }
+    if (custom != NULL) {
+        service_custom_set_verb(run, &task,
+                                custom->choose == NULL
+                                    ? 0
+                                    : custom->choose(service_custom(run), client->process, draw));
+        service_submit(run, client, &task);
         return;
     }
     task.request.op = choose_op(run, client, draw, key);
@@ -152,7 +166,8 @@ static void on_slot(struct sim *sim, void *context, uint64_t argument)
 static void schedule_slot(struct guest_run *run, const struct service_client *client, uint64_t slot)
 {
     const struct service_workload *workload = &service_run(run)->workload;
-    uint64_t slot_us = workload->every_us << choose(draw_for(run, client, 0), FOR_PACE, 3) >> 1;
+    uint64_t pace = workload->steady ? 1 : choose(draw_for(run, client, 0), FOR_PACE, 3);
+    uint64_t slot_us = workload->every_us << pace >> 1;
     uint64_t due_us = workload->from_us + (slot - 1) * slot_us +
                       choose(draw_for(run, client, slot), FOR_TIME, slot_us);
 
@@ -310,6 +325,11 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
     if ((service_op_members(task.request.op) & SERVICE_HAS_VALUE) != 0) {
         task.request.value = new_value(run, 0);
     }
+    if (service_whole(run)->form.custom != NULL) {
+        service_custom_set_verb(run, &task, 0);
+        task.draw = draw_for(run, client, UINT64_MAX - client->id);
+        task.via = (step + client->verify_turns) % service_run(run)->server_count;
+    }
     client->verify_waits = true;
     service_submit(run, client, &task);
 }
@@ -332,7 +352,7 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
     if (task->origin == FROM_WORKLOAD) {
         learn(run, client, task, reply);
         /* A read right after a write shows a reply that was sent too early. */
-        if (ok && choose(task->draw, FOR_FOLLOWER, 4) == 0) {
+        if (ok && !service_run(run)->workload.steady && choose(task->draw, FOR_FOLLOWER, 4) == 0) {
             work(run, client, rand_keyed(task->draw, FOR_TASK, 0, 0));
         }
         return;
@@ -341,7 +361,10 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
     if (ok && !service_run(run)->eventual.lacking) {
         client->verify_step = client->verify_step == UINT32_MAX ? 0 : client->verify_step + 1;
         service_verify_continue(run, client);
+    } else if (ok && service_custom(run)->advanced) {
+        service_verify_continue(run, client);
     } else {
+        client->verify_turns += ok;
         sim_schedule(run->sim,
                      sim_now(run->sim) +
                          service_run(run)->timeout_us / (ok ? 1 : CLIENT_PAUSE_DIVISOR),

@@ -28,6 +28,7 @@ static bool has_line(const char *const *lines, const char *word)
 static void put_workload(const struct service_whole *whole, struct text *line)
 {
     const struct service *service = &whole->service;
+    const struct custom_workload *custom = whole->form.custom;
 
     /* Worlds with programs are costly, so they get fewer clients. */
     text_format(line, "workload  clients=[2..%u] every=[", whole->form.add_client == NULL ? 6 : 4);
@@ -35,10 +36,11 @@ static void put_workload(const struct service_whole *whole, struct text *line)
     text_str(line, "..");
     scenario_print_time(line, (int64_t)service->timeout_us);
     text_str(line, "]");
-    if (service->kind == SERVICE_KV || service->kind == SERVICE_LOCK) {
+    if (service->kind == SERVICE_KV || service->kind == SERVICE_LOCK ||
+        (custom != NULL && custom->key_count > 0)) {
         text_str(line, " keys=[1|1|2|3]");
     }
-    if (service->kind != SERVICE_LOCK) {
+    if (service->kind != SERVICE_LOCK && (custom == NULL || custom->key_count > 0)) {
         text_str(line, " reads=[20|50|50|80]%");
     }
     text_str(line, " until=[calm] seed=[1000..999999]");

@@ -118,12 +118,22 @@ static void put_service_words(void)
 {
     for (enum service_kind kind = SERVICE_KV; kind <= SERVICE_LOCK; kind++) {
         struct guest_verb verbs[SERVICE_OPS_MAX + 1];
+        struct service_whole whole = {.service.kind = kind};
         struct guest words;
 
-        service_words(&(struct service_whole){.service.kind = kind}, verbs, &words);
+        service_checks_name(&whole);
+        service_words(&whole, verbs, &words);
         protocol = "service";
         put("kind", service_kind_name(kind));
         put_guest_words(&words);
+    }
+}
+
+static void put_custom_words(const struct custom_workload *workload)
+{
+    put("check", workload->check);
+    for (const struct custom_verb *verb = workload->verbs; verb->name != NULL; verb++) {
+        put("operation", verb->name);
     }
 }
 
@@ -150,6 +160,9 @@ int main(void)
     put_guest_words(&programs_guest);
     protocol = "maelstrom";
     put_guest_words(&maelstrom_guest);
+    put_custom_words(&custom_ids);
+    put_custom_words(&custom_kafka);
+    put_custom_words(&custom_txn);
     put_service_words();
     put_keys();
     return fflush(stdout) == 0 ? 0 : 1;

@@ -49,8 +49,8 @@ def mistakes():
             ('g-set', 'text', 1, 'VIOLATED messages.* should have a list of integers in "value"'),
             ('lin-kv', 'cached', 1, 'VIOLATED linearizable'),
             ('lin-kv', 'nobody', 1, 'VIOLATED messages.* has no node or client as its dest'),
-            ('lin-kv', 'seq-kv', 2, "Maelstrom's service seq-kv, but only lin-kv is supported"),
-            ('kafka', '', 2, r'echo\|broadcast\|g-set\|lin-kv.*kafka')):
+            ('lin-kv', 'n0', 1, 'VIOLATED messages.*add first=0'),
+            ('txn-list-append', '', 2, r'echo\|broadcast\|g-set\|lin-kv.*txn-list-append')):
         expect_text(mistake or workload, maelstrom(workload, mistake, code=code), text)
     expect_text('no workload', run('cluster maelstrom\nrun 1s\n', NODE, code=2), 'add workload=')
     expect_text('no client', run('cluster programs service=kv\nclient c1\n', NODE, code=2), 'add --program client=')

@@ -43,6 +43,6 @@ for line in sys.stdin:
     elif 'key' in body:
         number = max(waiting, default=0) + 1
         waiting[number] = message['src'], body
-        send(MISTAKE if MISTAKE in ('seq-kv', 'nobody') else 'lin-kv', {**body, 'msg_id': number})
+        send(MISTAKE if MISTAKE in ('n0', 'nobody') else 'lin-kv', {**body, 'msg_id': number})
     else:
         send(message['src'], {'type': body['type'] + '_ok', 'in_reply_to': body['msg_id'], **answer(body)})
