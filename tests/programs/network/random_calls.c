@@ -33,7 +33,7 @@ static enum {
     LISTENER,
     PEER
 } roles[SLOTS];
-static int is_shut[SLOTS];
+static int is_shut[SLOTS], has_sent_fin[SLOTS];
 static char data[2000];
 
 static unsigned below(unsigned limit)
@@ -94,6 +94,7 @@ static void do_close(int slot)
     sockets[slot] = -1;
     roles[slot] = NONE;
     is_shut[slot] = 0;
+    has_sent_fin[slot] = 0;
 }
 
 /* Without TCP_NODELAY, the arrival of data would depend on Linux's delayed acknowledgements. */
@@ -220,6 +221,7 @@ static void do_shutdown(int slot)
     const int how = below(2) == 0 ? SHUT_WR : (int)below(4);
 
     is_shut[slot] |= show(shutdown(sockets[slot], how), "shutdown %d %d", slot, how) < 0;
+    has_sent_fin[slot] |= !is_shut[slot] && how != SHUT_RD;
 }
 
 static void do_linger(int slot)
@@ -294,6 +296,9 @@ static void do_control(int slot)
     struct epoll_event event = {.events = kinds[below(4)], .data.u32 = (uint32_t)slot};
 
     event.events |= modes[below(4)];
+    if (has_sent_fin[slot] && event.events == (EPOLLOUT | EPOLLET)) {
+        return; /* the FIN's acknowledgement is an edge, and Linux may delay it */
+    }
     show(epoll_ctl(epoll, operation, sockets[slot], &event), "epoll_ctl %d %d %#x", slot, operation,
          event.events);
 }
