@@ -120,6 +120,6 @@ programs_test(apache programs 30 servers.py lost_write shut_out NEEDS fetch.apac
 programs_test(mixed programs 400 servers.py mixed_worlds NEEDS fetch.apache.3.9)
 programs_test(against programs 80 servers.py against_release against NEEDS fetch.apache.3.9 build.release.a9c89745)
 programs_test(broadcast programs 200 clusters.py broadcast start_script LONG)
-programs_test(glomers programs 300 maelstrom.py worlds LONG)
+programs_test(glomers programs 500 maelstrom.py worlds LONG)
 programs_test(etcd programs 2500 clusters.py etcd LONG)
 programs_test(hashicorp_raft programs 750 clusters.py hashicorp_raft LONG)
