@@ -235,6 +235,12 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     struct explore_options *options = &settings->options;
     uint64_t last;
 
+    if (scenario->warmup != NULL && scenario->warmup->time_us > 0) {
+        cli_error(scenario->file,
+                  "the search cannot place faults after a `warmup` line; replace it "
+                  "with a `when` line, and use relative times below that");
+        return false;
+    }
     settings->file = scenario->file;
     settings->warned = scenario->problem_count > 0;
     options->copies =

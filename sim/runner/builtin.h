@@ -37,6 +37,8 @@ void guest_no_effect(struct guest_run *run, const char *code, const char *why);
 void guest_option_matches(struct guest_run *run, uint32_t option);
 /* The running verb has an effect only when this process starts the next time. */
 void guest_await_start(struct guest_run *run, uint32_t process);
+/* An application has done what it is there for, such as opening a session. */
+void guest_program_works(struct guest_run *run, uint32_t process);
 /* The time from which the times of lines count: see `warmup`. */
 uint64_t guest_origin_us(const struct guest_run *run);
 

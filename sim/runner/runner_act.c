@@ -620,6 +620,9 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
     run->activity++;
     run_reach(run, line);
     run_workload_acts(run, action);
+    if (run_disturbs(action) && run->booted && run->later_count == 0) {
+        run_ask_before_fault(run, line);
+    }
     if (action->fault != NULL) {
         run->last_fault = line;
         run->last_fault_us = sim_now(run->sim);

@@ -82,7 +82,7 @@ static void unroll_end(struct bytes *out, struct text *text)
 static void unroll_fault(const struct run *run, struct text *text, char *room, const char *words)
 {
     unroll_begin(text, room, "at ");
-    scenario_print_time(text, (int64_t)sim_now(run->sim));
+    scenario_print_time(text, (int64_t)(sim_now(run->sim) - run_time_us(run, 0)));
     text_char(text, ' ');
     text_str(text, words);
 }

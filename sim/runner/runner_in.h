@@ -188,6 +188,8 @@ struct run {
     bool any_started;                  /* a server has run */
     const struct scn_line *last_fault; /* the last line that injected a fault, and when */
     uint64_t last_fault_us;
+    const struct scn_line *held_before; /* see run_ask_before_fault */
+    uint64_t held_before_us;
     struct evidence evidence;
     bool exit_warned;
     uint64_t idle_checks;    /* bit i: guest->checks[i] is off only because it has no input */
@@ -372,6 +374,8 @@ bool run_none_runs(const struct run *run);
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
 /* Warn if the line has held while no server was running, and the guest may not have noticed. */
 void run_warn_nodes(struct run *run, const struct scn_line *line);
+/* The fault of this line follows: note whether the `within` line below it holds already. */
+void run_ask_before_fault(struct run *run, const struct scn_line *line);
 void run_warn_instant(struct run *run, const struct run_verdict *verdict);
 /* Evaluate an `always`, `never` or `sometimes` line now. */
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);

@@ -273,7 +273,7 @@ void sim_link_report(const struct sim *sim, uint32_t from, uint32_t to, const st
 {
     const struct sim_pair *pair = sim_pair_at(sim, from, to);
 
-    sim_impact_if(sim, from != to, SIM_IMPACT_SENT, from, from);
+    sim_impact_if(sim, from != to, SIM_IMPACT_SENT, from, to);
     sim_impact_if(sim, pair->link_changed, SIM_IMPACT_DELAYED, from, to);
     sim_impact_if(sim, pair->link.kib_s != 0, SIM_IMPACT_NARROWED, from, to);
     sim_impact_if(sim, fate->lost, SIM_IMPACT_LOST, from, to);

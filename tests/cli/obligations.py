@@ -31,7 +31,7 @@ OPEN = [
     ('ends-at-fault', 'at +1s crash L !; at +1ms end; finally expect c1 is up'),
     ('not-reached', 'within 1s await s1 is down !;     crash L; at +1s'),
     ('not-reached', 'when s1 is down !; at end by 1s; within 1s expect leader ready'),
-    ('ends-at-fault', 'at +0s L hand-over !; within 1s expect leader ready'),
+    ('ends-at-fault', 'at +0s L hand-over !'),
     ('no-impact', 'fuzz seeds=1..1 crash=1..1 from=1999ms !; run 2s'),
     ('no-subject', 'at +0s isolate c1; at +0s c1 create /a as w1; at +100ms; never expect w1 is failed !'),
     ('no-subject', 'at +0s pause L; at +30s; finally expect L is leading !'),
@@ -40,7 +40,7 @@ OPEN = [
     ('no-impact', WRITE + '; at +0s crash s2; at +0s wipe s2 !; at +1s'),
     ('no-impact', 'at +0s s2 shed !; at +1s'),
     ('no-role', 'at +0s crash {s2, observer 1} !; at +1s'),
-    ('ends-at-fault', WRITE + '; at +1s crash s2 for 10s !; within 20s expect converged'),
+    ('held-at-fault', 'at +0s crash {s1, s2}; within 5s expect leader ready !; run 30s'),
     ('ends-at-fault', 'at +1s c1 create /b "x" !'),
     ('no-subject', WRITE + '; at +0s crash s2; at +1s; within 1s expect not present /a at s2 !'),
     ('not-judged', WRITE + '; always expect client-notified !'),
@@ -108,6 +108,8 @@ def applications():
     expect(f'run --strict {scenario(lines % " supervisor=2s")} {dies}', 0, 'start by its supervisor')
     expect(f'run --strict {scenario(lines % "" + "; at 9s start c1")} {dies}', 0)
     expect(f'run --strict {scenario("cluster zookeeper voters=1; client c1 program=app; run 1s")} --program app=true', 2, 'a.scn:2:')
+    junk = '--program ' + shlex.quote('app=bash -c "sleep 0.1; echo GET / HTTP/1.0 >/dev/tcp/s1/2181"')
+    expect(f'run --strict a.scn {junk}', 2, 'never got a session')
     file = scenario('cluster zookeeper voters=1; client c1 program=app; run 1s; always expect increasing "n" strictly')
     for numbers, code in ('1.5 1.3', 1), ('1.50 1.5', 1), ('-0.1 -0.2', 1), ('-0.5 0.25 1 1.05 1.1 2.', 0):
         expect(f'run --strict {file} ' + app(f'for n in {numbers}; do echo n $n; done'), code)

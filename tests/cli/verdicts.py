@@ -116,7 +116,7 @@ def ineffective_scenarios():
         (ZOOKEEPER + 'at +1s pause all; at +9s; within 1s expect leader ready', 1, ''),
         (ZOOKEEPER + 'at +1s pause all; at +9s; within 1s expect converged all', 1, ''),
         (ZOOKEEPER + 'at +0s c1 set / as w1; within 1s expect w1 is acknowledged', 0, ''),
-        (ZOOKEEPER + 'at +1s isolate L; within 30s expect leader ready', 2, 'instant of a network fault'),
+        (ZOOKEEPER + 'at +1s isolate L; within 30s expect leader ready', 2, 'instant of a fault'),
         (ZOOKEEPER + 'at +1s isolate L; within 30s expect leader != L', 0, ''),
         (ZOOKEEPER + writes.format('') + 'within 9s expect write-gap <= 1s; at +1s pause L for 8s; run 10s', 2, 'fault'),
         (ZOOKEEPER + writes.format('missing') + 'always expect history; run 10s', 2, 'no operation was acknowledged'),

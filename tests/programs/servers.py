@@ -80,13 +80,15 @@ def checks_on():
     """A check that is reported as on has something to compare."""
     Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1\nwhen connected c1\nat +0s c1 count /n by=1\n'
                                 'at +0s c1 lock /l\nrun 2s\nalways expect exactly-once no-orphan ephemerals\n')
-    judged = json.loads(sim('run', '--json', '--trace', 'none', 'test.scn', *BINARY).splitlines()[0])['evidence']['judged']
+    output = sim('run', '--json', '--trace', 'none', 'test.scn', *BINARY)
+    judged = json.loads(output.splitlines()[0])['evidence']['judged']
     for name in ('exactly-once', 'no-orphan', 'ephemerals', 'one-holder', 'agreement', 'program-exit'):
         expect(f'{name} was judged', judged.get(name, {'all': 0})['all'] > 0, True)
     Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1\nrun 1s\nalways expect digest\n')
     expect_text('digest', sim('run', '--strict', 'test.scn', *BINARY, code=2), 'digest was off')
     Path('test.scn').write_text('cluster zookeeper voters=3\nclient c1 program=app\nrun 1s\nalways expect one-holder\n')
-    expect_text('an application', sim('run', '--strict', 'test.scn', '--program', 'app=cat', code=2), 'one-holder was off')
+    output = sim('run', '--strict', 'test.scn', '--program', 'app=cat', code=2)
+    expect_text('an application', output, 'one-holder was off')
 
 
 def shut_out():

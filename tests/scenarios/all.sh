@@ -9,7 +9,7 @@ plain | xargs "$build/terrarium" sim run --quiet --strict
 worlds >"$work/whole"
 if [ $# = 2 ]; then
     grep 'world\.scn$' "$work/whole" | xargs grep -lE '^fuzz .*seeds=1\.\.' | xargs grep -L '^sometimes' >"$work/shortened"
-    xargs "$build/terrarium" sim run --quiet --jobs "$jobs" --seeds "1..$2" <"$work/shortened"
+    xargs "$build/terrarium" sim run --quiet --strict --jobs "$jobs" --seeds "1..$2" <"$work/shortened"
     worlds | grep -vxFf "$work/shortened" >"$work/whole"
 fi
-xargs "$build/terrarium" sim run --quiet --jobs "$jobs" <"$work/whole"
+xargs "$build/terrarium" sim run --quiet --strict --jobs "$jobs" <"$work/whole"

@@ -180,22 +180,44 @@ void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
     }
 }
 
-/* A fault of a link changes no process at once, so the line would hold without the fault too. */
+void run_ask_before_fault(struct run *run, const struct scn_line *line)
+{
+    const struct scn_line *end = run->scenario->lines + run->scenario->line_count;
+    const struct scn_line *next = line + 1;
+    struct text why;
+    uint32_t process;
+
+    if (is_optional(run) || line->number > run->scenario->line_count || run_acting_repeats(run)) {
+        return;
+    }
+    while (next < end && (next->kind == SCN_BLANK || next->kind == SCN_ACTION)) {
+        next++;
+    }
+    text_init(&why, run->why, sizeof(run->why));
+    if (next < end && next->kind == SCN_WITHIN && !next->lost && next->condition.measure == NULL &&
+        run_ask(run, next, &process, &why) == GUEST_HOLDS) {
+        run->held_before = next;
+        run->held_before_us = sim_now(run->sim);
+    }
+}
+
+/* Such a line would hold without the fault too. A fault of a link changes no process at once. */
 void run_warn_instant(struct run *run, const struct run_verdict *verdict)
 {
     uint64_t now_us = sim_now(run->sim);
-    enum scn_fault fault;
+    enum scn_fault fault = run->last_fault == NULL || run->last_fault_us != now_us
+                               ? SCN_END
+                               : run->last_fault->action->fault->fault;
 
-    if (verdict->line->kind != SCN_WITHIN || verdict->from_us != now_us ||
-        run->last_fault == NULL || run->last_fault_us != now_us || is_optional(run) ||
+    if (verdict->line->kind != SCN_WITHIN || verdict->from_us != now_us || is_optional(run) ||
         verdict->line->condition.kind == SCN_IF_CHECKS) {
         return;
     }
-    fault = run->last_fault->action->fault->fault;
-    if (fault == SCN_CUT || fault == SCN_PARTITION || fault == SCN_ISOLATE || fault == SCN_HOLD) {
+    if (fault == SCN_CUT || fault == SCN_PARTITION || fault == SCN_ISOLATE || fault == SCN_HOLD ||
+        (run->held_before == verdict->line && run->held_before_us == now_us)) {
         run_warn(run, verdict->line, "held-at-fault",
-                 "this line held at the instant of a network fault, before any process could "
-                 "notice it; wait first, or expect something that the fault changes");
+                 "this line held at the instant of a fault, before any process could notice it; "
+                 "wait first, or expect something that the fault changes");
     }
 }
 

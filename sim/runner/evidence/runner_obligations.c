@@ -195,6 +195,11 @@ void run_program_works(struct run *run, uint32_t process)
     }
 }
 
+void guest_program_works(struct guest_run *run, uint32_t process)
+{
+    run_program_works((struct run *)(void *)run, process);
+}
+
 static void take_impact(struct run *run, const struct run_wait *wait, enum sim_impact impact)
 {
     uint64_t fault = 1ull << impact & IMPACTS_FAULTS & (wait->of_action ? UINT64_MAX : ~STRETCHES);
@@ -225,7 +230,9 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     if (run->over) {
         return;
     }
-    if (impact == SIM_IMPACT_SENT) {
+    /* ZooKeeper knows better than the network whether its client has got a session. */
+    if (impact == SIM_IMPACT_SENT && (run->scenario->guest->maker == NULL ||
+                                      !run->process_client[from] || run->process_client[to])) {
         run_program_works(run, from);
     }
     for (struct run_wait **at = &run->obligations.waits; *at != NULL;) {

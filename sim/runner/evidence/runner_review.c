@@ -205,11 +205,13 @@ static void review_program(struct run *run, const struct scn_line *line, uint32_
 
     text_init(&why, room, sizeof(room));
     if (sim_is_program(run->sim, process) && !guest_set_has(&run->obligations.programs, process)) {
-        text_format(
-            &why,
-            "the program of %s never sent a message, and printed no line that the file "
-            "checks; check its command, or use `sim run --trace messages` to see its output",
-            name);
+        text_format(&why,
+                    "the program of %s never %s, and printed no line that the file checks; check "
+                    "its command, or use `sim run --trace messages` to see its output",
+                    name,
+                    run->scenario->guest->maker != NULL && run->process_client[process]
+                        ? "got a session"
+                        : "sent a message");
         /* The numbers of processes differ between random worlds, but their names do not. */
         report(run, line, (uint32_t)hash_bytes(span_text(name), 0) | 1u << 31, "program-idle",
                &why);
@@ -279,7 +281,7 @@ static void review_warmup(struct run *run, const struct scn_line *line, struct t
         text_format(why, "the service was never up: %s",
                     run->scenario->guest->service != NULL || !run->output.has_program
                         ? "no operation was acknowledged"
-                        : "no program sent a message or printed a line that the file checks");
+                        : "no program connected, or printed a line that the file checks");
     }
     report(run, line, 0, "not-up", why);
 }

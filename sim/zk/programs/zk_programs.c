@@ -257,6 +257,7 @@ static void client_receives(struct zk_run *zk, const struct sim_event *event)
         .conn = event->conn, .peer = event->peer, .connected = record->fields[1].value > 0};
     text_init(&text, room, sizeof(room));
     if (client->connected) {
+        guest_program_works(zk->run, event->process);
         text_format(&text, "connected to %s with session 0x%llx (timeout %lld ms)",
                     sim_name(zk->run->sim, event->peer),
                     (unsigned long long)record->fields[0].value,

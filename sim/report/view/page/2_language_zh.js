@@ -153,6 +153,7 @@ const ZH_LINES = {
     'sim.fault-end': ({kind, args}) => `故障“${zhCode(kind)}”结束${zhArguments(args)}`,
     'sim.byzantine': ({to, message, kind, field, original, altered}) =>
         `篡改发给 ${to} 的 ${message}：${original === undefined || altered === undefined ? kind : `${field}=${original} 改为 ${altered}`}`,
+    'sim.warmup': '预热结束，定时的场景行开始执行',
     'sim.held': '符合场景第 {line} 行的预期', 'sim.end': '运行结束', 'sim.halt': '自行退出', 'sim.assertion': '断言失败', 'sim.no-effect': '场景第 {line} 行没有效果',
     'sim.violated': ({line, check}) => check ? `未通过检查：${term(check)}` : `不符合场景第 ${line} 行的预期`,
     'sim.operation': ({fate}, english) => {

@@ -152,7 +152,8 @@ function endsFault(run, i) {
         // Guests that give no codes can only follow the wording of release 0.2.
         return /^(end of|heal|repair|resume|start)\b/.test(run.strings[run.b[i]]);
     }
-    return code === 'sim.fault' ? REPAIRS.includes(run.lineValues(i).kind) : ['sim.fault-end', 'sim.no-effect', 'sim.end'].includes(code);
+    return code === 'sim.fault' ? REPAIRS.includes(run.lineValues(i).kind)
+        : ['sim.fault-end', 'sim.no-effect', 'sim.end', 'sim.warmup'].includes(code);
 }
 
 /** True for the line that reports an expectation that held. @param {Run} run @param {number} i */
