@@ -100,6 +100,8 @@ programs_test(processes simulation 6 kernel.py time_calls process_calls wall_dea
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)
+programs_test(suites programs 200 suites.py cpython.epoll cpython.poll cpython.selectors cpython.threading cpython.mmap cpython.fcntl
+              cpython.time cpython.os cpython.asyncio.test_streams cpython.asyncio.test_sock_lowlevel go.sync)
 programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
 program_test(cli.obligations simulation 15 - COMMAND ${python} tests/cli/obligations.py ${program})
