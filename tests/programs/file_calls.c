@@ -301,7 +301,8 @@ static void call_content(void)
         break;
     case 3:
     case 4:
-        CALL(write, file, below(40) == 0 ? 1 : fill(), size());
+        /* `links` is for /tmp. A write with a bad address can extend a file of a tmpfs. */
+        CALL(write, file, below(40) == 0 && !links ? 1 : fill(), size());
         forget_time(errno == EFAULT ? 0 : -1, (int)file);
         break;
     case 5:
