@@ -3,6 +3,7 @@
 
 usage: unsupported.py PROGRAM [CHECK...]
 """
+import os
 import re
 import resource
 from pathlib import Path
@@ -96,7 +97,7 @@ def guards():
     cases = [('memory', small, 'more than 64 MiB of memory.*--program-memory'), ('shared', small, 'more than 64 MiB'),
              ('zombies', (), 'more than 2000 threads')]
     if LONG:
-        cases += [('memory', (), 'more than 4096 MiB'), ('threads', (), 'more than 2000 threads'),
+        cases += [('threads', (), 'more than 2000 threads'),
                   ('forks', (), 'more than 2000 threads'), ('lines', (), 'without ever waiting'),
                   ('long-lines', (), '1 GiB'), ('many-lines', (), '1 GiB'), ('one-line', (), '1 GiB')]
     for mode, options, message in cases:
@@ -105,6 +106,10 @@ def guards():
         seconds = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
         print(f'{mode}: stopped after {seconds:.1f} CPU seconds')
         check(seconds < 10, f'{mode} took too long')
+    if LONG:  # a virtual machine may need more than 10 s for so many page faults, which would count as a busy loop
+        os.environ['TERRARIUM_BUSY_SECONDS'] = '100'
+        expect_text('the default', play('run 1s', './runaway memory', code=2), 'more than 4096 MiB')
+        del os.environ['TERRARIUM_BUSY_SECONDS']
     expect('memory that is only reserved', printed(play('run 1s', './runaway reserve', *small)), ['reserved'])
     expect_text('a wrong limit', play('run 1s', 'cat', '--program-memory', '4G', code=2), 'a number of MiB')
 
