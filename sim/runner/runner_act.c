@@ -413,6 +413,8 @@ static void process_fault(struct run *run, const struct scn_line *line,
         if (!run_is_sabotaged(run, action->fault->name)) {
             process_act(run, line, action, p);
         }
+        /* These have had their effect by now, and must not get the credit for a later fault. */
+        run_await_end(run, 0, IMPACT(DAMAGED) | (sim_is_up(run->sim, p) ? IMPACT(CLOCK) : 0), p, p);
         guest_set_add(&end->set, p);
     }
     if (action->for_us > 0 && guest_set_count(&end->set) > 0) {

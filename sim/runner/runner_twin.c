@@ -24,6 +24,11 @@ bool run_twins_build(struct run *run)
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;
 
+            if (sim_is_program(run->sim, original)) {
+                run->refused = line;
+                return run_defect(run, "an unmodified program cannot have a twin",
+                                  "remove the `twin` line");
+            }
             guest_set_add(&run->face.liars, original);
             guest_set_add(&run->face.liars, sim_add_twin(run->sim, name, original));
         }

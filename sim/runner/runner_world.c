@@ -438,7 +438,8 @@ bool run_builds(struct run *run, struct scn_problem *problem)
     bool good;
 
     run_reset(run, &options);
-    good = open_world(run) && set_up_face(run) && build_servers(run) && build_clients(run);
+    good = open_world(run) && set_up_face(run) && build_servers(run) && build_clients(run) &&
+           run_twins_build(run);
     if (run->sim != NULL) {
         sim_close(run->sim);
         run->sim = NULL;

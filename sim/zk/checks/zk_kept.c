@@ -50,6 +50,10 @@ enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)
         if (!zk_is_server(zk, p)) {
             return ERR_RANGE;
         }
+        if (sim_is_program(run->sim, p)) {
+            guest_refuse(run, p, "configure", "the simulator cannot follow a change of its mode");
+            return ERR_OK;
+        }
         kept = &zk->servers[p].kept;
         if (kept->member_config.len == 0) {
             kept->member_config = zk_copy(zk, sim_config(run->sim, p));

@@ -27,6 +27,21 @@ static const struct zk_client *client_in(struct guest_run *run, const struct gue
     return client;
 }
 
+/* The session and the watches of an application are not known. */
+static const struct zk_client *builtin_client_in(struct guest_run *run,
+                                                 const struct guest_value *value,
+                                                 struct guest_answer *answer)
+{
+    const struct zk_client *client = client_in(run, value, answer);
+
+    if (client != NULL && sim_is_program(run->sim, client->process)) {
+        guest_warn(
+            run, "not-a-client",
+            span_text("the condition needs a built-in client; for a program, use `printed`"));
+    }
+    return client;
+}
+
 /* ---- sessions ---- */
 
 enum session_how {
@@ -74,7 +89,7 @@ enum guest_truth zk_ask_session(struct guest_run *run, const struct guest_value 
                                 struct guest_answer *answer)
 {
     struct zk_run *zk = run->state;
-    const struct zk_client *client = client_in(run, &values[0], answer);
+    const struct zk_client *client = builtin_client_in(run, &values[0], answer);
     bool want_table = values[1].number == SESSION_IS_OPEN;
     bool served = false;
 
@@ -155,7 +170,7 @@ enum guest_truth zk_ask_ephemerals(struct guest_run *run, const struct guest_val
                                    struct guest_answer *answer)
 {
     struct zk_run *zk = run->state;
-    const struct zk_client *client = client_in(run, &values[0], answer);
+    const struct zk_client *client = builtin_client_in(run, &values[0], answer);
     bool asked = false;
 
     if (client == NULL) {
@@ -205,7 +220,7 @@ const struct guest_param zk_fired_params[4] = {
 enum guest_truth zk_ask_fired(struct guest_run *run, const struct guest_value *values,
                               struct guest_answer *answer)
 {
-    const struct zk_client *client = client_in(run, &values[0], answer);
+    const struct zk_client *client = builtin_client_in(run, &values[0], answer);
     int64_t count = 0;
 
     if (client == NULL) {
