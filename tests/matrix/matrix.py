@@ -60,7 +60,8 @@ def read_cells():
             case = Case(table, tuple(words), example, int(code), wanted)
             for word in words:
                 cells.setdefault((table, word), {}).update(dict.fromkeys(kinds if names == 'all' else names.split(), case))
-    return {kind: {'TESTS': ROOT + '/tests', **variables} for kind, variables in kinds.items()}, cells
+    paths = {'TESTS': ROOT + '/tests', 'PIPE': str(HERE / 'beat_guest.py')}
+    return {kind: {**paths, **variables} for kind, variables in kinds.items()}, cells
 
 
 KINDS, CELLS = read_cells()
