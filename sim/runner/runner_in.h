@@ -515,7 +515,7 @@ bool run_check_has_judged(const struct run *run, uint32_t check);
 /* The report must have its result and its claim. */
 void run_evidence_report(const struct run *run, struct run_report *report);
 
-/* ---- unmodified programs: runner_output.c ---- */
+/* ---- unmodified programs: runner_output.c, runner_exit.c ---- */
 /* A program has printed a line, ended, paused or resumed. */
 void run_output_add(struct run *run, const struct sim_event *event);
 void run_output_exit(struct run *run, uint32_t process, const struct effect *halt);
