@@ -30,6 +30,7 @@ struct run_obligations {
     uint32_t count;
     struct run_wait *waits;
     struct guest_set programs; /* those that have done their job */
+    struct guest_set asked;    /* the processes to which a client has sent something */
     uint64_t options;          /* bit i: guest->options[i] has matched */
     uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
     uint64_t acknowledged_before; /* operations, before the last fault */

@@ -548,6 +548,19 @@ static void put_buggify(struct explain *explain, const struct scn_line *line)
     put(explain, " of the calls");
 }
 
+static void put_warmup(struct explain *explain, const struct scn_line *line)
+{
+    put(explain, "the timed lines wait until ");
+    if (line->condition.words.len > 0) {
+        put_condition(explain, &line->condition);
+    } else {
+        put(explain, "the service is up");
+    }
+    put(explain, ", but at most ");
+    put_time(explain, line->time_us);
+    put(explain, ", and their times count from then");
+}
+
 static void put_set_up(struct explain *explain, const struct scn_line *line)
 {
     const struct scenario *scenario = explain->scenario;
@@ -600,14 +613,7 @@ static void put_set_up(struct explain *explain, const struct scn_line *line)
         put_time(explain, line->time_us);
         return;
     case SCN_WARMUP:
-        put(explain, "the timed lines begin, and their times count from, when ");
-        if (line->condition.words.len > 0) {
-            put_condition(explain, &line->condition);
-        } else {
-            put(explain, "the service is up");
-        }
-        put(explain, ", at the latest after ");
-        put_time(explain, line->time_us);
+        put_warmup(explain, line);
         return;
     case SCN_FUZZ:
         put(explain, "choose faults and timing at random for each seed");

@@ -43,8 +43,10 @@ static const struct obligation *find_open(const struct obligations *runs,
     return runs->count == RUN_NOOPS_MAX ? it : NULL; /* a full list may lack it */
 }
 
+/* The lowest seed gives the reasons, so the order of the runs does not matter. */
 void obligations_join(struct obligations *sum, const struct obligations *more)
 {
+    struct obligations later;
     uint32_t kept = 0;
 
     if (more->seed == 0) {
@@ -53,6 +55,11 @@ void obligations_join(struct obligations *sum, const struct obligations *more)
     if (sum->seed == 0) {
         *sum = *more;
         return;
+    }
+    if (more->seed < sum->seed) {
+        later = *sum;
+        *sum = *more;
+        more = &later;
     }
     for (uint32_t i = 0; i < sum->count; i++) {
         const struct obligation *open = find_open(more, &sum->open[i]);

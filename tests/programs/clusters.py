@@ -52,6 +52,9 @@ def mistakes():
             ('lin-kv', 'n0', 1, 'VIOLATED messages.*add first=0'),
             ('txn-list-append', '', 2, r'echo\|broadcast\|g-set\|lin-kv.*txn-list-append')):
         expect_text(mistake or workload, maelstrom(workload, mistake, code=code), text)
+    output = run('cluster maelstrom workload=echo nodes=2\nworkload clients=2 until=2s\nrun 5s\n', f'{NODE} one-silent',
+                 '--strict', code=2)
+    expect_text('one silent node', output, 'the program of n2 never sent')
     expect_text('no workload', run('cluster maelstrom\nrun 1s\n', NODE, code=2), 'add workload=')
     expect_text('no client', run('cluster programs service=kv\nclient c1\n', NODE, code=2), 'add --program client=')
     expect_text('a misspelt name', maelstrom('echo', '', '--program', 'nodes=true', code=2), 'nodes has no effect')

@@ -230,6 +230,9 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     if (run->over) {
         return;
     }
+    if (impact == SIM_IMPACT_SENT && run->process_client[from]) {
+        guest_set_add(&run->obligations.asked, to);
+    }
     /* ZooKeeper knows better than the network whether its client has got a session. */
     if (impact == SIM_IMPACT_SENT && (run->scenario->guest->maker == NULL ||
                                       !run->process_client[from] || run->process_client[to])) {

@@ -249,7 +249,8 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     for (uint32_t p = 0; p < run->process_count; p++) {
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
         /* The clients of a service may happen to use only its other servers. */
-        if (p < run->server_count && (!serves || guest_set_has(&run->exited, p))) {
+        if (p < run->server_count && (!serves || guest_set_has(&run->exited, p) ||
+                                      guest_set_has(&run->obligations.asked, p))) {
             review_program(run, line, p);
         }
     }

@@ -30,7 +30,7 @@ for line in sys.stdin:
         name, peers = body['node_id'], body['node_ids']
     if MISTAKE == 'chatty':
         print('starting up')
-    elif MISTAKE == 'silent':
+    elif MISTAKE == 'silent' or (MISTAKE == 'one-silent' and name == 'n2' and body['type'] != 'init'):
         pass
     elif body['type'] == 'replicate':
         elements.add(body['element'])
