@@ -622,7 +622,9 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
     run->activity++;
     run_reach(run, line);
     run_workload_acts(run, action);
-    if (run_disturbs(action) && run->booted && run->later_count == 0) {
+    /* The verbs of other guests may well change nothing. */
+    if (run_disturbs(action) && (action->fault != NULL || run->scenario->guest->maker != NULL) &&
+        run->booted && run->later_count == 0) {
         run_ask_before_fault(run, line);
     }
     if (action->fault != NULL) {

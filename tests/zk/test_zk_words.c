@@ -70,6 +70,7 @@ START_TEST(test_words_of_load_and_damage)
               "at +0s rot s1 log.* record=-1\n"
               "at +0s shorten s1 log.* record=3\n"
               "at +0s blank s1 log.* record=-2\n"
+              "at +1ms start s1\n"
               "within 1ms expect not r1 is over\n"
               "within 1s expect r1 is acknowledged\n");
     play("cluster zookeeper\nclient c1\nwhen connected c1\nat +10ms blank s1 log.* record=0\n"
