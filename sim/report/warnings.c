@@ -110,7 +110,7 @@ bool cli_complain_seeds(struct run *run, const struct cli_seeds_result *result, 
         stop_play(run, &options, &report);
     }
     for (uint32_t i = 0; i < report.noop_count; i++) {
-        if (report.noops[i].warning && !report.noops[i].optional) {
+        if (report.noops[i].warning) {
             complain(file, &report.noops[i], strict, result->warned_seed);
         }
     }

@@ -143,7 +143,7 @@ struct run_noop {
     uint64_t times;   /* how often it occurred */
     const char *code; /* stable, unlike `why`: "already-up" */
     char why[RUN_NOOP_WHY_MAX];
-    bool optional; /* `optional` or `fuzz triggers=optional` allows it, so --strict does too */
+    bool optional; /* `fuzz triggers=optional` allows it, so --strict does too */
     uint32_t part; /* of the line: see obligations.h */
     uint32_t
         origin;   /* in a search: the line of options.base, or RUN_ASKED_ELSEWHERE; else `line` */

@@ -87,7 +87,7 @@ static bool play_seed(void *context, uint64_t task, void *room)
                           .workload = report.workload};
     obligations_take(&slot->obligations, options.seed, &report);
     for (uint32_t i = 0; i < report.noop_count; i++) {
-        slot->warned = slot->warned || (report.noops[i].warning && !report.noops[i].optional);
+        slot->warned = slot->warned || report.noops[i].warning;
     }
     for (uint32_t i = 0; i < report.verdict_count && sometimes->count < SCN_SOMETIMES_MAX; i++) {
         const struct run_verdict *verdict = &report.verdicts[i];

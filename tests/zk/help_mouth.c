@@ -310,10 +310,7 @@ void mouth_play(const char *text, char found[64], char why[256])
     ck_assert_ptr_nonnull(run);
     run_play(run, &options, &report);
     ck_assert_msg(report.defect[0] == 0, "%s", report.defect);
-    for (uint32_t i = 0; i < report.noop_count; i++) {
-        ck_assert_msg(report.noops[i].optional, "line %u %s", report.noops[i].line,
-                      report.noops[i].why);
-    }
+    ck_assert_msg(report.noop_count == 0, "line %u %s", report.noops[0].line, report.noops[0].why);
     found[0] = 0;
     why[0] = 0;
     if (report.found) {

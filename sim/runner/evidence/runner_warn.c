@@ -54,7 +54,8 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
     struct run_noop *noop;
     struct text text;
 
-    if (run->options.generated && origin == 0 && !like->warning) {
+    if ((line != NULL && line->waived) ||
+        (run->options.generated && origin == 0 && !like->warning)) {
         return;
     }
     for (uint32_t i = 0; i < run->noop_count; i++) {
@@ -70,8 +71,7 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
         return;
     }
     *noop = *like;
-    noop->optional =
-        line != NULL && (line->waived || (!like->warning && !run_is_required(run, line)));
+    noop->optional = line != NULL && !like->warning && !run_is_required(run, line);
     noop->origin = origin;
     noop->key = like->part;
     noop->times = 1;

@@ -203,7 +203,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
     take_properties(report, outcome);
     take_byzantine(report, outcome);
     for (uint32_t i = 0; i < report->noop_count && outcome->note[0] == 0; i++) {
-        if (report->noops[i].warning && !report->noops[i].optional) {
+        if (report->noops[i].warning) {
             note_line(outcome->note, scenario->text, report->noops[i].line, report->noops[i].why);
         }
     }
