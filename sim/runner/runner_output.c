@@ -467,23 +467,16 @@ bool run_output_is_lasting(const struct run *run, const struct scn_condition *co
                                                all[condition->index].ask == output_ask_increasing);
 }
 
-/* Both conditions compare two things. Why this one could not; NULL if it could. */
-static const char *nothing_to_compare(struct run *run, const struct scn_condition *condition)
+/* Has `increasing` read too few numbers to compare? */
+static bool has_one_number(const struct run *run, const struct scn_condition *condition)
 {
-    uint32_t count = 0;
-
-    if (run->scenario->guest->conditions[condition->index].ask == output_ask_exclusive) {
-        for (uint32_t p = 0; p < run->process_count; p++) {
-            count += sim_is_program(run->sim, p) ? 1 : 0;
-        }
-        return count < 2 ? "there is only one program, so there cannot be two holders" : NULL;
-    }
     for (const struct output_reader *it = run->output.readers; it != NULL; it = it->next) {
-        if (it->take == take_increasing && span_equal(it->begin, condition->args[0].text)) {
-            count = it->numbers;
+        if (it->take == take_increasing && span_equal(it->begin, condition->args[0].text) &&
+            run->scenario->guest->conditions[condition->index].ask == output_ask_increasing) {
+            return it->numbers < 2;
         }
     }
-    return count < 2 ? "only one number was printed, so it could not decrease" : NULL;
+    return false;
 }
 
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
@@ -505,8 +498,9 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
         run_noop_text(run, verdict->line, "not-printed", room);
-    } else if (nothing_to_compare(run, condition) != NULL) {
-        run_noop_text(run, verdict->line, "no-subject", nothing_to_compare(run, condition));
+    } else if (has_one_number(run, condition)) {
+        run_noop_text(run, verdict->line, "no-subject",
+                      "only one number was printed, so it could not decrease");
     }
 }
 
