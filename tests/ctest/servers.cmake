@@ -37,7 +37,8 @@ server_test(live.slices servers 4 slices.py ${program})
 
 # --- flow control ---
 set(flow_load ${python} tests/live/flow_load.py)
-terrarium_test(live.flow_load servers 35 SERVERS COMMAND ${flow_load} ${program} --mix slow-link event-burst --random 2 --slack 60)
+# Its clients need a core of their own, or it gives up as too busy.
+terrarium_test(live.flow_load servers 35 ALONE COMMAND ${flow_load} ${program} --mix slow-link event-burst --random 2 --slack 60)
 terrarium_test(timing.flow_load timing 200 ALONE COMMAND ${flow_load} ${program} --random 10)
 terrarium_test(long.flow_load long 1900 ALONE COMMAND ${flow_load} ${program} --minutes 30)
 foreach(preset sanitize tsan)
