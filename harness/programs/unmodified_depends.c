@@ -5,15 +5,13 @@
 #include "base/hash.h"
 #include "command/command.h"
 #include "command/files.h"
+#include "sim/load/file_hash.h"
 #include "sim/runner/runner.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -106,24 +104,6 @@ static void fact_get(uint32_t fact, char value[FACT_BYTES])
     for (char *at = value; *at != 0; at++) {
         *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
     }
-}
-
-/* False unless it is a regular file. */
-static bool file_hash(const char *path, uint64_t *hash)
-{
-    struct stat status;
-    int file =
-        stat(path, &status) == 0 && S_ISREG(status.st_mode) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    void *bytes = file < 0 || status.st_size == 0
-                      ? MAP_FAILED
-                      : mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, file, 0);
-
-    *hash = 0;
-    if (bytes != MAP_FAILED) {
-        *hash = hash_bytes(span_make(bytes, (size_t)status.st_size), 0);
-        (void)munmap(bytes, (size_t)status.st_size);
-    }
-    return file >= 0 && close(file) == 0;
 }
 
 uint64_t unmodified_hash(void)

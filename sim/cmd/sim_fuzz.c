@@ -230,6 +230,12 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     if (settings->json && !settings->quiet) {
         print_outcome(outcome, settings->probes);
     }
+    if (outcome->lost && !settings->byzantine && !report->warned) {
+        report->warned = true;
+        cli_error("warning",
+                  "a world has more Byzantine servers than the protocol tolerates, so "
+                  "its violation is no finding; use --profile byzantine for such worlds");
+    }
     if (outcome->result != RUN_GOOD) {
         finding(campaign, outcome);
     }

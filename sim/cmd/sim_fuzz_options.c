@@ -211,6 +211,12 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
          (settings->ask.base != NULL && settings->ask.base->cluster != NULL))) {
         warn_ignored(given & OPTION(SERVERS), "voters= of --with or of the file overrides it");
     }
+    if (fuzz_maker() != &random_any && settings->byzantine && settings->ask.servers < 3) {
+        warn_ignored(given & OPTION(SERVERS), "a world with Byzantine servers has at least three");
+    }
+    if (guests_option_count() > 1 && settings->ask.base == NULL) {
+        cli_option_warn("guest", "this option is given twice, and only its last value is fuzzed");
+    }
     if (omit != 0 && (fuzz_kinds_possible(&settings->ask, 0) & omit) != omit) {
         cli_option_warn("omit",
                         "one of these kinds of faults does not occur in this profile anyway");
@@ -316,7 +322,7 @@ static bool choose_guest(struct fuzz_settings *settings)
         has_application = has_application || programs.commands[i].kind == PROGRAM_APPLICATION;
     }
     if (has_application && !settings->merge && settings->file_count == 1) {
-        settings->ask.base = cli_scenario(settings->files[0], true);
+        settings->ask.base = cli_base_scenario(settings->files[0]);
         if (settings->ask.base == NULL) {
             return false;
         }

@@ -586,6 +586,12 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
             printf("%s\n", scenarios[i]->file);
         }
         code = canary ? play_canary(settings, scenarios[i]) : play_file(settings, scenarios[i]);
+        if (!canary && code == CLI_OK && !stop_asked() && !settings->seeds_given &&
+            settings->seed == 0 && canary_check(scenarios[i]).len > 0) {
+            cli_error(scenarios[i]->file,
+                      "warning: its first line says that it must fail, but it holds");
+            code = settings->strict ? CLI_USAGE : code;
+        }
         result = cli_worse(result, code);
         if (code != CLI_OK || !stop_asked()) { /* an interrupted file has not passed */
             junit_case(scenarios[i]->file, code, NULL, cli_wall_us() - start_us);

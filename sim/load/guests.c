@@ -1,7 +1,9 @@
 #define _GNU_SOURCE /* dlinfo */
 #include "sim/load/guests.h"
 
+#include "base/hash.h"
 #include "command/command.h"
+#include "sim/load/file_hash.h"
 #include "sim/load/host.h"
 #include "sim/main.h"
 #include "sim/pipe/pipe.h"
@@ -26,7 +28,8 @@ static struct {
     uint32_t count;
     char options[OPTIONS_BYTES]; /* " --guest ./lease.so" */
     const struct guest *in_pipe;
-    uint32_t given_count;
+    uint32_t given_count, option_count;
+    uint64_t hash;
     char failure[GUESTS_WHY_BYTES];
 } known;
 
@@ -51,6 +54,16 @@ const char *guests_options(void)
 uint32_t guests_given_count(void)
 {
     return known.given_count;
+}
+
+uint32_t guests_option_count(void)
+{
+    return known.option_count;
+}
+
+uint64_t guests_hash(void)
+{
+    return known.hash;
 }
 
 bool guests_in_pipe(const struct guest *guest)
@@ -239,6 +252,20 @@ static bool add_one(const char *what)
     return true;
 }
 
+static void hash_files(const char *command)
+{
+    char room[OPTIONS_BYTES + 2];
+    char *words[OPTIONS_BYTES + 2];
+    uint64_t hash;
+
+    if (strlen(command) <= OPTIONS_BYTES) {
+        pipe_split(command, room, words);
+        for (char **word = words; *word != NULL; word++) {
+            known.hash = file_hash(*word, &hash) ? hash_u64(hash, known.hash) : known.hash;
+        }
+    }
+}
+
 static bool guests_add(const char *what)
 {
     size_t len = strlen(known.options);
@@ -247,6 +274,8 @@ static bool guests_add(const char *what)
     if (!add_one(what)) {
         return false;
     }
+    known.option_count++;
+    hash_files(what);
     text_init(&options, known.options + len, sizeof(known.options) - len);
     text_str(&options, " --guest ");
     cli_shell_word(&options, what);

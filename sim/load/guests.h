@@ -21,6 +21,10 @@ bool guests_take(int argc, char **argv);
 const char *guests_options(void);
 /* The number of guests that --guest has named or loaded. They are the first of cli_guests. */
 uint32_t guests_given_count(void);
+/* How often --guest was given. */
+uint32_t guests_option_count(void);
+/* A hash of the files that the --guest options name. */
+uint64_t guests_hash(void);
 /* The CPU time of this thread and of the guest programs, which the machine's load does not
  * change. */
 uint64_t cli_cpu_us(void);

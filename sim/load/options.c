@@ -64,7 +64,7 @@ const struct cli_tested *cli_tested(void)
 {
     if (!tested_is_known) {
         put_options(tested.options);
-        tested.hash = cli_host.programs == NULL ? 0 : cli_host.programs->hash();
+        tested.hash = guests_hash() + (cli_host.programs == NULL ? 0 : cli_host.programs->hash());
         tested_is_known = true;
     }
     return &tested;

@@ -15,7 +15,7 @@ const char *cli_again(const char *command);
 #define CLI_TESTED_BYTES 5200u
 struct cli_tested {
     char options[CLI_TESTED_BYTES]; /* --guest and --program, quoted for a shell */
-    uint64_t hash;                  /* of the files that the --program commands name */
+    uint64_t hash;                  /* of the files that their commands name */
 };
 const struct cli_tested *cli_tested(void);
 void cli_tested_set(const struct cli_tested *other);

@@ -182,6 +182,26 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
     return scenario;
 }
 
+struct scenario *cli_base_scenario(const char *typed)
+{
+    struct scenario *scenario = cli_scenario(typed, false);
+    uint32_t kept = 0;
+
+    if (scenario == NULL) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < scenario->problem_count; i++) {
+        uint32_t line = scenario->problems[i].line;
+
+        if (line == 0 || line > scenario->line_count || !scenario->lines[line - 1].lost) {
+            scenario->problems[kept++] = scenario->problems[i];
+        }
+    }
+    scenario->problem_count = kept;
+    print_problems(scenario, true);
+    return scenario;
+}
+
 bool cli_can_be_built(const struct scenario *scenario)
 {
     struct run *run = run_make(scenario);

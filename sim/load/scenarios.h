@@ -7,6 +7,8 @@
 /* Parse a scenario, given by its path or by the short name of a bundled one (sim/load/shipped.h),
  * and print its problems. Returns NULL, after printing an error, if it cannot be run. */
 struct scenario *cli_scenario(const char *typed, bool warnings);
+/* The same for the lines of every random world. They may use the names that a world defines. */
+struct scenario *cli_base_scenario(const char *typed);
 /* From now on, the scenario with this name has this text, and needs no file. Both are lent. */
 void cli_scenario_supply(const char *name, struct span text);
 /* See struct cli_program: only a recording can be that long. */

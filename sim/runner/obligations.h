@@ -24,6 +24,8 @@ struct run_obligation {
     bool reached;      /* its action has run */
     uint64_t since_us; /* when part 0 was met; until then, when its action last ran */
     const char *lacks; /* of an expectation: why its last evaluation had no subject */
+    /* Of a `within` line that held just before a fault: until when that fault has shown nothing. */
+    uint64_t unaffected_us;
 };
 struct run_obligations {
     struct run_obligation *lines; /* by line number; 0 is for what no line asks for */
@@ -33,6 +35,8 @@ struct run_obligations {
     struct guest_set asked;    /* the processes to which a client has sent something */
     uint64_t options;          /* bit i: guest->options[i] has matched */
     uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
+    uint64_t waited_us;        /* the same, for a line that really had to wait */
+    uint64_t fault_us;         /* when a fault last had its first impact */
     uint64_t acknowledged_before; /* operations, before the last fault */
     uint64_t tested;              /* the impacts of the faults so far */
 };

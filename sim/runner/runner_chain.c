@@ -227,6 +227,9 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
     }
     if (truth == GUEST_HOLDS) {
         run->obligations.wait_ended_us = sim_now(run->sim);
+        if (sim_now(run->sim) > chain->base_us) {
+            run->obligations.waited_us = sim_now(run->sim);
+        }
         if (line->kind == SCN_WHEN) {
             run_meet(run, line->number, 0);
         }

@@ -97,11 +97,12 @@ struct run_output {
     struct output_reader *readers;
     const struct span *unseen; /* the text of the last condition, if no line has contained it */
     struct span *shown;        /* by process: its last line */
+    uint64_t printed_us;       /* of the line that has made the last `printed` true */
     struct guest_set signalled;
     bool (*epilogue)(struct guest_run *run);
     bool in_epilogue;
     bool has_program;
-    struct span *died; /* by process: the error of an application that nothing has restarted */
+    struct span *died; /* by process: see run_note_death */
     uint32_t exited;   /* the process that has violated the check for exits */
     /* What may have made a program exit or hang; NULL if nothing has. */
     const struct sim_unsupported *suspect;
@@ -188,8 +189,6 @@ struct run {
     bool any_started;                  /* a server has run */
     const struct scn_line *last_fault; /* the last line that injected a fault, and when */
     uint64_t last_fault_us;
-    const struct scn_line *held_before; /* see run_ask_before_fault */
-    uint64_t held_before_us;
     struct evidence evidence;
     bool exit_warned;
     uint64_t idle_checks;    /* bit i: guest->checks[i] is off only because it has no input */
@@ -374,7 +373,7 @@ bool run_none_runs(const struct run *run);
 bool run_has_subject(struct run *run, const struct scn_condition *condition);
 /* Warn if the line has held while no server was running, and the guest may not have noticed. */
 void run_warn_nodes(struct run *run, const struct scn_line *line);
-/* The fault of this line follows: note whether the `within` line below it holds already. */
+/* The fault of this line follows: note which `within` lines below it hold already. */
 void run_ask_before_fault(struct run *run, const struct scn_line *line);
 void run_warn_instant(struct run *run, const struct run_verdict *verdict);
 /* Evaluate an `always`, `never` or `sometimes` line now. */
@@ -524,7 +523,8 @@ bool run_output_is_lasting(const struct run *run, const struct scn_condition *co
 /* A line about the output does not hold if no program has printed its text. */
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);
-/* Warn about the applications that have exited with an error, and were not restarted. */
+/* The process has exited, and must be started again; run_output_warn_died warns otherwise. */
+void run_note_death(struct run *run, uint32_t process, const struct effect *halt);
 void run_output_warn_died(struct run *run);
 
 /* ---- runner_unsupported.c ---- */

@@ -6,6 +6,8 @@
 #include "sim/runner/builtin.h"
 #include "sim/world/misuse.h"
 
+#include <ctype.h>
+
 #define SHOWN_BYTES      300u
 #define EPILOGUE_STEP_US 1000u
 
@@ -30,9 +32,10 @@ struct output_reader {
     struct span begin, end;
     int64_t option; /* the grace time or -1; whether the increase is strict */
     uint32_t cursor;
-    uint32_t numbers; /* that `increasing` has read */
-    bool seen;        /* a line has contained `begin` */
-    char why[200];    /* of the first violation; empty if there is none */
+    uint32_t numbers;   /* that `increasing` has read */
+    struct span partly; /* a line of which it has read only a part of the number */
+    bool seen;          /* a line has contained `begin` */
+    char why[200];      /* of the first violation; empty if there is none */
     struct output_number highest;
     uint32_t highest_by;
     struct {
@@ -262,6 +265,7 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
             answer->process = p;
         }
     }
+    whole->output.printed_us = from_us;
     text_format(answer->why, "%s has printed it",
                 answer->process == SIM_NONE ? "none of them"
                                             : run_process_name(whole, answer->process));
@@ -405,6 +409,23 @@ static bool number_read(struct span rest, struct output_number *number)
     return true;
 }
 
+/* Is the number only the beginning of a longer one, such as 1,900 or 1:3 or 1f? */
+static bool number_goes_on(const struct output_number *number, struct span line)
+{
+    const uint8_t *end = line.at + line.len;
+    const uint8_t *at = number->text.at + number->text.len;
+    const uint8_t *word = at;
+
+    if (number->text.len == 0 || at == end) {
+        return false;
+    }
+    while (word < end && isxdigit(*word) != 0) {
+        word++;
+    }
+    return word > at ? word == end || isalpha(*word) == 0
+                     : (*at == ',' || *at == ':') && at + 1 < end && is_digit(at[1]);
+}
+
 static int number_compare(const struct output_number *one, const struct output_number *other)
 {
     if (one->whole != other->whole) {
@@ -446,6 +467,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
         reader->highest = number;
         reader->highest_by = entry->process;
         reader->numbers++;
+        reader->partly = number_goes_on(&number, entry->text) ? entry->text : reader->partly;
     }
     reader->seen = true;
 }
@@ -467,21 +489,23 @@ bool run_output_is_lasting(const struct run *run, const struct scn_condition *co
                                                all[condition->index].ask == output_ask_increasing);
 }
 
-/* Has `increasing` read too few numbers to compare? */
-static bool has_one_number(const struct run *run, const struct scn_condition *condition)
+/* NULL unless the condition is `increasing`. */
+static const struct output_reader *numbers_of(const struct run *run,
+                                              const struct scn_condition *condition)
 {
     for (const struct output_reader *it = run->output.readers; it != NULL; it = it->next) {
         if (it->take == take_increasing && span_equal(it->begin, condition->args[0].text) &&
             run->scenario->guest->conditions[condition->index].ask == output_ask_increasing) {
-            return it->numbers < 2;
+            return it;
         }
     }
-    return false;
+    return NULL;
 }
 
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
 {
     const struct scn_condition *condition = &verdict->line->condition;
+    const struct output_reader *reader;
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
     uint32_t process;
@@ -491,6 +515,7 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
     }
     text_init(&why, room, sizeof(room));
     (void)run_ask(run, verdict->line, &process, &why);
+    reader = numbers_of(run, condition);
     if (run->output.unseen != NULL) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "no program has printed a line that contains \"");
@@ -498,9 +523,15 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
         run_noop_text(run, verdict->line, "not-printed", room);
-    } else if (has_one_number(run, condition)) {
+    } else if (reader != NULL && reader->numbers < 2) {
         run_noop_text(run, verdict->line, "no-subject",
                       "only one number was printed, so it could not decrease");
+    } else if (reader != NULL && reader->partly.len > 0) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "only the first digits of a number were compared; print it in decimal "
+                       "without separators, or after 0x: ");
+        text_quoted(&why, reader->partly);
+        run_warn(run, verdict->line, "partly-read", room);
     }
 }
 

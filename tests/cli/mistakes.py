@@ -275,6 +275,10 @@ def check_python_library():
               "main(Process, %s, guest='g', processes='n', %s)\n" % (os.path.join(SOURCE, "sdk/python/src"), checks, about))
         write("a.scn", "cluster g\nrun 1ms\n")
         expect((checks, about), ["run", "--guest", "'%s' -B guest.py" % sys.executable, "a.scn"], outcome, "")
+    for saw, outcome in ("def saw(self, *event): return Violation('a', 'returned')", VIOLATED), ("async def saw(self, *event): pass", INVALID):
+        write("guest.py", "import sys\nsys.path.insert(0, %r)\nfrom terrarium_sim import *\nclass Mine(Checks):\n    %s\n"
+              "main(Process, Mine, guest='g', processes='n', checks={'a': 'b'})\n" % (os.path.join(SOURCE, "sdk/python/src"), saw))
+        expect(saw, ["run", "--guest", "'%s' -B guest.py" % sys.executable, "a.scn"], outcome, "")
 
 
 def check_histories():

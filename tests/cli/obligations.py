@@ -6,12 +6,13 @@ usage: obligations.py PROGRAM
 import json
 import os
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-from support.checks import finish, verify, verify_run
+from support.checks import ROOT, finish, verify, verify_run
 
 PROGRAM = os.path.realpath(sys.argv[1])
 START = 'cluster zookeeper voters=3; client c1 servers=s1; when leader ready as L; when connected c1; '
@@ -41,12 +42,24 @@ OPEN = [
     ('no-impact', 'at +0s s2 shed !; at +1s'),
     ('no-role', 'at +0s crash {s2, observer 1} !; at +1s'),
     ('held-at-fault', 'at +0s crash {s1, s2}; within 5s expect leader ready !; run 30s'),
+    ('held-at-fault', 'at +0s crash {s1, s2}; within 1s expect s1 is down; within 5s expect leader ready !; run 30s'),
+    ('held-at-fault', 'at +0s isolate L; at +1ms; within 5s expect leader ready !; run 30s'),
     ('ends-at-fault', 'at +1s c1 create /b "x" !'),
     ('no-subject', WRITE + '; at +0s crash s2; at +1s; within 1s expect not present /a at s2 !'),
     ('not-judged', WRITE + '; always expect client-notified !'),
     ('check-off', 'at +0s allow-fork; within 1s expect committed-kept !'),
     ('not-up', 'warmup 1s until s1 is down !; at +1s'),
 ]
+
+
+# A Maelstrom node that answers only as many messages as its argument says.
+ECHO = """import json, sys
+for count, line in enumerate(sys.stdin):
+    got = json.loads(line)
+    body = {**got['body'], 'type': got['body']['type'] + '_ok', 'in_reply_to': got['body']['msg_id']}
+    if count < int(sys.argv[1]):
+        print(json.dumps({'src': got['dest'], 'dest': got['src'], 'body': body}), flush=True)
+"""
 
 
 def sim(words):
@@ -122,6 +135,44 @@ def applications():
     expect(f'run --strict {scenario(lines + "never expect present /misspelt")} {creates}', 2, 'a.scn:4:')
 
 
+def idle_systems():
+    file = scenario('cluster zookeeper voters=1; client c1 program=app; run 1s; always expect increasing "n"')
+    for numbers, code in ('1,900 1,200', 2), ('1f 1b', 2), ('1:9 1:3', 2), ('1ms 2days 3, 4:', 0):
+        expect(f'run --strict {file} ' + app(f'for n in {numbers}; do echo n $n; done'), code, 'first digits' if code else '')
+    lines = 'cluster zookeeper voters=1; client c1 program=app; at 1s pause c1 for 1s; at +2s; within 5s expect printed c1 "in"'
+    expect(f'run --strict {scenario(lines)} ' + app('echo in; sleep 99'), 2, '`again`')
+    expect(f'run --strict {scenario(lines)} ' + app('while echo in; do sleep 1; done'), 0)
+    lines = 'cluster programs nodes=2; within 1s expect printed all "up"; at 100ms pause n1 for 1ms; run 3s'
+    for status in 0, 1:
+        node = f"""--program 'node=sh -c "echo up; sleep 2; exit {status}"'"""
+        expect(f'run --strict {scenario(lines)} {node}', 2, 'n2 has exited, and stayed down')
+        expect(f'run --strict {scenario(lines + "; at 2500ms start all")} {node}', 0)
+    expect('run --strict ' + scenario('cluster paxos; at 0s partition p1 | p2 | p3; at 10ms p1 propose a; run 3s; '
+                                      'always expect agreement'), 2, 'no operation was acknowledged')
+    expect('run --strict ' + scenario('# Must fail: agreement.; within 1s expect leader ready'), 2, 'but it holds')
+    Path('echo.py').write_text(ECHO)
+    file = scenario('cluster maelstrom workload=echo nodes=1; workload clients=1 every=100ms; run 9s')
+    expect(f"run --strict {file} --program 'node=/usr/bin/python3 -S echo.py 6'", 2, 'stopped answering')
+    expect(f"run --strict {file} --program 'node=/usr/bin/python3 -S echo.py 999'", 0)
+
+
+def repeated_lines():
+    expect('run --strict ' + scenario(START + 'for each server as S;     at +100ms S shed; at +1s'), 0)
+    expect('fuzz --strict --plain --seeds 1..1 ' + scenario('every 1s until 5s c1 input "x"; run 6s; sometimes expect printed c1 "x"')
+           + ' ' + app('echo x; exec cat'), 0)
+
+
+def options_of_campaigns():
+    for servers in 1, 5, 7:
+        for seed in range(1, 25):
+            world = sim(f'fuzz --print --servers {servers} --seeds {seed}..{seed}').stdout
+            verify(f' voters={servers}' in world, f'--servers {servers}', world)
+    fuzz = 'fuzz --strict --plain --jobs 1 --seeds 1..4 '
+    expect(fuzz + '--guest paxos --guest twophase', 2, 'given twice')
+    expect(fuzz + '--profile byzantine --servers 1', 2, 'at least three')
+    expect(fuzz + '--profile quiet --servers 3 --with twin=2', 2, 'no finding')
+
+
 def warm_up():
     file = scenario('cluster zookeeper voters=1; client c1 program=app; warmup 60s; at 1s crash c1; run 2s; '
                     'finally expect printed c1 "ready"')
@@ -169,10 +220,17 @@ def merges():
     expect('fuzz --merge 1.json', 1, "--program 'app=sh app.sh'")
     expect('fuzz --merge 1.json 2.json', 2, 'the files of its programs')
     expect('fuzz --merge 1.json other.json', 2, '--program or --guest')
+    shutil.copytree(f'{ROOT}/examples/lease/python', 'lease')
+    for seed in 1, 2:
+        with open('lease/lease.py', 'a') as guest:
+            guest.write('# changed\n')
+        summary(f"--seeds {seed}..{seed} --guest 'python3 lease/lease.py'", f'{seed}.json')
+    expect("fuzz --merge 1.json 2.json --guest 'python3 lease/lease.py'", 2, 'the files of its programs')
 
 
 with tempfile.TemporaryDirectory() as work:
     os.chdir(work)
-    for test in [open_lines, optional_as_data, any_seed_is_enough, break_before_a_reply, applications, warm_up, campaigns, merges]:
+    for test in [open_lines, optional_as_data, any_seed_is_enough, break_before_a_reply, applications, idle_systems,
+                 repeated_lines, options_of_campaigns, warm_up, campaigns, merges]:
         test()
 finish()

@@ -17,10 +17,10 @@ $GO test -buildvcs=false .
 ./build.sh --planted "$work/dbft-planted"
 
 echo '== the scenarios pass, and those of the deliberate bugs hold without them'
-sim run --quiet scenarios/*.scn
+sim run --quiet --strict scenarios/*.scn
 for file in scenarios/*.scn; do sim format --check "$file"; done
 for file in scenarios/planted/*.scn; do
-    planted run --quiet "$file"
+    planted run --quiet --strict "$file"
     planted format --check "$file"
     sed -E -e '/^must /d' -e '/^cluster/s/ bug=[a-z-]+//' "$file" >"$work/fixed.scn"
     sim run --quiet "$work/fixed.scn" || fail "$file also fails without its bug"
@@ -72,4 +72,4 @@ find_bug same-primary progress 60
 
 echo '== network faults alone cause no finding other than the lock'
 if [ -n "${TERRARIUM_LONG:-}" ]; then worlds=5000; else worlds=100; fi
-sim fuzz --profile network --with lock=accept --seeds 1..$worlds --plain
+sim fuzz --profile network --with lock=accept --seeds 1..$worlds --plain --strict

@@ -17,7 +17,7 @@ check_length() { [ "$(grep -cvE '^(#|$)' "$1")" -le 12 ] || fail "$1 has more th
 echo '== each scenario fails with its bug, and holds without it'
 for file in scenarios/*.scn; do
     grep -q '^must  *fail' "$file" || fail "$file has no must fail line"
-    sim run --quiet "$file"
+    sim run --quiet --strict "$file"
     sim format --check "$file"
     sed -E -e '/^must /d' -e '/^cluster/s/ (bug=[a-z-]+|retry=on)//' "$file" >"$work/fixed.scn"
     grep -q '^run ' "$file" || echo 'run 10s' >>"$work/fixed.scn"
@@ -80,4 +80,4 @@ if grep -q 'tocommit(12)' "$work/small.scn"; then fail "the shrinker kept the nu
 
 echo '== random worlds without a bug are clean'
 if [ -n "${TERRARIUM_LONG:-}" ]; then worlds=20000; else worlds=200; fi
-sim fuzz --seeds 1..$worlds --plain
+sim fuzz --seeds 1..$worlds --plain --strict

@@ -75,3 +75,4 @@ while read -r seed; do
     patched fuzz --profile byzantine --seeds "$seed..$seed" --plain >"$work/log" </dev/null || fail "seed $seed has another cause: $(cat "$work/log")"
 done <"$work/seeds"
 echo "findings in $worlds worlds: $(wc -l <"$work/seeds")"
+patched fuzz --profile byzantine --seeds 1..40 --plain --strict

@@ -5,8 +5,8 @@
 
 # --- the correct protocol ---
 expect 0 '^Verdict: No finding. The protocol tolerated up to 2 faulty servers' \
-    fuzz --guest pbft --profile byzantine --seeds 1..1000 --plain
-expect 0 '300 worlds, 0 findings, 0 cut short' fuzz --guest pbft --seeds 1..300 --plain
+    fuzz --guest pbft --profile byzantine --seeds 1..1000 --plain --strict
+expect 0 '300 worlds, 0 findings, 0 cut short' fuzz --guest pbft --seeds 1..300 --plain --strict
 expect 0 'expected loss: agreement' fuzz --guest pbft --profile byzantine --with nodes=4 --faulty 2 --seeds 1..200 --plain
 expect 2 'nodes must be 4 to 7' fuzz --guest pbft --with nodes=3 --seeds 1..1
 

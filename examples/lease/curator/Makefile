@@ -10,7 +10,7 @@ APP = java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=
 
 test: build/Lease.class
 	$(TERRARIUM) sim run --quiet --strict scenarios/isolated.scn --program app="$(APP)"
-	$(TERRARIUM) sim fuzz scenarios/checks.scn --seeds 1..$(WORLDS) --program app="$(APP)"
+	$(TERRARIUM) sim fuzz scenarios/checks.scn --strict --seeds 1..$(WORLDS) --program app="$(APP)"
 
 bug: build/Lease.class
 	$(TERRARIUM) sim fuzz scenarios/checks.scn --findings 1 --plain --budget 10m --save found \

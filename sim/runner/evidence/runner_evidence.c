@@ -189,33 +189,44 @@ bool run_expects_exit(struct run *run, uint32_t process)
     return false;
 }
 
-/* A server may give up because of any fault in its lifetime, or because of what a faulty disk or a
- * Byzantine node has left behind. */
-bool run_has_excuse(const struct run *run, uint32_t process)
+/* A server may give up for good because of its memory, of what a faulty disk has left behind, or
+ * of a Byzantine node. */
+static bool is_damaged(const struct run *run, uint32_t process)
 {
-    const uint64_t *faults = run->evidence.faults;
     struct sim_disk disk;
 
     for (uint32_t fault = SCN_STARVE; fault < SCN_END; fault++) {
-        if (faults[fault] > 0) {
+        if (run->evidence.faults[fault] > 0) {
             return true;
         }
     }
     sim_get_disk(run->sim, process, &disk);
     return disk.lie || disk.eio || disk.full || disk.fail_sync ||
-           guest_set_count(&run->face.liars) > 0 ||
+           guest_set_count(&run->face.liars) > 0;
+}
+
+bool run_has_excuse(const struct run *run, uint32_t process)
+{
+    return is_damaged(run, process) ||
            (evidence_faults(&run->evidence) > 0 &&
             (run->disturbed_us > run->started_us[process] || !run_link_is_well(run)));
 }
 
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
+    bool serves = run->scenario->guest->service != NULL || sim_is_program(run->sim, process);
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     run_count(run, EVIDENCE_EXITS);
-    if (halt == NULL || halt->code == 0 || run->exit_warned || run_has_excuse(run, process) ||
-        run_waits_for_exit(run->scenario)) {
+    if (halt == NULL || run->exit_warned || run_waits_for_exit(run->scenario) ||
+        is_damaged(run, process) || guest_set_has(&run->output.signalled, process)) {
+        return;
+    }
+    if (halt->code == 0 || run_has_excuse(run, process)) {
+        if (serves) {
+            run_note_death(run, process, halt);
+        }
         return;
     }
     run->exit_warned = true;

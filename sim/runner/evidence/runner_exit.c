@@ -36,17 +36,14 @@ static void supervisor_restart(struct sim *sim, void *context, uint64_t process)
     }
 }
 
-/* A fault explains the error, but an application must also get over it. */
-static void exit_after_fault(struct run *run, uint32_t process, const struct effect *halt)
+void run_note_death(struct run *run, uint32_t process, const struct effect *halt)
 {
-    if (!run->process_client[process] || run->scenario->guest->service != NULL) {
-        return;
-    }
     if (run->output.died == NULL) {
         run->output.died = run_get(run, run->process_count * sizeof(*run->output.died));
     }
     if (run->output.died != NULL) {
-        run->output.died[process] = bump_copy(&run->bump, halt->bytes);
+        run->output.died[process] =
+            halt->bytes.len == 0 ? span_text("no message") : bump_copy(&run->bump, halt->bytes);
     }
 }
 
@@ -104,7 +101,10 @@ void run_output_exit(struct run *run, uint32_t process, const struct effect *hal
             text_span(&why, halt->bytes);
             guest_warn(&run->face, "exited", span_make(room, why.len));
         } else if (!expected && delay_us < 0) {
-            exit_after_fault(run, process, halt);
+            /* A fault explains the error, but an application must also get over it. */
+            if (run->process_client[process] && run->scenario->guest->service == NULL) {
+                run_note_death(run, process, halt);
+            }
         } else if (!expected && !run_has_excuse(run, process) && all_servers_run(run)) {
             guest_warn(
                 &run->face, "exited",
@@ -130,15 +130,25 @@ void run_output_warn_died(struct run *run)
     struct text why;
 
     for (uint32_t p = 0; run->output.died != NULL && p < run->process_count; p++) {
-        if (run->output.died[p].len > 0 &&
-            (random || (run->down[p] && guest_set_has(&run->exited, p)))) {
-            text_init(&why, room, sizeof(room));
+        const char *name = run_process_name(run, p);
+        bool stays_down = run->down[p] && guest_set_has(&run->exited, p);
+
+        if (run->output.died[p].len == 0 || !(stays_down || (random && run->process_client[p]))) {
+            continue;
+        }
+        text_init(&why, room, sizeof(room));
+        if (run->process_client[p]) {
             text_format(&why,
                         "%s gave up with an error; if a supervisor restarts it, add supervisor=1s "
                         "to its `client` line; it ended with ",
-                        run_process_name(run, p));
-            text_span(&why, run->output.died[p]);
-            guest_warn(&run->face, "exited", span_make(room, why.len));
+                        name);
+        } else {
+            text_format(&why,
+                        "%s has exited, and stayed down; start it again, or expect `%s is down`; "
+                        "it ended with ",
+                        name, name);
         }
+        text_span(&why, run->output.died[p]);
+        guest_warn(&run->face, "exited", span_make(room, why.len));
     }
 }

@@ -4,8 +4,7 @@
 
 /* Finds the lines that tested nothing, at the end of a run that would otherwise pass. */
 
-#define MORE_TIME    "add or lengthen the `run` line"
-#define WORKLOAD_MIN 10u /* fewer operations may all be meant to fail */
+#define MORE_TIME "add or lengthen the `run` line"
 
 /* Random worlds have triggers=optional, since many of their actions may never run. */
 static bool is_optional(const struct run *run)
@@ -180,24 +179,35 @@ void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
     }
 }
 
+/* The lines that follow a fault closely, before the next fault or a long wait. */
+static bool follows_closely(const struct scn_line *line)
+{
+    return (line->kind == SCN_BLANK || line->kind == SCN_ACTION || line->kind == SCN_WITHIN ||
+            (line->kind == SCN_AT && line->relative && line->time_us < RUN_REACT_US)) &&
+           (line->kind != SCN_AT || line->action == NULL || !run_disturbs(line->action));
+}
+
 void run_ask_before_fault(struct run *run, const struct scn_line *line)
 {
     const struct scn_line *end = run->scenario->lines + run->scenario->line_count;
-    const struct scn_line *next = line + 1;
+    bool first = true;
     struct text why;
     uint32_t process;
 
     if (is_optional(run) || line->number > run->scenario->line_count || run_acting_repeats(run)) {
         return;
     }
-    while (next < end && (next->kind == SCN_BLANK || next->kind == SCN_ACTION)) {
-        next++;
-    }
-    text_init(&why, run->why, sizeof(run->why));
-    if (next < end && next->kind == SCN_WITHIN && !next->lost && next->condition.measure == NULL &&
-        run_ask(run, next, &process, &why) == GUEST_HOLDS) {
-        run->held_before = next;
-        run->held_before_us = sim_now(run->sim);
+    for (const struct scn_line *next = line + 1; next < end && follows_closely(next); next++) {
+        /* What became of an earlier operation is a fact that a later line may well confirm. */
+        bool asks = next->kind == SCN_WITHIN && !next->lost && next->condition.measure == NULL &&
+                    (first || next->condition.kind != SCN_IF_FATE);
+
+        text_init(&why, run->why, sizeof(run->why));
+        if (asks && run_is_bound(run, &next->condition) &&
+            run_ask(run, next, &process, &why) == GUEST_HOLDS) {
+            run_obligation_of(run, next->number)->unaffected_us = sim_now(run->sim) + RUN_REACT_US;
+        }
+        first = first && (next->kind == SCN_BLANK || next->kind == SCN_ACTION);
     }
 }
 
@@ -214,7 +224,9 @@ void run_warn_instant(struct run *run, const struct run_verdict *verdict)
         return;
     }
     if (fault == SCN_CUT || fault == SCN_PARTITION || fault == SCN_ISOLATE || fault == SCN_HOLD ||
-        (run->held_before == verdict->line && run->held_before_us == now_us)) {
+        (now_us < run_obligation_of(run, verdict->line->number)->unaffected_us &&
+         run->obligations.waited_us + RUN_REACT_US <=
+             run_obligation_of(run, verdict->line->number)->unaffected_us)) {
         run_warn(run, verdict->line, "held-at-fault",
                  "this line held at the instant of a fault, before any process could notice it; "
                  "wait first, or expect something that the fault changes");
@@ -234,7 +246,7 @@ static void idle_checks(struct run *run, const struct scn_line *line)
         }
     }
     if (line->condition.kind == SCN_IF_CHECKS && counts[EVIDENCE_EVALUATIONS].all == 0 &&
-        counts[EVIDENCE_OPERATIONS].all >= WORKLOAD_MIN && counts[EVIDENCE_ACKNOWLEDGED].all == 0) {
+        counts[EVIDENCE_OPERATIONS].all > 0 && counts[EVIDENCE_ACKNOWLEDGED].all == 0) {
         run_warn(run, line, "nothing-acknowledged",
                  "no operation was acknowledged, so the checks saw no successful one");
     }

@@ -206,6 +206,7 @@ static void take_impact(struct run *run, const struct run_wait *wait, enum sim_i
 
     run_meet(run, wait->line, wait->part);
     if (fault != 0) {
+        run->obligations.fault_us = sim_now(run->sim);
         run->obligations.acknowledged_before = evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED);
     }
     run->obligations.tested |= fault;

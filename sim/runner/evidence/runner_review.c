@@ -4,7 +4,8 @@
 #include "base/hash.h"
 #include "sim/scenario/param_limits.h"
 
-#define MARK "; add `optional` if that is intended"
+#define MARK           "; add `optional` if that is intended"
+#define STALL_TIMEOUTS 3u
 
 /* ---- which lines the user has asked for ---- */
 
@@ -287,6 +288,20 @@ static void review_warmup(struct run *run, const struct scn_line *line, struct t
     report(run, line, 0, "not-up", why);
 }
 
+/* The check `responsive` judges only some clients, and needs its whole recovery time. */
+static void review_stall(struct run *run, const struct scn_line *line)
+{
+    uint32_t timeouts = 0;
+
+    for (uint32_t i = run->op_count; i-- > 0 && run->ops[i]->fate != GUEST_OP_OK;) {
+        timeouts += run->ops[i]->fate == GUEST_OP_UNKNOWN ? 1 : 0;
+    }
+    if (timeouts >= STALL_TIMEOUTS && evidence_faults(&run->evidence) == 0 &&
+        evidence_all(&run->evidence, EVIDENCE_EXITS) == 0) {
+        run_warn(run, line, "stalled", "the service stopped answering although there was no fault");
+    }
+}
+
 /* A workload exists for the checks of its results, whether a line names them or not. */
 static void review_workload(struct run *run, const struct scn_line *line, struct text *why)
 {
@@ -295,8 +310,9 @@ static void review_workload(struct run *run, const struct scn_line *line, struct
 
     if (acknowledged == 0) {
         text_str(why, "no operation was acknowledged");
-    } else if (run->obligations.tested != 0 &&
-               acknowledged == run->obligations.acknowledged_before) {
+    } else if (run->obligations.tested == 0) {
+        review_stall(run, line);
+    } else if (acknowledged == run->obligations.acknowledged_before) {
         text_str(why, "no operation was acknowledged after the last fault; add `verify`, or "
                       "lengthen the workload");
     }
@@ -381,11 +397,25 @@ static void review_line(struct run *run, const struct scn_line *line)
     }
 }
 
+/* One turn of `for each` may well find nothing to do. */
+static void waive_idle_turns(struct run *run)
+{
+    for (uint32_t i = 0; i < run->noop_count; i++) {
+        struct run_noop *noop = &run->noops[i];
+
+        if (noop->partial && !noop->warning && run_obligation_of(run, noop->line) != NULL &&
+            noop->line > 0 && run->scenario->lines[noop->line - 1].block != NULL) {
+            noop->optional = true;
+        }
+    }
+}
+
 void run_review(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     uint32_t client = 0;
 
+    waive_idle_turns(run);
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
 

@@ -116,6 +116,10 @@ static const char *find_lack(struct run *run, const struct scn_line *line)
         run_output_is_lasting(run, condition)) {
         return "this condition holds until it fails, so `within` does not wait; use `always`";
     }
+    if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
+        asks_output(run, condition) && run->output.printed_us < run->obligations.fault_us) {
+        return "the text was last printed before a fault; add `again` to wait for a new line";
+    }
     if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN)) {
         return "no program has sent or received the name in this condition; check its spelling";
     }

@@ -383,6 +383,9 @@ static void choose_kinds(struct fuzz *fuzz)
         fuzz->kinds = profile_kinds[fuzz->ask->profile];
     }
     fuzz->kinds &= fuzz_kinds_for_programs();
+    if (fuzz->ask->servers > 5) { /* no calm theme has so many */
+        fuzz->kinds &= ~(1ull << KIND_CALM);
+    }
     if (fuzz_has(fuzz, 1ull << KIND_CALM & ~fuzz->ask->omit)) {
         fuzz->kinds &=
             1ull << KIND_CALM | 1ull << KIND_SETTINGS |

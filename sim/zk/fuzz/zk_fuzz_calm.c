@@ -302,6 +302,8 @@ void fuzz_write_calm(struct fuzz *fuzz)
         {fuzz_write_demoted, 3, 3, 1, false},
         {fuzz_write_readers, 1, 3, 3, false},
     };
+    const uint32_t asked = fuzz->ask->servers;
+    uint64_t weights[ARRAY_COUNT(themes)];
     uint64_t all = 0;
     uint64_t turn;
     uint64_t theme = 0;
@@ -311,12 +313,15 @@ void fuzz_write_calm(struct fuzz *fuzz)
     fuzz_stream(fuzz, 17);
     fuzz->tick_ms = ticks_ms[fuzz_below(fuzz, ARRAY_COUNT(ticks_ms))];
     fuzz->voters = voters[fuzz_below(fuzz, ARRAY_COUNT(voters))];
-    fuzz->voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz->voters;
+    fuzz->voters = asked != 0 ? asked : fuzz->voters;
     for (uint64_t i = 0; i < ARRAY_COUNT(themes); i++) {
-        all += themes[i].weight;
+        bool fits = asked == 0 || (asked >= themes[i].least && asked <= themes[i].most);
+
+        weights[i] = fits ? themes[i].weight : 0;
+        all += weights[i];
     }
-    for (turn = fuzz_below(fuzz, all); turn >= themes[theme].weight; theme++) {
-        turn -= themes[theme].weight;
+    for (turn = fuzz_below(fuzz, all); turn >= weights[theme]; theme++) {
+        turn -= weights[theme];
     }
     fuzz->voters = fuzz->voters < themes[theme].least  ? themes[theme].least
                    : fuzz->voters > themes[theme].most ? themes[theme].most

@@ -545,7 +545,11 @@ class _Guest:
 
     def observe(self, line: dict[str, Any]) -> dict[str, Any]:
         try:
-            _call(self.checks.saw, line.pop("saw"), line.pop("process", None), line.pop("now"), **line)
+            result = _call(self.checks.saw, line.pop("saw"), line.pop("process", None), line.pop("now"), **line)
+            if isinstance(result, Violation):
+                raise result
+            if hasattr(result, "send"):
+                raise TypeError("the body of saw() never runs: remove `async` and `yield`")
         except Violation as violation:
             if len(violation.args) < 2:
                 raise TypeError("Violation needs the name of a check and an explanation").with_traceback(

@@ -1,0 +1,11 @@
+/* file_hash.h - identifies the contents of a program under test. */
+#ifndef SIM_LOAD_FILE_HASH_H
+#define SIM_LOAD_FILE_HASH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* False unless it is a regular file. */
+bool file_hash(const char *path, uint64_t *hash);
+
+#endif
