@@ -1,4 +1,6 @@
 /* runaway.c - uses something without end. usage: runaway MODE; only in the simulator. */
+#define _GNU_SOURCE
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -51,6 +53,17 @@ static bool step(const char *mode)
     if (strcmp(mode, "memory") == 0 || strcmp(mode, "shared") == 0) {
         fill(mode[0] == 'm' ? MAP_PRIVATE : MAP_SHARED);
         return true;
+    }
+    if (strcmp(mode, "slow-memory") == 0) {
+        fill(MAP_PRIVATE);
+        for (volatile long i = 0; i < MIB / 4; i++) {
+        }
+        return true;
+    }
+    if (strcmp(mode, "memfd") == 0) {
+        const int file = memfd_create("runaway", 0);
+
+        return fallocate(file, 0, 0, 16 * MIB) == 0 && dup(file) >= 0;
     }
     if (strcmp(mode, "threads") == 0) {
         return pthread_create(&thread, NULL, idle, NULL) == 0;

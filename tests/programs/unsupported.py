@@ -41,6 +41,9 @@ def fallback():
     expect_text('--strict with seeds', play(DONE, command, '--strict', '--seeds', '1..2', code=2), 'inotify_init')
     output = play('never expect printed c1 "done"\nrun 1s', command, code=1)
     expect_text('another violation', output, r'(?s)VIOLATED.*warning +c1 uses the system call shmget')
+    command = program('try: socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))\n'
+                      'except OSError: print("done")')
+    expect_text('a datagram to another host', play(DONE, command), 'warning +c1 uses UDP')
 
 
 def probes():
@@ -73,6 +76,8 @@ def features():
             ('one, other = socket.socketpair(); os.sendfile(one.fileno(), os.open("app.py", 0), 0, 10)', 'sendfile'),
             ('s = socket.create_server(("", 0), reuse_port=True)\n'
              'socket.create_server(s.getsockname(), reuse_port=True)', 'SO_REUSEPORT'),
+            ('os.chdir("/tmp")\nfor _ in range(30): os.mkdir("a" * 200); os.chdir("a" * 200)', 'absolute path'),
+            ('os.openpty()', 'a pseudo-terminal'),
             ('open("/proc/self/stat")', 'the file /proc/self/stat'),
             ('os.makedirs(os.path.join(sys.argv[2], *["folder" * 10] * 5))', 'a path of more than')):
         expect_text(text, play('run 1s', program(text + '\nprint("works")'), code=(0, 2)),
@@ -95,7 +100,7 @@ def guards():
     execute('cc', '-O1', '-pthread', '-o', 'runaway', HERE / 'runaway.c')
     small = ('--program-memory', '64')
     cases = [('memory', small, 'more than 64 MiB of memory.*--program-memory'), ('shared', small, 'more than 64 MiB'),
-             ('zombies', (), 'more than 2000 threads')]
+             ('memfd', small, 'more than 64 MiB'), ('zombies', (), 'more than 2000 threads')]
     if LONG:
         cases += [('threads', (), 'more than 2000 threads'),
                   ('forks', (), 'more than 2000 threads'), ('lines', (), 'without ever waiting'),
@@ -106,9 +111,12 @@ def guards():
         seconds = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
         print(f'{mode}: stopped after {seconds:.1f} CPU seconds')
         check(seconds < 10, f'{mode} took too long')
-    if LONG:  # a virtual machine may need more than 10 s for so many page faults, which would count as a busy loop
-        os.environ['TERRARIUM_BUSY_SECONDS'] = '100'
-        expect_text('the default', play('run 1s', './runaway memory', code=2), 'more than 4096 MiB')
+    if LONG:  # a virtual machine may need 10 s for so many page faults, and then the limit on CPU time comes first
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        expect_text('the default', play('run 1s', './runaway memory', code=2), 'more than 4096 MiB|memory has grown to')
+        print(f'the default: stopped after {sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before:.1f} s')
+        os.environ['TERRARIUM_BUSY_SECONDS'] = '1'
+        expect_text('slow growth', play('run 1s', './runaway slow-memory', code=2), 'memory has grown to')
         del os.environ['TERRARIUM_BUSY_SECONDS']
     expect('memory that is only reserved', printed(play('run 1s', './runaway reserve', *small)), ['reserved'])
     expect_text('a wrong limit', play('run 1s', 'cat', '--program-memory', '4G', code=2), 'a number of MiB')

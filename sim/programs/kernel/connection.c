@@ -203,6 +203,13 @@ uint64_t connection_dial_limit_us(const struct socket *socket)
     return user_us != 0 && user_us < limit_us ? user_us : limit_us;
 }
 
+/* Such a socket receives its own SYN, which TCP takes as a simultaneous open (RFC 9293, 3.5). */
+static bool connection_is_to_itself(const struct socket *socket)
+{
+    return socket->local.sin_addr.s_addr == socket->remote.sin_addr.s_addr &&
+           socket->local.sin_port == socket->remote.sin_port;
+}
+
 /* A full backlog drops the SYN, which is sent again later. */
 static void connection_send_syn(struct kernel *kernel, struct object *object)
 {
@@ -214,6 +221,12 @@ static void connection_send_syn(struct kernel *kernel, struct object *object)
 
     if (elapsed_us >= limit_us) {
         connection_fail(kernel, object, ETIMEDOUT);
+    } else if (connection_is_to_itself(socket)) {
+        socket->peer = object;
+        connection_opened(kernel, object);
+        if (object->out_ended) { /* Linux: tcp_rcv_state_process, SYN_RECV */
+            connection_send_fin(kernel, object);
+        }
     } else if (listener == NULL) {
         connection_got_reset(kernel, object);
     } else if (port_backlog_room(listener) <= 0) {

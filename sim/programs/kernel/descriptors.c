@@ -179,20 +179,6 @@ static void set_nonblocking(struct object *object, bool nonblocking)
     object->flags = nonblocking ? object->flags | O_NONBLOCK : object->flags & ~O_NONBLOCK;
 }
 
-static int64_t fcntl_pipe_size(struct thread *thread, const struct object *object, bool sets)
-{
-    const uint32_t size = (uint32_t)arg(thread, 2);
-
-    if (object->kind != OBJECT_PIPE || object->socket != NULL) {
-        return -EBADF;
-    }
-    if (sets && size != PIPE_BYTES) {
-        return unsupported_probe(thread, EPERM, "another size of a pipe (F_SETPIPE_SZ)",
-                                 "Linux also refuses that beyond the limits of a user");
-    }
-    return PIPE_BYTES;
-}
-
 /* Linux answers the other commands for the file, or for the socket that stands in for an object. */
 HANDLER(fcntl)
 {
@@ -224,7 +210,7 @@ HANDLER(fcntl)
         return 0;
     }
     if (command == F_GETPIPE_SZ || command == F_SETPIPE_SZ) {
-        return fcntl_pipe_size(thread, object, command == F_SETPIPE_SZ);
+        return pipe_size(thread, object, command == F_SETPIPE_SZ);
     }
     return command == F_GETFL ? object->flags : CALL_PASSES;
 }

@@ -8,8 +8,8 @@
 #include <sys/epoll.h>
 #include <sys/syscall.h>
 
-#define EVENTS_MAX 256 /* in one call */
-#define DEPTH_MAX  4u  /* of epolls inside each other, as on Linux */
+#define EVENTS_MAX (INT32_MAX / (int)sizeof(struct epoll_event)) /* Linux: EP_MAX_EVENTS */
+#define DEPTH_MAX  4u /* of epolls inside each other, as on Linux */
 
 struct item {
     struct list link;
@@ -20,7 +20,8 @@ struct item {
     bool disabled;
 };
 
-/* New data is no edge for an item that does not wait for input. */
+/* New data is no edge for an item that does not wait for input, and new room in an eventfd is none
+ * for an item that does not wait to write. */
 static uint64_t item_changes(const struct item *item)
 {
     const struct object *object = item->object;
@@ -28,7 +29,8 @@ static uint64_t item_changes(const struct item *item)
     if (object->socket != NULL && (item->wanted.events & (EPOLLIN | EPOLLRDNORM)) == 0) {
         return object->changes - object->socket->arrivals;
     }
-    return object->changes;
+    return (item->wanted.events & EPOLLOUT) == 0 ? object->changes - object->reads
+                                                 : object->changes;
 }
 
 static uint32_t item_events(const struct item *item)
@@ -199,7 +201,7 @@ HANDLER(epoll_ctl)
 }
 
 /* Reported items move to the end, so that a small buffer starves none. */
-static int epoll_collect(struct object *epoll, struct epoll_event *events, int most)
+static int epoll_collect(struct object *epoll, struct bytes *events, int most)
 {
     struct list reported;
     int count = 0;
@@ -209,10 +211,11 @@ static int epoll_collect(struct object *epoll, struct epoll_event *events, int m
     for (struct list *at = epoll->items.next, *next; at != &epoll->items && count < most;
          at = next) {
         struct item *item = LIST_ITEM(at, struct item, link);
+        const struct epoll_event event = {item_events(item), item->wanted.data};
 
         next = at->next;
-        events[count] = (struct epoll_event){item_events(item), item->wanted.data};
-        if (events[count].events != 0) {
+        if (event.events != 0) {
+            bytes_raw(events, &event, sizeof(event));
             count++;
             item->seen = item_changes(item);
             item->disabled = (item->wanted.events & EPOLLONESHOT) != 0;
@@ -232,7 +235,7 @@ HANDLER(epoll_wait)
     const uint64_t timeout_ns = polling_timeout(arg_int(thread, 3));
     const uint64_t mask_at = thread->call.number == SYS_epoll_pwait ? arg(thread, 4) : 0;
     const uint64_t mask_len = arg(thread, 5);
-    struct epoll_event events[EVENTS_MAX];
+    struct bytes *events = &thread->kernel->scratch;
     struct object *epoll;
     int64_t result = polling_check_mask(thread, mask_at, mask_len);
     int count;
@@ -244,16 +247,17 @@ HANDLER(epoll_wait)
     if (result != 0) {
         return result;
     }
-    if (most <= 0) {
+    if (most <= 0 || most > EVENTS_MAX) {
         return -EINVAL;
     }
-    count = epoll_collect(epoll, events, most < EVENTS_MAX ? most : EVENTS_MAX);
+    bytes_clear(events);
+    count = epoll_collect(epoll, events, most);
     if (count == 0) {
         thread_watch(thread, epoll, POLLIN);
         thread->now.mask_at = mask_at;
         return thread_wait(thread, (struct wait){.state = THREAD_POLLS, .timeout_ns = timeout_ns});
     }
-    if (thread_put(thread, events_at, events, (size_t)count * sizeof(events[0])) != 0) {
+    if (thread_put(thread, events_at, events->at, events->len) != 0) {
         return -EFAULT;
     }
     return count;

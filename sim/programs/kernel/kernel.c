@@ -149,6 +149,7 @@ static void kernel_boot(struct kernel *kernel)
     process->first->call.number = SYS_execve;
     process->first->has_call = true;
     kernel->input = object_make(kernel, OBJECT_PIPE, O_RDONLY);
+    kernel->input->capacity = PIPE_BYTES;
     kernel->input->users++;
     descriptor_set(kernel, process, 0, kernel->input);
     for (int descriptor = 1; descriptor <= 2; descriptor++) {

@@ -21,6 +21,7 @@
 #define PATH_BYTES      4096u
 #define PARTS_MAX       1024u
 #define PIPE_BYTES      65536u
+#define EVENT_FULL      (UINT64_MAX - 1) /* the highest count of an eventfd */
 #define SIGNALS_MAX     64
 #define POLL_READ_ENDED 0x2000u /* POLLRDHUP */
 
@@ -68,9 +69,11 @@ struct object {
     int error;              /* pending, as in SO_ERROR */
     struct socket *socket;  /* of every kind of socket */
     struct object *peer;    /* PIPE; NULL once that end is closed */
+    uint32_t capacity;      /* PIPE: in bytes, the same at both ends */
     struct list items;      /* EPOLL */
     uint64_t count;         /* EVENT, TIMER; OUTPUT: the descriptor that it began as */
     bool semaphore;         /* EVENT */
+    uint64_t reads;         /* EVENT: how many of its changes were reads */
     struct timer timer;     /* TIMER */
     struct node *node;      /* FILE */
     uint64_t failures_seen; /* FILE: of fsyncs */
@@ -179,6 +182,7 @@ struct kernel {
     struct object *input, *probe;
     struct map connections;
     uint32_t listener_count; /* in the world */
+    uint32_t socket_names;   /* how many it has chosen for Unix sockets */
     bool dials_again;        /* a local connect may be waiting for a full backlog */
     struct bytes scratch;
     struct rand entropy, schedule;
@@ -431,6 +435,8 @@ uint32_t pipe_ready(const struct object *object);
 /* These two send as much as fits, and return that number or -errno. */
 int64_t pipe_send(struct thread *thread, struct object *object, const struct transfer *transfer);
 void pipe_close(struct kernel *kernel, struct object *object);
+/* fcntl with F_GETPIPE_SZ or F_SETPIPE_SZ. */
+int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
 HANDLER(pipe);
 HANDLER(socketpair);
 HANDLER(eventfd);

@@ -116,6 +116,24 @@ static int64_t open_hidden(struct thread *thread, const char *path)
     return unsupported(thread, ENOENT, room, NO_ADVICE);
 }
 
+/* The private /dev has only the devices that tracer/mounts.c lists. */
+static int64_t open_device(struct thread *thread, const char *path, int flags)
+{
+    struct stat status;
+
+    if (strcmp(path, "/dev/ptmx") == 0 || path_begins(path, "/dev/pts/")) {
+        return unsupported(thread, ENOENT, "a pseudo-terminal", "run it without a terminal");
+    }
+    if (strcmp(path, "/dev/tty") == 0) {
+        return -ENXIO; /* a service has no controlling terminal */
+    }
+    if ((flags & O_CREAT) != 0 || path_begins(path, "/dev/shm/") ||
+        place_stat(thread->kernel, path, &status)) {
+        return CALL_PASSES;
+    }
+    return unsupported_probe(thread, ENOENT, "a device in /dev", "containers also have only a few");
+}
+
 static int64_t open_check(struct thread *thread, const struct place *place, int flags)
 {
     if (place->node == NULL) {
@@ -167,7 +185,10 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     char given[PATH_BYTES];
     struct stat status;
 
-    if (path_begins(place->path, "/dev/") || path_begins(place->path, "/proc/")) {
+    if (path_begins(place->path, "/dev/")) {
+        return open_device(thread, place->path, flags);
+    }
+    if (path_begins(place->path, "/proc/")) {
         return CALL_PASSES;
     }
     if ((flags & O_ACCMODE) != O_RDONLY && place_stat(thread->kernel, place->path, &status) &&

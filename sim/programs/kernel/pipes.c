@@ -8,14 +8,13 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
-#define PIPE_ATOMIC_BYTES 4096u /* a shorter write is never split */
+#define PIPE_ATOMIC_BYTES 4096u    /* a shorter write is never split */
+#define PIPE_BYTES_MAX    1048576u /* the default of pipe-max-size */
 #define PAIR_BYTES        212992u
 
 static size_t pipe_room(const struct object *object)
 {
-    size_t capacity = object->socket != NULL ? PAIR_BYTES : PIPE_BYTES;
-
-    return object->peer == NULL ? 0 : capacity - object_unread(object->peer);
+    return object->peer == NULL ? 0 : object->capacity - object_unread(object->peer);
 }
 
 uint32_t pipe_ready(const struct object *object)
@@ -66,6 +65,37 @@ void pipe_close(struct kernel *kernel, struct object *object)
     }
 }
 
+/* Source: Linux fs/pipe.c, pipe_set_size, for a process without CAP_SYS_RESOURCE. */
+int64_t pipe_size(struct thread *thread, struct object *object, bool sets)
+{
+    const uint32_t wanted = (uint32_t)arg(thread, 2);
+    struct object *other = object->peer != NULL ? object->peer : object;
+    uint32_t capacity = PIPE_ATOMIC_BYTES;
+
+    if (object->kind != OBJECT_PIPE || object->socket != NULL) {
+        return -EBADF;
+    }
+    if (!sets) {
+        return object->capacity;
+    }
+    if (wanted > 1u << 31) {
+        return -EINVAL;
+    }
+    if (wanted > PIPE_BYTES_MAX) {
+        return -EPERM;
+    }
+    while (capacity < wanted) {
+        capacity *= 2;
+    }
+    if (object_unread(object) > capacity || object_unread(other) > capacity) {
+        return -EBUSY;
+    }
+    object->capacity = capacity;
+    other->capacity = capacity;
+    object_touch(thread->kernel, (object->flags & O_ACCMODE) == O_WRONLY ? object : other);
+    return capacity;
+}
+
 static int64_t pipe_open(struct thread *thread, bool pair, int flags, uint64_t at)
 {
     struct kernel *kernel = thread->kernel;
@@ -82,6 +112,7 @@ static int64_t pipe_open(struct thread *thread, bool pair, int flags, uint64_t a
         ends[i] = pair ? socket_make(kernel, OBJECT_PIPE, AF_UNIX, SOCK_STREAM)
                        : object_make(kernel, OBJECT_PIPE, i == 0 ? O_RDONLY : O_WRONLY);
         ends[i]->flags |= flags & O_NONBLOCK;
+        ends[i]->capacity = pair ? PAIR_BYTES : PIPE_BYTES;
         descriptor_set(kernel, thread->process, numbers[i], ends[i]);
     }
     ends[0]->peer = ends[1];

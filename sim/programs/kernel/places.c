@@ -227,6 +227,10 @@ int64_t place_find(const struct thread *thread, struct path path, struct place *
     if (result == -EFAULT || result == -EBADF || result == -ELOOP) {
         return CALL_PASSES; /* Linux fails too, and knows which error comes first */
     }
+    if (result == -ENAMETOOLONG) { /* Linux limits only the path that the program gives */
+        unsupported_note(thread->kernel, "a file whose absolute path has more than 4,095 bytes",
+                         "configure shorter names");
+    }
     if (result != 0) {
         return result;
     }

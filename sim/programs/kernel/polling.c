@@ -14,7 +14,7 @@ static uint32_t polling_plain_events(const struct object *object)
     case OBJECT_PIPE:
         return pipe_ready(object);
     case OBJECT_EVENT:
-        return object->count > 0 ? POLLIN | POLLOUT : POLLOUT;
+        return (object->count > 0 ? POLLIN : 0) | (object->count < EVENT_FULL ? POLLOUT : 0);
     case OBJECT_TIMER:
         return object->count > 0 ? POLLIN : 0;
     case OBJECT_EPOLL:

@@ -312,6 +312,11 @@ static void thread_run(struct thread *thread)
     kernel->now_ns += kernel->frozen ? 0 : TRACER_READ_NS;
     thread_spend(thread, kernel->now_ns - start_ns);
     thread->has_call = stop == TRACEE_CALLS;
+    if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {
+        (void)unsupported_probe(thread, EINTR, "a switch of threads during a long computation",
+                                "threads switch only at system calls, as on an infinitely fast "
+                                "processor");
+    }
     if (stop == TRACEE_YIELDS) {
         kernel->busy_stops += BUSY_STOPS_MAX / 1000;
     } else if (stop == TRACEE_STOPS) {

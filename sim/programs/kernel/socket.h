@@ -56,6 +56,7 @@ struct socket {
     enum socket_wire wire;
     int domain, type;
     struct sockaddr_in local, remote;
+    char name[7];                   /* of a Unix socket, if bind has chosen one */
     bool has_port;                  /* getsockname still shows a port that has been given up */
     bool keeps_port, keeps_address; /* bind has named it, so it outlasts a connection */
     bool fin_sent, fin_received;

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 
 #define BACKLOG_MAX     4096u /* the default of somaxconn */
 #define SEND_BYTES_IDLE 16384u
@@ -73,9 +74,9 @@ static int64_t socket_check_address(const struct thread *thread, const struct so
 }
 
 static int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
-                                  const struct sockaddr_in *address)
+                                  struct span address)
 {
-    const int len = address->sin_family == AF_INET ? sizeof(*address) : sizeof(sa_family_t);
+    const int len = (int)address.len;
     int room;
 
     if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
@@ -84,7 +85,7 @@ static int64_t socket_put_address(const struct thread *thread, uint64_t at, uint
     if (room < 0) {
         return -EINVAL;
     }
-    if (!tracee_write(thread->tracee, at, address, (size_t)(room < len ? room : len))) {
+    if (!tracee_write(thread->tracee, at, address.at, (size_t)(room < len ? room : len))) {
         return -EFAULT;
     }
     return thread_put(thread, len_at, &len, sizeof(len));
@@ -135,9 +136,6 @@ int64_t socket_send_unusable(struct thread *thread, const struct object *object)
     if (host == thread->kernel->number && ntohs(to.sin_port) == PORT_DNS) {
         return unsupported_probe(thread, ENETUNREACH, "a name server",
                                  "all simulated hosts are in /etc/hosts");
-    }
-    if (host != thread->kernel->number) {
-        return kernel_refuse(thread->kernel, "UDP", "configure it to use TCP");
     }
     return unsupported(thread, ENETUNREACH, "UDP", "configure it to use TCP");
 }
@@ -231,6 +229,19 @@ static int64_t socket_lacks_names(struct thread *thread)
     return unsupported(thread, EOPNOTSUPP, "a named Unix socket", "configure it to use TCP");
 }
 
+/* Clients of the system's journal let Linux choose a name, which nobody else needs. It is a zero
+ * and five hexadecimal digits: see "Autobind feature" in unix(7). */
+static int64_t socket_choose_name(struct kernel *kernel, struct socket *socket)
+{
+    struct text name;
+
+    if (socket->name[1] == 0) {
+        text_init(&name, socket->name + 1, sizeof(socket->name) - 1);
+        text_format(&name, "%x", 0x10000u + kernel->socket_names++ % 0xf0000u);
+    }
+    return 0;
+}
+
 /* ---- listening ---- */
 
 /* Source: Linux net/ipv4/af_inet.c, __inet_bind. */
@@ -247,8 +258,8 @@ HANDLER(bind)
     }
     socket = object->socket;
     if (socket->domain != AF_INET) {
-        /* Clients of the system's journal let Linux choose a name, which nobody else needs. */
-        return len == sizeof(sa_family_t) ? 0 : socket_lacks_names(thread);
+        return len == sizeof(sa_family_t) ? socket_choose_name(thread->kernel, socket)
+                                          : socket_lacks_names(thread);
     }
     result = socket_get_address(thread, &address);
     if (result != 0) {
@@ -342,7 +353,8 @@ HANDLER(accept)
     }
     object = LIST_ITEM(listener->socket->backlog.next, struct object, member);
     if (address_at != 0) {
-        result = socket_put_address(thread, address_at, len_at, &object->socket->remote);
+        result = socket_put_address(thread, address_at, len_at,
+                                    span_make(&object->socket->remote, sizeof(struct sockaddr_in)));
     }
     if (result != 0) {
         return result;
@@ -490,6 +502,7 @@ HANDLER(socket_name)
     const bool peer = thread->call.number == SYS_getpeername;
     const uint64_t address_at = arg(thread, 1);
     const uint64_t len_at = arg(thread, 2);
+    const struct socket *socket;
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
@@ -499,8 +512,18 @@ HANDLER(socket_name)
     if (peer && !socket_is_connected(object)) {
         return -ENOTCONN;
     }
-    return socket_put_address(thread, address_at, len_at,
-                              peer ? &object->socket->remote : &object->socket->local);
+    socket = object->socket;
+    if (socket->domain != AF_INET) {
+        struct sockaddr_un address = {.sun_family = AF_UNIX};
+        const size_t len = peer || socket->name[1] == 0 ? 0 : sizeof(socket->name) - 1;
+
+        memcpy(address.sun_path, socket->name, len);
+        return socket_put_address(thread, address_at, len_at,
+                                  span_make(&address, sizeof(sa_family_t) + len));
+    }
+    return socket_put_address(
+        thread, address_at, len_at,
+        span_make(peer ? &socket->remote : &socket->local, sizeof(socket->local)));
 }
 
 /* Source: Linux net/ipv4/af_inet.c, inet_shutdown. */

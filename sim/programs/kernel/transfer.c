@@ -162,13 +162,20 @@ static int64_t counter_transfer(struct thread *thread, struct object *object,
             return -EAGAIN;
         }
         object->count -= number;
+        if (object->kind == OBJECT_EVENT) {
+            object->reads++;
+            object_touch(thread->kernel, object);
+        }
         return transfer_scatter(thread, transfer, &number, sizeof(number));
     }
     if (!tracee_gather(thread->tracee, transfer->parts, transfer->count, &number, sizeof(number))) {
         return -EFAULT;
     }
-    if (number >= UINT64_MAX - object->count) {
+    if (number > EVENT_FULL) {
         return -EINVAL;
+    }
+    if (number > EVENT_FULL - object->count) {
+        return -EAGAIN;
     }
     object->count += number;
     object_touch(thread->kernel, object);

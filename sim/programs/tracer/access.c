@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #define STATUS_BYTES 16384u /* of /proc/TID/status, which lists all supplementary groups */
+#define MEMFDS_MAX   4096u  /* as many as a process can have descriptors */
 
 /* ---- memory ---- */
 
@@ -177,13 +179,59 @@ struct tracee_ids tracee_get_ids(const struct tracee *tracee)
                                .session = (pid_t)status_field(status, "\nNSsid:", 10)};
 }
 
+static bool is_new(ino_t *seen, uint32_t *count, ino_t inode)
+{
+    for (uint32_t i = 0; i < *count; i++) {
+        if (seen[i] == inode) {
+            return false;
+        }
+    }
+    seen[(*count)++] = inode;
+    return true;
+}
+
+/* The content of the files from memfd_create that it has open. */
+static uint64_t memfd_kib(const struct tracee *tracee)
+{
+    ino_t seen[MEMFDS_MAX];
+    uint32_t count = 0;
+    uint64_t kib = 0;
+    char path[32];
+    struct text text;
+    DIR *folder;
+
+    text_init(&text, path, sizeof(path));
+    text_format(&text, "/proc/%d/fd", (int)tracee->tid);
+    folder = opendir(path);
+    if (folder == NULL) {
+        return 0;
+    }
+    for (const struct dirent *entry; count < MEMFDS_MAX && (entry = readdir(folder)) != NULL;) {
+        char start[sizeof("/memfd:")] = {0};
+        struct stat status;
+
+        if (readlinkat(dirfd(folder), entry->d_name, start, sizeof(start) - 1) > 0 &&
+            strcmp(start, "/memfd:") == 0 &&
+            fstatat(dirfd(folder), entry->d_name, &status, 0) == 0 &&
+            is_new(seen, &count, status.st_ino)) {
+            kib += (uint64_t)status.st_blocks / 2;
+        }
+    }
+    closedir(folder);
+    return kib;
+}
+
 uint64_t tracee_memory_kib(const struct tracee *tracee)
 {
+    const uint64_t files_kib = tracee->tracer->has_memfd ? memfd_kib(tracee) : 0;
     char status[STATUS_BYTES];
+    uint64_t shared_kib;
 
     status_read(tracee->tid, status);
-    return status_field(status, "\nRssAnon:", 10) + status_field(status, "\nRssShmem:", 10) +
-           status_field(status, "\nVmSwap:", 10);
+    shared_kib = status_field(status, "\nRssShmem:", 10);
+    /* The mapped pages of a memfd are in both numbers, and must not count twice. */
+    return status_field(status, "\nRssAnon:", 10) + status_field(status, "\nVmSwap:", 10) +
+           (shared_kib > files_kib ? shared_kib : files_kib);
 }
 
 pid_t tracee_host_pid(const struct tracee *tracee)

@@ -108,6 +108,7 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
 {
     const struct user_regs_struct *r = &tracee->registers;
 
+    tracee->ran_long = false;
     for (uint32_t traps = 0; traps < TRAPS_MAX; traps++) {
         int status = tracee_step(tracee, PTRACE_CONT);
         enum tracee_stop stop;
@@ -120,6 +121,7 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
             tracee->at_entry = true;
             *call =
                 (struct tracee_call){r->orig_rax, {r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}};
+            tracee->tracer->has_memfd |= call->number == SYS_memfd_create;
             return TRACEE_CALLS;
         }
         stop = status >> 16 == 0 ? tracee_take_signal(tracee, WSTOPSIG(status)) : TRACEE_YIELDS;
@@ -132,6 +134,11 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
         }
     }
     return TRACEE_YIELDS;
+}
+
+bool tracee_has_run_long(const struct tracee *tracee)
+{
+    return tracee->ran_long;
 }
 
 /* ---- answering calls ---- */

@@ -19,6 +19,7 @@ struct tracer {
     dev_t devices[3];
     struct rand entropy;
     uint64_t memory_mib;
+    bool has_memfd;           /* a process has called memfd_create */
     char why[TRACER_WHY_MAX]; /* empty until something has failed */
 };
 
@@ -30,8 +31,10 @@ struct tracee {
     bool changed;          /* `registers` must be written before it runs */
     bool at_entry;         /* its call has not been executed */
     bool gone;             /* it has been reaped */
+    bool ran_long;         /* see tracee_has_run_long */
     uint64_t unchecked_ns; /* real time for which it has run since its memory was measured */
-    int signal;            /* to deliver when it runs */
+    uint64_t memory_kib, check_ns; /* the result of that measurement, and its CPU time */
+    int signal;                    /* to deliver when it runs */
 };
 
 /* ---- tracee.c ---- */

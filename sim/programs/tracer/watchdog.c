@@ -16,10 +16,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#define BUSY_SECONDS     10u /* of CPU time */
-#define BLOCKED_FACTOR   6u  /* a thread that uses no CPU time gets so many times as long */
+#define BUSY_SECONDS     10u  /* of CPU time */
+#define BLOCKED_FACTOR   6u   /* a thread that uses no CPU time gets so many times as long */
+#define LONG_RUN_MS      500u /* of CPU time */
 #define TICKS_PER_SECOND 10u
 #define MEMORY_CHECK_NS  5000000u /* a thread can fill some tens of MiB in this time */
+#define GROWTH_KIB       (128ull * 1024)
 #define WATCHDOG_SIGNAL  (SIGRTMIN + 3)
 
 static struct {
@@ -105,18 +107,32 @@ static uint64_t cpu_ms(pid_t pid)
 struct long_wait {
     bool begun;
     uint64_t first_ms, last_ms; /* CPU time of the process */
+    uint64_t first_kib;         /* its memory */
     uint64_t idle_ticks;
 };
 
-static bool has_lasted_too_long(struct long_wait *wait, pid_t pid, struct text *why)
+static bool has_lasted_too_long(struct long_wait *wait, const struct tracee *tracee,
+                                struct text *why)
 {
-    uint64_t now_ms = cpu_ms(pid);
+    uint64_t now_ms = cpu_ms(tracee->pid);
     unsigned long long seconds = busy_seconds();
 
     wait->first_ms = wait->begun ? wait->first_ms : now_ms;
+    wait->first_kib = wait->begun ? wait->first_kib : tracee->memory_kib;
     wait->idle_ticks = wait->begun && now_ms == wait->last_ms ? wait->idle_ticks + 1 : 0;
     wait->last_ms = now_ms;
     wait->begun = true;
+    /* In a virtual machine, page faults can be so slow that this limit comes first. */
+    if (now_ms - wait->first_ms >= seconds * 1000 &&
+        tracee->memory_kib >= wait->first_kib + GROWTH_KIB) {
+        text_format(
+            why,
+            "has a process whose memory has grown to %llu MiB in %llu s of CPU time, without "
+            "any wait; if it needs so much, raise TERRARIUM_BUSY_SECONDS, and "
+            "--program-memory if necessary",
+            (unsigned long long)tracee->memory_kib / 1024, seconds);
+        return true;
+    }
     if (now_ms - wait->first_ms >= seconds * 1000) {
         text_format(why,
                     "has a busy loop: a thread made no system call for %llu s of CPU time, and "
@@ -136,20 +152,23 @@ static bool has_lasted_too_long(struct long_wait *wait, pid_t pid, struct text *
     return false;
 }
 
-static uint64_t real_ns(void)
+static uint64_t host_ns(clockid_t clock)
 {
     struct timespec now = {0};
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)clock_gettime(clock, &now);
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
 static bool uses_too_much(struct tracee *tracee, struct text *why)
 {
     const unsigned long long limit_mib = tracee->tracer->memory_mib;
+    const uint64_t start_ns = host_ns(CLOCK_THREAD_CPUTIME_ID);
 
+    tracee->memory_kib = tracee_memory_kib(tracee);
+    tracee->check_ns = host_ns(CLOCK_THREAD_CPUTIME_ID) - start_ns;
     tracee->unchecked_ns = 0;
-    if (tracee_memory_kib(tracee) <= limit_mib * 1024) {
+    if (tracee->memory_kib <= limit_mib * 1024) {
         return false;
     }
     text_format(why,
@@ -161,7 +180,7 @@ static bool uses_too_much(struct tracee *tracee, struct text *why)
 
 int watchdog_wait(struct tracee *tracee, struct text *why)
 {
-    const uint64_t start_ns = real_ns();
+    const uint64_t start_ns = host_ns(CLOCK_MONOTONIC);
     struct long_wait wait = {0};
     int status = -1;
     bool interrupts;
@@ -173,16 +192,19 @@ int watchdog_wait(struct tracee *tracee, struct text *why)
             text_format(why, "cannot be traced: waitpid: %s", strerror(errno));
             break;
         }
-        if (uses_too_much(tracee, why) || has_lasted_too_long(&wait, tracee->pid, why)) {
+        if (uses_too_much(tracee, why) || has_lasted_too_long(&wait, tracee, why)) {
             break;
         }
     }
+    tracee->ran_long |= wait.last_ms - wait.first_ms >= LONG_RUN_MS;
     interrupts = __atomic_exchange_n(&ticks_in_wait, -1, __ATOMIC_SEQ_CST) > 0;
     if (interrupts) {
         install(SA_RESTART);
     }
-    tracee->unchecked_ns += real_ns() - start_ns;
-    if (status != -1 && tracee->unchecked_ns >= MEMORY_CHECK_NS && uses_too_much(tracee, why)) {
+    tracee->unchecked_ns += host_ns(CLOCK_MONOTONIC) - start_ns;
+    /* With thousands of descriptors, a measurement itself takes milliseconds. */
+    if (status != -1 && tracee->unchecked_ns >= MEMORY_CHECK_NS + 10 * tracee->check_ns &&
+        uses_too_much(tracee, why)) {
         return -1;
     }
     return status;

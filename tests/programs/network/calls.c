@@ -15,6 +15,7 @@
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -431,6 +432,88 @@ static void test_epoll(void)
     SHOW(syscall(SYS_epoll_pwait, epoll, got, 1, 1, NULL, 8));
 }
 
+static void test_many_events(void)
+{
+    static struct epoll_event got[400];
+    const int epoll = epoll_create1(0);
+    int ready[300];
+
+    for (int i = 0; i < 300; i++) {
+        ready[i] = eventfd(1, 0);
+        epoll_ctl(epoll, EPOLL_CTL_ADD, ready[i], &(struct epoll_event){.events = EPOLLIN});
+    }
+    SHOW(epoll_wait(epoll, got, 400, 0));
+    SHOW(epoll_wait(epoll, got, 299, 0));
+    SHOW(syscall(SYS_epoll_wait, epoll, got, INT32_MAX, 0));
+    for (int i = 0; i < 300; i++) {
+        close(ready[i]);
+    }
+}
+
+static int events_of(int fd)
+{
+    struct pollfd entry = {fd, POLLIN | POLLOUT, 0};
+
+    return poll(&entry, 1, 0) < 0 ? -1 : entry.revents;
+}
+
+static void test_full_eventfd(void)
+{
+    const int event = eventfd(0, EFD_NONBLOCK | EFD_SEMAPHORE);
+    const int reader = epoll_create1(0);
+    const int writer = epoll_create1(0);
+    struct epoll_event got;
+    eventfd_t count;
+
+    epoll_ctl(reader, EPOLL_CTL_ADD, event, &(struct epoll_event){.events = EPOLLIN | EPOLLET});
+    epoll_ctl(writer, EPOLL_CTL_ADD, event, &(struct epoll_event){.events = EPOLLOUT | EPOLLET});
+    SHOW(eventfd_write(event, UINT64_MAX));
+    SHOW(eventfd_write(event, UINT64_MAX - 1));
+    SHOW(events_of(event));
+    SHOW(eventfd_write(event, 1));
+    SHOW(epoll_wait(reader, &got, 1, 0) * 10 + epoll_wait(writer, &got, 1, 0));
+    SHOW(eventfd_read(event, &count));
+    SHOW(epoll_wait(reader, &got, 1, 0) * 10 + epoll_wait(writer, &got, 1, 0));
+    SHOW(eventfd_write(event, 2));
+    SHOW(fcntl(event, F_SETFL, 0));
+    if (fork() == 0) {
+        _exit(usleep(10000) || eventfd_read(event, &count));
+    }
+    SHOW(eventfd_write(event, 2));
+    SHOW(events_of(event));
+}
+
+static void test_pipe_size(void)
+{
+    int ends[2];
+
+    SHOW(pipe2(ends, O_NONBLOCK));
+    SHOW(fcntl(ends[0], F_GETPIPE_SZ));
+    SHOW(fcntl(not_socket, F_SETPIPE_SZ, 4096));
+    SHOW(fcntl(ends[0], F_SETPIPE_SZ, -1));
+    SHOW(fcntl(ends[0], F_SETPIPE_SZ, 1 << 30));
+    SHOW(fcntl(ends[0], F_SETPIPE_SZ, 0));
+    SHOW(write(ends[1], buffer, 10000));
+    SHOW(events_of(ends[1]));
+    SHOW(fcntl(ends[1], F_SETPIPE_SZ, 70000));
+    SHOW(fcntl(ends[0], F_GETPIPE_SZ));
+    SHOW(events_of(ends[1]));
+    SHOW(write(ends[1], buffer, sizeof(buffer)));
+    SHOW(fcntl(ends[1], F_SETPIPE_SZ, 65536));
+}
+
+static void test_chosen_name(void)
+{
+    const int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
+    struct sockaddr_un name = {.sun_family = AF_UNIX};
+    socklen_t len = sizeof(name);
+
+    SHOW(bind(fd, &name, sizeof(sa_family_t)));
+    SHOW(getsockname(fd, &name, &len));
+    SHOW(len);
+    SHOW(name.sun_path[0] == 0 && strspn(name.sun_path + 1, "0123456789abcdef") == 5);
+}
+
 static void test_interfaces(void)
 {
     const int fd = tcp();
@@ -466,6 +549,10 @@ int main(void)
     test_pair();
     test_poll();
     test_epoll();
+    test_many_events();
+    test_full_eventfd();
+    test_pipe_size();
+    test_chosen_name();
     test_interfaces();
     puts("done");
     return 0;

@@ -130,13 +130,8 @@ static void do_listen(int slot)
 static void do_connect(int slot)
 {
     const struct sockaddr_in address = any_address();
-    struct sockaddr_in own = {0};
 
-    /* Linux lets a socket connect to itself, or to one that is connecting to it. The model refuses
-     * that, so a socket with a fixed port connects only to the other port, in one direction. */
-    getsockname(sockets[slot], &own, &(socklen_t){sizeof(own)});
-    if (own.sin_port != address.sin_port && ntohs(own.sin_port) != base_port &&
-        roles[slot] != LISTENER) {
+    if (roles[slot] != LISTENER) {
         roles[slot] = PEER;
         show(connect(sockets[slot], &address, sizeof(address)), "connect %d %s", slot,
              describe(&address));
