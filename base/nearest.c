@@ -96,6 +96,20 @@ void nearest_try_words(struct nearest *near, const char *words)
     }
 }
 
+uint32_t nearest_index(const char *words, struct span word)
+{
+    for (uint32_t index = 0; words != NULL; index++) {
+        const char *bar = strchr(words, '|');
+
+        if (span_equal(bar == NULL ? span_text(words) : span_make(words, (size_t)(bar - words)),
+                       word)) {
+            return index;
+        }
+        words = bar == NULL ? NULL : bar + 1;
+    }
+    return NEAREST_NONE;
+}
+
 bool nearest_found(const struct nearest *near)
 {
     size_t len = near->word.len > near->best.len ? near->word.len : near->best.len;

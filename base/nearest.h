@@ -14,6 +14,9 @@ void nearest_try(struct nearest *near, const char *candidate);
 void nearest_try_span(struct nearest *near, struct span candidate);
 /* Each word of "a|b|c". */
 void nearest_try_words(struct nearest *near, const char *words);
+/* The index of the word in "a|b|c", which may be NULL, if it is spelt exactly so. */
+#define NEAREST_NONE UINT32_MAX
+uint32_t nearest_index(const char *words, struct span word);
 /* True if the best candidate is close enough to suggest. */
 bool nearest_found(const struct nearest *near);
 /* Edits (insert, delete, change, swap neighbours) from a to b; 99 when one is longer than 40 bytes.

@@ -33,6 +33,7 @@ bool cli_options_accepted(bool strict)
     return !strict || !option_warned;
 }
 
+/* The result has no backslash as an escape, so --program can read it too. */
 void cli_shell_word(struct text *out, const char *word)
 {
     static const char plain[] =
@@ -44,7 +45,7 @@ void cli_shell_word(struct text *out, const char *word)
     }
     text_char(out, '\'');
     for (const char *at = word; *at != 0; at++) {
-        text_span(out, *at == '\'' ? span_text("'\\''") : span_make(at, 1));
+        text_span(out, *at == '\'' ? span_text("'\"'\"'") : span_make(at, 1));
     }
     text_char(out, '\'');
 }

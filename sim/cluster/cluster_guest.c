@@ -31,11 +31,11 @@ static const struct cluster_workload workloads[] = {
     {"broadcast", SERVICE_SET, SERVICE_EVENTUAL, "broadcast", "message", .read = "messages"},
     {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", .read = "value"},
     {"lin-kv", SERVICE_KV, SERVICE_LINEARIZABLE, .read = "value"},
-    {"unique-ids", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_ids},
-    {"g-counter", SERVICE_COUNTER, SERVICE_EVENTUAL, "add", "delta", .read = "value"},
-    {"pn-counter", SERVICE_COUNTER, SERVICE_EVENTUAL, "add", "delta", .read = "value"},
-    {"kafka", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_kafka},
-    {"txn-rw-register", SERVICE_LOG, SERVICE_CUSTOM, .custom = &custom_txn},
+    {"unique-ids", SERVICE_LOG, SERVICE_UNIQUE, .custom = &custom_ids},
+    {"g-counter", SERVICE_COUNTER, SERVICE_SUMS, "add", "delta", .read = "value"},
+    {"pn-counter", SERVICE_COUNTER, SERVICE_SUMS, "add", "delta", .read = "value"},
+    {"kafka", SERVICE_LOG, SERVICE_LOGS, .custom = &custom_kafka},
+    {"txn-rw-register", SERVICE_LOG, SERVICE_ISOLATED, .custom = &custom_txn},
 };
 #define WORKLOADS_FROM_N1 4 /* the first ones, which release 0.4 had */
 
@@ -166,9 +166,8 @@ static enum err build(struct guest_run *run, struct text *why)
     cluster->workload =
         (cluster->maelstrom ? workloads : services) + (chosen->given ? chosen->number + 1 : 0);
     cluster->first = cluster->maelstrom ? first_node(options) : 1;
-    for (uint32_t i = 0; i < STORE_COUNT; i++) {
-        map_init(&cluster->stores[i].entries, run->mem, 0);
-    }
+    history_ops_init(&cluster->store.texts, run->mem, HISTORY_KV);
+    map_init(&cluster->store.entries, run->mem, 0);
     if (cluster->maelstrom && !chosen->given) {
         text_str(why, "add workload=" CLUSTER_WORKLOADS " to the cluster line");
         return ERR_RANGE;
@@ -239,7 +238,7 @@ static void finish(struct guest_run *run)
     struct text why;
 
     if (cluster_run(run)->maelstrom) {
-        traffic_report(run);
+        guest_report_traffic(run, traffic_measure(run));
     }
     if (node != SIM_NONE && sim_is_up(run->sim, node) && guest_calm_us(run) > TIMEOUT_USUAL_US) {
         text_init(&why, room, sizeof(room));
@@ -346,8 +345,7 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     guest->roles = roles + (holder ? 0 : 1);
     guest->role_count = (holder ? 1u : 0) + (leader ? 1u : 0);
     guest->worlds = durable ? durable_worlds : base->worlds;
-    if (is_maelstrom(base) &&
-        (workload->kind != SERVICE_SET || workload->promise != SERVICE_EVENTUAL)) {
+    if (is_maelstrom(base) && workload->promise != SERVICE_EVENTUAL) {
         guest->condition_count--;
     }
     if (workload->kind == 0) {

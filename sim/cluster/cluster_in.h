@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "sim/cluster/cluster.h"
 #include "sim/programs/programs.h"
+#include "sim/runner/workload.h"
 #include "sim/service/service_guest.h"
 
 #define CLUSTER_NODES_MAX     64u
@@ -47,12 +48,12 @@ struct cluster_workload {
     const struct custom_workload *custom;
 };
 
-#define STORE_COUNT 3u
 struct cluster_store {
+    struct history_ops texts; /* the keys and values: see custom_intern */
     struct map entries;
-    uint64_t version;                 /* the number of changes; of requests, for lww-kv */
-    uint64_t seen[CLUSTER_NODES_MAX]; /* seq-kv: the version at which each node has arrived */
-    uint64_t merged[2], clocks[2];    /* lww-kv: for each replica, its last merge and its time */
+    uint64_t requests, timestamp;
+    uint64_t version, seen[CLUSTER_NODES_MAX]; /* seq-kv: its changes, and those a node has seen */
+    uint64_t merged[2], clocks[2]; /* lww-kv: for each replica, its last merge and its time */
 };
 
 struct cluster_run {
@@ -64,8 +65,7 @@ struct cluster_run {
     struct span leader_text;
     const struct program_placeholder *const *peers;
     struct guest_set starting; /* Maelstrom nodes that have never answered `init` */
-    struct cluster_store stores[STORE_COUNT];
-    uint64_t store_requests, timestamp;
+    struct cluster_store store;
     uint64_t messages;                   /* between nodes, and to and from services */
     uint64_t second_us, second_messages; /* the start of a second, and `messages` at that time */
 };
@@ -135,7 +135,7 @@ bool store_serve(struct guest_run *run, const struct message *request, uint32_t 
 
 /* Count a message. False, with the reason in `why`, if it exceeds flood=. */
 bool traffic_count(struct guest_run *run, struct text *why);
-void traffic_report(struct guest_run *run);
+struct workload_traffic traffic_measure(const struct guest_run *run);
 extern const struct guest_param traffic_messages_params[2], traffic_stable_params[3];
 enum guest_truth traffic_ask_messages(struct guest_run *run, const struct guest_value *values,
                                       struct guest_answer *answer);

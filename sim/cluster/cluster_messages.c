@@ -16,7 +16,16 @@
 
 bool message_member(const struct message *message, const char *name, struct json_value *value)
 {
-    return custom_member(&message->body, name, value);
+    struct json_reader in;
+    struct span key;
+
+    json_open(&in, &message->body);
+    while (json_next_member(&in, &key, value)) {
+        if (span_is(key, name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool message_number(const struct message *message, const char *name, int64_t *number)
@@ -140,17 +149,13 @@ void message_put_topology(const struct guest_run *run, uint32_t node, struct byt
 
 static const char *type_of(const struct guest_run *run, const struct service_request *request)
 {
-    const struct cluster_workload *workload = cluster_run(run)->workload;
     const struct custom_op *custom = service_custom_op(run, request);
-    enum service_op op = request->op;
 
-    if (custom != NULL) {
-        return workload->custom->verbs[custom->verb].name;
-    }
-    return op == SERVICE_GET   ? "read"
-           : op == SERVICE_PUT ? "write"
-           : op == SERVICE_ADD ? workload->add
-                               : service_op_name(op);
+    return custom != NULL               ? custom->type->name
+           : request->op == SERVICE_GET ? "read"
+           : request->op == SERVICE_PUT ? "write"
+           : request->op == SERVICE_ADD ? cluster_run(run)->workload->add
+                                        : service_op_name(request->op);
 }
 
 /* Maelstrom's keys are integers, and nodes in typed languages rely on that. */
@@ -179,7 +184,7 @@ void message_put_request(const struct guest_run *run, const struct service_reque
                          uint32_t node, uint64_t timeout_us, struct bytes *out)
 {
     const struct cluster_workload *workload = cluster_run(run)->workload;
-    uint32_t members = service_op_members(request->op);
+    uint32_t members = workload->custom != NULL ? 0 : service_op_members(request->op);
     struct json json = message_begin(out, name_of(run, request->client), name_of(run, node),
                                      type_of(run, request));
     const struct custom_op *custom = service_custom_op(run, request);
@@ -189,10 +194,8 @@ void message_put_request(const struct guest_run *run, const struct service_reque
     if ((members & SERVICE_HAS_KEY) != 0) {
         put_key(cluster_run(run), &json, request->key);
     }
-    if (custom != NULL) {
-        if (workload->custom->put_request != NULL) {
-            workload->custom->put_request(custom, &json);
-        }
+    if (custom != NULL && workload->custom->put_request != NULL) {
+        workload->custom->put_request(custom, &json);
     } else if (request->op == SERVICE_CAS) {
         json_put_i64(&json, "from", request->expected);
         json_put_i64(&json, "to", request->value);
@@ -217,8 +220,7 @@ static bool take_integer(const struct json_value *value, int64_t *number)
 }
 
 /* Go encodes an empty slice as null. */
-static bool take_list(const struct json_value *list, struct service_reply *reply,
-                      struct bytes *values)
+static bool take_list(const struct json_value *list, struct bytes *values)
 {
     struct json_reader in;
     struct json_value item;
@@ -227,7 +229,6 @@ static bool take_list(const struct json_value *list, struct service_reply *reply
     if (list->kind != JSON_LIST) {
         return list->kind == JSON_WORD && span_is(list->text, "null");
     }
-    bytes_clear(values);
     json_open(&in, list);
     while (json_next_item(&in, &item)) {
         if (!json_number(&item, &number)) {
@@ -235,8 +236,6 @@ static bool take_list(const struct json_value *list, struct service_reply *reply
         }
         bytes_raw(values, &number, sizeof(number));
     }
-    reply->values = (const int64_t *)(const void *)values->at;
-    reply->value_count = (uint32_t)(values->len / sizeof(number));
     return in.wrong == NULL;
 }
 
@@ -282,8 +281,14 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
                                         struct text *why)
 {
     const struct cluster_workload *workload = cluster_run(run)->workload;
-    const char *member = request->op == SERVICE_APPEND ? "offset" : workload->read;
+    const struct custom_op *custom = service_custom_op(run, request);
+    const char *member = custom != NULL                  ? custom->type->member
+                         : request->op == SERVICE_APPEND ? "offset"
+                                                         : workload->read;
     bool list = request->op == SERVICE_READ && workload->kind != SERVICE_COUNTER;
+    const char *form = custom != NULL ? custom->type->form
+                       : list         ? "a list of integers"
+                                      : "an integer";
     struct json_value value;
     char room[32];
 
@@ -295,29 +300,24 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
         text_format(why, "should have the type %s_ok or error", type_of(run, request));
         return MESSAGE_WRONG;
     }
-    if (workload->custom != NULL) {
-        const struct custom_op *op = service_custom_op(run, request);
-        bool good;
-
-        bytes_clear(values);
-        good = op != NULL && workload->custom->take_reply(op, &message->body, values, why);
-        reply->values = (const int64_t *)(const void *)values->at;
-        reply->value_count = (uint32_t)(values->len / sizeof(int64_t));
-        return good && !values->failed ? MESSAGE_GOOD : MESSAGE_WRONG;
-    }
     if (workload->promise == SERVICE_ECHOES && (!message_member(message, "echo", &value) ||
                                                 !span_equal(value.text, echo_of(request, room)))) {
         text_format(why, "does not return \"" ECHO_FORMAT "\"", (long long)request->value);
         return MESSAGE_WRONG_ECHO;
     }
     reply->value = request->expected;
-    if (request->op == SERVICE_PUT || request->op == SERVICE_CAS || request->op == SERVICE_ADD ||
+    bytes_clear(values);
+    if (member == NULL || request->op == SERVICE_PUT || request->op == SERVICE_CAS ||
+        request->op == SERVICE_ADD ||
         (message_member(message, member, &value) &&
-         (list ? take_list(&value, reply, values) : take_integer(&value, &reply->value)))) {
+         (custom != NULL ? workload->custom->take_reply(custom, value, values)
+          : list         ? take_list(&value, values)
+                         : take_integer(&value, &reply->value)))) {
+        reply->values = (const int64_t *)(const void *)values->at;
+        reply->value_count = (uint32_t)(values->len / sizeof(int64_t));
         return MESSAGE_GOOD;
     }
-    text_format(why, "should have %s in \"%s\"", list ? "a list of integers" : "an integer",
-                member);
+    text_format(why, "should have %s in \"%s\"", form, member);
     return MESSAGE_WRONG;
 }
 

@@ -3,7 +3,6 @@
  * not. */
 #include "sim/cluster/cluster_in.h"
 
-#include "sim/runner/workload.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
 
@@ -29,10 +28,14 @@ bool traffic_count(struct guest_run *run, struct text *why)
     return false;
 }
 
-void traffic_report(struct guest_run *run)
+struct workload_traffic traffic_measure(const struct guest_run *run)
 {
-    guest_report_traffic(run, cluster_run(run)->messages, service_operations(run),
-                         service_stable_us(run));
+    struct workload_traffic traffic = {service_operations(run),
+                                       .messages = cluster_run(run)->messages};
+
+    traffic.per_hundred = traffic.operations == 0 ? 0 : traffic.messages * 100 / traffic.operations;
+    traffic.has_stable = service_stable_us(run, traffic.stable_us);
+    return traffic;
 }
 
 const struct guest_param traffic_messages_params[2] = {
@@ -53,31 +56,31 @@ static enum guest_truth compare(uint64_t value, const struct guest_value *sign, 
 enum guest_truth traffic_ask_messages(struct guest_run *run, const struct guest_value *values,
                                       struct guest_answer *answer)
 {
-    uint64_t messages = cluster_run(run)->messages;
-    uint32_t operations = service_operations(run);
+    struct workload_traffic traffic = traffic_measure(run);
 
-    if (operations == 0) {
+    if (traffic.operations == 0) {
         text_str(answer->why, "no operation has begun");
         return GUEST_NOT_YET;
     }
-    text_format(answer->why, "there were %llu.", (unsigned long long)(messages / operations));
-    text_padded(answer->why, (int64_t)(messages * 100 / operations % 100), 2);
+    text_format(answer->why, "there were %llu.", (unsigned long long)traffic.per_hundred / 100);
+    text_padded(answer->why, (int64_t)(traffic.per_hundred % 100), 2);
     text_str(answer->why, " messages per operation");
-    return compare(messages, &values[0], (uint64_t)values[1].number * operations);
+    return compare(traffic.messages, &values[0], (uint64_t)values[1].number * traffic.operations);
 }
 
 enum guest_truth traffic_ask_stable(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer)
 {
-    const uint64_t *stable_us = service_stable_us(run);
+    struct workload_traffic traffic = traffic_measure(run);
+    uint64_t took_us = traffic.stable_us[values[0].number];
 
-    if (stable_us == NULL || stable_us[values[0].number] == UINT64_MAX) {
-        text_str(answer->why, stable_us == NULL ? "no value was acknowledged"
-                                                : "a value is missing from the last read; use "
-                                                  "`finally expect`, and end with `verify`");
+    if (!traffic.has_stable || took_us == UINT64_MAX) {
+        text_str(answer->why, !traffic.has_stable ? "no value was acknowledged"
+                                                  : "a value is missing from the last read; use "
+                                                    "`finally expect`, and end with `verify`");
         return GUEST_NOT_YET;
     }
     text_str(answer->why, "it was ");
-    scenario_print_time(answer->why, (int64_t)stable_us[values[0].number]);
-    return compare(stable_us[values[0].number], &values[1], (uint64_t)values[2].number);
+    scenario_print_time(answer->why, (int64_t)took_us);
+    return compare(took_us, &values[1], (uint64_t)values[2].number);
 }

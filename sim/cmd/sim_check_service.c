@@ -120,8 +120,8 @@ static bool judged_read(struct judged *judged, const char *path, struct span tex
         return false;
     }
     if (err == ERR_OK) {
-        err = history_read_from(&judged->history, &judged->heap.mem, judged->text,
-                                span_text(initial == NULL ? "" : initial), &problem);
+        err = history_read(&judged->history, &judged->heap.mem, judged->text,
+                           span_text(initial == NULL ? "" : initial), &problem);
         if (err == ERR_FORMAT) {
             fprintf(cli_message(), "%s:%u:%u: %s\n", path, problem.line, problem.column,
                     problem.why);
@@ -229,8 +229,8 @@ static void judged_try_initial(struct judged *judged, uint64_t steps)
     } else {
         bytes_raw(&judged->initial, name.at, name.len);
     }
-    if (history_read_from(&other, &judged->heap.mem, judged->text, bytes_span(&judged->initial),
-                          &problem) == ERR_OK) {
+    if (history_read(&other, &judged->heap.mem, judged->text, bytes_span(&judged->initial),
+                     &problem) == ERR_OK) {
         history_check(&other, &judged->heap.mem, steps, &result);
     }
     history_ops_drop(&other);

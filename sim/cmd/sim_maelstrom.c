@@ -3,6 +3,7 @@
  *
  * Source: maelstrom.core, for the options, their defaults and the phases of a test. */
 #include "base/array.h"
+#include "base/nearest.h"
 #include "base/rand.h"
 #include "sim/cluster/cluster.h"
 #include "sim/cmd/commands.h"
@@ -75,19 +76,11 @@ static bool is_among(const struct test *test, enum option option, const char *wo
 {
     const char *value = test->given[option];
 
-    for (const char *at = words; value != NULL && *at != 0; at += *at == '|') {
-        size_t len = strcspn(at, "|");
-
-        if (span_is(span_make(at, len), value)) {
-            return true;
-        }
-        at += len;
+    if (value == NULL || nearest_index(words, span_text(value)) != NEAREST_NONE) {
+        return true;
     }
-    if (value != NULL) {
-        fprintf(cli_message(), "--%s: expected %s, found \"%s\"\n", options[option].name, words,
-                value);
-    }
-    return value == NULL;
+    fprintf(cli_message(), "--%s: expected %s, found \"%s\"\n", options[option].name, words, value);
+    return false;
 }
 
 static bool take_number(const struct test *test, enum option option, uint64_t most,
@@ -149,8 +142,9 @@ static bool take_options(struct test *test)
                refuse("--consistency-models", "this option applies only to txn-rw-register");
     }
     /* Maelstrom's default is strict-serializable, so a silent default would promise too much. */
-    return (given[OPT_MODELS] != NULL && (strcmp(given[OPT_MODELS], "read-uncommitted") == 0 ||
-                                          strcmp(given[OPT_MODELS], "read-committed") == 0)) ||
+    return (given[OPT_MODELS] != NULL &&
+            nearest_index("read-uncommitted|read-committed", span_text(given[OPT_MODELS])) !=
+                NEAREST_NONE) ||
            refuse("--consistency-models",
                   "expected read-uncommitted or read-committed; for a stronger level, add "
                   "--history OUT.edn to one of those, and check that file with Elle");
@@ -175,26 +169,15 @@ static void put_partitions(const struct test *test, struct text *out)
     }
 }
 
-static const char *check_of(const struct test *test)
-{
-    static const char *const checks[][2] = {{"echo", "echoes"},
-                                            {"lin-kv", "linearizable"},
-                                            {"unique-ids", "unique"},
-                                            {"kafka", "logs"},
-                                            {"txn-rw-register", "isolated"}};
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(checks); i++) {
-        if (is_workload(test, checks[i][0])) {
-            return checks[i][1];
-        }
-    }
-    return "eventual";
-}
-
 static void put_scenario(const struct test *test, struct text *out)
 {
+    /* In the order of CLUSTER_WORKLOADS. */
+    static const char *const checks[] = {"echoes",       "eventual", "eventual",
+                                         "linearizable", "unique",   "eventual",
+                                         "eventual",     "logs",     "isolated"};
     const char *const *given = test->given;
-    bool lags = strcmp(check_of(test), "eventual") == 0 || is_workload(test, "kafka");
+    const char *check = checks[nearest_index(CLUSTER_WORKLOADS, span_text(given[OPT_WORKLOAD]))];
+    bool lags = strcmp(check, "eventual") == 0 || is_workload(test, "kafka");
     uint64_t verify_s = test->seconds + 1 + (lags ? RECOVERY_S : 0);
     uint64_t patience_s = 30 + TIMEOUT_S * test->nodes;
 
@@ -226,23 +209,13 @@ static void put_scenario(const struct test *test, struct text *out)
     text_format(out,
                 "at %" PRIu64 "s verify\nwithin %" PRIu64 "s expect verified\nat +0s end\n"
                 "run %" PRIu64 "s\nalways expect %s messages\n",
-                verify_s, patience_s, verify_s + patience_s + 1, check_of(test));
+                verify_s, patience_s, verify_s + patience_s + 1, check);
     if (given[OPT_AVAILABILITY] != NULL) {
         text_str(out, "finally expect errors == 0\n");
     }
 }
 
 /* ---- the command ---- */
-
-/* --program splits its command at blanks, and knows quotes but no escapes. */
-static void put_word(struct text *out, const char *word)
-{
-    text_str(out, " '");
-    for (; *word != 0; word++) {
-        text_span(out, *word == '\'' ? span_text("'\"'\"'") : span_make(word, 1));
-    }
-    text_char(out, '\'');
-}
 
 static int run_test(const struct test *test, struct span scenario)
 {
@@ -259,7 +232,7 @@ static int run_test(const struct test *test, struct span scenario)
 
     text_init(&text, program, sizeof(program));
     text_str(&text, "node=");
-    put_word(&text, test->given[OPT_BIN]);
+    cli_shell_word(&text, test->given[OPT_BIN]);
     text_str(&text, test->arguments.at);
     if (test->given[OPT_HISTORY] != NULL) {
         words[count++] = "--history";
@@ -288,7 +261,8 @@ static int sim_maelstrom_main(const struct cli_command *command, int argc, char 
     parse.at = argc > 0 && strcmp(argv[0], "test") == 0; /* as in `maelstrom test` */
     while ((option = cli_next(&parse, &value)) != CLI_END) {
         if (option == CLI_WORD) {
-            put_word(&test.arguments, value);
+            text_char(&test.arguments, ' ');
+            cli_shell_word(&test.arguments, value);
         } else if (option < 0) {
             return option == CLI_HELP ? CLI_OK : CLI_USAGE;
         } else {

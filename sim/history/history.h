@@ -206,15 +206,13 @@ struct history_problem {
     uint32_t line, column; /* from 1 */
     char why[200];
 };
-/* Initialise `history` from the UTF-8 text of a file, in our format or one of Jepsen's.
+/* Initialise `history` from the UTF-8 text of a file, in our format or one of Jepsen's. The
+ * registers of a `named` history begin with `initial`, unless that is empty. It is written as in
+ * EDN, and a bare word is a string.
  *
  * Errors: ERR_FORMAT, described in *problem; ERR_MEMORY; ERR_LONG past HISTORY_OPS_MAX.
  * Owns:   the caller calls history_ops_drop, also after an error. */
 enum err history_read(struct history_ops *history, struct mem *mem, struct span text,
-                      struct history_problem *problem);
-/* Like history_read, but the registers of a `named` history begin with `initial`, unless that is
- * empty. It is written as in EDN, and a bare word is a string. Other histories ignore it. */
-enum err history_read_from(struct history_ops *history, struct mem *mem, struct span text,
-                           struct span initial, struct history_problem *problem);
+                      struct span initial, struct history_problem *problem);
 
 #endif

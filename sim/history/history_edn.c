@@ -1,5 +1,7 @@
 #include "sim/history/history_edn.h"
 
+#include "base/nearest.h"
+
 /* history_edn.c - splits EDN into forms, without recursion or allocation. */
 
 #define EDN_DEPTH_MAX  64u
@@ -158,22 +160,19 @@ static bool edn_has_objects(struct span text)
     struct edn_reader in = {.rest = edn_skip(text, "["), .json = true};
     struct edn_form name;
     struct edn_form value;
-    bool has_f = false;
-    bool has_type = false;
+    uint32_t found = 0;
 
     if (!edn_token(&in, &name) || name.kind != EDN_MAP) {
         return false;
     }
     while (edn_next(&in, &name) && edn_next(&in, &value)) {
-        has_f = has_f || span_is(name.text, "f");
-        has_type = has_type || span_is(name.text, "type");
+        found += span_is(name.text, "f") || span_is(name.text, "type");
     }
-    return has_f && has_type;
+    return found >= 2;
 }
 
 struct span edn_find_operation(struct span line)
 {
-    static const char *const types[] = {":invoke", ":ok", ":fail", ":info"};
     struct span last = {0};
     uint64_t process;
 
@@ -184,11 +183,9 @@ struct span edn_find_operation(struct span line)
             word.len++;
         }
         rest = edn_after(rest, word.len);
-        for (uint32_t i = 0; i < 4 && word.at[0] == ':'; i++) {
-            if (span_is(word, types[i]) &&
-                (span_is(last, ":nemesis") || text_parse_u64(last, &process) == ERR_OK)) {
-                return edn_after(line, (size_t)(last.at - line.at));
-            }
+        if (word.at[0] == ':' && nearest_index(":invoke|:ok|:fail|:info", word) != NEAREST_NONE &&
+            (span_is(last, ":nemesis") || text_parse_u64(last, &process) == ERR_OK)) {
+            return edn_after(line, (size_t)(last.at - line.at));
         }
         last = word;
     }

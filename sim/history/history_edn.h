@@ -44,7 +44,7 @@ enum edn_format {
 /* The form in which the text has a history from Jepsen, judged by its start. */
 enum edn_format edn_format_of(struct span text);
 
-/* history_jepsen.c: history_read_from for those formats. `history` is an empty kv history. */
+/* history_jepsen.c: history_read for those formats. `history` is an empty kv history. */
 enum err history_read_jepsen(struct history_ops *history, struct span text, struct span initial,
                              struct history_problem *problem);
 

@@ -1,5 +1,6 @@
 #include "base/array.h"
 #include "base/json.h"
+#include "base/nearest.h"
 #include "sim/history/history_edn.h"
 
 /* history_jepsen.c - turns Jepsen's operations into the events of a history. They are maps
@@ -72,28 +73,10 @@ static struct span jepsen_word(const struct edn_form *form)
                : (struct span){0};
 }
 
-/* Whether the form is one of the words, which are separated by blanks. _ counts as -. */
+/* Whether the form is one of the words, which are separated by |. */
 static bool jepsen_is(const struct edn_form *form, const char *words)
 {
-    struct span word = jepsen_word(form);
-
-    while (word.len > 0) {
-        size_t at = 0;
-
-        while (at < word.len && words[at] > ' ' &&
-               words[at] == (word.at[at] == '_' ? '-' : (char)word.at[at])) {
-            at++;
-        }
-        if (at == word.len && words[at] <= ' ') {
-            return true;
-        }
-        while (words[at] > ' ') {
-            at++;
-        }
-        word.len = words[at] == 0 ? 0 : word.len;
-        words += at + 1;
-    }
-    return false;
+    return nearest_index(words, jepsen_word(form)) != NEAREST_NONE;
 }
 
 static struct edn_reader jepsen_open(const struct jepsen *read, const struct edn_form *form)
@@ -153,7 +136,7 @@ static bool jepsen_next_line(struct jepsen *read, struct jepsen_map *map)
         jepsen_locate(read, in.rest.at);
         if (jepsen_next(read, &in, &map->process) && jepsen_next(read, &in, &map->type) &&
             !jepsen_is(&map->process, "nemesis") && jepsen_next(read, &in, &map->f) &&
-            jepsen_is(&map->type, "invoke ok") && !jepsen_next(read, &in, &map->value)) {
+            jepsen_is(&map->type, "invoke|ok") && !jepsen_next(read, &in, &map->value)) {
             return jepsen_fail(read, NULL, "this line has no value; it may be truncated");
         }
         return read->err == ERR_OK;
@@ -229,6 +212,11 @@ static bool jepsen_name(struct jepsen *read, const struct edn_form *form, struct
 static bool jepsen_value(struct jepsen *read, const struct edn_form *form, int64_t *value)
 {
     bytes_clear(&read->value);
+    if (read->history->service == HISTORY_COUNTER) {
+        return (form->kind == EDN_ATOM && jepsen_name(read, form, &read->value) &&
+                text_parse_i64(bytes_span(&read->value), value) == ERR_OK) ||
+               jepsen_fail(read, form->start, "the values of a counter must be 64-bit integers");
+    }
     if (!jepsen_name(read, form, &read->value)) {
         return false;
     }
@@ -250,14 +238,6 @@ static uint32_t jepsen_items(const struct jepsen *read, const struct edn_form *f
     return count;
 }
 
-static bool jepsen_number(struct jepsen *read, const struct edn_form *form, int64_t *value)
-{
-    bytes_clear(&read->value);
-    return (form->kind == EDN_ATOM && jepsen_name(read, form, &read->value) &&
-            text_parse_i64(bytes_span(&read->value), value) == ERR_OK) ||
-           jepsen_fail(read, form->start, "the values of a counter must be 64-bit integers");
-}
-
 static bool jepsen_elements(struct jepsen *read, const struct edn_form *form)
 {
     struct edn_reader in = jepsen_open(read, form);
@@ -266,7 +246,7 @@ static bool jepsen_elements(struct jepsen *read, const struct edn_form *form)
 
     bytes_clear(&read->elements);
     if (form->kind != EDN_LIST && form->kind != EDN_SET) {
-        return jepsen_is(form, "nil null") ||
+        return jepsen_is(form, "nil|null") ||
                jepsen_fail(read, form->start, "a read of a set must return a collection");
     }
     while (jepsen_next(read, &in, &item) && jepsen_value(read, &item, &value)) {
@@ -291,18 +271,19 @@ static const struct jepsen_function {
     enum history_function function;
     const char *advice;
 } jepsen_functions[] = {
-    {"read r get", JEPSEN_READS, .function = HISTORY_GET},
-    {"write w put set", JEPSEN_KV, .function = HISTORY_PUT},
-    {"cas cas! compare-and-set compare-and-swap compareAndSet compareAndSwap", JEPSEN_KV,
-     .function = HISTORY_CAS},
+    {"read|r|get", JEPSEN_READS, .function = HISTORY_GET},
+    {"write|w|put|set", JEPSEN_KV, .function = HISTORY_PUT},
+    {"cas|cas!|compare-and-set|compare-and-swap|compare_and_set|compare_and_swap|compareAndSet|"
+     "compareAndSwap",
+     JEPSEN_KV, .function = HISTORY_CAS},
     {"append", JEPSEN_KV, .function = HISTORY_APPEND},
-    {"acquire lock release unlock", JEPSEN_MUTEX, .function = HISTORY_CAS},
+    {"acquire|lock|release|unlock", JEPSEN_MUTEX, .function = HISTORY_CAS},
     {"add", JEPSEN_ADDS, .function = HISTORY_ADD},
     {"txn", JEPSEN_OTHER, .advice = "transactions, which Elle checks"},
-    {"enqueue dequeue drain", JEPSEN_OTHER,
+    {"enqueue|dequeue|drain", JEPSEN_OTHER,
      .advice = "a queue, which Jepsen's checker/total-queue checks"},
     {"transfer", JEPSEN_OTHER, .advice = "a bank, which jepsen.tests.bank checks"},
-    {"send poll assign subscribe", JEPSEN_OTHER,
+    {"send|poll|assign|subscribe", JEPSEN_OTHER,
      .advice = "Kafka-style logs, which jepsen.tests.kafka checks"},
     {"generate", JEPSEN_OTHER, .advice = "unique IDs, which Jepsen's checker/unique-ids checks"},
     {"broadcast", JEPSEN_OTHER, .advice = "a broadcast, which Jepsen's checker/set-full checks"},
@@ -363,7 +344,7 @@ static void jepsen_classify(struct jepsen *read)
             return;
         } else if (history->service == HISTORY_SET && jepsen_is(&map.type, "ok")) {
             map.value = tuples && jepsen_items(read, &map.value, items) == 2 ? items[1] : map.value;
-            if (!jepsen_is(&map.value, "nil null")) {
+            if (!jepsen_is(&map.value, "nil|null")) {
                 history->service = map.value.kind == EDN_ATOM ? HISTORY_COUNTER : HISTORY_SET;
                 return;
             }
@@ -393,7 +374,7 @@ static bool jepsen_function(struct jepsen *read, const struct edn_form *f,
     call->function =
         kind == JEPSEN_ADDS && found->kind == JEPSEN_READS ? HISTORY_READ : found->function;
     history->registers =
-        history->registers && kind != JEPSEN_ADDS && !jepsen_is(f, "get put append");
+        history->registers && kind != JEPSEN_ADDS && !jepsen_is(f, "get|put|append");
     return true;
 }
 
@@ -401,7 +382,7 @@ static bool jepsen_function(struct jepsen *read, const struct edn_form *f,
 static bool jepsen_unpack(struct jepsen *read, struct jepsen_map *map, bool cas,
                           struct edn_form pair[2])
 {
-    static const char *const names[] = {"key k", "value v", "from old expected expect", "to new",
+    static const char *const names[] = {"key|k", "value|v", "from|old|expected|expect", "to|new",
                                         NULL};
     struct edn_form items[4] = {0};
     struct edn_form *const members[] = {&items[0], &items[1], &pair[0], &pair[1], NULL};
@@ -463,11 +444,11 @@ static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct
     read->keyed = call->key.len > 0;
     read->knows_keyed = true;
     if (history->mutex) {
-        bool acquires = jepsen_is(&map->f, "acquire lock");
+        bool acquires = jepsen_is(&map->f, "acquire|lock");
 
         *(acquires ? &call->value : &call->expected) = history_intern(history, span_text("locked"));
         return invoked == NULL ||
-               !jepsen_is(&map->value, map->client.kind == EDN_ABSENT ? "false" : "0 1") ||
+               !jepsen_is(&map->value, map->client.kind == EDN_ABSENT ? "false" : "0|1") ||
                jepsen_fail(read, map->value.start,
                            "a mutex has no results, and a refusal must have the type :fail; for "
                            "a lock of the simulator, check the history in JSON lines");
@@ -485,9 +466,8 @@ static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct
         return jepsen_value(read, &pair[0], &call->expected) &&
                jepsen_value(read, &pair[1], &call->value);
     }
-    return history->service == HISTORY_COUNTER ? jepsen_number(read, &map->value, &call->value)
-           : call->function == HISTORY_READ    ? jepsen_elements(read, &map->value)
-                                               : jepsen_value(read, &map->value, &call->value);
+    return reads && history->service == HISTORY_SET ? jepsen_elements(read, &map->value)
+                                                    : jepsen_value(read, &map->value, &call->value);
 }
 
 /* After :fail and :info, clients put anything into :value, so only the invocation counts. */
@@ -546,7 +526,7 @@ static void jepsen_event(struct jepsen *read, struct jepsen_map *map)
         if (read->err == ERR_OK) {
             read->history->ops[op].invoked_line = read->problem->line;
         }
-    } else if (!info && !jepsen_is(&map->type, "ok fail")) {
+    } else if (!info && !jepsen_is(&map->type, "ok|fail")) {
         jepsen_fail(read, map->type.start, JEPSEN_TYPES);
     } else if (op != HISTORY_NONE) {
         jepsen_complete(read, map, &call, op);
@@ -597,7 +577,7 @@ static void jepsen_set_initial(struct jepsen *read, struct span initial)
         form.kind = EDN_ABSENT;
     } else if (edn_next(&in, &token) && in.rest.len == 0 && token.kind <= EDN_STRING &&
                (token.kind == EDN_STRING || strchr(":+-0123456789", initial.at[0]) != NULL ||
-                jepsen_is(&token, "nil null true false"))) {
+                jepsen_is(&token, "nil|null|true|false"))) {
         form.kind = token.kind == EDN_ATOM && jepsen_is(&token, "null") ? EDN_ABSENT : token.kind;
         form.text = token.text;
     }

@@ -416,13 +416,7 @@ enum history_look history_look_at(struct span text, struct mem *scratch)
 }
 
 enum err history_read(struct history_ops *history, struct mem *mem, struct span text,
-                      struct history_problem *problem)
-{
-    return history_read_from(history, mem, text, (struct span){0}, problem);
-}
-
-enum err history_read_from(struct history_ops *history, struct mem *mem, struct span text,
-                           struct span initial, struct history_problem *problem)
+                      struct span initial, struct history_problem *problem)
 {
     struct read read = {.history = history, .problem = problem};
     bool header = true;

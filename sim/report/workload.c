@@ -7,6 +7,16 @@ static const char *const rank_names[WORKLOAD_RANKS] = {
 #undef X
 };
 
+static void put_rank(struct text *text, const char *name, uint64_t us)
+{
+    text_format(text, "%s%s ", text->len == 0 ? "" : ", ", name);
+    if (us == WORKLOAD_NEVER) {
+        text_str(text, "unbounded");
+    } else {
+        workload_put_ms(text, us);
+    }
+}
+
 static void print_latencies(FILE *out, const struct workload_summary *summary)
 {
     uint32_t missing = summary->counts.operations - summary->counts.acknowledged;
@@ -15,12 +25,7 @@ static void print_latencies(FILE *out, const struct workload_summary *summary)
 
     text_init(&text, room, sizeof(room));
     for (uint32_t i = 0; i < WORKLOAD_RANKS; i++) {
-        text_format(&text, "%s%s ", i == 0 ? "" : ", ", rank_names[i]);
-        if (summary->latency_us[i] == WORKLOAD_NEVER) {
-            text_str(&text, "unbounded");
-        } else {
-            workload_put_ms(&text, summary->latency_us[i]);
-        }
+        put_rank(&text, rank_names[i], summary->latency_us[i]);
     }
     if (missing > 0) {
         text_format(&text, " (%u not acknowledged)", missing);
@@ -28,31 +33,18 @@ static void print_latencies(FILE *out, const struct workload_summary *summary)
     fprintf(out, "  latency     %s\n", room);
 }
 
-static uint64_t per_hundred_operations(const struct workload_summary *summary)
+static void print_traffic(FILE *out, const struct workload_traffic *traffic)
 {
-    return summary->traffic.messages * 100 / summary->traffic.operations;
-}
-
-static void print_traffic(FILE *out, const struct workload_summary *summary)
-{
-    const struct workload_traffic *traffic = &summary->traffic;
     char room[80];
     struct text text;
 
     fprintf(out, "  messages    %llu between servers, %llu.%02u per operation\n",
-            (unsigned long long)traffic->messages,
-            (unsigned long long)per_hundred_operations(summary) / 100,
-            (unsigned)(per_hundred_operations(summary) % 100));
-    text_init(&text, room, sizeof(room));
-    for (uint32_t i = 0; traffic->has_stable && i < 2; i++) {
-        text_str(&text, i == 0 ? "p50 " : ", max ");
-        if (traffic->stable_us[i] == WORKLOAD_NEVER) {
-            text_str(&text, "unbounded");
-        } else {
-            workload_put_ms(&text, traffic->stable_us[i]);
-        }
-    }
+            (unsigned long long)traffic->messages, (unsigned long long)traffic->per_hundred / 100,
+            (unsigned)(traffic->per_hundred % 100));
     if (traffic->has_stable) {
+        text_init(&text, room, sizeof(room));
+        put_rank(&text, "p50", traffic->stable_us[0]);
+        put_rank(&text, "max", traffic->stable_us[1]);
         fprintf(out, "  stable      %s until a value is in every read\n", room);
     }
 }
@@ -80,7 +72,7 @@ void cli_report_workload(FILE *out, const struct workload_summary *summary)
     }
     print_latencies(out, summary);
     if (summary->traffic.operations > 0) {
-        print_traffic(out, summary);
+        print_traffic(out, &summary->traffic);
     }
 }
 
@@ -168,7 +160,7 @@ void cli_json_workload(struct json *json, const struct workload_summary *summary
     }
     json_put_fixed(json, "per_second", summary->per_kilosecond, 3);
     if (summary->traffic.operations > 0) {
-        json_put_fixed(json, "messages_per_op", per_hundred_operations(summary), 2);
+        json_put_fixed(json, "messages_per_op", summary->traffic.per_hundred, 2);
     }
     if (summary->traffic.has_stable) {
         json_put_map(json, "stable_latency_seconds");

@@ -591,15 +591,9 @@ void run_workload_finish(struct run *run)
     }
 }
 
-void guest_report_traffic(struct guest_run *run, uint64_t messages, uint32_t operations,
-                          const uint64_t *stable_us)
+void guest_report_traffic(struct guest_run *run, struct workload_traffic traffic)
 {
-    struct workload_traffic *traffic = &((struct run *)(void *)run)->traffic;
-
-    *traffic = (struct workload_traffic){operations, stable_us != NULL, messages, {0}};
-    if (stable_us != NULL) {
-        memcpy(traffic->stable_us, stable_us, sizeof(traffic->stable_us));
-    }
+    ((struct run *)(void *)run)->traffic = traffic;
 }
 
 void run_workload_summarise(const struct run *run, struct workload_summary *summary)

@@ -31,8 +31,8 @@ struct workload_gap {
 struct workload_traffic {
     uint32_t operations; /* 0: there is no report */
     bool has_stable;
-    uint64_t messages;
-    uint64_t stable_us[2]; /* p50 and max */
+    uint64_t messages, per_hundred; /* between servers: in all, and for 100 operations */
+    uint64_t stable_us[2];          /* p50 and max of the time until a write is visible */
 };
 
 struct workload_summary {
@@ -55,11 +55,9 @@ struct workload_range {
 };
 void workload_range_add(struct workload_range *range, const struct workload_summary *summary);
 
-/* For Terrarium's own guests. Add to the summary: the messages between servers that so many
- * operations took, and the median and maximum time until a write is visible (may be NULL). */
+/* For Terrarium's own guests: add this to the summary. */
 struct guest_run;
-void guest_report_traffic(struct guest_run *run, uint64_t messages, uint32_t operations,
-                          const uint64_t *stable_us);
+void guest_report_traffic(struct guest_run *run, struct workload_traffic traffic);
 
 /* "27.5 per second" */
 void workload_put_rate(struct text *text, uint64_t per_kilosecond);

@@ -256,7 +256,7 @@ static bool byz_arguments(struct scn_parse *parse, const struct guest_record *re
 static bool byz_unknown(struct scn_parse *parse, const struct nearest *near)
 {
     if (nearest_found(near) &&
-        scn_choice("set|swap|replay|withhold|noise", near->best) != SCN_NONE) {
+        nearest_index("set|swap|replay|withhold|noise", near->best) != SCN_NONE) {
         return scn_expected(parse, "set, swap, replay, withhold or noise", near);
     }
     return scn_expected(
@@ -282,7 +282,7 @@ static bool byz_parse(struct scn_parse *parse, const struct scn_pattern *pattern
         }
         lie->kind = scn_byz_words[i].kind;
         if (lie->also &&
-            scn_choice("set|copy|drop|repeat|fill|swap|noise|replay", token->text) == SCN_NONE) {
+            nearest_index("set|copy|drop|repeat|fill|swap|noise|replay", token->text) == SCN_NONE) {
             return scn_expected(
                 parse, "set, copy, drop, repeat, fill, swap, noise or replay after `also`", NULL);
         }

@@ -44,8 +44,7 @@ bool scn_take_word(struct scn_parse *parse, const char *word);
 bool scn_take_sign(struct scn_parse *parse, const char *sign);
 /* The line must end here. */
 bool scn_line_end(struct scn_parse *parse);
-/* Is `word` one of "a|b|c"? Its index from 0, or SCN_NONE. */
-uint32_t scn_choice(const char *words, struct span word);
+_Static_assert(SCN_NONE == NEAREST_NONE, "the result of nearest_index is compared with SCN_NONE");
 
 /* ---- names: scenario_words.c ---- */
 uint32_t scn_name_find(const struct scenario *scenario, struct span text);

@@ -64,7 +64,7 @@ bool scn_measure_begins(const struct scn_parse *parse)
 {
     const struct scn_token *token = scn_peek(parse);
 
-    return token->kind == SCN_WORD && scn_choice(SCN_MEASURE_WORDS, token->text) != SCN_NONE &&
+    return token->kind == SCN_WORD && nearest_index(SCN_MEASURE_WORDS, token->text) != SCN_NONE &&
            !guest_uses(parse->scenario, token->text);
 }
 
@@ -242,7 +242,7 @@ bool scn_parse_measure(struct scn_parse *parse, struct scn_condition *condition)
         return false;
     }
     *measure = (struct scn_measure){
-        .kind = (enum scn_measure_kind)scn_choice(SCN_MEASURE_WORDS, token->text),
+        .kind = (enum scn_measure_kind)nearest_index(SCN_MEASURE_WORDS, token->text),
         .index = parse->scenario->measure_count++,
         .name = SCN_NONE,
         .until_us = UINT64_MAX,

@@ -244,7 +244,7 @@ static bool condition_fate(struct scn_parse *parse, struct scn_condition *condit
 {
     const struct scn_token *token = scn_peek(parse);
     struct nearest near;
-    uint32_t choice = token == NULL ? SCN_NONE : scn_choice(FATE_WORDS, token->text);
+    uint32_t choice = token == NULL ? SCN_NONE : nearest_index(FATE_WORDS, token->text);
 
     if (choice == SCN_NONE) {
         nearest_init(&near, token == NULL ? (struct span){0} : token->text);
@@ -273,7 +273,7 @@ static bool state_unknown(struct scn_parse *parse, const struct nearest *near)
 
         if (span_is(role->text, found->name) && found->param_count > 0 &&
             found->params[0].kind == GUEST_CHOICE &&
-            scn_choice(found->params[0].words, token->text) != SCN_NONE) {
+            nearest_index(found->params[0].words, token->text) != SCN_NONE) {
             char what[100];
             struct text text;
 
@@ -301,7 +301,7 @@ static bool condition_state(struct scn_parse *parse, struct scn_condition *condi
     condition->kind = SCN_IF_STATE;
     nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     nearest_try_words(&near, "up|down|paused");
-    condition->index = token == NULL ? SCN_NONE : scn_choice("up|down|paused", token->text);
+    condition->index = token == NULL ? SCN_NONE : nearest_index("up|down|paused", token->text);
     if (condition->index != SCN_NONE) {
         condition->index += SCN_STATE_UP;
         parse->at++;
@@ -330,7 +330,7 @@ static bool condition_compare(struct scn_parse *parse, struct scn_condition *con
                 scn_name_shape(token->text);
 
     if ((name != SCN_NONE && parse->scenario->names[name].kind == SCN_NAME_OP) ||
-        (lost && third != NULL && scn_choice(FATE_WORDS, third->text) != SCN_NONE)) {
+        (lost && third != NULL && nearest_index(FATE_WORDS, third->text) != SCN_NONE)) {
         if (!scn_parse_op(parse, &condition->name)) {
             return false;
         }

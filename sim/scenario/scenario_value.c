@@ -315,7 +315,7 @@ static bool read_value(struct scn_parse *parse, const struct guest_param *param,
     case GUEST_SLOPE:
         return scn_read_rate(text, true, &arg->number);
     case GUEST_CHOICE:
-        arg->number = scn_choice(param->words, text);
+        arg->number = nearest_index(param->words, text);
         return arg->number != SCN_NONE;
     case GUEST_TIMES:
         return scn_read_time(low, false, &arg->number) &&

@@ -12,29 +12,6 @@ void *scn_get(struct scn_parse *parse, size_t size)
     return at;
 }
 
-/* ---- similar words ---- */
-
-uint32_t scn_choice(const char *words, struct span word)
-{
-    uint32_t index = 0;
-    const char *start = words;
-
-    for (const char *c = words; words != NULL; c++) {
-        if (*c != '|' && *c != 0) {
-            continue;
-        }
-        if (span_equal(span_make(start, (size_t)(c - start)), word)) {
-            return index;
-        }
-        if (*c == 0) {
-            break;
-        }
-        start = c + 1;
-        index++;
-    }
-    return SCN_NONE;
-}
-
 /* ---- messages ---- */
 
 static struct scn_problem *problem_add(struct scn_parse *parse, uint32_t column, bool warning)

@@ -4,55 +4,67 @@
 
 #define FIRST_VALUE 1001 /* so that a value is not mistaken for a key or an offset */
 
-void custom_init(struct custom *custom, struct mem *mem)
+void custom_init(struct custom *custom, const struct custom_workload *workload, struct mem *mem)
 {
-    *custom = (struct custom){.mem = mem, .key_count = 1, .reads_ppm = 500000, .server_count = 1};
+    *custom =
+        (struct custom){.workload = workload, .mem = mem, .key_count = 1, .reads_ppm = 500000};
+    history_ops_init(&custom->texts, mem, HISTORY_KV);
     map_init(&custom->values, mem, 0);
-    map_init(&custom->keys, mem, 0);
-    map_init(&custom->cursors, mem, 0);
-    map_init(&custom->clients, mem, 0);
-    for (uint32_t slot = 0; slot < CUSTOM_KEYS_MAX; slot++) {
-        custom->slots[slot].key = slot;
-    }
+    map_init(&custom->logs, mem, 0);
+    map_init(&custom->polls, mem, 0);
 }
 
-struct custom_op *custom_add(struct custom *custom)
+struct custom_op *custom_begin(struct custom *custom, const struct custom_op *call, uint64_t draw)
 {
-    struct custom_op *op = mem_get_zero(custom->mem, sizeof(*op));
+    struct custom_op *op = mem_get(custom->mem, sizeof(*op));
 
     if (op == NULL || !mem_reserve(custom->mem, &custom->ops, &custom->op_room, custom->op_count,
                                    sizeof(struct custom_op *))) {
         return NULL;
     }
+    *op = *call;
+    op->custom = custom;
+    op->type = &custom->workload->verbs[op->verb];
     custom->ops[custom->op_count++] = op;
-    return op;
+    return custom->workload->fill == NULL || custom->workload->fill(custom, op, draw) ? op : NULL;
 }
 
-void *custom_record(struct custom *custom, struct map *map, uint64_t key, size_t size)
+void *custom_record(struct map *map, uint64_t key, size_t size)
 {
     void *record = map_find(map, key);
 
     if (record != NULL) {
         return record;
     }
-    record = mem_get_zero(custom->mem, size);
+    record = mem_get_zero(map->mem, size);
     return record != NULL && map_put(map, key, record) == ERR_OK ? record : NULL;
 }
 
 int64_t custom_key(const struct custom *custom, uint64_t slot)
 {
-    return custom->slots[slot % custom->key_count].key;
+    uint32_t index = (uint32_t)(slot % custom->key_count);
+
+    return custom->slots[index].key == 0 ? index : custom->slots[index].key;
 }
 
-struct custom_part custom_write(struct custom *custom, uint64_t slot)
+bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, uint64_t slot)
 {
     struct custom_slot *it = &custom->slots[slot % custom->key_count];
+    int64_t value = FIRST_VALUE + custom->written++;
 
     if (it->writes == CUSTOM_WRITES_PER_KEY) {
         *it = (struct custom_slot){.key = custom->key_count + custom->retired++};
     }
     it->writes++;
-    return (struct custom_part){true, it->key, FIRST_VALUE + custom->written++};
+    op->parts[part] = (struct custom_part){op, custom_key(custom, slot), .value = value};
+    return map_put(&custom->values, (uint64_t)value, &op->parts[part]) == ERR_OK;
+}
+
+struct custom_part *custom_find_write(const struct custom *custom, int64_t key, int64_t value)
+{
+    struct custom_part *write = map_find(&custom->values, (uint64_t)value);
+
+    return write != NULL && write->key == key ? write : NULL;
 }
 
 uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound)
@@ -60,9 +72,9 @@ uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound)
     return rand_scale(rand_keyed(draw, nth, 1, 0), bound);
 }
 
-void custom_put_op(struct text *text, const struct custom_op *op, const char *verb)
+void custom_put_op(struct text *text, const char *before, const struct custom_op *op)
 {
-    text_format(text, "%s's %s%s%s (%llu.", op->client_name, verb,
+    text_format(text, "%s%s's %s%s%s (%llu.", before, op->client_name, op->type->name,
                 op->server_name == NULL ? "" : " at ",
                 op->server_name == NULL ? "" : op->server_name,
                 (unsigned long long)(op->began_us / 1000000));
@@ -70,32 +82,21 @@ void custom_put_op(struct text *text, const struct custom_op *op, const char *ve
     text_str(text, "s)");
 }
 
-bool custom_member(const struct json_value *map, const char *name, struct json_value *value)
-{
-    struct json_reader in;
-    struct span key;
-
-    json_open(&in, map);
-    while (json_next_member(&in, &key, value)) {
-        if (span_is(key, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void custom_put_compact(struct bytes *out, const struct json_value *value)
+uint32_t custom_intern(struct history_ops *texts, const struct json_value *value)
 {
     struct span text = value->kind == JSON_NUMBER || value->kind == JSON_WORD
                            ? value->text
                            : span_make(value->text.at - 1, value->text.len + 2);
     bool quoted = false;
+    struct bytes out;
 
+    bytes_init(&out, texts->mem);
     for (size_t at = 0; at < text.len; at++) {
         size_t len = quoted && text.at[at] == '\\' ? 2 : 1;
 
         quoted = quoted != (text.at[at] == '"');
-        bytes_raw(out, text.at + at, quoted || text.at[at] > ' ' ? len : 0);
+        bytes_raw(&out, text.at + at, quoted || text.at[at] > ' ' ? len : 0);
         at += len - 1;
     }
+    return out.failed ? HISTORY_NONE : history_intern(texts, bytes_span(&out));
 }

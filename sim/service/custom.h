@@ -13,6 +13,7 @@
 #define CUSTOM_VERBS_MAX      4u
 #define CUSTOM_PARTS_MAX      4u
 #define CUSTOM_KEYS_MAX       64u
+#define CUSTOM_KEYS_USUAL     4u
 #define CUSTOM_WRITES_PER_KEY 16u       /* then a new key replaces it, as in Maelstrom */
 #define CUSTOM_NIL            INT64_MIN /* the result of a read that found no value */
 
@@ -27,11 +28,14 @@ enum kafka_verb {
 
 struct custom_op {
     uint32_t verb, client, server;
+    const struct custom_verb *type;
+    struct custom *custom;
     const char *client_name, *server_name; /* the server is known once it has succeeded */
     bool final;                            /* it belongs to `verify` */
     struct custom_part {
-        bool writes;
-        int64_t key, value; /* the value that it writes, or an offset */
+        struct custom_op *writer;       /* this operation, or NULL if the part does not write */
+        int64_t key, value;             /* the value that it writes, or an offset */
+        const struct custom_op *reader; /* another operation that has returned this write */
     } parts[CUSTOM_PARTS_MAX];
     uint32_t part_count;
     enum history_outcome outcome;
@@ -39,49 +43,55 @@ struct custom_op {
     uint32_t result_count;
     uint64_t began_us, ended_us;
     uint64_t overdue_us; /* it must see the writes that were acknowledged before this time */
+    bool committed;      /* of a poll */
+    /* For the message of a send. */
+    const struct custom_op *placer; /* the first to name its offset */
+    int64_t offset;
+    int64_t clear_from; /* `clearer` has found no message from this offset up to this message */
+    const struct custom_op *clearer;
+    uint64_t missed_at; /* a bit for each server that lacked it when it was overdue */
+    struct custom_op *next_sent;
     /* For the search for cycles among transactions. */
     struct custom_op *caller;
     uint32_t next_part;
-    uint8_t colour;
+    bool on_path;
 };
 
 struct custom {
+    const struct custom_workload *workload;
     struct mem *mem;
     uint32_t key_count, reads_ppm, server_count;
     bool uncommitted; /* transactions may read uncommitted writes */
     struct custom_op **ops;
     uint32_t op_count, op_room;
     struct custom_slot {
-        uint32_t key, writes;
+        uint32_t key, writes; /* the key 0 stands for the index of the slot */
     } slots[CUSTOM_KEYS_MAX]; /* the keys in use */
     uint32_t retired;         /* the number of keys that were replaced */
     int64_t written;
-    struct map values, keys, cursors, clients; /* the records of the workload */
-    struct kafka_message *unpolled, *last_sent;
-    /* These three describe the operation that has ended last. */
+    struct history_ops texts;               /* only for custom_intern */
+    struct map values, logs, polls;         /* by value, by key and by client */
+    struct custom_op *unpolled, *last_sent; /* `verify` continues until this list is empty */
+    /* These two describe the operation that has ended last. */
     bool judged;   /* it was compared with another one */
-    bool lacking;  /* `verify` must continue */
-    bool advanced; /* and it can do so at once */
+    bool advanced; /* it was the first to return a message, so `verify` can continue at once */
 };
 
-/* The functions that return bool append the reason to `why` if the result is false. */
+/* The functions with a `why` append the reason to it if their result is false. */
 struct custom_workload {
-    const char *check, *help;
-    const char *unjudged; /* why the check has had nothing to compare */
     struct custom_verb {
         const char *name, *help;
         bool writes;
+        const char *member, *form; /* where a reply has the results, and their form in words */
     } verbs[CUSTOM_VERBS_MAX + 1]; /* `verify` runs the first one */
-    uint32_t key_count;            /* the default of keys=; 0 if there are no keys and no reads */
+    bool keyed;                    /* it has keys, and reads */
     /* The next verb of a client. NULL if there is only one. */
     uint32_t (*choose)(struct custom *custom, uint32_t client, uint64_t draw);
-    /* Choose the parts. This and the next two may be NULL. */
-    void (*fill)(struct custom *custom, struct custom_op *op, uint64_t draw);
-    void (*begin)(struct custom *custom, struct custom_op *op);
+    /* Choose the parts; false when out of memory. This and the next may be NULL. */
+    bool (*fill)(struct custom *custom, struct custom_op *op, uint64_t draw);
     void (*put_request)(const struct custom_op *op, struct json *json);
-    /* Append the results in the body of a successful reply. */
-    bool (*take_reply)(const struct custom_op *op, const struct json_value *body,
-                       struct bytes *results, struct text *why);
+    /* Append the results in the member of a successful reply; false if it has another form. */
+    bool (*take_reply)(const struct custom_op *op, struct json_value value, struct bytes *results);
     /* The operation's :value in Jepsen's format. */
     void (*put_value)(const struct custom_op *op, struct text *text);
     /* Check an operation that has ended, with any outcome. */
@@ -92,22 +102,23 @@ struct custom_workload {
 extern const struct custom_workload custom_ids, custom_kafka, custom_txn;
 
 /* All memory stays allocated, so `mem` should be an arena. */
-void custom_init(struct custom *custom, struct mem *mem);
-/* Append a zeroed operation; NULL when out of memory. */
-struct custom_op *custom_add(struct custom *custom);
+void custom_init(struct custom *custom, const struct custom_workload *workload, struct mem *mem);
+/* Append a copy of the operation, and choose its parts. NULL when out of memory. */
+struct custom_op *custom_begin(struct custom *custom, const struct custom_op *call, uint64_t draw);
 /* The record with this key, which is zeroed if it is new; NULL when out of memory. */
-void *custom_record(struct custom *custom, struct map *map, uint64_t key, size_t size);
+void *custom_record(struct map *map, uint64_t key, size_t size);
 /* The key in one of the `key_count` slots. */
 int64_t custom_key(const struct custom *custom, uint64_t slot);
-/* A write of a new value to that key. */
-struct custom_part custom_write(struct custom *custom, uint64_t slot);
+/* Make the part a write of a new value to that key. False when out of memory. */
+bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, uint64_t slot);
+/* NULL if no operation has written this value to this key. */
+struct custom_part *custom_find_write(const struct custom *custom, int64_t key, int64_t value);
 /* The nth random number below `bound` that follows from `draw`. */
 uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound);
 
-/* Append "c1's poll at n0 (1.204s)". */
-void custom_put_op(struct text *text, const struct custom_op *op, const char *verb);
-bool custom_member(const struct json_value *map, const char *name, struct json_value *value);
-/* Append the value without white space, so that equal values have equal texts. */
-void custom_put_compact(struct bytes *out, const struct json_value *value);
+/* Append `before`, and then "c1's poll at n0 (1.204s)". */
+void custom_put_op(struct text *text, const char *before, const struct custom_op *op);
+/* Like history_intern, for the text of a value without its white space. */
+uint32_t custom_intern(struct history_ops *texts, const struct json_value *value);
 
 #endif

@@ -8,36 +8,19 @@
  * Source: Adya, "Weak Consistency" (1999), PL-1 and PL-2; elle.rw-register with :wfr-keys?. */
 #include "sim/service/custom.h"
 
-struct write {
-    struct custom_op *op;
-    uint32_t part;
-    const struct custom_op *reader; /* another transaction */
-};
-
-static void fill(struct custom *custom, struct custom_op *op, uint64_t draw)
+static bool fill(struct custom *custom, struct custom_op *op, uint64_t draw)
 {
     op->part_count = 1 + (uint32_t)custom_choose(draw, 0, CUSTOM_PARTS_MAX);
     for (uint32_t i = 0; i < op->part_count; i++) {
         uint64_t slot = custom_choose(draw, 2 * i + 1, custom->key_count);
 
-        op->parts[i] = op->final || custom_choose(draw, 2 * i + 2, 1000000) < custom->reads_ppm
-                           ? (struct custom_part){.key = custom_key(custom, slot)}
-                           : custom_write(custom, slot);
-    }
-}
-
-static void begin(struct custom *custom, struct custom_op *op)
-{
-    for (uint32_t i = 0; i < op->part_count; i++) {
-        struct write *write = op->parts[i].writes
-                                  ? custom_record(custom, &custom->values,
-                                                  (uint64_t)op->parts[i].value, sizeof(*write))
-                                  : NULL;
-
-        if (write != NULL) {
-            *write = (struct write){.op = op, .part = i};
+        if (op->final || custom_choose(draw, 2 * i + 2, 1000000) < custom->reads_ppm) {
+            op->parts[i].key = custom_key(custom, slot);
+        } else if (!custom_write(custom, op, i, slot)) {
+            return false;
         }
     }
+    return true;
 }
 
 /* ---- messages ---- */
@@ -47,9 +30,9 @@ static void put_request(const struct custom_op *op, struct json *json)
     json_put_list(json, "txn");
     for (const struct custom_part *part = op->parts; part < op->parts + op->part_count; part++) {
         json_put_list(json, NULL);
-        json_put_str(json, NULL, part->writes ? "w" : "r");
+        json_put_str(json, NULL, part->writer != NULL ? "w" : "r");
         json_put_i64(json, NULL, part->key);
-        if (part->writes) {
+        if (part->writer != NULL) {
             json_put_i64(json, NULL, part->value);
         } else {
             json_put_null(json, NULL);
@@ -59,139 +42,123 @@ static void put_request(const struct custom_op *op, struct json *json)
     json_list_end(json);
 }
 
-static bool take_part(const struct custom_part *part, const struct json_value *list, int64_t *value)
+static bool take_part(const struct custom_part *part, const struct json_value *list,
+                      struct bytes *results)
 {
     struct json_reader in;
-    struct json_value items[4];
-    uint32_t count = 0;
+    struct json_value item;
+    int64_t value = CUSTOM_NIL;
     int64_t key;
+    bool good;
 
     json_open(&in, list);
-    while (list->kind == JSON_LIST && count < 4 && json_next_item(&in, &items[count])) {
-        count++;
+    good = list->kind == JSON_LIST && json_next_item(&in, &item) &&
+           span_is(item.text, part->writer != NULL ? "w" : "r") && json_next_item(&in, &item) &&
+           json_number(&item, &key) && key == part->key && json_next_item(&in, &item) &&
+           (span_is(item.text, "null") || json_number(&item, &value)) &&
+           !json_next_item(&in, &item);
+    bytes_raw(results, &value, sizeof(value));
+    return good && (part->writer == NULL || value == part->value);
+}
+
+static bool take_reply(const struct custom_op *op, struct json_value value, struct bytes *results)
+{
+    struct json_reader in;
+    bool good = value.kind == JSON_LIST;
+
+    json_open(&in, &value);
+    for (uint32_t i = 0; good && i < op->part_count; i++) {
+        good = json_next_item(&in, &value) && take_part(&op->parts[i], &value, results);
     }
-    *value = CUSTOM_NIL;
-    return count == 3 && span_is(items[0].text, part->writes ? "w" : "r") &&
-           json_number(&items[1], &key) && key == part->key &&
-           (json_number(&items[2], value) || span_is(items[2].text, "null")) &&
-           (!part->writes || *value == part->value);
+    return good && !json_next_item(&in, &value);
 }
 
 static void put_value(const struct custom_op *op, struct text *text)
 {
     for (uint32_t i = 0; i < op->part_count; i++) {
         const struct custom_part *part = &op->parts[i];
-        int64_t value = part->writes                ? part->value
-                        : op->outcome == HISTORY_OK ? op->results[i]
-                                                    : CUSTOM_NIL;
+        bool reads = part->writer == NULL;
 
-        text_format(text, "%s[:%c %lld ", i == 0 ? "[" : " ", part->writes ? 'w' : 'r',
+        text_format(text, "%s[:%c %lld ", i == 0 ? "[" : " ", reads ? 'r' : 'w',
                     (long long)part->key);
-        if (value == CUSTOM_NIL) {
+        if (reads && (op->outcome != HISTORY_OK || op->results[i] == CUSTOM_NIL)) {
             text_str(text, "nil]");
         } else {
-            text_format(text, "%lld]", (long long)value);
+            text_format(text, "%lld]", (long long)(reads ? op->results[i] : part->value));
         }
     }
     text_char(text, ']');
-}
-
-static bool take_reply(const struct custom_op *op, const struct json_value *body,
-                       struct bytes *results, struct text *why)
-{
-    struct json_value item;
-    struct json_reader in;
-    bool good = custom_member(body, "txn", &item) && item.kind == JSON_LIST;
-    int64_t value = 0;
-
-    if (good) {
-        json_open(&in, &item);
-    }
-    for (uint32_t i = 0; good && i < op->part_count; i++) {
-        good = json_next_item(&in, &item) && take_part(&op->parts[i], &item, &value);
-        bytes_raw(results, &value, sizeof(value));
-    }
-    if (good && !json_next_item(&in, &item)) {
-        return true;
-    }
-    text_str(why, "should repeat ");
-    put_value(op, why);
-    text_str(why, " in \"txn\", with an integer or null for each read");
-    return false;
 }
 
 /* ---- reads ---- */
 
 static void put_txn(struct text *why, const char *before, const struct custom_op *op)
 {
-    text_str(why, before);
-    custom_put_op(why, op, "txn");
+    custom_put_op(why, before, op);
     text_char(why, ' ');
     put_value(op, why);
 }
 
-static bool blame(struct text *why, const char *anomaly, const struct custom_op *reader,
-                  const struct write *write, const char *after)
-{
-    put_txn(why, anomaly, reader);
-    text_format(why, " read %lld", (long long)write->op->parts[write->part].value);
-    put_txn(why, ", although ", write->op);
-    text_str(why, after);
-    return false;
-}
-
 /* Whether a later part of the transaction writes the key of this one. */
-static bool writes_later(const struct custom_op *op, uint32_t part)
+static bool writes_later(const struct custom_op *op, const struct custom_part *part)
 {
-    for (uint32_t i = part + 1; i < op->part_count; i++) {
-        if (op->parts[i].writes && op->parts[i].key == op->parts[part].key) {
+    for (const struct custom_part *it = part + 1; it < op->parts + op->part_count; it++) {
+        if (it->writer != NULL && it->key == part->key) {
             return true;
         }
     }
     return false;
 }
 
+/* Read committed lets other transactions read only the last write of one that has not failed. */
+static bool check_write(const struct custom *custom, const struct custom_part *write,
+                        struct text *why)
+{
+    bool aborted = write->writer->outcome == HISTORY_FAILED;
+
+    if (custom->uncommitted || write->reader == NULL ||
+        (!aborted && !writes_later(write->writer, write))) {
+        return true;
+    }
+    put_txn(why, aborted ? "aborted read (G1a): " : "intermediate read (G1b): ", write->reader);
+    text_format(why, " read %lld", (long long)write->value);
+    put_txn(why, ", although ", write->writer);
+    text_str(why, aborted ? " failed" : " overwrites it before it commits");
+    return false;
+}
+
 static bool check_read(struct custom *custom, const struct custom_op *op, uint32_t part,
                        struct text *why)
 {
-    struct write *write = map_find(&custom->values, (uint64_t)op->results[part]);
-    bool known = write != NULL && write->op->parts[write->part].key == op->parts[part].key;
+    struct custom_part *write = custom_find_write(custom, op->parts[part].key, op->results[part]);
 
-    if (!known || (write->op == op && write->part > part)) {
-        put_txn(why, known ? "read from the future: " : "unexpected value: ", op);
+    if (write == NULL || (write->writer == op && write > op->parts + part)) {
+        put_txn(why, write != NULL ? "read from the future: " : "unexpected value: ", op);
         text_format(why, " read %lld%s", (long long)op->results[part],
-                    known ? " before it wrote that value; run the operations in their order"
-                          : ", which was never written to that key; a missing key reads as null");
+                    write != NULL
+                        ? " before it wrote that value; run the operations in their order"
+                        : ", which was never written to that key; a missing key reads as null");
         return false;
     }
-    if (write->op == op) {
-        return true;
+    if (write->writer != op) {
+        custom->judged = true;
+        write->reader = op;
     }
-    custom->judged = true;
-    write->reader = op;
-    if (!custom->uncommitted && write->op->outcome == HISTORY_FAILED) {
-        return blame(why, "aborted read (G1a): ", op, write, " failed");
-    }
-    return custom->uncommitted || !writes_later(write->op, write->part) ||
-           blame(why, "intermediate read (G1b): ", op, write, " overwrites it before it commits");
+    return check_write(custom, write, why);
 }
 
 static bool end(struct custom *custom, struct custom_op *op, struct text *why)
 {
-    for (uint32_t i = 0; i < op->part_count; i++) {
-        const struct write *write =
-            op->parts[i].writes ? map_find(&custom->values, (uint64_t)op->parts[i].value) : NULL;
+    bool good = true;
 
-        if (op->outcome == HISTORY_FAILED && !custom->uncommitted && write != NULL &&
-            write->reader != NULL) {
-            return blame(why, "aborted read (G1a): ", write->reader, write, " failed");
-        }
-        if (op->outcome == HISTORY_OK && !op->parts[i].writes && op->results[i] != CUSTOM_NIL &&
-            !check_read(custom, op, i, why)) {
-            return false;
+    for (uint32_t i = 0; good && i < op->part_count; i++) {
+        if (op->parts[i].writer != NULL) {
+            good = check_write(custom, &op->parts[i], why);
+        } else if (op->outcome == HISTORY_OK && op->results[i] != CUSTOM_NIL) {
+            good = check_read(custom, op, i, why);
         }
     }
-    return true;
+    return good;
 }
 
 /* ---- cycles ---- */
@@ -201,36 +168,33 @@ static bool end(struct custom *custom, struct custom_op *op, struct text *why)
 static struct custom_op *source_of(const struct custom *custom, const struct custom_op *op,
                                    uint32_t part)
 {
-    const struct write *write;
+    const struct custom_part *write;
 
     for (uint32_t i = 0; i < part; i++) {
         if (op->parts[i].key == op->parts[part].key) {
             return NULL;
         }
     }
-    if (op->outcome != HISTORY_OK || op->parts[part].writes ||
-        (custom->uncommitted && !writes_later(op, part))) {
+    if (op->outcome != HISTORY_OK || op->parts[part].writer != NULL ||
+        (custom->uncommitted && !writes_later(op, &op->parts[part]))) {
         return NULL;
     }
-    write = map_find(&custom->values, (uint64_t)op->results[part]);
-    return write == NULL || writes_later(write->op, write->part) ? NULL : write->op;
+    write = custom_find_write(custom, op->parts[part].key, op->results[part]);
+    return write == NULL || writes_later(write->writer, write) ? NULL : write->writer;
 }
 
-enum colour {
-    UNSEEN,
-    ON_PATH,
-    DONE
-};
-
-/* A depth-first search, whose stack is the chain of callers. */
-static bool search_from(const struct custom *custom, struct custom_op *op, struct text *why)
+/* A depth-first search, whose stack is the chain of callers. It follows each part only once. */
+static bool finish(struct custom *custom, struct text *why)
 {
-    while (op != NULL && op->colour != DONE) {
+    struct custom_op *op = NULL;
+
+    for (uint32_t root = 0; op != NULL || root < custom->op_count;) {
         struct custom_op *source;
 
-        op->colour = op->next_part == op->part_count ? DONE : ON_PATH;
-        source = op->colour == DONE ? NULL : source_of(custom, op, op->next_part++);
-        if (source != NULL && source->colour == ON_PATH) {
+        op = op != NULL ? op : custom->ops[root++];
+        op->on_path = op->next_part < op->part_count;
+        source = op->on_path ? source_of(custom, op, op->next_part++) : NULL;
+        if (source != NULL && source->on_path) {
             put_txn(why,
                     custom->uncommitted ? "write cycle (G0): each overwrites the one before: "
                                         : "cycle (G1c): each reads a write of the one before: ",
@@ -241,34 +205,21 @@ static bool search_from(const struct custom *custom, struct custom_op *op, struc
             text_str(why, ", and the first again");
             return false;
         }
-        if (source != NULL && source->colour == UNSEEN) {
+        if (source != NULL && source->next_part == 0) {
             source->caller = op;
             op = source;
-        } else if (op->colour == DONE) {
+        } else if (!op->on_path) {
             op = op->caller;
         }
     }
     return true;
 }
 
-static bool finish(struct custom *custom, struct text *why)
-{
-    for (uint32_t i = 0; i < custom->op_count; i++) {
-        if (!search_from(custom, custom->ops[i], why)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 const struct custom_workload custom_txn = {
-    .check = "isolated",
-    .help = "transactions show no anomaly that their isolation level forbids",
-    .unjudged = "no transaction read a value that another one had written",
-    .verbs = {{"txn", "run a random transaction[ at {via}]", true}},
-    .key_count = 4,
+    .verbs = {{"txn", "run a random transaction[ at {via}]", true, "txn",
+               "the operations of the request, with an integer or null for each read,"}},
+    .keyed = true,
     .fill = fill,
-    .begin = begin,
     .put_request = put_request,
     .take_reply = take_reply,
     .put_value = put_value,

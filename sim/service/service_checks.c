@@ -19,38 +19,42 @@
 /* So many requests of one kind cannot all fail by bad luck. */
 #define ATTEMPTS_ENOUGH 20u
 
-void service_checks_name(struct service_whole *whole)
-{
-    static const struct guest_check results[] = {
-        [SERVICE_LINEARIZABLE] = {"linearizable", "every operation appears to take effect at one "
-                                                  "moment between its request and its reply"},
-        [SERVICE_EVENTUAL] = {"eventual",
-                              "a read returns only values that were added, and all "
-                              "acknowledged ones after the recovery time without faults"},
-        [SERVICE_ECHOES] = {"echoes", "a reply contains the payload of its request"}};
-    const struct custom_workload *custom = whole->form.custom;
-
-    whole->checks[CHECK_RESULTS] = custom == NULL
-                                       ? results[whole->form.promise]
-                                       : (struct guest_check){custom->check, custom->help};
-    if (whole->form.promise == SERVICE_EVENTUAL && whole->service.kind == SERVICE_COUNTER) {
-        whole->checks[CHECK_RESULTS].help = "after the recovery time without faults and adds, a "
-                                            "read returns the sum of the adds";
+#define RESPONSIVE                                                                             \
+    {                                                                                          \
+        "responsive", "while there are no faults, a client that tries every server is served " \
+                      "within the recovery time"                                               \
     }
-    whole->checks[CHECK_RESPONSIVE] = (struct guest_check){
-        "responsive", "while there are no faults, a client that tries every server is served "
-                      "within the recovery time"};
-}
+const struct guest_check service_checks[SERVICE_ISOLATED + 1][SERVICE_CHECK_COUNT] = {
+    [SERVICE_LINEARIZABLE] = {{"linearizable", "every operation appears to take effect at one "
+                                               "moment between its request and its reply"},
+                              RESPONSIVE},
+    [SERVICE_EVENTUAL] = {{"eventual", "a read returns only values that were added, and all "
+                                       "acknowledged ones after the recovery time without faults"},
+                          RESPONSIVE},
+    [SERVICE_ECHOES] = {{"echoes", "a reply contains the payload of its request"}, RESPONSIVE},
+    [SERVICE_SUMS] =
+        {{"eventual",
+          "after the recovery time without faults and adds, a read returns the sum of the adds"},
+         RESPONSIVE},
+    [SERVICE_UNIQUE] = {{"unique", "no two replies contain the same ID"}, RESPONSIVE},
+    [SERVICE_LOGS] =
+        {{"logs", "all replies agree on the offset of each message, and polls skip and lose none"},
+         RESPONSIVE},
+    [SERVICE_ISOLATED] = {{"isolated",
+                           "transactions show no anomaly that their isolation level forbids"},
+                          RESPONSIVE},
+};
+/* The checks that call service_checks_judged, and why they may have had nothing to judge. */
+static const char *const unjudged[SERVICE_ISOLATED + 1] = {
+    [SERVICE_EVENTUAL] = "no read returned all acknowledged values; add `verify`",
+    [SERVICE_SUMS] = "no read returned the sum after the last add; add `verify`",
+    [SERVICE_UNIQUE] = "fewer than two IDs were generated",
+    [SERVICE_LOGS] = "no poll returned a message",
+    [SERVICE_ISOLATED] = "no transaction read a value that another one had written"};
 
 static uint32_t index_of(const struct guest_run *run, enum service_check check)
 {
     return service_whole(run)->inner->check_count + check;
-}
-
-static bool is_eventual_counter(const struct guest_run *run)
-{
-    return service_whole(run)->form.promise == SERVICE_EVENTUAL &&
-           service_whole(run)->service.kind == SERVICE_COUNTER;
 }
 
 void service_checks_judged(struct guest_run *run)
@@ -238,9 +242,7 @@ void service_checks_init(struct guest_run *run)
 
     history_ops_init(&state->history, run->mem, services[service_whole(run)->service.kind]);
     map_init(&state->eventual.by_value, run->mem, 0);
-    if (is_eventual_counter(run)) {
-        service_sums_init(&state->eventual.sums, run->mem);
-    }
+    heap_init(&state->eventual.sorter, run->mem);
     state->checks =
         (struct service_checks){.budget = HISTORY_BUDGET_DEFAULT, .credit = CREDIT_FIRST};
 }
@@ -249,7 +251,7 @@ void service_checks_begin(struct guest_run *run)
 {
     struct service_run *state = service_run(run);
 
-    if (is_eventual_counter(run) || service_whole(run)->form.custom != NULL) {
+    if (unjudged[service_whole(run)->form.promise] != NULL) {
         guest_check_counts(run, index_of(run, CHECK_RESULTS));
     }
     if (run->recording && service_whole(run)->form.custom == NULL) {
@@ -270,15 +272,6 @@ static void write_last_event(struct guest_run *run)
     }
 }
 
-/* The index for service_checks.begun and succeeded. */
-static uint32_t class_of(const struct guest_run *run, const struct service_task *task)
-{
-    if (service_whole(run)->form.custom != NULL) {
-        return task->verb;
-    }
-    return task->request.op == service_ops_of(service_whole(run))[0] ? 0 : 1;
-}
-
 void service_checks_invoked(struct guest_run *run, struct service_task *task)
 {
     static const enum history_function functions[] = {
@@ -294,15 +287,13 @@ void service_checks_invoked(struct guest_run *run, struct service_task *task)
                                       .expected = request->expected,
                                       .time_us = sim_now(run->sim)};
 
-    service_run(run)->checks.begun[class_of(run, task)]++;
+    service_run(run)->checks.begun[task->verb]++;
     service_run(run)->checks.operations += task->origin != FROM_VERIFY;
     if (service_whole(run)->form.custom != NULL) {
         service_custom_invoked(run, task);
         return;
     }
-    if (service_whole(run)->form.promise == SERVICE_EVENTUAL) {
-        service_eventual_invoked(run, task);
-    }
+    service_eventual_invoked(run, task);
     if (history_invoke(&service_run(run)->history, &call, &task->recorded) == ERR_OK) {
         write_last_event(run);
     }
@@ -315,8 +306,8 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
     struct service_checks *checks = &state->checks;
     enum service_promise promise = service_whole(run)->form.promise;
 
-    if (promise == SERVICE_CUSTOM) {
-        checks->succeeded[task->verb] += reply->outcome == HISTORY_OK;
+    checks->succeeded[task->verb] += reply->outcome == HISTORY_OK;
+    if (task->custom != NULL) {
         service_custom_completed(run, task, reply);
     }
     if (task->recorded == HISTORY_NONE ||
@@ -325,11 +316,10 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
     }
     write_last_event(run);
     if (reply->outcome == HISTORY_OK) {
-        checks->succeeded[class_of(run, task)]++;
         checks->observed = checks->observed ||
                            (task->request.op != SERVICE_PUT && task->request.op != SERVICE_ADD);
     }
-    if (promise == SERVICE_EVENTUAL) {
+    if (promise == SERVICE_EVENTUAL || promise == SERVICE_SUMS) {
         service_eventual_completed(run, task, reply);
     }
     if (promise != SERVICE_LINEARIZABLE) {
@@ -402,7 +392,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
     text_str(&why, " without success, although there has been no fault since ");
     scenario_print_time(&why, (int64_t)(streak->calm_from_us / 1000 * 1000));
     text_str(&why, "; its last operation was ");
-    service_put_request(run, &why, &task->request);
+    service_put_request(run, &why, task);
     text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
     guest_fail(run, "responsive", span_make(why.at, why.len));
 }
@@ -474,9 +464,12 @@ static void warn_linearizable(struct guest_run *run)
     const struct service_checks *checks = &state->checks;
     bool lock = service_whole(run)->service.kind == SERVICE_LOCK;
     uint32_t check = index_of(run, CHECK_RESULTS);
+    const uint32_t begun[2] = {checks->begun[0], sum_of(checks->begun) - checks->begun[0]};
+    const uint32_t done[2] = {checks->succeeded[0],
+                              sum_of(checks->succeeded) - checks->succeeded[0]};
 
     for (uint32_t i = 0; state->workload.given && i < 2; i++) {
-        if (checks->begun[i] > 0 && checks->succeeded[i] == 0) {
+        if (begun[i] > 0 && done[i] == 0) {
             guest_check_is_undecided(run, check, span_text(none[lock][i]));
             return;
         }
@@ -484,43 +477,36 @@ static void warn_linearizable(struct guest_run *run)
     if (!checks->observed) {
         guest_check_is_idle(run, check, "no operation returned a result");
     }
-    if (state->workload.given && (!checks->observed || checks->begun[1] == 0)) {
+    if (state->workload.given && (!checks->observed || begun[1] == 0)) {
         guest_warn(run, "one-sided",
                    span_text("the workload only read or only wrote, so it cannot show a lost "
                              "write; change reads=, lengthen the run, or add `verify`"));
     }
 }
 
-/* Like Maelstrom, expect each kind of request to succeed at least once. */
-static void warn_custom(struct guest_run *run)
+/* Like Maelstrom, expect each kind of request of a custom workload to succeed at least once. */
+static void warn_unjudged(struct guest_run *run)
 {
-    const struct custom_workload *custom = service_whole(run)->form.custom;
+    const struct service_form *form = &service_whole(run)->form;
     const struct service_checks *checks = &service_run(run)->checks;
+    uint32_t check = index_of(run, CHECK_RESULTS);
     char room[120];
     struct text why;
 
-    for (uint32_t i = 0; i < SERVICE_OPS_MAX; i++) {
+    text_init(&why, room, sizeof(room));
+    for (uint32_t i = 0; form->custom != NULL && why.len == 0 && i < SERVICE_OPS_MAX; i++) {
         if (checks->begun[i] >= ATTEMPTS_ENOUGH && checks->succeeded[i] == 0) {
-            text_init(&why, room, sizeof(room));
             text_format(&why, "none of %u requests of the type %s succeeded", checks->begun[i],
-                        custom->verbs[i].name);
-            guest_check_is_undecided(run, index_of(run, CHECK_RESULTS), span_text(room));
-            return;
+                        form->custom->verbs[i].name);
         }
     }
-    if (!checks->judged) {
-        guest_check_is_idle(run, index_of(run, CHECK_RESULTS), custom->unjudged);
+    if (service_run(run)->eventual.undecided) {
+        text_str(&why, "the adds have too many possible sums; use small ones");
     }
-}
-
-static void warn_counter(struct guest_run *run)
-{
-    if (service_run(run)->eventual.sums.lost) {
-        guest_check_is_undecided(run, index_of(run, CHECK_RESULTS),
-                                 span_text("the adds have too many possible sums; use small ones"));
-    } else if (!service_run(run)->checks.judged) {
-        guest_check_is_idle(run, index_of(run, CHECK_RESULTS),
-                            "no read returned the sum after the last add; add `verify`");
+    if (why.len > 0) {
+        guest_check_is_undecided(run, check, span_text(room));
+    } else if (!checks->judged) {
+        guest_check_is_idle(run, check, unjudged[form->promise]);
     }
 }
 
@@ -573,13 +559,8 @@ void service_checks_finish(struct guest_run *run)
         report_no_success(run);
     } else if (promise == SERVICE_LINEARIZABLE && finish_linearizable(run)) {
         warn_linearizable(run);
-    } else if (promise == SERVICE_CUSTOM && service_custom_finish(run)) {
-        warn_custom(run);
-    } else if (is_eventual_counter(run)) {
-        warn_counter(run);
-    } else if (promise == SERVICE_EVENTUAL && !state->eventual.judged) {
-        guest_check_is_idle(run, index_of(run, CHECK_RESULTS),
-                            "no read returned all acknowledged values; add `verify`");
+    } else if (unjudged[promise] != NULL && service_custom_finish(run)) {
+        warn_unjudged(run);
     }
     if (!state->checks.violated) {
         warn_cut_short(run);

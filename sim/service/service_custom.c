@@ -1,26 +1,14 @@
 /* service_custom.c - runs a workload of custom.h on the clients of a service, and records its
- * history in Jepsen's format. Reads travel as SERVICE_READ, and writes as SERVICE_APPEND. */
+ * history in Jepsen's format. */
 #include "sim/service/service_in.h"
 
 #include "sim/runner/builtin.h"
 
 #define VALUE_BYTES 4096u
-#define WHY_BYTES   sizeof(((struct sim_finding *)NULL)->why)
-
-static const struct custom_workload *workload_of(const struct guest_run *run)
-{
-    return service_whole(run)->form.custom;
-}
 
 struct custom *service_custom(const struct guest_run *run)
 {
     return &service_run(run)->custom;
-}
-
-void service_custom_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb)
-{
-    task->verb = verb;
-    task->request.op = workload_of(run)->verbs[verb].writes ? SERVICE_APPEND : SERVICE_READ;
 }
 
 /* As in Jepsen, a client continues as a new process after an unknown outcome. */
@@ -37,33 +25,26 @@ static void record(struct guest_run *run, const struct custom_op *op, const char
     text_init(&line, room, sizeof(room));
     text_format(&line, "{:index %u, :time %llu, :process %u, :type :%s, :f :%s, :value ",
                 state->custom_events++, (unsigned long long)sim_now(run->sim) * 1000,
-                index + state->clients[index].unknowns * state->client_count, type,
-                workload_of(run)->verbs[op->verb].name);
-    workload_of(run)->put_value(op, &line);
+                index + state->clients[index].unknowns * state->client_count, type, op->type->name);
+    state->custom.workload->put_value(op, &line);
     guest_record(run, span_make(room, line.len));
     guest_record(run, span_text("}\n"));
 }
 
 void service_custom_invoked(struct guest_run *run, struct service_task *task)
 {
-    const struct custom_workload *workload = workload_of(run);
     struct custom *custom = service_custom(run);
-    struct custom_op *op = custom_add(custom);
+    const struct custom_op call = {.verb = task->verb,
+                                   .client = task->request.client,
+                                   .client_name = sim_name(run->sim, task->request.client),
+                                   .final = task->origin == FROM_VERIFY,
+                                   .began_us = sim_now(run->sim)};
 
-    task->request.value = op == NULL ? -1 : (int64_t)custom->op_count - 1;
-    if (op == NULL) {
-        return;
+    task->custom = custom_begin(custom, &call, task->draw);
+    task->request.value = task->custom == NULL ? -1 : (int64_t)custom->op_count - 1;
+    if (task->custom != NULL) {
+        record(run, task->custom, "invoke");
     }
-    *op = (struct custom_op){.verb = task->verb,
-                             .client = task->request.client,
-                             .client_name = sim_name(run->sim, task->request.client),
-                             .final = task->origin == FROM_VERIFY,
-                             .began_us = sim_now(run->sim)};
-    if (workload->fill != NULL) {
-        workload->fill(custom, op, task->draw);
-        workload->begin(custom, op);
-    }
-    record(run, op, "invoke");
 }
 
 struct custom_op *service_custom_op(const struct guest_run *run,
@@ -74,10 +55,22 @@ struct custom_op *service_custom_op(const struct guest_run *run,
     return (uint64_t)request->value < custom->op_count ? custom->ops[request->value] : NULL;
 }
 
-static void fail(struct guest_run *run, const struct text *why)
+/* Check an operation that has ended, or the whole history if `op` is NULL. */
+static bool judge(struct guest_run *run, struct custom_op *op)
 {
+    struct custom *custom = service_custom(run);
+    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (op != NULL ? custom->workload->end(custom, op, &why)
+                   : custom->workload->finish(custom, &why)) {
+        return true;
+    }
     service_run(run)->checks.violated = true;
-    guest_fail(run, workload_of(run)->check, span_make(why->at, why->len));
+    guest_fail(run, service_checks[service_whole(run)->form.promise][CHECK_RESULTS].name,
+               span_text(room));
+    return false;
 }
 
 void service_custom_completed(struct guest_run *run, const struct service_task *task,
@@ -87,15 +80,13 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
         [HISTORY_OK] = "ok", [HISTORY_FAILED] = "fail", [HISTORY_UNKNOWN] = "info"};
     struct service_run *state = service_run(run);
     struct custom *custom = service_custom(run);
-    struct custom_op *op = service_custom_op(run, &task->request);
+    struct custom_op *op = task->custom;
     struct bytes results;
-    char room[WHY_BYTES];
-    struct text why;
 
     bytes_init(&results, run->mem);
     bytes_raw(&results, reply->values, reply->value_count * sizeof(int64_t));
     bytes_fill(&results, 0, CUSTOM_PARTS_MAX * sizeof(int64_t)); /* `byz` can forge a short reply */
-    if (op == NULL || results.failed) {
+    if (results.failed) {
         return;
     }
     op->outcome = reply->outcome;
@@ -112,26 +103,16 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
     record(run, op, types[reply->outcome]);
     state->clients[op->client - state->server_count].unknowns += reply->outcome == HISTORY_UNKNOWN;
     custom->server_count = state->server_count;
-    custom->judged = custom->lacking = custom->advanced = false;
-    text_init(&why, room, sizeof(room));
-    if (!workload_of(run)->end(custom, op, &why)) {
-        fail(run, &why);
-    } else if (custom->judged) {
+    custom->judged = custom->advanced = false;
+    if (judge(run, op) && custom->judged) {
         service_checks_judged(run);
     }
-    state->eventual.lacking = custom->lacking;
+    state->eventual.lacking = custom->unpolled != NULL;
 }
 
 bool service_custom_finish(struct guest_run *run)
 {
-    const struct custom_workload *workload = workload_of(run);
-    char room[WHY_BYTES];
-    struct text why;
+    const struct custom_workload *workload = service_custom(run)->workload;
 
-    text_init(&why, room, sizeof(room));
-    if (workload->finish != NULL && !workload->finish(service_custom(run), &why)) {
-        fail(run, &why);
-        return false;
-    }
-    return true;
+    return workload == NULL || workload->finish == NULL || judge(run, NULL);
 }

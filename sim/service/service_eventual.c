@@ -7,36 +7,66 @@
 
 /* ---- a counter ---- */
 
-static bool is_counter(const struct guest_run *run)
+/* That is so if those adds, followed by a read of the sum, are linearizable. The checker is much
+ * faster without negative adds, so each of those counts as applied, and can be taken back. */
+enum history_verdict service_find_sum(const struct history_ops *history, int64_t sum)
 {
-    return service_whole(run)->service.kind == SERVICE_COUNTER;
+    struct history_result result;
+    struct history_ops adds;
+    uint32_t op;
+
+    history_ops_init(&adds, history->mem, HISTORY_COUNTER);
+    for (const struct history_op *it = history->ops; it < history->ops + history->op_count; it++) {
+        int64_t amount = it->value < 0 ? (int64_t)(0 - (uint64_t)it->value) : it->value;
+
+        if (it->function == HISTORY_ADD && it->outcome == HISTORY_UNKNOWN) {
+            sum = it->value < 0 ? (int64_t)((uint64_t)sum + (uint64_t)amount) : sum;
+            (void)history_invoke(
+                &adds, &(struct history_call){.function = HISTORY_ADD, .value = amount}, &op);
+        }
+    }
+    if (history_invoke(&adds, &(struct history_call){.function = HISTORY_READ}, &op) == ERR_OK) {
+        (void)history_complete(&adds, op, &(struct history_reply){HISTORY_OK, .result = sum});
+    }
+    history_check(&adds, history->mem, HISTORY_BUDGET_DEFAULT, &result); /* sees any error above */
+    history_ops_drop(&adds);
+    return result.verdict;
 }
 
-/* As in Maelstrom, only the reads after the last add count. */
+/* Only the reads after the last add count. Source: maelstrom.workload.pn-counter. */
 static void check_sum(struct guest_run *run, const struct service_task *read, int64_t value)
 {
-    struct service_eventual *all = &service_run(run)->eventual;
-    const struct service_sums *sums = &all->sums;
-    uint64_t from_us = sim_now(run->sim) - service_calm_us(run);
-    bool quiet = all->open_adds == 0 && read->began_us >= all->added_us;
+    struct service_run *state = service_run(run);
+    struct service_eventual *all = &state->eventual;
+    uint64_t calm_from_us = sim_now(run->sim) - service_calm_us(run);
+    uint64_t from_us = all->added_us > calm_from_us ? all->added_us : calm_from_us;
+    bool overdue = from_us + state->recovery_us <= read->began_us;
+    enum history_verdict verdict = HISTORY_HOLDS;
     char room[256];
     struct text why;
 
-    from_us = all->added_us > from_us ? all->added_us : from_us;
-    all->lacking = !quiet || !service_sums_has(sums, value);
+    all->lacking = all->open_adds > 0 || read->began_us < all->added_us;
+    if (all->lacking || (!overdue && read->origin == FROM_WORKLOAD)) {
+        return;
+    }
+    if (value != all->possible) {
+        verdict = service_find_sum(&state->history, (int64_t)((uint64_t)value - all->sum));
+    }
+    all->undecided = all->undecided || verdict == HISTORY_UNDECIDED;
+    all->lacking = verdict == HISTORY_VIOLATED;
+    all->possible = all->lacking ? all->possible : value;
     if (!all->lacking && all->changed && read->origin != FROM_WORKLOAD) {
         service_checks_judged(run);
     }
-    if (!quiet || !all->lacking || from_us + service_run(run)->recovery_us > read->began_us) {
+    if (!all->lacking || !overdue) {
         return;
     }
     text_init(&why, room, sizeof(room));
-    text_format(&why, "%s returns %lld, but the acknowledged adds have the sum %lld",
-                sim_name(run->sim, read->replier), (long long)value, (long long)sums->sure);
-    if (sums->low < sums->high) {
-        text_format(&why, ", and those with an unknown outcome cannot explain the difference");
-    }
-    text_str(&why, "; there has been no add and no fault since ");
+    text_format(
+        &why,
+        "%s returns %lld, but the acknowledged adds have the sum %lld, and no add with an "
+        "unknown outcome explains the difference; there has been no add and no fault since ",
+        sim_name(run->sim, read->replier), (long long)value, (long long)all->sum);
     scenario_print_time(&why, (int64_t)(from_us / 1000 * 1000));
     guest_fail(run, CHECK, span_make(room, why.len));
 }
@@ -51,9 +81,8 @@ static void counter_completed(struct guest_run *run, const struct service_task *
         all->open_adds--;
         all->added_us = reply->time_us;
         all->changed = all->changed || (ok && task->request.value != 0);
-        if (reply->outcome != HISTORY_FAILED) {
-            service_sums_add(&all->sums, task->request.value, ok);
-        }
+        all->sum += ok ? (uint64_t)task->request.value : 0;
+        all->possible = (int64_t)all->sum;
     } else if (ok) {
         check_sum(run, task, reply->result);
     }
@@ -66,17 +95,13 @@ void service_eventual_invoked(struct guest_run *run, const struct service_task *
     struct service_eventual *all = &service_run(run)->eventual;
     struct service_added *added = map_find(&all->by_value, (uint64_t)task->request.value);
 
-    if (task->request.op != SERVICE_ADD) {
-        return;
-    }
-    if (is_counter(run)) {
-        all->open_adds++;
+    all->open_adds += task->request.op == SERVICE_ADD;
+    if (task->request.op != SERVICE_ADD || service_whole(run)->form.promise != SERVICE_EVENTUAL) {
         return;
     }
     if (added == NULL) {
-        added = mem_get_zero(run->mem, sizeof(*added));
-        if (added == NULL ||
-            map_put(&all->by_value, (uint64_t)task->request.value, added) != ERR_OK) {
+        added = custom_record(&all->by_value, (uint64_t)task->request.value, sizeof(*added));
+        if (added == NULL) {
             return;
         }
         added->value = task->request.value;
@@ -152,7 +177,9 @@ static void check_read(struct guest_run *run, const struct service_task *read,
             return;
         }
     }
-    all->judged = all->judged || (any && !all->lacking);
+    if (any && !all->lacking) {
+        service_checks_judged(run);
+    }
 }
 
 void service_eventual_completed(struct guest_run *run, const struct service_task *task,
@@ -162,7 +189,7 @@ void service_eventual_completed(struct guest_run *run, const struct service_task
     struct service_added *added = map_find(&all->by_value, (uint64_t)task->request.value);
 
     all->lacking = false;
-    if (is_counter(run)) {
+    if (service_whole(run)->form.promise == SERVICE_SUMS) {
         counter_completed(run, task, reply);
     } else if (task->request.op == SERVICE_READ) {
         if (reply->outcome == HISTORY_OK) {
@@ -179,41 +206,25 @@ void service_eventual_completed(struct guest_run *run, const struct service_task
 
 /* ---- the time until a value is visible everywhere. Source: jepsen.checker/set-full. ---- */
 
-static uint32_t count_stable(const struct service_eventual *all, uint64_t within_us)
-{
-    uint32_t count = 0;
-
-    for (const struct service_added *it = all->first; it != NULL; it = it->next) {
-        uint64_t took_us = it->missed_us > it->known_us ? it->missed_us - it->known_us : 0;
-
-        count +=
-            it->acknowledged && (it->seen_us > it->missed_us ? took_us : UINT64_MAX) <= within_us;
-    }
-    return count;
-}
-
-const uint64_t *service_stable_us(const struct guest_run *run)
+bool service_stable_us(const struct guest_run *run, uint64_t stable_us[2])
 {
     struct service_run *state = service_run(run);
     struct service_eventual *all = &state->eventual;
+    bool current = all->stable_events == state->history.event_count;
+    uint32_t count = 0;
+    struct heap_item item;
 
-    for (uint32_t i = 0; i < 2 && all->stable_events != state->history.event_count; i++) {
-        uint32_t count = count_stable(all, UINT64_MAX);
-        uint32_t rank = i == 0 ? count / 2 + 1 : count;
-        uint64_t low = 0;
+    for (const struct service_added *it = all->first; !current && it != NULL; it = it->next) {
+        uint64_t took_us = it->missed_us > it->known_us ? it->missed_us - it->known_us : 0;
 
-        if (count == 0) {
-            return NULL;
-        }
-        for (uint64_t high = UINT64_MAX; low < high;) {
-            uint64_t middle = low + (high - low) / 2;
-            bool enough = count_stable(all, middle) >= rank;
-
-            high = enough ? middle : high;
-            low = enough ? low : middle + 1;
-        }
-        all->stable_us[i] = low;
+        item = (struct heap_item){it->seen_us > it->missed_us ? took_us : UINT64_MAX, .tie = count};
+        count += it->acknowledged && heap_push(&all->sorter, item) == ERR_OK;
     }
-    all->stable_events = state->history.event_count;
-    return all->stable_events == 0 ? NULL : all->stable_us;
+    for (uint32_t rank = 0; heap_pop(&all->sorter, &item); rank++) {
+        all->stable_us[0] = rank <= count / 2 ? item.due : all->stable_us[0];
+        all->stable_us[1] = item.due;
+        all->stable_events = state->history.event_count;
+    }
+    memcpy(stable_us, all->stable_us, sizeof(all->stable_us));
+    return all->stable_events > 0;
 }

@@ -21,9 +21,7 @@ static enum err build(struct guest_run *run, struct text *why)
 
     state->timeout_us = service_whole(run)->service.timeout_us;
     state->recovery_us = service_whole(run)->service.recovery_us;
-    if (service_whole(run)->form.custom != NULL) {
-        custom_init(&state->custom, run->mem);
-    }
+    custom_init(&state->custom, service_whole(run)->form.custom, run->mem);
     err = service_whole(run)->inner->build(run, why);
     state->server_count = sim_count(run->sim);
     if (err == ERR_OK && state->server_count == 0) {
@@ -343,7 +341,6 @@ const struct guest *service_guest_as(const struct guest *guest, const struct ser
     *whole =
         (struct service_whole){.guest = *guest, .inner = guest, .service = service, .form = *form};
     bump_init(&whole->tables);
-    service_checks_name(whole);
     text_init(&clash, room, sizeof(room));
     join_tables(whole, &clash);
     set_functions(whole);

@@ -16,16 +16,19 @@ const struct guest *service_guest(const struct guest *guest, struct text *why);
 /* What the results of a service must satisfy. */
 enum service_promise {
     SERVICE_LINEARIZABLE,
-    SERVICE_EVENTUAL, /* a set or a counter whose servers catch up in time */
+    SERVICE_EVENTUAL, /* a set whose servers catch up in time */
     SERVICE_ECHOES,   /* a set without reads; its guest compares each reply with the request */
-    SERVICE_CUSTOM    /* a log whose operations and check are those of `custom` */
+    SERVICE_SUMS,     /* a counter whose servers catch up in time */
+    SERVICE_UNIQUE,   /* from here on: a log whose operations and check are those of `custom` */
+    SERVICE_LOGS,
+    SERVICE_ISOLATED
 };
 /* What Terrarium's own guests can change about a service. */
 struct service_form {
     enum service_promise promise;
     const char *add_verb; /* replaces the word "add"; may be NULL */
     const struct custom_workload *custom;
-    bool subtracts; /* the workload of an eventual counter has negative adds */
+    bool subtracts; /* with SERVICE_SUMS: the workload has negative adds */
     /* Replaces sim_add with service_client_ops; may be NULL. */
     enum err (*add_client)(struct guest_run *run, const char *name, struct text *why);
 };
@@ -39,7 +42,7 @@ bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t reco
 const struct service_request *service_open_request(const struct guest_run *run, uint32_t process,
                                                    uint64_t id);
 
-/* With SERVICE_CUSTOM: the state, and the operation of a request (NULL after lack of memory). */
+/* The state of a custom workload, and its operation for a request (NULL if it has none). */
 struct custom *service_custom(const struct guest_run *run);
 struct custom_op *service_custom_op(const struct guest_run *run,
                                     const struct service_request *request);
@@ -47,7 +50,7 @@ struct custom_op *service_custom_op(const struct guest_run *run,
 uint32_t service_operations(const struct guest_run *run);
 /* For an eventual set: the median and the maximum of the time from when an acknowledged value was
  * first known until the last read without it began. That is UINT64_MAX for a value that no later
- * read has returned. NULL if no value was acknowledged. */
-const uint64_t *service_stable_us(const struct guest_run *run);
+ * read has returned. False if no value was acknowledged. */
+bool service_stable_us(const struct guest_run *run, uint64_t stable_us[2]);
 
 #endif

@@ -6,16 +6,17 @@
 #ifndef SIM_SERVICE_SERVICE_IN_H
 #define SIM_SERVICE_SERVICE_IN_H
 
+#include "base/heap.h"
 #include "sim/history/history.h"
 #include "sim/service.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_guest.h"
-#include "sim/service/service_sums.h"
 #include "sim/support/bump.h"
 #include "sim/support/shared_codec.h"
 
-#define SERVICE_WORKLOAD_KEYS_MAX 64u
+#define SERVICE_WORKLOAD_KEYS_MAX CUSTOM_KEYS_MAX
 #define SERVICE_OPS_MAX           4u /* operations of one kind of service */
+#define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
 
 /* ---- the complete guest ---- */
 
@@ -24,7 +25,6 @@ struct service_whole {
     const struct guest *inner;
     struct service service; /* with the defaults filled in */
     struct service_form form;
-    struct guest_check checks[2];      /* by enum service_check */
     size_t state_at;                   /* the offset of struct service_run in run->state */
     struct service_whole *made_before; /* all of them are in one list */
     struct bump tables;
@@ -56,11 +56,12 @@ enum service_origin {
 struct service_task {
     struct service_request request;
     enum service_origin origin;
-    uint32_t verb;    /* of a custom workload */
+    uint32_t verb;    /* its index among the operations of the service */
     uint32_t via;     /* the only server to use, or SIM_NONE */
     uint32_t replier; /* after it has succeeded */
     uint64_t draw;    /* a random value for its choices */
     struct guest_op *op;
+    struct custom_op *custom; /* of a custom workload, once it has begun */
     bool persistent; /* it tries every server, so its failure counts against `responsive` */
     uint64_t began_us;
     uint32_t recorded; /* its index in the history, or HISTORY_NONE */
@@ -119,12 +120,10 @@ struct service_checks {
     int64_t credit; /* steps that checks during the run may still use */
     uint64_t cost;  /* the expected steps of the next one */
     uint32_t checked_events;
-    /* Index 0 counts reads (or releases of locks), and index 1 the other operations. A custom
-     * workload has an index for each verb. */
-    uint32_t begun[SERVICE_OPS_MAX], succeeded[SERVICE_OPS_MAX];
-    uint32_t operations; /* see service_operations */
-    bool judged;         /* for a counter that is eventual, and a custom workload */
-    bool observed;       /* an operation has returned a result */
+    uint32_t begun[SERVICE_OPS_MAX], succeeded[SERVICE_OPS_MAX]; /* by service_task.verb */
+    uint32_t operations;                                         /* see service_operations */
+    bool judged;                                                 /* see service_checks_judged */
+    bool observed; /* an operation has returned a result */
     bool scheduled, violated, served_in_calm;
 };
 
@@ -144,14 +143,16 @@ struct service_eventual {
     struct service_added *first, *last;
     uint32_t reads;
     bool lacking; /* the last read lacked an acknowledged value */
-    bool judged;  /* a read has had all acknowledged values, and there were some */
+    struct heap sorter;
     uint64_t stable_us[2];
     uint32_t stable_events; /* the length of the history for which those were computed */
     /* A counter. */
-    struct service_sums sums;
     uint32_t open_adds;
     uint64_t added_us; /* when the last add ended */
+    uint64_t sum;      /* of the acknowledged adds */
+    int64_t possible;  /* the last value that has passed, or else the sum */
     bool changed;      /* an add other than 0 was acknowledged */
+    bool undecided;
 };
 
 struct service_run {
@@ -201,7 +202,8 @@ static inline bool service_writes(enum service_op op)
 /* The operations of a service, ended by 0. The first one shows the state, and the second is the
  * usual write. With SERVICE_ECHOES there is only one. */
 const enum service_op *service_ops_of(const struct service_whole *whole);
-const char *service_verb_name(const struct service_whole *whole, enum service_op op);
+/* Set the verb of a task, and the operation of its request. */
+void service_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb);
 /* Fill the tables of `words` with the entries to append to those of a guest. `verbs` must have room
  * for SERVICE_OPS_MAX + 1 of them. */
 void service_words(const struct service_whole *whole, struct guest_verb *verbs,
@@ -225,7 +227,7 @@ const char *const *service_worlds(struct service_whole *whole);
 
 /* "cas x 4 5" */
 void service_put_request(const struct guest_run *run, struct text *text,
-                         const struct service_request *request);
+                         const struct service_task *task);
 /* "5", or "[1, 2]" (a long list is shortened); nothing if the operation has no result. */
 void service_put_result(struct text *text, const struct history_ops *history, uint32_t op);
 /* Queue a copy of the task for the client. A task without `op` gets one. */
@@ -260,8 +262,7 @@ enum service_check {
     CHECK_RESPONSIVE,
     SERVICE_CHECK_COUNT
 };
-/* Fill whole->checks. */
-void service_checks_name(struct service_whole *whole);
+extern const struct guest_check service_checks[SERVICE_ISOLATED + 1][SERVICE_CHECK_COUNT];
 
 void service_checks_init(struct guest_run *run);
 void service_checks_begin(struct guest_run *run);
@@ -279,13 +280,14 @@ uint64_t service_calm_us(struct guest_run *run);
 
 /* ---- the check `eventual`: service_eventual.c ---- */
 
+/* Whether some of the counter's adds with an unknown outcome have this sum. */
+enum history_verdict service_find_sum(const struct history_ops *history, int64_t sum);
 void service_eventual_invoked(struct guest_run *run, const struct service_task *task);
 void service_eventual_completed(struct guest_run *run, const struct service_task *task,
                                 const struct history_reply *reply);
 
 /* ---- a custom workload: service_custom.c ---- */
 
-void service_custom_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb);
 void service_custom_invoked(struct guest_run *run, struct service_task *task);
 void service_custom_completed(struct guest_run *run, const struct service_task *task,
                               const struct history_reply *reply);

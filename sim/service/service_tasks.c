@@ -15,22 +15,24 @@
 
 /* ---- words ---- */
 
+/* The index of the task's verb among those of the complete guest. */
+static uint32_t verb_of(const struct guest_run *run, const struct service_task *task)
+{
+    return service_whole(run)->inner->verb_count + task->verb;
+}
+
 void service_put_request(const struct guest_run *run, struct text *text,
-                         const struct service_request *request)
+                         const struct service_task *task)
 {
     const struct custom_workload *custom = service_whole(run)->form.custom;
-    uint32_t members = service_op_members(request->op);
+    const struct service_request *request = &task->request;
+    uint32_t members = custom != NULL ? 0 : service_op_members(request->op);
 
-    if (custom != NULL) {
-        const struct custom_op *op = service_custom_op(run, request);
-
-        if (op != NULL) {
-            text_format(text, "%s ", custom->verbs[op->verb].name);
-            custom->put_value(op, text);
-        }
-        return;
+    text_str(text, run->guest->verbs[verb_of(run, task)].name);
+    if (custom != NULL && task->custom != NULL) {
+        text_char(text, ' ');
+        custom->put_value(task->custom, text);
     }
-    text_str(text, service_verb_name(service_whole(run), request->op));
     if ((members & SERVICE_HAS_KEY) != 0) {
         text_char(text, ' ');
         text_quoted(text, span_text(request->key));
@@ -163,24 +165,12 @@ static void start_next(struct guest_run *run, struct service_client *client)
 static struct guest_op *begin_op(struct guest_run *run, const struct service_client *client,
                                  const struct service_task *task)
 {
-    const struct service_request *request = &task->request;
-    const struct service_whole *whole = service_whole(run);
-    const enum service_op *ops = service_ops_of(whole);
-    uint32_t index = 0;
     char room[200];
     struct text words;
 
-    if (whole->form.custom != NULL) {
-        return guest_op_begin_verb(run, client->process, whole->inner->verb_count + task->verb,
-                                   span_text(whole->form.custom->verbs[task->verb].name));
-    }
-    while (ops[index] != request->op) {
-        ENSURE(ops[index] != 0);
-        index++;
-    }
     text_init(&words, room, sizeof(room));
-    service_put_request(run, &words, request);
-    return guest_op_begin_verb(run, client->process, whole->inner->verb_count + index,
+    service_put_request(run, &words, task);
+    return guest_op_begin_verb(run, client->process, verb_of(run, task),
                                span_make(words.at, words.len));
 }
 
@@ -232,9 +222,9 @@ static void end_task(struct guest_run *run, struct service_client *client,
         bare = result.len;
         service_put_result(&result, &service_run(run)->history, task->recorded);
         result.len = result.len == bare ? 0 : result.len;
-    } else if (run->telling && service_custom_op(run, &task->request) != NULL) {
+    } else if (run->telling && task->custom != NULL) {
         text_str(&result, problem.len > 0 ? ": " : "");
-        service_whole(run)->form.custom->put_value(service_custom_op(run, &task->request), &result);
+        service_whole(run)->form.custom->put_value(task->custom, &result);
     }
     guest_op_end(run, task->op->tag, fates[reply->outcome], span_make(result.at, result.len));
     if (task->persistent) {

@@ -26,10 +26,14 @@ const enum service_op *service_ops_of(const struct service_whole *whole)
     return ops[whole->service.kind] + (whole->form.promise == SERVICE_ECHOES ? 1 : 0);
 }
 
-const char *service_verb_name(const struct service_whole *whole, enum service_op op)
+/* The reads of a custom workload travel as those of a log, and its writes as appends. */
+void service_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb)
 {
-    return op == SERVICE_ADD && whole->form.add_verb != NULL ? whole->form.add_verb
-                                                             : service_op_name(op);
+    const struct custom_workload *custom = service_whole(run)->form.custom;
+
+    task->verb = verb;
+    task->request.op =
+        service_ops_of(service_whole(run))[custom == NULL ? verb : custom->verbs[verb].writes];
 }
 
 /* ---- operations ---- */
@@ -100,11 +104,7 @@ static enum err run_operation(struct guest_run *run, const struct guest_call *ca
     struct service_task task = {.origin = FROM_VERB, .via = SIM_NONE, .op = call->op};
     enum err err;
 
-    if (whole->form.custom != NULL) {
-        service_custom_set_verb(run, &task, call->op->verb - whole->inner->verb_count);
-    } else {
-        task.request.op = service_ops_of(whole)[call->op->verb - whole->inner->verb_count];
-    }
+    service_set_verb(run, &task, call->op->verb - whole->inner->verb_count);
     task.draw = sim_draw(run->sim, VERB_KIND, call->process, call->op->tag);
     err = take_arguments(run, call->values, &task);
     if (err == ERR_OK) {
@@ -288,26 +288,20 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
     enum service_kind kind = service_whole(run)->service.kind;
     struct service_workload *workload = &service_run(run)->workload;
     const struct custom_workload *custom = service_whole(run)->form.custom;
-    bool keyed = custom != NULL && custom->key_count > 0;
+    bool keyed = custom != NULL && custom->keyed;
 
     if (keys->given && kind != SERVICE_KV && kind != SERVICE_LOCK && !keyed) {
         guest_warn(run, "ignored-option",
                    span_text("keys= of the workload is ignored, because this service has no keys"));
     }
-    if (reads->given && kind == SERVICE_LOCK) {
+    if (reads->given && (kind == SERVICE_LOCK || (custom != NULL && !keyed))) {
         guest_warn(run, "ignored-option",
-                   span_text("reads= of the workload is ignored, because a lock has no reads"));
-    }
-    if (reads->given && custom != NULL && !keyed) {
-        guest_warn(run, "ignored-option",
-                   span_text("reads= of the workload is ignored, because this one has no reads"));
+                   span_text("reads= of the workload is ignored, because it has no reads"));
     }
     *workload = (struct service_workload){
         .given = true,
         .steady = values[WORKLOAD_PACE].number == 1,
-        .key_count = keys->given ? (uint32_t)keys->number
-                     : keyed     ? custom->key_count
-                                 : 1,
+        .key_count = keys->given ? (uint32_t)keys->number : 1,
         .reads_ppm = reads->given ? (uint32_t)reads->number : 500000,
         .route = (enum service_route)values[WORKLOAD_ROUTE].number,
         .every_us = (uint64_t)values[WORKLOAD_EVERY].number,
@@ -317,8 +311,7 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
         .seed = (uint64_t)values[WORKLOAD_SEED].number,
     };
     ENSURE(workload->key_count <= SERVICE_WORKLOAD_KEYS_MAX);
-    _Static_assert(SERVICE_WORKLOAD_KEYS_MAX <= CUSTOM_KEYS_MAX, "each key has a slot");
-    service_custom(run)->key_count = workload->key_count;
+    service_custom(run)->key_count = keys->given ? workload->key_count : CUSTOM_KEYS_USUAL;
     service_custom(run)->reads_ppm = workload->reads_ppm;
     return ERR_OK;
 }
@@ -429,28 +422,22 @@ enum err service_add_client(struct guest_run *run, const char *name,
 void service_words(const struct service_whole *whole, struct guest_verb *verbs, struct guest *words)
 {
     const struct custom_workload *custom = whole->form.custom;
+    const enum service_op *ops = service_ops_of(whole);
     uint32_t count = 0;
 
-    for (; custom != NULL && custom->verbs[count].name != NULL; count++) {
-        verbs[count] = (struct guest_verb){.name = custom->verbs[count].name,
-                                           .subject = GUEST_ON_CLIENT,
-                                           .operation = true,
-                                           .writes = custom->verbs[count].writes,
-                                           PARAMS(no_params),
-                                           .help = custom->verbs[count].help,
-                                           .run = run_operation};
-    }
-    for (const enum service_op *op = service_ops_of(whole); custom == NULL && *op != 0; op++) {
-        struct guest_verb *verb = &verbs[count++];
+    for (; custom == NULL ? ops[count] != 0 : custom->verbs[count].name != NULL; count++) {
+        struct guest_verb *verb = &verbs[count];
 
-        *verb = operations[*op];
-        verb->name = service_verb_name(whole, *op);
-        if (*op == SERVICE_ADD && whole->form.add_verb != NULL) {
+        *verb = operations[custom == NULL ? ops[count] : SERVICE_READ]; /* that has only via= */
+        verb->name = custom == NULL ? service_op_name(ops[count]) : custom->verbs[count].name;
+        verb->help = custom == NULL ? verb->help : custom->verbs[count].help;
+        if (whole->form.add_verb != NULL && ops[count] == SERVICE_ADD) {
+            verb->name = whole->form.add_verb;
             verb->help = "send {VALUE}[ to {via}]";
         }
         verb->subject = GUEST_ON_CLIENT;
         verb->operation = true;
-        verb->writes = service_writes(*op);
+        verb->writes = custom == NULL ? service_writes(ops[count]) : custom->verbs[count].writes;
         verb->run = run_operation;
     }
     verbs[count++] = verify;
@@ -458,7 +445,7 @@ void service_words(const struct service_whole *whole, struct guest_verb *verbs, 
                             .verb_count = count,
                             GUEST_TABLE(condition, conditions),
                             GUEST_TABLE(setup, setups),
-                            GUEST_TABLE(check, whole->checks),
+                            GUEST_TABLE(check, service_checks[whole->form.promise]),
                             GUEST_TABLE(client_option, client_params)};
     if (custom != NULL) { /* `returned` and `checker` need the history of a kind of service */
         words->conditions++;

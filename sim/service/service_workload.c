@@ -58,7 +58,7 @@ static int64_t new_value(struct guest_run *run, uint64_t draw)
 {
     const struct service_form *form = &service_whole(run)->form;
 
-    if (service_whole(run)->service.kind == SERVICE_COUNTER && form->promise == SERVICE_EVENTUAL) {
+    if (form->promise == SERVICE_SUMS) {
         return 4 - (int64_t)choose(draw, FOR_WRITE, form->subtracts ? 10 : 5); /* as in Maelstrom */
     }
     if (service_whole(run)->service.kind == SERVICE_COUNTER) {
@@ -77,18 +77,24 @@ enum service_route service_workload_route(const struct guest_run *run,
     return route == ROUTE_MIXED ? (enum service_route)(index_of(run, client) % ROUTE_MIXED) : route;
 }
 
-static enum service_op choose_op(const struct guest_run *run, const struct service_client *client,
-                                 uint64_t draw, uint32_t key)
+/* The indexes are those of service_ops_of. */
+static uint32_t choose_verb(const struct guest_run *run, const struct service_client *client,
+                            uint64_t draw, uint32_t key)
 {
     const struct service_workload *workload = &service_run(run)->workload;
     enum service_kind kind = service_whole(run)->service.kind;
     const enum service_op *ops = service_ops_of(service_whole(run));
+    const struct custom_workload *custom = service_whole(run)->form.custom;
     uint32_t reads_ppm = workload->reads_ppm;
 
+    if (custom != NULL) {
+        return custom->choose == NULL ? 0
+                                      : custom->choose(service_custom(run), client->process, draw);
+    }
     if (kind == SERVICE_LOCK) { /* one operation in eight is the unexpected one */
         bool holds = (client->maybe_held >> key & 1) != 0;
 
-        return holds != (choose(draw, FOR_WRITE, 8) == 0) ? SERVICE_RELEASE : SERVICE_ACQUIRE;
+        return holds != (choose(draw, FOR_WRITE, 8) == 0) ? 0 : 1;
     }
     /* Sticky clients are there to read from a deposed leader, where a write would only wait. */
     if (workload->route == ROUTE_MIXED && service_workload_route(run, client) == ROUTE_STICKY &&
@@ -96,12 +102,9 @@ static enum service_op choose_op(const struct guest_run *run, const struct servi
         reads_ppm = STICKY_READS_PPM;
     }
     if (choose(draw, FOR_READ, 1000000) < reads_ppm || ops[1] == 0) {
-        return ops[0];
+        return 0;
     }
-    if (kind == SERVICE_KV && choose(draw, FOR_WRITE, 3) == 0) {
-        return SERVICE_CAS;
-    }
-    return ops[1];
+    return kind == SERVICE_KV && choose(draw, FOR_WRITE, 3) == 0 ? SERVICE_VERB_CAS : 1;
 }
 
 /* The workload begins with the run, because its first success ends a warm-up. */
@@ -117,22 +120,13 @@ static void work(struct guest_run *run, struct service_client *client, uint64_t 
     const struct service_workload *workload = &service_run(run)->workload;
     struct service_task task = {.origin = FROM_WORKLOAD, .via = SIM_NONE, .draw = draw};
     uint32_t key = (uint32_t)choose(draw, FOR_KEY, workload->key_count);
-    const struct custom_workload *custom = service_whole(run)->form.custom;
     uint32_t members;
 
     if (client->current != NULL || client->first != NULL || !sim_is_up(run->sim, client->process) ||
         service_run(run)->verify.begun || is_over(run, sim_now(run->sim))) {
         return;
     }
-    if (custom != NULL) {
-        service_custom_set_verb(run, &task,
-                                custom->choose == NULL
-                                    ? 0
-                                    : custom->choose(service_custom(run), client->process, draw));
-        service_submit(run, client, &task);
-        return;
-    }
-    task.request.op = choose_op(run, client, draw, key);
+    service_set_verb(run, &task, choose_verb(run, client, draw, key));
     members = service_op_members(task.request.op);
     if ((members & SERVICE_HAS_KEY) != 0) {
         set_key(&task.request, key);
@@ -301,7 +295,6 @@ const struct service_client *service_verify_unfinished(const struct guest_run *r
 void service_verify_continue(struct guest_run *run, struct service_client *client)
 {
     const struct service_verify *verify = &service_run(run)->verify;
-    const enum service_op *ops = service_ops_of(service_whole(run));
     struct service_task task = {.origin = FROM_VERIFY, .via = SIM_NONE};
     uint32_t step;
 
@@ -314,7 +307,7 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
         return;
     }
     task.via = asks_each_server(run) ? step : SIM_NONE;
-    task.request.op = ops[!asks_each_server(run) && step == verify->key_count ? 1 : 0];
+    service_set_verb(run, &task, !asks_each_server(run) && step == verify->key_count ? 1 : 0);
     if ((service_op_members(task.request.op) & SERVICE_HAS_KEY) != 0) {
         struct span key = span_text(
             verify->key_count == 0 ? "k1" : verify->keys[step < verify->key_count ? step : 0]);
@@ -326,7 +319,6 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
         task.request.value = new_value(run, 0);
     }
     if (service_whole(run)->form.custom != NULL) {
-        service_custom_set_verb(run, &task, 0);
         task.draw = draw_for(run, client, UINT64_MAX - client->id);
         task.via = (step + client->verify_turns) % service_run(run)->server_count;
     }

@@ -37,10 +37,10 @@ static void put_workload(const struct service_whole *whole, struct text *line)
     scenario_print_time(line, (int64_t)service->timeout_us);
     text_str(line, "]");
     if (service->kind == SERVICE_KV || service->kind == SERVICE_LOCK ||
-        (custom != NULL && custom->key_count > 0)) {
+        (custom != NULL && custom->keyed)) {
         text_str(line, " keys=[1|1|2|3]");
     }
-    if (service->kind != SERVICE_LOCK && (custom == NULL || custom->key_count > 0)) {
+    if (service->kind != SERVICE_LOCK && (custom == NULL || custom->keyed)) {
         text_str(line, " reads=[20|50|50|80]%");
     }
     text_str(line, " until=[calm] seed=[1000..999999]");

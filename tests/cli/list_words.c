@@ -121,7 +121,6 @@ static void put_service_words(void)
         struct service_whole whole = {.service.kind = kind};
         struct guest words;
 
-        service_checks_name(&whole);
         service_words(&whole, verbs, &words);
         protocol = "service";
         put("kind", service_kind_name(kind));
@@ -129,9 +128,9 @@ static void put_service_words(void)
     }
 }
 
-static void put_custom_words(const struct custom_workload *workload)
+static void put_custom_words(const struct custom_workload *workload, enum service_promise promise)
 {
-    put("check", workload->check);
+    put("check", service_checks[promise][CHECK_RESULTS].name);
     for (const struct custom_verb *verb = workload->verbs; verb->name != NULL; verb++) {
         put("operation", verb->name);
     }
@@ -160,9 +159,9 @@ int main(void)
     put_guest_words(&programs_guest);
     protocol = "maelstrom";
     put_guest_words(&maelstrom_guest);
-    put_custom_words(&custom_ids);
-    put_custom_words(&custom_kafka);
-    put_custom_words(&custom_txn);
+    put_custom_words(&custom_ids, SERVICE_UNIQUE);
+    put_custom_words(&custom_kafka, SERVICE_LOGS);
+    put_custom_words(&custom_txn, SERVICE_ISOLATED);
     put_service_words();
     put_keys();
     return fflush(stdout) == 0 ? 0 : 1;

@@ -58,7 +58,7 @@ def wrong():
             (f'{UNCOMMITTED} {one}', 'writes-first', 1, 'read from the future'),
             (f'{COMMITTED} {one}', 'no-rollback', 1, r'aborted read \(G1a\)'),
             (f'{COMMITTED} {one} --rate 2000', 'unlocked', 1, r'intermediate read \(G1b\)'),
-            (f'{COMMITTED} {one} --availability total', 'short', 1, r'should repeat \[\[:'),
+            (f'{COMMITTED} {one} --availability total', 'short', 1, 'should have the operations of the request'),
             (f'{UNCOMMITTED} {one} --availability total', 'no-rollback', 1, 'errors == 0'),
             (f'{COMMITTED} {one}', 'amnesia', 2, 'no transaction read a value that another one had written'),
             ('broadcast --rate 20', '', 1, 'floods the network')):

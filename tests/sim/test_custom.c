@@ -3,7 +3,7 @@
 #include "base/array.h"
 #include "base/rand.h"
 #include "sim/service/custom.h"
-#include "sim/service/service_sums.h"
+#include "sim/service/service_in.h"
 #include "sim/support/bump.h"
 
 #include <check.h>
@@ -56,10 +56,17 @@ static int64_t any_value(void)
     return FIRST_SENT + below((uint64_t)custom.written + 1);
 }
 
+/* The second result is for the reference, so that it does not depend on custom_intern. */
 static uint32_t serve_id(const struct custom_op *op, int64_t *results)
 {
-    snprintf((char *)results, 2 * sizeof(*results), "\"an ID %u\"",
-             (uint32_t)(op->began_us - (errs() ? (uint64_t)below(op->began_us) : 0)) % 1000000);
+    char text[32];
+    struct json_value id = {.kind = JSON_LIST};
+
+    results[1] = (int64_t)op->began_us - (errs() ? below(op->began_us) : 0);
+    snprintf(text, sizeof(text), "[\"an ID\",%s%u]", below(2) == 0 ? " " : "",
+             (uint32_t)results[1]);
+    id.text = span_make(text + 1, strlen(text) - 2);
+    results[0] = custom_intern(&custom.texts, &id);
     return 2;
 }
 
@@ -68,20 +75,20 @@ static uint32_t serve_txn(const struct custom_op *op, int64_t *results)
     for (uint32_t i = 0; i < op->part_count; i++) {
         struct stored *key = &store[op->parts[i].key];
 
-        if (op->parts[i].writes) {
+        if (op->parts[i].writer != NULL) {
             key->values[key->count++] = op->parts[i].value;
         }
         results[i] = key->count == 0 ? CUSTOM_NIL : key->values[key->count - 1];
         /* A wrong read finds a write that may not have been served yet. */
-        for (uint32_t tries = !op->parts[i].writes && errs() ? 3 : 0; tries > 0; tries--) {
+        for (uint32_t tries = op->parts[i].writer == NULL && errs() ? 3 : 0; tries > 0; tries--) {
             const struct custom_op *other =
                 custom.ops[custom.op_count - 1 - below(custom.op_count < 3 ? 1 : 3)];
             const struct custom_part *part = &other->parts[below(other->part_count)];
 
-            results[i] =
-                part->writes && (other != op || errs()) && (part->key == op->parts[i].key || errs())
-                    ? part->value
-                    : results[i];
+            results[i] = part->writer != NULL && (other != op || errs()) &&
+                                 (part->key == op->parts[i].key || errs())
+                             ? part->value
+                             : results[i];
         }
     }
     return op->part_count;
@@ -122,18 +129,14 @@ static void invoke(const struct custom_workload *workload, uint32_t client, uint
 {
     uint64_t draw = rand_next(&dice);
     uint32_t verb = workload->choose == NULL ? 0 : workload->choose(&custom, client, draw);
-
-    *open = custom_add(&custom);
-    **open = (struct custom_op){
+    const struct custom_op call = {
         .verb = verb == KAFKA_POLL && workload == &custom_kafka && errs() ? KAFKA_LIST : verb,
         .client = client,
         .client_name = "c",
         .server = (uint32_t)below(2),
         .began_us = now_us};
-    if (workload->fill != NULL) {
-        workload->fill(&custom, *open, draw);
-        workload->begin(&custom, *open);
-    }
+
+    *open = custom_begin(&custom, &call, draw);
 }
 
 static void serve(const struct custom_workload *workload, struct custom_op *op, uint64_t now_us)
@@ -164,6 +167,7 @@ static bool play(const struct custom_workload *workload, uint32_t ops, bool (*re
     struct text why;
     bool good = true;
 
+    custom.workload = workload;
     store = mem_get_zero(&bump.mem, (ops + CUSTOM_KEYS_MAX) * sizeof(*store));
     text_init(&why, room, sizeof(room));
     for (uint64_t now_us = 1; good && custom.op_count < ops; now_us++) {
@@ -186,7 +190,7 @@ static bool play(const struct custom_workload *workload, uint32_t ops, bool (*re
 static void reset(uint64_t seed, uint32_t percent)
 {
     bump_clear(&bump);
-    custom_init(&custom, &bump.mem);
+    custom_init(&custom, NULL, &bump.mem);
     rand_init(&dice, seed);
     custom.key_count = 1 + seed % 2;
     wrong_percent = percent;
@@ -201,7 +205,7 @@ static bool ids_hold(void)
         const struct custom_op *b = custom.ops[i % custom.op_count];
 
         if (a != b && a->outcome == HISTORY_OK && b->outcome == HISTORY_OK &&
-            memcmp(a->results, b->results, 2 * sizeof(int64_t)) == 0) {
+            a->results[1] == b->results[1]) {
             return false;
         }
     }
@@ -312,7 +316,8 @@ static int last_part(const struct custom_op *op, int64_t key, uint32_t end, bool
     int found = -1;
 
     for (uint32_t i = 0; i < end; i++) {
-        found = op->parts[i].key == key && (op->parts[i].writes || !writes) ? (int)i : found;
+        found =
+            op->parts[i].key == key && (op->parts[i].writer != NULL || !writes) ? (int)i : found;
     }
     return found;
 }
@@ -329,7 +334,7 @@ static bool read_holds(uint32_t reader, uint32_t part, uint32_t *before)
         bool final =
             last_part(writer, key, writer->part_count, true) == (int)(i % CUSTOM_PARTS_MAX);
 
-        if (!write->writes || write->key != key || write->value != op->results[part]) {
+        if (write->writer == NULL || write->key != key || write->value != op->results[part]) {
             continue;
         }
         if (writer == op) {
@@ -351,7 +356,7 @@ static bool reads_hold(void)
     for (uint32_t n = 0; n < custom.op_count; n++) {
         predecessors[n] = 0;
         for (uint32_t i = 0; i < custom.ops[n]->result_count; i++) {
-            if (!custom.ops[n]->parts[i].writes && !read_holds(n, i, &predecessors[n])) {
+            if (custom.ops[n]->parts[i].writer == NULL && !read_holds(n, i, &predecessors[n])) {
                 return false;
             }
         }
@@ -435,9 +440,9 @@ START_TEST(test_a_check_agrees_with_brute_force)
 }
 END_TEST
 
-static bool is_sum(const int64_t *deltas, uint32_t count, uint32_t sure, int64_t value)
+static bool is_sum(const int64_t *deltas, uint32_t count, int64_t value)
 {
-    for (uint32_t applied = sure; applied < 1u << count; applied = (applied + 1) | sure) {
+    for (uint32_t applied = 0; applied < 1u << count; applied++) {
         int64_t sum = 0;
 
         for (uint32_t i = 0; i < count; i++) {
@@ -450,23 +455,39 @@ static bool is_sum(const int64_t *deltas, uint32_t count, uint32_t sure, int64_t
     return false;
 }
 
+static void record_add(struct history_ops *history, int64_t delta, enum history_outcome outcome)
+{
+    uint32_t op;
+
+    if (history_invoke(history, &(struct history_call){.function = HISTORY_ADD, .value = delta},
+                       &op) != ERR_OK ||
+        history_complete(history, op, &(struct history_reply){.outcome = outcome}) != ERR_OK) {
+        ck_abort_msg("out of memory");
+    }
+}
+
 START_TEST(test_sums_agree_with_brute_force)
 {
     for (uint32_t seed = 0; seed < HISTORIES; seed++) {
-        struct service_sums sums;
+        struct history_ops history;
         int64_t deltas[6];
-        uint32_t sure;
+        uint32_t count = 0;
 
         reset(seed, 0);
-        sure = (uint32_t)below(1u << ARRAY_COUNT(deltas));
-        service_sums_init(&sums, &bump.mem);
+        history_ops_init(&history, &bump.mem, HISTORY_COUNTER);
         for (uint32_t i = 0; i < ARRAY_COUNT(deltas); i++) {
-            deltas[i] = below(10) - (seed % 2 == 0 ? 5 : 0);
-            service_sums_add(&sums, deltas[i], (sure >> i & 1) != 0);
+            bool unknown = below(3) > 0;
+
+            deltas[count] = below(10) - (seed % 2 == 0 ? 5 : 0);
+            record_add(&history, deltas[count],
+                       unknown         ? HISTORY_UNKNOWN
+                       : below(2) == 0 ? HISTORY_OK
+                                       : HISTORY_FAILED);
+            count += unknown;
         }
-        for (int64_t value = -32; value < 56; value++) {
-            if (service_sums_has(&sums, value) !=
-                is_sum(deltas, ARRAY_COUNT(deltas), sure, value)) {
+        for (int64_t value = -32 + (int64_t)(seed % 3); value < 56; value += 3) {
+            if (service_find_sum(&history, value) !=
+                (is_sum(deltas, count, value) ? HISTORY_HOLDS : HISTORY_VIOLATED)) {
                 ck_abort_msg("seed %u, value %d", seed, (int)value);
             }
         }
@@ -474,21 +495,30 @@ START_TEST(test_sums_agree_with_brute_force)
 }
 END_TEST
 
-START_TEST(test_sums_give_up_beyond_their_limits)
+/* A search that tried every number of each amount would not end. */
+START_TEST(test_sums_of_many_small_adds_are_decided)
 {
-    struct service_sums scattered;
-    struct service_sums large;
+    struct history_ops even;
+    struct history_ops any;
+    int64_t most = 0;
 
-    service_sums_init(&scattered, &bump.mem);
-    service_sums_init(&large, &bump.mem);
+    reset(1, 0);
+    history_ops_init(&even, &bump.mem, HISTORY_COUNTER);
+    history_ops_init(&any, &bump.mem, HISTORY_COUNTER);
+    for (uint32_t i = 0; i < 3000; i++) {
+        int64_t delta = below(10) - 5;
 
-    for (uint32_t i = 1; i < 40; i++) {
-        service_sums_add(&scattered, INT64_C(1) << i, false);
-        service_sums_add(&large, INT64_MIN, true);
+        record_add(&even, 2 * (delta / 2), HISTORY_UNKNOWN);
+        record_add(&any, delta, HISTORY_UNKNOWN);
+        most += delta > 0 ? delta : 0;
     }
 
-    ck_assert(scattered.lost);
-    ck_assert(large.lost);
+    ck_assert_int_eq(service_find_sum(&even, 1), HISTORY_VIOLATED);
+    ck_assert_int_eq(service_find_sum(&any, most + 1), HISTORY_VIOLATED);
+    for (int64_t sum = -most; sum <= most; sum += 97) {
+        ck_assert_int_eq(service_find_sum(&any, sum), HISTORY_HOLDS);
+    }
+    ck_assert_int_eq(service_find_sum(&any, most - 1), HISTORY_HOLDS);
 }
 END_TEST
 
@@ -499,17 +529,21 @@ static clock_t cost_of(uint32_t check, uint32_t ops)
 
     for (uint32_t seed = 0; seed < 3; seed++) {
         clock_t took = clock();
-        struct service_sums sums;
+        struct history_ops history;
+        int64_t applied = 0;
         struct text why;
 
         reset(seed, 0);
         text_init(&why, room, sizeof(room));
-        service_sums_init(&sums, &bump.mem);
+        history_ops_init(&history, &bump.mem, HISTORY_COUNTER);
         for (uint32_t i = 0; check == ARRAY_COUNT(checks) && i < ops; i++) {
-            service_sums_add(&sums, below(10) - 5, below(2) == 0);
-            sums.lost |= !service_sums_has(&sums, sums.sure);
+            int64_t delta = below(10) - 5;
+            bool unknown = below(2) == 0;
+
+            record_add(&history, delta, unknown ? HISTORY_UNKNOWN : HISTORY_OK);
+            applied += unknown && below(2) == 0 ? delta : 0;
         }
-        ck_assert(!sums.lost);
+        ck_assert_int_eq(service_find_sum(&history, applied), HISTORY_HOLDS);
         if (check < ARRAY_COUNT(checks)) {
             const struct custom_workload *workload = checks[check].workload;
 
@@ -543,7 +577,7 @@ Suite *suite_custom(void)
     tcase_add_checked_fixture(tests, start, finish);
     tcase_add_loop_test(tests, test_a_check_agrees_with_brute_force, 0, ARRAY_COUNT(checks));
     tcase_add_test(tests, test_sums_agree_with_brute_force);
-    tcase_add_test(tests, test_sums_give_up_beyond_their_limits);
+    tcase_add_test(tests, test_sums_of_many_small_adds_are_decided);
     tcase_add_loop_test(tests, test_ten_times_the_length_takes_about_ten_times_as_long, 0,
                         ARRAY_COUNT(checks) + 1);
     suite_add_tcase(suite, tests);

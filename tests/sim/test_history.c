@@ -408,8 +408,8 @@ static bool read_corrupt(struct bytes *file, uint64_t seed)
 
         file->at[at] = (uint8_t)alphabet[rand_below(&rand, sizeof(alphabet))];
     }
-    err =
-        history_read(&copy, &heap.mem, span_make(file->at, file->len - seed % 7 / 6 * 9), &problem);
+    err = history_read(&copy, &heap.mem, span_make(file->at, file->len - seed % 7 / 6 * 9),
+                       (struct span){0}, &problem);
     if (err == ERR_OK) {
         history_check(&copy, &heap.mem, 100000, &result);
     } else if (err != ERR_FORMAT || problem.line == 0 || problem.column == 0 ||
@@ -432,7 +432,8 @@ START_TEST(test_files_are_read_back_or_refused)
 
         make_small((enum history_service)_i, seed);
         write_all(&history, &first);
-        ck_assert_int_eq(history_read(&copy, &heap.mem, bytes_span(&first), &problem), ERR_OK);
+        ck_assert_int_eq(
+            history_read(&copy, &heap.mem, bytes_span(&first), (struct span){0}, &problem), ERR_OK);
         write_all(&copy, &second);
         ck_assert(span_equal(bytes_span(&first), bytes_span(&second)));
         accepted += read_corrupt(&first, seed);
@@ -458,7 +459,8 @@ START_TEST(test_edn_is_read_back_with_the_same_verdict_or_refused)
         make_small(HISTORY_KV, seed);
         bytes_init(&file, &heap.mem);
         history_write_edn(&history, &file);
-        ck_assert_int_eq(history_read(&copy, &heap.mem, bytes_span(&file), &problem), ERR_OK);
+        ck_assert_int_eq(
+            history_read(&copy, &heap.mem, bytes_span(&file), (struct span){0}, &problem), ERR_OK);
         history_check(&copy, &heap.mem, HISTORY_BUDGET_DEFAULT, &again);
         ck_assert_msg(again.verdict == check(), "seed %u", (uint32_t)seed);
         accepted += read_corrupt(&file, seed);
@@ -501,7 +503,8 @@ static void make_appends(uint64_t seed)
         open[p] = invokes ? f : NULL;
     }
     history_ops_drop(&history);
-    ck_assert_int_eq(history_read(&history, &heap.mem, span_text(room), &problem), ERR_OK);
+    ck_assert_int_eq(history_read(&history, &heap.mem, span_text(room), (struct span){0}, &problem),
+                     ERR_OK);
 }
 
 static struct span text_of(int64_t value)
