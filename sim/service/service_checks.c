@@ -477,6 +477,13 @@ static void warn_linearizable(struct guest_run *run)
     if (!checks->observed) {
         guest_check_is_idle(run, check, "no operation returned a result");
     }
+    /* Maelstrom's checker accepts any refusal of a cas, so a cas that always fails would pass. */
+    if (state->workload.given && checks->begun[SERVICE_VERB_CAS] > 0 &&
+        checks->succeeded[SERVICE_VERB_CAS] == 0) {
+        guest_no_effect(run, "not-judged",
+                        "no cas succeeded; look for a bug, lengthen the workload, "
+                        "or add `optional`");
+    }
     if (state->workload.given && (!checks->observed || begun[1] == 0)) {
         guest_warn(run, "one-sided",
                    span_text("the workload only read or only wrote, so it cannot show a lost "

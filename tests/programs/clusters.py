@@ -55,6 +55,11 @@ def mistakes():
     output = run('cluster maelstrom workload=echo nodes=2\nworkload clients=2 until=2s\nrun 5s\n', f'{NODE} one-silent',
                  '--strict', code=2)
     expect_text('one silent node', output, 'the program of n2 never sent')
+    for code in (22, 14):
+        output = run(f'cluster maelstrom workload=lin-kv\nworkload clients=2\n{VERIFY}', f'{NODE} cas-{code}',
+                     '--strict', code=2)
+        expect_text(f'error {code}', output, 'line 2 .*no cas succeeded')
+    run(f'cluster maelstrom workload=lin-kv\nworkload clients=2 optional\n{VERIFY}', f'{NODE} cas-22', '--strict')
     expect_text('no workload', run('cluster maelstrom\nrun 1s\n', NODE, code=2), 'add workload=')
     expect_text('no client', run('cluster programs service=kv\nclient c1\n', NODE, code=2), 'add --program client=')
     expect_text('a misspelt name', maelstrom('echo', '', '--program', 'nodes=true', code=2), 'nodes has no effect')

@@ -148,12 +148,21 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
     }
 }
 
+/* Outside a line's action, a service reports on its `workload` line. */
 void guest_no_effect(struct guest_run *run, const char *code, const char *why)
 {
     struct run *whole = (struct run *)(void *)run;
+    uint32_t number = whole->acting;
 
-    run_noop_text(whole, &(struct scn_line){.kind = SCN_ACTION, .number = whole->acting}, code,
-                  why);
+    for (uint32_t i = 0;
+         number == 0 && run->guest->service != NULL && i < whole->scenario->line_count; i++) {
+        const struct scn_line *line = &whole->scenario->lines[i];
+
+        number = line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0
+                     ? line->number
+                     : 0;
+    }
+    run_noop_text(whole, &(struct scn_line){.kind = SCN_ACTION, .number = number}, code, why);
 }
 
 void run_noop(struct run *run, const struct scn_line *line, enum run_noop_reason reason)

@@ -40,6 +40,8 @@ for line in sys.stdin:
         send(client, {**body, 'in_reply_to': request['msg_id']})
     elif MISTAKE == 'cached' and body['type'] == 'read' and local.get(body['key']):
         send(message['src'], {'type': 'read_ok', 'in_reply_to': body['msg_id'], 'value': local[body['key']]})
+    elif MISTAKE.startswith('cas-') and body['type'] == 'cas':
+        send(message['src'], {'type': 'error', 'in_reply_to': body['msg_id'], 'code': int(MISTAKE[4:])})
     elif 'key' in body:
         number = max(waiting, default=0) + 1
         waiting[number] = message['src'], body
