@@ -46,8 +46,10 @@ const struct guest_check service_checks[SERVICE_ISOLATED + 1][SERVICE_CHECK_COUN
 };
 /* The checks that call service_checks_judged, and why they may have had nothing to judge. */
 static const char *const unjudged[SERVICE_ISOLATED + 1] = {
-    [SERVICE_EVENTUAL] = "no read returned all acknowledged values; add `verify`",
-    [SERVICE_SUMS] = "no read returned the sum after the last add; add `verify`",
+    [SERVICE_EVENTUAL] = "no read came after the recovery time, and no `verify` found every value "
+                         "at every server; add one, or lengthen the run",
+    [SERVICE_SUMS] = "no read came after the recovery time, and no `verify` found the sum at every "
+                     "server; add one, or lengthen the run",
     [SERVICE_UNIQUE] = "fewer than two IDs were generated",
     [SERVICE_LOGS] = "no poll returned a message",
     [SERVICE_ISOLATED] = "no transaction read a value that another one had written"};

@@ -5,6 +5,13 @@
 
 #define CHECK "eventual"
 
+/* Before the recovery time, a read may lack anything, so it has tested nothing by itself. But a
+ * client gets to the last read of `verify` only after every other server has caught up. */
+static bool ends_verify(const struct guest_run *run, const struct service_task *read)
+{
+    return read->origin == FROM_VERIFY && read->via + 1 == service_run(run)->server_count;
+}
+
 /* ---- a counter ---- */
 
 /* That is so if those adds, followed by a read of the sum, are linearizable. The checker is much
@@ -46,7 +53,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
     struct text why;
 
     all->lacking = all->open_adds > 0 || read->began_us < all->added_us;
-    if (all->lacking || (!overdue && read->origin == FROM_WORKLOAD)) {
+    if (all->lacking || (!overdue && read->origin != FROM_VERIFY)) {
         return;
     }
     if (value != all->possible) {
@@ -55,7 +62,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
     all->undecided = all->undecided || verdict == HISTORY_UNDECIDED;
     all->lacking = verdict == HISTORY_VIOLATED;
     all->possible = all->lacking ? all->possible : value;
-    if (!all->lacking && all->changed && read->origin != FROM_WORKLOAD) {
+    if (!all->lacking && all->changed && (overdue || ends_verify(run, read))) {
         service_checks_judged(run);
     }
     if (!all->lacking || !overdue) {
@@ -157,6 +164,7 @@ static void check_read(struct guest_run *run, const struct service_task *read,
     struct service_eventual *all = &service_run(run)->eventual;
     uint64_t calm_from_us = sim_now(run->sim) - service_calm_us(run);
     bool any = false;
+    bool any_overdue = false;
 
     all->reads++;
     if (!mark_seen(run, read, reply)) {
@@ -165,19 +173,22 @@ static void check_read(struct guest_run *run, const struct service_task *read,
     for (struct service_added *it = all->first; it != NULL; it = it->next) {
         uint64_t from_us = it->acknowledged_us > calm_from_us ? it->acknowledged_us : calm_from_us;
         uint64_t *last_us = it->seen_by == all->reads ? &it->seen_us : &it->missed_us;
+        bool overdue =
+            it->acknowledged && from_us + service_run(run)->recovery_us <= read->began_us;
 
         *last_us = read->began_us > *last_us ? read->began_us : *last_us;
         any = any || it->acknowledged;
+        any_overdue = any_overdue || overdue;
         if (!it->acknowledged || it->seen_by == all->reads) {
             continue;
         }
         all->lacking = true;
-        if (from_us + service_run(run)->recovery_us <= read->began_us) {
+        if (overdue) {
             report_lost(run, read, it);
             return;
         }
     }
-    if (any && !all->lacking) {
+    if (any_overdue || (any && !all->lacking && ends_verify(run, read))) {
         service_checks_judged(run);
     }
 }

@@ -60,6 +60,12 @@ def mistakes():
                      '--strict', code=2)
         expect_text(f'error {code}', output, 'line 2 .*no cas succeeded')
     run(f'cluster maelstrom workload=lin-kv\nworkload clients=2 optional\n{VERIFY}', f'{NODE} cas-22', '--strict')
+    short = 'cluster maelstrom workload=g-set recovery=2s\nworkload clients=3 until=1s\nrun 1500ms\n'
+    for lines in ('', 'always expect eventual\n', 'at 1100ms verify\n'):
+        output = run(short + lines, f'{NODE} selfish', '--strict', code=2)
+        expect_text('a run shorter than recovery=', output, 'no read came after the recovery time')
+    run(short + 'at 1100ms verify\nalways expect eventual\n', NODE, '--strict')
+    run('cluster maelstrom workload=g-set recovery=2s\nworkload clients=1\nrun 3s\n', NODE, '--strict')
     expect_text('no workload', run('cluster maelstrom\nrun 1s\n', NODE, code=2), 'add workload=')
     expect_text('no client', run('cluster programs service=kv\nclient c1\n', NODE, code=2), 'add --program client=')
     expect_text('a misspelt name', maelstrom('echo', '', '--program', 'nodes=true', code=2), 'nodes has no effect')

@@ -68,6 +68,9 @@ def wrong():
         output = run(f'cluster maelstrom workload={workload} nodes=1\nclient c1\nat 1s c1 {verb}\nrun 2s\n'
                      f'always expect {name}\n', f'{NODE} {workload}', '--strict', code=2)
         expect_text(workload, output, f'the check {name} was off')
+    for read, code in (('2s', 2), ('4s', 0)):  # only the second one must return the sum
+        run(f'cluster maelstrom workload=g-counter nodes=1 recovery=2s\nclient c1\nat 1s c1 add 1\nat {read} c1 read\n'
+            'run 5s\nalways expect eventual\n', f'{NODE} g-counter', '--strict', code=code)
 
 
 def names():
