@@ -172,6 +172,7 @@ HISTORIES = [  # lines or the whole file, outcome, name
     ([CREATE, {**READ, "stats": []}], WARNS, '"stat"'),
     ([CREATE, without(READ, "return")], WARNS, "half-response"),
     ([CREATE, without(READ, "zxid")], WARNS, "no-zxid"),
+    ([CREATE, {**without(READ, "stat"), "op": "addWatch"}], WARNS, "persistent-watch"),
     ([CREATE, {**READ, "readonly": "yes"}], WARNS, "unknown-value"),
     ([CREATE, {"event": "NodeDeletd", "path": "/a", "at": 5}], WARNS, '"NodeDeleted"'),
     ([{"history": 1, "zxid": "bond"}, CREATE], WARNS, '"bound"'),

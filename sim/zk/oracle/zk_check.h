@@ -38,14 +38,15 @@ struct zk_check_finding {
     struct span why;
 };
 /* Input that was ignored, or that could not be checked: X(NAME, "stable code"). */
-#define ZK_CHECK_WARNING_MAP(X)           \
-    X(EMPTY_FILE, "empty-file")           \
-    X(UNKNOWN_LINE, "unknown-line")       \
-    X(UNKNOWN_MEMBER, "unknown-member")   \
-    X(REPEATED_MEMBER, "repeated-member") \
-    X(UNKNOWN_VALUE, "unknown-value")     \
-    X(HALF_RESPONSE, "half-response")     \
-    X(NO_ZXID, "no-zxid")                 \
+#define ZK_CHECK_WARNING_MAP(X)             \
+    X(EMPTY_FILE, "empty-file")             \
+    X(UNKNOWN_LINE, "unknown-line")         \
+    X(UNKNOWN_MEMBER, "unknown-member")     \
+    X(REPEATED_MEMBER, "repeated-member")   \
+    X(UNKNOWN_VALUE, "unknown-value")       \
+    X(HALF_RESPONSE, "half-response")       \
+    X(NO_ZXID, "no-zxid")                   \
+    X(PERSISTENT_WATCH, "persistent-watch") \
     X(UNCHECKED, "unchecked")
 enum zk_check_warning_kind {
 #define X(name, code) ZK_CHECK_WARN_##name,

@@ -112,6 +112,7 @@ static void take_watch(struct zk_check *check, const struct check_operation *ope
     const struct zk_part *part = operation->call.parts;
     struct check_client *client = &check->clients[operation->client];
     struct check_watch *watch;
+    struct text why;
 
     if (operation->watch && operation->call.op == OP_EXISTS && operation->code == ZK_NONODE) {
         leave(check, operation, WAITS_EXIST);
@@ -121,6 +122,10 @@ static void take_watch(struct zk_check *check, const struct check_operation *ope
                   ? WAITS_CHILD
                   : WAITS_DATA);
     } else if (operation->call.op == OP_ADD_WATCH && operation->code == ZK_OK) {
+        if (check_warn(check, ZK_CHECK_WARN_PERSISTENT_WATCH, operation->call.line, &why)) {
+            text_str(&why, "addWatch sets a persistent watch, and the checker does not notice if "
+                           "its events are lost, late or repeated");
+        }
         watch = watch_of(check, client, part->place);
         if (watch != NULL && part->flags != 0 && (watch->kinds >> STAYS_BELOW & 1) == 0) {
             watch->next = client->below;
