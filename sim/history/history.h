@@ -112,7 +112,8 @@ struct history_ops {
     struct history_name **names;
     uint32_t name_count, name_room;
     struct map names_by_hash;
-    bool incomplete; /* an event could not be recorded, so every check is undecided */
+    uint64_t settled_us; /* a later read is a final one, and not merely stale; 0: unknown */
+    bool incomplete;     /* an event could not be recorded, so every check is undecided */
 
     /* A history from Jepsen. Its values are indexes of names, except in a counter. Any operation
      * can have a key, and a kv history can append text to one. It cannot be written to a file. */

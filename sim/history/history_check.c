@@ -262,6 +262,7 @@ void history_check(const struct history_ops *history, struct mem *scratch, uint6
         result->verdict = HISTORY_VIOLATED;
         result->earliest = all && check.earliest;
         check_explain(&check, result);
+        history_count_losses(&check.work, result);
     } else if (all) {
         result->verdict = HISTORY_HOLDS;
     } else {

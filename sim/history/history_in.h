@@ -105,7 +105,11 @@ enum history_verdict history_decide_set(struct history_work *work, struct histor
 enum history_verdict history_decide_search(struct history_work *work, struct history_part part,
                                            uint32_t *stuck);
 
-/* ---- explanations: history_words.c, history_explain.c ---- */
+/* ---- explanations: history_words.c, history_explain.c, history_lost.c ---- */
+
+/* Begin result->why with the number of writes that a set or a log has lost, if there are any. */
+void history_count_losses(struct history_work *work, struct history_result *result);
+void history_words_time(uint64_t time_us, struct text *text);
 
 /* In `words`, $a to $d stand for the operations, and $1 to $3 for the numbers. */
 struct history_finding {

@@ -34,7 +34,7 @@ static void words_value(const struct history_ops *history, const char *before, i
     }
 }
 
-static void words_time(uint64_t time_us, struct text *text)
+void history_words_time(uint64_t time_us, struct text *text)
 {
     text_u64(text, time_us / 1000000);
     text_char(text, '.');
@@ -179,13 +179,13 @@ void history_describe_op(const struct history_ops *history, uint32_t op, struct 
         return;
     }
     text_str(text, " (");
-    words_time(it->invoked_us, text);
+    history_words_time(it->invoked_us, text);
     if (it->completed == HISTORY_NONE) {
         text_str(text, ", no reply)");
         return;
     }
     text_str(text, " to ");
-    words_time(it->completed_us, text);
+    history_words_time(it->completed_us, text);
     text_char(text, ')');
 }
 
@@ -204,7 +204,7 @@ void history_describe(const struct history_ops *history, const struct history_re
         return;
     }
     text_format(text, "%s. The history stopped being linearizable at ", result->why);
-    words_time(result->moment_us, text);
+    history_words_time(result->moment_us, text);
     text_str(text, result->earliest ? ". Operations: " : " or earlier. Operations: ");
     for (uint32_t i = 0; i < result->conflict_count; i++) {
         text_str(text, i == 0 ? "" : "; ");

@@ -254,6 +254,7 @@ void service_verify_begin(struct guest_run *run)
         return;
     }
     state->verify = (struct service_verify){.begun = true};
+    state->history.settled_us = sim_now(run->sim);
     list_keys(run, listed);
     for (uint32_t i = 0; i < state->client_count; i++) {
         struct service_client *client = &state->clients[i];
