@@ -216,5 +216,8 @@ const struct cli_programs unmodified_programs = {.take = take,
                                                  .runs = runs,
                                                  .can_play = can_play,
                                                  .save_depends = unmodified_save_depends,
+                                                 .cores_begin = unmodified_cores_begin,
+                                                 .cores_write = unmodified_cores_write,
+                                                 .cores_end = unmodified_cores_end,
                                                  .take_rival = unmodified_take_rival,
                                                  .compare = unmodified_compare};

@@ -23,6 +23,11 @@ bool unmodified_was_saved_with(const struct scenario *scenario, const char *name
 uint64_t unmodified_hash(void);
 void unmodified_compare_depends(const struct scenario *scenario);
 
+/* ---- unmodified_cores.c ---- */
+void unmodified_cores_begin(struct run *run, const char *folder);
+void unmodified_cores_write(void);
+int unmodified_cores_end(void);
+
 /* ---- unmodified_against.c ---- */
 bool unmodified_take_rival(const char *servers);
 int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t tolerance_us,

@@ -2,6 +2,7 @@
 #include "harness/programs/unmodified.h"
 
 #include "base/array.h"
+#include "base/nearest.h"
 #include "command/command.h"
 #include "sim/pipe/pipe.h"
 
@@ -234,6 +235,28 @@ static bool needs_shell(char *const *words)
     return false;
 }
 
+/* Braces also occur in JSON, in awk and in ${VARIABLE}, so only a near miss is questioned. */
+static void check_placeholders(const char *command)
+{
+    for (const char *at = strchr(command, '{'); at != NULL; at = strchr(at + 1, '{')) {
+        const struct span word = span_make(at + 1, strspn(at + 1, NAME_LETTERS));
+        struct nearest near;
+        char why[200];
+
+        nearest_init(&near, word);
+        nearest_try_words(&near, "hosts|name|data|address|peers|config|id");
+        if (word.len > 2 && word.at[word.len] == '}' && at[-1] != '$' && near.distance > 0 &&
+            nearest_found(&near) && near.best.len > 2) {
+            snprintf(
+                why, sizeof(why),
+                "{%.*s} is no placeholder, so the program gets it as it is; did you mean {%.*s}?",
+                (int)word.len, (const char *)word.at, (int)near.best.len,
+                (const char *)near.best.at);
+            cli_option_warn("program", why);
+        }
+    }
+}
+
 bool unmodified_parse(const char *option, const char *binding, struct program_command *command)
 {
     static struct command_room *last;
@@ -256,6 +279,7 @@ bool unmodified_parse(const char *option, const char *binding, struct program_co
         return refuse(room, "the command has more than %u bytes; put it into a script",
                       COMMAND_BYTES);
     }
+    check_placeholders(binding);
     memcpy(room->text, binding, len);
     pipe_split(binding + len + 1, room->text + len + 1, room->words);
     words = take_environment(room);

@@ -3,10 +3,13 @@
 #include "base/mem.h"
 #include "command/json.h"
 #include "sim/cmd/sim_fuzz_options.h"
+#include "sim/cmd/sim_run.h"
 #include "sim/load/options.h"
+#include "sim/load/scenarios.h"
 #include "sim/report/campaign/html.h"
 #include "sim/report/campaign/save.h"
 #include "sim/report/evidence.h"
+#include "sim/report/story.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
@@ -26,6 +29,7 @@ struct campaign {
     struct bytes text;
     uint64_t start_us, shown_us;
     struct fuzz_report report;
+    struct fuzz_kind *last; /* the finding that has ended the campaign, if it is a new kind */
     bool show;
     int error; /* the exit code for an invalid world, or for a file that was not saved */
 };
@@ -123,13 +127,41 @@ static uint64_t needs_of(const struct fuzz_settings *settings, const struct fuzz
     return copy.needs;
 }
 
+/* Save and print the first finding of a kind. */
+static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
+{
+    const struct fuzz_settings *settings = campaign->settings;
+    bool violates = run_is_failure(kind->result) && kind->result != RUN_INVALID;
+    char world[FUZZ_AGAIN_BYTES];
+
+    kind->told = !settings->json && !settings->quiet;
+    fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
+    if (kind->told) {
+        printf("seed %llu%s %s\n", (unsigned long long)kind->first_seed,
+               violates                      ? " violates"
+               : kind->result == RUN_INVALID ? " has no verdict:"
+                                             : ":",
+               kind->name);
+        fflush(stdout);
+    }
+    fuzz_options_again(campaign->report.world, kind->only, world);
+    if (settings->save != NULL && kind->result != RUN_UNDECIDED) {
+        fuzz_save(&settings->ask, world, settings->save, (uint32_t)settings->jobs, kind);
+        campaign->error =
+            kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
+    }
+    if (kind->told) {
+        fuzz_kind_print(stdout, &campaign->report, kind);
+        fflush(stdout);
+    }
+}
+
 static void finding(struct campaign *campaign, const struct fuzz_outcome *outcome)
 {
     const struct fuzz_settings *settings = campaign->settings;
     struct fuzz_kind *kind = fuzz_report_kind(&campaign->report, outcome->name);
     unsigned long long seed = outcome->seed;
     bool undecided = outcome->result == RUN_UNDECIDED;
-    char world[FUZZ_AGAIN_BYTES];
 
     campaign->report.found += outcome->lost || undecided ? 0 : 1;
     if (kind == NULL || kind->count++ > 0) {
@@ -146,29 +178,11 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
     kind->view = settings->view;
     kind->only = outcome->only;
     kind->died = outcome->died;
-    fuzz_options_again(campaign->report.world, kind->only, world);
-    if (settings->save != NULL && !undecided) {
-        fuzz_save(&settings->ask, world, settings->save, kind);
-        campaign->error = kind->file[0] == 0 && outcome->lost ? CLI_USAGE : campaign->error;
-    }
-    if (!settings->json && !settings->quiet) {
-        fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
-        printf("seed %llu%s %s\n", seed,
-               outcome->lost || undecided       ? ":"
-               : outcome->result == RUN_INVALID ? " has no verdict:"
-                                                : " violates",
-               outcome->name);
-        if (kind->needs != FUZZ_NEEDS_UNKNOWN) {
-            printf("  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");
-            fuzz_kinds_print(stdout, kind->needs, " ");
-            printf("\n");
-        }
-        printf("  world: %s %s --seeds %llu..%llu --print\n", cli_again("fuzz"), world, seed, seed);
-        if (kind->file[0] != 0) {
-            printf("  saved: %s%s\n", kind->file,
-                   kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
-        }
-        fflush(stdout);
+    kind->story = outcome->story;
+    if (settings->findings != 0 && campaign->report.found >= settings->findings) {
+        campaign->last = kind; /* the workers must not run further worlds while it is shrunk */
+    } else {
+        tell_kind(campaign, kind);
     }
 }
 
@@ -193,6 +207,7 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool evidence)
     }
     if (outcome->result != RUN_GOOD) {
         fuzz_name_json(&json, outcome->name, outcome->lost);
+        cli_story_json(&json, outcome->lost ? NULL : &outcome->story);
     }
     if (outcome->only != FUZZ_ROW_SEVERAL) {
         json_put_str(&json, "only", fuzz_only_name(outcome->only));
@@ -269,6 +284,9 @@ static void run_worlds(struct campaign *campaign)
     enum workers_end end = workers_run(&plan, &why);
 
     progress(campaign, true);
+    if (campaign->last != NULL) {
+        tell_kind(campaign, campaign->last);
+    }
     if (end == WORKERS_BROKEN) {
         cli_error("sim fuzz", why);
     }
@@ -323,5 +341,32 @@ int fuzz_campaign(const struct fuzz_settings *settings)
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
                                                                      : campaign_report(&campaign);
     free(campaign.report.probes);
+    return result;
+}
+
+int fuzz_timeline(const struct fuzz_settings *settings)
+{
+    static char name[] = "world.scn";
+    char *paths[] = {name};
+    bool in_folder[] = {false};
+    struct sim_run run = {.files = {.paths = paths, .in_folder = in_folder, .count = 1},
+                          .seed = settings->first,
+                          .trace = SIM_TRACE_ROLES};
+    struct random_ask ask = settings->ask;
+    char note[FUZZ_NOTE_BYTES];
+    struct mem_heap heap;
+    struct bytes text;
+    int result;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    ask.seed = settings->first;
+    if (fuzz_put_world(&ask, &text, note)) {
+        cli_scenario_supply(name, bytes_span(&text));
+        result = sim_run_files(&run);
+    } else {
+        result = fuzz_invalid(&ask, ask.seed, note);
+    }
+    bytes_drop(&text);
     return result;
 }

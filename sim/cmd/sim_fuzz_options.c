@@ -38,6 +38,7 @@ enum fuzz_option {
     FUZZ_TABLE,
     FUZZ_REPORT,
     FUZZ_PRINT,
+    FUZZ_TIMELINE,
     FUZZ_PROBES,
     FUZZ_JSON,
     FUZZ_QUIET,
@@ -87,6 +88,8 @@ static const struct cli_option fuzz_options[] = {
                      "scenario and its page for each cell in the folder OUT-files"},
     [FUZZ_PRINT] = {"print", 0, NULL,
                     "print the first seed's world as a scenario file, without running it"},
+    [FUZZ_TIMELINE] = {"timeline", 0, NULL,
+                       "run only the first seed's world, and print its timeline"},
     [FUZZ_PROBES] = {"probes", 0, NULL,
                      "report coverage and evidence: how many worlds reached each state, fault\n"
                      "and response, and how much each check judged"},
@@ -158,6 +161,7 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
     case FUZZ_VIEW:
     case FUZZ_PLAIN:
     case FUZZ_PRINT:
+    case FUZZ_TIMELINE:
     case FUZZ_PROBES:
     case FUZZ_JSON:
     case FUZZ_QUIET:
@@ -174,7 +178,8 @@ static void flags_set(struct fuzz_settings *settings, uint64_t given)
 {
     settings->view = (given & OPTION(VIEW)) != 0;
     settings->plain = (given & OPTION(PLAIN)) != 0;
-    settings->print = (given & OPTION(PRINT)) != 0;
+    settings->print = (given & (OPTION(PRINT) | OPTION(TIMELINE))) != 0;
+    settings->timeline = (given & OPTION(TIMELINE)) != 0;
     settings->probes = (given & OPTION(PROBES)) != 0;
     settings->json = (given & OPTION(JSON)) != 0;
     settings->quiet = (given & OPTION(QUIET)) != 0;
@@ -241,7 +246,7 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
 /* False if --guided and --corpus do not fit the other options. */
 static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
 {
-    const uint64_t refused = OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT);
+    const uint64_t refused = OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT) | OPTION(TIMELINE);
 
     if (settings->corpus != NULL && !settings->guided) {
         cli_error("--corpus", "this option requires --guided");
@@ -285,7 +290,9 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
         warn_ignored(given & (OPTION(FINDINGS) | OPTION(PLAIN) | OPTION(BUDGET) | OPTION(JOBS) |
                               OPTION(SAVE) | OPTION(VIEW) | OPTION(TABLE) | OPTION(REPORT) |
                               OPTION(PROBES) | OPTION(JSON) | OPTION(JUNIT)),
-                     "this option has no effect with --print, which runs nothing");
+                     settings->timeline
+                         ? "this option has no effect with --timeline"
+                         : "this option has no effect with --print, which runs nothing");
     } else if (settings->guided) {
         warn_ignored(given & (OPTION(PLAIN) | OPTION(TABLE) | OPTION(PROBES)),
                      "this option has no effect with --guided");
@@ -316,12 +323,7 @@ static void choose_variant(const char *with)
 /* With --program, a FILE has the lines that every world contains, and so names the guest. */
 static bool choose_guest(struct fuzz_settings *settings)
 {
-    bool has_application = false;
-
-    for (uint32_t i = 0; i < programs.count; i++) {
-        has_application = has_application || programs.commands[i].kind == PROGRAM_APPLICATION;
-    }
-    if (has_application && !settings->merge && settings->file_count == 1) {
+    if (programs_have(PROGRAM_APPLICATION) && !settings->merge && settings->file_count == 1) {
         settings->ask.base = cli_base_scenario(settings->files[0]);
         if (settings->ask.base == NULL) {
             return false;
@@ -452,8 +454,9 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         result = settings.guided  ? guided_campaign(&settings)
                  : settings.merge ? fuzz_merge(settings.files, settings.file_count, settings.json,
                                                settings.probes, settings.strict)
-                 : settings.print ? fuzz_show(&settings.ask, settings.profile, settings.first)
-                                  : fuzz_campaign(&settings);
+                 : settings.timeline ? fuzz_timeline(&settings)
+                 : settings.print    ? fuzz_show(&settings.ask, settings.profile, settings.first)
+                                     : fuzz_campaign(&settings);
     }
     free(settings.files);
     scenario_drop((struct scenario *)(uintptr_t)settings.ask.base);

@@ -15,5 +15,7 @@ int guided_campaign(const struct fuzz_settings *settings);
 
 /* sim_fuzz.c: run the worlds, print the report, and return the exit code. */
 int fuzz_campaign(const struct fuzz_settings *settings);
+/* The same for --timeline. */
+int fuzz_timeline(const struct fuzz_settings *settings);
 
 #endif

@@ -8,6 +8,7 @@
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
+#include "sim/report/story.h"
 #include "sim/report/view/view.h"
 #include "sim/report/warnings.h"
 #include "sim/report/workload.h"
@@ -119,6 +120,7 @@ static int conclude_one(const struct sim_run *settings, const struct scenario *s
 
     if (report->result != RUN_GOOD && junit_details() != NULL) {
         cli_report_verdicts(junit_details(), scenario, report);
+        cli_story_print(junit_details(), report->story, CLI_STORY_REST | CLI_STORY_FAULTS);
         cli_report_closing(junit_details(), scenario->file, report, 0);
     }
     if (facts.worst == CLI_OK && settings->canary) {
@@ -154,8 +156,10 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         .run = run,
     };
     bool telling = !settings->json && !settings->quiet && settings->trace != SIM_TRACE_NONE;
+    struct sim_keep keep = settings->keep;
     struct run_options options = {
         .seed = seed,
+        .keeper = sim_keep_follow(&keep),
         .record = settings->plot != NULL,
         .trace = settings->json || settings->trace < SIM_TRACE_MESSAGES ? SIM_TRACE_NONE
                                                                         : settings->trace,
@@ -188,6 +192,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         cli_json_add(sum, scenario->file, &report, wall_us);
     } else if (!settings->quiet || report.result != RUN_GOOD) {
         cli_report_verdicts(stdout, scenario, &report);
+        cli_story_print(stdout, report.story, CLI_STORY_REST | (telling ? 0 : CLI_STORY_FAULTS));
     }
     if (!settings->json && !settings->quiet) {
         print_workload(settings, scenario, &report);
@@ -202,7 +207,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     if (!settings->json) {
         cli_report_closing(stdout, scenario->file, &report, wall_us);
     }
-    result = conclude_one(settings, scenario, &report);
+    result = cli_worse(conclude_one(settings, scenario, &report), keep.failed ? CLI_USAGE : CLI_OK);
     if (view != NULL && !cli_view(&settings->view, view, run, &report)) {
         result = cli_worse(result, CLI_USAGE);
     }
@@ -382,6 +387,7 @@ static int play_file(struct sim_run *settings, const struct scenario *scenario)
     uint64_t first = settings->first;
     uint64_t last = settings->last;
     bool single = settings->seed != 0 || settings->plot != NULL || settings->history != NULL ||
+                  settings->keep.folder != NULL ||
                   (settings->view.path != NULL && !settings->seeds_given);
     bool has_seeds;
     int result;
@@ -398,10 +404,11 @@ static int play_file(struct sim_run *settings, const struct scenario *scenario)
     } else if (has_seeds && !single) {
         result = play_seeds(settings, run, first, last);
     } else {
-        settings->shortened = has_seeds && first < last
-                                  ? "--plot, --view and --history run only the first of the "
-                                    "file's seeds; omit them to test all seeds, or use --seed"
-                                  : NULL;
+        settings->shortened =
+            has_seeds && first < last
+                ? "--plot, --view, --history and --keep run only the first of the "
+                  "file's seeds; omit them to test all seeds, or use --seed"
+                : NULL;
         result = play_one(settings, run, has_seeds ? first : settings->seed, &settings->sum);
     }
     run_drop(run);

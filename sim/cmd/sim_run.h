@@ -5,6 +5,19 @@
 #include "sim/load/folders.h"
 #include "sim/report/page.h"
 #include "sim/report/run.h"
+#include "sim/runner/inspect.h"
+
+/* --keep and --core: sim_run_keep.c. The functions print their errors. */
+struct sim_keep {
+    const char *folder; /* NULL: nothing is kept */
+    bool cores, failed;
+    uint64_t core_us; /* UINT64_MAX: at the failure */
+    struct run_keeper keeper;
+};
+bool sim_keep_parse_core(const char *value, struct sim_keep *keep);
+bool sim_keep_ready(const struct sim_keep *keep);
+/* For run_options.keeper. */
+const struct run_keeper *sim_keep_follow(struct sim_keep *keep);
 
 /* The options of the command, and its state while it runs. */
 struct sim_run {
@@ -17,6 +30,7 @@ struct sim_run {
     const char *plot;
     uint64_t window_us[2]; /* of the plot; {0, 0}: all */
     struct cli_page view;  /* view.path is NULL if no view was requested */
+    struct sim_keep keep;
     const char *history, *junit;
     const char *shortened; /* see struct verdict_facts */
     FILE *history_file;

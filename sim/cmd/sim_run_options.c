@@ -33,7 +33,8 @@ enum run_option {
     RUN_QUIET,
     RUN_STRICT,
     RUN_LIVE,
-    RUN_CHECK,
+    RUN_KEEP,
+    RUN_CORE,
     RUN_AGAINST,
     RUN_TOLERANCE,
     RUN_JUNIT
@@ -66,8 +67,15 @@ static const struct cli_option run_options[] = {
     [RUN_STRICT] = {"strict", 0, NULL,
                     "exit with 2 after a warning, or if a scenario line has no effect\n"
                     "(for example because of a misspelt name)"},
-    [RUN_LIVE] = {"live", 0, NULL, "run in real time on real processes, networks and files"},
-    [RUN_CHECK] = {"check", 0, NULL, "with --live: only report which files can run live"},
+    [RUN_LIVE] = {"live", 0, NULL,
+                  "run in real time on real processes, networks and files;\n"
+                  "with --check and no command, only report which files can run so"},
+    [RUN_KEEP] = {"keep", 0, "DIR",
+                  "write the complete output and the files of each program, the history and\n"
+                  "the final znodes into the new folder DIR"},
+    [RUN_CORE] = {"core", 0, "WHEN",
+                  "with --keep: write the programs as core files for gdb, at a simulated time\n"
+                  "such as 1500ms, or at the `failure`, and whenever one crashes"},
     [RUN_AGAINST] = {"against", 0, "SERVERS",
                      "also run with these servers, such as apache or apache:DIR, and report each\n"
                      "request or event that failed or came later without them"},
@@ -144,9 +152,11 @@ static int option_set(struct sim_run *settings, int option, const char *value)
     case RUN_LIVE:
         settings->live = true;
         return CLI_OK;
-    case RUN_CHECK:
-        settings->check = true;
+    case RUN_KEEP:
+        settings->keep.folder = value;
         return CLI_OK;
+    case RUN_CORE:
+        return sim_keep_parse_core(value, &settings->keep) ? CLI_OK : CLI_USAGE;
     case RUN_AGAINST:
         settings->against = value;
         return CLI_OK;
@@ -174,7 +184,7 @@ static bool outputs_are_ready(const struct sim_run *settings)
            cli_spares_input(settings->view.path, input) &&
            (settings->plot == NULL || cli_plot_ready(settings->plot)) &&
            (settings->history == NULL || cli_can_write(settings->history)) &&
-           cli_spares_input(settings->junit, input) &&
+           cli_spares_input(settings->junit, input) && sim_keep_ready(&settings->keep) &&
            (settings->junit == NULL || junit_begin(settings->junit, "sim run"));
 }
 
@@ -191,8 +201,10 @@ static const char *servers_problem(const struct sim_run *settings)
     if (settings->live && (programs.count > 0 || settings->against != NULL)) {
         return "--live cannot be combined with --program or --against, which are simulated";
     }
-    if (settings->check && !settings->live) {
-        return "--check requires --live";
+    if (settings->keep.folder != NULL && (settings->live || settings->against != NULL ||
+                                          settings->files.count > 1 || settings->seeds_given)) {
+        return "--keep keeps a single simulated run; specify one FILE, and no --seeds, --live or "
+               "--against";
     }
     if (settings->against == NULL) {
         return settings->tolerance_us != 0 ? "--tolerance requires --against" : NULL;
@@ -205,10 +217,30 @@ static const char *servers_problem(const struct sim_run *settings)
                                      : NULL;
 }
 
+/* With --live, --check takes no command. Remove it from the arguments, and return their number. */
+static int take_live_check(int argc, char **argv, struct sim_run *settings)
+{
+    bool live = false;
+    int kept = 0;
+
+    for (int i = 0; i < argc; i++) {
+        live = live || strcmp(argv[i], "--live") == 0;
+    }
+    for (int i = 0; i < argc; i++) {
+        if (live && strcmp(argv[i], "--check") == 0) {
+            settings->check = true;
+        } else {
+            argv[kept++] = argv[i];
+        }
+    }
+    return kept;
+}
+
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
                           struct sim_run *settings)
 {
-    struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
+    struct cli_parse parse = {
+        .command = command, .argc = take_live_check(argc, argv, settings), .argv = argv};
     const char *value;
 
     for (;;) {
@@ -353,6 +385,6 @@ const struct cli_command cli_sim_run = {
     .page = "docs/scenario-language.md",
     .shared = &cli_scenario_options,
     .zookeeper_only =
-        1ull << RUN_LIVE | 1ull << RUN_CHECK | 1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
+        1ull << RUN_LIVE | 1ull << RUN_CORE | 1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
     .run = sim_run_main,
 };

@@ -5,16 +5,16 @@
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
+#include "sim/programs/programs.h"
 #include "sim/report/page.h"
 #include "sim/report/shrunk.h"
+#include "sim/search/campaign/shrink_watch.h"
 #include "sim/search/random/random.h"
 #include "sim/search/seeds.h"
-#include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* sim_shrink.c - `sim shrink`: finds the smallest file that still shows the violation. */
 
@@ -22,6 +22,7 @@ enum shrink_option {
     SHRINK_SEED,
     SHRINK_OUT,
     SHRINK_BUDGET,
+    SHRINK_JOBS,
     SHRINK_VIEW,
     SHRINK_EXPLICIT,
     SHRINK_JSON
@@ -31,7 +32,11 @@ static const struct cli_option shrink_options_table[] = {
                      "the failing seed (default: the first seed of the `fuzz` line that fails)"},
     [SHRINK_OUT] = {"out", 'o', "OUT",
                     "write the shrunk scenario to OUT (default: standard output)"},
-    [SHRINK_BUDGET] = {"budget", 0, "TIME", "limit of CPU time, such as 60s or 5m (default: 60s)"},
+    [SHRINK_BUDGET] = {"budget", 0, "TIME",
+                       "limit of CPU time, such as 60s or 5m (default: 60s, or the time of 100 "
+                       "runs\nif that is more)"},
+    [SHRINK_JOBS] = {"jobs", 'j', "N",
+                     "with --program: try so many candidates at once (default: one per core)"},
     [SHRINK_VIEW] = {"view", 0, "OUT",
                      "write an interactive page that replays the shrunk scenario (OUT.html),\n"
                      "or only its data (OUT.json)"},
@@ -43,29 +48,9 @@ static const struct cli_option shrink_options_table[] = {
 
 struct settings {
     const char *file, *out, *view;
-    uint64_t seed, budget_us;
+    uint64_t seed, budget_us, jobs;
     bool json, may_grow;
 };
-
-struct watch {
-    uint64_t start_us, shown_us;
-    uint64_t end_cpu_us; /* see cli_cpu_us */
-    bool show;
-};
-
-static bool may_continue(void *context, const struct shrink_state *state)
-{
-    struct watch *watch = context;
-    uint64_t now_us = cli_wall_us();
-
-    if (watch->show && now_us - watch->shown_us > 200000) {
-        watch->shown_us = now_us;
-        fprintf(stderr, "\r\033[Kshrinking: %llu runs, %u lines, %llu s",
-                (unsigned long long)state->runs, state->lines,
-                (unsigned long long)((now_us - watch->start_us) / 1000000));
-    }
-    return cli_cpu_us() < watch->end_cpu_us && !stop_asked();
-}
 
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
                           struct settings *settings)
@@ -92,6 +77,10 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
             if (!cli_time("budget", value, &settings->budget_us)) {
                 return CLI_USAGE;
             }
+        } else if (option == SHRINK_JOBS) {
+            if (!cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs)) {
+                return CLI_USAGE;
+            }
         } else if (option == SHRINK_VIEW) {
             settings->view = value;
             if (!cli_view_ready(value)) {
@@ -109,6 +98,9 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         cli_error(command->name, "expected a FILE (see --help)");
         return CLI_USAGE;
     }
+    if (settings->jobs > 1 && programs.count == 0) {
+        cli_option_warn("jobs", "this option has no effect without --program");
+    }
     if (settings->json && settings->out == NULL) {
         cli_error("--json", "this option requires --out OUT, the file for the shrunk scenario");
         return CLI_USAGE;
@@ -119,7 +111,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
 /* The first seed that fails (for a canary: that fails as expected). Prints the reason and returns 0
  * if there is none, or if a signal or the time limit ended the search. */
 static uint64_t failing_seed(const struct scenario *scenario, uint64_t first, uint64_t last,
-                             const struct watch *watch)
+                             struct shrink_watch *watch)
 {
     struct run *run = run_make(scenario);
     uint64_t found = 0;
@@ -141,7 +133,7 @@ static uint64_t failing_seed(const struct scenario *scenario, uint64_t first, ui
         } else if (seed == last) {
             cli_error(scenario->file,
                       "no seed of the `fuzz` line fails, so there is nothing to shrink");
-        } else if (cli_cpu_us() >= watch->end_cpu_us) {
+        } else if (!shrink_watch_has_time(watch)) {
             fprintf(cli_message(),
                     "%s: time limit reached; seeds %llu..%llu do not fail, and the others were not "
                     "run; use a larger --budget, or --seed\n",
@@ -200,14 +192,10 @@ static void print_summary(const struct settings *settings, const struct shrink_r
 
 static int shrink_file(struct settings *settings, const struct scenario *scenario)
 {
-    struct watch watch = {.start_us = cli_wall_us(),
-                          .end_cpu_us = cli_cpu_us() + settings->budget_us,
-                          .show = isatty(STDERR_FILENO) != 0};
+    struct shrink_watch watch;
     const struct random_maker *maker = random_maker_of(scenario->guest);
     struct shrink_options options = {.guards = maker == NULL ? NULL : maker->guards,
-                                     .may_grow = settings->may_grow,
-                                     .may_continue = may_continue,
-                                     .context = &watch};
+                                     .may_grow = settings->may_grow};
     struct shrink_report report;
     struct mem_heap heap;
     struct bytes text;
@@ -220,6 +208,7 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
                                   "the failure, or record a shorter run");
         return CLI_USAGE;
     }
+    shrink_watch_begin(&watch, settings->budget_us, (uint32_t)settings->jobs, &options);
     if (settings->seed == 0 && cli_seeds_of(scenario, &first, &last)) {
         settings->seed = failing_seed(scenario, first, last, &watch);
         if (settings->seed == 0) {
@@ -238,9 +227,7 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
         cli_error(settings->file, "out of memory");
         result = CLI_DEFECT;
     }
-    if (watch.show) {
-        fprintf(stderr, "\r\033[K");
-    }
+    shrink_watch_end(&watch);
     if (result == CLI_OK && !report.fails) {
         bool undecided = report.result == RUN_UNDECIDED;
 
@@ -265,7 +252,7 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
 
 static int sim_shrink_main(const struct cli_command *command, int argc, char **argv)
 {
-    struct settings settings = {.budget_us = 60000000};
+    struct settings settings = {0};
     struct scenario *scenario;
     int result = settings_parse(command, argc, argv, &settings);
 
@@ -286,7 +273,8 @@ static int sim_shrink_main(const struct cli_command *command, int argc, char **a
 
 const struct cli_command cli_sim_shrink = {
     .name = "sim shrink",
-    .usage = "sim shrink FILE [--seed N] [-o OUT] [--budget 60s] [--explicit] [--view OUT]",
+    .usage =
+        "sim shrink FILE [--seed N] [-o OUT] [--budget TIME] [--jobs N] [--explicit] [--view OUT]",
     .summary =
         "Reduces a failing scenario to a minimal one with the same violation.\n"
         "It first writes the seed's random faults as explicit lines. It then removes lines and "

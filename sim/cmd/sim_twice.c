@@ -5,6 +5,7 @@
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/pipe/pipe.h"
+#include "sim/programs/programs.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/world/twice.h"
@@ -36,6 +37,7 @@ struct twice_sum {
 /* One seed of one scenario, to be run by twice_run. */
 struct twice_game {
     char misuse[sizeof(((struct sim_finding *)NULL)->why)];
+    char exited[sizeof(((struct sim_finding *)NULL)->why)]; /* the finding that ended it early */
     struct run *run;
     uint64_t seed;
     enum run_result results[2]; /* of the two runs */
@@ -56,6 +58,9 @@ static bool play_once(void *context, const struct sim_options *how)
     stop_play(game->run, &options, &report);
     if (report.found && report.result == RUN_INVALID) {
         memcpy(game->misuse, report.finding.why, sizeof(game->misuse));
+    }
+    if (report.found && report.result != RUN_GOOD && programs.count > 0) {
+        memcpy(game->exited, report.finding.why, sizeof(game->exited));
     }
     game->results[how->elsewhere] = report.result;
     memcpy(game->defect, report.defect, sizeof(game->defect));
@@ -84,6 +89,10 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
         return CLI_DEFECT;
     }
     if (result == TWICE_SAME && game.results[0] == game.results[1]) {
+        if (game.exited[0] != 0 && sum->seeds == 1) {
+            fprintf(cli_message(), "%s: note: the runs were compared only until this: %s\n",
+                    run_scenario(run)->file, game.exited);
+        }
         return CLI_OK;
     }
     fprintf(out, "%s NOT DETERMINISTIC seed %llu: ", run_scenario(run)->file,
@@ -95,6 +104,12 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     text_init(&text, room, sizeof(room));
     twice_print(&report, &text);
     fputs(room, out);
+    if (programs.count > 0) {
+        fputs(
+            "  The usual causes are the instruction RDRAND, as in C++'s std::random_device, and a "
+            "file of the host that changes (docs/programs.md).\n",
+            out);
+    }
     return CLI_NOT_DETERMINISTIC;
 }
 

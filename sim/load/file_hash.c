@@ -1,11 +1,14 @@
 #include "sim/load/file_hash.h"
 
 #include "base/hash.h"
+#include "sim/pipe/pipe.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define COMMAND_BYTES 4000u
 
 bool file_hash(const char *path, uint64_t *hash)
 {
@@ -22,4 +25,19 @@ bool file_hash(const char *path, uint64_t *hash)
         (void)munmap(bytes, (size_t)status.st_size);
     }
     return file >= 0 && close(file) == 0;
+}
+
+uint64_t command_hash(const char *command, uint64_t sum)
+{
+    char room[COMMAND_BYTES + 2];
+    char *words[COMMAND_BYTES + 2];
+    uint64_t hash;
+
+    if (command != NULL && strlen(command) <= COMMAND_BYTES) {
+        pipe_split(command, room, words);
+        for (char **word = words; *word != NULL; word++) {
+            sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
+        }
+    }
+    return sum;
 }

@@ -7,5 +7,7 @@
 
 /* False unless it is a regular file. */
 bool file_hash(const char *path, uint64_t *hash);
+/* Add the files that the words of a command name to `sum`. The command may be NULL. */
+uint64_t command_hash(const char *command, uint64_t sum);
 
 #endif

@@ -1,7 +1,6 @@
 #define _GNU_SOURCE /* dlinfo */
 #include "sim/load/guests.h"
 
-#include "base/hash.h"
 #include "command/command.h"
 #include "sim/load/file_hash.h"
 #include "sim/load/host.h"
@@ -252,20 +251,6 @@ static bool add_one(const char *what)
     return true;
 }
 
-static void hash_files(const char *command)
-{
-    char room[OPTIONS_BYTES + 2];
-    char *words[OPTIONS_BYTES + 2];
-    uint64_t hash;
-
-    if (strlen(command) <= OPTIONS_BYTES) {
-        pipe_split(command, room, words);
-        for (char **word = words; *word != NULL; word++) {
-            known.hash = file_hash(*word, &hash) ? hash_u64(hash, known.hash) : known.hash;
-        }
-    }
-}
-
 static bool guests_add(const char *what)
 {
     size_t len = strlen(known.options);
@@ -275,7 +260,7 @@ static bool guests_add(const char *what)
         return false;
     }
     known.option_count++;
-    hash_files(what);
+    known.hash = command_hash(what, known.hash);
     text_init(&options, known.options + len, sizeof(known.options) - len);
     text_str(&options, " --guest ");
     cli_shell_word(&options, what);

@@ -16,6 +16,7 @@ struct cli_realnet {
     bool (*can_play)(const struct scenario *scenario, bool say);
 };
 /* Unmodified programs, for --program: harness/programs/. The functions print their errors. */
+struct run;
 struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */
     bool (*take_memory)(const char *mib);
@@ -28,6 +29,12 @@ struct cli_programs {
     bool (*can_play)(const struct scenario *scenario);
     /* Record, next to a saved finding, what its replay depends on. */
     void (*save_depends)(const struct scenario *scenario, uint64_t seed);
+    /* For `sim run --core`: from `cores_begin` on, a process that crashes is written into the
+     * folder, and `cores_write` writes all. `cores_end` returns their number, or -1 after an
+     * error. */
+    void (*cores_begin)(struct run *run, const char *folder);
+    void (*cores_write)(void);
+    int (*cores_end)(void);
     /* For `sim run --against`. `compare` returns an exit code. */
     bool (*take_rival)(const char *servers);
     int (*compare)(const struct scenario *scenario, uint64_t seed, uint64_t tolerance_us,

@@ -1,5 +1,7 @@
 #include "sim/load/options.h"
 
+#include "sim/inspect/checker.h"
+#include "sim/load/file_hash.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
@@ -12,6 +14,10 @@ static const struct cli_option options[] = {
      "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
+    {"check", 0, "COMMAND",
+     "judge each world that passes with this command, which gets a folder with its\n"
+     "output, files, history and znodes; exit code 1 and a message make a finding\n"
+     "(docs/findings.md)"},
     {"release", 0, "RELEASE",
      "use the server defaults of release " RELEASE_LIST ";\n"
      "overrides the `release` line of a scenario file"},
@@ -27,8 +33,11 @@ static bool take(const struct cli_option *option, const char *value)
 {
     const bool is_program = option == &options[0];
 
+    if (option == &options[2]) {
+        return checker_set(value);
+    }
     if (!is_program && option != &options[1]) {
-        return option != &options[2] || cli_release_set(value);
+        return option != &options[3] || cli_release_set(value);
     }
     if (cli_host.programs == NULL) {
         cli_error(is_program ? "--program" : "--program-memory",
@@ -47,24 +56,32 @@ static bool is_for_guest(void)
     return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
 }
 
-const struct cli_shared cli_release_options = {options + 2, 1, NULL, take, NULL, 1};
-const struct cli_shared cli_guest_options = {options + 3, 2, guests_take, take, is_for_guest, 0};
-const struct cli_shared cli_scenario_options = {options, 5, guests_take, take, is_for_guest, 3};
+const struct cli_shared cli_release_options = {options + 3, 1, NULL, take, NULL, 1};
+const struct cli_shared cli_guest_options = {options + 4, 2, guests_take, take, is_for_guest, 0};
+const struct cli_shared cli_scenario_options = {options, 6, guests_take, take, is_for_guest, 4};
 
 static struct cli_tested tested;
 static bool tested_is_known;
 
 static void put_options(char room[CLI_TESTED_BYTES])
 {
-    snprintf(room, CLI_TESTED_BYTES, "%s%s", guests_options(),
-             cli_host.programs == NULL ? "" : cli_host.programs->options());
+    struct text text;
+
+    text_init(&text, room, CLI_TESTED_BYTES);
+    text_str(&text, guests_options());
+    text_str(&text, cli_host.programs == NULL ? "" : cli_host.programs->options());
+    if (checker_command() != NULL) {
+        text_str(&text, " --check ");
+        cli_shell_word(&text, checker_command());
+    }
 }
 
 const struct cli_tested *cli_tested(void)
 {
     if (!tested_is_known) {
         put_options(tested.options);
-        tested.hash = guests_hash() + (cli_host.programs == NULL ? 0 : cli_host.programs->hash());
+        tested.hash = guests_hash() + command_hash(checker_command(), 0) +
+                      (cli_host.programs == NULL ? 0 : cli_host.programs->hash());
         tested_is_known = true;
     }
     return &tested;

@@ -2,6 +2,16 @@
 
 struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
 
+bool programs_have(enum program_kind kind)
+{
+    for (uint32_t i = 0; i < programs.count; i++) {
+        if (programs.commands[i].kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct program_command *programs_find(struct span name)
 {
     for (uint32_t i = programs.count; i-- > 0;) {

@@ -55,6 +55,7 @@ struct programs {
 };
 extern struct programs programs;
 
+bool programs_have(enum program_kind kind);
 /* NULL if there is no such command. Of several, the last one counts. */
 const struct program_command *programs_find(struct span name);
 struct program_placeholder {

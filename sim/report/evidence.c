@@ -162,6 +162,34 @@ uint64_t cli_json_count(const struct json_value *object, const char *name)
     return json_number(&value, &number) && number > 0 ? (uint64_t)number : 0;
 }
 
+uint64_t cli_json_seconds(const struct json_value *value)
+{
+    const uint8_t *point = memchr(value->text.at, '.', value->text.len);
+    size_t whole = point == NULL ? value->text.len : (size_t)(point - value->text.at);
+    uint64_t seconds = 0;
+    uint64_t rest = 0;
+
+    (void)text_parse_u64(span_make(value->text.at, whole), &seconds);
+    if (point != NULL) {
+        (void)text_parse_u64(span_make(point + 1, value->text.len - whole - 1), &rest);
+    }
+    return seconds * 1000000 + rest;
+}
+
+void cli_json_text(const struct json_value *value, char *room, size_t size)
+{
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    room[0] = 0;
+    if (json_unescape(value->text, &text)) {
+        snprintf(room, size, "%.*s", (int)text.len, (const char *)text.at);
+    }
+    bytes_drop(&text);
+}
+
 static struct evidence_count count_of(const struct json_value *object)
 {
     return (struct evidence_count){cli_json_count(object, "all"), cli_json_count(object, "late")};

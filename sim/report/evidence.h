@@ -22,5 +22,8 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
 /* A member of a JSON object: empty, or 0, if there is none. */
 struct json_value cli_json_member(const struct json_value *object, const char *name);
 uint64_t cli_json_count(const struct json_value *object, const char *name);
+/* Seconds with six decimals, as microseconds. */
+uint64_t cli_json_seconds(const struct json_value *value);
+void cli_json_text(const struct json_value *value, char *room, size_t size);
 
 #endif

@@ -3,6 +3,7 @@
 #include "command/command.h"
 #include "command/json.h"
 #include "sim/report/evidence.h"
+#include "sim/report/story.h"
 #include "sim/report/warnings.h"
 #include "sim/report/workload.h"
 #include "sim/world/abandon.h"
@@ -359,6 +360,7 @@ static void json_finding(struct json *json, const char *name, const struct run_r
     if (why[0] != 0) {
         json_put_str(json, "why", why);
     }
+    cli_story_json(json, report->story);
     json_map_end(json);
 }
 

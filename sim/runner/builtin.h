@@ -78,14 +78,21 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
     "an unmodified program is not killed by a signal, and exits with an error only after a " \
     "fault"
 
-extern const struct guest_param output_printed_params[3], output_exclusive_params[3],
-    output_increasing_params[2], output_input_params[1], output_signal_params[2];
+extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
+    output_increasing_params[3], output_finished_params[3], output_pattern_params[2],
+    output_input_params[1], output_signal_params[2];
 enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);
 enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_value *values,
                                       struct guest_answer *answer);
 enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest_value *values,
                                        struct guest_answer *answer);
+enum guest_truth output_ask_finished(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer);
+enum guest_truth output_ask_once(struct guest_run *run, const struct guest_value *values,
+                                 struct guest_answer *answer);
+enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_value *values,
+                                  struct guest_answer *answer);
 enum err output_run_input(struct guest_run *run, const struct guest_call *call);
 enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
 void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set);
@@ -95,12 +102,19 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
     {"printed", output_printed_params, 3,                                                          \
      "a program in {WHO} has printed a line that contains {TEXT}[ since this line was "            \
      "reached{again}]", output_ask_printed},                                                       \
-    {"exclusive", output_exclusive_params, 3,                                                      \
-     "at most one program is between a line with {BEGIN} and a line with {END}[, not counting a "  \
-     "program that is paused or has resumed less than {grace} ago]", output_ask_exclusive},        \
-    {"increasing", output_increasing_params, 2,                                                    \
-     "the numbers that the programs print after {TEXT} never decrease[ and never "                 \
-     "repeat{strictly}]", output_ask_increasing}
+    {"exclusive", output_exclusive_params, 4,                                                      \
+     "at most one program[ of {by}] is between a line with {BEGIN} and a line with {END}[, not "   \
+     "counting a program that is paused or has resumed less than {grace} ago]",                    \
+     output_ask_exclusive},                                                                        \
+    {"increasing", output_increasing_params, 3,                                                    \
+     "the numbers that the programs[ of {by}] print after {TEXT} never decrease[ and never "       \
+     "repeat{strictly}]", output_ask_increasing},                                                  \
+    {"finished", output_finished_params, 3,                                                        \
+     "each id in a line like {BEGIN}[ of {by}] is also in a line like {END}", output_ask_finished},\
+    {"once", output_pattern_params, 2,                                                             \
+     "no id is in two lines like {PATTERN}[ of {by}]", output_ask_once},                           \
+    {"agree", output_pattern_params, 2,                                                            \
+     "all lines like {PATTERN}[ of {by}] have the same value for a key", output_ask_agree}
 #define OUTPUT_VERBS                                                                               \
     {"input", GUEST_ON_CLIENT, false, false, output_input_params, 1,                               \
      "write the line {TEXT} to the standard input of the program", output_run_input},              \
@@ -114,6 +128,10 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
 /* Does the line contain the text? A leading ^ stands for the start of the line. `rest` is set to
  * what follows the text. */
 bool run_line_contains(struct span line, struct span text, struct span *rest);
+/* Append the line with its control characters escaped, and with "..." if it does not fit. */
+void run_put_printable(struct span line, struct text *text);
+/* `put` appends the znodes as JSON for --keep and --check; it returns false if it cannot. */
+void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));
 /* Send SIGTERM to a program. Its exit is then no violation. */
 void guest_terminate(struct guest_run *run, uint32_t process);
 /* End the world without a verdict, because the line that is running cannot work. */

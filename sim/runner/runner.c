@@ -187,6 +187,13 @@ static bool any_failed(const struct run *run, bool of_progress)
     return false;
 }
 
+static bool has_passed(const struct run *run)
+{
+    return !sim_get_finding(run->sim, &(struct sim_finding){0}) && !any_failed(run, false) &&
+           !any_failed(run, true) && run_stuck_line(run) == 0 && run->violation_count == 0 &&
+           !run->failed && !run->endless;
+}
+
 static bool must_have(const struct run *run, const struct run_report *report)
 {
     struct span target = run->scenario->must->target;
@@ -315,6 +322,7 @@ bool run_begin(struct run *run, const struct run_options *options, struct run_re
         run_close(run);
         return false;
     }
+    run_inspect_begin(run);
     run_claim_begin(run);
     run_states_begin(run);
     start_all(run);
@@ -326,6 +334,8 @@ void run_finish(struct run *run, struct run_report *report)
 {
     *report = (struct run_report){.seed = run->options.seed};
     play(run);
+    report->calm_us = run->failed ? 0 : guest_calm_us(&run->face);
+    run_inspect_end(run, has_passed(run));
     run_claim_report(run, &report->claim);
     judge(run, report);
     if (report->result == RUN_NO_PROGRESS && report->claim.made && any_failed(run, true)) {
@@ -341,6 +351,7 @@ void run_finish(struct run *run, struct run_report *report)
     run_workload_summarise(run, &report->workload);
     run_unsupported_report(run, report);
     report_lists(run, report);
+    report->story = run_tell_story(run, report);
 }
 
 /* True if a run leaves nothing behind but its report. */
@@ -348,7 +359,7 @@ static bool is_repeatable(const struct run_options *options)
 {
     return options->tell == NULL && options->trace == SIM_TRACE_NONE && options->history == NULL &&
            options->viewer == NULL && options->journal == NULL && options->unroll == NULL &&
-           options->outside == NULL && !options->record;
+           options->outside == NULL && !options->record && options->keeper == NULL;
 }
 
 static void play_once(struct run *run, const struct run_options *options, bool repeatable,

@@ -10,13 +10,15 @@
 
 #include "sim/guest.h"
 #include "sim/runner/evidence.h"
+#include "sim/runner/story.h"
 #include "sim/runner/workload.h"
 #include "sim/scenario/scenario.h"
 
 #define RUN_LIMIT_US  120000000ull /* time limit for a file without a `run` line */
 #define RUN_SETTLE_US 1000000ull   /* real processes: time for messages in flight */
 #define RUN_NOOPS_MAX 64u
-#define RUN_STATES    32768u /* abstract states are hashed to so many numbers */
+#define RUN_CHECKER   "checker" /* the name of a finding of run_checker (inspect.h) */
+#define RUN_STATES    32768u    /* abstract states are hashed to so many numbers */
 
 /* The codes of the runner's own timeline lines; see docs/formats/run-recording.md. */
 #define RUN_CODE_FAULT     "sim.fault"
@@ -53,6 +55,7 @@ struct run_unroll {
 
 /* An observer of a whole run, such as sim/report/view/. Only `open` is required. */
 struct run;
+struct run_keeper;
 struct run_viewer {
     void *context;
     void (*open)(void *context, struct run *run); /* before the start: add taps here */
@@ -75,6 +78,7 @@ struct run_options {
     struct run_unroll *unroll;   /* NULL: not wanted */
     const struct run_viewer *viewer;   /* NULL: there is none */
     const struct sim_outside *outside; /* if the processes run elsewhere (outside.h); else NULL */
+    const struct run_keeper *keeper;   /* see inspect.h; may be NULL */
     enum sim_trace trace;
     void (*tell)(void *context, const struct run_line *line); /* NULL: no timeline */
     void (*trace_line)(void *context, struct span line);
@@ -243,6 +247,8 @@ struct run_report {
     uint32_t violation_count;
     struct run_ending ending;
     struct evidence evidence;
+    const struct run_story *story; /* NULL unless it has failed */
+    uint64_t calm_us;              /* for how long there had been no fault at the end */
 };
 /* False if the guest has no checks, or if they saw only Byzantine processes. */
 bool run_checks_had_input(const struct guest *guest, const struct run_report *report);
@@ -264,6 +270,12 @@ const char *run_result_word(enum run_result result);
 const char *run_mark_word(enum run_mark mark);
 /* "within 2s expect converged" */
 void run_put_expectation(const struct scn_line *line, struct text *text);
+
+/* Is the condition about what programs print? The second is true for those that hold until a line
+ * violates them, and the third for `finished`. */
+bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition);
+bool run_output_is_lasting(const struct scenario *scenario, const struct scn_condition *condition);
+bool run_output_is_finished(const struct scenario *scenario, const struct scn_condition *condition);
 
 struct run_image;
 /* `scenario` must have no errors and must outlive the run. Returns NULL when out of memory. */
@@ -315,6 +327,8 @@ bool run_has_fired(const struct run *run, uint32_t line_index);
 /* True if a fault of the last run had one of these impacts (sim/world/impact.h), or if the verb or
  * check `word` did something. `word` may be NULL. */
 bool run_has_tested(const struct run *run, uint64_t impacts, const char *word);
+/* True if the action of this line has had an effect in the last run, or its wait has ended. */
+bool run_has_met(const struct run *run, uint32_t line_index);
 /* The checks that the guest has turned off in the last run: bit i stands for guest->checks[i]. */
 uint64_t run_checks_off(const struct run *run);
 

@@ -429,6 +429,9 @@ enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *
     enum sim_crash_kind kind = SIM_KILL;
 
     tell_process(run, process, action);
+    if (run->acting != 0 && run->acting <= run->scenario->line_count) {
+        run_note_fault(run, &run->scenario->lines[run->acting - 1], NULL, process);
+    }
     run_disturb(run);
     run_await(run, action, process, process);
     if (action->fault->fault != SCN_RESTART) {
@@ -626,6 +629,9 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
     if (run_disturbs(action) && (action->fault != NULL || run->scenario->guest->maker != NULL) &&
         run->booted && run->later_count == 0) {
         run_ask_before_fault(run, line);
+    }
+    if (run_disturbs(action) || (action->fault != NULL && scn_repairs(action->fault->fault))) {
+        run_note_action(run, line, where);
     }
     if (action->fault != NULL) {
         run->last_fault = line;

@@ -121,6 +121,7 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
         text_span(&text, why);
     }
     tell_verdict(run, verdict, false);
+    run_inspect_failure(run);
     if (run->options.stop_at_failure) {
         sim_stop(run->sim);
     }

@@ -351,6 +351,7 @@ static void fuzz_crash(struct sim *sim, void *context, uint64_t nth)
     down_us = fuzz_duration(run, SCN_FUZZ_DOWN, nth);
     run_disturb(run);
     run_hit(run, process, power ? "power" : "crash");
+    run_note_fault(run, NULL, power ? "random power loss" : "random crash", process);
     run_tell_fault(run, process, RUN_CODE_FAULT, power ? "kind=crash args=power" : "kind=crash",
                    span_text(power ? "crash power" : "crash"));
     unroll_process(run, "crash ", process, power ? " power" : "", down_us);
@@ -381,6 +382,7 @@ static void fuzz_pause(struct sim *sim, void *context, uint64_t nth)
     }
     run_disturb(run);
     run_hit(run, process, "pause");
+    run_note_fault(run, NULL, "random pause", process);
     run_tell_fault(run, process, RUN_CODE_FAULT, "kind=pause", span_text("pause"));
     unroll_process(run, "pause ", process, "", pause_us);
     sim_pause(sim, process);
@@ -416,6 +418,7 @@ static void fuzz_break(struct sim *sim, void *context, uint64_t nth)
     }
     run_disturb(run);
     run_hit(run, a, "break");
+    run_note_fault(run, NULL, "random break of a connection", a);
     run_tell_fault(run, a, RUN_CODE_FAULT, "kind=break", span_text("loses a connection"));
     unroll_break(run, a, b, kind);
     sim_break(sim, a, b, kind == 0 ? a : (kind == 1 ? b : SIM_ALL));

@@ -42,8 +42,11 @@ void guest_record(struct guest_run *run, struct span lines)
 {
     struct run *whole = run_of(run);
 
-    if (run->recording) {
+    if (whole->options.history != NULL) {
         whole->options.history(whole->options.context, lines);
+    }
+    if (run_is_inspected(whole)) {
+        bytes_raw(&whole->history, lines.at, lines.len);
     }
 }
 

@@ -95,9 +95,9 @@ struct run_output {
     struct output_entry *entries;
     uint32_t count, room;
     struct output_reader *readers;
-    const struct span *unseen; /* the text of the last condition, if no line has contained it */
-    struct span *shown;        /* by process: its last line */
-    uint64_t printed_us;       /* of the line that has made the last `printed` true */
+    const struct output_reader *asked; /* by the last condition */
+    struct span *shown;                /* by process: its last line */
+    uint64_t printed_us;               /* of the line that has made the last `printed` true */
     struct guest_set signalled;
     bool (*epilogue)(struct guest_run *run);
     bool in_epilogue;
@@ -221,6 +221,11 @@ struct run {
     uint64_t *deaf_us;         /* the same for `deaf`, which does not stop a process from sending */
     uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_output output;
+    struct run_fault *faults; /* for the story */
+    uint32_t fault_count, fault_room;
+    struct bytes history; /* only if run_is_inspected */
+    bool (*put_znodes)(struct guest_run *run, struct bytes *out);
+    bool looked;     /* the keeper has */
     uint64_t end_us; /* of the scenario, without an epilogue */
     struct run_record record;
     uint32_t bar_room, arrow_room, tick_room, cut_room;
@@ -518,14 +523,29 @@ void run_evidence_report(const struct run *run, struct run_report *report);
 /* A program has printed a line, ended, paused or resumed. */
 void run_output_add(struct run *run, const struct sim_event *event);
 void run_output_exit(struct run *run, uint32_t process, const struct effect *halt);
-/* Is it `exclusive` or `increasing`? */
-bool run_output_is_lasting(const struct run *run, const struct scn_condition *condition);
+/* Is it a `finished` condition that has just been evaluated without any id? */
+bool run_output_nothing_begun(const struct run *run, const struct scn_condition *condition);
 /* A line about the output does not hold if no program has printed its text. */
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);
 /* The process has exited, and must be started again; run_output_warn_died warns otherwise. */
 void run_note_death(struct run *run, uint32_t process, const struct effect *halt);
 void run_output_warn_died(struct run *run);
+
+/* ---- runner_story.c ---- */
+/* A fault of a line, or one of the `fuzz` line with this word, begins now. */
+void run_note_fault(struct run *run, const struct scn_line *line, const char *word,
+                    uint32_t process);
+void run_note_action(struct run *run, const struct scn_line *line, const struct run_where *where);
+/* NULL unless the run has failed. The world must be open. */
+const struct run_story *run_tell_story(struct run *run, const struct run_report *report);
+
+/* ---- runner_inspect.c ---- */
+bool run_is_inspected(const struct run *run);
+void run_inspect_begin(struct run *run);
+void run_inspect_failure(struct run *run);
+/* After the last event: call the checker if the run has passed so far, and then the keeper. */
+void run_inspect_end(struct run *run, bool passed);
 
 /* ---- runner_unsupported.c ---- */
 /* After the verdict, while the world is open: list what the programs have missed. */

@@ -272,6 +272,7 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
             run_disturb(run);
             run_touch_link(run, event->process, event->peer);
             run_hit(run, event->process, "drop");
+            run_note_fault(run, line, NULL, event->process);
             run_await(run, action, event->process, event->process);
             sim_report_impact(run->sim, SIM_IMPACT_LOST, event->process, event->process);
             run_tell_fault(run, event->process, RUN_CODE_FAULT, "kind=drop",

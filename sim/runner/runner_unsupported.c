@@ -136,6 +136,7 @@ void run_unsupported_blame(struct run *run, const struct run_options *options,
         return;
     }
     report->result = RUN_INVALID;
+    report->story = NULL;
     report->found = true;
     report->finding = (struct sim_finding){.check = MISUSE_PROGRAM,
                                            .at_us = exited ? exit.at_us : report->sim_us,

@@ -68,6 +68,7 @@ static bool set_up_face(struct run *run)
     const struct guest *guest = scenario->guest;
     const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
 
+    bytes_init(&run->history, &run->bump.mem);
     run->options_given = run_get(run, (guest->option_count + 1) * sizeof(*run->options_given));
     run->face = (struct guest_run){
         .sim = run->sim,
@@ -76,7 +77,7 @@ static bool set_up_face(struct run *run)
         .seed = run->options.seed,
         .process_bytes = (uint64_t)scenario->common_args[SCN_CLUSTER_MEMORY].number << 20,
         .telling = run->options.tell != NULL || run->options.record || run->options.viewer != NULL,
-        .recording = run->options.history != NULL,
+        .recording = run->options.history != NULL || run_is_inspected(run),
         .guest = guest,
         .release = scenario->release,
         .elsewhere = run->options.elsewhere,

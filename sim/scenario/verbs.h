@@ -89,6 +89,14 @@ static inline bool scn_breaks(enum scn_fault fault)
     return !scn_repairs(fault) && fault != SCN_BACKUP && fault != SCN_END;
 }
 
+/* Can it make a process lose data that an fsync has confirmed? */
+static inline bool scn_destroys_data(enum scn_fault fault)
+{
+    return fault == SCN_LIE_FSYNC || fault == SCN_FAIL_FSYNC || fault == SCN_WIPE ||
+           fault == SCN_ROT || fault == SCN_MISDIRECT || fault == SCN_BLANK_OUT ||
+           fault == SCN_SHORTEN || fault == SCN_LOSE || fault == SCN_RESTORE;
+}
+
 /* Tables of set-up lines; the order is the order of scn_line.args. */
 enum scn_cluster_param {
     SCN_CLUSTER_START,

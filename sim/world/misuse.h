@@ -13,6 +13,10 @@
 #define MISUSE_RECORDING "recording format"
 /* An unmodified program needs something that the simulator cannot provide. */
 #define MISUSE_PROGRAM "limits of the tracer"
+/* The command of --check has failed. */
+#define MISUSE_CHECKER "--check"
+/* A condition of the file cannot work. */
+#define MISUSE_SCENARIO "scenario"
 /* Not a mistake of the guest, but also no verdict: the world has outgrown its memory. */
 #define MISUSE_MEMORY "memory of the world"
 

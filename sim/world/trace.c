@@ -253,8 +253,12 @@ void sim_trace_effect(struct sim *sim, const struct sim_process *p, const struct
     struct trace_line line;
 
     if (effect->kind == FX_TRACE) {
-        if (p->program == NULL || effect->id != SIM_TRACE_OUTPUT) { /* the timeline has those */
+        if (p->program == NULL || effect->id != SIM_TRACE_OUTPUT) {
             trace_process_event(sim, p, effect);
+        } else if (sim->options.journal != NULL) { /* otherwise the timeline has those */
+            trace_begin(sim, &line, p->index, "prints", SIM_NONE);
+            text_quoted(&line.text, effect->bytes);
+            trace_end(sim, &line);
         }
         return;
     }

@@ -670,6 +670,8 @@ bool sim_is_misuse(const struct sim_finding *finding)
            (strcmp(finding->check, MISUSE_PIPE) == 0 || strcmp(finding->check, MISUSE_GUEST) == 0 ||
             strcmp(finding->check, MISUSE_RECORDING) == 0 ||
             strcmp(finding->check, MISUSE_PROGRAM) == 0 ||
+            strcmp(finding->check, MISUSE_CHECKER) == 0 ||
+            strcmp(finding->check, MISUSE_SCENARIO) == 0 ||
             strcmp(finding->check, MISUSE_MEMORY) == 0);
 }
 

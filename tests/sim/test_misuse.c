@@ -138,7 +138,8 @@ static const struct {
 
 START_TEST(test_a_mistake_is_reported)
 {
-    static const char text[] = "cluster g\nat 1ms pause leader\nat +1us\nwithin 1ms expect ready\n";
+    static const char text[] =
+        "cluster g\nat 1ms pause leader\nat +50ms\nwithin 1ms expect ready\n";
     struct guest guest;
     const struct guest *guests[] = {&guest};
     struct scenario *scenario = NULL;

@@ -256,3 +256,8 @@ struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
         .setup = setup};
     return &kernel->program;
 }
+
+const struct tracer *kernel_tracer(const struct sim_program *program)
+{
+    return ((const struct kernel *)program)->tracer;
+}

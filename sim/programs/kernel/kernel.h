@@ -9,9 +9,13 @@
 
 #include "sim/programs/programs.h"
 
+struct tracer;
+
 /* For programs.make. */
 struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
+/* NULL while the program is down. */
+const struct tracer *kernel_tracer(const struct sim_program *program);
 /* If not NULL, this sees the absolute path of each file of the host that a program may read. */
 extern void (*kernel_reads)(const char *path);
 

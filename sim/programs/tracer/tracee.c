@@ -3,6 +3,7 @@
 #include "sim/programs/tracer/tracer_in.h"
 
 #include "base/ensure.h"
+#include "sim/programs/tracer/core.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -125,6 +126,9 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
             return TRACEE_CALLS;
         }
         stop = status >> 16 == 0 ? tracee_take_signal(tracee, WSTOPSIG(status)) : TRACEE_YIELDS;
+        if (stop == TRACEE_DIES && tracer_dying != NULL) {
+            tracer_dying(tracee->tracer, tracee, WSTOPSIG(status));
+        }
         if (stop == TRACEE_DIES) {
             tracee_resume(tracee, PTRACE_CONT);
         }

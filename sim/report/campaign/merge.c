@@ -5,6 +5,7 @@
 #include "sim/load/release.h"
 #include "sim/report/campaign/summary.h"
 #include "sim/report/evidence.h"
+#include "sim/report/story.h"
 #include "sim/support/release.h"
 
 #include <errno.h>
@@ -50,42 +51,13 @@ static uint64_t take_number(const struct json_value *value)
     return json_number(value, &number) && number > 0 ? (uint64_t)number : 0;
 }
 
-/* Seconds with six decimals, as microseconds. */
-static uint64_t take_seconds(const struct json_value *value)
-{
-    const uint8_t *point = memchr(value->text.at, '.', value->text.len);
-    size_t whole = point == NULL ? value->text.len : (size_t)(point - value->text.at);
-    uint64_t seconds = 0;
-    uint64_t rest = 0;
-
-    (void)text_parse_u64(span_make(value->text.at, whole), &seconds);
-    if (point != NULL) {
-        (void)text_parse_u64(span_make(point + 1, value->text.len - whole - 1), &rest);
-    }
-    return seconds * 1000000 + rest;
-}
-
-static void take_text(const struct json_value *value, char *room, size_t size)
-{
-    struct mem_heap heap;
-    struct bytes text;
-
-    mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&text, &heap.mem);
-    room[0] = 0;
-    if (json_unescape(value->text, &text)) {
-        snprintf(room, size, "%.*s", (int)text.len, (const char *)text.at);
-    }
-    bytes_drop(&text);
-}
-
 static void take_name(const struct json_value *value, struct fuzz_kind *kind)
 {
     char name[FUZZ_NAME_BYTES + sizeof(FUZZ_LOSS_IN_JSON)];
     size_t len = strlen(FUZZ_LOSS_IN_JSON);
     struct text text;
 
-    take_text(value, name, sizeof(name));
+    cli_json_text(value, name, sizeof(name));
     len = strncmp(name, FUZZ_LOSS_IN_JSON, len) == 0 ? len : 0;
     text_init(&text, kind->name, sizeof(kind->name));
     text_str(&text, len > 0 ? FUZZ_LOSS : "");
@@ -105,15 +77,17 @@ static void take_finding(const struct json_value *finding, struct fuzz_kind *kin
         if (span_is(key, "check")) {
             take_name(&value, kind);
         } else if (span_is(key, "only")) {
-            take_text(&value, needs, sizeof(needs));
+            cli_json_text(&value, needs, sizeof(needs));
             (void)fuzz_only_parse(needs, &kind->only);
         } else if (span_is(key, "file")) {
-            take_text(&value, kind->file, sizeof(kind->file));
+            cli_json_text(&value, kind->file, sizeof(kind->file));
         } else if (span_is(key, "needs")) {
-            take_text(&value, needs, sizeof(needs));
+            cli_json_text(&value, needs, sizeof(needs));
             if (strcmp(needs, "?") == 0 || !fuzz_kinds_parse("needs", needs, &kind->needs)) {
                 kind->needs = FUZZ_NEEDS_UNKNOWN;
             }
+        } else if (span_is(key, "story")) {
+            cli_story_read(&value, &kind->story);
         } else if (span_is(key, "seed")) {
             kind->first_seed = take_number(&value);
         } else if (span_is(key, "count")) {
@@ -169,7 +143,7 @@ static bool member_is(const struct json_value *object, const char *name, const c
     const struct json_value value = cli_json_member(object, name);
     char room[FUZZ_WORLD_BYTES];
 
-    take_text(&value, room, sizeof(room));
+    cli_json_text(&value, room, sizeof(room));
     return word != NULL && strcmp(room, word) == 0;
 }
 
@@ -250,7 +224,7 @@ static void take_sometimes(const struct json_value *list, struct fuzz_report *re
         uint64_t bit = cli_json_count(&item, "bit") % 64;
 
         report->seen |= cli_json_count(&item, "seen") > 0 ? 1ull << bit : 0;
-        take_text(&condition, report->unseen[bit], sizeof(report->unseen[bit]));
+        cli_json_text(&condition, report->unseen[bit], sizeof(report->unseen[bit]));
     }
 }
 
@@ -261,7 +235,7 @@ static void take_obligations(const struct json_value *object, struct fuzz_report
     struct json_reader in;
     struct json_value item;
 
-    take_text(&file, report->file, sizeof(report->file));
+    cli_json_text(&file, report->file, sizeof(report->file));
     report->obligations.seed = cli_json_count(object, "seed");
     json_open(&in, &list);
     while (json_next_item(&in, &item)) {
@@ -271,8 +245,8 @@ static void take_obligations(const struct json_value *object, struct fuzz_report
                                   .part = (uint32_t)cli_json_count(&item, "part")};
 
         open.line = open.line == 0 ? RUN_ASKED_ELSEWHERE : open.line;
-        take_text(&code, open.code, sizeof(open.code));
-        take_text(&why, open.why, sizeof(open.why));
+        cli_json_text(&code, open.code, sizeof(open.code));
+        cli_json_text(&why, open.why, sizeof(open.why));
         obligations_add(&report->obligations, &open);
     }
 }
@@ -302,9 +276,9 @@ static void take_member(struct span key, const struct json_value *value, struct 
         }
     }
     if (span_is(key, "sim_seconds")) {
-        report->sim_us = take_seconds(value);
+        report->sim_us = cli_json_seconds(value);
     } else if (span_is(key, "wall_seconds")) {
-        report->wall_us = take_seconds(value);
+        report->wall_us = cli_json_seconds(value);
     } else if (span_is(key, "broken")) {
         report->broken = span_is(value->text, "true");
     } else if (span_is(key, "warned")) {
@@ -322,7 +296,7 @@ static void take_member(struct span key, const struct json_value *value, struct 
     } else if (span_is(key, "timed_out")) {
         report->timed_out = span_is(value->text, "true");
     } else if (span_is(key, "world")) {
-        take_text(value, report->world, sizeof(report->world));
+        cli_json_text(value, report->world, sizeof(report->world));
     } else if (span_is(key, "findings")) {
         take_findings(value, report);
     } else if (span_is(key, "probes")) {
@@ -487,7 +461,7 @@ static bool merge_guest(struct merge *merge, const struct json_value *value)
     uint32_t count;
     const struct guest *const *guests = cli_guests(&count);
 
-    take_text(value, name, sizeof(name));
+    cli_json_text(value, name, sizeof(name));
     if (merge->guest[0] != 0) {
         return strcmp(name, merge->guest) == 0 ||
                merge_complain(merge, "this summary is from a different run: its protocol differs");
@@ -517,7 +491,7 @@ static bool merge_programs(const struct merge *merge, struct span line)
     json_open_line(&in, line);
     while (json_next_member(&in, &key, &value)) {
         if (span_is(key, "programs")) {
-            take_text(&value, tested.options, sizeof(tested.options));
+            cli_json_text(&value, tested.options, sizeof(tested.options));
         } else if (span_is(key, "programs_hash")) {
             (void)text_parse_hex(value.text, &tested.hash);
         }

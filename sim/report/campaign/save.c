@@ -4,12 +4,11 @@
 #include "command/files.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
-#include "sim/programs/programs.h"
 #include "sim/report/campaign/save.h"
 #include "sim/report/campaign/summary.h"
 #include "sim/report/page.h"
 #include "sim/report/shrunk.h"
-#include "sim/search/shrink/shrink.h"
+#include "sim/search/campaign/shrink_watch.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
@@ -19,14 +18,6 @@
 /* save.c - writes random worlds as scenario files, both as generated and shrunk. */
 
 #define PATH_BYTES (PATH_MAX + 128)
-
-static bool shrink_continues(void *context, const struct shrink_state *state)
-{
-    const uint64_t *end_us = context;
-
-    (void)state;
-    return cli_cpu_us() < *end_us && !stop_asked();
-}
 
 /* Characters other than letters and digits become dashes. */
 void fuzz_file_stem(const char *name, char stem[FUZZ_STEM_BYTES])
@@ -55,8 +46,7 @@ static void file_name(const char *directory, struct fuzz_kind *kind)
              (unsigned long long)kind->first_seed);
 }
 
-/* Append the world as it was generated. Returns false if it is invalid, and then sets `note`. */
-static bool put_world(const struct random_ask *ask, struct bytes *out, char *note)
+bool fuzz_put_world(const struct random_ask *ask, struct bytes *out, char *note)
 {
     struct scenario *scenario = fuzz_parse(ask, out, note);
 
@@ -86,7 +76,7 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&world, &heap.mem);
     bytes_init(&text, &heap.mem);
-    good = put_world(ask, &world, note);
+    good = fuzz_put_world(ask, &world, note);
     if (good) {
         snprintf(note, sizeof(note), "# A whole random world: %s %llu\n",
                  ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
@@ -107,18 +97,15 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
 
 enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct fuzz_file *file)
 {
-    uint64_t end_us = cli_cpu_us() + file->shrink_us;
-    struct shrink_options options = {.seed = ask->seed,
-                                     .guards = fuzz_maker()->guards,
-                                     .generated = true,
-                                     .may_continue = shrink_continues,
-                                     .context = &end_us};
+    struct shrink_watch watch;
+    struct shrink_options options = {
+        .seed = ask->seed, .guards = fuzz_maker()->guards, .generated = true};
     struct shrink_report report = {0};
     enum fuzz_written written = FUZZ_NOT_WRITTEN;
     struct scenario *scenario;
     struct mem_heap heap;
     struct bytes text;
-    char how[5300];
+    char how[CLI_TESTED_BYTES + 300];
     char note[FUZZ_NOTE_BYTES];
     char page[PATH_BYTES];
     const struct cli_shrunk shrunk = {
@@ -131,6 +118,7 @@ enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct f
     };
 
     snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
+    shrink_watch_begin(&watch, file->shrink_us, file->jobs, &options);
     options.guests = cli_guests(&options.guest_count);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
@@ -145,6 +133,7 @@ enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct f
     } else if (cli_shrunk_write(&shrunk, &report, bytes_span(&text))) {
         written = report.stopped ? FUZZ_WRITTEN_ROUGH : FUZZ_WRITTEN;
     }
+    shrink_watch_end(&watch);
     scenario_drop(scenario);
     bytes_drop(&text);
     return written;
@@ -165,7 +154,7 @@ static void view_world(const struct random_ask *ask, const char *path)
     bytes_init(&text, &heap.mem);
     page_of(path, "-world.scn", name);
     page_of(path, "-world.html", page);
-    if (put_world(ask, &text, note)) {
+    if (fuzz_put_world(ask, &text, note)) {
         (void)cli_view_text(&(struct cli_page){.path = page}, name, bytes_span(&text), ask->seed);
     }
     bytes_drop(&text);
@@ -219,14 +208,14 @@ enum fuzz_written fuzz_write_apart(const struct random_ask *ask, const struct fu
 
 /* A world that cannot be shrunk is saved whole. */
 void fuzz_save(const struct random_ask *asked, const char *world, const char *directory,
-               struct fuzz_kind *kind)
+               uint32_t jobs, struct fuzz_kind *kind)
 {
     struct random_ask ask = fuzz_only(asked, kind->only);
     const struct fuzz_file file = {.path = kind->file,
                                    .world = world,
                                    .view = kind->view,
                                    .view_world = kind->view,
-                                   .shrink_us = FUZZ_SHRINK_US * (programs.count > 0 ? 5 : 1)};
+                                   .jobs = jobs};
     enum fuzz_written written = FUZZ_NOT_WRITTEN;
 
     ask.seed = kind->first_seed;
@@ -252,7 +241,7 @@ int fuzz_show(const struct random_ask *asked, const char *profile, uint64_t seed
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
     ask.seed = seed;
-    if (!put_world(&ask, &text, note)) {
+    if (!fuzz_put_world(&ask, &text, note)) {
         bytes_drop(&text);
         return fuzz_invalid(&ask, seed, note);
     }

@@ -10,12 +10,13 @@
 /* The name of a finding as the beginning of a file name. */
 void fuzz_file_stem(const char *name, char stem[FUZZ_STEM_BYTES]);
 struct fuzz_file {
-    const char *path;  /* ends in .scn */
-    const char *world; /* the options that generate it */
-    bool view;         /* also write the page of its run, with the ending .html */
-    bool alone;        /* see struct cli_page */
-    bool view_world;   /* also write the page of the world before shrinking */
-    uint64_t shrink_us;
+    const char *path;   /* ends in .scn */
+    const char *world;  /* the options that generate it */
+    bool view;          /* also write the page of its run, with the ending .html */
+    bool alone;         /* see struct cli_page */
+    bool view_world;    /* also write the page of the world before shrinking */
+    uint64_t shrink_us; /* 0: the default budget */
+    uint32_t jobs;
 };
 enum fuzz_written {
     FUZZ_NOT_WRITTEN, /* the reason was printed */
@@ -26,12 +27,14 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
 enum fuzz_written fuzz_write_shrunk(const struct random_ask *ask, const struct fuzz_file *file);
 /* The same in a worker process, since shrinking runs other scenarios, which may end the program. */
 enum fuzz_written fuzz_write_apart(const struct random_ask *ask, const struct fuzz_file *file);
+/* Write the world as it was generated. Returns false if it is invalid, and then sets `note`. */
+bool fuzz_put_world(const struct random_ask *ask, struct bytes *out, char *note);
 /* Print the world of a seed, and return the exit code. */
 int fuzz_show(const struct random_ask *ask, const char *profile, uint64_t seed);
 /* Shrink the first world of a kind and write it into `directory`. On failure it prints the reason
  * and sets kind->file to "". `world` is the options that generate it. */
 struct fuzz_kind;
 void fuzz_save(const struct random_ask *ask, const char *world, const char *directory,
-               struct fuzz_kind *kind);
+               uint32_t jobs, struct fuzz_kind *kind);
 
 #endif

@@ -6,8 +6,10 @@
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
+#include "sim/programs/programs.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
+#include "sim/report/story.h"
 #include "sim/report/warnings.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
@@ -16,6 +18,8 @@
 
 /* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
 #define WORLDS_ENOUGH 10000u
+
+#define COMMAND_BYTES (CLI_TESTED_BYTES + FUZZ_AGAIN_BYTES + 400)
 
 #define COUNT(report, kind) ((unsigned long long)evidence_all(&(report)->evidence, EVIDENCE_##kind))
 
@@ -70,6 +74,47 @@ void fuzz_options_again(const char *world, uint32_t only, char *room)
 {
     snprintf(room, FUZZ_AGAIN_BYTES, "%s%s%s", world, only == FUZZ_ROW_SEVERAL ? "" : " --only ",
              fuzz_only_name(only));
+}
+
+/* Empty if there is no such command. */
+static void put_timeline(const struct fuzz_report *report, const struct fuzz_kind *kind,
+                         struct text *command)
+{
+    unsigned long long seed = kind->first_seed;
+    char world[FUZZ_AGAIN_BYTES];
+
+    fuzz_options_again(report->world, kind->only, world);
+    if (kind->file[0] != 0) {
+        text_format(command, "%s ", cli_again("run"));
+        cli_shell_word(command, kind->file);
+    } else if (!report->guided) {
+        text_format(command, "%s %s --seeds %llu..%llu --timeline", cli_again("fuzz"), world, seed,
+                    seed);
+    }
+}
+
+void fuzz_kind_print(FILE *out, const struct fuzz_report *report, const struct fuzz_kind *kind)
+{
+    char room[COMMAND_BYTES];
+    struct text command;
+
+    if (kind->result != RUN_GOOD) {
+        cli_story_print(out, &kind->story, CLI_STORY_ALL);
+    }
+    if (kind->needs != FUZZ_NEEDS_UNKNOWN && !report->guided) {
+        fprintf(out, "  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");
+        fuzz_kinds_print(out, kind->needs, " ");
+        fputc('\n', out);
+    }
+    if (kind->file[0] != 0) {
+        fprintf(out, "  saved: %s%s\n", kind->file,
+                kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
+    }
+    text_init(&command, room, sizeof(room));
+    put_timeline(report, kind, &command);
+    if (command.len > 0) {
+        fprintf(out, "  timeline: %s\n", room);
+    }
 }
 
 struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
@@ -132,10 +177,9 @@ static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind 
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
     }
-    if (kind->file[0] != 0) {
-        fprintf(out, "saved: %s\n", kind->file);
-    }
-    junit_case(kind->name, (int)kind->result, kind->name, 0);
+    fuzz_kind_print(out, report, kind);
+    junit_case(kind->name, (int)kind->result,
+               kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
 
 int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int error)
@@ -227,7 +271,8 @@ static void print_probes(const struct fuzz_report *report, bool probes)
     struct fuzz_coverage coverage = fuzz_coverage(report->probes);
     bool enough = report->worlds >= WORLDS_ENOUGH && strcmp(report->world, "--profile all") == 0;
 
-    if (coverage.wanted == 0) {
+    /* The probes are about the servers, which a test of an application takes for granted. */
+    if (coverage.wanted == 0 || (!probes && programs_have(PROGRAM_APPLICATION))) {
         return;
     }
     printf("%u of %u probes reached", coverage.reached, coverage.wanted);
@@ -255,6 +300,9 @@ static void print_kinds(const struct fuzz_report *report, bool losses)
         printf("%8llu  %s (first: seed %llu)\n          %s %s --seeds %llu..%llu %s\n",
                (unsigned long long)kind->count, kind->name, seed, cli_again("fuzz"), world, seed,
                seed, kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
+        if (!kind->told && !losses && kind->story.what[0] != 0) {
+            fuzz_kind_print(stdout, report, kind);
+        }
     }
 }
 
@@ -299,8 +347,12 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
 
 /* ---- JSON ---- */
 
-static void json_failure(struct json *json, const struct fuzz_kind *kind)
+static void json_failure(struct json *json, const struct fuzz_report *report,
+                         const struct fuzz_kind *kind)
 {
+    char room[COMMAND_BYTES];
+    struct text command;
+
     json_put_map(json, NULL);
     json_put_str(json, "kind",
                  kind->result == RUN_DEFECT      ? "defect"
@@ -318,6 +370,10 @@ static void json_failure(struct json *json, const struct fuzz_kind *kind)
     fuzz_kinds_print(stdout, kind->needs, ",");
     json_string_end(json);
     json_put_str(json, "file", kind->file);
+    cli_story_json(json, &kind->story);
+    text_init(&command, room, sizeof(room));
+    put_timeline(report, kind, &command);
+    json_put_str(json, "timeline", room);
     json_map_end(json);
 }
 
@@ -393,7 +449,7 @@ void fuzz_report_json(const struct fuzz_report *report)
     json_put_u64(&json, "events_per_second", report->events * 1000 / (report->wall_us / 1000 + 1));
     json_put_list(&json, "findings");
     for (uint32_t i = 0; i < report->kind_count; i++) {
-        json_failure(&json, &report->kinds[i]);
+        json_failure(&json, report, &report->kinds[i]);
     }
     json_list_end(&json);
     fuzz_probes_json(&json, report->probes);

@@ -21,6 +21,8 @@ struct fuzz_kind {
     bool rough;      /* shrinking was stopped early */
     bool view;       /* also write a page of its run */
     bool died;       /* see struct fuzz_outcome */
+    bool told;       /* its story has been printed */
+    struct run_story story;
 };
 
 struct fuzz_report {
@@ -69,6 +71,9 @@ void fuzz_probes_json(struct json *json, const fuzz_probes *probes);
 void fuzz_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `room` has FUZZ_AGAIN_BYTES. */
 void fuzz_options_again(const char *world, uint32_t only, char *room);
+
+/* Print the story of the first world of a kind, and the command that shows its timeline. */
+void fuzz_kind_print(FILE *out, const struct fuzz_report *report, const struct fuzz_kind *kind);
 
 /* The kind with that name, a new one with count 0 if necessary; NULL when there are too many. */
 struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name);

@@ -203,6 +203,7 @@ static void put_data(struct plot *plot)
 static void choose_part(struct plot *plot)
 {
     const struct run_found *found = &plot->found;
+    const struct run_story *story = plot->report->story;
     uint64_t period_us = found->to_us - found->from_us;
     uint64_t after_us = (period_us > PLOT_BEFORE_US ? period_us : PLOT_BEFORE_US) / 8;
     uint64_t before_us =
@@ -213,6 +214,15 @@ static void choose_part(struct plot *plot)
     if (found->check != NULL && plot->to_us > PLOT_LONG_US) {
         plot->from_us = found->from_us > before_us ? found->from_us - before_us : 0;
         plot->to_us = found->to_us + after_us < plot->to_us ? found->to_us + after_us : plot->to_us;
+    }
+    /* An expectation can fail long after its cause. */
+    for (uint32_t i = story == NULL ? 0 : story->fault_count; i-- > 0;) {
+        uint64_t at_us = story->faults[i].at_us;
+
+        if (at_us < plot->from_us && (found->line != 0 || story->line_count > 0) &&
+            story->fault_count - i <= 3) {
+            plot->from_us = at_us > plot->to_us / 20 ? at_us - plot->to_us / 20 : 0;
+        }
     }
 }
 

@@ -409,3 +409,8 @@ bool run_has_tested(const struct run *run, uint64_t impacts, const char *word)
     }
     return (run->obligations.tested & impacts) != 0;
 }
+
+bool run_has_met(const struct run *run, uint32_t line_index)
+{
+    return run_is_met(run, line_index + 1, 0);
+}

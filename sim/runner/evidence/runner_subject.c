@@ -113,12 +113,15 @@ static const char *find_lack(struct run *run, const struct scn_line *line)
                    : "the server was down, so the condition could not be true";
     }
     if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
-        run_output_is_lasting(run, condition)) {
+        run_output_is_lasting(run->scenario, condition)) {
         return "this condition holds until it fails, so `within` does not wait; use `always`";
     }
     if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
         asks_output(run, condition) && run->output.printed_us < run->obligations.fault_us) {
         return "the text was last printed before a fault; add `again` to wait for a new line";
+    }
+    if (run_output_nothing_begun(run, condition)) {
+        return "no program had printed a line that begins an id; check the first pattern";
     }
     if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN)) {
         return "no program has sent or received the name in this condition; check its spelling";

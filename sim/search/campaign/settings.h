@@ -21,7 +21,7 @@ struct fuzz_settings {
     uint64_t first, last, findings, budget_us, jobs;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct fuzz_shard shard;
-    bool seeds_given, view, plain, print, probes, json, quiet, merge, strict, guided;
+    bool seeds_given, view, plain, print, timeline, probes, json, quiet, merge, strict, guided;
     char **files; /* of --merge */
     uint32_t file_count;
 };

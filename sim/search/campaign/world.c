@@ -187,6 +187,13 @@ static uint64_t cost_of(const struct sim_counts *counts)
     return 300 + counts->events + counts->message_bytes / 1000;
 }
 
+/* Such a warning says that one world judged nothing, which another world can make up for. */
+static bool is_about_idleness(const struct run_noop *noop)
+{
+    return noop->warning &&
+           (strcmp(noop->code, "check-off") == 0 || strcmp(noop->code, "one-sided") == 0);
+}
+
 static void take_report(const struct scenario *scenario, const struct run_report *report,
                         struct fuzz_outcome *outcome)
 {
@@ -203,7 +210,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
     take_properties(report, outcome);
     take_byzantine(report, outcome);
     for (uint32_t i = 0; i < report->noop_count && outcome->note[0] == 0; i++) {
-        if (report->noops[i].warning) {
+        if (report->noops[i].warning && !is_about_idleness(&report->noops[i])) {
             note_line(outcome->note, scenario->text, report->noops[i].line, report->noops[i].why);
         }
     }
@@ -215,6 +222,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
     }
     if (report->result != RUN_GOOD) {
         outcome->lost = report->lost;
+        outcome->story = report->story == NULL ? outcome->story : *report->story;
         text_init(&name, outcome->name, sizeof(outcome->name));
         text_str(&name, report->lost ? FUZZ_LOSS : "");
         shrink_name(scenario, report, &name);
@@ -233,6 +241,18 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
         return;
     }
     obligations_take(obligations, ask->seed, report);
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+        struct obligation idle = {.line = noop->origin == 0 ? RUN_ASKED_ELSEWHERE : noop->origin};
+
+        if (is_about_idleness(noop)) {
+            idle.part =
+                (uint32_t)hash_bytes(span_make(noop->why, strcspn(noop->why, ":")), 0) | 1u << 31;
+            snprintf(idle.code, sizeof(idle.code), "%s", noop->code);
+            snprintf(idle.why, sizeof(idle.why), "%s", noop->why);
+            obligations_add(obligations, &idle);
+        }
+    }
     if (purpose->missing != NULL && !run_has_tested(run, purpose->impacts, purpose->word)) {
         snprintf(open.why, sizeof(open.why),
                  "the profile %s tested nothing, because %s; run more worlds, or choose faults "
@@ -396,6 +416,7 @@ bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_o
         outcome->result = RUN_DEFECT;
         outcome->lost = false;
         outcome->harm = RUN_HARM_NONE;
+        outcome->story.what[0] = 0;
         outcome->evidence.counts[EVIDENCE_CUT_SHORT].all = 0;
         snprintf(outcome->name, sizeof(outcome->name), NOT_THE_SAME);
     }

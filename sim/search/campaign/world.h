@@ -58,6 +58,7 @@ struct fuzz_outcome {
     uint32_t only;     /* FUZZ_ROW_SEVERAL, unless this is the finding of one of the trials */
     uint8_t effects[FUZZ_ROWS]; /* enum fuzz_effect */
     struct evidence evidence;
+    struct run_story story;
     struct obligations obligations; /* of a world that has passed */
 };
 static inline bool fuzz_was(const struct fuzz_outcome *outcome, enum evidence_kind kind)

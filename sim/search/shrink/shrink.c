@@ -7,7 +7,10 @@
 
 #include <inttypes.h>
 
-/* A run with unmodified programs takes seconds, so only the cheap passes are worth their time. */
+#define CALM_US  10000000u /* see shrink.at_end */
+#define SLACK_US 3000000u  /* a slow candidate may fail so much later than the text */
+
+/* A run with unmodified programs takes seconds. */
 static bool is_costly(void)
 {
     return programs.count > 0;
@@ -30,7 +33,7 @@ static struct scenario *parse(struct shrink *shrink, struct span bytes)
     return NULL;
 }
 
-static bool may_run(struct shrink *shrink)
+bool shrink_may_run(struct shrink *shrink)
 {
     struct shrink_state state = {.runs = shrink->report->runs, .lines = shrink->text.count};
 
@@ -62,6 +65,9 @@ struct measured {
     uint32_t misuses;
     bool by_check; /* a check, an assertion or a defect ended it */
     bool missed;   /* something that it waited for did not happen */
+    bool at_end;   /* see struct shrink */
+    uint64_t calm_us;
+    bool idle[SHRINK_IDLE_LINES];
 };
 
 /* The number of actions about which the guest has warned, such as `forgive` of a running server. */
@@ -111,6 +117,35 @@ static bool fits(const struct shrink *shrink, const struct shrink_size *size)
            (size->lines <= shrink->original.lines && size->events <= shrink->original.events);
 }
 
+static bool fails_at_end(const struct run_report *report)
+{
+    for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
+        if (report->verdicts[i].mark == RUN_FAILED) {
+            return report->verdicts[i].line->kind == SCN_FINALLY && is_costly();
+        }
+    }
+    return report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
+}
+
+/* The actions without an effect, and the expectations that did not lead to the failure. */
+static void find_idle(const struct run *run, const struct run_report *report, bool *idle)
+{
+    const struct scenario *scenario = run_scenario(run);
+
+    for (uint32_t i = 0; i < scenario->line_count && i < SHRINK_IDLE_LINES; i++) {
+        idle[i] = scenario->lines[i].kind >= SCN_AT && !run_has_met(run, i);
+    }
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        const struct run_verdict *verdict = &report->verdicts[i];
+
+        if (verdict->line->number <= SHRINK_IDLE_LINES) {
+            idle[verdict->line->number - 1] = verdict->line->kind == SCN_WITHIN
+                                                  ? verdict->mark == RUN_UNREACHED
+                                                  : verdict->mark != RUN_FAILED;
+        }
+    }
+}
+
 /* Run the scenario as a standalone file would be run, with the seed that it names, if any. */
 static void play(struct shrink *shrink, const struct scenario *scenario,
                  struct shrink_signature *signature, struct measured *into, uint64_t limit_us)
@@ -131,7 +166,12 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
     shrink_describe(&report, signature, shrink->report);
     if (into != NULL) {
         measure(scenario, &report, into);
-        into->by_check = report.found || report.result == RUN_DEFECT;
+        into->at_end = fails_at_end(&report);
+        into->calm_us = report.calm_us < CALM_US ? report.calm_us : CALM_US;
+        into->by_check = (report.found && !into->at_end) || report.result == RUN_DEFECT;
+        if (is_costly()) {
+            find_idle(run, &report, into->idle);
+        }
         into->missed = !into->by_check && shrink_is_missed(&report);
     }
     run_drop(run);
@@ -230,51 +270,78 @@ static bool is_same_protocol(const struct shrink *shrink, const struct scenario 
            (scenario->guest->variant == NULL || scenario->cluster != NULL);
 }
 
+/* A run that lasts longer than this is rejected, so it need not finish. */
+static uint64_t limit_us(const struct shrink *shrink)
+{
+    if (!is_costly()) {
+        return shrink->original.sim_us;
+    }
+    return (shrink->until_us < shrink->original.sim_us ? shrink->until_us
+                                                       : shrink->original.sim_us) +
+           (shrink->control ? CALM_US : SLACK_US);
+}
+
 /* `exact`: the run must also be identical. */
-static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool exact)
+bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool exact,
+                  struct shrink_trial *trial)
 {
     struct shrink_report *report = shrink->report;
-    struct shrink_report before = *report;
-    uint64_t until_us = shrink->until_us;
+    const struct shrink_report before = *report;
+    const uint64_t until_us = shrink->until_us;
+    const uint64_t longest_us = limit_us(shrink);
+    struct scenario *scenario = parse(shrink, join(shrink, text));
     struct shrink_signature signature;
     struct measured measured = {0};
-    struct scenario *scenario;
-    bool same;
-
-    if (!may_run(shrink)) {
-        return false;
-    }
-    before.runs = report->runs;
-    scenario = parse(shrink, join(shrink, text));
-    if (scenario == NULL) {
-        return false;
-    }
     /* If more lines do nothing, for example because their client was removed, it fails for another
      * reason. */
-    same = warnings_of(scenario) <= shrink->warnings && (shrink->spins || !may_spin(scenario)) &&
-           is_same_protocol(shrink, scenario);
+    bool same = scenario != NULL && warnings_of(scenario) <= shrink->warnings &&
+                (shrink->spins || !may_spin(scenario)) && is_same_protocol(shrink, scenario);
+
     if (same) {
-        /* A run that lasts longer than the original is rejected below, so it need not finish. */
-        play(shrink, scenario, &signature, &measured, shrink->original.sim_us + 1);
+        play(shrink, scenario, &signature, &measured, longest_us + 1);
         same = shrink_same(&signature, &shrink->signature) &&
                (!exact || report->fingerprint == before.fingerprint) &&
-               (!shrink->frozen || shrink->until_us == until_us);
+               (!shrink->frozen || shrink->until_us == until_us) &&
+               (!shrink->at_end || measured.calm_us >= shrink->calm_us);
     }
     if (same) {
         measured.by_check = measured.by_check || is_costly();
         measure_whole(shrink, scenario, &measured);
         same = measured.misuses <= shrink->misuses &&
-               measured.size.sim_us <= shrink->original.sim_us &&
+               (is_costly() ? shrink->until_us : measured.size.sim_us) <= longest_us &&
                (!shrink->must_fit || fits(shrink, &measured.size));
     }
     same = same && shrink_controls_pass(shrink, scenario, text);
     scenario_drop(scenario);
-    if (!same) {
-        *report = before;
-        shrink->until_us = until_us;
+    trial->report = *report;
+    trial->size = measured.size;
+    trial->until_us = shrink->until_us;
+    memcpy(trial->idle, measured.idle, sizeof(trial->idle));
+    *report = before;
+    shrink->until_us = until_us;
+    return same;
+}
+
+void shrink_adopt(struct shrink *shrink, const struct shrink_text *text,
+                  const struct shrink_trial *trial)
+{
+    const uint64_t runs = shrink->report->runs;
+
+    *shrink->report = trial->report;
+    shrink->report->runs = runs;
+    shrink->until_us = trial->until_us;
+    memcpy(shrink->idle, trial->idle, sizeof(shrink->idle));
+    keep(shrink, text, &trial->size);
+}
+
+static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool exact)
+{
+    struct shrink_trial trial;
+
+    if (!shrink_may_run(shrink) || !shrink_judge(shrink, text, exact, &trial)) {
         return false;
     }
-    keep(shrink, text, &measured.size);
+    shrink_adopt(shrink, text, &trial);
     return true;
 }
 
@@ -445,7 +512,7 @@ static void drawn_drop(struct drawn *drawn)
 static bool without_seed(struct shrink *shrink, struct drawn *drawn, struct span bare,
                          struct span faults, uint32_t attempts)
 {
-    bool spread = drawn->scenario->fuzz->args[SCN_FUZZ_DELAY].given && !is_costly();
+    bool spread = drawn->scenario->fuzz->args[SCN_FUZZ_DELAY].given;
 
     for (uint64_t attempt = 0; attempt <= (spread ? attempts : 0); attempt++) {
         bytes_clear(&drawn->links);
@@ -504,9 +571,6 @@ static void reduce(struct shrink *shrink)
     while (smaller && hash_bytes(text, 0) != before && !shrink->stop && !shrink->memory_failed) {
         before = hash_bytes(text, 0);
         smaller = shrink_lines(shrink);
-        if (is_costly()) {
-            return;
-        }
         smaller = shrink_words(shrink) || smaller;
         smaller = shrink_numbers(shrink) || smaller;
         smaller = shrink_gaps(shrink) || smaller;
@@ -537,6 +601,21 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
     drawn_drop(&drawn);
 }
 
+/* The faults of a `fuzz` line can only be removed one by one after they have become lines. */
+static void unroll_faults(struct shrink *shrink, struct scenario *scenario, struct span bare)
+{
+    const struct scn_arg *args = scenario->fuzz == NULL ? NULL : scenario->fuzz->args;
+    struct drawn drawn;
+
+    if (args != NULL && (args[SCN_FUZZ_CRASH].given || args[SCN_FUZZ_CUT].given ||
+                         args[SCN_FUZZ_PAUSE].given || args[SCN_FUZZ_BREAK].given)) {
+        if (drawn_begin(shrink, scenario, &drawn)) {
+            (void)with_parameters(shrink, &drawn, bare);
+        }
+        drawn_drop(&drawn);
+    }
+}
+
 /* Run the given file to see how it fails; false if it does not. */
 static bool first_play(struct shrink *shrink, const struct scenario *scenario)
 {
@@ -548,12 +627,18 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     if (!shrink->report->fails) {
         return false;
     }
-    measure_whole(shrink, scenario, &measured);
+    if (!is_costly()) {
+        measure_whole(shrink, scenario, &measured);
+    }
+    shrink->at_end = measured.at_end;
+    shrink->calm_us = measured.calm_us;
+    memcpy(shrink->idle, measured.idle, sizeof(shrink->idle));
     shrink->original = measured.size;
     shrink->misuses = measured.misuses;
     keep(shrink, &shrink->text, &measured.size);
     shrink_controls_choose(shrink, scenario,
-                           measured.by_check || (is_costly() && !measured.missed));
+                           measured.by_check ||
+                               (is_costly() && !measured.missed && !measured.at_end));
     shrink->report->frozen = measured.missed && !shrink->control && !shrink->planted;
     return true;
 }
@@ -609,6 +694,9 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
     shrink->spins = may_spin(scenario);
     if (first_play(shrink, scenario) && shrink->report->frozen) {
         reduce_frozen(shrink, scenario);
+    } else if (shrink->report->fails && is_costly()) {
+        unroll_faults(shrink, scenario, bytes_span(bare));
+        shrink_slow(shrink);
     } else if (shrink->report->fails) {
         if (shrink->seed != 0) {
             reduce_drawn(shrink, scenario, bytes_span(bare));

@@ -20,6 +20,13 @@ struct shrink_state {
     uint32_t lines; /* of the smallest file so far */
 };
 
+struct shrink_tasks {
+    uint32_t count;
+    size_t slot_bytes;
+    void *context;
+    bool (*work)(void *context, uint32_t task, void *slot);
+};
+
 struct shrink_options {
     uint64_t seed; /* 0: the file fails without one */
     const struct guest *const *guests;
@@ -29,6 +36,10 @@ struct shrink_options {
     bool generated; /* the scenario is a random world, so it should pass without its faults */
     /* Called before each run; false: stop with the result so far. May be NULL. */
     bool (*may_continue)(void *context, const struct shrink_state *state);
+    /* Call `work` for the tasks 0 to count - 1, possibly in other
+     * processes. Return the lowest task for which it is true, with its slot in `slot`, or `count`.
+     * If this is NULL, the tasks run one after another. */
+    uint32_t (*first)(void *context, const struct shrink_tasks *tasks, void *slot);
     void *context;
 };
 

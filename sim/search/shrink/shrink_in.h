@@ -30,6 +30,16 @@ struct shrink_size {
     uint64_t sim_us, events;
 };
 
+#define SHRINK_IDLE_LINES 512u /* later lines never count as idle */
+
+/* What the run of a candidate has shown. */
+struct shrink_trial {
+    struct shrink_report report;
+    struct shrink_size size;
+    uint64_t until_us;
+    bool idle[SHRINK_IDLE_LINES]; /* the line has done nothing */
+};
+
 struct shrink {
     const struct shrink_options *options;
     struct shrink_report *report;
@@ -57,6 +67,11 @@ struct shrink {
     bool control;  /* candidates must not fail without their faults */
     bool planted;  /* candidates must pass without their planted bugs */
     bool frozen;   /* candidates must have the same run */
+    /* It failed because something had not happened at the end. A candidate that ends soon after a
+     * fault would do so too, so it must be as long without faults, up to a limit. */
+    bool at_end;
+    uint64_t calm_us;
+    bool idle[SHRINK_IDLE_LINES]; /* of `text` */
     bool stop;
     bool memory_failed;
 };
@@ -83,8 +98,15 @@ struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text
 /* Run the candidate `text`. If it fails in the same way, make it the current text and return
  * true. */
 bool shrink_try(struct shrink *shrink, const struct shrink_text *text);
-/* The same for a candidate from which only lines without effect were removed: its run must be
- * identical. */
+/* The two halves of shrink_try. The first changes nothing that later candidates depend on. */
+bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool exact,
+                  struct shrink_trial *trial);
+void shrink_adopt(struct shrink *shrink, const struct shrink_text *text,
+                  const struct shrink_trial *trial);
+/* Count one more run; false if the shrinker must stop. */
+bool shrink_may_run(struct shrink *shrink);
+/* Like shrink_try, for a candidate from which only lines without effect were removed: its run must
+ * be identical. */
 bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text);
 /* Try the text with `line` in place of line `at`. */
 bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line);
@@ -103,6 +125,10 @@ bool shrink_lines(struct shrink *shrink);
 bool shrink_words(struct shrink *shrink);
 bool shrink_numbers(struct shrink *shrink);
 bool shrink_gaps(struct shrink *shrink);
+/* shrink_slow.c: the only pass for worlds with programs. */
+void shrink_slow(struct shrink *shrink);
+/* "run 500ms": a round time after the failure. */
+struct span shrink_run_line(struct shrink *shrink);
 /* Replace lines that only prolong the run with a single `run` line. */
 void shrink_end(struct shrink *shrink);
 /* Sort lines that begin at a given time by that time, where this changes nothing. */

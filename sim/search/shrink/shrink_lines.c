@@ -168,8 +168,7 @@ bool shrink_lines(struct shrink *shrink)
     return any;
 }
 
-/* "run 500ms": a round time after the failure. */
-static struct span run_line(struct shrink *shrink)
+struct span shrink_run_line(struct shrink *shrink)
 {
     static const uint8_t steps[] = {1, 2, 5};
     uint64_t power = 1;
@@ -197,7 +196,7 @@ void shrink_end(struct shrink *shrink)
         return;
     }
     memcpy(lines, shrink->text.lines, before * sizeof(*lines));
-    lines[before] = run_line(shrink);
+    lines[before] = shrink_run_line(shrink);
     if (lines[before].at == NULL || !shrink_try(shrink, &longer)) {
         return;
     }

@@ -2,6 +2,8 @@
 
 /* shrink_name.c - names the way in which a run failed, so that two failures can be compared. */
 
+#define DIGITS "0123456789"
+
 /* The words of the event, without the deadline and the count, which the shrinker may change. */
 static void put_event(const struct scn_line *line, struct text *name)
 {
@@ -16,9 +18,27 @@ static void put_event(const struct scn_line *line, struct text *name)
     }
 }
 
+/* One checker may test several properties. The words with digits are its ids and counts. */
+static void put_complaint(const char *why, struct text *name)
+{
+    text_str(name, RUN_CHECKER ":");
+    while (*why != 0) {
+        size_t len = strcspn(why, " ");
+
+        if (strcspn(why, DIGITS) >= len && len > 0) {
+            text_format(name, " %.*s", (int)len, why);
+        }
+        why += len + strspn(why + len, " ");
+    }
+}
+
 void shrink_name(const struct scenario *scenario, const struct run_report *report,
                  struct text *name)
 {
+    if (report->found && strcmp(report->finding.check, RUN_CHECKER) == 0) {
+        put_complaint(report->finding.why, name);
+        return;
+    }
     if (report->found) {
         text_str(name, report->finding.assertion ? report->finding.why : report->finding.check);
         return;
@@ -88,8 +108,6 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
     }
 }
 
-#define DIGITS "0123456789"
-
 /* The length of the text up to the end of its first ":LINE: "; 0 if it has none. */
 static size_t location_end(const char *words)
 {
@@ -145,7 +163,8 @@ void shrink_describe(const struct run_report *report, const struct shrink_signat
     struct text text;
 
     text_init(&text, into->what, sizeof(into->what));
-    text_str(&text, signature->words);
+    text_str(&text, report->found && !report->finding.assertion ? report->finding.check
+                                                                : signature->words);
     if (report->found && !report->finding.assertion) {
         text_str(&text, ": ");
         text_str(&text, report->finding.why);

@@ -141,6 +141,11 @@ static void say(struct timeline *timeline, enum guest_level level)
         text_quoted(&values, effect->bytes);
         text_char(&values, '"');
     }
+    /* The author of an application needs to know only which servers serve. */
+    if (timeline->zk->programs.has_client && !timeline->zk->programs.has_server &&
+        (effect->id == TRACE_LOOKING || effect->id == TRACE_VOTE || effect->id == TRACE_ELECTED)) {
+        level = GUEST_SAY_DETAIL;
+    }
     guest_say_line(timeline->zk->run,
                    &(struct guest_line){level, timeline->process, events[effect->id].code,
                                         values.at, span_make(timeline->room, timeline->text.len)});

@@ -581,6 +581,7 @@ static void begin(struct guest_run *run)
 {
     zk_programs_begin(run->state);
     zk_replay_begin(run);
+    guest_set_znodes(run, zk_put_znodes);
 }
 
 /* ---- states ---- */

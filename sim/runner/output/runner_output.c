@@ -1,5 +1,5 @@
 /* runner_output.c - keeps the lines that unmodified programs print, and judges them. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/output/output.h"
 
 #include "base/array.h"
 #include "sim/programs/programs.h"
@@ -11,38 +11,7 @@
 #define SHOWN_BYTES      300u
 #define EPILOGUE_STEP_US 1000u
 
-/* A line, or a change in the life of a program. */
-struct output_entry {
-    enum sim_at at; /* SIM_AT_TRACE for a line */
-    uint32_t process;
-    uint64_t at_us;
-    struct span text;
-};
-
 #define FRACTION_ONE 1000000000000000000 /* 18 decimals; further ones are ignored */
-struct output_number {
-    int64_t whole, fraction; /* both have its sign */
-    struct span text;
-};
-
-/* What one condition has concluded from the entries before `cursor`. */
-struct output_reader {
-    struct output_reader *next;
-    void (*take)(struct run *run, struct output_reader *reader, const struct output_entry *entry);
-    struct span begin, end;
-    int64_t option; /* the grace time or -1; whether the increase is strict */
-    uint32_t cursor;
-    uint32_t numbers;   /* that `increasing` has read */
-    struct span partly; /* a line of which it has read only a part of the number */
-    bool seen;          /* a line has contained `begin` */
-    char why[200];      /* of the first violation; empty if there is none */
-    struct output_number highest;
-    uint32_t highest_by;
-    struct {
-        bool matched; /* it has printed `begin`; for `exclusive`, and no `end` since */
-        uint64_t matched_us, counts_us;
-    } processes[];
-};
 
 /* ---- the log ---- */
 
@@ -81,31 +50,61 @@ static bool is_alike(struct span one, struct span other)
     }
 }
 
+void run_put_printable(struct span line, struct text *text)
+{
+    while (line.len > 0 && text->len + 8 < text->room) {
+        size_t size = text_utf8_size(line);
+        bool control = size == 0 || line.at[0] < ' ' || line.at[0] == 0x7f ||
+                       (line.at[0] == 0xc2 && line.at[1] < 0xa0);
+
+        size = control ? 1 : size;
+        (control ? text_quoted : text_span)(text, span_make(line.at, size));
+        line = span_make(line.at + size, line.len - size);
+    }
+    text_str(text, line.len > 0 ? "..." : "");
+}
+
 /* The log of a server and the rounds of a loop would hide the rest of the timeline. */
 static void tell_line(struct run *run, uint32_t process, struct span line, bool message)
 {
     struct span *shown = &run->output.shown[process];
     bool detail =
         message || !run->process_client[process] || line.len == 0 || is_alike(line, *shown);
-    char room[SHOWN_BYTES];
+    size_t size = run->options.trace == SIM_TRACE_FULL ? 4 * line.len + SHOWN_BYTES : SHOWN_BYTES;
+    struct mem_heap heap;
     struct text text;
+    char *room;
 
     *shown = line;
-    text_init(&text, room, sizeof(room));
-    text_str(&text, "prints: ");
-    while (line.len > 0 && text.len + 8 < sizeof(room)) {
-        size_t size = text_utf8_size(line);
-        bool control = size == 0 || line.at[0] < ' ' || line.at[0] == 0x7f ||
-                       (line.at[0] == 0xc2 && line.at[1] < 0xa0);
-
-        size = control ? 1 : size;
-        (control ? text_quoted : text_span)(&text, span_make(line.at, size));
-        line = span_make(line.at + size, line.len - size);
+    mem_heap_init(&heap, UINT64_MAX);
+    room = mem_get(&heap.mem, size);
+    if (room != NULL) {
+        text_init(&text, room, size);
+        text_str(&text, "prints: ");
+        run_put_printable(line, &text);
+        guest_say_line(&run->face,
+                       &(struct guest_line){detail ? GUEST_SAY_DETAIL : GUEST_SAY_CLIENT, process,
+                                            RUN_CODE_OUTPUT, NULL, span_make(room, text.len)});
+        mem_put(&heap.mem, room, size);
     }
-    text_str(&text, line.len > 0 ? "..." : "");
-    guest_say_line(&run->face,
-                   &(struct guest_line){detail ? GUEST_SAY_DETAIL : GUEST_SAY_CLIENT, process,
-                                        RUN_CODE_OUTPUT, NULL, span_make(room, text.len)});
+}
+
+static bool has_patterns(const struct guest_condition *condition)
+{
+    return condition->ask == output_ask_finished || condition->ask == output_ask_once ||
+           condition->ask == output_ask_agree;
+}
+
+bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition)
+{
+    const struct guest_condition *found =
+        condition->words.len > 0 && condition->kind == SCN_IF_GUEST
+            ? &scenario->guest->conditions[condition->index]
+            : NULL;
+
+    return found != NULL &&
+           (found->ask == output_ask_printed || found->ask == output_ask_exclusive ||
+            found->ask == output_ask_increasing || has_patterns(found));
 }
 
 /* Does a condition or an event of the file look for a text in this line? */
@@ -116,20 +115,20 @@ static bool is_checked(const struct scenario *scenario, struct span printed)
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
         const struct guest_condition *condition =
-            line->condition.words.len > 0 && line->condition.kind == SCN_IF_GUEST
+            run_reads_output(scenario, &line->condition)
                 ? &scenario->guest->conditions[line->condition.index]
                 : NULL;
-        bool of_output = condition != NULL && (condition->ask == output_ask_printed ||
-                                               condition->ask == output_ask_exclusive ||
-                                               condition->ask == output_ask_increasing);
 
         if (line->pattern != NULL && line->pattern->prints &&
             run_line_contains(printed, line->pattern->printed, &rest)) {
             return true;
         }
-        for (uint32_t k = 0; of_output && k < condition->param_count; k++) {
+        for (uint32_t k = 0; condition != NULL && k < condition->param_count; k++) {
+            const struct span text = line->condition.args[k].text;
+
             if (condition->params[k].kind == GUEST_TEXT &&
-                run_line_contains(printed, line->condition.args[k].text, &rest)) {
+                (has_patterns(condition) ? output_matches(printed, text)
+                                         : run_line_contains(printed, text, &rest))) {
                 return true;
             }
         }
@@ -140,7 +139,7 @@ static bool is_checked(const struct scenario *scenario, struct span printed)
 void run_output_add(struct run *run, const struct sim_event *event)
 {
     struct run_output *output = &run->output;
-    struct output_entry entry = {event->at, event->process, event->now_us, {0}};
+    struct output_entry entry = {event->at, event->process, event->now_us, {0}, false};
 
     if (output->shown == NULL) {
         output->shown = run_get(run, run->process_count * sizeof(*output->shown));
@@ -152,13 +151,14 @@ void run_output_add(struct run *run, const struct sim_event *event)
     }
     if (event->at == SIM_AT_TRACE) {
         entry.text = bump_copy(&run->bump, event->effect->bytes);
+        entry.message = event->effect->b != 0;
         run_count(run, EVIDENCE_OBSERVED);
         if (!guest_set_has(&run->obligations.programs, entry.process) &&
             is_checked(run->scenario, entry.text)) {
             run_program_works(run, entry.process);
         }
         if (run->face.telling) {
-            tell_line(run, event->process, entry.text, event->effect->b != 0);
+            tell_line(run, event->process, entry.text, entry.message);
         }
     }
     output->entries[output->count++] = entry;
@@ -167,17 +167,26 @@ void run_output_add(struct run *run, const struct sim_event *event)
 static void reader_update(struct run *run, struct output_reader *reader)
 {
     for (; reader->cursor < run->output.count; reader->cursor++) {
-        reader->take(run, reader, &run->output.entries[reader->cursor]);
+        const struct output_entry *entry = &run->output.entries[reader->cursor];
+
+        if (!guest_set_has(&reader->others, entry->process)) {
+            reader->take(run, reader, entry);
+        }
     }
 }
 
-/* The reader with the same arguments as `like`, up to date; NULL when out of memory. */
-static struct output_reader *reader_find(struct run *run, const struct output_reader *like)
+struct output_reader *output_reader_find(struct run *run, const struct output_reader *like,
+                                         const struct guest_value *by)
 {
     struct output_reader *reader = run->output.readers;
+    struct guest_set others = {0};
 
+    for (uint32_t i = 0; by != NULL && by->given && i < ARRAY_COUNT(others.bits); i++) {
+        others.bits[i] = ~by->set.bits[i];
+    }
     while (reader != NULL &&
            (reader->take != like->take || reader->option != like->option ||
+            memcmp(&reader->others, &others, sizeof(others)) != 0 ||
             !span_equal(reader->begin, like->begin) || !span_equal(reader->end, like->end))) {
         reader = reader->next;
     }
@@ -187,13 +196,15 @@ static struct output_reader *reader_find(struct run *run, const struct output_re
             return NULL;
         }
         *reader = *like;
+        reader->others = others;
+        map_init(&reader->ids, &run->bump.mem, 0);
         reader->begin = bump_copy(&run->bump, like->begin);
         reader->end = bump_copy(&run->bump, like->end);
         reader->next = run->output.readers;
         run->output.readers = reader;
     }
     reader_update(run, reader);
-    run->output.unseen = reader->seen ? NULL : &reader->begin;
+    run->output.asked = reader;
     return reader;
 }
 
@@ -202,7 +213,7 @@ static bool has_text(const struct output_entry *entry, struct span text, struct 
     return entry->at == SIM_AT_TRACE && run_line_contains(entry->text, text, rest);
 }
 
-static enum guest_truth reader_truth(const struct output_reader *reader,
+enum guest_truth output_reader_truth(const struct output_reader *reader,
                                      struct guest_answer *answer)
 {
     if (reader == NULL || reader->why[0] == 0) {
@@ -252,12 +263,11 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
                                     struct guest_answer *answer)
 {
     struct run *whole = (struct run *)(void *)run;
-    const struct output_reader *reader =
-        reader_find(whole, &(struct output_reader){.take = take_printed, .begin = values[1].text});
+    const struct output_reader *reader = output_reader_find(
+        whole, &(struct output_reader){.take = take_printed, .begin = values[1].text}, NULL);
     const struct guest_set *who = &values[0].set;
     uint64_t from_us = values[2].given ? reached_us(whole) + 1 : 0;
 
-    whole->output.unseen = NULL;
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (reader != NULL && reader->processes[p].matched &&
             reader->processes[p].matched_us >= from_us) {
@@ -274,13 +284,14 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
 
 /* ---- exclusive ---- */
 
-const struct guest_param output_exclusive_params[3] = {
+const struct guest_param output_exclusive_params[4] = {
     {.name = "BEGIN", .kind = GUEST_TEXT},
     {.name = "END", .kind = GUEST_TEXT},
     {.name = "grace",
      .kind = GUEST_TIME,
      .flags = GUEST_KEYED,
      .help = "a paused program does not count, nor for this long after it resumes"},
+    OUTPUT_BY_PARAM,
 };
 
 static void check_overlap(struct run *run, struct output_reader *reader, uint64_t now_us)
@@ -332,16 +343,18 @@ enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_
                                       struct guest_answer *answer)
 {
     struct run *whole = (struct run *)(void *)run;
-    struct output_reader *reader = reader_find(
-        whole, &(struct output_reader){.take = take_exclusive,
-                                       .begin = values[0].text,
-                                       .end = values[1].text,
-                                       .option = values[2].given ? values[2].number : -1});
+    struct output_reader *reader = output_reader_find(
+        whole,
+        &(struct output_reader){.take = take_exclusive,
+                                .begin = values[0].text,
+                                .end = values[1].text,
+                                .option = values[2].given ? values[2].number : -1},
+        &values[3]);
 
     if (reader != NULL) {
         check_overlap(whole, reader, sim_now(run->sim));
     }
-    return reader_truth(reader, answer);
+    return output_reader_truth(reader, answer);
 }
 
 void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set)
@@ -361,9 +374,10 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
 
 /* ---- increasing ---- */
 
-const struct guest_param output_increasing_params[2] = {
+const struct guest_param output_increasing_params[3] = {
     {.name = "TEXT", .kind = GUEST_TEXT},
     {.name = "strictly", .kind = GUEST_FLAG, .help = "a number must not repeat either"},
+    OUTPUT_BY_PARAM,
 };
 
 /* Read the decimals at `len`, if there are any, and return the offset after them. */
@@ -466,7 +480,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
     } else {
         reader->highest = number;
         reader->highest_by = entry->process;
-        reader->numbers++;
+        reader->compared++;
         reader->partly = number_goes_on(&number, entry->text) ? entry->text : reader->partly;
     }
     reader->seen = true;
@@ -478,28 +492,39 @@ enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest
     const struct output_reader like = {
         .take = take_increasing, .begin = values[0].text, .option = values[1].given};
 
-    return reader_truth(reader_find((struct run *)(void *)run, &like), answer);
+    return output_reader_truth(output_reader_find((struct run *)(void *)run, &like, &values[2]),
+                               answer);
 }
 
-bool run_output_is_lasting(const struct run *run, const struct scn_condition *condition)
+bool run_output_is_lasting(const struct scenario *scenario, const struct scn_condition *condition)
 {
-    const struct guest_condition *all = run->scenario->guest->conditions;
+    const struct guest_condition *all = scenario->guest->conditions;
 
-    return condition->kind == SCN_IF_GUEST && (all[condition->index].ask == output_ask_exclusive ||
-                                               all[condition->index].ask == output_ask_increasing);
+    return run_reads_output(scenario, condition) &&
+           all[condition->index].ask != output_ask_printed &&
+           all[condition->index].ask != output_ask_finished;
 }
 
-/* NULL unless the condition is `increasing`. */
-static const struct output_reader *numbers_of(const struct run *run,
-                                              const struct scn_condition *condition)
+static void warn_few(struct run *run, const struct scn_line *line,
+                     const struct output_reader *reader)
 {
-    for (const struct output_reader *it = run->output.readers; it != NULL; it = it->next) {
-        if (it->take == take_increasing && span_equal(it->begin, condition->args[0].text) &&
-            run->scenario->guest->conditions[condition->index].ask == output_ask_increasing) {
-            return it;
-        }
+    const struct guest_condition *condition =
+        &run->scenario->guest->conditions[line->condition.index];
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    if (condition->ask == output_ask_agree && reader->compared == 0) {
+        run_noop_text(run, line, "no-subject", "no key was printed twice, so nothing could differ");
+    } else if (condition->ask == output_ask_increasing && reader->compared < 2) {
+        run_noop_text(run, line, "no-subject",
+                      "only one number was printed, so it could not decrease");
+    } else if (reader->partly.len > 0) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "only the first digits of a number were compared; print it in decimal "
+                       "without separators, or after 0x: ");
+        text_quoted(&why, reader->partly);
+        run_warn(run, line, "partly-read", room);
     }
-    return NULL;
 }
 
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
@@ -510,29 +535,35 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
     struct text why;
     uint32_t process;
 
-    if (verdict->mark != RUN_HELD || !run_output_is_lasting(run, condition)) {
+    if (verdict->mark != RUN_HELD || !run_output_is_lasting(run->scenario, condition)) {
         return;
     }
     text_init(&why, room, sizeof(room));
+    run->output.asked = NULL;
     (void)run_ask(run, verdict->line, &process, &why);
-    reader = numbers_of(run, condition);
-    if (run->output.unseen != NULL) {
+    reader = run->output.asked;
+    if (reader != NULL && reader->seen) {
+        warn_few(run, verdict->line, reader);
+    } else if (reader != NULL) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "no program has printed a line that contains \"");
-        text_quoted(&why, *run->output.unseen);
+        text_quoted(&why, reader->begin);
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
         run_noop_text(run, verdict->line, "not-printed", room);
-    } else if (reader != NULL && reader->numbers < 2) {
-        run_noop_text(run, verdict->line, "no-subject",
-                      "only one number was printed, so it could not decrease");
-    } else if (reader != NULL && reader->partly.len > 0) {
-        text_init(&why, room, sizeof(room));
-        text_str(&why, "only the first digits of a number were compared; print it in decimal "
-                       "without separators, or after 0x: ");
-        text_quoted(&why, reader->partly);
-        run_warn(run, verdict->line, "partly-read", room);
     }
+}
+
+bool run_output_nothing_begun(const struct run *run, const struct scn_condition *condition)
+{
+    return run_output_is_finished(run->scenario, condition) &&
+           (run->output.asked == NULL || !run->output.asked->seen);
+}
+
+bool run_output_is_finished(const struct scenario *scenario, const struct scn_condition *condition)
+{
+    return run_reads_output(scenario, condition) &&
+           scenario->guest->conditions[condition->index].ask == output_ask_finished;
 }
 
 /* ---- input and signals ---- */

@@ -1,0 +1,102 @@
+/* sim_run_keep.c - the options --keep and --core of `sim run`. */
+#include "sim/cmd/sim_run.h"
+
+#include "command/command.h"
+#include "command/files.h"
+#include "sim/inspect/folder.h"
+#include "sim/load/host.h"
+#include "sim/programs/programs.h"
+
+#include <dirent.h>
+#include <string.h>
+
+bool sim_keep_parse_core(const char *value, struct sim_keep *keep)
+{
+    int64_t time_us = 0;
+
+    keep->cores = true;
+    keep->core_us = UINT64_MAX;
+    if (strcmp(value, "failure") == 0) {
+        return true;
+    }
+    if (!scn_read_time(span_text(value), false, &time_us)) {
+        fprintf(cli_message(),
+                "--core: expected `failure` or a time such as 1500ms, found \"%s\"\n", value);
+        return false;
+    }
+    keep->core_us = (uint64_t)time_us;
+    return true;
+}
+
+static bool is_empty(const char *path)
+{
+    DIR *folder = opendir(path);
+    uint32_t count = 0;
+
+    while (folder != NULL && count <= 2 && readdir(folder) != NULL) {
+        count++;
+    }
+    if (folder != NULL) {
+        closedir(folder);
+    }
+    return count <= 2;
+}
+
+bool sim_keep_ready(const struct sim_keep *keep)
+{
+    if (keep->cores && (keep->folder == NULL || programs.count == 0)) {
+        cli_error("--core", "this option requires a --program, and --keep DIR for the core files");
+        return false;
+    }
+    if (keep->folder != NULL && !is_empty(keep->folder)) {
+        cli_error(keep->folder, "this folder is not empty; remove it, or give --keep another one");
+        return false;
+    }
+    return keep->folder == NULL || cli_can_fill(keep->folder);
+}
+
+static void begin(void *context, struct run *run)
+{
+    const struct sim_keep *keep = context;
+
+    if (keep->cores) {
+        cli_host.programs->cores_begin(run, keep->folder);
+    }
+}
+
+static void look(void *context, struct run *run)
+{
+    (void)context;
+    (void)run;
+    cli_host.programs->cores_write();
+}
+
+static void end(void *context, struct run *run)
+{
+    struct sim_keep *keep = context;
+    int cores = keep->cores ? cli_host.programs->cores_end() : 1;
+    char room[600];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (!folder_write(run, keep->folder, &why)) {
+        cli_error("--keep", room);
+    }
+    if (cores == 0) {
+        cli_error("--core",
+                  keep->core_us == UINT64_MAX
+                      ? "no core file was written, because nothing failed while a program ran"
+                      : "no core file was written, because no program ran at that time");
+    }
+    keep->failed = why.len > 0 || cores < 0;
+}
+
+const struct run_keeper *sim_keep_follow(struct sim_keep *keep)
+{
+    keep->keeper = (struct run_keeper){.context = keep,
+                                       .look_us = keep->cores ? keep->core_us : UINT64_MAX,
+                                       .look = keep->cores ? look : NULL,
+                                       .begin = begin,
+                                       .end = end};
+    return keep->folder == NULL ? NULL : &keep->keeper;
+}

@@ -1,0 +1,155 @@
+#include "sim/inspect/folder.h"
+
+#include "base/mem.h"
+#include "sim/world/program.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+struct folder {
+    struct run *run;
+    const char *root;
+    char path[PATH_MAX]; /* of the last file */
+    int error;           /* the first errno */
+};
+
+/* Create the folders on the way to the file, and open it unless its name ends with a slash. */
+static FILE *create(struct folder *folder, const char *prefix, struct span name)
+{
+    FILE *file = NULL;
+    size_t len;
+
+    if (folder->error != 0) {
+        return NULL;
+    }
+    len = (size_t)snprintf(folder->path, PATH_MAX, "%s/%s%.*s", folder->root, prefix, (int)name.len,
+                           (const char *)name.at);
+    if (len >= PATH_MAX || strstr(folder->path + strlen(folder->root), "/../") != NULL) {
+        folder->error = ENAMETOOLONG;
+        return NULL;
+    }
+    for (size_t at = strlen(folder->root) + 1; at < len; at++) {
+        if (folder->path[at] == '/') {
+            folder->path[at] = 0;
+            (void)mkdir(folder->path, 0777);
+            folder->path[at] = '/';
+        }
+    }
+    if (folder->path[len - 1] != '/') {
+        file = fopen(folder->path, "wxe");
+        folder->error = file == NULL ? errno : 0;
+    }
+    return file;
+}
+
+static void finish(struct folder *folder, FILE *file)
+{
+    bool failed = file != NULL && ferror(file) != 0;
+
+    if (file != NULL && (fclose(file) != 0 || failed)) {
+        folder->error = errno == 0 ? EIO : errno;
+    }
+}
+
+/* Zeros follow the bytes up to `length`. */
+static void write_file(struct folder *folder, const char *prefix, struct span name,
+                       struct span bytes, uint64_t length)
+{
+    FILE *file = create(folder, prefix, name);
+
+    if (file != NULL && bytes.len > 0) {
+        fwrite(bytes.at, 1, bytes.len, file);
+    }
+    if (file != NULL && length > bytes.len && ftruncate(fileno(file), (off_t)length) != 0) {
+        folder->error = errno;
+    }
+    finish(folder, file);
+}
+
+/* The lines of one program, or with SIM_NONE those of all, each after its time and program. */
+static void write_output(struct folder *folder, const char *name, uint32_t process)
+{
+    FILE *file = create(folder, process == SIM_NONE ? "" : "output/", span_text(name));
+    struct run_printed line;
+
+    for (uint32_t cursor = 0; file != NULL && run_next_printed(folder->run, &cursor, &line);) {
+        if (process == SIM_NONE) {
+            fprintf(file, "%llu.%06llu %s ", (unsigned long long)(line.at_us / 1000000),
+                    (unsigned long long)(line.at_us % 1000000),
+                    run_process_name(folder->run, line.process));
+        } else if (process != line.process) {
+            continue;
+        }
+        if (line.text.len > 0) {
+            fwrite(line.text.at, 1, line.text.len, file);
+        }
+        fputc('\n', file);
+    }
+    finish(folder, file);
+}
+
+static void write_program(struct folder *folder, uint32_t process)
+{
+    static const char *const endings[] = {
+        [DIR_DATA] = "", [DIR_LOG] = ".log", [DIR_CONF] = ".conf"};
+    struct sim *sim = run_face(folder->run)->sim;
+    const char *name = run_process_name(folder->run, process);
+    struct file_view view;
+    char path[64];
+
+    snprintf(path, sizeof(path), "%s.log", name);
+    write_output(folder, path, process);
+    snprintf(path, sizeof(path), "files/%s/", name);
+    write_file(folder, path, span_text(""), (struct span){0}, 0);
+    for (uint32_t i = 0; sim_file_at(sim, process, i, &view); i++) {
+        snprintf(path, sizeof(path), "files/%s%s/", name, endings[view.dir]);
+        write_file(folder, path, view.name, view.bytes,
+                   sim_file_get_status(sim, process, view.dir, view.name).length);
+    }
+}
+
+static void write_processes(struct folder *folder)
+{
+    const struct guest_run *face = run_face(folder->run);
+    FILE *file = create(folder, "", span_text("processes.txt"));
+
+    for (uint32_t p = 0; file != NULL && p < run_process_count(folder->run); p++) {
+        fprintf(file, "%s %s %s %s\n", run_process_name(folder->run, p),
+                run_process_is_client(folder->run, p) ? "client" : "server",
+                sim_is_up(face->sim, p) ? "up" : "down",
+                guest_set_has(&face->liars, p) ? "faulty" : "honest");
+    }
+    finish(folder, file);
+}
+
+bool folder_write(struct run *run, const char *root, struct text *why)
+{
+    struct folder folder = {.run = run, .root = root};
+    struct mem_heap heap;
+    struct bytes znodes;
+
+    write_output(&folder, "output.log", SIM_NONE);
+    write_processes(&folder);
+    for (uint32_t p = 0; p < run_process_count(run); p++) {
+        if (sim_is_program(run_face(run)->sim, p)) {
+            write_program(&folder, p);
+        }
+    }
+    write_file(&folder, "", span_text("history.jsonl"), run_history(run), 0);
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&znodes, &heap.mem);
+    if (run_put_znodes(run, &znodes)) {
+        write_file(&folder, "", span_text("znodes.json"), bytes_span(&znodes), 0);
+    }
+    folder.error = znodes.failed ? ENOMEM : folder.error;
+    bytes_drop(&znodes);
+    if (folder.error != 0) {
+        text_quoted(why, span_text(folder.path));
+        text_format(why, ": %s", strerror(folder.error));
+    }
+    return folder.error == 0;
+}

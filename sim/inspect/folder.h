@@ -1,0 +1,11 @@
+/* folder.h - writes what a world has left behind into a folder, for --keep and --check. */
+#ifndef SIM_INSPECT_FOLDER_H
+#define SIM_INSPECT_FOLDER_H
+
+#include "sim/runner/inspect.h"
+
+/* `folder` exists and is empty; docs/findings.md lists its files. On failure, returns false and
+ * sets `why`. */
+bool folder_write(struct run *run, const char *folder, struct text *why);
+
+#endif

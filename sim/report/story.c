@@ -1,0 +1,127 @@
+#include "sim/report/story.h"
+
+#include "sim/report/evidence.h"
+
+#include <string.h>
+
+typedef unsigned long long llu;
+
+static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t count)
+{
+    int width = 2;
+
+    for (uint32_t i = 0; i < count; i++) {
+        width = (int)strlen(lines[i].process) > width ? (int)strlen(lines[i].process) : width;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        fprintf(out, "  %4llu.%06llu  %-*s  %s\n", (llu)(lines[i].at_us / 1000000),
+                (llu)(lines[i].at_us % 1000000), width,
+                lines[i].process[0] == 0 ? "--" : lines[i].process, lines[i].text);
+    }
+}
+
+void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
+{
+    if (story == NULL || story->what[0] == 0) {
+        return;
+    }
+    if ((parts & CLI_STORY_WHAT) != 0) {
+        fprintf(out, "  at %llu.%06llu: %s\n", (llu)(story->at_us / 1000000),
+                (llu)(story->at_us % 1000000), story->what);
+    }
+    if ((parts & CLI_STORY_FAULTS) != 0) {
+        fprintf(out, "  faults before it:%s", story->fault_count == 0 ? " none" : "");
+        if (story->earlier_faults > 0) {
+            fprintf(out, " %u, of which the last are", story->earlier_faults + story->fault_count);
+        }
+        fputc('\n', out);
+        print_lines(out, story->faults, story->fault_count);
+    }
+    if (story->line_count > 0) {
+        fputs("  last output:\n", out);
+        print_lines(out, story->lines, story->line_count);
+    }
+    if (story->blame[0] != 0) {
+        fprintf(out, "  blame: the %s\n",
+                strcmp(story->blame, "clients") == 0 ? "client program" : story->blame);
+    }
+    if (story->advice[0] != 0) {
+        fprintf(out, "  note: %s\n", story->advice);
+    }
+}
+
+static void json_lines(struct json *json, const char *key, const struct run_story_line *lines,
+                       uint32_t count)
+{
+    json_put_list(json, key);
+    for (uint32_t i = 0; i < count; i++) {
+        json_put_map(json, NULL);
+        json_put_seconds(json, "at", lines[i].at_us);
+        json_put_str(json, "process", lines[i].process);
+        json_put_str(json, "text", lines[i].text);
+        json_map_end(json);
+    }
+    json_list_end(json);
+}
+
+void cli_story_json(struct json *json, const struct run_story *story)
+{
+    if (story == NULL || story->what[0] == 0) {
+        return;
+    }
+    json_put_map(json, "story");
+    json_put_str(json, "what", story->what);
+    json_put_seconds(json, "at", story->at_us);
+    json_put_str(json, "blame", story->blame);
+    json_put_str(json, "note", story->advice);
+    json_put_u64(json, "earlier_faults", story->earlier_faults);
+    json_lines(json, "faults", story->faults, story->fault_count);
+    json_lines(json, "output", story->lines, story->line_count);
+    json_map_end(json);
+}
+
+/* A summary may come from anywhere, so its control characters do not reach the terminal. */
+static void read_text(const struct json_value *object, const char *key, char *room, size_t size)
+{
+    const struct json_value value = cli_json_member(object, key);
+
+    cli_json_text(&value, room, size);
+    for (char *at = room; *at != 0; at++) {
+        *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
+    }
+}
+
+static uint64_t read_time(const struct json_value *object)
+{
+    const struct json_value value = cli_json_member(object, "at");
+
+    return cli_json_seconds(&value);
+}
+
+static uint32_t read_lines(const struct json_value *object, const char *key,
+                           struct run_story_line *lines)
+{
+    const struct json_value list = cli_json_member(object, key);
+    struct json_reader in;
+    struct json_value item;
+    uint32_t count = 0;
+
+    json_open(&in, &list);
+    for (; count < RUN_STORY_LINES && list.text.len > 0 && json_next_item(&in, &item); count++) {
+        lines[count].at_us = read_time(&item);
+        read_text(&item, "process", lines[count].process, sizeof(lines[count].process));
+        read_text(&item, "text", lines[count].text, sizeof(lines[count].text));
+    }
+    return count;
+}
+
+void cli_story_read(const struct json_value *object, struct run_story *story)
+{
+    read_text(object, "what", story->what, sizeof(story->what));
+    story->at_us = read_time(object);
+    read_text(object, "blame", story->blame, sizeof(story->blame));
+    read_text(object, "note", story->advice, sizeof(story->advice));
+    story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");
+    story->fault_count = read_lines(object, "faults", story->faults);
+    story->line_count = read_lines(object, "output", story->lines);
+}

@@ -1,0 +1,21 @@
+/* story.h - prints the story of a finding as text and as JSON, and reads it back. */
+#ifndef SIM_REPORT_STORY_H
+#define SIM_REPORT_STORY_H
+
+#include "base/json.h"
+#include "sim/runner/story.h"
+
+#include <stdio.h>
+
+enum cli_story_part {
+    CLI_STORY_WHAT = 1,
+    CLI_STORY_FAULTS = 2,
+    CLI_STORY_REST = 4, /* the output of the programs, and the blame */
+    CLI_STORY_ALL = 7
+};
+/* These two do nothing if `story` is NULL or empty. */
+void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts);
+void cli_story_json(struct json *json, const struct run_story *story); /* the member "story" */
+void cli_story_read(const struct json_value *object, struct run_story *story);
+
+#endif

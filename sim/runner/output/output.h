@@ -1,0 +1,62 @@
+/* output.h - the log of what unmodified programs print, and the conditions that read it. */
+#ifndef SIM_RUNNER_OUTPUT_OUTPUT_H
+#define SIM_RUNNER_OUTPUT_OUTPUT_H
+
+#include "base/map.h"
+#include "sim/runner/runner_in.h"
+
+/* A line, or a change in the life of a program. */
+struct output_entry {
+    enum sim_at at; /* SIM_AT_TRACE for a line */
+    uint32_t process;
+    uint64_t at_us;
+    struct span text;
+    bool message; /* the line is a request or a reply, not a part of the program's log */
+};
+
+struct output_number {
+    int64_t whole, fraction; /* both have its sign */
+    struct span text;
+};
+
+/* What one condition has concluded from the entries before `cursor`. */
+struct output_reader {
+    struct output_reader *next;
+    void (*take)(struct run *run, struct output_reader *reader, const struct output_entry *entry);
+    struct span begin, end;
+    int64_t option;          /* the grace time or -1; whether the increase is strict */
+    struct guest_set others; /* the programs whose lines do not count */
+    uint32_t cursor;
+    uint32_t compared; /* the numbers that `increasing` has read, or the repeated keys of `agree` */
+    struct span partly; /* a line of which `increasing` has read only a part of the number */
+    bool seen;          /* a line has contained `begin` */
+    char why[200];      /* of the first violation; empty if there is none */
+    struct output_number highest;
+    uint32_t highest_by;
+    struct map ids;                    /* of struct output_id, by the hash of the id or key */
+    struct output_id *oldest, *newest; /* the list of begun ids, from the first unfinished one on */
+    uint32_t unfinished;
+    struct {
+        bool matched; /* it has printed `begin`; for `exclusive`, and no `end` since */
+        uint64_t matched_us, counts_us;
+    } processes[];
+};
+
+#define OUTPUT_BY_PARAM                                         \
+    {                                                           \
+        .name = "by", .kind = GUEST_ROLE, .flags = GUEST_KEYED, \
+        .help = "only these programs count"                     \
+    }
+
+/* The reader with the same arguments as `like`, up to date; NULL when out of memory. `by` is the
+ * condition's option by=, or NULL. */
+struct output_reader *output_reader_find(struct run *run, const struct output_reader *like,
+                                         const struct guest_value *by);
+enum guest_truth output_reader_truth(const struct output_reader *reader,
+                                     struct guest_answer *answer);
+
+/* ---- runner_ids.c ---- */
+/* Does the line match a pattern of `finished`, `once` or `agree`? */
+bool output_matches(struct span line, struct span pattern);
+
+#endif

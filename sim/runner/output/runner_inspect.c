@@ -1,0 +1,96 @@
+/* runner_inspect.c - calls the checker and the keeper of a run; see inspect.h. */
+#include "sim/runner/inspect.h"
+
+#include "sim/runner/builtin.h"
+#include "sim/runner/output/output.h"
+#include "sim/world/misuse.h"
+
+enum run_result (*run_checker)(struct run *run, struct text *why);
+
+bool run_is_inspected(const struct run *run)
+{
+    return run_checker != NULL || run->options.keeper != NULL;
+}
+
+static void look(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+
+    (void)sim;
+    (void)argument;
+    if (!run->looked && run->options.keeper->look != NULL) {
+        run->looked = true;
+        run->options.keeper->look(run->options.keeper->context, run);
+    }
+}
+
+void run_inspect_begin(struct run *run)
+{
+    const struct run_keeper *keeper = run->options.keeper;
+
+    if (keeper != NULL) {
+        keeper->begin(keeper->context, run);
+        if (keeper->look_us != UINT64_MAX) {
+            sim_schedule(run->sim, keeper->look_us, look, run, 0);
+        }
+    }
+}
+
+void run_inspect_failure(struct run *run)
+{
+    if (run->options.keeper != NULL && run->options.keeper->look_us == UINT64_MAX) {
+        look(run->sim, run, 0);
+    }
+}
+
+void run_inspect_end(struct run *run, bool passed)
+{
+    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    enum run_result result = RUN_GOOD;
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (passed && run_checker != NULL && !run->options.without_faults && !run->interrupted) {
+        run_count(run, EVIDENCE_EVALUATIONS);
+        result = run_checker(run, &why);
+    }
+    if (result == RUN_VIOLATED) {
+        sim_fail(run->sim, RUN_CHECKER, span_make(room, why.len));
+    } else if (result != RUN_GOOD && !run->interrupted) {
+        sim_misuse(run->sim, SIM_NONE, MISUSE_CHECKER, span_make(room, why.len));
+    }
+    if (!passed || result == RUN_VIOLATED) {
+        run_inspect_failure(run);
+    }
+    if (run->options.keeper != NULL) {
+        run->options.keeper->end(run->options.keeper->context, run);
+    }
+}
+
+bool run_next_printed(const struct run *run, uint32_t *cursor, struct run_printed *line)
+{
+    while (*cursor < run->output.count) {
+        const struct output_entry *entry = &run->output.entries[(*cursor)++];
+
+        if (entry->at == SIM_AT_TRACE) {
+            *line = (struct run_printed){entry->at_us, entry->process, entry->text};
+            return true;
+        }
+    }
+    return false;
+}
+
+struct span run_history(const struct run *run)
+{
+    return bytes_span(&run->history);
+}
+
+void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out))
+{
+    ((struct run *)(void *)run)->put_znodes = put;
+}
+
+bool run_put_znodes(struct run *run, struct bytes *out)
+{
+    return run->put_znodes != NULL && run->put_znodes(&run->face, out);
+}

@@ -1,0 +1,317 @@
+/* shrink_slow.c - shrinks a world in which each run takes seconds.
+ *
+ * It removes what the run shows to be idle in one step, then tries a few large cuts, and then gives
+ * each remaining group of faults a single chance to go. It keeps the lines that nearly every
+ * failure needs without a trial. Of the candidates of a step, the first that fails is taken,
+ * however many run at once. */
+#include "sim/search/shrink/shrink_in.h"
+
+#include "sim/scenario/verbs.h"
+
+#define UNITS_MAX 64u /* the bits of a cut; further units stay */
+
+/* A set-up line, or a sequence from an absolute `at` line on. */
+struct unit {
+    uint32_t from, count;
+    uint64_t at_us;
+    uint64_t outage_us; /* how long it takes a process or a link out of service */
+    bool breaks;        /* it has a fault */
+    bool acts;          /* it has a verb of the guest */
+};
+struct step {
+    struct shrink *shrink;
+    struct unit units[UNITS_MAX]; /* the faults by time, then the set-up lines */
+    uint32_t fault_count, count;
+    uint64_t cuts[UNITS_MAX]; /* the candidates: bit i removes units[i] */
+    uint32_t cut_count;
+};
+
+static bool is_timed(const struct scn_line *line)
+{
+    return line->kind == SCN_ACTION || (line->kind >= SCN_AT && line->kind <= SCN_WITHIN);
+}
+
+/* The number of lines of the sequence that begins at `at`. */
+static uint32_t sequence_length(struct shrink *shrink, uint32_t at)
+{
+    uint32_t end = at + 1;
+
+    while (end < shrink->text.count && is_timed(shrink_line(shrink, end)) &&
+           (shrink_line(shrink, end)->kind != SCN_AT || shrink_line(shrink, end)->relative)) {
+        end++;
+    }
+    return end - at;
+}
+
+static uint64_t outage_us(const struct scn_action *action)
+{
+    enum scn_fault fault = action->fault->fault;
+
+    if (fault != SCN_CUT && fault != SCN_PARTITION && fault != SCN_ISOLATE && fault != SCN_CRASH &&
+        fault != SCN_STOP && fault != SCN_PAUSE) {
+        return 0;
+    }
+    return action->for_us > 0 ? action->for_us : UINT64_MAX;
+}
+
+/* ---- idle lines ---- */
+
+static bool is_idle(const struct shrink *shrink, uint32_t at)
+{
+    return at < SHRINK_IDLE_LINES && shrink->idle[at];
+}
+
+/* A line stays if a later one of its sequence has had an effect, unless it is a mere action. */
+static void put_sequence(struct shrink *shrink, uint32_t from, uint32_t count)
+{
+    struct shrink_text *spare = &shrink->spare;
+    uint32_t end = from + count;
+
+    while (end > from &&
+           (is_idle(shrink, end - 1) || (shrink_line(shrink, end - 1)->action == NULL &&
+                                         shrink_line(shrink, end - 1)->kind != SCN_WITHIN))) {
+        end--;
+    }
+    for (uint32_t i = from; i < end; i++) {
+        if (shrink_line(shrink, i)->kind != SCN_ACTION || !is_idle(shrink, i) ||
+            shrink_is_guarded(shrink, i)) {
+            spare->lines[spare->count++] = shrink->text.lines[i];
+        }
+    }
+}
+
+/* An outage that found no target, such as a leader, may find one in a world with fewer faults. */
+static void spare_outages(struct shrink *shrink)
+{
+    for (uint32_t at = 0; at < shrink->text.count && at < SHRINK_IDLE_LINES; at++) {
+        const struct scn_line *line = shrink_line(shrink, at);
+
+        if (line->kind == SCN_AT && line->time_us < shrink->until_us && line->action != NULL &&
+            line->action->fault != NULL && outage_us(line->action) > 0) {
+            shrink->idle[at] = false;
+        }
+    }
+}
+
+/* A failure that needs no more time gets a `run` line that ends soon after it. */
+static void remove_idle(struct shrink *shrink)
+{
+    struct shrink_text *spare = &shrink->spare;
+    const bool ends = !shrink->control && !shrink->at_end;
+
+    spare->count = 0;
+    for (uint32_t at = 0; at < shrink->text.count;) {
+        const struct scn_line *line = shrink_line(shrink, at);
+        uint32_t count = is_timed(line) ? sequence_length(shrink, at) : 1;
+        bool useless =
+            (line->kind == SCN_RUN && ends) || (line->kind == SCN_WARMUP && line->time_us == 0) ||
+            (line->kind > SCN_WITHIN && line->kind <= SCN_SOMETIMES && is_idle(shrink, at));
+
+        if (is_timed(line)) {
+            put_sequence(shrink, at, count);
+        } else if (!useless) {
+            spare->lines[spare->count++] = shrink->text.lines[at];
+        }
+        at += count;
+    }
+    if (ends && spare->count < shrink->text.count) {
+        spare->lines[spare->count++] = shrink_run_line(shrink);
+    }
+    if (spare->count < shrink->text.count) {
+        (void)shrink_try(shrink, spare);
+    }
+}
+
+/* ---- units ---- */
+
+static struct unit sequence_at(struct shrink *shrink, uint32_t at)
+{
+    const struct scn_line *line = shrink_line(shrink, at);
+    struct unit unit = {.from = at,
+                        .count = sequence_length(shrink, at),
+                        .at_us = line->kind == SCN_AT ? line->time_us : 0};
+
+    for (uint32_t i = at; i < at + unit.count; i++) {
+        const struct scn_action *action = shrink_line(shrink, i)->action;
+
+        unit.acts = unit.acts || (action != NULL && action->fault == NULL);
+        if (action != NULL && action->fault != NULL && scn_breaks(action->fault->fault)) {
+            unit.breaks = true;
+        }
+        if (action != NULL && action->fault != NULL && outage_us(action) > unit.outage_us) {
+            unit.outage_us = outage_us(action);
+        }
+    }
+    return unit;
+}
+
+static bool is_optional_setting(const struct scn_line *line)
+{
+    return line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_CLOCK ||
+           line->kind == SCN_FUZZ || line->kind == SCN_BUGGIFY || line->kind == SCN_TWIN ||
+           line->kind == SCN_BYZ || line->kind == SCN_ROUND;
+}
+
+static void list_units(struct step *step)
+{
+    struct shrink *shrink = step->shrink;
+
+    step->count = 0;
+    for (uint32_t at = 0; at < shrink->text.count && step->count < UNITS_MAX;) {
+        const bool timed = is_timed(shrink_line(shrink, at));
+        const struct unit unit = timed ? sequence_at(shrink, at) : (struct unit){.count = 1};
+        uint32_t place = step->count;
+
+        /* A sequence that only heals or expects frames a missed deadline, and is no cause. */
+        if (timed && (unit.breaks || unit.acts || (!shrink->control && !shrink->at_end))) {
+            for (; place > 0 && step->units[place - 1].at_us > unit.at_us; place--) {
+                step->units[place] = step->units[place - 1];
+            }
+            step->units[place] = unit;
+            step->count++;
+        }
+        at += unit.count;
+    }
+    step->fault_count = step->count;
+    for (uint32_t at = 0; at < shrink->text.count && step->count < UNITS_MAX; at++) {
+        if (is_optional_setting(shrink_line(shrink, at))) {
+            step->units[step->count++] = (struct unit){.from = at, .count = 1};
+        }
+    }
+}
+
+/* ---- cuts ---- */
+
+static uint64_t bits(uint32_t from, uint32_t to)
+{
+    return from >= to ? 0 : UINT64_MAX >> (64 - (to - from)) << from;
+}
+
+static void write_cut(const struct step *step, uint64_t cut)
+{
+    struct shrink *shrink = step->shrink;
+
+    shrink->spare.count = 0;
+    for (uint32_t at = 0; at < shrink->text.count; at++) {
+        bool gone = false;
+
+        for (uint32_t i = 0; i < step->count; i++) {
+            gone = gone || ((cut >> i & 1) != 0 && at - step->units[i].from < step->units[i].count);
+        }
+        if (!gone) {
+            shrink->spare.lines[shrink->spare.count++] = shrink->text.lines[at];
+        }
+    }
+}
+
+static bool judge_cut(void *context, uint32_t task, void *slot)
+{
+    const struct step *step = context;
+
+    write_cut(step, step->cuts[task]);
+    return shrink_judge(step->shrink, &step->shrink->spare, false, slot);
+}
+
+/* Take the first cut after which the text still fails, and return its index; else cut_count. */
+static uint32_t try_cuts(struct step *step)
+{
+    struct shrink *shrink = step->shrink;
+    const struct shrink_options *options = shrink->options;
+    const struct shrink_tasks tasks = {step->cut_count, sizeof(struct shrink_trial), step,
+                                       judge_cut};
+    struct shrink_trial trial;
+    uint32_t first = 0;
+
+    if (step->cut_count == 0 || !shrink_may_run(shrink)) {
+        return step->cut_count;
+    }
+    if (options->first != NULL) {
+        first = options->first(options->context, &tasks, &trial);
+    } else {
+        while (first < tasks.count && !judge_cut(step, first, &trial)) {
+            first++;
+        }
+    }
+    shrink->report->runs += first < tasks.count ? first : first - 1;
+    if (first < tasks.count) {
+        write_cut(step, step->cuts[first]);
+        shrink_adopt(shrink, &shrink->spare, &trial);
+        list_units(step);
+    }
+    return first;
+}
+
+/* The faults other than the `kept` longest outages. */
+static uint64_t all_but_longest(const struct step *step, uint32_t kept)
+{
+    uint64_t cut = 0;
+
+    for (uint32_t i = 0; i < step->fault_count; i++) {
+        uint32_t longer = 0;
+
+        for (uint32_t j = 0; j < step->fault_count; j++) {
+            longer += step->units[j].outage_us > step->units[i].outage_us ? 1 : 0;
+        }
+        if (step->units[i].breaks && (longer >= kept || step->units[i].outage_us == 0)) {
+            cut |= bits(i, i + 1);
+        }
+    }
+    return cut;
+}
+
+static void add_cut(struct step *step, uint64_t cut)
+{
+    for (uint32_t i = 0; i < step->cut_count; i++) {
+        cut = step->cuts[i] == cut ? 0 : cut;
+    }
+    if (cut != 0) {
+        step->cuts[step->cut_count++] = cut;
+    }
+}
+
+/* The cause is mostly among the longest outages, and needs no noise from the set-up lines.
+ * Otherwise it is mostly among the last faults. */
+static void keep_likely_faults(struct step *step)
+{
+    step->cut_count = 0;
+    for (uint32_t kept = 2; kept <= 16; kept *= 2) {
+        if (kept <= 4) {
+            add_cut(step, all_but_longest(step, kept) | bits(step->fault_count, step->count));
+        }
+        add_cut(step, all_but_longest(step, kept));
+    }
+    for (uint32_t kept = 2; kept < step->fault_count; kept *= 4) {
+        add_cut(step, bits(0, step->fault_count - kept));
+    }
+    (void)try_cuts(step);
+}
+
+/* One pass over the units, `size` at a time. */
+static void remove_groups(struct step *step, uint32_t size)
+{
+    for (uint32_t from = 0; from < step->count && !step->shrink->stop;) {
+        step->cut_count = 0;
+        for (uint32_t at = from; at < step->count && step->cut_count < 4; at += size) {
+            step->cuts[step->cut_count++] =
+                bits(at, at + size < step->count ? at + size : step->count);
+        }
+        from += size * try_cuts(step);
+    }
+}
+
+void shrink_slow(struct shrink *shrink)
+{
+    struct step step = {.shrink = shrink};
+
+    spare_outages(shrink);
+    remove_idle(shrink);
+    list_units(&step);
+    keep_likely_faults(&step);
+    remove_idle(shrink);
+    list_units(&step);
+    for (uint32_t size = step.count / 4; size > 1; size /= 2) {
+        remove_groups(&step, size);
+    }
+    remove_groups(&step, 1);
+    remove_idle(shrink);
+}
