@@ -49,7 +49,8 @@ static const struct cli_option options_table[] = {
                     "(default: at any time before all faults are healed)"},
     [OPTION_FAULTS] = {"faults", 0, "KINDS",
                        "a comma-separated list of crash, power, tear, cut, full, eio and\n"
-                       "pause (default: all that the protocol is designed to survive)"},
+                       "pause for servers, and break, isolate and kill for clients (default:\n"
+                       "the last three for applications, else the others)"},
     [OPTION_FOR] = {"for", 0, "TIMES",
                     "up to four durations for each fault (default: 1ms,100ms,12s)"},
     [OPTION_SEED] = {"seed", 0, "N",
@@ -251,14 +252,18 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     if (options->kinds != 0) {
         return true;
     }
-    for (uint32_t kind = 0; kind < EXPLORE_KINDS; kind++) {
+    if (programs_have(PROGRAM_APPLICATION) && scenario->guest->maker != NULL) {
+        options->kinds = EXPLORE_OF_CLIENTS;
+        return true;
+    }
+    for (uint32_t kind = 0; kind < EXPLORE_BREAK; kind++) {
         settings->excepted |=
             random_is_excepted(scenario->guest, explore_kind_names[kind]) ? 1u << kind : 0;
     }
     /* A power loss is also a crash, and a torn write needs a power loss. */
     settings->excepted |= (settings->excepted >> EXPLORE_CRASH & 1) << EXPLORE_POWER;
     settings->excepted |= (settings->excepted >> EXPLORE_POWER & 1) << EXPLORE_TEAR;
-    options->kinds = ((1u << EXPLORE_KINDS) - 1) & ~settings->excepted;
+    options->kinds = ((1u << EXPLORE_BREAK) - 1) & ~settings->excepted;
     if (options->kinds == 0) {
         cli_error(settings->file, "the protocol's `except` lines exclude every fault that this "
                                   "command injects; select some with --faults");
@@ -356,7 +361,8 @@ const struct cli_command cli_sim_explore = {
     .summary =
         "Injects every single fault, or every pair of faults, at every event of a scenario.\n"
         "Each run then heals all faults. No check may be violated, and the cluster must recover.\n"
-        "The file's own expectations are not tested in these runs, since a fault may break them.\n"
+        "The file's own expectations are not tested in these runs, since a fault may break them,\n"
+        "except for its invariants over the output of programs.\n"
         "Exit code: 0 holds, 1 violated, 2 invalid input or the file fails by itself,\n"
         "3 incomplete or nothing was tested, 5 undecided, 70 the search itself failed.",
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",

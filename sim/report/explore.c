@@ -8,6 +8,7 @@
 #include "sim/report/evidence.h"
 #include "sim/report/explore.h"
 #include "sim/report/junit.h"
+#include "sim/report/story.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -29,6 +30,7 @@ struct conclusion {
 struct shown {
     const struct explore_finding *finding;
     struct run_found found;
+    struct run_story story;
     bool reproduced;
     char path[PATH_MAX]; /* empty if it was not saved */
 };
@@ -288,6 +290,7 @@ static void print_finding(FILE *out, const struct explore_search *search, const 
     if (finding->depth == 0) {
         fprintf(out, "    with the ending alone, without an extra fault\n");
     }
+    cli_story_print(out, &shown->story, CLI_STORY_REST);
     if (shown->path[0] != 0) {
         text_init(&text, room, sizeof(room));
         cli_shell_word(&text, shown->path);
@@ -316,6 +319,7 @@ static void json_finding(struct json *json, const struct explore_search *search,
         json_put_str(json, NULL, room);
     }
     json_list_end(json);
+    cli_story_json(json, &shown->story);
     if (shown->path[0] != 0) {
         json_put_str(json, "file", shown->path);
     }
@@ -331,7 +335,8 @@ static bool report_findings(const struct explore_search *search, const struct ex
     for (uint32_t i = 0; i < sum->finding_count; i++) {
         struct shown shown = {.finding = &sum->findings[i]};
 
-        shown.reproduced = explore_replay(search->explore, shown.finding, &shown.found);
+        shown.reproduced =
+            explore_replay(search->explore, shown.finding, &shown.found, &shown.story);
         if (search->settings->save != NULL) {
             good = save(search, &shown) && good;
         }

@@ -14,15 +14,10 @@
 
 static bool loses_data(const struct scn_action *action, const struct random_maker *maker)
 {
-    static const enum scn_fault losses[] = {SCN_LIE_FSYNC, SCN_FAIL_FSYNC, SCN_WIPE,
-                                            SCN_ROT,       SCN_MISDIRECT,  SCN_BLANK_OUT,
-                                            SCN_SHORTEN,   SCN_LOSE,       SCN_RESTORE};
     const char *const *guard = maker == NULL ? NULL : maker->guards;
 
-    for (uint32_t i = 0; action->fault != NULL && i < ARRAY_COUNT(losses); i++) {
-        if (action->fault->fault == losses[i]) {
-            return true;
-        }
+    if (action->fault != NULL && scn_destroys_data(action->fault->fault)) {
+        return true;
     }
     for (; action->verb != NULL && guard != NULL && *guard != NULL; guard++) {
         if (strcmp(action->verb->name, *guard) == 0) {
@@ -59,7 +54,7 @@ static void read_lines(struct explore *explore)
             plan->loss_line = line->number;
         }
         if (i < explore->own_ending && line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES &&
-            line->condition.kind != SCN_IF_CHECKS) {
+            line->condition.kind != SCN_IF_CHECKS && !explore_keeps(scenario, line)) {
             plan->relaxed++;
         }
         if (line->ending) {

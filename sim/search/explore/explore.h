@@ -29,13 +29,18 @@
     X(CUT, "cut")           \
     X(FULL, "full")         \
     X(EIO, "eio")           \
-    X(PAUSE, "pause")
+    X(PAUSE, "pause")       \
+    X(BREAK, "break")       \
+    X(ISOLATE, "isolate")   \
+    X(KILL, "kill")
 enum explore_kind {
 #define X(name, text) EXPLORE_##name,
     EXPLORE_KIND_MAP(X)
 #undef X
     EXPLORE_KINDS
 };
+/* These hit a client, at one of its requests or replies. The others hit a server. */
+#define EXPLORE_OF_CLIENTS (1u << EXPLORE_BREAK | 1u << EXPLORE_ISOLATE | 1u << EXPLORE_KILL)
 extern const char *const explore_kind_names[]; /* ended by NULL */
 
 struct explore_options {
@@ -63,7 +68,7 @@ struct explore_fault {
     struct explore_event event;
     bool after; /* it begins after the event, not before it */
     enum explore_kind kind;
-    uint32_t server, other; /* other: the far end of a cut; else SIM_NONE */
+    uint32_t server, other; /* server: or the client; other: the far end of a cut; else SIM_NONE */
     uint32_t group;         /* equivalent points have the same number */
     uint64_t for_us;
 };
@@ -153,6 +158,6 @@ void explore_describe(const struct explore *explore, const struct explore_fault 
 /* Run a finding again from its text, and describe its failure. Returns false if it now ends in
  * another way. */
 bool explore_replay(struct explore *explore, const struct explore_finding *finding,
-                    struct run_found *found);
+                    struct run_found *found, struct run_story *story);
 
 #endif

@@ -46,6 +46,8 @@ struct explore {
 };
 
 /* ---- the text of a run: explore_text.c ---- */
+/* Must the expectation hold with any extra fault? */
+bool explore_keeps(const struct scenario *scenario, const struct scn_line *line);
 /* Write the parts that all runs share. Without `recovery`, the ending expects nothing. */
 void explore_prepare(struct explore *explore, bool recovery);
 /* When the ending of a run with these faults begins at the latest. */
@@ -75,6 +77,7 @@ struct explore_result {
     bool by_check; /* a check or an assertion has failed, not a line */
     uint64_t ending_us;
     struct run_found found;
+    struct run_story story;
 };
 /* Run the scenario with these faults from its start, and add the run to `tally`. */
 void explore_run(struct explore *explore, const struct explore_fault *faults, uint32_t count,

@@ -144,6 +144,7 @@ static void judge(const struct trial *trial, struct explore_result *result)
             ? EXPLORE_BEYOND
             : EXPLORE_VIOLATED;
     result->key = hash_bytes(span_text(room), result->outcome);
+    result->story = report->story == NULL ? result->story : *report->story;
 }
 
 static void add_run(const struct trial *trial, const struct explore_result *result,
@@ -246,7 +247,7 @@ void explore_run(struct explore *explore, const struct explore_fault *faults, ui
 }
 
 bool explore_replay(struct explore *explore, const struct explore_finding *finding,
-                    struct run_found *found)
+                    struct run_found *found, struct run_story *story)
 {
     struct explore_tally tally = {0};
     struct explore_result result;
@@ -261,6 +262,7 @@ bool explore_replay(struct explore *explore, const struct explore_finding *findi
     }
     explore_run(explore, finding->faults, finding->depth, &tally, &result);
     *found = result.found;
+    *story = result.story;
     return result.outcome == finding->outcome && result.key == finding->key;
 }
 
@@ -314,6 +316,12 @@ static void note_running(struct explore_tally *tally, const struct explore_fault
     memcpy(tally->running.faults, faults, count * sizeof(*faults));
 }
 
+/* A break has no duration, so it runs with the first one only. */
+static bool is_repeated(const struct explore *explore, const struct explore_fault *fault)
+{
+    return fault->kind == EXPLORE_BREAK && fault->for_us != explore->options.durations_us[0];
+}
+
 /* Each fault of the batch at `from` becomes the last fault of `trial`, with that one's duration. */
 static void play_batch(struct trial *trial, const struct explore_points *points, uint32_t from,
                        struct explore_tally *tally)
@@ -327,6 +335,10 @@ static void play_batch(struct trial *trial, const struct explore_points *points,
     for (uint32_t i = from; i < end; i++) {
         *last = points->faults[i];
         last->for_us = for_us;
+        if (is_repeated(trial->explore, last)) {
+            tally->equivalent++;
+            continue;
+        }
         note_running(tally, trial->faults, trial->count);
         if (image != NULL) {
             play_copy(trial, image, points, tally);
@@ -355,6 +367,9 @@ static void play_pairs(struct explore *explore, const struct explore_fault *firs
     struct explore_points points;
     uint64_t gap_us = explore->options.gap_us;
 
+    if (is_repeated(explore, first)) {
+        return;
+    }
     note_running(tally, first, 1);
     explore_run(explore, first, 1, &alone, &result);
     tally->out_of_memory = tally->out_of_memory || alone.out_of_memory;

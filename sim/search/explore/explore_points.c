@@ -331,6 +331,21 @@ static uint32_t name_of(const struct guest *guest, const struct sim_event *event
     return SIM_NONE;
 }
 
+/* Pings are left out: a fault at one of them is a fault between two requests. */
+static void add_client(struct lister *lister, const struct explore_event *event,
+                       const struct sim_event *seen)
+{
+    struct explore_fault fault = {.event = *event, .server = event->process, .other = SIM_NONE};
+
+    if (!run_process_is_client(lister->run, event->process) || seen->record == NULL ||
+        !seen->record->essential || event->peer == SIM_NONE) {
+        return;
+    }
+    for (fault.kind = EXPLORE_BREAK; fault.kind <= EXPLORE_KILL; fault.kind++) {
+        add_point(lister, fault, &(uint32_t){GROUP_NONE});
+    }
+}
+
 static void list_event(struct lister *lister, const struct sim_event *seen)
 {
     struct explore_event event = {.at_us = seen->now_us,
@@ -364,6 +379,9 @@ static void list_event(struct lister *lister, const struct sim_event *seen)
     lister->points->events += lister->last_listed ? 1 : 0;
     for (uint32_t server = 0; lister->last_listed && server < lister->servers; server++) {
         add_server(lister, &event, server);
+    }
+    if (lister->last_listed) {
+        add_client(lister, &event, seen);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "sim/search/explore/explore_in.h"
 
 #include "base/ensure.h"
+#include "sim/programs/programs.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
 
@@ -42,6 +43,21 @@ static bool has_fault(const struct scn_line *line, enum scn_fault fault)
            line->action->fault->fault == fault;
 }
 
+bool explore_keeps(const struct scenario *scenario, const struct scn_line *line)
+{
+    const struct scn_condition *condition = &line->condition;
+
+    if (condition->negated || !run_reads_output(scenario, condition)) {
+        return false;
+    }
+    if (run_output_is_finished(scenario, condition)) {
+        return line->kind == SCN_FINALLY || line->kind == SCN_WITHIN;
+    }
+    return run_output_is_lasting(scenario, condition)
+               ? line->kind == SCN_ALWAYS || line->kind == SCN_FINALLY
+               : line->kind == SCN_NEVER;
+}
+
 /* Change a copy of a line, so that an extra fault cannot make it fail or end the run. */
 static void relax(struct scn_line *line, struct bump *bump)
 {
@@ -72,7 +88,8 @@ static void put_lines(const struct explore *explore, uint32_t from, uint32_t to,
         struct scn_line line = explore->scenario->lines[i];
 
         line.comment = (struct span){0};
-        if (i < explore->own_ending) {
+        if (i < explore->own_ending &&
+            (line.kind == SCN_WITHIN || !explore_keeps(explore->scenario, &line))) {
             relax(&line, &bump);
         }
         if (line.token_count > 0 && line.kind != SCN_RUN && line.kind != SCN_FUZZ &&
@@ -138,6 +155,19 @@ static void write_ending(struct explore *explore, bool recovery)
                         "resume everyone\nat +1s    start all\n");
         if (recovery && maker != NULL && maker->write_recovery != NULL) {
             maker->write_recovery(explore->scenario, out);
+        }
+    }
+    if (programs_have(PROGRAM_APPLICATION)) {
+        put(out, "at +10s\n"); /* they reconnect, and finish their work */
+    }
+    for (uint32_t i = 0; i < explore->own_ending; i++) {
+        struct scn_line line = explore->scenario->lines[i];
+
+        if (line.kind == SCN_WITHIN && explore_keeps(explore->scenario, &line)) {
+            line.indented = false;
+            line.block = NULL;
+            line.comment = (struct span){0};
+            scenario_print(&(struct scenario){.lines = &line, .line_count = 1}, out);
         }
     }
     put(out, "at +0s    end\n");
@@ -271,8 +301,13 @@ static void put_action(const struct explore *explore, const struct explore_fault
 {
     bool power = fault->kind == EXPLORE_POWER || fault->kind == EXPLORE_TEAR;
 
-    text_format(text, "%s %s", power ? "crash" : explore_kind_names[fault->kind],
+    text_format(text, "%s %s",
+                power || fault->kind == EXPLORE_KILL ? "crash" : explore_kind_names[fault->kind],
                 run_process_name(explore->own, fault->server));
+    if (fault->kind == EXPLORE_BREAK) {
+        text_str(text, " <-> all");
+        return;
+    }
     if (power) {
         text_str(text, fault->kind == EXPLORE_TEAR ? " disk=tear" : " disk=lose-unsynced");
     } else if (fault->kind == EXPLORE_CUT) {

@@ -159,8 +159,8 @@ static void write_cluster(struct fuzz *fuzz)
     } else {
         fuzz->kinds &= ~(1ull << KIND_RECONFIG);
     }
-    if (fuzz_has_program(PROGRAM_APACHE)) { /* it has no short epochs, and purges only hourly */
-        struct fuzz ahead = *fuzz;          /* leaves the present stream as it is */
+    if (programs_have(PROGRAM_APACHE)) { /* it has no short epochs, and purges only hourly */
+        struct fuzz ahead = *fuzz;       /* leaves the present stream as it is */
 
         fuzz_print(fuzz, " snapcount=[40..1000] config=\"extendedTypesEnabled=true");
         /* Apache has no leases, so `one-holder` would keep reporting that known difference. */
@@ -379,10 +379,13 @@ static void choose_kinds(struct fuzz *fuzz)
             ? ~(KINDS_LOSS | KINDS_POWER | 1ull << KIND_SYNC_FAILS | 1ull << KIND_DISK_ERROR |
                 1ull << KIND_DISK_FULL | 1ull << KIND_RECONFIG | 1ull << KIND_ALONE)
             : UINT64_MAX;
-    if (fuzz_has_program(PROGRAM_APPLICATION)) { /* these worlds are too costly to waste */
+    if (programs_have(PROGRAM_APPLICATION)) { /* these worlds are too costly to waste */
         fuzz->kinds = profile_kinds[fuzz->ask->profile];
     }
     fuzz->kinds &= fuzz_kinds_for_programs();
+    if (programs_have(PROGRAM_APPLICATION) && fuzz->ask->profile == ZK_FUZZ_DAMAGE) {
+        fuzz->kinds |= 1ull << KIND_WIPE;
+    }
     if (fuzz->ask->servers > 5) { /* no calm theme has so many */
         fuzz->kinds &= ~(1ull << KIND_CALM);
     }
@@ -423,7 +426,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
 {
     struct fuzz fuzz = fuzz_begin(ask, out);
 
-    if (fuzz_has_program(PROGRAM_APPLICATION)) {
+    if (programs_have(PROGRAM_APPLICATION)) {
         fuzz_write_applications(&fuzz);
         return;
     }

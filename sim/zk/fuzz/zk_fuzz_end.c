@@ -251,13 +251,27 @@ static void put_new_session(struct span client, struct bytes *out)
     }
 }
 
+static bool is_application(const struct scn_line *line)
+{
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        if (span_is(line->tokens[i].key, "program")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* If the membership changes, a client may know only servers that have left, so none writes. */
 void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out)
 {
-    uint32_t client = 0;
+    uint32_t client = scenario->line_count; /* the first built-in one */
+    bool has_application = false;
 
-    while (client < scenario->line_count && scenario->lines[client].kind != SCN_CLIENT) {
-        client++;
+    for (uint32_t i = scenario->line_count; i-- > 0;) {
+        if (scenario->lines[i].kind == SCN_CLIENT) {
+            has_application = has_application || is_application(&scenario->lines[i]);
+            client = is_application(&scenario->lines[i]) ? client : i;
+        }
     }
     draws_put(out, "within 90s expect leader ready\n");
     if (changes_members(scenario)) {
@@ -266,8 +280,9 @@ void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out)
     }
     draws_put(out, "within 90s expect converged all\n");
     if (client < scenario->line_count) {
-        draws_put(out, "at +0s    clients create /recovered -s as Answered\n"
-                       "within 60s expect Answered is over\n");
+        draws_put(out, has_application ? ""
+                                       : "at +0s    clients create /recovered -s as Answered\n"
+                                         "within 60s expect Answered is over\n");
         put_new_session(scenario->names[scenario->lines[client].name].text, out);
         draws_put(out, "within 30s expect converged all\n");
     }

@@ -159,8 +159,6 @@ uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high);
 bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
 
-/* ---- unmodified programs: zk_fuzz_programs.c ---- */
-bool fuzz_has_program(enum program_kind kind);
 /* The kinds that the programs of the command line allow, and the voters that they need or 0. */
 uint64_t fuzz_kinds_for_programs(void);
 uint32_t fuzz_voters_for_programs(void);

@@ -5,7 +5,8 @@
 #include "sim/programs/programs.h"
 #include "sim/scenario/scenario.h"
 
-#define FAULTS_MOST 6u
+#define FAULTS_MOST        6u
+#define LOST_MESSAGES_MOST 6u
 
 /* ---- what the programs can take ---- */
 
@@ -20,26 +21,16 @@
 /* The other kinds need hooks in the server, or its admin commands, or checks that are off. */
 #define KINDS_FOR_BINARIES (KINDS_FOR_APACHE | KINDS_POWER | KINDS_DISK | 1ull << KIND_SETTINGS)
 
-bool fuzz_has_program(enum program_kind kind)
-{
-    for (uint32_t i = 0; i < programs.count; i++) {
-        if (programs.commands[i].kind == kind) {
-            return true;
-        }
-    }
-    return false;
-}
-
 uint64_t fuzz_kinds_for_programs(void)
 {
-    return (fuzz_has_program(PROGRAM_APPLICATION) ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
-           (fuzz_has_program(PROGRAM_APACHE) ? KINDS_FOR_APACHE : UINT64_MAX) &
-           (fuzz_has_program(PROGRAM_TERRARIUM) ? KINDS_FOR_BINARIES : UINT64_MAX);
+    return (programs_have(PROGRAM_APPLICATION) ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
+           (programs_have(PROGRAM_APACHE) ? KINDS_FOR_APACHE : UINT64_MAX) &
+           (programs_have(PROGRAM_TERRARIUM) ? KINDS_FOR_BINARIES : UINT64_MAX);
 }
 
 uint32_t fuzz_voters_for_programs(void)
 {
-    uint32_t voters = fuzz_has_program(PROGRAM_APACHE) ? 3 : 0;
+    uint32_t voters = programs_have(PROGRAM_APACHE) ? 3 : 0;
 
     for (uint32_t i = 0; i < programs.count; i++) {
         uint64_t id;
@@ -160,6 +151,38 @@ static void put_fault(struct fuzz *fuzz, const struct base *base)
     fuzz_put(fuzz, "\n");
 }
 
+/* The client cannot know whether its request took effect. The triggers come at every step of its
+ * usual loop, because a random time would mostly hit the first one. */
+static void put_lost_message(struct fuzz *fuzz, const struct base *base)
+{
+    static const char *const ordinals[] = {"", ", 2nd", ", 3rd", ", 4th", ", 5th", ", 6th"};
+    uint64_t client = fuzz_below(fuzz, UINT32_MAX);
+    bool lasts = fuzz_one_in(fuzz, 5) && fuzz_has(fuzz, 1ull << KIND_CUT);
+
+    fuzz_print(fuzz, "at #ms\nbefore    ", fuzz_between(fuzz, 1, fuzz->faults_ms));
+    put_target(fuzz, base, false, client);
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? " sends any to any" : " receives REPLY from any");
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, ordinals));
+    fuzz_put(fuzz, lasts ? "\n          isolate " : "\n          break ");
+    put_target(fuzz, base, false, client);
+    fuzz_print(fuzz, lasts ? " for [1..10]s\n" : " <-> all\n");
+}
+
+static void put_ensemble_faults(struct fuzz *fuzz)
+{
+    fuzz_stream(fuzz, 300);
+    if (fuzz_one_in(fuzz, 6) && fuzz_has(fuzz, 1ull << KIND_PAUSE)) {
+        fuzz_print(fuzz, "at #ms pause all for [1..20]s\n", fuzz_between(fuzz, 1, fuzz->faults_ms));
+    }
+    fuzz_stream(fuzz, 301);
+    if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_WIPE)) {
+        fuzz_print(fuzz,
+                   "at #ms allow-fork\n          crash all\n          wipe all\n"
+                   "at +[1..10]s start all\n",
+                   fuzz_between(fuzz, 1, fuzz->faults_ms));
+    }
+}
+
 void fuzz_write_applications(struct fuzz *fuzz)
 {
     struct base base = {.scenario = fuzz->ask->base};
@@ -187,6 +210,13 @@ void fuzz_write_applications(struct fuzz *fuzz)
     for (uint64_t i = 0; i < faults; i++) {
         fuzz_stream(fuzz, 200 + i);
         put_fault(fuzz, &base);
+    }
+    put_ensemble_faults(fuzz);
+    for (uint64_t i = 0; i < LOST_MESSAGES_MOST; i++) {
+        fuzz_stream(fuzz, 310 + i);
+        if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_BREAK)) {
+            put_lost_message(fuzz, &base);
+        }
     }
     fuzz_print(fuzz,
                "at #ms heal\n          repair all\n          start everyone\n"
