@@ -7,11 +7,11 @@
 #SBATCH --output=fuzz-%A-%a.jsonl
 # Runs the fuzzer on a Slurm cluster, as a job array whose tasks divide one range of seeds among them. docs/how-to/fleet.md
 # explains how to submit it and how to read the results. You can set PROFILE, BUDGET and WORLDS (the total number of runs)
-# in the environment.
+# in the environment. The arguments of this script, such as a scenario file and --program, go to `sim fuzz`.
 set -u
 first=$((SLURM_ARRAY_JOB_ID * 100000000 + 1))
 last=$((first + ${WORLDS:-100000000} - 1))
 "${TERRARIUM:-terrarium}" sim fuzz --profile "${PROFILE:-all}" --seeds "$first..$last" \
     --shard "$((SLURM_ARRAY_TASK_ID - SLURM_ARRAY_TASK_MIN))/$SLURM_ARRAY_TASK_COUNT" \
-    --budget "${BUDGET:-8h}" --jobs "${SLURM_CPUS_PER_TASK:-1}" --json --quiet
+    --budget "${BUDGET:-8h}" --jobs "${SLURM_CPUS_PER_TASK:-1}" --json --quiet "$@"
 [ $? -lt 128 ] # a violation is a result, not a failed task

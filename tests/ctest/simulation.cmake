@@ -104,6 +104,10 @@ programs_test(suites programs 200 suites.py cpython.epoll cpython.poll cpython.s
               cpython.time cpython.os cpython.asyncio.test_streams cpython.asyncio.test_sock_lowlevel go.sync)
 programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
+programs_test(findings simulation 20 findings.py conditions checker checker_errors kept_folder cores story lost_writes twice
+              shrinking explore)
+programs_test(jobs programs 900 jobs.py)
+programs_test(slurm programs 90 slurm.py)
 program_test(cli.obligations simulation 15 - COMMAND ${python} tests/cli/obligations.py ${program})
 set(matrix ${python} -B tests/matrix/matrix.py build/terrarium build/tests/list_words)
 terrarium_test(matrix simulation 30 COMMAND ${matrix})
