@@ -100,8 +100,12 @@ programs_test(processes simulation 6 kernel.py time_calls process_calls wall_dea
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)
-programs_test(suites programs 200 suites.py cpython.epoll cpython.poll cpython.selectors cpython.threading cpython.mmap cpython.fcntl
-              cpython.time cpython.os cpython.asyncio.test_streams cpython.asyncio.test_sock_lowlevel go.sync)
+programs_test(suites programs 250 suites.py cpython.epoll cpython.poll cpython.selectors cpython.threading cpython.mmap cpython.fcntl
+              cpython.time cpython.os cpython.socket cpython.subprocess cpython.signal cpython.multiprocessing_fork
+              cpython.multiprocessing_spawn cpython.asyncio.test_streams cpython.asyncio.test_sock_lowlevel
+              cpython.asyncio.test_events cpython.asyncio.test_subprocess)
+programs_test(suites.sqlite3 programs 20 suites.py cpython.sqlite3)
+programs_test(suites.go programs 250 suites.py go.sync go.time go.os go.os/signal go.net go.net/http)
 programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
 programs_test(findings simulation 20 findings.py conditions checker checker_errors kept_folder cores story lost_writes twice

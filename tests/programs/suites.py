@@ -3,7 +3,6 @@
 
 A test that does not pass must be in suites/expected.txt, and its run must name the unsupported feature that is listed
 there. A test that also fails on Linux does not count. On Linux, it has a network with only the loopback interface.
-That list covers the suites that tests/ctest/simulation.cmake names. The others print the failures that it lacks.
 """
 import collections
 import fnmatch
@@ -15,11 +14,11 @@ import tempfile
 from pathlib import Path
 
 from harness import HERE, PYTHON, execute, main, printed, sim
-from support.checks import ROOT, check
+from support.checks import ROOT, cannot_run, check
 
 TEST_SECONDS = 100
 CPYTHON = {'socket': '', 'selectors': '', 'epoll': '', 'poll': '', 'threading': '', 'subprocess': '^POSIX',
-           'signal': '', 'os': '', 'fcntl': '', 'mmap': '', 'time': '',
+           'signal': '', 'os': '', 'fcntl': '', 'mmap': '', 'time': '', 'sqlite3': '',
            'asyncio.test_events': '^EPollEventLoopTests', 'asyncio.test_streams': '',
            'asyncio.test_sock_lowlevel': '^EPoll', 'asyncio.test_subprocess': 'ThreadedWatcher',
            **dict.fromkeys(('multiprocessing_fork', 'multiprocessing_spawn'),
@@ -33,6 +32,17 @@ GO_FOREIGN = re.compile(r'\w\.(com|org|net|tld|test|edu|invalid|local|example)\b
                         r'[Mm]ulticast|getaddrinfo|getnameinfo|fe80|ff0\d:|2001:|INADDR_BROADCAST|set_broadcast')
 EXPECTED = [line.split(None, 1) for line in (HERE / 'suites/expected.txt').read_text().splitlines()
             if line and line[0] != '#']
+# A warning, a probe, and the limit that has ended a run.
+NAMED = r'c1 uses (.*?), which the simulator|probed in vain for (.*?);|c1 has (a busy loop)'
+
+
+def python_with(module):
+    """Debian leaves out the tests of sqlite3, which a CPython built from its source has."""
+    code = f'import importlib.util, sys; print(sys.executable if importlib.util.find_spec("test.{module}") else "")'
+    for python in PYTHON, 'python3':
+        if found := execute(python, '-c', code).strip():
+            return found
+    cannot_run(f'a python3 with test.{module}', 'libpython3.11-testsuite')
 
 
 class CPython:
@@ -40,7 +50,8 @@ class CPython:
     batch, result, folder = 10000, r'--- (PASS|SKIP|FAIL)(.*)', None
 
     def __init__(self, name):
-        self.module, self.driver = 'test_' + name, [PYTHON, '-B', str(HERE / 'suites/driver.py')]
+        self.module = 'test_' + name
+        self.driver = [python_with(self.module), '-B', str(HERE / 'suites/driver.py')]
         self.tests = execute(*self.driver, 'list', self.module, CPYTHON[name]).split()
 
     def command(self, tests, folder):
@@ -78,7 +89,7 @@ def simulate(suite, tests):
     results = [found.groups() for line in printed(output) if (found := re.match(suite.result, line))]
     if len(results) < len(tests):
         results.append(('FAIL', output[-300:]))
-    return results[:len(tests)], re.findall(r'c1 uses (.*?), which the simulator|probed in vain for (IPv6)', output)
+    return results[:len(tests)], re.findall(NAMED, output)
 
 
 def passes_on_linux(suite, test):
@@ -97,13 +108,11 @@ def judge(suite, test, result, features):
     listed = [feature for pattern, feature in EXPECTED if fnmatch.fnmatchcase(test, pattern)]
     if any(feature in ''.join(named) for feature in listed for named in features):
         return 'unsupported'
-    if any(feature.startswith('(') for feature in listed):
-        return 'known difference'
     if suite.batch > 1:
         [result], features = simulate(suite, [test])
     if result[0] != 'FAIL':
         return result[0].lower()
-    if not features and not passes_on_linux(suite, test):
+    if not passes_on_linux(suite, test):
         return 'fails on Linux'
     print(f'UNEXPECTED {test} names {sorted({"".join(named) for named in features})}: {result[1]!r}', flush=True)
     return 'unexpected'
