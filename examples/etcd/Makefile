@@ -10,7 +10,7 @@ PROGRAMS = --program node="$(NODE) $(NODE_FLAGS)" --program client="./client.py 
 
 test:
 	$(TERRARIUM) sim run --quiet --strict failover.scn stale.scn $(PROGRAMS)
-	$(TERRARIUM) sim fuzz etcd.scn --seeds 1..$(WORLDS) $(PROGRAMS)
+	$(TERRARIUM) sim fuzz etcd.scn --strict --seeds 1..$(WORLDS) $(PROGRAMS)
 
 stale-reads: CLIENT_FLAGS = --serializable
 lost-writes: NODE_FLAGS = --unsafe-no-fsync

@@ -273,8 +273,8 @@ print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'
 
 def fuzz(kind, form, seeds, code):
     Path('base.scn').write_text('cluster programs nodes=1 service=kv\nrun 4s\n')
-    return sim('fuzz', 'base.scn', '--plain', '--jobs', '1', '--findings', '1', '--seeds', seeds, '--program',
-               f'node={PYTHON} -IS {HERE}/clients/store.py {{data}} {kind} {form}', '--program',
+    return sim('fuzz', 'base.scn', '--strict', '--plain', '--jobs', '1', '--findings', '1', '--seeds', seeds,
+               '--program', f'node={PYTHON} -IS {HERE}/clients/store.py {{data}} {kind} {form}', '--program',
                f'client={PYTHON} -IS {HERE}/clients/service.py client', code=code)
 
 

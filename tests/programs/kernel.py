@@ -199,7 +199,8 @@ def wall_clock_lease():
     """Random worlds find a lease on the wall clock. No lease survives a clock that stops."""
     execute('cc', '-O1', '-o', 'lease', HERE / 'clients/lease.c')
     Path('checks.scn').write_text('cluster programs nodes=3\nalways expect exclusive "holds" "released" grace=100ms\n')
-    words = ('fuzz', 'checks.scn', '--omit', 'freeze-clock', '--plain', '--jobs', '1', '--findings', '1', '--program')
+    words = ('fuzz', 'checks.scn', '--omit', 'freeze-clock', '--strict', '--plain', '--jobs', '1', '--findings', '1',
+             '--program')
     output = sim(*words, 'node=./lease {id} wall', '--seeds', '1..100', code=1)
     expect_text('the wall clock', output, 'violates exclusive')
     print(output, sim(*words, 'node=./lease {id} monotonic', '--seeds', '1..200'))

@@ -187,7 +187,7 @@ def bugs():
     Path('test.scn').write_text('cluster programs nodes=2\nnever expect printed any "corrupt"\n'
                                 'within 30s expect printed n2 "progress" again\n')
     for kind in ('timeout', 'short_write', 'transfer'):
-        words = ('fuzz', 'test.scn', '--plain', '--jobs', '1', '--program')
+        words = ('fuzz', 'test.scn', '--strict', '--plain', '--jobs', '1', '--program')
         node = f'node={PYTHON} -IS {HERE}/network/bugs.py {kind}'
         output = sim(*words, node + ' buggy {name}', '--seeds', '1..100', '--findings', '1', code=1)
         expect_text(kind, output, 'progress' if kind == 'timeout' else 'corrupt')
