@@ -230,6 +230,7 @@ bool zk_read_back_step(struct guest_run *run)
     if (!sim_is_program(run->sim, read->process)) {
         read->process++;
     } else if (!zk->servers[read->process].serving || guest_is_paused(run, read->process) ||
+               (!zk->config.leader_serves && zk->servers[read->process].role == ROLE_LEADING) ||
                zk_observed(zk, read->process)->tree == NULL) {
         conclude(zk, read, "it does not serve clients");
     } else if (read->until_us == 0) {
