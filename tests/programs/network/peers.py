@@ -3,6 +3,7 @@
 c1 is the server at HOST. The client c2 prints "do FAULT", waits for a line of input that confirms the fault, and
 finally prints "result WHAT after SECONDS". The same program runs in the simulator and on Linux.
 """
+import contextlib
 import errno
 import select
 import signal
@@ -251,9 +252,10 @@ def time_wait():
 
 
 def serve(peer):
-    peer.send(b'hello')
-    while CASE not in NEVER_READS and peer.recv(100):
-        peer.send(b'pong')
+    with contextlib.suppress(ConnectionError):  # a traceback would become part of the result
+        peer.send(b'hello')
+        while CASE not in NEVER_READS and peer.recv(100):
+            peer.send(b'pong')
     signal.pause()
 
 
