@@ -27,7 +27,7 @@ def failover():
 
 
 def worlds():
-    print(sim('fuzz', *BINARY, '--plain', '--seeds', '1..300' if LONG else '1..3'))
+    print(sim('fuzz', *BINARY, '--plain', *(('--strict', '--seeds', '1..300') if LONG else ('--seeds', '1..3'))))
 
 
 def shutdown():
