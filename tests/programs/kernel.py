@@ -177,7 +177,7 @@ def wall_deadlines():
 
 def clock_reads():
     """A read of the clock takes 200 ns, but a loop that waits for a far time still ends soon."""
-    command = script('''import ctypes, time
+    command = script('''import ctypes, signal, time
 libc, now = ctypes.CDLL(None), ctypes.create_string_buffer(16)
 for name, count, read in (("gettimeofday", 100000, lambda: libc.gettimeofday(now, None)),
                           ("time", 100000, lambda: libc.time(None)), ("monotonic", 200000, time.monotonic),
@@ -188,6 +188,10 @@ for name, count, read in (("gettimeofday", 100000, lambda: libc.gettimeofday(now
     print(name, round((time.monotonic() - start) / count * 1e7) * 100)
     time.sleep(0.1)
 while time.monotonic() < 3 or time.process_time() < 3:
+    pass
+signal.signal(signal.SIGVTALRM, signal.SIG_IGN)
+signal.setitimer(signal.ITIMER_VIRTUAL, 1)
+while signal.getitimer(signal.ITIMER_VIRTUAL)[0] > 0:
     pass
 print("ended")
 ''')

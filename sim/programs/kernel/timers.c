@@ -288,6 +288,7 @@ HANDLER(getitimer)
     if (setting_at == 0) {
         return -EFAULT;
     }
+    thread->now.read_clock = true;
     return timer_write(thread, &thread->process->alarms[which].timer, setting_at, VALUE_NS);
 }
 
@@ -389,6 +390,7 @@ HANDLER(timer_gettime)
     if (setting_at == 0) {
         return -EFAULT;
     }
+    thread->now.read_clock = true;
     return timer_write(thread, &alarm->timer, setting_at, SPEC_NS);
 }
 
@@ -480,5 +482,6 @@ HANDLER(timerfd_gettime)
     if (setting_at == 0) {
         return -EFAULT;
     }
+    thread->now.read_clock = true;
     return timer_write(thread, &object->timer, setting_at, SPEC_NS);
 }
