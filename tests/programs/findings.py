@@ -31,19 +31,21 @@ def conditions():
             (('at 1 x is 5', 'at 2 x is 6'), 'always expect agree "at {} {key} is {value}"', 1, 'x is 6'),
             (('end a',), 'always expect once "end"', 2, '{id}'),
             (('x is 5',), 'always expect agree "{key} is 5"', 2, '{value}')):
-        expect_text(f'{expectation} after {lines}', play(f'{expectation}\nrun 1s', printer(*lines), code=code), re.escape(why))
+        output = play(f'{expectation}\nrun 1s', printer(*lines), code=code)
+        expect_text(f'{expectation} after {lines}', output, re.escape(why))
     both = printer('height 1 hash $1')
     play('always expect agree "height {key} hash {value}"\nrun 1s', both, clients=2, code=1)
     play('always expect agree "height {key} hash {value}" by=c2\nrun 1s', both, clients=2)
-    for expectation in f'finally expect {jobs}', 'always expect once "end {id}"', 'always expect agree "{key} is {value}"':
-        output = play(f'{expectation}\nwithin 1s expect printed c1 "other"\nrun 1s', printer('other'), '--strict', code=2)
-        expect_text(f'{expectation} without a matching line', output, 'test.scn:3')
+    for condition in jobs, 'once "end {id}"', 'agree "{key} is {value}"':
+        lines = f'finally expect {condition}\nwithin 1s expect printed c1 "other"\nrun 1s'
+        expect_text(f'{condition} without a match', play(lines, printer('other'), '--strict', code=2), 'test.scn:3')
 
 
 def checker():
     Path('check.sh').write_text('grep -q "c1 wrong" "$1/output.log" || exit 0\necho "c1 did wrong"; exit 1\n')
     play('run 1s', printer('right'), '--check', 'sh check.sh')
-    expect_text('a finding', play('run 1s', printer('wrong'), '--check', 'sh check.sh', code=1), 'VIOLATED .*c1 did wrong')
+    output = play('run 1s', printer('wrong'), '--check', 'sh check.sh', code=1)
+    expect_text('a finding', output, 'VIOLATED .*c1 did wrong')
     Path('base.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\n')
     options = ('--program', 'app=' + printer('wrong'), '--check', 'sh check.sh')
     output = sim('fuzz', 'base.scn', '--seeds', '1..1', '--save', 'found', *options, code=1)
@@ -117,14 +119,15 @@ def lost_writes():
         return sim('check', 'set.jsonl', code=1)
 
     adds = [('add', value) for value in range(1, 6)]
-    expect_text('a gap', history(*adds, ('read', [1, 5])), r'3 of 5 acknowledged writes are lost \(from 2.000000s to 4.000000s')
+    expect_text('a gap', history(*adds, ('read', [1, 5])),
+                r'3 of 5 acknowledged writes are lost \(from 2.000000s to 4.000000s')
     check('lost' not in history(*adds, ('read', [1, 2])), 'a reader that is behind has lost nothing')
     check('lost' not in history(*adds, ('read', [1, 5]), ('read', [1, 2, 3, 4, 5])), 'the writes have come back')
     service = f'{PYTHON} -IS {HERE}/clients/service.py'
     for kind, last in ('log', 'c1 append 9'), ('log', 'verify'), ('set', 'verify'):
         verb = 'append' if kind == 'log' else 'add'
-        Path('lose.scn').write_text(f'cluster programs nodes=1 service={kind}\nclient c1\nat 1s c1 {verb} 1\nat 2s c1 {verb} 2\n'
-                                    f'at 3s crash n1 power for 10ms\nat 5s {last}\nrun 9s\n')
+        Path('lose.scn').write_text(f'cluster programs nodes=1 service={kind}\nclient c1\nat 1s c1 {verb} 1\n'
+                                    f'at 2s c1 {verb} 2\nat 3s crash n1 power for 10ms\nat 5s {last}\nrun 9s\n')
         output = sim('run', 'lose.scn', '--program', f'node={service} server {{data}} forgetful', '--program',
                      f'client={service} client', code=1)
         expect_text(f'{kind}, {last}', output, '2 of 2 acknowledged writes are lost')
@@ -141,8 +144,8 @@ def twice():
 
 
 def shrinking():
-    noise = ''.join(f'at {100 + 20 * i}ms delay c1 -> s1 1ms..{i + 2}ms for 50ms\nat {110 + 20 * i}ms pause s1 for 5ms\n'
-                    for i in range(12))
+    noise = ''.join(f'at {100 + 20 * i}ms delay c1 -> s1 1ms..{i + 2}ms for 50ms\n'
+                    f'at {110 + 20 * i}ms pause s1 for 5ms\n' for i in range(12))
     Path('long.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\nalways expect once "end {id}"\n'
                                 f'{noise}at 400ms crash c1 for 2ms\nrun 10s\n')
     results = set()
@@ -151,7 +154,8 @@ def shrinking():
         results.add((re.search(r'after (\d+) runs', output)[1], Path('short.scn').read_text()))
     check(len(results) == 1, f'the result depends on --jobs: {results}')
     runs, text = results.pop()
-    check(re.findall(r'^at .*', text, re.MULTILINE) == ['at 400ms  crash c1 for 2ms'] and int(runs) < 25, f'{runs} runs:\n{text}')
+    faults = re.findall(r'^at .*', text, re.MULTILINE)
+    check(faults == ['at 400ms  crash c1 for 2ms'] and int(runs) < 25, f'{runs} runs:\n{text}')
 
 
 def explore():

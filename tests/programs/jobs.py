@@ -37,7 +37,8 @@ def checker():
 
 def correct():
     prepare()
-    print(sim('fuzz', 'scenarios/jobs.scn', *CHECKER, '--strict', '--seeds', '1..200', '--program', APP).splitlines()[-1])
+    output = sim('fuzz', 'scenarios/jobs.scn', *CHECKER, '--strict', '--seeds', '1..200', '--program', APP)
+    print(output.splitlines()[-1])
     print(sim('explore', 'scenarios/few_jobs.scn', '--program', APP).splitlines()[-1])
 
 

@@ -67,13 +67,15 @@ def cluster():
         start('slurmctld', '-D')
         for node in 'one', 'two':
             start('slurmd', '-D', '-N', node)
-        wait_until('the nodes do not come up', lambda: execute('sinfo', '-hN', '-o%T', code=(0, 1)).split() == ['idle'] * 2)
+        wait_until('the nodes do not come up',
+                   lambda: execute('sinfo', '-hN', '-o%T', code=(0, 1)).split() == ['idle'] * 2)
         yield
 
 
 def campaign():
     """The program forgets what it has finished when it restarts, which only some worlds make it do."""
-    Path('jobs.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\nalways expect once "finished {id}"\n')
+    Path('jobs.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\n'
+                                'always expect once "finished {id}"\n')
     program = "app=sh -c 'echo finished 1; exec sleep 1000'"
     os.environ.update(TERRARIUM=PROGRAM, WORLDS='40')
     with cluster():

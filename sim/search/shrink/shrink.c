@@ -127,13 +127,20 @@ static bool fails_at_end(const struct run_report *report)
     return report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
 }
 
-/* The actions without an effect, and the expectations that did not lead to the failure. */
+/* The actions without an effect, the expectations that did not lead to the failure, and the clients
+ * that it does not name. */
 static void find_idle(const struct run *run, const struct run_report *report, bool *idle)
 {
     const struct scenario *scenario = run_scenario(run);
 
     for (uint32_t i = 0; i < scenario->line_count && i < SHRINK_IDLE_LINES; i++) {
-        idle[i] = scenario->lines[i].kind >= SCN_AT && !run_has_met(run, i);
+        const struct scn_line *line = &scenario->lines[i];
+
+        idle[i] = line->kind >= SCN_AT && !run_has_met(run, i);
+        if (line->kind == SCN_CLIENT && report->story != NULL) {
+            idle[i] = strstr(report->story->what,
+                             (const char *)scenario->names[line->name].text.at) == NULL;
+        }
     }
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         const struct run_verdict *verdict = &report->verdicts[i];

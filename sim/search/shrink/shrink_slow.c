@@ -174,7 +174,8 @@ static void list_units(struct step *step)
     }
     step->fault_count = step->count;
     for (uint32_t at = 0; at < shrink->text.count && step->count < UNITS_MAX; at++) {
-        if (is_optional_setting(shrink_line(shrink, at))) {
+        if (is_optional_setting(shrink_line(shrink, at)) ||
+            (shrink_line(shrink, at)->kind == SCN_CLIENT && is_idle(shrink, at))) {
             step->units[step->count++] = (struct unit){.from = at, .count = 1};
         }
     }
@@ -259,6 +260,16 @@ static uint64_t all_but_longest(const struct step *step, uint32_t kept)
     return cut;
 }
 
+static uint64_t fuzz_line(const struct step *step)
+{
+    uint32_t at = step->fault_count;
+
+    while (at < step->count && shrink_line(step->shrink, step->units[at].from)->kind != SCN_FUZZ) {
+        at++;
+    }
+    return at < step->count ? bits(at, at + 1) : 0;
+}
+
 static void add_cut(struct step *step, uint64_t cut)
 {
     for (uint32_t i = 0; i < step->cut_count; i++) {
@@ -269,14 +280,14 @@ static void add_cut(struct step *step, uint64_t cut)
     }
 }
 
-/* The cause is mostly among the longest outages, and needs no noise from the set-up lines.
+/* The cause is mostly among the longest outages, and needs no noise from the `fuzz` line.
  * Otherwise it is mostly among the last faults. */
 static void keep_likely_faults(struct step *step)
 {
     step->cut_count = 0;
     for (uint32_t kept = 2; kept <= 16; kept *= 2) {
         if (kept <= 4) {
-            add_cut(step, all_but_longest(step, kept) | bits(step->fault_count, step->count));
+            add_cut(step, all_but_longest(step, kept) | fuzz_line(step));
         }
         add_cut(step, all_but_longest(step, kept));
     }

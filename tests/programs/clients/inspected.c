@@ -1,4 +1,4 @@
-/* A program whose variables a test reads with gdb. It counts tenths of a second, and misbehaves at 25. */
+/* A program whose variables a test reads with gdb. It misbehaves after 25 tenths of a second. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
