@@ -328,7 +328,8 @@ static void bridge_end(struct sim_program *program)
     inner->end(inner);
 }
 
-struct sim_program *cluster_bridge(struct guest_run *run, struct sim_program *inner)
+struct sim_program *cluster_bridge(struct guest_run *run, uint32_t process,
+                                   struct sim_program *inner)
 {
     struct bridge *bridge = inner == NULL ? NULL : mem_get(run->mem, sizeof(*bridge));
 
@@ -338,7 +339,7 @@ struct sim_program *cluster_bridge(struct guest_run *run, struct sim_program *in
     *bridge = (struct bridge){.program = {.step = bridge_step, .end = bridge_end},
                               .inner = inner,
                               .run = run,
-                              .process = sim_count(run->sim)};
+                              .process = process};
     bytes_init(&bridge->effects, run->mem);
     bytes_init(&bridge->lines, run->mem);
     bytes_init(&bridge->scratch, run->mem);

@@ -3,6 +3,7 @@
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"
+#include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
@@ -48,12 +49,18 @@ static const struct cluster_workload workloads[] = {
     [CLUSTER_TIMEOUT] = {"timeout", GUEST_TIME, GUEST_KEYED, NULL, "1s",                           \
                          "how long a client waits for one reply"},                                 \
     [CLUSTER_RECOVERY] = {"recovery", GUEST_TIME, GUEST_KEYED, NULL, "30s",                        \
-                          "the time that the servers may need after a fault"}
+                          "the time that the servers may need after a fault"},                     \
+    [CLUSTER_TOLERATES] = {"tolerates", GUEST_NUMBER, LIMITED, "0..63", NULL,                      \
+                           "the number of Byzantine servers that the system claims to tolerate"},  \
+    [CLUSTER_ROUND] = {"round", GUEST_TEXT, GUEST_KEYED | PARAM_MATCHED, NULL, NULL,               \
+                       "a text that a server prints in each round, where partitions may change"}
 /* clang-format on */
 static const struct guest_param programs_options[] = {
     COMMON_OPTIONS,
     [CLUSTER_WORKLOAD] = {"service", GUEST_CHOICE, GUEST_KEYED, "kv|log|set|counter|lock|g-set",
                           NULL, "the requests that the client program translates"},
+    [CLUSTER_TWINS] = {"twins", GUEST_CHOICE, GUEST_KEYED, "shared|apart", "shared",
+                       "whether a twin shares the name and address of its original"},
 };
 static const struct guest_param maelstrom_options[] = {
     COMMON_OPTIONS,
@@ -184,6 +191,7 @@ static enum err build(struct guest_run *run, struct text *why)
                                             (uint64_t)options[CLUSTER_RECOVERY].number, why)) {
         return ERR_RANGE;
     }
+    guest_set_twins(run, cluster_add_twin);
     return cluster_add_nodes(run, why);
 }
 
@@ -205,8 +213,13 @@ static const struct guest_state_kind states[] = {{"running", "#9dc3e0"}, {"leadi
 static void take_line(struct guest_run *run, uint32_t process, struct span line)
 {
     const struct cluster_run *cluster = cluster_run(run);
+    const struct guest_value *round = &run->options[CLUSTER_ROUND];
     struct span rest;
 
+    if (round->given && process < cluster->node_count &&
+        run_line_contains(line, round->text, &rest)) {
+        guest_option_matches(run, CLUSTER_ROUND);
+    }
     if (process >= cluster->node_count || cluster->leader_text.len == 0 ||
         !run_line_contains(line, cluster->leader_text, &rest)) {
         return;
@@ -321,15 +334,23 @@ const struct guest maelstrom_guest = {
     .worlds = volatile_worlds,
     .variant = maelstrom_variant};
 
+static uint32_t tolerates(const struct guest_value *options, uint32_t servers)
+{
+    (void)servers;
+    return (uint32_t)options[CLUSTER_TOLERATES].number;
+}
+static const struct guest_byzantine claim = {.tolerates = tolerates};
+
 struct variant {
     struct guest inner;
     struct service service;
+    const char *worlds[ARRAY_COUNT(programs_worlds)];
     const struct guest *whole;
 };
 
 static const struct guest *variant_make(struct variant *variant, const struct guest *base,
                                         const struct cluster_workload *workload, bool leader,
-                                        bool durable)
+                                        bool durable, bool claims)
 {
     const struct service_form form = {.promise = workload->promise,
                                       .add_verb = workload->add,
@@ -344,7 +365,12 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     *guest = *base;
     guest->roles = roles + (holder ? 0 : 1);
     guest->role_count = (holder ? 1u : 0) + (leader ? 1u : 0);
-    guest->worlds = durable ? durable_worlds : base->worlds;
+    memcpy(variant->worlds, durable ? durable_worlds : base->worlds, sizeof(variant->worlds));
+    guest->worlds = variant->worlds;
+    if (claims) {
+        guest->byzantine = &claim;
+        variant->worlds[1] = "finally   expect honest are up";
+    }
     if (is_maelstrom(base) && workload->promise != SERVICE_EVENTUAL) {
         guest->condition_count--;
     }
@@ -363,11 +389,12 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
 static const struct guest *variant_of(const struct guest *base, const struct scn_line *cluster,
                                       const struct cluster_workload *all, uint32_t count)
 {
-    static struct variant made[2][ARRAY_COUNT(workloads)][2][2];
+    static struct variant made[2][ARRAY_COUNT(workloads)][2][2][2];
     struct variant *variant;
     uint32_t chosen = is_maelstrom(base) ? 1 : 0;
     bool leader = false;
     bool durable = false;
+    bool claims = false;
 
     for (uint32_t i = 0; i < cluster->token_count; i++) {
         const struct scn_token *token = &cluster->tokens[i];
@@ -375,6 +402,7 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
         if (token->kind != SCN_KEYED) {
             continue;
         }
+        claims = claims || span_is(token->key, "tolerates");
         leader = leader || span_is(token->key, "leader");
         durable = span_is(token->key, "durable") ? span_is(token->text, "yes") : durable;
         if (span_is(token->key, base->options[CLUSTER_WORKLOAD].name)) {
@@ -383,9 +411,9 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
             }
         }
     }
-    variant = &made[is_maelstrom(base)][chosen][leader][durable];
+    variant = &made[is_maelstrom(base)][chosen][leader][durable][claims];
     if (variant->whole == NULL) {
-        variant->whole = variant_make(variant, base, &all[chosen], leader, durable);
+        variant->whole = variant_make(variant, base, &all[chosen], leader, durable, claims);
     }
     return variant->whole;
 }

@@ -25,11 +25,14 @@ enum cluster_option {
     CLUSTER_LEADER,
     CLUSTER_TIMEOUT,
     CLUSTER_RECOVERY,
+    CLUSTER_TOLERATES,
+    CLUSTER_ROUND,
     CLUSTER_TOPOLOGY, /* from here on: only maelstrom_guest */
     CLUSTER_DURABLE,
     CLUSTER_FIRST,
     CLUSTER_ISOLATION,
-    CLUSTER_FLOOD
+    CLUSTER_FLOOD,
+    CLUSTER_TWINS = CLUSTER_TOPOLOGY /* only programs_guest */
 };
 enum cluster_topology {
     TOPOLOGY_GRID,
@@ -79,11 +82,13 @@ static inline struct cluster_run *cluster_run(const struct guest_run *run)
 
 enum err cluster_add_nodes(struct guest_run *run, struct text *why);
 enum err cluster_add_client(struct guest_run *run, const char *name, struct text *why);
+uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t original);
 
 /* ---- cluster_bridge.c ---- */
 
-/* For the process that is added next. NULL when out of memory, or if `inner` is NULL. */
-struct sim_program *cluster_bridge(struct guest_run *run, struct sim_program *inner);
+/* For `process` or its twin. NULL when out of memory, or if `inner` is NULL. */
+struct sim_program *cluster_bridge(struct guest_run *run, uint32_t process,
+                                   struct sim_program *inner);
 
 /* ---- messages: cluster_messages.c ---- */
 

@@ -187,7 +187,8 @@ static void flags_set(struct fuzz_settings *settings, uint64_t given)
     settings->merge = (given & OPTION(MERGE)) != 0;
     settings->guided = (given & OPTION(GUIDED)) != 0;
     if ((given & OPTION(TABLE)) == 0) {
-        settings->table = settings->plain && settings->report == NULL ? 0 : TABLE_WORLDS;
+        settings->table =
+            (settings->plain || programs.count > 0) && settings->report == NULL ? 0 : TABLE_WORLDS;
     }
 }
 
@@ -354,10 +355,19 @@ static bool guest_options_set(struct fuzz_settings *settings, const struct defer
         }
     }
     settings->profile = fuzz_maker()->profiles[settings->ask.profile];
-    if (programs.count > 0 && (settings->guided || strcmp(settings->profile, "byzantine") == 0 ||
-                               (fuzz_guest()->maker == NULL && fuzz_guest()->variant == NULL))) {
+    if (programs.count > 0 &&
+        (settings->guided || (fuzz_guest()->maker == NULL && fuzz_guest()->variant == NULL))) {
         cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
-                               "and cannot be combined with --guided or --profile byzantine");
+                               "and cannot be combined with --guided");
+        return false;
+    }
+    if (programs.count > 0 &&
+        strcmp(settings->profile, fuzz_guest()->maker == NULL ? "mutation" : "byzantine") == 0) {
+        cli_error("--profile", fuzz_guest()->maker == NULL
+                                   ? "the messages of programs are opaque, so they cannot be "
+                                     "mutated; use the profile twins or byzantine"
+                                   : "with --program, only the clusters programs and maelstrom "
+                                     "have --profile byzantine");
         return false;
     }
     return true;

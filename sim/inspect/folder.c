@@ -1,6 +1,7 @@
 #include "sim/inspect/folder.h"
 
 #include "base/mem.h"
+#include "sim/byzantine.h"
 #include "sim/world/program.h"
 
 #include <errno.h>
@@ -71,12 +72,15 @@ static void write_file(struct folder *folder, const char *prefix, struct span na
 }
 
 /* The lines of one program, or with SIM_NONE those of all, each after its time and program. */
-static void write_output(struct folder *folder, const char *name, uint32_t process)
+static void write_output(struct folder *folder, const char *name, uint32_t process, bool honest)
 {
     FILE *file = create(folder, process == SIM_NONE ? "" : "output/", span_text(name));
     struct run_printed line;
 
     for (uint32_t cursor = 0; file != NULL && run_next_printed(folder->run, &cursor, &line);) {
+        if (honest && guest_lies(run_face(folder->run), line.process)) {
+            continue;
+        }
         if (process == SIM_NONE) {
             fprintf(file, "%llu.%06llu %s ", (unsigned long long)(line.at_us / 1000000),
                     (unsigned long long)(line.at_us % 1000000),
@@ -102,7 +106,7 @@ static void write_program(struct folder *folder, uint32_t process)
     char path[64];
 
     snprintf(path, sizeof(path), "%s.log", name);
-    write_output(folder, path, process);
+    write_output(folder, path, process, false);
     snprintf(path, sizeof(path), "files/%s/", name);
     write_file(folder, path, span_text(""), (struct span){0}, 0);
     for (uint32_t i = 0; sim_file_at(sim, process, i, &view); i++) {
@@ -132,7 +136,10 @@ bool folder_write(struct run *run, const char *root, struct text *why)
     struct mem_heap heap;
     struct bytes znodes;
 
-    write_output(&folder, "output.log", SIM_NONE);
+    write_output(&folder, "output.log", SIM_NONE, false);
+    if (guest_has_claim(run_face(run)->guest)) {
+        write_output(&folder, "honest.log", SIM_NONE, true);
+    }
     write_processes(&folder);
     for (uint32_t p = 0; p < run_process_count(run); p++) {
         if (sim_is_program(run_face(run)->sim, p)) {

@@ -1,5 +1,7 @@
 #include "sim/programs/programs.h"
 
+#include "sim/world/twin.h"
+
 struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
 
 bool programs_have(enum program_kind kind)
@@ -120,7 +122,7 @@ struct sim_program *programs_prepare(struct guest_run *run, const struct program
     whole->environment = fill_words(run->mem, command->environment, placeholders);
     return whole->words == NULL || whole->environment == NULL
                ? NULL
-               : programs.make(run, sim_count(run->sim), whole);
+               : programs.make(run, sim_count_with_twins(run->sim), whole);
 }
 
 uint32_t programs_add(struct guest_run *run, const char *name,

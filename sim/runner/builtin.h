@@ -93,6 +93,10 @@ enum guest_truth output_ask_once(struct guest_run *run, const struct guest_value
                                  struct guest_answer *answer);
 enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_value *values,
                                   struct guest_answer *answer);
+enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer);
+/* These words belong to the runner, so their roles include twins. */
+bool output_has_params(const struct guest_param *params);
 enum err output_run_input(struct guest_run *run, const struct guest_call *call);
 enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
 void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set);
@@ -114,7 +118,10 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
     {"once", output_pattern_params, 2,                                                             \
      "no id is in two lines like {PATTERN}[ of {by}]", output_ask_once},                           \
     {"agree", output_pattern_params, 2,                                                            \
-     "all lines like {PATTERN}[ of {by}] have the same value for a key", output_ask_agree}
+     "all lines like {PATTERN}[ of {by}] have the same value for a key", output_ask_agree},         \
+    {"advanced", output_pattern_params, 2,                                                         \
+     "each program[ of {by}] has printed a line like {PATTERN} with a higher value than any "      \
+     "before this line was reached", output_ask_advanced}
 #define OUTPUT_VERBS                                                                               \
     {"input", GUEST_ON_CLIENT, false, false, output_input_params, 1,                               \
      "write the line {TEXT} to the standard input of the program", output_run_input},              \
@@ -132,6 +139,10 @@ bool run_line_contains(struct span line, struct span text, struct span *rest);
 void run_put_printable(struct span line, struct text *text);
 /* `put` appends the znodes as JSON for --keep and --check; it returns false if it cannot. */
 void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));
+/* Call this in `build`. `add` adds the twin of a program with sim_add_program_twin, and returns its
+ * number, or SIM_NONE when out of memory. */
+void guest_set_twins(struct guest_run *run,
+                     uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original));
 /* Send SIGTERM to a program. Its exit is then no violation. */
 void guest_terminate(struct guest_run *run, uint32_t process);
 /* End the world without a verdict, because the line that is running cannot work. */

@@ -192,7 +192,8 @@ struct run_claim {
     uint64_t misdeeds;                   /* see guest_misbehaved */
     uint64_t honest_traces;              /* trace events of honest processes */
     struct guest_set processes;          /* all Byzantine ones, including copies and clients */
-    bool unhealed; /* at the end, a `round` line is active or honest processes lose messages */
+    bool twins_heard; /* honest servers have received data from both copies of a program */
+    bool unhealed;    /* at the end, a `round` line is active or honest processes lose messages */
 };
 /* "2 of 4 servers are faulty, and the protocol tolerates 1" */
 void run_put_claim(const struct run_claim *claim, struct text *text);

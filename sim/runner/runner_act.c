@@ -199,6 +199,7 @@ struct act_end {
 static void start_again(struct run *run, uint32_t process)
 {
     if (!run->stopped[process]) {
+        run_twins_prepare(run, process);
         sim_start(run->sim, process);
     }
 }
@@ -309,6 +310,7 @@ static void process_act(struct run *run, const struct scn_line *line,
         if (action->fault->fault == SCN_RESTART) {
             crash_now(run, action, process);
         }
+        run_twins_prepare(run, process);
         sim_start(run->sim, process);
         return;
     case SCN_PAUSE:

@@ -158,7 +158,7 @@ static void forget_due(struct sim *sim, void *context, uint64_t argument)
     }
     run_hit(run, process, "wipe");
     sim_crash(sim, process, SIM_KILL);
-    sim_disk_wipe(sim, process, false);
+    run_disk_forget(run, process);
     if (up) {
         sim_start(sim, process);
     }

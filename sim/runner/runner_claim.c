@@ -183,6 +183,9 @@ void run_claim_report(struct run *run, struct run_claim *claim)
                                 .misdeeds = run->misdeeds,
                                 .honest_traces = run->honest_traces,
                                 .processes = run->face.liars};
+    for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
+        claim->twins_heard = claim->twins_heard || run_twins_are_heard(run, twin);
+    }
     claim->unhealed = claim->made && is_unhealed(run);
     for (uint32_t i = 0; run->options.conduct != NULL && i < run->op_count; i++) {
         const struct guest_op *op = run->ops[i];

@@ -266,7 +266,8 @@ struct run_backup {
     } files[];
 };
 
-static void backup(struct run *run, uint32_t process)
+/* `*all` has an entry for each process. Returns the number of files. */
+static uint32_t save_files(struct run *run, struct run_backup ***all, uint32_t process)
 {
     struct run_backup *copy;
     struct file_view file;
@@ -275,12 +276,12 @@ static void backup(struct run *run, uint32_t process)
     while (sim_file_at(run->sim, process, count, &file)) {
         count++;
     }
-    if (run->backups == NULL) {
-        run->backups = run_get(run, run->process_count * sizeof(struct run_backup *));
+    if (*all == NULL) {
+        *all = run_get(run, run->process_count * sizeof(struct run_backup *));
     }
     copy = run_get(run, sizeof(*copy) + count * sizeof(copy->files[0]));
-    if (copy == NULL || run->backups == NULL) {
-        return;
+    if (copy == NULL || *all == NULL) {
+        return 0;
     }
     copy->count = 0;
     for (uint32_t i = 0; i < count && sim_file_at(run->sim, process, i, &file); i++) {
@@ -294,22 +295,14 @@ static void backup(struct run *run, uint32_t process)
             copy->files[copy->count++].view = file;
         }
     }
-    run->backups[process] = copy;
-    if (copy->count > 0) {
-        sim_report_impact(run->sim, SIM_IMPACT_SAVED, process, process);
-    }
+    (*all)[process] = copy;
+    return copy->count;
 }
 
-static void restore(struct run *run, const struct scn_line *line, uint32_t process)
+static void load_files(struct run *run, const struct run_backup *copy, uint32_t process)
 {
-    const struct run_backup *copy = run->backups == NULL ? NULL : run->backups[process];
-
-    if (copy == NULL) {
-        run_noop(run, line, RUN_NOOP_NO_BACKUP);
-        return;
-    }
     sim_disk_wipe(run->sim, process, false);
-    for (uint32_t i = 0; i < copy->count; i++) {
+    for (uint32_t i = 0; copy != NULL && i < copy->count; i++) {
         const struct file_view *file = &copy->files[i].view;
 
         (void)sim_file_put(run->sim, process, file->dir, file->name, file->bytes);
@@ -317,6 +310,37 @@ static void restore(struct run *run, const struct scn_line *line, uint32_t proce
             sim_file_put_status(run->sim, process, file, &copy->files[i].status);
         }
     }
+}
+
+static void backup(struct run *run, uint32_t process)
+{
+    if (save_files(run, &run->backups, process) > 0) {
+        sim_report_impact(run->sim, SIM_IMPACT_SAVED, process, process);
+    }
+}
+
+static void restore(struct run *run, const struct scn_line *line, uint32_t process)
+{
+    if (run->backups == NULL || run->backups[process] == NULL) {
+        run_noop(run, line, RUN_NOOP_NO_BACKUP);
+    } else {
+        load_files(run, run->backups[process], process);
+    }
+}
+
+void run_disk_keep_first(struct run *run, uint32_t process)
+{
+    if (run->byz_count > 0 && sim_is_program(run->sim, process) &&
+        (run->first_files == NULL || run->first_files[process] == NULL)) {
+        (void)save_files(run, &run->first_files, process);
+    }
+}
+
+void run_disk_forget(struct run *run, uint32_t process)
+{
+    const uint32_t original = sim_original(run->sim, process);
+
+    load_files(run, run->first_files == NULL ? NULL : run->first_files[original], process);
 }
 
 static uint64_t hash_files(const struct run *run, uint32_t process)

@@ -154,6 +154,7 @@ struct run {
     struct run_trap *traps;
     uint32_t trap_count;
     struct run_every *everies;
+    struct run_twins twins;
     struct run_rounds *rounds; /* NULL without `round` and `twin` lines */
     struct run_byz *lies;
     uint32_t byz_count;
@@ -203,11 +204,11 @@ struct run {
     uint32_t elected_state;      /* see scn_elected_state */
     struct sim_link *base_links; /* process_count squared; NULL until a fault changes a link */
     struct sim_disk *base_disks;
-    struct run_backup **backups; /* by process; NULL until there is one */
-    uint32_t *cut_depth;         /* per direction: active cuts, then active holds, then its last
+    struct run_backup **backups, **first_files; /* by process; NULL until there is one */
+    uint32_t *cut_depth;  /* per direction: active cuts, then active holds, then its last
                                   * heal */
-    uint32_t link_serial;        /* of the last heal */
-    bool quiet;                  /* the last part of a fuzzed run, without faults */
+    uint32_t link_serial; /* of the last heal */
+    bool quiet;           /* the last part of a fuzzed run, without faults */
     /* For `fuzz until=heal`: the links and clocks without the faults of that line; else NULL. */
     struct sim_link *plain_links;
     struct sim_clock *plain_clocks;
@@ -282,6 +283,9 @@ void run_disk_fault(struct run *run, const struct scn_line *line, const struct s
 void run_disk_end(struct run *run, const struct scn_action *action, uint32_t process);
 /* Save the settings of all disks, once; false: no memory. */
 bool run_disk_remember(struct run *run);
+/* A program has its keys among its files, so `forget` returns to those of its first start. */
+void run_disk_keep_first(struct run *run, uint32_t process);
+void run_disk_forget(struct run *run, uint32_t process);
 void run_link_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
                     const struct run_where *where);
 void run_link_cut(struct run *run, uint32_t from, uint32_t to, bool cut);

@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/bits.h"
+#include "sim/runner/builtin.h"
 
 /* ---- sets ---- */
 
@@ -254,7 +255,9 @@ void run_values(struct run *run, const struct guest_param *params, uint32_t coun
         }
         if (params[i].kind == GUEST_ROLE) {
             run_resolve(run, &arg->roles, where, NULL, &value->set);
-            run_twins_hide(run, &arg->roles, &value->set);
+            if (!output_has_params(params)) {
+                run_twins_hide(run, &arg->roles, &value->set);
+            }
         } else if (params[i].kind == GUEST_OP) {
             value->op = run->bound_op[arg->name];
         } else if (params[i].kind == GUEST_TEXT || params[i].kind == GUEST_WORD) {

@@ -390,6 +390,7 @@ static void process_event(struct run *run, const struct sim_event *event)
     switch (event->at) {
     case SIM_AT_START:
         sim_report_impact(run->sim, SIM_IMPACT_STARTED, p, p);
+        run_disk_keep_first(run, p);
         run->any_started = run->any_started || p < run->server_count;
         run->started_us[p] = event->now_us;
         if (p < run->server_count) {
@@ -443,7 +444,7 @@ static void process_event(struct run *run, const struct sim_event *event)
     }
     if (sim_is_program(run->sim, p)) {
         run_output_add(run, event);
-        if (event->at == SIM_AT_HALT) {
+        if (event->at == SIM_AT_HALT && !guest_hides(&run->face, p)) {
             run_output_exit(run, p, event->effect);
         }
     }

@@ -1,6 +1,7 @@
 /* runner_twin.c - adds the twins of a scenario to its world, and hides them from the guest. A
  * guest's tables have no row for a twin, so no function of the guest gets a twin's number. */
 #include "sim/byzantine.h"
+#include "sim/runner/builtin.h"
 #include "sim/runner/runner_in.h"
 
 static bool knows_twins(const struct run *run)
@@ -8,6 +9,35 @@ static bool knows_twins(const struct run *run)
     const struct guest_byzantine *byzantine = run->scenario->guest->byzantine;
 
     return byzantine != NULL && byzantine->knows_twins;
+}
+
+void guest_set_twins(struct guest_run *run,
+                     uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original))
+{
+    ((struct run *)(void *)run)->twins.add_program = add;
+}
+
+static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_event *event)
+{
+    struct run *run = context;
+
+    (void)sim;
+    if (event->process < run->server_count && !guest_lies(&run->face, event->process) &&
+        guest_lies(&run->face, event->peer)) {
+        guest_set_add(&run->twins.heard, event->peer);
+    }
+    return SIM_GO;
+}
+
+bool run_twins_are_heard(const struct run *run, uint32_t twin)
+{
+    return guest_set_has(&run->twins.heard, twin) &&
+           guest_set_has(&run->twins.heard, sim_original(run->sim, twin));
+}
+
+uint32_t run_twin_of_line(const struct run *run, const struct scn_line *line)
+{
+    return sim_count(run->sim) + run->scenario->names[line->name].index;
 }
 
 bool run_twins_build(struct run *run)
@@ -23,14 +53,15 @@ bool run_twins_build(struct run *run)
         if (line->kind == SCN_TWIN) {
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;
+            uint32_t twin = run->twins.add_program != NULL
+                                ? run->twins.add_program(&run->face, name, original)
+                                : sim_add_twin(run->sim, name, original);
 
-            if (sim_is_program(run->sim, original)) {
-                run->refused = line;
-                return run_defect(run, "an unmodified program cannot have a twin",
-                                  "remove the `twin` line");
+            if (twin == SIM_NONE) {
+                return run_defect(run, "out of memory while adding a twin", "");
             }
             guest_set_add(&run->face.liars, original);
-            guest_set_add(&run->face.liars, sim_add_twin(run->sim, name, original));
+            guest_set_add(&run->face.liars, twin);
         }
     }
     return true;
@@ -54,9 +85,16 @@ static void copy_files(struct run *run, uint32_t original, uint32_t twin)
     struct file_view file;
 
     for (uint32_t i = 0; sim_file_at(run->sim, original, i, &file); i++) {
-        if (!has_file(run->sim, twin, &file) &&
-            sim_file_put(run->sim, twin, file.dir, file.name, file.bytes) != ERR_OK) {
+        if (has_file(run->sim, twin, &file)) {
+            continue;
+        }
+        if (sim_file_put(run->sim, twin, file.dir, file.name, file.bytes) != ERR_OK) {
             run->failed = true;
+        } else if (sim_is_program(run->sim, twin)) {
+            const struct sim_file_status status =
+                sim_file_get_status(run->sim, original, file.dir, file.name);
+
+            sim_file_put_status(run->sim, twin, &file, &status);
         }
     }
 }
@@ -76,15 +114,49 @@ static void tell_twin(struct run *run, uint32_t original, uint32_t twin)
     run_tell_fault(run, twin, RUN_CODE_FAULT, values.at, span_make(text.at, text.len));
 }
 
+void run_twins_prepare(struct run *run, uint32_t process)
+{
+    if (sim_is_twin(run->sim, process) && !guest_set_has(&run->twins.born, process)) {
+        guest_set_add(&run->twins.born, process);
+        copy_files(run, sim_original(run->sim, process), process);
+        tell_twin(run, sim_original(run->sim, process), process);
+    }
+}
+
+static void start_twin(struct sim *sim, void *context, uint64_t line_index)
+{
+    struct run *run = context;
+    const struct scn_line *line = &run->scenario->lines[line_index];
+    const uint32_t twin = run_twin_of_line(run, line);
+
+    if (run->over || guest_set_has(&run->twins.born, twin)) {
+        return;
+    }
+    run_twins_prepare(run, twin);
+    if (line->time_us > 0 || sim_is_up(sim, sim_original(sim, twin))) {
+        sim_start(sim, twin);
+    }
+}
+
 void run_twins_start(struct run *run)
 {
-    for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
-        uint32_t original = sim_original(run->sim, twin);
+    for (uint32_t i = 0; run->scenario->twin_count > 0 && i < run->scenario->line_count; i++) {
+        if (run->scenario->lines[i].kind == SCN_TWIN && run->scenario->lines[i].time_us == 0) {
+            start_twin(run->sim, run, i);
+        }
+    }
+    if (run->scenario->twin_count > 0 && run->twins.add_program != NULL) {
+        sim_add_tap(run->sim, 1u << SIM_AT_RECEIVE, hear, run);
+    }
+}
 
-        copy_files(run, original, twin);
-        tell_twin(run, original, twin);
-        if (sim_is_up(run->sim, original)) {
-            sim_start(run->sim, twin);
+void run_twins_schedule(struct run *run)
+{
+    for (uint32_t i = 0; run->scenario->twin_count > 0 && i < run->scenario->line_count; i++) {
+        const struct scn_line *line = &run->scenario->lines[i];
+
+        if (line->kind == SCN_TWIN && line->time_us > 0) {
+            sim_schedule(run->sim, run_time_us(run, line->time_us), start_twin, run, i);
         }
     }
 }

@@ -5,11 +5,24 @@
 #include "sim/runner/runner.h"
 #include "sim/world/twin.h"
 
+struct run_twins {
+    uint32_t (*add_program)(struct guest_run *run, const char *name, uint32_t original);
+    struct guest_set born;  /* the twins that have got their files */
+    struct guest_set heard; /* the faulty processes from which an honest server has received data */
+};
+
 /* ---- runner_twin.c ---- */
 /* Add the twins, after the clients. Both copies count as Byzantine from the start. */
 bool run_twins_build(struct run *run);
 /* Start the twins of the servers that have started. */
 void run_twins_start(struct run *run);
+/* Schedule those with `from`, when the timed lines begin. */
+void run_twins_schedule(struct run *run);
+/* Before a start: a twin gets the files of its original at its first one. */
+void run_twins_prepare(struct run *run, uint32_t process);
+/* Have honest servers received data from both copies? */
+bool run_twins_are_heard(const struct run *run, uint32_t twin);
+uint32_t run_twin_of_line(const struct run *run, const struct scn_line *line);
 void run_twins_add_to(const struct run *run, struct guest_set *set);
 /* Take the twins out of a set for the guest. `roles` has selected the set. */
 void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest_set *set);

@@ -46,6 +46,7 @@ static void end_warmup(struct sim *sim, void *context, uint64_t argument)
                                                       : "the service is not up, but the warm-up "
                                                         "is over; the timed lines begin")});
     sim_schedule(sim, guest_end_us(&run->face), end_run, run, 0);
+    run_twins_schedule(run);
     run_fuzz_start(run);
     run_chains_start(run);
 }
@@ -55,6 +56,7 @@ void run_warmup_begin(struct run *run)
     const struct scn_line *line = run->scenario->warmup;
 
     if (line == NULL || line->time_us == 0) {
+        run_twins_schedule(run);
         run_fuzz_start(run);
         sim_guard(run->sim, start_lines, run);
         return;

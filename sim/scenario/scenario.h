@@ -250,7 +250,7 @@ struct scn_line {
     bool ending;       /* AT: `at end by TIME` */
     bool lost;         /* refers to something that no line defines: does nothing */
     uint32_t parent;   /* ACTION: the line above it (index in lines); SCN_NONE: does nothing */
-    uint64_t time_us;  /* AT, WITHIN, EVERY, RUN, WARMUP, and an optional WHEN */
+    uint64_t time_us;  /* AT, WITHIN, EVERY, RUN, WARMUP, TWIN, and an optional WHEN */
     uint64_t until_us; /* EVERY: 0 = to the end */
     uint32_t as;       /* WHEN, WITHIN: bound process; else SCN_NONE */
     /* The `for each` line that repeats this one, or NULL. Its timed lines are not `indented`. */

@@ -41,7 +41,7 @@ bool scn_has_own_twins(const struct guest *guest)
     return false;
 }
 
-/* ---- twin SERVER ---- */
+/* ---- twin SERVER [from TIME] ---- */
 
 static uint32_t server_find(const struct scenario *scenario, struct span text)
 {
@@ -150,7 +150,9 @@ bool scn_parse_twin(struct scn_parse *parse)
                          "has no room for a twin of ",
                          token->text);
     }
-    return scn_parse_roles(parse, &line->from) && scn_line_end(parse);
+    return scn_parse_roles(parse, &line->from) &&
+           (!scn_take_word(parse, "from") || scn_parse_time(parse, &line->time_us)) &&
+           scn_line_end(parse);
 }
 
 /* ---- round ROUNDS SPLIT [on RECORD, ...] [from TIME] [until TIME] ---- */
@@ -272,7 +274,16 @@ void scn_explain_twin(const struct scenario *scenario, const struct scn_line *li
                       struct bytes *out)
 {
     struct span name = scenario->names[line->name].text;
+    char room[60];
+    struct text text;
 
+    text_init(&text, room, sizeof(room));
+    if (line->time_us > 0) {
+        text_str(&text, "from ");
+        scenario_print_time(&text, (int64_t)line->time_us);
+        text_str(&text, " on, ");
+    }
+    put(out, room);
     put(out, "a second process ");
     bytes_raw(out, name.at, name.len);
     put(out, " runs with the identity of ");

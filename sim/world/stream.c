@@ -11,6 +11,7 @@
  * the timeouts of tcp.c instead. */
 #include "base/ensure.h"
 #include "sim/support/shared_codec.h"
+#include "sim/world/twin.h"
 #include "sim/world/world.h"
 
 #define STREAM_PORT_FIRST 32768u
@@ -456,10 +457,9 @@ static void stream_tell(struct sim *sim, enum sim_at at, const struct sim_conn *
     }
 }
 
-/* A twin has the host name of its original. */
 static const char *stream_name(const struct sim *sim, uint32_t process)
 {
-    return sim->processes[sim->processes[process]->identity]->name;
+    return sim->processes[sim_host(sim, process)]->name;
 }
 
 static void stream_address(struct text *text, const char *host, uint32_t port)

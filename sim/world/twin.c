@@ -2,20 +2,15 @@
 #include "sim/world/twin.h"
 
 #include "base/ensure.h"
+#include "sim/world/program.h"
 #include "sim/world/world.h"
 
-uint32_t sim_add_twin(struct sim *sim, const char *name, uint32_t original)
+static uint32_t twin_join(struct sim *sim, uint32_t original, uint32_t twin)
 {
-    struct sim_process *first;
-    struct sim_process *second;
-    uint32_t twin;
+    struct sim_process *first = sim->processes[original];
 
-    ENSURE(original < sim_count(sim));
-    first = sim->processes[original];
-    ENSURE(first->twin == SIM_NONE);
-    twin = sim_add(sim, name, first->inner != NULL ? first->inner : first->ops, first->config);
-    second = sim->processes[twin];
-    second->identity = original;
+    ENSURE(original < sim_count(sim) && first->twin == SIM_NONE);
+    sim->processes[twin]->identity = original;
     first->twin = twin;
     sim->twin_count++;
     sim_set_disk(sim, twin, &first->disk.set);
@@ -27,6 +22,36 @@ uint32_t sim_add_twin(struct sim *sim, const char *name, uint32_t original)
     }
     sim_pair_at(sim, twin, twin)->link = sim_pair_at(sim, original, original)->link;
     return twin;
+}
+
+uint32_t sim_add_twin(struct sim *sim, const char *name, uint32_t original)
+{
+    const struct sim_process *first = sim->processes[original];
+
+    return twin_join(
+        sim, original,
+        sim_add(sim, name, first->inner != NULL ? first->inner : first->ops, first->config));
+}
+
+uint32_t sim_add_program_twin(struct sim *sim, const char *name, uint32_t original,
+                              struct sim_program *program, bool apart)
+{
+    uint32_t twin = twin_join(sim, original, sim_add_program(sim, name, program, (struct span){0}));
+
+    sim->processes[original]->twin = apart ? SIM_NONE : twin;
+    return twin;
+}
+
+uint32_t sim_count_with_twins(const struct sim *sim)
+{
+    return sim->process_count;
+}
+
+uint32_t sim_host(const struct sim *sim, uint32_t process)
+{
+    uint32_t original = sim_original(sim, process);
+
+    return original != process && sim->processes[original]->twin == process ? original : process;
 }
 
 uint32_t sim_original(const struct sim *sim, uint32_t process)
@@ -56,7 +81,7 @@ uint32_t sim_twin_dialed(struct sim *sim, const struct sim_process *p, uint32_t 
 {
     uint32_t twin = sim->processes[host]->twin;
 
-    if (host == p->identity) {
+    if (host == sim_host(sim, p->index)) {
         return p->index;
     }
     if (twin == SIM_NONE || !twin_answers(sim, p->index, twin)) {

@@ -12,6 +12,15 @@
 
 /* Add the twin of `original`, which must not have one yet. Only twins can be added after it. */
 uint32_t sim_add_twin(struct sim *sim, const char *name, uint32_t original);
+/* The same for an unmodified program. With `apart`, the twin has its own name and address on the
+ * network, and gets nothing that is meant for the original. */
+struct sim_program;
+uint32_t sim_add_program_twin(struct sim *sim, const char *name, uint32_t original,
+                              struct sim_program *program, bool apart);
+/* The number that the next process gets. Unlike sim_count, it includes the twins. */
+uint32_t sim_count_with_twins(const struct sim *sim);
+/* The process whose name and address `process` has on the network. */
+uint32_t sim_host(const struct sim *sim, uint32_t process);
 /* The process whose identity `process` has: its original if it is a twin, and otherwise `process`
  * itself, which may be SIM_NONE. */
 uint32_t sim_original(const struct sim *sim, uint32_t process);

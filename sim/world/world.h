@@ -322,7 +322,7 @@ struct sim_process {
     void *self;
     uint32_t index;
     uint32_t identity; /* the original of a twin; otherwise `index` */
-    uint32_t twin;     /* of an original; otherwise SIM_NONE */
+    uint32_t twin;     /* of an original, if it has the same address; otherwise SIM_NONE */
     uint32_t incarnation;
     bool up;       /* started and neither crashed nor halted */
     bool starting; /* IN_BOOT has not been given yet */

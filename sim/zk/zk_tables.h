@@ -24,7 +24,7 @@ uint32_t zk_role_most(const struct guest_value *options, uint32_t clients, uint3
 #define ZK_VERBS 51u
 extern const struct guest_verb zk_verbs[];
 /* zk_conditions.c, zk_asks.c */
-#define ZK_CONDITIONS 37u
+#define ZK_CONDITIONS 38u
 extern const struct guest_condition zk_conditions[];
 /* zk_history.c */
 #define ZK_SETUPS 1u

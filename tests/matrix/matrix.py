@@ -22,6 +22,7 @@ from support.checks import ROOT, complain, finish
 PROGRAM, LIST_WORDS = map(os.path.realpath, sys.argv[1:3])
 HERE = Path(ROOT, 'tests/matrix')
 LONG = 'TERRARIUM_LONG' in os.environ
+FOR_FUZZ = (('cluster', 'durable'), ('cluster', 'round'))  # these only change the worlds of `sim fuzz`
 OPTIONS = ('cluster', 'client', 'link', 'disk', 'clock', 'fuzz', 'workload', 'checker')
 # For each table, a line in which the parser expects one of its words.
 PROBES = {'fault': 'at 1s {}', 'operation': 'at 1s $A {}', 'line': '{}', 'lie': 'byz $A on any {}', 'event': 'on $A {}',
@@ -142,7 +143,7 @@ def control(kind, word, case):
                                r'\g<0>\nnever expect \1', line) for line in lines)
         if run(negated, options).returncode not in (1, 3):
             fail(kind, f'condition {word} can be both true and never true', negated, options)
-    elif case.table != 'event' and word != 'durable':  # a missed event fails by itself; durable= is only for `sim fuzz`
+    elif case.table != 'event' and (case.table, word) not in FOR_FUZZ:  # a missed event fails by itself
         fewer = without(case.table, word, lines)
         if outcome(run(fewer, options)) == outcome(run(lines, options)):
             fail(kind, f'{case.table} {word} is ignored: the run is the same without it', lines, options)

@@ -295,7 +295,9 @@ static const char *kind_name(enum scn_condition_kind kind)
 static bool needs_program(const struct guest_condition *condition)
 {
     return condition->ask == output_ask_printed || condition->ask == output_ask_exclusive ||
-           condition->ask == output_ask_increasing;
+           condition->ask == output_ask_increasing || condition->ask == output_ask_finished ||
+           condition->ask == output_ask_once || condition->ask == output_ask_agree ||
+           condition->ask == output_ask_advanced;
 }
 
 void forge_expect_all_conditions(const struct guest *guest, const struct forge_conditions *cases,

@@ -20,7 +20,7 @@ static void put_address(struct ifreq *request, in_addr_t address)
 
 static in_addr_t interface_address(const struct kernel *kernel, uint32_t index)
 {
-    return index == 0 ? htonl(INADDR_LOOPBACK) : network_address(kernel->number).s_addr;
+    return index == 0 ? htonl(INADDR_LOOPBACK) : network_address(kernel, kernel->number).s_addr;
 }
 
 static int64_t interfaces_list(const struct thread *thread)

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "sim/world/twin.h"
+
 #include <asm/prctl.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
@@ -57,10 +59,11 @@ HANDLER(uname)
                             .version = "#1 SMP",
                             .machine = "x86_64",
                             .domainname = "(none)"};
+    const struct sim *sim = thread->kernel->run->sim;
     struct text host;
 
     text_init(&host, names.nodename, sizeof(names.nodename));
-    text_str(&host, sim_name(thread->kernel->run->sim, thread->kernel->number));
+    text_str(&host, sim_name(sim, sim_host(sim, thread->kernel->number)));
     return machine_put(thread, arg(thread, 0), &names, sizeof(names));
 }
 

@@ -5,6 +5,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "sim/world/twin.h"
 
 #define NETWORK_BASE   0x0a000001u
 #define LISTENERS_MAX  16u
@@ -12,9 +13,15 @@
 
 /* ---- addresses ---- */
 
-struct in_addr network_address(uint32_t process)
+struct in_addr network_address(const struct kernel *kernel, uint32_t process)
 {
-    return (struct in_addr){htonl(NETWORK_BASE + process)};
+    return (struct in_addr){htonl(NETWORK_BASE + sim_host(kernel->run->sim, process))};
+}
+
+/* A twin that shares the address of its original leaves its own number unused. */
+static bool network_is_host(const struct sim *sim, uint32_t process)
+{
+    return process < sim_count_with_twins(sim) && sim_host(sim, process) == process;
 }
 
 bool network_is_loopback(struct in_addr address)
@@ -26,10 +33,11 @@ uint32_t network_find(const struct kernel *kernel, struct in_addr address)
 {
     uint32_t process = ntohl(address.s_addr) - NETWORK_BASE;
 
-    if (address.s_addr == INADDR_ANY || network_is_loopback(address)) {
+    if (address.s_addr == INADDR_ANY || network_is_loopback(address) ||
+        process == sim_host(kernel->run->sim, kernel->number)) {
         return kernel->number;
     }
-    return process < sim_count(kernel->run->sim) ? process : SIM_NONE;
+    return network_is_host(kernel->run->sim, process) ? process : SIM_NONE;
 }
 
 void network_hosts(const struct kernel *kernel, struct bytes *out)
@@ -37,7 +45,7 @@ void network_hosts(const struct kernel *kernel, struct bytes *out)
     static const char own[] = "127.0.0.1 localhost\n";
 
     bytes_raw(out, own, sizeof(own) - 1);
-    for (uint32_t p = 0; p < sim_count(kernel->run->sim); p++) {
+    for (uint32_t p = 0; p < sim_count_with_twins(kernel->run->sim); p++) {
         uint32_t address = NETWORK_BASE + p;
         char room[96];
         struct text line;
@@ -45,7 +53,7 @@ void network_hosts(const struct kernel *kernel, struct bytes *out)
         text_init(&line, room, sizeof(room));
         text_format(&line, "10.0.%u.%u %s\n", address >> 8 & 255, address & 255,
                     sim_name(kernel->run->sim, p));
-        bytes_raw(out, room, line.len);
+        bytes_raw(out, room, network_is_host(kernel->run->sim, p) ? line.len : 0);
     }
 }
 
@@ -60,7 +68,8 @@ static struct sockaddr_in network_parse(const struct kernel *kernel, struct span
     (void)text_parse_u64(digits, &port);
     return (struct sockaddr_in){.sin_family = AF_INET,
                                 .sin_port = htons((uint16_t)port),
-                                .sin_addr = network_address(sim_find(kernel->run->sim, host))};
+                                .sin_addr =
+                                    network_address(kernel, sim_find(kernel->run->sim, host))};
 }
 
 static struct span network_print(const struct kernel *kernel, uint32_t host, in_port_t port,
@@ -78,8 +87,9 @@ static struct span network_print(const struct kernel *kernel, uint32_t host, in_
 static struct object *network_listener(const struct kernel *kernel, in_port_t port,
                                        in_port_t peer_port)
 {
-    const struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = port, .sin_addr = network_address(kernel->number)};
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = port,
+                                        .sin_addr = network_address(kernel, kernel->number)};
 
     return port_listener(kernel, address, peer_port);
 }
@@ -321,7 +331,7 @@ static void network_dial_probe(struct kernel *kernel, struct span port_text)
     (void)text_parse_u64(port_text, &port);
     local.sin_port = htons((uint16_t)port);
     if (port_listener(kernel, local, self.sin_port) == NULL) {
-        local.sin_addr = network_address(kernel->number);
+        local.sin_addr = network_address(kernel, kernel->number);
     }
     listener = port_listener(kernel, local, self.sin_port);
     if (listener == NULL) {

@@ -138,7 +138,7 @@ void connection_close(struct kernel *kernel, struct object *object);
 /* ---- network.c ---- */
 /* The simulated host at an address; SIM_NONE if there is none. */
 uint32_t network_find(const struct kernel *kernel, struct in_addr address);
-struct in_addr network_address(uint32_t process);
+struct in_addr network_address(const struct kernel *kernel, uint32_t process);
 bool network_is_loopback(struct in_addr address);
 void network_hosts(const struct kernel *kernel, struct bytes *out);
 /* Call these while the socket does not listen: before it begins, and after it has stopped. */

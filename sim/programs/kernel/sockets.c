@@ -392,7 +392,7 @@ static int64_t connect_route(struct thread *thread, struct object *object, struc
     if (from.s_addr == INADDR_ANY) {
         from = to.sin_addr.s_addr == INADDR_ANY || network_is_loopback(to.sin_addr)
                    ? (struct in_addr){htonl(INADDR_LOOPBACK)}
-                   : network_address(kernel->number);
+                   : network_address(kernel, kernel->number);
     }
     if (to.sin_addr.s_addr == INADDR_ANY) {
         to.sin_addr = from;

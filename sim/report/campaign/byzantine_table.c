@@ -3,6 +3,7 @@
 
 #include "sim/byzantine.h"
 #include "sim/load/options.h"
+#include "sim/programs/programs.h"
 #include "sim/report/campaign/summary.h"
 
 #include <string.h>
@@ -151,6 +152,11 @@ void fuzz_byzantine_print(const struct fuzz_report *report)
     text_str(&verdict, "Verdict: ");
     fuzz_put_verdict(report, &verdict);
     printf("\n");
+    if (programs.count > 0) {
+        print_wrapped(
+            "The messages of programs are opaque, so the behaviours that alter, replay or "
+            "withhold single messages do not apply.");
+    }
     print_wrapped(room);
 }
 

@@ -2,6 +2,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/hash.h"
+#include "sim/runner/builtin.h"
 #include "sim/scenario/param_limits.h"
 
 #define MARK           "; add `optional` if that is intended"
@@ -250,8 +251,9 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     for (uint32_t p = 0; p < run->process_count; p++) {
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
         /* The clients of a service may happen to use only its other servers. */
-        if (p < run->server_count && (!serves || guest_set_has(&run->exited, p) ||
-                                      guest_set_has(&run->obligations.asked, p))) {
+        if (p < run->server_count && !guest_hides(&run->face, p) &&
+            (!serves || guest_set_has(&run->exited, p) ||
+             guest_set_has(&run->obligations.asked, p))) {
             review_program(run, line, p);
         }
     }
@@ -387,6 +389,11 @@ static void review_line(struct run *run, const struct scn_line *line)
         }
     } else if ((line->kind == SCN_CLOCK || line->kind == SCN_FILE) && !met) {
         text_format(&why, "%s" MARK, missing_impact(it->awaited));
+        report(run, line, 0, "no-impact", &why);
+    } else if (line->kind == SCN_TWIN && run->twins.add_program != NULL &&
+               !run_twins_are_heard(run, run_twin_of_line(run, line))) {
+        text_str(&why, "honest servers did not hear from both copies; separate the copies with a "
+                       "partition, or give them their own addresses with twins=apart");
         report(run, line, 0, "no-impact", &why);
     } else if (line->kind == SCN_WARMUP && !met) {
         review_warmup(run, line, &why);

@@ -24,7 +24,7 @@ struct output_reader {
     struct output_reader *next;
     void (*take)(struct run *run, struct output_reader *reader, const struct output_entry *entry);
     struct span begin, end;
-    int64_t option;          /* the grace time or -1; whether the increase is strict */
+    int64_t option;          /* the grace time or -1; whether an increase is strict; a start time */
     struct guest_set others; /* the programs whose lines do not count */
     uint32_t cursor;
     uint32_t compared; /* the numbers that `increasing` has read, or the repeated keys of `agree` */
@@ -54,9 +54,14 @@ struct output_reader *output_reader_find(struct run *run, const struct output_re
                                          const struct guest_value *by);
 enum guest_truth output_reader_truth(const struct output_reader *reader,
                                      struct guest_answer *answer);
+/* When the line that is being evaluated was reached. */
+uint64_t output_reached_us(const struct run *run);
+/* The decimal or hexadecimal number at the start of `rest`, after blanks, = and :. */
+bool output_read_number(struct span rest, struct output_number *number);
+int output_compare_numbers(const struct output_number *one, const struct output_number *other);
 
 /* ---- runner_ids.c ---- */
-/* Does the line match a pattern of `finished`, `once` or `agree`? */
+/* Does the line match a pattern of `finished`, `once`, `agree` or `advanced`? */
 bool output_matches(struct span line, struct span pattern);
 
 #endif

@@ -1,5 +1,5 @@
-/* runner_ids.c - the conditions `finished`, `once` and `agree`, which follow the ids and keys in
- * printed lines.
+/* runner_ids.c - the conditions `finished`, `once`, `agree` and `advanced`, which follow the ids,
+ * keys and values in printed lines.
  *
  * In their patterns, {NAME} stands for one word, and a blank for any number of blanks. */
 #include "sim/runner/output/output.h"
@@ -328,4 +328,65 @@ enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_valu
     return needs(whole, like.begin, "{key}") && needs(whole, like.begin, "{value}")
                ? output_reader_truth(output_reader_find(whole, &like, &values[1]), answer)
                : GUEST_HOLDS;
+}
+
+/* ---- advanced ---- */
+
+static void take_advanced(struct run *run, struct output_reader *reader,
+                          const struct output_entry *entry)
+{
+    struct output_number number;
+    struct match match;
+
+    (void)run;
+    if (entry->at != SIM_AT_TRACE || !match_line(entry->text, reader->begin, &match) ||
+        !output_read_number(match.value, &number)) {
+        return;
+    }
+    if (reader->seen && output_compare_numbers(&number, &reader->highest) <= 0) {
+        return;
+    }
+    if (entry->at_us > (uint64_t)reader->option) {
+        reader->processes[entry->process].matched = true;
+    } else {
+        reader->highest = number;
+        reader->highest.text = match.value;
+        reader->seen = true;
+    }
+}
+
+/* Without by=, the servers count if they are programs, and otherwise the applications. */
+static bool must_advance(const struct run *run, const struct guest_value *by, uint32_t process)
+{
+    return by->given ? guest_set_has(&by->set, process)
+                     : sim_is_program(run->sim, process) &&
+                           (!run->process_client[process] || !sim_is_program(run->sim, 0));
+}
+
+enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer)
+{
+    struct run *whole = (struct run *)(void *)run;
+    const struct output_reader like = {.take = take_advanced,
+                                       .begin = values[0].text,
+                                       .option = (int64_t)output_reached_us(whole)};
+    const struct output_reader *reader =
+        needs(whole, like.begin, "{value}") ? output_reader_find(whole, &like, &values[1]) : NULL;
+    bool any = false;
+
+    if (!whole->output.has_program) {
+        guest_refuse(run, 0, "advanced", "only a --program prints lines");
+    }
+    for (uint32_t p = 0; reader != NULL && p < whole->process_count; p++) {
+        if (must_advance(whole, &values[1], p) && !reader->processes[p].matched) {
+            answer->process = p;
+            text_format(answer->why, "%s has printed no %s", run_process_name(whole, p),
+                        reader->seen ? "value above " : "such line with a number");
+            put_word(reader->highest.text, answer->why);
+            return GUEST_NOT_YET;
+        }
+        any = any || must_advance(whole, &values[1], p);
+    }
+    text_str(answer->why, any ? "" : "no program has that role");
+    return any ? GUEST_HOLDS : GUEST_NOT_YET;
 }

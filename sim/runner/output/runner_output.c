@@ -92,7 +92,14 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
 static bool has_patterns(const struct guest_condition *condition)
 {
     return condition->ask == output_ask_finished || condition->ask == output_ask_once ||
-           condition->ask == output_ask_agree;
+           condition->ask == output_ask_agree || condition->ask == output_ask_advanced;
+}
+
+bool output_has_params(const struct guest_param *params)
+{
+    return params == output_printed_params || params == output_exclusive_params ||
+           params == output_increasing_params || params == output_finished_params ||
+           params == output_pattern_params || params == output_signal_params;
 }
 
 bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition)
@@ -244,8 +251,7 @@ static void take_printed(struct run *run, struct output_reader *reader,
     }
 }
 
-/* When the line that is being evaluated was reached. */
-static uint64_t reached_us(const struct run *run)
+uint64_t output_reached_us(const struct run *run)
 {
     const struct scn_line *line = &run->scenario->lines[run->acting - 1];
 
@@ -266,7 +272,7 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
     const struct output_reader *reader = output_reader_find(
         whole, &(struct output_reader){.take = take_printed, .begin = values[1].text}, NULL);
     const struct guest_set *who = &values[0].set;
-    uint64_t from_us = values[2].given ? reached_us(whole) + 1 : 0;
+    uint64_t from_us = values[2].given ? output_reached_us(whole) + 1 : 0;
 
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (reader != NULL && reader->processes[p].matched &&
@@ -395,8 +401,7 @@ static size_t fraction_read(struct span rest, size_t len, struct output_number *
     return len;
 }
 
-/* The decimal or hexadecimal number at the start of `rest`, after blanks, = and :. */
-static bool number_read(struct span rest, struct output_number *number)
+bool output_read_number(struct span rest, struct output_number *number)
 {
     uint64_t value = 0;
     size_t len = 1;
@@ -440,7 +445,7 @@ static bool number_goes_on(const struct output_number *number, struct span line)
                      : (*at == ',' || *at == ':') && at + 1 < end && is_digit(at[1]);
 }
 
-static int number_compare(const struct output_number *one, const struct output_number *other)
+int output_compare_numbers(const struct output_number *one, const struct output_number *other)
 {
     if (one->whole != other->whole) {
         return one->whole < other->whole ? -1 : 1;
@@ -469,10 +474,10 @@ static void take_increasing(struct run *run, struct output_reader *reader,
         return;
     }
     text_init(&why, reader->why, sizeof(reader->why));
-    if (!number_read(rest, &number)) {
+    if (!output_read_number(rest, &number)) {
         text_format(&why, "%s has printed the text without a number after it: ", name);
         text_quoted(&why, entry->text);
-    } else if (reader->seen && number_compare(&number, &reader->highest) < reader->option) {
+    } else if (reader->seen && output_compare_numbers(&number, &reader->highest) < reader->option) {
         text_format(&why, "%s has printed ", name);
         number_put(&number, &why);
         text_format(&why, " after %s printed ", run_process_name(run, reader->highest_by));
@@ -502,7 +507,8 @@ bool run_output_is_lasting(const struct scenario *scenario, const struct scn_con
 
     return run_reads_output(scenario, condition) &&
            all[condition->index].ask != output_ask_printed &&
-           all[condition->index].ask != output_ask_finished;
+           all[condition->index].ask != output_ask_finished &&
+           all[condition->index].ask != output_ask_advanced;
 }
 
 static void warn_few(struct run *run, const struct scn_line *line,

@@ -20,6 +20,7 @@
 #define VOTERS_MOST   5u   /* of ZooKeeper, without --servers */
 #define PROFILE_PART  63u  /* no line has so many options */
 #define ROUNDS_PART   62u
+#define TWINS_PART    61u
 #define PROGRAMS_PART 128u
 #define NOT_THE_SAME  "not the same twice: sim twice shows the first event that differs"
 
@@ -264,6 +265,13 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
         open.part = ROUNDS_PART;
         snprintf(open.why, sizeof(open.why),
                  "no partition of --enumerate met a message of its round");
+        obligations_add(obligations, &open);
+    }
+    if (programs.count > 0 && !report->claim.twins_heard && random_wants_twins(ask)) {
+        open.part = TWINS_PART;
+        snprintf(open.why, sizeof(open.why),
+                 "in no world did honest servers hear from both copies of a twin; run more worlds, "
+                 "or give the copies their own addresses with twins=apart");
         obligations_add(obligations, &open);
     }
     for (uint32_t i = 0; i < programs.count; i++) {

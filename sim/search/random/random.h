@@ -91,6 +91,8 @@ const struct random_maker *random_maker_of(const struct guest *guest);
 bool random_template_warning(const struct guest *guest, struct text *why);
 /* True if an `except` line of the guest's template excludes the kind of fault with this name. */
 bool random_is_excepted(const struct guest *guest, const char *kind);
+/* Can these worlds have twins that the generator of all guests adds? */
+bool random_wants_twins(const struct random_ask *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */
 uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
 /* Append the lines of ask->base for the time after the faults, which are its `within` lines, or all

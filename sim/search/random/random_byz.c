@@ -1,6 +1,7 @@
 /* random_byz.c - the moves of the Byzantine nodes of a random world, one kind of fault each. */
 #include "sim/search/random/random_byz.h"
 #include "base/array.h"
+#include "sim/programs/programs.h"
 
 #define TYPES_MAX 8u /* of messages that one move has separate lines for */
 
@@ -382,5 +383,8 @@ uint64_t random_byz_impossible(const struct guest *guest)
     uint64_t kinds = guest->streams_only ? BIT(ECHO) | BIT(RELAY) | BIT(LAG) : 0;
     bool layouts = guest->byzantine != NULL && guest->byzantine->layout_count > 0;
 
+    if (programs.count > 0) { /* their messages are opaque */
+        return KINDS_MUTATION & ~BIT(AMNESIA);
+    }
     return kinds | (layouts ? 0 : BIT(CERTIFICATE) | BIT(IMPERSONATE));
 }

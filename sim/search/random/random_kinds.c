@@ -211,6 +211,12 @@ static uint64_t possible(const struct random_ask *ask)
     return kinds & ~excepted(guest) & (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
 }
 
+bool random_wants_twins(const struct random_ask *ask)
+{
+    return random_maker_of(ask->guest) == &random_any &&
+           (possible(ask) & ~ask->omit & BIT(TWIN)) != 0;
+}
+
 /* The kinds from KIND_BUGGIFY on. Lost data is rare in the profile `all`, since a server that has
  * lost its data takes no part in finding other bugs. */
 static uint64_t choose_later_kinds(struct world *world, uint64_t all)

@@ -2,10 +2,14 @@
  *
  * Uniformly random partitions mostly leave no side with a quorum, or one side with everything. The
  * shapes here are therefore built around the size of a quorum. Partitions alone also cannot stop a
- * round between two of its phases, so other lines drop only some types of messages. */
+ * round between two of its phases, so other lines drop only some types of messages.
+ *
+ * The messages of unmodified programs are opaque, so their partitions follow the clock or their
+ * output. */
 #include "sim/search/random/random_twins.h"
 
 #include "base/bits.h"
+#include "sim/programs/programs.h"
 #include "sim/scenario/twins.h"
 
 #define ROUNDS_MAX 6u
@@ -13,7 +17,8 @@
 enum {
     STREAM_PLAN = 400,
     STREAM_CLIENTS,
-    STREAM_ROUND /* and those above it */
+    STREAM_ROUND, /* and those above it */
+    STREAM_BIRTH = 399
 };
 
 struct plan {
@@ -50,6 +55,11 @@ void random_put_twins(struct world *world, uint64_t twins)
         if ((twins >> i & 1) != 0) {
             draws_put(world->out, "twin      ");
             random_put_name(world, i);
+            draws_stream(&world->draws, STREAM_BIRTH);
+            if (programs.count > 0 && world->ask->rounds == 0 && draws_one_in(&world->draws, 4)) {
+                (void)random_put_if(world, 0, " from #ms",
+                                    NUMBERS(draws_between(&world->draws, 1, world->calm_ms / 2)));
+            }
             draws_put(world->out, "\n");
         }
     }
@@ -166,10 +176,10 @@ static struct twins_side side_at_random(struct plan *plan)
 
 /* ---- the lines of one round, or of one period ---- */
 
-static void write_split(struct plan *plan)
+/* Returns the second side; the first is plan->last. */
+static struct twins_side choose_split(struct plan *plan, uint64_t shape)
 {
     struct world *world = plan->world;
-    uint64_t shape = draws_below(&world->draws, 10);
     struct twins_side side = side_of(plan, shape < 7 ? plan->quorum : plan->quorum - 1);
     struct twins_side other;
 
@@ -184,7 +194,14 @@ static void write_split(struct plan *plan)
         side.first &= ~some_of(world, side.first & ~plan->servers.second, 1);
     }
     plan->last = side;
-    random_put_split(world, &plan->when, present(plan, side), present(plan, other));
+    return other;
+}
+
+static void write_split(struct plan *plan)
+{
+    struct twins_side other = choose_split(plan, draws_below(&plan->world->draws, 10));
+
+    random_put_split(plan->world, &plan->when, present(plan, plan->last), present(plan, other));
 }
 
 /* The types of messages that the line can name, as bits. */
@@ -367,6 +384,70 @@ static void write_schedule(struct plan *plan)
     }
 }
 
+/* ---- programs ---- */
+
+static void put_pair(struct world *world, const char *verb, const struct twins_side sides[2],
+                     const char *between)
+{
+    draws_put(world->out, verb);
+    put_side(world, sides[0]);
+    draws_put(world->out, between);
+    put_side(world, sides[1]);
+}
+
+/* A partition begins when a server on the first side of the one before it prints a later round. */
+static void put_at_round(struct world *world, uint64_t from_ms, uint64_t witness, uint64_t nth)
+{
+    (void)random_put_if(world, 0, "at #ms\non        ", NUMBERS(from_ms));
+    random_put_name(world, (uint64_t)__builtin_ctzll(witness));
+    draws_put(world->out, " prints \"");
+    bytes_raw(world->out, world->round.at, world->round.len);
+    draws_put(world->out, "\"");
+    random_put_until(world, world->calm_ms, nth);
+    draws_put(world->out, "heal all <-> all\n          ");
+}
+
+/* Rounds take seconds, so there are few periods. Without partitions of single phases, sides just
+ * below a quorum are the best test of its size. A connection outlives a partition, so only a reset
+ * lets a peer move to the other copy. */
+static void write_periods(struct plan *plan)
+{
+    struct world *world = plan->world;
+    const uint64_t count = draws_spread(&world->draws, 1, ROUNDS_MAX);
+    const bool by_rounds = draws_one_in(&world->draws, 2) && world->round.len > 0;
+    uint64_t from_ms =
+        draws_one_in(&world->draws, 2) ? 0 : draws_below(&world->draws, world->calm_ms / 3 + 1);
+    uint64_t nth = 0;
+
+    for (uint64_t i = 0; i < count && from_ms < world->calm_ms; i++) {
+        const uint64_t honest = plan->last.first & ~plan->servers.second;
+        struct twins_side sides[2];
+        uint64_t length_ms = world->calm_ms - from_ms;
+
+        draws_stream(&world->draws, STREAM_ROUND + i);
+        if (i + 1 < count && !by_rounds) {
+            length_ms = draws_between(&world->draws, 1, 2 * length_ms / (count - i + 1) + 1);
+        }
+        nth += i == 0 ? 0 : draws_between(&world->draws, 1, 3);
+        sides[1] = present(plan, choose_split(plan, draws_below(&world->draws, 13)));
+        sides[0] = present(plan, plan->last);
+        if (!is_empty(sides[0]) && !is_empty(sides[1]) && random_has(world, BIT(ROUND_CUT))) {
+            if (by_rounds && honest != 0) {
+                put_at_round(world, from_ms, some_of(world, honest, 1), nth);
+            } else {
+                random_put_at(world, from_ms);
+            }
+            put_pair(world, "partition ", sides, " | ");
+            (void)random_put_if(world, 0, by_rounds ? "\n" : " for #ms\n", NUMBERS(length_ms));
+            if (draws_one_in(&world->draws, 2) && world->guest->streams_only) {
+                put_pair(world, "          break ", sides, " <-> ");
+                draws_put(world->out, "\n");
+            }
+        }
+        from_ms += by_rounds ? 0 : length_ms;
+    }
+}
+
 void random_write_twins(struct world *world)
 {
     uint32_t listed = world->servers < TWINS_SERVERS_MAX ? world->servers : TWINS_SERVERS_MAX;
@@ -390,6 +471,6 @@ void random_write_twins(struct world *world)
     if (world->servers > 1) {
         write_requests(world, plan.servers.second);
         draws_stream(&world->draws, STREAM_PLAN);
-        write_schedule(&plan);
+        (programs.count > 0 ? write_periods : write_schedule)(&plan);
     }
 }

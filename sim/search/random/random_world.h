@@ -113,6 +113,7 @@ struct world {
     uint8_t faulty[PROCESSES_MAX];
     uint32_t faulty_count;
     uint32_t tolerated; /* by the guest's claim; 0 without one */
+    struct span round;  /* the text that a program prints in each round; may be empty */
     bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
 };
 

@@ -138,12 +138,16 @@ void sim_file_put_status(struct sim *sim, uint32_t process, const struct file_vi
                          const struct sim_file_status *status)
 {
     struct sim_store *disk = &sim->processes[process]->disk;
+    struct sim_cache *cache = sim_cache_of(sim, disk);
     struct sim_file *file = cache_find(disk, view->dir, view->name);
 
     ENSURE(file != NULL);
     sim_inode_of(sim, disk, file)->status = *status;
     file->length = status->length;
     file->durable_length = status->length;
+    if (cache->last_number < status->number) { /* the file comes from another disk */
+        cache->last_number = status->number;
+    }
 }
 
 uint64_t sim_file_synced_bytes(const struct sim *sim, uint32_t process, uint32_t index)
