@@ -34,6 +34,7 @@ struct tracee {
     bool ran_long;         /* see tracee_has_run_long */
     uint64_t unchecked_ns; /* real time for which it has run since its memory was measured */
     uint64_t memory_kib, check_ns; /* the result of that measurement, and its CPU time */
+    uint64_t checked_ms;           /* the CPU time of its process then */
     int signal;                    /* to deliver when it runs */
 };
 

@@ -167,7 +167,6 @@ static bool uses_too_much(struct tracee *tracee, struct text *why)
 
     tracee->memory_kib = tracee_memory_kib(tracee);
     tracee->check_ns = host_ns(CLOCK_THREAD_CPUTIME_ID) - start_ns;
-    tracee->unchecked_ns = 0;
     if (tracee->memory_kib <= limit_mib * 1024) {
         return false;
     }
@@ -175,6 +174,25 @@ static bool uses_too_much(struct tracee *tracee, struct text *why)
                 "has a process that uses more than %llu MiB of memory; if it needs so much, raise "
                 "--program-memory",
                 limit_mib);
+    return true;
+}
+
+/* Real time is cheap to read, but also passes while a busy machine runs something else. With
+ * thousands of descriptors, a measurement itself takes milliseconds. */
+static bool is_check_due(struct tracee *tracee)
+{
+    const uint64_t period_ns = MEMORY_CHECK_NS + 10 * tracee->check_ns;
+    uint64_t now_ms;
+
+    if (tracee->unchecked_ns < period_ns) {
+        return false;
+    }
+    tracee->unchecked_ns = 0;
+    now_ms = cpu_ms(tracee->pid);
+    if ((now_ms - tracee->checked_ms) * 1000000 < period_ns) {
+        return false;
+    }
+    tracee->checked_ms = now_ms;
     return true;
 }
 
@@ -202,9 +220,7 @@ int watchdog_wait(struct tracee *tracee, struct text *why)
         install(SA_RESTART);
     }
     tracee->unchecked_ns += host_ns(CLOCK_MONOTONIC) - start_ns;
-    /* With thousands of descriptors, a measurement itself takes milliseconds. */
-    if (status != -1 && tracee->unchecked_ns >= MEMORY_CHECK_NS + 10 * tracee->check_ns &&
-        uses_too_much(tracee, why)) {
+    if (status != -1 && is_check_due(tracee) && uses_too_much(tracee, why)) {
         return -1;
     }
     return status;
