@@ -51,6 +51,8 @@ def probes():
     probe = 'attempt(libc.syscall(435, 0, 0))\n'
     output = play(DONE, program(probe + 'print("done")'), '--strict', '--trace', 'messages')
     expect_text('a probe', output, 'has probed in vain for the system call clone3')
+    napi_id = 'try: socket.socket().getsockopt(socket.SOL_SOCKET, 56)\nexcept OSError: print("done")'
+    expect_text('the probe of every JVM', play(DONE, program(napi_id), '--strict', '--trace', 'messages'), 'NAPI_ID')
     expect_text('an exit', play('run 1s', program(probe + 'sys.exit(1)'), code=1), r'(?s)clone3.*VIOLATED program-exit')
 
 

@@ -152,6 +152,10 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
     char room[64];
     struct text what;
 
+    if (request->level == SOL_SOCKET && request->name == SO_INCOMING_NAPI_ID) { /* every JVM */
+        return unsupported_probe(thread, ENOPROTOOPT, "the socket option SO_INCOMING_NAPI_ID",
+                                 "kernels without busy polling lack it too");
+    }
     text_init(&what, room, sizeof(room));
     for (uint32_t i = 0; i < ARRAY_COUNT(lacking); i++) {
         if (lacking[i].level == request->level && lacking[i].name == request->name) {
