@@ -69,6 +69,7 @@ int main(int argc, char **argv)
                                  .realnet = &realnet_processes,
                                  .pack = pack,
                                  .module_for = module_for};
+    unmodified_init();
     guests_set(cli_built_guests);
     if (argc > 1 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0 ||
                      strcmp(argv[1], "-V") == 0)) {

@@ -23,7 +23,8 @@ bool unmodified_take_rival(const char *servers)
 
     snprintf(binding, sizeof(binding), "servers=%s", servers);
     rival_name = servers;
-    return unmodified_is_possible("--against") && unmodified_parse("--against", binding, &rival);
+    return unmodified_is_possible("--against") &&
+           unmodified_parse(&(struct unmodified_source){.place = "--against"}, binding, &rival);
 }
 
 struct side {

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define COMMAND_BYTES 4000u
+#define TEXT_BYTES    100000u /* Linux allows 128 KiB in one argument */
 #define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define DEBIAN_JAR    "/usr/share/java/zookeeper.jar"
 #define SERVERS       "binary, binary:PATH, apache, apache:DIR or builtin"
@@ -26,7 +27,7 @@ struct command_room {
     char inherited[3][PATH_MAX];
     char *words[COMMAND_BYTES + 2];
     const char *environment[COMMAND_BYTES + 16], *server_words[20];
-    const char *option;
+    const char *place;           /* valid while it is parsed */
     struct command_room *before; /* for leak checkers */
 };
 
@@ -39,7 +40,7 @@ __attribute__((format(printf, 2, 3))) static bool refuse(const struct command_ro
     va_start(values, format);
     vsnprintf(why, sizeof(why), format, values);
     va_end(values);
-    cli_error(room->option, why);
+    cli_error(room->place, why);
     return false;
 }
 
@@ -257,31 +258,66 @@ static void check_placeholders(const char *command)
     }
 }
 
-bool unmodified_parse(const char *option, const char *binding, struct program_command *command)
+static struct command_room *room_make(const struct unmodified_source *source)
 {
     static struct command_room *last;
     struct command_room *room = calloc(1, sizeof(*room));
-    size_t len = binding == NULL ? 0 : name_length(binding, NAME_LETTERS "-");
-    char **words;
 
     if (room == NULL) {
-        cli_error(option, "out of memory");
-        return false;
+        cli_error(source->place, "out of memory");
+        return NULL;
     }
-    room->option = option;
+    room->place = source->place;
     room->before = last;
     last = room;
-    if (len == 0) {
-        return refuse(room, "expected NAME=COMMAND, such as app=\"python3 app.py {hosts}\" or "
-                            "servers=binary");
+    return room;
+}
+
+/* A copy of the text with the folder in the place of {here}; NULL when out of memory. */
+static char *with_here(const char *text, const char *here)
+{
+    char *filled = NULL;
+    size_t size;
+    FILE *out = open_memstream(&filled, &size);
+
+    if (out == NULL) {
+        return NULL;
     }
+    for (const char *at; here != NULL && (at = strstr(text, "{here}")) != NULL; text = at + 6) {
+        fprintf(out, "%.*s%s", (int)(at - text), text, here);
+    }
+    fputs(text, out);
+    return fclose(out) == 0 ? filled : NULL;
+}
+
+/* The folder is filled in after the split, because it may have blanks. */
+static bool split(struct command_room *room, const char *here, const char *command, char *storage)
+{
+    pipe_split(command, storage, room->words);
+    for (char **word = room->words; here != NULL && *word != NULL; word++) {
+        *word = with_here(*word, here);
+        if (*word == NULL) {
+            return refuse(room, "out of memory");
+        }
+    }
+    return true;
+}
+
+/* `len` is the length of the name at the start of the binding. */
+static bool parse_command(struct command_room *room, const char *here, const char *binding,
+                          size_t len, struct program_command *command)
+{
+    char **words;
+
     if (strlen(binding) > COMMAND_BYTES) {
         return refuse(room, "the command has more than %u bytes; put it into a script",
                       COMMAND_BYTES);
     }
     check_placeholders(binding);
     memcpy(room->text, binding, len);
-    pipe_split(binding + len + 1, room->text + len + 1, room->words);
+    if (!split(room, here, binding + len + 1, room->text + len + 1)) {
+        return false;
+    }
     words = take_environment(room);
     *command = (struct program_command){.name = room->text,
                                         .path = room->path,
@@ -295,4 +331,75 @@ bool unmodified_parse(const char *option, const char *binding, struct program_co
     }
     return is_server_name(room->text) ? parse_server(room, words, command)
                                       : find_executable(room, words[0]);
+}
+
+bool unmodified_parse(const struct unmodified_source *source, const char *binding,
+                      struct program_command *command)
+{
+    struct command_room *room = room_make(source);
+    size_t len = binding == NULL ? 0 : name_length(binding, NAME_LETTERS "-");
+
+    if (room != NULL && len == 0) {
+        return refuse(room, "expected NAME=COMMAND, such as app=\"python3 app.py {hosts}\" or "
+                            "servers=binary");
+    }
+    return room != NULL && parse_command(room, source->here, binding, len, command);
+}
+
+/* ---- parts ---- */
+
+/* The first line of the value is the path, and the rest is the text. */
+static bool parse_file(struct command_room *room, const char *here, const char *value,
+                       struct program_part *part)
+{
+    const size_t len = strcspn(value, "\n");
+    const struct span path = text_trim(span_make(value, len));
+
+    snprintf(room->path, sizeof(room->path), "%.*s", (int)path.len, (const char *)path.at);
+    part->kind = strncmp(room->path, "{data}/", 7) == 0 ? PART_DATA : PART_FILE;
+    if ((part->kind == PART_FILE && strncmp(room->path, "{config}/", 9) != 0) ||
+        room->path[strlen(room->path) - 1] == '/' || strpbrk(room->path, " \t") != NULL) {
+        return refuse(room, "expected a path without blanks, {config}/NAME or {data}/NAME, and "
+                            "the text of the file in the next lines");
+    }
+    room->words[0] = room->path;
+    room->words[1] = with_here(value[len] == 0 ? "" : value + len + 1, here);
+    if (room->words[1] == NULL || strlen(room->words[1]) > TEXT_BYTES) {
+        return refuse(room, "the text has more than %u bytes; let the program read it from a file",
+                      TEXT_BYTES);
+    }
+    check_placeholders(value);
+    part->command =
+        (struct program_command){.name = room->text, .words = (const char *const *)room->words};
+    return true;
+}
+
+bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
+                           struct program_part *part)
+{
+    struct command_room *room = room_make(source);
+    const size_t owner_len = strspn(binding, NAME_LETTERS "-");
+    const char *word = binding + owner_len;
+    bool good;
+
+    if (room == NULL) {
+        return false;
+    }
+    part->kind = strncmp(word, ".form=", 6) == 0 ? PART_FORM : PART_INIT;
+    if (owner_len == 0 || owner_len > COMMAND_BYTES ||
+        (part->kind != PART_FORM && strncmp(word, ".init=", 6) != 0 &&
+         strncmp(word, ".file=", 6) != 0)) {
+        return refuse(room, "expected NAME, NAME.file, NAME.init or NAME.form before the = "
+                            "(docs/systems.md)");
+    }
+    memcpy(room->text, binding, owner_len);
+    if (is_server_name(room->text)) {
+        return refuse(room, "a ZooKeeper server has no files or steps; use config= in the cluster "
+                            "line");
+    }
+    good = strncmp(word, ".file=", 6) == 0
+               ? parse_file(room, source->here, word + 6, part)
+               : parse_command(room, source->here, binding, owner_len + 5, &part->command);
+    room->text[owner_len] = 0;
+    return good;
 }

@@ -106,20 +106,32 @@ static void fact_get(uint32_t fact, char value[FACT_BYTES])
     }
 }
 
+static uint64_t hash_command(const struct program_command *command, uint64_t sum)
+{
+    uint64_t hash;
+
+    if (command->path != NULL && file_hash(command->path, &hash)) {
+        sum = hash_u64(hash, sum);
+    }
+    for (const char *const *word = command->words; word != NULL && *word != NULL; word++) {
+        sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
+    }
+    return sum;
+}
+
 uint64_t unmodified_hash(void)
 {
     uint64_t sum = 0;
     uint64_t hash;
 
     for (uint32_t i = 0; i < programs.count; i++) {
-        const struct program_command *command = &programs.commands[i];
-
-        if (command->path != NULL && file_hash(command->path, &hash)) {
-            sum = hash_u64(hash, sum);
-        }
-        for (const char *const *word = command->words; word != NULL && *word != NULL; word++) {
-            sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
-        }
+        sum = hash_command(&programs.commands[i], sum);
+    }
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        sum = hash_command(&program_parts.at[i].command, sum);
+    }
+    for (uint32_t i = 0; unmodified_file(i) != NULL; i++) {
+        sum = file_hash(unmodified_file(i), &hash) ? hash_u64(hash, sum) : sum;
     }
     return sum;
 }
@@ -142,7 +154,7 @@ static bool folder_hash(const char *path, uint64_t *hash)
 /* ---- saving ---- */
 
 /* The tracer replaces the two files in /etc. */
-__attribute__((unused)) static void note_path(const char *path)
+static void note_path(const char *path)
 {
     char **paths;
 
@@ -197,6 +209,13 @@ static void print_files(FILE *out)
 
     if (getcwd(folder, sizeof(folder)) == NULL) {
         folder[0] = 0;
+    }
+    for (uint32_t i = 0; unmodified_file(i) != NULL; i++) {
+        char path[PATH_MAX];
+
+        if (realpath(unmodified_file(i), path) != NULL) {
+            note_path(path);
+        }
     }
     if (opened.count > 0) {
         qsort(opened.paths, opened.count, sizeof(*opened.paths), by_name);
@@ -300,9 +319,11 @@ bool unmodified_was_saved_with(const struct scenario *scenario, const char *name
     if (!read_depends(scenario, path, &file)) {
         return false;
     }
-    snprintf(option, sizeof(option), "--program '%s=", name);
-    for (size_t at = 0, len = strlen(option); !found && at + len <= file.len; at++) {
-        found = memcmp(file.at + at, option, len) == 0;
+    snprintf(option, sizeof(option), "--program%s%s", name == NULL ? "s " : " '",
+             name == NULL ? "" : name);
+    for (size_t at = 0, len = strlen(option); !found && at + len < file.len; at++) {
+        found = memcmp(file.at + at, option, len) == 0 &&
+                (name == NULL || file.at[at + len] == '=' || file.at[at + len] == '.');
     }
     free(file.at);
     return found;

@@ -17,4 +17,14 @@ bool cluster_is_guest(const struct guest *guest);
 /* True if the program with this name in --program runs as that process. */
 bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client);
 
+/* What zookeeper= needs from sim/zk/, which the simulator's library does not contain. */
+struct cluster_ensemble {
+    const struct guest *guest;
+    /* The process that is added next is an application of the ensemble. */
+    enum err (*adopt)(struct guest_run *run);
+};
+void cluster_set_ensemble(struct cluster_ensemble zookeeper);
+/* True for a cluster of programs with zookeeper=. */
+bool cluster_has_zookeeper(const struct guest *guest);
+
 #endif

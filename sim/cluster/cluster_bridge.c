@@ -192,10 +192,12 @@ static void client_step(struct bridge *bridge, const struct input *in)
         bridge->next.used = service_decode_request(post->bytes, &bridge->next.request);
         bridge->next.server = post->process;
     }
-    if (bridge->next.used && !bridge->open.used) {
+    /* A server may acknowledge a write that it discards when it joins the cluster. */
+    if (bridge->next.used && !bridge->open.used && cluster_is_formed(bridge->run, NULL)) {
         bridge->open = bridge->next;
         bridge->next.used = false;
-        message_put_request(bridge->run, &bridge->open.request, bridge->open.server,
+        message_put_request(bridge->run, &bridge->open.request,
+                            cluster_run(bridge->run)->groups.at[0].first + bridge->open.server,
                             cluster_run(bridge->run)->timeout_us, &bridge->lines);
     }
 }
@@ -249,7 +251,7 @@ static bool client_input(struct bridge *bridge, const struct input *in)
 
 static bool is_client(const struct bridge *bridge)
 {
-    return bridge->process >= cluster_run(bridge->run)->node_count;
+    return bridge->process >= cluster_run(bridge->run)->groups.end;
 }
 
 static void take_line(struct bridge *bridge, struct span line)

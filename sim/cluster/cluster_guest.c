@@ -9,6 +9,8 @@
 #include "sim/scenario/scenario.h"
 #include "sim/support/shared_codec.h"
 
+#include <stdlib.h>
+
 #define LIMITED (GUEST_KEYED | PARAM_LIMITED)
 /* The last line of a random world must allow for the largest value of recovery=. */
 #define RECOVERY_MOST_US 60000000u
@@ -61,6 +63,10 @@ static const struct guest_param programs_options[] = {
                           NULL, "the requests that the client program translates"},
     [CLUSTER_TWINS] = {"twins", GUEST_CHOICE, GUEST_KEYED, "shared|apart", "shared",
                        "whether a twin shares the name and address of its original"},
+    [CLUSTER_GROUPS] = {"groups", GUEST_WORD, GUEST_KEYED, NULL, NULL,
+                        "further servers with their own commands, as in sentinel:3,proxy:1"},
+    [CLUSTER_ZOOKEEPER] = {"zookeeper", GUEST_NUMBER, LIMITED, "1..9", NULL,
+                           "the number of ZooKeeper servers that the programs use: s1, s2, ..."},
 };
 static const struct guest_param maelstrom_options[] = {
     COMMON_OPTIONS,
@@ -86,13 +92,24 @@ static bool is_maelstrom(const struct guest *guest)
 
 bool cluster_is_guest(const struct guest *guest)
 {
-    return is_maelstrom(guest) || guest->options == programs_options;
+    return is_maelstrom(guest) || guest->options == programs_options ||
+           cluster_has_zookeeper(guest);
 }
 
 bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client)
 {
-    return cluster_is_guest(guest) && !(client && is_maelstrom(guest)) &&
-           (span_is(process, program) || strcmp(program, client ? "client" : "node") == 0);
+    struct span stem = process; /* the name of its group, or else "n" or "s" */
+
+    while (stem.len > 0 && stem.at[stem.len - 1] >= '0' && stem.at[stem.len - 1] <= '9') {
+        stem.len--;
+    }
+    if (!cluster_is_guest(guest) || (client ? is_maelstrom(guest) : span_is(stem, "s"))) {
+        return false;
+    }
+    if (client || span_is(stem, "n")) {
+        stem = span_text(client ? "client" : "node");
+    }
+    return span_is(process, program) || span_is(stem, program);
 }
 
 static uint32_t first_node(const struct guest_value *options)
@@ -101,24 +118,13 @@ static uint32_t first_node(const struct guest_value *options)
                                         : options[CLUSTER_WORKLOAD].number < WORKLOADS_FROM_N1;
 }
 
-static bool name_node(const struct guest_value *options, uint32_t index, uint32_t first,
-                      char name[32])
+static bool maelstrom_name(const struct guest_value *options, uint32_t index, char name[32])
 {
     struct text text;
 
     text_init(&text, name, 32);
-    text_format(&text, "n%u", index + first);
+    text_format(&text, "n%u", index + first_node(options));
     return (int64_t)index < options[CLUSTER_NODES].number;
-}
-
-static bool programs_name(const struct guest_value *options, uint32_t index, char name[32])
-{
-    return name_node(options, index, 1, name);
-}
-
-static bool maelstrom_name(const struct guest_value *options, uint32_t index, char name[32])
-{
-    return name_node(options, index, first_node(options), name);
 }
 
 static bool take_isolation(struct guest_run *run, struct text *why)
@@ -157,6 +163,34 @@ static size_t cut_write(void *state, bool from_dialer, struct span input, struct
 }
 static const struct sim_codec write_codec = {.name = "tcp", .cut = cut_write};
 
+static uint32_t state_named(const struct guest *guest, const char *name)
+{
+    uint32_t state = 0;
+
+    while (strcmp(guest->states[state].name, name) != 0) {
+        state++;
+    }
+    return state;
+}
+
+static enum err add_servers(struct guest_run *run, struct text *why)
+{
+    struct cluster_run *cluster = cluster_run(run);
+    const struct cluster_group *nodes = &cluster->groups.at[0];
+    enum err err;
+
+    if (cluster->maelstrom) {
+        (void)groups_read((struct span){0}, 0, cluster->node_count, &cluster->groups);
+    } else if (!groups_take(run, why)) {
+        return ERR_RANGE;
+    }
+    if (cluster->workload->kind != 0) {
+        service_set_servers(run, nodes->first, nodes->count);
+    }
+    err = nodes->first > 0 ? ensemble_build(run, why) : ERR_OK;
+    return err == ERR_OK ? cluster_add_nodes(run, why) : err;
+}
+
 static enum err build(struct guest_run *run, struct text *why)
 {
     const struct guest_value *options = run->options;
@@ -169,7 +203,9 @@ static enum err build(struct guest_run *run, struct text *why)
     *cluster = (struct cluster_run){.maelstrom = is_maelstrom(run->guest),
                                     .node_count = (uint32_t)options[CLUSTER_NODES].number,
                                     .timeout_us = (uint64_t)options[CLUSTER_TIMEOUT].number,
-                                    .leader_text = bytes_span(&leader)};
+                                    .leader_text = bytes_span(&leader),
+                                    .running_state = state_named(run->guest, "running"),
+                                    .leading_state = state_named(run->guest, "leading")};
     cluster->workload =
         (cluster->maelstrom ? workloads : services) + (chosen->given ? chosen->number + 1 : 0);
     cluster->first = cluster->maelstrom ? first_node(options) : 1;
@@ -191,8 +227,9 @@ static enum err build(struct guest_run *run, struct text *why)
                                             (uint64_t)options[CLUSTER_RECOVERY].number, why)) {
         return ERR_RANGE;
     }
-    guest_set_twins(run, cluster_add_twin);
-    return cluster_add_nodes(run, why);
+    /* With a Byzantine process, ZooKeeper's checks would excuse too much. */
+    guest_set_twins(run, cluster_has_zookeeper(run->guest) ? NULL : cluster_add_twin);
+    return add_servers(run, why);
 }
 
 static enum err add_application(struct guest_run *run, const char *name,
@@ -204,10 +241,6 @@ static enum err add_application(struct guest_run *run, const char *name,
 
 /* ---- a run ---- */
 
-enum {
-    STATE_RUNNING,
-    STATE_LEADING
-};
 static const struct guest_state_kind states[] = {{"running", "#9dc3e0"}, {"leading", "#2166ac"}};
 
 static void take_line(struct guest_run *run, uint32_t process, struct span line)
@@ -216,20 +249,22 @@ static void take_line(struct guest_run *run, uint32_t process, struct span line)
     const struct guest_value *round = &run->options[CLUSTER_ROUND];
     struct span rest;
 
-    if (round->given && process < cluster->node_count &&
+    cluster_take_step_line(run, process, line);
+    if (round->given && process < cluster->groups.end &&
         run_line_contains(line, round->text, &rest)) {
         guest_option_matches(run, CLUSTER_ROUND);
     }
-    if (process >= cluster->node_count || cluster->leader_text.len == 0 ||
+    if (process >= cluster->groups.end || cluster->leader_text.len == 0 ||
         !run_line_contains(line, cluster->leader_text, &rest)) {
         return;
     }
     guest_option_matches(run, CLUSTER_LEADER);
-    if (guest_state(run, process) != STATE_LEADING) {
+    if (guest_state(run, process) != cluster->leading_state) {
         guest_say(run, GUEST_SAY_ROLE, process, span_text("becomes the leader"));
     }
-    for (uint32_t node = 0; node < cluster->node_count; node++) {
-        guest_set_state(run, node, node == process ? STATE_LEADING : STATE_RUNNING);
+    for (uint32_t node = cluster->groups.at[0].first; node < cluster->groups.end; node++) {
+        guest_set_state(run, node,
+                        node == process ? cluster->leading_state : cluster->running_state);
     }
 }
 
@@ -253,8 +288,12 @@ static void finish(struct guest_run *run)
     if (cluster_run(run)->maelstrom) {
         guest_report_traffic(run, traffic_measure(run));
     }
-    if (node != SIM_NONE && sim_is_up(run->sim, node) && guest_calm_us(run) > TIMEOUT_USUAL_US) {
-        text_init(&why, room, sizeof(room));
+    text_init(&why, room, sizeof(room));
+    if (!cluster_is_formed(run, &why) && guest_calm_us(run) > TIMEOUT_USUAL_US) {
+        text_str(&why, ", so the cluster was never formed; --trace messages shows its output");
+        guest_warn(run, "not-formed", span_make(room, why.len));
+    } else if (node != SIM_NONE && sim_is_up(run->sim, node) &&
+               guest_calm_us(run) > TIMEOUT_USUAL_US) {
         text_format(&why, "%s has not answered `init` or `topology`, so it got no other message",
                     sim_name(run->sim, node));
         guest_warn(run, "not-initialised", span_make(room, why.len));
@@ -263,23 +302,28 @@ static void finish(struct guest_run *run)
 
 static void resolve_leader(struct guest_run *run, uint32_t index, struct guest_set *set)
 {
+    const struct cluster_run *cluster = cluster_run(run);
+
     (void)index;
-    for (uint32_t node = 0; node < cluster_run(run)->node_count; node++) {
-        if (guest_state(run, node) == STATE_LEADING) {
+    for (uint32_t node = cluster->groups.at[0].first; node < cluster->groups.end; node++) {
+        if (guest_state(run, node) == cluster->leading_state) {
             guest_set_add(set, node);
         }
     }
 }
 
-/* `leader` must be last: only a line with leader= has it. */
-static const struct guest_role roles[] = {
-    OUTPUT_ROLE,
-    {"leader", false, "the server that was the last to print the text of leader=", resolve_leader},
-};
-static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS};
+static const struct guest_role holder_role = OUTPUT_ROLE;
+static const struct guest_role leader_role = {
+    "leader", false, "the server that was the last to print the text of leader=", resolve_leader};
+/* clang-format off */
+#define FORMED_CONDITION \
+    {"formed", NULL, 0, "the steps init and form have succeeded once", cluster_ask_formed}
+/* clang-format on */
+static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS, FORMED_CONDITION};
 /* `stable-latency` must be last: only a set has it. */
 static const struct guest_condition maelstrom_conditions[] = {
     OUTPUT_CONDITIONS,
+    FORMED_CONDITION,
     {"messages-per-op", traffic_messages_params, 2,
      "the number of messages between nodes and services, for each operation, is {COMPARISON} "
      "{BOUND}",
@@ -297,8 +341,14 @@ static const struct guest_check checks[] = {
 
 /* ---- the guests ---- */
 
-#define COMMON_LINES "run [5s..20s]", "finally   expect all are up", "also fail-fsync"
+#define FIRST_LINES  "run [5s..20s]", "finally   expect all are up"
+#define COMMON_LINES FIRST_LINES, "also fail-fsync"
 static const char *const programs_worlds[] = {COMMON_LINES, "except starve dup reorder", NULL};
+/* ZooKeeper's checks allow no power loss after a failed fsync. Apache does not fsync its snapshots
+ * or directories, and may hang after a disk error. */
+static const char *const zookeeper_worlds[] = {FIRST_LINES, "except starve dup reorder", NULL};
+static const char *const apache_worlds[] = {
+    FIRST_LINES, "except starve dup reorder power tear eio full fail-fsync", NULL};
 /* Maelstrom's nodes may assume that no message is duplicated. */
 static const char *const durable_worlds[] = {COMMON_LINES, "except starve dup break", NULL};
 static const char *const volatile_worlds[] = {
@@ -318,7 +368,7 @@ const struct guest programs_guest = {
     GUEST_TABLE(option, programs_options),
     GUEST_TABLE(record, records),
     GUEST_TABLE(condition, conditions),
-    .server_name = programs_name,
+    .server_name = groups_name,
     COMMON_MEMBERS,
     .add_client = add_application,
     .worlds = programs_worlds,
@@ -341,33 +391,66 @@ static uint32_t tolerates(const struct guest_value *options, uint32_t servers)
 }
 static const struct guest_byzantine claim = {.tolerates = tolerates};
 
+/* What a cluster line chooses. */
+struct choice {
+    const struct cluster_workload *workload;
+    struct cluster_groups groups; /* only their names count */
+    bool leader, durable, claims, zookeeper;
+};
 struct variant {
+    struct choice choice;
     struct guest inner;
+    struct guest_role roles[4 + CLUSTER_GROUPS_MAX];
     struct service service;
     const char *worlds[ARRAY_COUNT(programs_worlds)];
     const struct guest *whole;
+    struct variant *next;
 };
 
-static const struct guest *variant_make(struct variant *variant, const struct guest *base,
-                                        const struct cluster_workload *workload, bool leader,
-                                        bool durable, bool claims)
+static void variant_add_words(struct variant *variant)
 {
+    const struct choice *choice = &variant->choice;
+    struct guest *guest = &variant->inner;
+    uint32_t count = 0;
+
+    if (choice->workload->kind == 0) {
+        variant->roles[count++] = holder_role;
+    }
+    if (choice->leader) {
+        variant->roles[count++] = leader_role;
+    }
+    if (choice->zookeeper) {
+        count += ensemble_join(guest, variant->roles + count);
+        guest->worlds = programs_have(PROGRAM_APACHE) ? apache_worlds : zookeeper_worlds;
+    }
+    for (uint32_t i = 0;
+         (choice->zookeeper || choice->groups.count > 1) && i < choice->groups.count; i++) {
+        variant->roles[count++] = groups_role(&choice->groups, i);
+    }
+    guest->roles = variant->roles;
+    guest->role_count = count;
+}
+
+static const struct guest *variant_make(struct variant *variant, const struct guest *base)
+{
+    const struct cluster_workload *workload = variant->choice.workload;
     const struct service_form form = {.promise = workload->promise,
                                       .add_verb = workload->add,
                                       .custom = workload->custom,
                                       .subtracts = strcmp(workload->name, "pn-counter") == 0,
                                       .add_client = cluster_add_client};
     struct guest *guest = &variant->inner;
-    bool holder = workload->kind == 0;
     char room[200];
     struct text why;
 
     *guest = *base;
-    guest->roles = roles + (holder ? 0 : 1);
-    guest->role_count = (holder ? 1u : 0) + (leader ? 1u : 0);
-    memcpy(variant->worlds, durable ? durable_worlds : base->worlds, sizeof(variant->worlds));
+    guest->worlds = variant->choice.durable ? durable_worlds : base->worlds;
+    variant_add_words(variant);
+    for (uint32_t i = 0; guest->worlds[i] != NULL; i++) {
+        variant->worlds[i] = guest->worlds[i];
+    }
     guest->worlds = variant->worlds;
-    if (claims) {
+    if (variant->choice.claims) {
         guest->byzantine = &claim;
         variant->worlds[1] = "finally   expect honest are up";
     }
@@ -385,16 +468,43 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     return service_guest_as(guest, &form, &why);
 }
 
+static bool is_same_choice(const struct choice *one, const struct choice *other)
+{
+    for (uint32_t i = 0; i < CLUSTER_GROUPS_MAX; i++) {
+        if (strcmp(one->groups.at[i].name, other->groups.at[i].name) != 0) {
+            return false;
+        }
+    }
+    return one->workload == other->workload && one->leader == other->leader &&
+           one->durable == other->durable && one->claims == other->claims &&
+           one->zookeeper == other->zookeeper;
+}
+
+/* A variant lasts until the program exits. */
+static const struct guest *variant_get(const struct guest *base, const struct choice *choice)
+{
+    static struct variant *made;
+    struct variant *variant = made;
+
+    while (variant != NULL && !is_same_choice(&variant->choice, choice)) {
+        variant = variant->next;
+    }
+    if (variant == NULL && (variant = calloc(1, sizeof(*variant))) != NULL) {
+        variant->choice = *choice;
+        variant->next = made;
+        variant->whole = variant_make(variant, base);
+        made = variant;
+    }
+    return variant == NULL ? NULL : variant->whole;
+}
+
 /* The parser reports a wrong value afterwards. Until then, it counts as the first one. */
 static const struct guest *variant_of(const struct guest *base, const struct scn_line *cluster,
                                       const struct cluster_workload *all, uint32_t count)
 {
-    static struct variant made[2][ARRAY_COUNT(workloads)][2][2][2];
-    struct variant *variant;
     uint32_t chosen = is_maelstrom(base) ? 1 : 0;
-    bool leader = false;
-    bool durable = false;
-    bool claims = false;
+    struct choice choice = {0};
+    struct span groups = {0};
 
     for (uint32_t i = 0; i < cluster->token_count; i++) {
         const struct scn_token *token = &cluster->tokens[i];
@@ -402,20 +512,21 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
         if (token->kind != SCN_KEYED) {
             continue;
         }
-        claims = claims || span_is(token->key, "tolerates");
-        leader = leader || span_is(token->key, "leader");
-        durable = span_is(token->key, "durable") ? span_is(token->text, "yes") : durable;
+        choice.claims |= span_is(token->key, "tolerates");
+        choice.leader |= span_is(token->key, "leader");
+        choice.durable =
+            span_is(token->key, "durable") ? span_is(token->text, "yes") : choice.durable;
+        choice.zookeeper |= span_is(token->key, "zookeeper") && !is_maelstrom(base);
+        groups = span_is(token->key, "groups") ? token->text : groups;
         if (span_is(token->key, base->options[CLUSTER_WORKLOAD].name)) {
             for (chosen = count - 1; chosen > 1 && !span_is(token->text, all[chosen].name);) {
                 chosen--;
             }
         }
     }
-    variant = &made[is_maelstrom(base)][chosen][leader][durable][claims];
-    if (variant->whole == NULL) {
-        variant->whole = variant_make(variant, base, &all[chosen], leader, durable, claims);
-    }
-    return variant->whole;
+    choice.workload = &all[chosen];
+    (void)groups_read(groups, 0, 0, &choice.groups);
+    return variant_get(base, &choice);
 }
 
 static const struct guest *programs_variant(const struct scn_line *cluster)
@@ -425,6 +536,5 @@ static const struct guest *programs_variant(const struct scn_line *cluster)
 
 static const struct guest *maelstrom_variant(const struct scn_line *cluster)
 {
-    _Static_assert(ARRAY_COUNT(services) <= ARRAY_COUNT(workloads), "variant_of has room");
     return variant_of(&maelstrom_guest, cluster, workloads, ARRAY_COUNT(workloads));
 }

@@ -32,7 +32,9 @@ enum cluster_option {
     CLUSTER_FIRST,
     CLUSTER_ISOLATION,
     CLUSTER_FLOOD,
-    CLUSTER_TWINS = CLUSTER_TOPOLOGY /* only programs_guest */
+    CLUSTER_TWINS = CLUSTER_TOPOLOGY, /* from here on: only programs_guest */
+    CLUSTER_GROUPS,
+    CLUSTER_ZOOKEEPER
 };
 enum cluster_topology {
     TOPOLOGY_GRID,
@@ -59,6 +61,18 @@ struct cluster_store {
     uint64_t merged[2], clocks[2]; /* lww-kv: for each replica, its last merge and its time */
 };
 
+#define CLUSTER_GROUPS_MAX 5u /* with the nodes */
+struct cluster_group {
+    char name[21];
+    uint32_t first, count; /* processes */
+};
+/* The first group is the nodes, which serve the clients. Only ZooKeeper's servers precede it. */
+struct cluster_groups {
+    struct cluster_group at[CLUSTER_GROUPS_MAX];
+    uint32_t count;
+    uint32_t end; /* the number of all servers */
+};
+
 struct cluster_run {
     const struct cluster_workload *workload;
     bool maelstrom;
@@ -66,23 +80,53 @@ struct cluster_run {
     enum cluster_topology topology;
     uint64_t timeout_us;
     struct span leader_text;
-    const struct program_placeholder *const *peers;
-    struct guest_set starting; /* Maelstrom nodes that have never answered `init` */
+    uint32_t running_state, leading_state;
+    struct cluster_groups groups;
+    struct cluster_list *lists;             /* the placeholders of each group */
+    struct guest_set initialising, forming; /* the processes whose step has never succeeded */
+    struct guest_set starting;              /* Maelstrom nodes that have never answered `init` */
     struct cluster_store store;
     uint64_t messages;                   /* between nodes, and to and from services */
     uint64_t second_us, second_messages; /* the start of a second, and `messages` at that time */
 };
 
-static inline struct cluster_run *cluster_run(const struct guest_run *run)
-{
-    return run->state;
-}
+/* ---- groups: cluster_groups.c ---- */
+
+/* `text` is the value of groups=. After a mistake, `groups` has those before it. */
+bool groups_read(struct span text, uint32_t ensemble_count, uint32_t node_count,
+                 struct cluster_groups *groups);
+/* Set the groups of a run of programs_guest. False, with the reason in `why`, if they are wrong. */
+bool groups_take(struct guest_run *run, struct text *why);
+/* The index of the group of a process; SIM_NONE for a client or a ZooKeeper server. */
+uint32_t groups_find(const struct cluster_groups *groups, uint32_t process);
+/* The `server_name` of programs_guest. */
+bool groups_name(const struct guest_value *options, uint32_t index, char name[32]);
+/* The role of a group. Its name points into `groups`. */
+struct guest_role groups_role(const struct cluster_groups *groups, uint32_t index);
+
+/* ---- the ensemble: cluster_zookeeper.c ---- */
+
+#define ENSEMBLE_LEADER "zookeeper-leader"
+
+struct cluster_run *cluster_run(const struct guest_run *run);
+/* Add the words and checks of ZooKeeper to a copy of programs_guest. Returns the number of new
+ * roles, which are not added. */
+uint32_t ensemble_join(struct guest *guest, struct guest_role roles[2]);
+enum err ensemble_build(struct guest_run *run, struct text *why);
+/* Call this before each other process is added, also without an ensemble. */
+enum err ensemble_adopt(struct guest_run *run);
 
 /* ---- processes: cluster_processes.c ---- */
 
 enum err cluster_add_nodes(struct guest_run *run, struct text *why);
 enum err cluster_add_client(struct guest_run *run, const char *name, struct text *why);
 uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t original);
+/* Look for the end of a step in a line of output. */
+void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line);
+/* Have all steps succeeded once? `why` may be NULL. */
+bool cluster_is_formed(const struct guest_run *run, struct text *why);
+enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
+                                    struct guest_answer *answer);
 
 /* ---- cluster_bridge.c ---- */
 

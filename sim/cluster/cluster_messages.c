@@ -262,8 +262,11 @@ static void take_error(const struct guest_run *run, const struct message *messag
         reply->has_leader = !known;
         reply->leader = SERVICE_MISMATCH;
     } else if (message_member(message, "leader", &value)) {
-        reply->leader = sim_find(run->sim, value.text);
-        reply->has_leader = reply->leader != SIM_NONE;
+        const uint32_t leader = sim_find(run->sim, value.text);
+        const uint32_t first = cluster_run(run)->groups.at[0].first;
+
+        reply->has_leader = leader != SIM_NONE && leader >= first;
+        reply->leader = reply->has_leader ? leader - first : SIM_NONE;
     }
 }
 

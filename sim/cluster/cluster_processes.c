@@ -1,10 +1,15 @@
-/* cluster_processes.c - finds the command of each process, and fills in its placeholders. */
+/* cluster_processes.c - finds the command of each process, fills in its placeholders, and follows
+ * its steps. */
 #include "sim/cluster/cluster_in.h"
 
+#include "sim/programs/parts.h"
+#include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"
 #include "sim/world/twin.h"
 
-#define DATA_FOLDER PROGRAM_DISK "/data"
+#define LIST_BYTES ((size_t)CLUSTER_NODES_MAX * 24)
+
+/* ---- placeholders ---- */
 
 enum {
     AT_NAME,
@@ -16,16 +21,28 @@ enum {
 struct identity {
     struct program_placeholder table[AT_END + 1];
     char name[32], id[12], address[16];
+    uint32_t group; /* of its peers */
+};
+/* The members of one group, for {NAME} and {NAME:...}. */
+struct cluster_list {
+    struct identity members[CLUSTER_NODES_MAX];
+    const struct program_placeholder *tables[CLUSTER_NODES_MAX + 1];
+    char names[LIST_BYTES], plain[32], formatted[32];
 };
 
-static void identity_init(struct identity *identity, const char *name, uint32_t id, uint32_t host)
+/* Ids count within a group. Those of clients continue after the nodes. A twin has the `process` of
+ * its original, and may have another `host`. */
+static void identity_init(struct identity *identity, const struct cluster_run *cluster,
+                          const char *name, uint32_t process, uint32_t host)
 {
+    uint32_t group = groups_find(&cluster->groups, process);
     struct text text;
 
+    identity->group = group == SIM_NONE ? 0 : group;
     text_init(&text, identity->name, sizeof(identity->name));
     text_str(&text, name);
     text_init(&text, identity->id, sizeof(identity->id));
-    text_u64(&text, id);
+    text_u64(&text, process - cluster->groups.at[identity->group].first + cluster->first);
     text_init(&text, identity->address, sizeof(identity->address));
     text_format(&text, "10.0.%u.%u", (host + 1) / 256, (host + 1) % 256);
     identity->table[AT_NAME] =
@@ -36,71 +53,195 @@ static void identity_init(struct identity *identity, const char *name, uint32_t 
     identity->table[AT_END] = (struct program_placeholder){0};
 }
 
-/* NULL, with the reason in `why`, if the process has no command or memory has run out. */
-static struct sim_program *prepare(struct guest_run *run, const char *name, const char *kind,
-                                   const struct identity *own, struct text *why)
+static void list_init(struct cluster_list *list, const struct guest_run *run,
+                      const struct cluster_group *group)
 {
-    static const struct program_setup setup = {.folders = {[DIR_DATA] = DATA_FOLDER "/"}};
-    const struct cluster_run *cluster = cluster_run(run);
-    const struct program_command *command = programs_find(span_text(name));
-    char room[CLUSTER_NODES_MAX * 4];
-    struct text peers;
+    struct text text;
 
-    command = command == NULL ? programs_find(span_text(kind)) : command;
-    if (command == NULL || command->kind != PROGRAM_APPLICATION) {
-        text_format(why, "%s has no command; add --program %s=\"COMMAND\" (docs/any-service.md)",
-                    name, kind);
-        return NULL;
+    text_init(&text, list->names, sizeof(list->names));
+    for (uint32_t i = 0; i < group->count; i++) {
+        char name[32];
+
+        (void)run->guest->server_name(run->options, group->first + i, name);
+        identity_init(&list->members[i], cluster_run(run), name, group->first + i,
+                      group->first + i);
+        list->tables[i] = list->members[i].table;
+        text_format(&text, "%s%s", i == 0 ? "" : ",", name);
     }
-    text_init(&peers, room, sizeof(room));
-    for (uint32_t node = 0; node < cluster->node_count; node++) {
-        text_format(&peers, "%sn%u", node == 0 ? "" : ",", node + cluster->first);
-    }
-    return programs_prepare(
-        run, command, &setup,
-        (const struct program_placeholder[]){own->table[AT_NAME],
-                                             own->table[AT_ID],
-                                             own->table[AT_ADDRESS],
-                                             {"{data}", span_text(DATA_FOLDER), NULL},
-                                             {"{peers}", span_text(room), NULL},
-                                             {"{peers:", {0}, cluster->peers},
-                                             {0}});
+    text_init(&text, list->plain, sizeof(list->plain));
+    text_format(&text, "{%s}", group->name);
+    text_init(&text, list->formatted, sizeof(list->formatted));
+    text_format(&text, "{%s:", group->name);
 }
 
-static enum err add(struct guest_run *run, const char *name, struct sim_program *program,
-                    const struct text *why)
+static struct sim_program *fill(struct guest_run *run, const struct identity *own,
+                                const struct program_command *command,
+                                const struct program_setup *setup)
 {
-    if (program == NULL) {
+    const struct cluster_run *cluster = cluster_run(run);
+    const struct cluster_list *peers = &cluster->lists[own->group];
+    struct program_placeholder table[AT_END + 6 + 2 * CLUSTER_GROUPS_MAX] = {
+        [AT_END] = {"{data}", span_text(PARTS_DATA), NULL},
+        {"{config}", span_text(PARTS_CONFIG), NULL},
+        {"{peers}", span_text(peers->names), NULL},
+        {"{peers:", {0}, peers->tables}};
+    uint32_t count = AT_END + 4;
+    char room[LIST_BYTES];
+    struct text hosts;
+
+    memcpy(table, own->table, AT_END * sizeof(*table));
+    for (uint32_t i = 0; cluster->groups.count > 1 && i < cluster->groups.count; i++) {
+        const struct cluster_list *list = &cluster->lists[i];
+
+        table[count++] = (struct program_placeholder){list->plain, span_text(list->names), NULL};
+        table[count++] = (struct program_placeholder){list->formatted, {0}, list->tables};
+    }
+    text_init(&hosts, room, sizeof(room));
+    for (uint32_t server = 0; server < cluster->groups.at[0].first; server++) {
+        text_format(&hosts, "%s%s:2181", server == 0 ? "" : ",", sim_name(run->sim, server));
+    }
+    if (hosts.len > 0) {
+        table[count] = (struct program_placeholder){"{hosts}", span_text(room), NULL};
+    }
+    return programs_prepare(run, command, setup, table);
+}
+
+/* ---- steps ---- */
+
+/* The world remembers that the cluster was formed, since a disk may forget it. */
+static uint32_t formed_file(struct guest_run *run, uint32_t process, struct bytes *scratch,
+                            struct program_file files[PROGRAM_FILES_MAX])
+{
+    (void)scratch;
+    files[0] = (struct program_file){PARTS_FORMED_FILE, span_text("")};
+    return guest_set_has(&cluster_run(run)->forming, process) ? 0 : 1;
+}
+
+void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line)
+{
+    struct cluster_run *cluster = cluster_run(run);
+    const uint64_t bit = 1ull << process % 64;
+    struct span rest;
+
+    if (guest_set_has(&cluster->initialising, process) &&
+        run_line_contains(line, span_text(PARTS_INIT_DONE), &rest)) {
+        cluster->initialising.bits[process / 64] &= ~bit;
+    }
+    if (guest_set_has(&cluster->forming, process) &&
+        run_line_contains(line, span_text(PARTS_FORM_DONE), &rest)) {
+        cluster->forming.bits[process / 64] &= ~bit;
+    }
+}
+
+bool cluster_is_formed(const struct guest_run *run, struct text *why)
+{
+    uint32_t initialising = guest_set_next(&cluster_run(run)->initialising, 0);
+    uint32_t process =
+        initialising != SIM_NONE ? initialising : guest_set_next(&cluster_run(run)->forming, 0);
+
+    if (process != SIM_NONE && why != NULL) {
+        text_format(why, "the step %s of %s has not succeeded",
+                    initialising != SIM_NONE ? "init" : "form", sim_name(run->sim, process));
+    }
+    return process == SIM_NONE;
+}
+
+enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
+                                    struct guest_answer *answer)
+{
+    (void)values;
+    return cluster_is_formed(run, answer->why) ? GUEST_HOLDS : GUEST_NOT_YET;
+}
+
+/* ---- processes ---- */
+
+static bool uses_hosts(const struct program_command *command)
+{
+    for (const char *const *word = command->words; *word != NULL; word++) {
+        if (strstr(*word, "{hosts}") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* NULL, with the reason in `why`, if the process has no command or memory has run out. */
+static struct sim_program *prepare(struct guest_run *run, const struct parts_owner *owner,
+                                   const struct identity *own, struct text *why)
+{
+    const struct program_command *command = programs_find(span_text(owner->process));
+    struct program_setup setup = {.folders = {[DIR_DATA] = PARTS_DATA "/"}};
+
+    command = command == NULL ? programs_find(span_text(owner->group)) : command;
+    if (command == NULL || command->kind != PROGRAM_APPLICATION) {
+        text_format(why, "%s has no command; add --program %s=\"COMMAND\" (docs/any-service.md)",
+                    owner->process, owner->group);
+        return NULL;
+    }
+    command = parts_wrap(run->mem, command, owner);
+    if (command == NULL) {
+        return NULL;
+    }
+    if (!cluster_has_zookeeper(run->guest) && uses_hosts(command)) {
+        guest_warn(run, "no-ensemble",
+                   span_text("a command or its file has {hosts}, which stays as it is; add "
+                             "zookeeper=3 to the line `cluster programs`, or use {peers}"));
+    }
+    setup.files = parts_have_step(owner, PART_FORM) ? formed_file : NULL;
+    return fill(run, own, command, &setup);
+}
+
+static enum err add(struct guest_run *run, const struct parts_owner *owner,
+                    const struct identity *own, struct text *why)
+{
+    struct cluster_run *cluster = cluster_run(run);
+    const uint32_t process = sim_count(run->sim);
+    const bool server = process < cluster->groups.end;
+    struct sim_program *program = prepare(run, owner, own, why);
+
+    if (server ? cluster->maelstrom : cluster->workload->kind != 0) {
+        program = cluster_bridge(run, process, program);
+    }
+    if (program == NULL || ensemble_adopt(run) != ERR_OK) {
         return why->len > 0 ? ERR_UNKNOWN : ERR_MEMORY;
     }
-    sim_add_program(run->sim, name, program, (struct span){0});
+    if (server && parts_have_step(owner, PART_INIT)) {
+        guest_set_add(&cluster->initialising, process);
+    }
+    if (parts_have_step(owner, PART_FORM)) {
+        guest_set_add(&cluster->forming, process);
+    }
+    sim_add_program(run->sim, owner->process, program, (struct span){0});
     return ERR_OK;
+}
+
+/* The name of the command of a group. */
+static const char *command_of(const struct cluster_run *cluster, uint32_t group)
+{
+    return group == 0 ? "node" : cluster->groups.at[group].name;
 }
 
 enum err cluster_add_nodes(struct guest_run *run, struct text *why)
 {
     struct cluster_run *cluster = cluster_run(run);
-    uint32_t count = cluster->node_count;
-    struct identity *nodes = mem_get(run->mem, count * sizeof(*nodes));
-    const struct program_placeholder **peers = mem_get_zero(run->mem, (count + 1) * sizeof(void *));
+    const struct cluster_groups *groups = &cluster->groups;
     enum err err = ERR_OK;
 
-    if (nodes == NULL || peers == NULL) {
+    cluster->lists = mem_get_zero(run->mem, groups->count * sizeof(*cluster->lists));
+    if (cluster->lists == NULL) {
         return ERR_MEMORY;
     }
-    for (uint32_t node = 0; node < count; node++) {
-        char name[32];
-
-        (void)run->guest->server_name(run->options, node, name);
-        identity_init(&nodes[node], name, node + cluster->first, node);
-        peers[node] = nodes[node].table;
+    for (uint32_t i = 0; i < groups->count; i++) {
+        list_init(&cluster->lists[i], run, &groups->at[i]);
     }
-    cluster->peers = peers;
-    for (uint32_t node = 0; node < count && err == ERR_OK; node++) {
-        struct sim_program *program = prepare(run, nodes[node].name, "node", &nodes[node], why);
+    for (uint32_t process = groups->at[0].first; process < groups->end && err == ERR_OK;
+         process++) {
+        const uint32_t group = groups_find(groups, process);
+        const uint32_t nth = process - groups->at[group].first;
+        const struct identity *own = &cluster->lists[group].members[nth];
 
-        err = add(run, nodes[node].name,
-                  cluster->maelstrom ? cluster_bridge(run, node, program) : program, why);
+        err = add(run, &(struct parts_owner){own->name, command_of(cluster, group), nth == 0}, own,
+                  why);
     }
     return err;
 }
@@ -109,17 +250,15 @@ enum err cluster_add_client(struct guest_run *run, const char *name, struct text
 {
     const struct cluster_run *cluster = cluster_run(run);
     const uint32_t process = sim_count(run->sim);
-    struct sim_program *program;
     struct identity own;
 
     if (cluster->maelstrom) {
         sim_add(run->sim, name, &service_client_ops, (struct span){0});
         return ERR_OK;
     }
-    identity_init(&own, name, process + cluster->first, process);
-    program = prepare(run, name, "client", &own, why);
-    return add(run, name,
-               cluster->workload->kind == 0 ? program : cluster_bridge(run, process, program), why);
+    identity_init(&own, cluster, name, process, process);
+    return add(run, &(struct parts_owner){name, "client", process == cluster->groups.end}, &own,
+               why);
 }
 
 uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t original)
@@ -133,9 +272,10 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
     struct text why;
 
     text_init(&why, room, sizeof(room));
-    identity_init(&own, apart ? name : first, original + cluster->first,
+    identity_init(&own, cluster, apart ? name : first, original,
                   apart ? sim_count_with_twins(run->sim) : original);
-    program = prepare(run, first, "node", &own, &why);
+    program = prepare(run, &(struct parts_owner){first, command_of(cluster, own.group), false},
+                      &own, &why);
     program = cluster->maelstrom ? cluster_bridge(run, original, program) : program;
     return program == NULL ? SIM_NONE
                            : sim_add_program_twin(run->sim, name, original, program, apart);

@@ -19,6 +19,7 @@ struct cli_realnet {
 struct run;
 struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */
+    bool (*take_file)(const char *path);
     bool (*take_memory)(const char *mib);
     const char *(*options)(void); /* those that were given, quoted for a shell */
     uint64_t (*hash)(void);       /* of the files that their commands name */

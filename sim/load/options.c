@@ -12,6 +12,9 @@ static const struct cli_option options[] = {
      "run an unmodified program (docs/programs.md): app=\"java -jar app.jar {hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
      "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
+    {"programs", 0, "FILE",
+     "read such commands from a file, with their configuration files and steps\n"
+     "(docs/systems.md); --program overrides its entries; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
     {"check", 0, "COMMAND",
@@ -31,20 +34,24 @@ static const struct cli_option options[] = {
 /* guests_take has already applied --guest and --pipe, since they affect how the rest is parsed. */
 static bool take(const struct cli_option *option, const char *value)
 {
-    const bool is_program = option == &options[0];
+    const struct cli_programs *host = cli_host.programs;
+    char name[32];
 
-    if (option == &options[2]) {
+    if (option == &options[3]) {
         return checker_set(value);
     }
-    if (!is_program && option != &options[1]) {
-        return option != &options[3] || cli_release_set(value);
+    if (option > &options[3]) {
+        return option != &options[4] || cli_release_set(value);
     }
-    if (cli_host.programs == NULL) {
-        cli_error(is_program ? "--program" : "--program-memory",
-                  "this option is available only in the terrarium program");
+    if (host == NULL) {
+        snprintf(name, sizeof(name), "--%s", option->name);
+        cli_error(name, "this option is available only in the terrarium program");
         return false;
     }
-    return is_program ? cli_host.programs->take(value) : cli_host.programs->take_memory(value);
+    if (option == &options[0]) {
+        return host->take(value);
+    }
+    return option == &options[1] ? host->take_file(value) : host->take_memory(value);
 }
 
 /* Only ZooKeeper has a maker. */
@@ -56,9 +63,9 @@ static bool is_for_guest(void)
     return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
 }
 
-const struct cli_shared cli_release_options = {options + 3, 1, NULL, take, NULL, 1};
-const struct cli_shared cli_guest_options = {options + 4, 2, guests_take, take, is_for_guest, 0};
-const struct cli_shared cli_scenario_options = {options, 6, guests_take, take, is_for_guest, 4};
+const struct cli_shared cli_release_options = {options + 4, 1, NULL, take, NULL, 1};
+const struct cli_shared cli_guest_options = {options + 5, 2, guests_take, take, is_for_guest, 0};
+const struct cli_shared cli_scenario_options = {options, 7, guests_take, take, is_for_guest, 5};
 
 static struct cli_tested tested;
 static bool tested_is_known;

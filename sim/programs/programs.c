@@ -74,11 +74,12 @@ static char *fill_word(struct mem *mem, const char *word,
     bytes_init(&filled, mem);
     while ((list = fill_plain(&filled, &rest, placeholders)) != NULL) {
         size_t len = length_inside(rest);
+        bool lines = len > 0 && rest.at[len - 1] == '\n'; /* in a file; they need no commas */
 
         for (uint32_t i = 0; list->each[i] != NULL; i++) {
             struct span item = span_make(rest.at, len);
 
-            bytes_raw(&filled, ",", i == 0 ? 0 : 1);
+            bytes_raw(&filled, ",", i == 0 || lines ? 0 : 1);
             (void)fill_plain(&filled, &item, list->each[i]);
         }
         len += len < rest.len ? 1 : 0;

@@ -50,6 +50,11 @@ bool run_twins_build(struct run *run)
     for (uint32_t i = 0; scenario->twin_count > 0 && i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
 
+        if (line->kind == SCN_TWIN && run->twins.add_program == NULL &&
+            scenario->guest->variant != NULL) {
+            run->refused = line;
+            return run_defect(run, "a cluster with zookeeper= cannot have twins", "");
+        }
         if (line->kind == SCN_TWIN) {
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;

@@ -15,7 +15,7 @@ struct custom *service_custom(const struct guest_run *run)
 static void record(struct guest_run *run, const struct custom_op *op, const char *type)
 {
     struct service_run *state = service_run(run);
-    uint32_t index = op->client - state->server_count;
+    uint32_t index = op->client - state->first_client;
     char room[VALUE_BYTES];
     struct text line;
 
@@ -101,7 +101,7 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
         op->overdue_us = op->began_us - state->recovery_us;
     }
     record(run, op, types[reply->outcome]);
-    state->clients[op->client - state->server_count].unknowns += reply->outcome == HISTORY_UNKNOWN;
+    state->clients[op->client - state->first_client].unknowns += reply->outcome == HISTORY_UNKNOWN;
     custom->server_count = state->server_count;
     custom->judged = custom->advanced = false;
     if (judge(run, op) && custom->judged) {

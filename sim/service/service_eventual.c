@@ -73,7 +73,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
         &why,
         "%s returns %lld, but the acknowledged adds have the sum %lld, and no add with an "
         "unknown outcome explains the difference; there has been no add and no fault since ",
-        sim_name(run->sim, read->replier), (long long)value, (long long)all->sum);
+        service_server_name(run, read->replier), (long long)value, (long long)all->sum);
     scenario_print_time(&why, (int64_t)(from_us / 1000 * 1000));
     guest_fail(run, CHECK, span_make(room, why.len));
 }
@@ -126,7 +126,7 @@ static void report_lost(struct guest_run *run, const struct service_task *read,
 
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s still lacks %lld, which was acknowledged at ",
-                sim_name(run->sim, read->replier), (long long)added->value);
+                service_server_name(run, read->replier), (long long)added->value);
     scenario_print_time(&why, (int64_t)(added->acknowledged_us / 1000 * 1000));
     text_str(&why, ", although there has been no fault since ");
     scenario_print_time(&why, (int64_t)((sim_now(run->sim) - service_calm_us(run)) / 1000 * 1000));
@@ -146,7 +146,7 @@ static bool mark_seen(struct guest_run *run, const struct service_task *read,
 
         if (added == NULL || added->possible == 0) {
             text_init(&why, room, sizeof(room));
-            text_format(&why, "%s returns %lld, %s", sim_name(run->sim, read->replier),
+            text_format(&why, "%s returns %lld, %s", service_server_name(run, read->replier),
                         (long long)reply->values[i],
                         added == NULL ? "which no client has sent" : "although it was refused");
             guest_fail(run, CHECK, span_make(room, why.len));

@@ -23,7 +23,8 @@ static enum err build(struct guest_run *run, struct text *why)
     state->recovery_us = service_whole(run)->service.recovery_us;
     custom_init(&state->custom, service_whole(run)->form.custom, run->mem);
     err = service_whole(run)->inner->build(run, why);
-    state->server_count = sim_count(run->sim);
+    state->first_client = sim_count(run->sim);
+    state->server_count = state->server_count == 0 ? state->first_client : state->server_count;
     if (err == ERR_OK && state->server_count == 0) {
         text_str(why, "a service needs at least one server");
         return ERR_RANGE;
@@ -309,6 +310,12 @@ bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t reco
     service_run(run)->timeout_us = timeout_us;
     service_run(run)->recovery_us = recovery_us;
     return true;
+}
+
+void service_set_servers(struct guest_run *run, uint32_t first, uint32_t count)
+{
+    service_run(run)->first_server = first;
+    service_run(run)->server_count = count;
 }
 
 const struct guest *service_guest(const struct guest *guest, struct text *why)

@@ -38,6 +38,9 @@ const struct guest *service_guest_as(const struct guest *guest, const struct ser
 /* Call this from `build` to give one run other times than those of the guest's service. */
 bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t recovery_us,
                        struct text *why);
+/* Call this from `build` if only these processes serve the clients. Requests and replies then
+ * number them from 0, so this needs a form with `add_client`. */
+void service_set_servers(struct guest_run *run, uint32_t first, uint32_t count);
 /* The operation of a client that has sent a request with this id; NULL if it has ended. */
 const struct service_request *service_open_request(const struct guest_run *run, uint32_t process,
                                                    uint64_t id);

@@ -158,7 +158,8 @@ struct service_eventual {
 struct service_run {
     uint64_t timeout_us, recovery_us;
     uint32_t server_count;
-    struct service_client *clients; /* by process, less server_count */
+    uint32_t first_server, first_client; /* processes; elsewhere, servers count from the first */
+    struct service_client *clients;      /* by process, less first_client */
     uint32_t client_count, client_room;
     struct history_ops history;
     struct service_workload workload;
@@ -181,9 +182,14 @@ static inline struct service_client *service_client(const struct guest_run *run,
 {
     struct service_run *state = service_run(run);
 
-    return process >= state->server_count && process - state->server_count < state->client_count
-               ? &state->clients[process - state->server_count]
+    return process >= state->first_client && process - state->first_client < state->client_count
+               ? &state->clients[process - state->first_client]
                : NULL;
+}
+
+static inline const char *service_server_name(const struct guest_run *run, uint32_t server)
+{
+    return sim_name(run->sim, service_run(run)->first_server + server);
 }
 
 /* The index of an operation in the history; HISTORY_NONE unless a client has begun it. */

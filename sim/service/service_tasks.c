@@ -280,7 +280,7 @@ static void take_failure(struct guest_run *run, struct service_client *client,
                 report->news == CLIENT_REFUSED     ? "refused by %s"
                 : report->news == CLIENT_TIMED_OUT ? "no reply from %s"
                                                    : "%s replied that the outcome is unknown",
-                sim_name(run->sim, report->server));
+                service_server_name(run, report->server));
     end_task(run, client, &outcome, span_make(problem.at, problem.len), false);
 }
 

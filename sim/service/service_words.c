@@ -90,7 +90,7 @@ static enum err take_arguments(struct guest_run *run, const struct guest_value *
         return refuse(run, "a value is not a 64-bit integer; $n needs `every` or times=");
     }
     if (value->given) {
-        task->via = guest_set_next(&value->set, 0);
+        task->via = guest_set_next(&value->set, 0) - service_run(run)->first_server;
         if (guest_set_count(&value->set) != 1 || task->via >= service_run(run)->server_count) {
             return refuse(run, "via= does not select exactly one server now");
         }
@@ -365,12 +365,14 @@ static bool find_server(const struct guest_run *run, const struct guest_value *v
 {
     uint32_t count = service_run(run)->server_count;
 
-    *server = values[param].given ? sim_find(run->sim, values[param].text) : SIM_NONE;
+    *server = values[param].given
+                  ? sim_find(run->sim, values[param].text) - service_run(run)->first_server
+                  : SIM_NONE;
     if (!values[param].given || *server < count) {
         return true;
     }
     text_format(why, "%s= must be the name of a server, from %s to %s", client_params[param].name,
-                sim_name(run->sim, 0), sim_name(run->sim, count - 1));
+                service_server_name(run, 0), service_server_name(run, count - 1));
     return false;
 }
 
@@ -412,7 +414,7 @@ enum err service_add_client(struct guest_run *run, const char *name,
     client.server[0] = state->client_count % state->server_count;
     client.server[1] = client.server[0];
     bytes_init(&client.delivered, run->mem);
-    ENSURE(client.process == state->server_count + state->client_count);
+    ENSURE(client.process == state->first_client + state->client_count);
     state->clients[state->client_count++] = client;
     return ERR_OK;
 }

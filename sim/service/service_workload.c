@@ -27,7 +27,7 @@ enum purpose {
 
 static uint32_t index_of(const struct guest_run *run, const struct service_client *client)
 {
-    return client->process - service_run(run)->server_count;
+    return client->process - service_run(run)->first_client;
 }
 
 static uint64_t draw_for(const struct guest_run *run, const struct service_client *client,

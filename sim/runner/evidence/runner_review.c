@@ -318,7 +318,9 @@ static void review_workload(struct run *run, const struct scn_line *line, struct
         text_str(why, "no operation was acknowledged after the last fault; add `verify`, or "
                       "lengthen the workload");
     }
-    for (uint32_t i = 0; why->len == 0 && i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
+    /* A cluster of programs may also have ZooKeeper's checks, before the two of its service. */
+    for (uint32_t i = guest->variant == NULL ? 0 : guest->check_count - 2;
+         why->len == 0 && i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
         if ((run->idle_checks >> i & 1) != 0 && strcmp(guest->checks[i].name, "responsive") != 0) {
             text_format(why, "the check %s judged nothing: %s", guest->checks[i].name,
                         run->check_off[i]);

@@ -1,7 +1,7 @@
 /* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/programs/programs.h"
+#include "sim/programs/parts.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random_twins.h"
@@ -55,13 +55,24 @@ static bool acts_early(const struct scenario *base)
     return false;
 }
 
+/* A client program gets no request until the cluster is formed, so its first success shows that. */
+static const char *until_formed(const struct random_ask *ask)
+{
+    const struct guest *guest = ask->guest;
+    bool shown = guest->service != NULL && guest->streams_only && !acts_early(ask->base);
+
+    return parts_have_steps() && !shown ? "formed" : NULL;
+}
+
 void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out)
 {
     const struct scn_line *own = ask->base == NULL ? NULL : ask->base->warmup;
-    bool cold = rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN == 0 ||
-                (own == NULL && acts_early(ask->base));
-    struct span condition =
-        own != NULL ? own->condition.words : span_text(until == NULL ? "" : until);
+    bool spares = parts_have_steps() && (ask->guest->variant != NULL || !acts_early(ask->base));
+    bool cold = !spares && (rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN == 0 ||
+                            (own == NULL && acts_early(ask->base)));
+    struct span condition = own != NULL && (own->condition.words.len > 0 || !spares)
+                                ? own->condition.words
+                                : span_text(until == NULL ? "" : until);
     char room[40];
     struct text time;
 
@@ -264,7 +275,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     uint64_t limit_ms;
     size_t late;
 
-    random_put_warmup(ask, NULL, out);
+    random_put_warmup(ask, until_formed(ask), out);
     if (ask->base == NULL || ask->base->fuzz == NULL) {
         random_write_fuzz_line(&world);
     }

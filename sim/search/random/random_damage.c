@@ -25,18 +25,41 @@ static const struct random_row losses[] = {
     {BIT(SYNC_LIES), "at #ms crash <focus> power for [5ms..2s]\n          repair <focus>\n"},
 };
 
+/* Of a cluster of programs, only the nodes lose data: a minority of all its servers could be a
+ * majority of one group. */
+static bool may_lose(const struct world *world, uint32_t server)
+{
+    const struct span name = world->names[server];
+
+    return world->guest->variant == NULL || (name.at[0] == 'n' && name.at[1] <= '9');
+}
+
+static uint32_t minority_of(const struct world *world)
+{
+    uint32_t count = 0;
+
+    for (uint32_t server = 0; server < world->servers; server++) {
+        count += may_lose(world, server) ? 1 : 0;
+    }
+    return count == 0 ? 0 : (count - 1) / 2;
+}
+
 /* Set the focus to a server of the world's minority. */
 static void choose_victim(struct world *world)
 {
-    uint32_t minority = (world->servers - 1) / 2;
+    uint32_t minority = minority_of(world);
     uint64_t nth = draws_below(&world->draws, minority);
     struct draws own = world->draws;
     uint8_t order[PROCESSES_MAX];
 
     draws_stream(&world->draws, STREAM_MINORITY);
-    random_choose_servers(world, minority, order);
+    random_choose_servers(world, world->guest->variant == NULL ? minority : world->servers, order);
     world->draws = own;
-    world->focus = world->names[order[nth]];
+    for (uint32_t i = 0; i < world->servers; i++) {
+        if (may_lose(world, order[i]) && nth-- == 0) {
+            world->focus = world->names[order[i]];
+        }
+    }
 }
 
 static void put_loss(struct world *world, uint64_t at_ms)
@@ -66,7 +89,7 @@ static void put_loss(struct world *world, uint64_t at_ms)
 
 void random_write_damage(struct world *world)
 {
-    if (random_has(world, KINDS_DAMAGE) && world->servers >= 3) {
+    if (random_has(world, KINDS_DAMAGE) && minority_of(world) > 0) {
         random_repeat(world, STREAM_DAMAGE, 6, put_loss);
     }
 }

@@ -130,6 +130,11 @@ void random_put_moment(struct world *world)
     uint64_t nth = draws_below(&world->draws, 2ull * guest->record_count +
                                                   guest->trace_event_count + ARRAY_COUNT(writes));
 
+    /* Programs on ZooKeeper have only the last record. ZooKeeper's events must not crowd it out. */
+    if (guest->variant != NULL && guest->trace_event_count > 0 && draws_one_in(&world->draws, 2)) {
+        nth = draws_below(&world->draws, 2 + ARRAY_COUNT(writes));
+        nth += 2ull * (guest->record_count - 1) + (nth < 2 ? 0 : guest->trace_event_count);
+    }
     if (nth < 2ull * guest->record_count) {
         draws_put(world->out, nth % 2 == 0 ? "sends " : "receives ");
         draws_put(world->out, guest->records[nth / 2].name);

@@ -30,7 +30,7 @@ static void who_of(struct guest_run *run, const struct guest_value *value, struc
     }
     guest_servers(run, set);
     for (uint32_t p = guest_set_next(set, 0); p != SIM_NONE; p = guest_set_next(set, p + 1)) {
-        if (!sim_is_up(run->sim, p)) {
+        if (!sim_is_up(run->sim, p) || !zk_is_server(run->state, p)) {
             set->bits[p / 64] &= ~(1ull << (p % 64));
         }
     }

@@ -3,6 +3,7 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "base/array.h"
+#include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 
 #define DATA_FOLDER PROGRAM_DISK "/data"
@@ -209,6 +210,7 @@ enum err zk_programs_add_client(struct zk_run *zk, const char *name, struct span
     const struct program_placeholder placeholders[] = {{"{hosts}", hosts, NULL},
                                                        {"{name}", span_text(name), NULL},
                                                        {"{data}", span_text(DATA_FOLDER), NULL},
+                                                       {"{config}", span_text(PARTS_CONFIG), NULL},
                                                        {0}};
     const struct program_command *command = programs_find(program);
 
@@ -217,11 +219,26 @@ enum err zk_programs_add_client(struct zk_run *zk, const char *name, struct span
                     (int)program.len, (const char *)program.at);
         return ERR_UNKNOWN;
     }
-    zk->programs.has_client = true;
-    return program_reserve(zk) == NULL || programs_add(zk->run, name, command, &setup, placeholders,
-                                                       span_text("")) == SIM_NONE
+    command = parts_wrap(zk->run->mem, command, &(struct parts_owner){name, command->name, false});
+    return command == NULL || zk_programs_adopt(zk->run) != ERR_OK ||
+                   programs_add(zk->run, name, command, &setup, placeholders, span_text("")) ==
+                       SIM_NONE
                ? ERR_MEMORY
                : ERR_OK;
+}
+
+enum err zk_programs_adopt(struct guest_run *run)
+{
+    struct zk_run *zk = run->state;
+
+    if (program_reserve(zk) == NULL ||
+        !zk_reserve(zk, &zk->clients, &zk->client_room, zk->client_count, sizeof(*zk->clients))) {
+        return ERR_MEMORY;
+    }
+    zk->clients[zk->client_count++] =
+        (struct zk_client){.process = sim_count(run->sim), .server = SIM_NONE};
+    zk->programs.has_client = true;
+    return ERR_OK;
 }
 
 /* ---- events ---- */
@@ -234,6 +251,9 @@ static void client_update(struct zk_run *zk, uint32_t process)
     if (client->connected && !sim_is_connected(zk->run->sim, process, client->conn)) {
         client->connected = false;
         guest_say(zk->run, GUEST_SAY_ROLE, process, span_text("has no connection any more"));
+    }
+    if (zk->run->guest->variant != NULL) { /* a cluster of programs has its own states */
+        return;
     }
     output_resolve_holder(zk->run, 0, &holders);
     guest_set_state(zk->run, process,

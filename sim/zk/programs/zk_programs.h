@@ -17,6 +17,8 @@ enum err zk_programs_add_server(struct zk_run *zk, const char *name, struct span
 /* Add a client that runs the program with this name. `hosts` is its connect string. */
 enum err zk_programs_add_client(struct zk_run *zk, const char *name, struct span program,
                                 struct span hosts, struct text *why);
+/* The process that is added next is an application, which a cluster of programs runs. */
+enum err zk_programs_adopt(struct guest_run *run);
 /* Before the processes start. */
 void zk_programs_begin(struct zk_run *zk);
 /* Call this after the usual handling of an event of a program. */

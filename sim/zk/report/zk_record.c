@@ -89,7 +89,8 @@ void zk_record_txn(struct zk_run *zk, const struct txn *txn)
 {
     struct bytes line;
 
-    if (zk->run->recording) {
+    /* Below a cluster of programs, the history is that of their service. */
+    if (zk->run->recording && zk->run->guest->variant == NULL) {
         begin(zk, &line);
         zk_line_txn(&line, txn, UINT64_MAX);
         end(zk, &line);

@@ -487,12 +487,9 @@ static enum err add_program(struct guest_run *run, const char *name,
     }
     text_init(&hosts, room, sizeof(room));
     err = connect_string_print(run, &values[ZK_CLIENT_SERVERS], &hosts, why);
-    if (err != ERR_OK ||
-        !zk_reserve(zk, &zk->clients, &zk->client_room, zk->client_count, sizeof(*zk->clients))) {
-        return err == ERR_OK ? ERR_MEMORY : err;
+    if (err != ERR_OK) {
+        return err;
     }
-    zk->clients[zk->client_count++] =
-        (struct zk_client){.process = sim_count(run->sim), .server = SIM_NONE};
     return zk_programs_add_client(zk, name, values[ZK_CLIENT_PROGRAM].text,
                                   span_make(room, hosts.len), why);
 }

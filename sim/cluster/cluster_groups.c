@@ -1,0 +1,181 @@
+/* cluster_groups.c - the option groups=, and the order of the servers: the ZooKeeper ensemble, the
+ * nodes, and then each further group. */
+#include "sim/cluster/cluster_in.h"
+
+#include "sim/scenario/verbs.h"
+
+#define NAME_BYTES_MIN 2u
+
+/* "sentinel:3". Its validity is tested later, so that a wrong name gets the right message. */
+static bool read_group(struct span text, struct cluster_group *group)
+{
+    const uint8_t *colon = text.len == 0 ? NULL : memchr(text.at, ':', text.len);
+    struct span name = text_trim(span_make(text.at, colon == NULL ? 0 : (size_t)(colon - text.at)));
+    uint64_t count;
+
+    if (name.len == 0 || name.len >= sizeof(group->name) ||
+        text_parse_u64(text_trim(span_make(colon + 1, (size_t)(text.at + text.len - colon) - 1)),
+                       &count) != ERR_OK ||
+        count == 0 || count > CLUSTER_NODES_MAX) {
+        return false;
+    }
+    *group = (struct cluster_group){.count = (uint32_t)count};
+    memcpy(group->name, name.at, name.len);
+    return true;
+}
+
+bool groups_read(struct span text, uint32_t ensemble_count, uint32_t node_count,
+                 struct cluster_groups *groups)
+{
+    *groups = (struct cluster_groups){.at = {{"nodes", ensemble_count, node_count}},
+                                      .count = 1,
+                                      .end = ensemble_count + node_count};
+    while (text.len > 0) {
+        const uint8_t *comma = memchr(text.at, ',', text.len);
+        size_t len = comma == NULL ? text.len : (size_t)(comma - text.at);
+        struct cluster_group *group = &groups->at[groups->count];
+
+        if (groups->count == CLUSTER_GROUPS_MAX || !read_group(span_make(text.at, len), group)) {
+            return false;
+        }
+        group->first = groups->end;
+        groups->end += group->count;
+        groups->count++;
+        len += comma == NULL ? 0 : 1;
+        text = span_make(text.at + len, text.len - len);
+    }
+    return true;
+}
+
+static bool groups_of_options(const struct guest_value *options, struct cluster_groups *groups)
+{
+    return groups_read(options[CLUSTER_GROUPS].text, (uint32_t)options[CLUSTER_ZOOKEEPER].number,
+                       (uint32_t)options[CLUSTER_NODES].number, groups);
+}
+
+/* A group's name is also a role, a command and a placeholder. */
+static bool is_taken(const struct guest *guest, const char *name)
+{
+    static const char *const words[] = {
+        "node", "nodes", "client",  "servers", "leader", "holder", "zookeeper", "honest", "name",
+        "id",   "data",  "address", "peers",   "hosts",  "config", "here",      NULL};
+    bool taken = false;
+
+    for (const char *const *word = words; *word != NULL; word++) {
+        taken = taken || strcmp(name, *word) == 0;
+    }
+    for (uint32_t i = 0; i < scn_role_word_count; i++) {
+        taken = taken || strcmp(name, scn_role_words[i].name) == 0;
+    }
+    for (uint32_t i = 0; i < scn_verb_count; i++) {
+        taken = taken || strcmp(name, scn_verbs[i].name) == 0;
+    }
+    for (uint32_t i = 0; i < guest->verb_count; i++) {
+        taken = taken || strcmp(name, guest->verbs[i].name) == 0;
+    }
+    return taken;
+}
+
+static const char *find_mistake(const struct guest *guest, const struct cluster_groups *groups,
+                                uint32_t index)
+{
+    const char *name = groups->at[index].name;
+
+    if (strlen(name) < NAME_BYTES_MIN || name[strspn(name, "abcdefghijklmnopqrstuvwxyz")] != 0) {
+        return "needs a name of two or more lower-case letters";
+    }
+    if (is_taken(guest, name)) {
+        return "needs another name, because this word has a meaning already";
+    }
+    for (uint32_t other = 1; other < index; other++) {
+        if (strcmp(name, groups->at[other].name) == 0) {
+            return "is listed twice";
+        }
+    }
+    return NULL;
+}
+
+bool groups_take(struct guest_run *run, struct text *why)
+{
+    struct cluster_groups *groups = &cluster_run(run)->groups;
+
+    if (!groups_of_options(run->options, groups) || groups->end > CLUSTER_NODES_MAX) {
+        text_str(why, "expected at most four groups, as in groups=sentinel:3,proxy:1, with names "
+                      "of at most 20 letters, and at most 64 servers in all");
+        return false;
+    }
+    for (uint32_t i = 1; i < groups->count; i++) {
+        const char *mistake = find_mistake(run->guest, groups, i);
+
+        if (mistake != NULL) {
+            text_str(why, "the group \"");
+            text_quoted(why, span_text(groups->at[i].name));
+            text_format(why, "\" %s", mistake);
+            return false;
+        }
+    }
+    return true;
+}
+
+uint32_t groups_find(const struct cluster_groups *groups, uint32_t process)
+{
+    for (uint32_t i = 0; i < groups->count; i++) {
+        if (process - groups->at[i].first < groups->at[i].count) {
+            return i;
+        }
+    }
+    return SIM_NONE;
+}
+
+bool groups_name(const struct guest_value *options, uint32_t index, char name[32])
+{
+    struct cluster_groups groups;
+    struct text text;
+    uint32_t group;
+
+    (void)groups_of_options(options, &groups);
+    group = groups_find(&groups, index);
+    text_init(&text, name, 32);
+    if (group == SIM_NONE) {
+        text_format(&text, "s%u", index + 1);
+    } else {
+        text_format(&text, "%s%u", group == 0 ? "n" : groups.at[group].name,
+                    index - groups.at[group].first + 1);
+    }
+    return index < groups.end;
+}
+
+/* ---- roles ---- */
+
+static void resolve(struct guest_run *run, uint32_t group, struct guest_set *set)
+{
+    const struct cluster_group *members = &cluster_run(run)->groups.at[group];
+
+    for (uint32_t i = 0; i < members->count; i++) {
+        guest_set_add(set, members->first + i);
+    }
+}
+
+/* The function of a role does not learn for which role it is called. */
+#define GROUP_MAP(X) X(0) X(1) X(2) X(3) X(4)
+#define X(group)                                                                              \
+    static void resolve_##group(struct guest_run *run, uint32_t index, struct guest_set *set) \
+    {                                                                                         \
+        (void)index;                                                                          \
+        resolve(run, (group), set);                                                           \
+    }
+GROUP_MAP(X)
+#undef X
+
+struct guest_role groups_role(const struct cluster_groups *groups, uint32_t index)
+{
+    static const struct guest_role roles[CLUSTER_GROUPS_MAX] = {
+#define X(group) {.help = "all servers of this group", .resolve = resolve_##group},
+        GROUP_MAP(X)
+#undef X
+    };
+    struct guest_role role = roles[index];
+
+    role.name = groups->at[index].name;
+    return role;
+}

@@ -1,0 +1,181 @@
+#include "sim/programs/parts.h"
+
+#define INIT_MARK PARTS_DATA "/.initialised"
+
+struct program_parts program_parts;
+
+bool parts_have_steps(void)
+{
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        if (program_parts.at[i].kind != PART_FILE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_replaced(const struct program_part *part, const char *process)
+{
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        const struct program_part *own = &program_parts.at[i];
+
+        if (own->kind == part->kind && strcmp(own->command.name, process) == 0 &&
+            (part->kind >= PART_INIT ||
+             strcmp(own->command.words[0], part->command.words[0]) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The next part of this kind that the owner has, or NULL. `*cursor` begins at 0. */
+static const struct program_command *next_part(const struct parts_owner *owner, enum part_kind kind,
+                                               uint32_t *cursor)
+{
+    while (*cursor < program_parts.count) {
+        const struct program_part *part = &program_parts.at[(*cursor)++];
+        bool of_group = strcmp(part->command.name, owner->group) == 0 &&
+                        (kind != PART_FORM || owner->first) && !is_replaced(part, owner->process);
+
+        if (part->kind == kind && (of_group || strcmp(part->command.name, owner->process) == 0)) {
+            return &part->command;
+        }
+    }
+    return NULL;
+}
+
+static const struct program_command *first_part(const struct parts_owner *owner,
+                                                enum part_kind kind)
+{
+    return next_part(owner, kind, &(uint32_t){0});
+}
+
+bool parts_have_step(const struct parts_owner *owner, enum part_kind kind)
+{
+    return first_part(owner, kind) != NULL ||
+           (kind == PART_INIT && first_part(owner, PART_DATA) != NULL);
+}
+
+/* ---- the script ---- */
+
+/* The user's words are arguments of the script, so none of them needs quoting. */
+struct script {
+    struct bytes text, words;
+    uint32_t argument_count;
+};
+
+static void put(struct script *script, const char *text)
+{
+    bytes_raw(&script->text, text, strlen(text));
+}
+
+static void put_argument(struct script *script, const char *word)
+{
+    char room[24];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_format(&text, " \"${%u}\"", ++script->argument_count);
+    put(script, room);
+    bytes_raw(&script->words, &word, sizeof(word));
+}
+
+static void put_arguments(struct script *script, const char *const *words)
+{
+    for (; *words != NULL; words++) {
+        put_argument(script, *words);
+    }
+}
+
+static void put_files(struct script *script, const struct parts_owner *owner, enum part_kind kind)
+{
+    const struct program_command *file;
+
+    for (uint32_t cursor = 0; (file = next_part(owner, kind, &cursor)) != NULL;) {
+        put(script, "put");
+        put_arguments(script, file->words);
+        put(script, "\n");
+    }
+}
+
+static void put_exec(struct script *script, const struct program_command *command)
+{
+    put(script, "exec");
+    put_argument(script, command->path);
+    put_arguments(script, command->words + 1);
+}
+
+/* The standard input and output may carry the messages of the main command. */
+static void put_step(struct script *script, const struct program_command *step)
+{
+    put(script, "(export");
+    put_arguments(script, step->environment);
+    put(script, "; ");
+    put_exec(script, step);
+    put(script, ") </dev/null >&2");
+}
+
+/* The mark is on the disk, so the step runs again after a wipe or an interruption. */
+static void put_init(struct script *script, const struct parts_owner *owner)
+{
+    const struct program_command *step = first_part(owner, PART_INIT);
+
+    put(script, "if [ ! -e " INIT_MARK " ]; then\n");
+    put_files(script, owner, PART_DATA);
+    if (step != NULL) {
+        put_step(script, step);
+        put(script, " || fail 'the step init has failed'\n");
+    }
+    put(script, "/bin/sync && printf '' >" INIT_MARK " && /bin/sync || fail 'cannot sync {data}'\n"
+                "fi\necho '" PARTS_INIT_DONE "' >&2\n");
+}
+
+/* The loop is an orphan, so that the main command has no child that it does not know. */
+static void put_form(struct script *script, const struct program_command *step)
+{
+    put(script, "[ -e " PARTS_FORMED_FILE " ] || ({ until ");
+    put_step(script, step);
+    put(script, "; do /bin/sleep 1; done; echo '" PARTS_FORM_DONE "'; } >&2 &)\n");
+}
+
+const struct program_command *parts_wrap(struct mem *mem, const struct program_command *command,
+                                         const struct parts_owner *owner)
+{
+    const struct program_command *form = first_part(owner, PART_FORM);
+    const char *const head[] = {"sh", "-c", NULL /* the script */, "terrarium"};
+    struct script script = {0};
+    struct program_command *whole;
+    const char **words;
+
+    if (form == NULL && first_part(owner, PART_FILE) == NULL &&
+        !parts_have_step(owner, PART_INIT)) {
+        return command;
+    }
+    bytes_init(&script.text, mem);
+    bytes_init(&script.words, mem);
+    bytes_raw(&script.words, head, sizeof(head));
+    put(&script, "fail() { code=$?; echo \"terrarium: $1\" >&2; exit $code; }\n"
+                 "put() { /bin/mkdir -p \"${1%/*}\" && printf %s \"$2\" >\"$1\" || "
+                 "fail \"cannot write $1\"; }\n");
+    put_files(&script, owner, PART_FILE);
+    if (parts_have_step(owner, PART_INIT)) {
+        put_init(&script, owner);
+    }
+    if (form != NULL) {
+        put_form(&script, form);
+    }
+    put_exec(&script, command);
+    bytes_u8(&script.text, 0);
+    bytes_raw(&script.words, &(const char *){NULL}, sizeof(*words));
+    whole = mem_get(mem, sizeof(*whole));
+    words = mem_get(mem, script.words.len);
+    if (whole == NULL || words == NULL || script.text.failed || script.words.failed) {
+        return NULL;
+    }
+    memcpy(words, script.words.at, script.words.len);
+    words[2] = (const char *)script.text.at;
+    *whole = *command;
+    whole->path = "/bin/sh";
+    whole->words = words;
+    return whole;
+}
