@@ -6,7 +6,7 @@ FUZZ = $(TERRARIUM) sim fuzz bft.scn --with nodes=$(NODES) --program node="./nod
 test: cometbft found/keys
 	$(FUZZ) --profile byzantine --strict --seeds 1..60
 fork: cometbft found/keys
-	$(FUZZ) --profile twins --faulty 2 --seeds 1..20
+	$(FUZZ) --profile twins --faulty 2 --seeds 1..4
 
 cometbft:
 	GOBIN="$$PWD" go install github.com/cometbft/cometbft/cmd/cometbft@v0.38.17

@@ -98,9 +98,13 @@ def story():
         expect_text('the story', text, r'(?s)pause c1 for 1ms.*c1  thinking.*blame: the client')
     told = objects(play(lines, command, '--json', code=1))[0]['findings'][0]['story']
     check('pause c1' in json.dumps(told['faults']) and told['blame'] == 'clients', f'the story in JSON: {told}')
+    output = play('finally expect finished "begin {id}" "end {id}"\nrun 3s',
+                  printer('begin job-7', 'giving up', *['idle'] * 12), '--trace', 'none', code=1)
+    expect_text('the lines around a lost id', output, 'c1  begin job-7\n.*c1  giving up')
     output = play('run 1s', 'sh absent.sh', code=1)
     expect_text('a misspelt script', output, '(?s)last output.*absent.sh.*check its command')
     Path('base.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\nalways expect once "end {id}"\n')
+    command = printer('end a', 'thinking', 'end a')
     output = sim('fuzz', 'base.scn', '--seeds', '1..1', '--program', 'app=' + command, code=1)
     expect_text('the story of a search', output, 'c1  thinking')
     check('probes' not in output, f'the probes of ZooKeeper say nothing about an application:\n{output}')

@@ -3,11 +3,13 @@
 
 #include "sim/runner/builtin.h"
 
-#define FAULTS_KEPT  4096u
-#define INVOLVED_MAX 4u
-#define SERVERS      "servers"
-#define CLIENTS      "clients"
-#define SCENARIO     "scenario"
+#define FAULTS_KEPT    4096u
+#define INVOLVED_MAX   4u
+#define ID_BYTES_LEAST 4u /* longer than the usual name of a process */
+#define LINES_AFTER_ID 2u
+#define SERVERS        "servers"
+#define CLIENTS        "clients"
+#define SCENARIO       "scenario"
 
 struct run_fault {
     uint64_t at_us;
@@ -121,13 +123,44 @@ static struct guest_set involved(const struct run *run, const struct run_found *
     return guest_set_count(&named) > 0 ? named : all;
 }
 
-static void tell_output(const struct run *run, const struct guest_set *who, struct run_story *story)
+/* The first word of the message that looks like an id, such as job-17; empty if there is none. */
+static struct span find_id(const char *why)
+{
+    for (size_t len; *why != 0; why += len + strspn(why + len, " ,;:()")) {
+        len = strcspn(why, " ,;:()");
+        if (len >= ID_BYTES_LEAST && strcspn(why, "0123456789") < len &&
+            (*why < '0' || *why > '9')) {
+            return span_make(why, len);
+        }
+    }
+    return (struct span){0};
+}
+
+/* A lost job is noticed long after it was last seen, so the story shows the lines around that. */
+static uint32_t find_output_end(const struct run *run, const struct guest_set *who, const char *why)
+{
+    const struct span id = find_id(why);
+    uint32_t end = run->output.count;
+    uint32_t later = 0;
+
+    while (id.len > 0 && end > 0 &&
+           !run_line_contains(run->output.entries[end - 1].text, id, &(struct span){0})) {
+        end--;
+    }
+    for (; end > 0 && end < run->output.count && later < LINES_AFTER_ID; end++) {
+        later += guest_set_has(who, run->output.entries[end].process) ? 1 : 0;
+    }
+    return end == 0 ? run->output.count : end;
+}
+
+static void tell_output(const struct run *run, const struct guest_set *who, uint32_t end,
+                        struct run_story *story)
 {
     const struct output_entry *last[RUN_STORY_LINES];
     uint8_t taken[GUEST_PROCESS_MAX] = {0};
     uint32_t count = 0;
 
-    for (uint32_t i = run->output.count; guest_set_count(who) > 0 && i-- > 0;) {
+    for (uint32_t i = end; guest_set_count(who) > 0 && i-- > 0;) {
         const struct output_entry *entry = &run->output.entries[i];
 
         if (entry->at == SIM_AT_TRACE && entry->at_us <= story->at_us && !entry->message &&
@@ -269,6 +302,13 @@ static const char *blame_check(struct run *run, const struct run_found *found,
                : SERVERS;
 }
 
+static bool follows_ids(const struct run *run, const struct run_found *found)
+{
+    return found->line == 0 ? strcmp(found->check, RUN_CHECKER) == 0
+                            : run_output_is_finished(
+                                  run->scenario, &run->scenario->lines[found->line - 1].condition);
+}
+
 const struct run_story *run_tell_story(struct run *run, const struct run_report *report)
 {
     struct run_story *story;
@@ -288,7 +328,10 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 found.why);
     who = involved(run, &found);
     tell_faults(run, story);
-    tell_output(run, &who, story);
+    tell_output(run, &who,
+                follows_ids(run, &found) ? find_output_end(run, &who, found.why)
+                                         : run->output.count,
+                story);
     text_init(&advice, story->advice, sizeof(story->advice));
     blame = found.line == 0
                 ? blame_check(run, &found, &who, story, &advice)

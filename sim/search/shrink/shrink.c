@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/rand.h"
 #include "sim/programs/programs.h"
+#include "sim/runner/builtin.h"
 #include "sim/scenario/verbs.h"
 
 #include <inttypes.h>
@@ -138,8 +139,8 @@ static void find_idle(const struct run *run, const struct run_report *report, bo
 
         idle[i] = line->kind >= SCN_AT && !run_has_met(run, i);
         if (line->kind == SCN_CLIENT && report->story != NULL) {
-            idle[i] = strstr(report->story->what,
-                             (const char *)scenario->names[line->name].text.at) == NULL;
+            idle[i] = !run_line_contains(span_text(report->story->what),
+                                         scenario->names[line->name].text, &(struct span){0});
         }
     }
     for (uint32_t i = 0; i < report->verdict_count; i++) {

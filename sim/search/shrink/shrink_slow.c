@@ -8,7 +8,8 @@
 
 #include "sim/scenario/verbs.h"
 
-#define UNITS_MAX 64u /* the bits of a cut; further units stay */
+#define UNITS_MAX 63u          /* the bits of a cut; further units stay */
+#define ENDLESS   (1ull << 63) /* in a cut: the outages that stay do not end */
 
 /* A set-up line, or a sequence from an absolute `at` line on. */
 struct unit {
@@ -188,6 +189,18 @@ static uint64_t bits(uint32_t from, uint32_t to)
     return from >= to ? 0 : UINT64_MAX >> (64 - (to - from)) << from;
 }
 
+static struct span without_end(struct shrink *shrink, uint32_t at)
+{
+    const struct scn_line *line = shrink_line(shrink, at);
+    struct span text = shrink->text.lines[at];
+
+    if (line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0 &&
+        line->token_count > 2 && span_is(line->tokens[line->token_count - 2].text, "for")) {
+        text.len = line->tokens[line->token_count - 2].column - 1;
+    }
+    return text;
+}
+
 static void write_cut(const struct step *step, uint64_t cut)
 {
     struct shrink *shrink = step->shrink;
@@ -200,7 +213,8 @@ static void write_cut(const struct step *step, uint64_t cut)
             gone = gone || ((cut >> i & 1) != 0 && at - step->units[i].from < step->units[i].count);
         }
         if (!gone) {
-            shrink->spare.lines[shrink->spare.count++] = shrink->text.lines[at];
+            shrink->spare.lines[shrink->spare.count++] =
+                (cut & ENDLESS) != 0 ? without_end(shrink, at) : shrink->text.lines[at];
         }
     }
 }
@@ -281,10 +295,15 @@ static void add_cut(struct step *step, uint64_t cut)
 }
 
 /* The cause is mostly among the longest outages, and needs no noise from the `fuzz` line.
- * Otherwise it is mostly among the last faults. */
+ * Otherwise it is mostly among the last faults. Twins often need several partitions only because
+ * each one is short. */
 static void keep_likely_faults(struct step *step)
 {
     step->cut_count = 0;
+    if (!step->shrink->control && !step->shrink->at_end && all_but_longest(step, 1) != 0 &&
+        step->shrink->report->claim.faulty > 0) {
+        add_cut(step, all_but_longest(step, 1) | fuzz_line(step) | ENDLESS);
+    }
     for (uint32_t kept = 2; kept <= 16; kept *= 2) {
         if (kept <= 4) {
             add_cut(step, all_but_longest(step, kept) | fuzz_line(step));
