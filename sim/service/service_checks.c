@@ -268,9 +268,9 @@ static void write_last_event(struct guest_run *run)
     struct service_run *state = service_run(run);
 
     if (run->recording) {
-        bytes_clear(&state->scratch);
-        history_write_event(&state->history, state->history.event_count - 1, &state->scratch);
-        guest_record(run, bytes_span(&state->scratch));
+        bytes_clear(&state->line);
+        history_write_event(&state->history, state->history.event_count - 1, &state->line);
+        guest_record(run, bytes_span(&state->line));
     }
 }
 

@@ -30,6 +30,7 @@ static enum err build(struct guest_run *run, struct text *why)
         return ERR_RANGE;
     }
     bytes_init(&state->scratch, run->mem);
+    bytes_init(&state->line, run->mem);
     service_checks_init(run);
     sim_set_codec(run->sim, SIM_PORT_SHARED, &service_codec.codec);
     return err;

@@ -169,6 +169,7 @@ struct service_run {
     struct custom custom;
     uint32_t custom_events; /* the lines of its history */
     struct bytes scratch;
+    struct bytes line; /* of the history; `scratch` may still hold the values of the reply */
     bool warned_stray;
 };
 

@@ -33,6 +33,7 @@ def workloads():
     for workload, name in (('echo', 'echoes'), ('g-set', 'eventual'), ('lin-kv', 'linearizable')):
         maelstrom(workload, '', '--strict', lines=f'always expect {name} responsive messages\n')
     sim('twice', 'test.scn', '--program', f'node={NODE}')
+    maelstrom('g-set', '', '--history', 'history.jsonl')  # recording a read must not change its values
     # A cas that expects 0 does not create a key, and a reply need not name the value that a cas has found.
     run('cluster maelstrom workload=lin-kv\nclient c1\nat 1s c1 get k1 as r1\n c1 cas k1 0 1 as w1\n c1 put k1 2\n'
         ' c1 cas k1 1 3 as w2\n c1 cas k1 2 4\n c1 get k1 as r2\nwithin 1s expect returned r2 4\n'
