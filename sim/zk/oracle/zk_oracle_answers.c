@@ -1,6 +1,8 @@
 /* zk_oracle_answers.c - compares responses with the model at the zxid of the reply. */
 #include "sim/zk/oracle/zk_oracle_in.h"
 
+#include "protocol/store/history.h"
+
 #include <inttypes.h>
 
 #define TWICE_PARTS_MAX 32u
@@ -358,6 +360,11 @@ void zk_oracle_answer(struct zk_oracle *oracle, const struct zk_call *call, int6
         answer_ephemerals(oracle, call, zxid, found);
     } else {
         answer_read(oracle, call, zxid, found);
+    }
+    /* A new Apache leader replies with counter 0 of its epoch, and its followers with the last
+     * transaction. Both name the same state. */
+    if (zxid_counter(zxid) == 0 && zxid > oracle->zxid) {
+        zxid = oracle->zxid;
     }
     oracle->told = zxid > oracle->told ? zxid : oracle->told;
 }
