@@ -99,13 +99,13 @@ def shut_out():
 
 
 def mixed_worlds():
-    """In world 104, Apache can restore a snapshot with uncommitted writes (ZOOKEEPER-1549)."""
+    """In world 62, Apache is killed between its log and its currentEpoch, and cannot start (ZOOKEEPER-2354)."""
     for server, seeds in (('s1', '51..100'), ('s3', '101..150')):
         output = sim('fuzz', '--program', f'{server}={APACHE_39}', '--plain', '--seeds', seeds, code=(0, 1))
         print(output)
         expect_text('the summary', output, ': 50 worlds')
         found = {line for line in output.splitlines() if line.startswith('seed ')}
-        expect('unexplained findings', found - {'seed 104 violates read-back'}, set())
+        expect('unexplained findings', found - {'seed 62 violates halted'}, set())
 
 
 def drivers():
