@@ -162,6 +162,18 @@ def shrinking():
     check(faults == ['at 400ms  crash c1 for 2ms'] and int(runs) < 25, f'{runs} runs:\n{text}')
 
 
+def application_faults():
+    def worlds(*words):
+        return ''.join(sim('fuzz', '--program', 'app=true', '--seeds', f'{seed}..{seed}', '--print', *words)
+                       for seed in range(1, 41))
+
+    usual = worlds()
+    for line in r'receives REPLY.*\n +break', r'sends any.*\n +(break|isolate)', 'pause all', 'crash all':
+        expect_text('the usual worlds', usual, line)
+    check('wipe' not in usual, 'the ensemble is wiped without permission')
+    expect_text('the profile damage', worlds('--profile', 'damage'), 'wipe all')
+
+
 def explore():
     example = HERE / '../../examples/lease/kazoo'
     app = f'app={PYTHON} {example}/jobs.py {{hosts}} {{name}} {{data}} --bug duplicate'
@@ -170,4 +182,5 @@ def explore():
 
 
 if __name__ == '__main__':
-    main([conditions, checker, checker_errors, kept_folder, cores, story, lost_writes, twice, shrinking, explore])
+    main([conditions, checker, checker_errors, kept_folder, cores, story, lost_writes, twice, shrinking,
+          application_faults, explore])

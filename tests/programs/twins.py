@@ -69,6 +69,10 @@ def worlds():
     expect_text('within the claim', fuzz('tolerates=1', *twins, code=1), 'two values for')
     expect_text('beyond it', fuzz('tolerates=1', *twins, '--faulty', '2', code=0), 'expected loss')
     check('violates' not in fuzz('tolerates=1', *twins, '--omit', 'twin', code=3), 'a finding without a twin')
+    Path('plain.scn').write_text('cluster programs nodes=3 tolerates=1 twins=apart\n'
+                                 'always expect agree "I am {key} {value} " by=n2\nrun 3s\n')
+    output = sim('fuzz', 'plain.scn', '--enumerate', '0', '--seeds', '2..3', '--plain', *VOTER)
+    check('no partition of --enumerate' not in output, f'a partition by time counts too:\n{output}')
     expect_text('mutation', fuzz('tolerates=1', '--profile', 'mutation', code=2), 'opaque')
     text = ''.join(fuzz('tolerates=1', '--profile', 'byzantine', '--seeds', f'{seed}..{seed}', '--print', code=0)
                    for seed in range(1, 40))
@@ -115,13 +119,13 @@ def cometbft():
 
 def fork():
     prepare(4)
-    expect_text('two faulty validators', execute('make', 'fork', f'TERRARIUM={PROGRAM}'), 'two values for')
-    saved, = (path for path in Path('found').glob('*agree*.scn') if 'Shrunk' in path.read_text())
+    expect_text('two faulty validators', execute('make', 'fork', f'TERRARIUM={PROGRAM}'), 'expected loss: agree')
+    saved, = Path('found').glob('*agree*.scn')
     print(saved.read_text())
     lines = [line for line in saved.read_text().splitlines() if not line.startswith(('#', 'release'))]
     check(len(lines) <= 8, f'the fork has {len(lines)} lines')
     fingerprint = re.search(r'Fingerprint when it was written: (\w+)', saved.read_text())[1]
-    expect_text('the replay', sim('run', saved, *NODE, code=1), f'fingerprint {fingerprint}')
+    expect_text('the replay', sim('run', saved, *NODE, code=1), f'(?s)two values for.*fingerprint {fingerprint}')
 
 
 def search(fuzz, first, code):

@@ -261,7 +261,7 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
                  maker->profiles[ask->profile], purpose->missing);
         obligations_add(obligations, &open);
     }
-    if (ask->rounds > 0 && !run_has_tested(run, IMPACT(LOST), NULL)) {
+    if (ask->rounds > 0 && !run_has_tested(run, IMPACT(LOST) | IMPACT(BLOCKED), NULL)) {
         open.part = ROUNDS_PART;
         snprintf(open.why, sizeof(open.why),
                  "no partition of --enumerate met a message of its round");

@@ -12,7 +12,18 @@ function firstSight(run) {
         return {words: tr`The run has no events.`, focus: NONE, others: [], seen: []};
     }
     const end = heldWords(run);
-    return sightOfFinding(run) ?? sightOfEquivocation(run, end) ?? sightOfLeaders(run, end) ?? sightOfFault(run, end) ?? sightOfOutcome(run, end);
+    return atLastFault(run, sightOfFinding(run)) ?? sightOfEquivocation(run, end) ?? sightOfLeaders(run, end) ?? sightOfFault(run, end) ??
+        sightOfOutcome(run, end);
+}
+
+/** The steps of an unmodified program are opaque, so its finding opens at the last fault before it.
+ * @param {Run} run @param {Sight | null} sight @returns {Sight | null} */
+function atLastFault(run, sight) {
+    if (!sight || run.recording.likely_at !== undefined || run.seek(-1, 1, i => run.code(i) === 'sim.output') < 0) {
+        return sight;
+    }
+    const fault = run.seek(sight.focus, -1, i => isFault(run, i) && !endsFault(run, i) && run.code(i) === 'sim.fault');
+    return fault === sight.focus ? sight : {words: sight.words, focus: fault, others: [sight.focus, ...sight.others], seen: []};
 }
 
 /** The outcome of a run without a finding, with a leading space. @param {Run} run */
