@@ -71,7 +71,7 @@ def worlds():
     check('violates' not in fuzz('tolerates=1', *twins, '--omit', 'twin', code=3), 'a finding without a twin')
     Path('plain.scn').write_text('cluster programs nodes=3 tolerates=1 twins=apart\n'
                                  'always expect agree "I am {key} {value} " by=n2\nrun 3s\n')
-    output = sim('fuzz', 'plain.scn', '--enumerate', '0', '--seeds', '2..3', '--plain', *VOTER)
+    output = sim('fuzz', 'plain.scn', '--enumerate', '0', '--seeds', '4..5', '--plain', *VOTER)
     check('no partition of --enumerate' not in output, f'a partition by time counts too:\n{output}')
     expect_text('mutation', fuzz('tolerates=1', '--profile', 'mutation', code=2), 'opaque')
     text = ''.join(fuzz('tolerates=1', '--profile', 'byzantine', '--seeds', f'{seed}..{seed}', '--print', code=0)
