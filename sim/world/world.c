@@ -113,6 +113,7 @@ void sim_close(struct sim *sim)
         ENSURE(sim->landing == NULL);
         for (uint32_t i = 0; i < sim->process_count; i++) {
             if (sim->processes[i]->program != NULL) {
+                sim->processes[i]->up = false; /* its disk no longer matters */
                 sim->processes[i]->program->end(sim->processes[i]->program);
             }
         }

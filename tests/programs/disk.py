@@ -250,9 +250,38 @@ if not os.listdir():
     print(attempt(rename, os.path.dirname(data), '/tmp/moved'), attempt(os.link, 'a', '/tmp/hard'),
           attempt(put, '/proc/%d/cwd/g' % os.getpid()), attempt(remove, '/proc/%d/cwd/a' % os.getpid()))'''
     expect('links', results(code, KILL)[-2:], ['EBUSY EXDEV ENOENT ENOENT', 'a=host b=tmp:600 c=proc d=fd e/'])
-    mapped = 'put("a", "x"); at = map_file("a")\n'
-    for call in ('libc.mprotect(at, 1, 3)', 'libc.madvise(at, 1, 9)'):
-        expect_text(call, run(mapped + call, exit_code=2), 'c1 uses a writable shared mapping')
+
+
+def mappings():
+    """A write through a mapping survives a kill, but a power loss only after a sync or write-back."""
+    code = '''import mmap
+if os.listdir():
+    print('found', open('a', 'rb').read().replace(b'\\0', b'').decode())
+else:
+    put('a', 'old'), os.truncate('a', 1 << 20), sync('a')
+    view = mmap.mmap(os.open('a', os.O_RDWR), 0)'''
+    write = "do view[:3] = b'new'; view[-1:] = b'!'"
+    for what, lines, found in (
+            ('a kill', (write, KILL), 'new!'),
+            ('an exit', (write + '; os._exit(0)', 'start c1'), 'new!'),
+            ('no msync', (write, POWER), 'old'),
+            ('no msync, and a kill first', (write, KILL, POWER), 'old'),
+            ('a lucky power loss', (write, KEEP), 'new!'),
+            ('msync', (write + '; view.flush()', POWER), 'new!'),
+            ('msync of a part', (write + '; view.flush(0, 1)', POWER), 'new'),
+            ('a write after msync', (write + "; view.flush(); view[:1] = b'f'", POWER), 'new!'),
+            ('fsync after munmap', (write + "; view.close(); sync('a')", POWER), 'new!'),
+            ('write-back', (write, *['do 0'] * 36, POWER), 'new!'),
+            ('write of the same bytes', (write + "; put('a', 'n'); view[:1] = b'o'; view.flush()", POWER), 'oew!'),
+            ('a truncation', (write + "; os.truncate('a', 2); os.truncate('a', 9)", KILL), 'ne'),
+            ('a hole', ('do view.madvise(mmap.MADV_REMOVE)', KILL), ''),
+            ('writing again after a failure', (write, 'fail-fsync c1 for 1500ms', 'do attempt(view.flush)',
+                                               write + '; view.flush()', POWER), 'new!'),
+            ('a crash at a line', (write + "; print('now'); view[:1] = b'f'\"\n"
+                                   'on c1 prints "now"\n crash c1 for 1ms #',), 'new!')):
+        expect(what, results(code, *lines)[-1].split(' ')[1:] or [''], [found])
+    expect('mprotect', results('print(tree()); put("a", "x"); at = map_file("a"); libc.mprotect(at, 1, 3)\n'
+                               'ctypes.memset(at, 121, 1)', KILL)[-1], 'a=y')
 
 
 def limits():
@@ -293,4 +322,4 @@ def rename_without_fsync():
 
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
-      retried_fsync, rename_without_fsync])
+      mappings, retried_fsync, rename_without_fsync])

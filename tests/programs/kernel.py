@@ -38,6 +38,20 @@ def process_calls():
     compare('process_calls')
 
 
+def memory_calls():
+    compare('memory_calls')
+
+
+def ordinary_user():
+    """A server that refuses to run as root can drop that user, and keeps its files and the fast clock."""
+    Path('user.sh').write_text('''cd "$1"
+[ "$(id -u)" != 0 ] || { chown 1:1 .; drop='setpriv --reuid=1 --regid=1 --clear-groups'; }
+exec $drop sh -c 'id -u | grep -cx 0; ls; touch a /dev/shm/a && grep -c simulator/clock /proc/self/maps; read a'
+''')
+    output = play('at 1s restart c1\nrun 2s', 'sh user.sh {data}', *DETAILS)
+    expect('two starts', printed(output), ['0', '1', '0', 'a', '1'])
+
+
 def replays(command):
     def outcome(seed):
         output = play('within 10s expect printed c1 "chance"\nrun 10s', command, '--seed', seed)
@@ -121,8 +135,6 @@ def errors():
     for text, message in (
             ('while True: pass', r'c1 .*busy loop'),
             ('import ctypes; assert ctypes.CDLL(None).inotify_init() >= 0', r'inotify_init.*turn off the watching'),
-            ('import mmap, sys; f = open(sys.argv[2] + "/a", "w+b", 0); f.write(b"a"); mmap.mmap(f.fileno(), 1)',
-             r'c1 uses .*mapping'),
             ('import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))', r'c1 uses .*UDP')):
         expect_text(text, play('run 1s', script(text), code=2), message)
     del os.environ['TERRARIUM_BUSY_SECONDS']
@@ -230,5 +242,6 @@ print("locked")
         expect('the output', printed(play('run 1s', command)), ['locked'])
 
 
-main([system_calls, time_calls, process_calls, racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
+main([system_calls, time_calls, process_calls, memory_calls, ordinary_user,
+      racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
       errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks])

@@ -29,18 +29,18 @@ def program(text):
 
 def fallback():
     """A program with a fallback goes on. One run lists everything, once, and --strict fails."""
-    command = program(f'{WATCH}\n{WATCH}\nattempt(libc.shmget(0, 1, 0))\nattempt(libc.syscall(999))\nprint("done")')
+    command = program(f'{WATCH}\n{WATCH}\nattempt(libc.semget(0, 1, 0))\nattempt(libc.syscall(999))\nprint("done")')
     output = play(DONE, command, clients=2)
     expect('the results', set(printed(output)), {'ENOSYS', 'done'})
     expect('the list', re.findall(r'^  warning +c1 uses (.*?), which', output, re.MULTILINE),
-           ['the system call inotify_init', 'the system call shmget', 'system call number 999 of x86-64'])
+           ['the system call inotify_init', 'the system call semget', 'system call number 999 of x86-64'])
     check('c2 uses' not in output, output)
     expect('the codes', [each['code'] for each in objects(play(DONE, command, '--json'))[0]['warnings']],
            ['unsupported'] * 3)
     expect_text('--strict', play(DONE, command, '--strict', code=2), 'inotify_init')
     expect_text('--strict with seeds', play(DONE, command, '--strict', '--seeds', '1..2', code=2), 'inotify_init')
     output = play('never expect printed c1 "done"\nrun 1s', command, code=1)
-    expect_text('another violation', output, r'(?s)VIOLATED.*warning +c1 uses the system call shmget')
+    expect_text('another violation', output, r'(?s)VIOLATED.*warning +c1 uses the system call semget')
     command = program('try: socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))\n'
                       'except OSError: print("done")')
     expect_text('a datagram to another host', play(DONE, command), 'warning +c1 uses UDP')
@@ -57,7 +57,7 @@ def probes():
 
 
 def exits():
-    command = program(f'time.sleep(1)\nattempt(libc.shmget(0, 1, 0))\n{WATCH} or os.abort()')
+    command = program(f'time.sleep(1)\nattempt(libc.semget(0, 1, 0))\n{WATCH} or os.abort()')
     expect_text('no faults', play('run 2s', command, code=2), BLAMED + '.*signal 6')
     expect_text('with a fault too', play(FAULT + 'run 2s', command, code=2), BLAMED)
     expect_text('an error after a fault', play(FAULT + 'run 2s', program(f'time.sleep(1)\n{WATCH} or sys.exit(1)'),

@@ -46,7 +46,7 @@ struct call {
 /* Advice. */
 #define NO_CONTAINER     "start the program itself, without its container or sandbox"
 #define NO_CLOCK_SETTING "change the clock with the scenario's fault `jump`"
-#define NO_SYSTEM_V      "configure it to use mmap or pipes instead of System V or POSIX IPC"
+#define NO_SYSTEM_V      "configure it to use pipes, shared memory or POSIX semaphores instead"
 #define NO_ZERO_COPY     "turn off its option for sendfile or zero-copy transfers"
 
 /* clang-format off */
@@ -81,7 +81,6 @@ static const struct call calls[] = {
     MISSING(pivot_root, ENOSYS, NO_CONTAINER),
     MISSING(umount2, ENOSYS, NO_CONTAINER),
     MISSING(sethostname, ENOSYS, NO_CONTAINER),
-    MISSING(capset, ENOSYS, NO_CONTAINER),
     MISSING(personality, ENOSYS, NO_CONTAINER),
     MISSING(landlock_create_ruleset, ENOSYS, NO_CONTAINER),
     MISSING(pidfd_getfd, ENOSYS, NO_ADVICE),
@@ -100,8 +99,8 @@ static const struct call calls[] = {
     MODELLED(rt_sigsuspend, sigsuspend),
     MODELLED(rt_sigtimedwait, sigtimedwait),
     PASSED(rt_sigpending, OWN_STATE),
-    MISSING(signalfd, ENOSYS, "use a build that waits for signals without signalfd"),
-    MISSING(signalfd4, ENOSYS, "use a build that waits for signals without signalfd"),
+    MODELLED(signalfd, signalfd),
+    MODELLED(signalfd4, signalfd),
 
     /* time */
     MODELLED(clock_gettime, clock_gettime),
@@ -167,7 +166,10 @@ static const struct call calls[] = {
     PASSED(setresuid, OWN_STATE),
     PASSED(setresgid, OWN_STATE),
     PASSED(setgroups, OWN_STATE),
+    PASSED(setfsuid, OWN_STATE),
+    PASSED(setfsgid, OWN_STATE),
     PASSED(capget, OWN_STATE),
+    PASSED(capset, OWN_STATE),
     PROBED(rseq, ENOSYS, ONLY_FASTER),
     PROBED(membarrier, ENOSYS, ONLY_FASTER),
     MISSING(seccomp, ENOSYS, "turn off the program's own sandbox"),
@@ -180,7 +182,7 @@ static const struct call calls[] = {
     /* memory */
     MODELLED(mmap, mmap),
     MODELLED(mprotect, mprotect),
-    MODELLED(madvise, madvise),
+    MODELLED(madvise, mprotect),
     MODELLED(msync, msync),
     PASSED(mincore, OWN_STATE),
     PASSED(memfd_create, OWN_STATE),
@@ -195,7 +197,10 @@ static const struct call calls[] = {
     PROBED(move_pages, ENOSYS, ONE_NODE),
     PROBED(migrate_pages, ENOSYS, ONE_NODE),
     PROBED(pkey_alloc, ENOSYS, "many processors lack protection keys"),
-    MISSING(shmget, ENOSYS, NO_SYSTEM_V),
+    PASSED(shmget, OWN_STATE),
+    PASSED(shmat, OWN_STATE),
+    PASSED(shmdt, OWN_STATE),
+    MODELLED(shmctl, shmctl),
     MISSING(semget, ENOSYS, NO_SYSTEM_V),
     MISSING(msgget, ENOSYS, NO_SYSTEM_V),
     MISSING(mq_open, ENOSYS, NO_SYSTEM_V),

@@ -55,6 +55,7 @@ void clocks_set(struct kernel *kernel, const struct input *in)
         clocks_jump(kernel, jump_ns);
     }
     kernel->now_ns = kernel->now_ns > mono_ns ? kernel->now_ns : mono_ns;
+    kernel->step_us = in->mono_us;
     kernel->frozen = timing.clock.frozen;
     kernel->limit_ns = kernel->frozen ? 0 : mono_ns + AHEAD_NS;
 }

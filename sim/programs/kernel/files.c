@@ -5,14 +5,11 @@
 #include "sim/world/impact.h"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #define WRITE_BYTES_MAX (256u << 20)
-#define HOLE_BYTES_MAX  (1ull << 30) /* before data: the simulated disk stores those zeros */
-#define COMPARED_BYTES  4096u        /* direct writes repeat the start of their first block */
-#define SECTOR_BYTES    512u
+#define COMPARED_BYTES  4096u /* direct writes repeat the start of their first block */
 #define SETTABLE_FLAGS  (O_APPEND | O_DIRECT)
 #define ZEROS_BYTES     (1u << 20) /* in one write */
 
@@ -66,7 +63,7 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
     size_t same = 0;
     ssize_t len;
 
-    if (most == 0 || file->node->status.stale) {
+    if (most == 0 || file->node->status.stale || !list_empty(&file->node->watched)) {
         return 0;
     }
     if (file->reader < 0) { /* the program may have opened it only for writing */
@@ -313,6 +310,7 @@ HANDLER(ftruncate)
     if (result != 0) {
         return result;
     }
+    mapping_collect(thread->kernel, file->node, 0, UINT64_MAX);
     result = tracee_execute(thread->tracee);
     if (result == 0) {
         volume_resize(thread->kernel, file->node, length);
@@ -393,105 +391,4 @@ HANDLER(fallocate)
         return result;
     }
     return file_reserve(thread, file->node, end, (mode & FALLOC_FL_KEEP_SIZE) == 0);
-}
-
-/* ---- shared mappings, through which a write would bypass the simulated disk ---- */
-
-static int64_t mapping_refuse(struct thread *thread)
-{
-    return kernel_refuse(thread->kernel, "a writable shared mapping (mmap) of a data file",
-                         "configure it to write with write or pwrite");
-}
-
-/* The next mapping of a data file that overlaps [mapping->end, end); NULL if there is none. */
-static struct node *mapping_next(const struct thread *thread, uint64_t end,
-                                 struct tracee_mapping *mapping)
-{
-    while (tracee_find_shared(thread->tracee, mapping->end, end, mapping)) {
-        struct node *node = volume_find(thread->kernel, mapping->device, mapping->inode);
-
-        if (node != NULL && node->on_disk) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
-/* Only shared mappings stop (filter.c). Without O_RDWR, Linux never makes one writable. */
-HANDLER(mmap)
-{
-    const int protection = arg_int(thread, 2);
-    const int flags = arg_int(thread, 3);
-    const struct object *file = file_find(thread, arg_int(thread, 4));
-
-    if ((flags & MAP_ANONYMOUS) != 0 || file == NULL || !file->node->on_disk ||
-        (file->flags & O_ACCMODE) != O_RDWR) {
-        return CALL_PASSES;
-    }
-    if ((protection & PROT_WRITE) != 0) {
-        return mapping_refuse(thread);
-    }
-    thread->kernel->volume->mapped = true;
-    return CALL_PASSES;
-}
-
-/* It stops only with PROT_WRITE. Even if it fails, it may have changed a part of the range. */
-HANDLER(mprotect)
-{
-    const uint64_t start = arg(thread, 0);
-    const uint64_t len = arg(thread, 1);
-    struct tracee_mapping mapping = {.end = start};
-    int64_t result;
-
-    if (!thread->kernel->volume->mapped) {
-        return CALL_PASSES;
-    }
-    result = tracee_execute(thread->tracee);
-    while (mapping_next(thread, start + len, &mapping) != NULL) {
-        if (mapping.writable) {
-            return mapping_refuse(thread);
-        }
-    }
-    return result;
-}
-
-/* It stops only with MADV_REMOVE, which punches a hole into the mapped file. */
-HANDLER(madvise)
-{
-    const uint64_t start = arg(thread, 0);
-    const uint64_t len = arg(thread, 1);
-    struct tracee_mapping mapping = {.end = start};
-    int64_t result;
-
-    if (!thread->kernel->volume->mapped || mapping_next(thread, start + len, &mapping) == NULL) {
-        return CALL_PASSES;
-    }
-    result = tracee_execute(thread->tracee);
-    if (result == 0) {
-        return mapping_refuse(thread);
-    }
-    return result;
-}
-
-/* MS_SYNC is an fdatasync, so it also covers what write has put into the file (mm/msync.c). */
-HANDLER(msync)
-{
-    const uint64_t start = arg(thread, 0);
-    const uint64_t len = arg(thread, 1);
-    const int flags = arg_int(thread, 2);
-    struct tracee_mapping mapping = {.end = start};
-    struct node *node;
-    int64_t result;
-
-    if (!thread->kernel->volume->mapped || (flags & MS_SYNC) == 0) {
-        return CALL_PASSES;
-    }
-    result = tracee_execute(thread->tracee);
-    if (result != 0) {
-        return result;
-    }
-    while ((node = mapping_next(thread, start + len, &mapping)) != NULL) {
-        volume_sync(thread, node, true);
-    }
-    return volume_await(thread, 0);
 }

@@ -10,8 +10,8 @@
 static bool futex_is_same(const struct thread *waiter, const struct thread *waker, uint64_t at,
                           bool shared)
 {
-    struct tracee_place one;
-    struct tracee_place other;
+    struct tracee_mapping one;
+    struct tracee_mapping other;
 
     if (waiter->process->space == waker->process->space && waiter->now.futex_at == at) {
         return true;
@@ -19,8 +19,9 @@ static bool futex_is_same(const struct thread *waiter, const struct thread *wake
     if (!shared || !waiter->now.shared || waiter->now.futex_at % PAGE_BYTES != at % PAGE_BYTES) {
         return false;
     }
-    return tracee_shared_place(waker->tracee, at, &one) &&
-           tracee_shared_place(waiter->tracee, waiter->now.futex_at, &other) &&
+    return tracee_find_shared(waker->tracee, at, at + 1, &one) &&
+           tracee_find_shared(waiter->tracee, waiter->now.futex_at, waiter->now.futex_at + 1,
+                              &other) &&
            one.device == other.device && one.inode == other.inode && one.offset == other.offset;
 }
 

@@ -62,8 +62,8 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
 {
     static const uint64_t switch_odds[] = {1, 4, 16, 64};
     const size_t kept = offsetof(struct kernel, tracer);
-    struct list *lists[] = {&kernel->processes, &kernel->threads, &kernel->objects, &kernel->epolls,
-                            &kernel->timers};
+    struct list *lists[] = {&kernel->processes, &kernel->threads, &kernel->objects,
+                            &kernel->epolls,    &kernel->timers,  &kernel->signalfds};
 
     memset((uint8_t *)kernel + kept, 0, sizeof(*kernel) - kept);
     mem_heap_init(&kernel->heap, UINT64_MAX);
@@ -236,6 +236,7 @@ static void kernel_end(struct sim_program *program)
         network_end(kernel);
         tracer_end(kernel->tracer);
         kernel->tracer = NULL;
+        (void)mappings_write_back(kernel, NEVER);
         kernel_free(kernel);
     }
     kernel->over = true;

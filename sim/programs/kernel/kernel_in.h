@@ -50,6 +50,7 @@ enum object_kind {
     OBJECT_PIPE,     /* one end of a pipe or of a socket pair */
     OBJECT_EVENT,
     OBJECT_TIMER,
+    OBJECT_SIGNALS, /* a signalfd, which Linux also has */
     OBJECT_EPOLL,
     OBJECT_RANDOM,
     OBJECT_OUTPUT,
@@ -58,7 +59,7 @@ enum object_kind {
 
 struct object {
     struct list link;   /* in kernel->objects */
-    struct list member; /* in a backlog, kernel->epolls or kernel->timers */
+    struct list member; /* in a backlog, or in kernel->epolls, timers or signalfds */
     enum object_kind kind;
     uint32_t users;   /* descriptors, waiting threads, a backlog */
     uint64_t changes; /* for edge-triggered epoll */
@@ -66,18 +67,19 @@ struct object {
     struct bytes in;  /* unread from `in_from` on; for output, the unfinished line */
     size_t in_from;
     bool in_ended, out_ended;
-    int error;              /* pending, as in SO_ERROR */
-    struct socket *socket;  /* of every kind of socket */
-    struct object *peer;    /* PIPE; NULL once that end is closed */
-    uint32_t capacity;      /* PIPE: in bytes, the same at both ends */
-    struct list items;      /* EPOLL */
-    uint64_t count;         /* EVENT, TIMER; OUTPUT: the descriptor that it began as */
-    bool semaphore;         /* EVENT */
-    uint64_t reads;         /* EVENT: how many of its changes were reads */
-    struct timer timer;     /* TIMER */
-    struct node *node;      /* FILE */
-    uint64_t failures_seen; /* FILE: of fsyncs */
-    int copy, reader;       /* FILE: descriptors of the simulator, or -1 */
+    int error;                   /* pending, as in SO_ERROR */
+    struct socket *socket;       /* of every kind of socket */
+    struct object *peer;         /* PIPE; NULL once that end is closed */
+    uint32_t capacity;           /* PIPE: in bytes, the same at both ends */
+    struct list items;           /* EPOLL */
+    uint64_t count;              /* EVENT, TIMER; SIGNALS: the mask; OUTPUT: its first descriptor */
+    bool semaphore;              /* EVENT */
+    uint64_t reads;              /* EVENT: how many of its changes were reads */
+    struct timer timer;          /* TIMER */
+    const struct kernel *kernel; /* SIGNALS */
+    struct node *node;           /* FILE */
+    uint64_t failures_seen;      /* FILE: of fsyncs */
+    int copy, reader;            /* FILE: descriptors of the simulator, or -1 */
 };
 
 /* ---- processes and threads ---- */
@@ -175,9 +177,10 @@ struct kernel {
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
     struct mem_heap heap;
-    struct list processes, threads, objects, epolls, timers;
+    struct list processes, threads, objects, epolls, timers, signalfds;
     struct volume *volume;  /* volume.h */
     struct thread *current; /* the last thread that has run; may be NULL */
+    struct thread *caller;  /* whose call is being handled; may be NULL */
     struct thread *urgent;  /* runs next; may be NULL */
     struct object *input, *probe;
     struct map connections;
@@ -188,6 +191,7 @@ struct kernel {
     struct rand entropy, schedule;
     uint64_t switch_one_in;
     uint64_t now_ns, limit_ns; /* monotonic */
+    uint64_t step_us;          /* the world's monotonic time, which lags behind now_ns */
     int64_t wall_ns;           /* the wall clock minus now_ns */
     uint64_t serial;           /* the last number for a connection, port, tag or futex wait */
     uint64_t busy_stops;
@@ -333,6 +337,9 @@ HANDLER(sigaction);
 HANDLER(pause);
 HANDLER(sigsuspend);
 HANDLER(sigtimedwait);
+/* Has the signalfd a signal for the thread whose call is being handled? */
+bool signals_are_readable(const struct object *object);
+HANDLER(signalfd);
 
 /* ---- clocks.c ---- */
 void clocks_set(struct kernel *kernel, const struct input *in);
@@ -380,6 +387,7 @@ const uint8_t *machine_noise(struct kernel *kernel, size_t len);
 HANDLER(getrandom);
 HANDLER(uname);
 HANDLER(sysinfo);
+HANDLER(shmctl);
 HANDLER(getaffinity);
 HANDLER(getcpu);
 HANDLER(getpriority);
@@ -471,7 +479,7 @@ HANDLER(epoll_create);
 HANDLER(epoll_ctl);
 HANDLER(epoll_wait);
 
-/* ---- volume.c, places.c, paths.c, files.c, status.c ---- */
+/* ---- volume.c, places.c, paths.c, files.c, mappings.c, status.c ---- */
 /* Learn the files of the simulated disk, and append a struct tracer_file for each to `files`. */
 void volume_boot(struct kernel *kernel, struct bytes *files);
 /* Find those files after the tracer has started. False on failure, with errno. */
@@ -479,6 +487,11 @@ bool volume_attach(struct kernel *kernel);
 void volume_free(struct kernel *kernel);
 void volume_release(struct kernel *kernel, struct node *node);
 void volume_done(struct kernel *kernel, const struct input *in);
+/* Can the program write to a data file without a system call? */
+bool mappings_exist(const struct kernel *kernel);
+/* Look for such writes if that is due, or if the program has ended. Returns the next such time, or
+ * `next_ns` if earlier. */
+uint64_t mappings_write_back(struct kernel *kernel, uint64_t next_ns);
 /* The absolute form of a path in the program's memory, with its links. Returns 0 or -errno. */
 int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
 int64_t files_transfer(struct thread *thread, struct object *object,
@@ -510,7 +523,6 @@ HANDLER(ftruncate);
 HANDLER(fallocate);
 HANDLER(mmap);
 HANDLER(mprotect);
-HANDLER(madvise);
 HANDLER(msync);
 HANDLER(stat);
 HANDLER(fstat);

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <sys/shm.h>
 #include <sys/sysinfo.h>
 #include <sys/times.h>
 #include <sys/utsname.h>
@@ -78,6 +79,24 @@ HANDLER(sysinfo)
     info.procs = 1;
     info.mem_unit = 1;
     return machine_put(thread, arg(thread, 0), &info, sizeof(info));
+}
+
+/* Each start has its own segments (CLONE_NEWIPC). Only their times would come from the host. */
+HANDLER(shmctl)
+{
+    const int command = arg_int(thread, 1);
+    const uint64_t status_at = arg(thread, 2);
+    const int64_t result = tracee_execute(thread->tracee);
+    struct shmid_ds status;
+
+    if (result >= 0 && (command == IPC_STAT || command == SHM_STAT || command == SHM_STAT_ANY) &&
+        tracee_read(thread->tracee, status_at, &status, sizeof(status))) {
+        status.shm_ctime = SIM_WALL_START_MS / 1000;
+        status.shm_atime = status.shm_atime == 0 ? 0 : status.shm_ctime;
+        status.shm_dtime = status.shm_dtime == 0 ? 0 : status.shm_ctime;
+        (void)machine_put(thread, status_at, &status, sizeof(status));
+    }
+    return result;
 }
 
 /* ---- the processor ---- */

@@ -33,13 +33,14 @@ static int64_t place_check_new(struct thread *thread, const struct place *place)
 }
 
 /* Execute the call, if the disk allows a change of the node. */
-static int64_t execute_on(struct thread *thread, const struct node *node)
+static int64_t execute_on(struct thread *thread, struct node *node)
 {
     int64_t result = volume_check(thread, node, false);
 
     if (result != 0) {
         return result;
     }
+    mapping_collect(thread->kernel, node, 0, UINT64_MAX); /* a kill may still prevent the change */
     return tracee_execute(thread->tracee);
 }
 

@@ -17,6 +17,8 @@ static uint32_t polling_plain_events(const struct object *object)
         return (object->count > 0 ? POLLIN : 0) | (object->count < EVENT_FULL ? POLLOUT : 0);
     case OBJECT_TIMER:
         return object->count > 0 ? POLLIN : 0;
+    case OBJECT_SIGNALS:
+        return signals_are_readable(object) ? POLLIN : 0;
     case OBJECT_EPOLL:
         return epoll_is_ready(object) ? POLLIN : 0;
     case OBJECT_UNUSABLE:
@@ -40,8 +42,9 @@ uint32_t object_ready(const struct object *object)
 {
     const uint32_t events = polling_plain_events(object);
 
-    /* Linux reports no POLLRDNORM or POLLWRNORM for these two. */
-    if (object->kind == OBJECT_EVENT || object->kind == OBJECT_TIMER) {
+    /* Linux reports no POLLRDNORM or POLLWRNORM for these. */
+    if (object->kind == OBJECT_EVENT || object->kind == OBJECT_TIMER ||
+        object->kind == OBJECT_SIGNALS) {
         return events;
     }
     return polling_add_synonyms(events);

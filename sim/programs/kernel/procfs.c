@@ -22,6 +22,9 @@ static const char *object_link(const struct object *object)
     if (object->kind == OBJECT_TIMER) {
         return "anon_inode:[timerfd]";
     }
+    if (object->kind == OBJECT_SIGNALS) {
+        return "anon_inode:[signalfd]";
+    }
     if (object->kind == OBJECT_EPOLL) {
         return "anon_inode:[eventpoll]";
     }

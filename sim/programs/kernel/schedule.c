@@ -192,7 +192,7 @@ static uint64_t schedule_wake(struct kernel *kernel, uint64_t *next_ns)
 {
     uint64_t ready = 0;
 
-    *next_ns = connection_retry(kernel, timers_fire(kernel));
+    *next_ns = mappings_write_back(kernel, connection_retry(kernel, timers_fire(kernel)));
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 
@@ -268,11 +268,14 @@ static void thread_count_poll(struct thread *thread, bool polled)
 /* Returns true if the thread can continue at once. */
 static bool thread_answer(struct thread *thread)
 {
+    struct kernel *kernel = thread->kernel;
     int64_t result;
     bool polled;
 
     thread_unwatch(thread);
+    kernel->caller = thread;
     result = thread->now.disk_tag != 0 ? thread->now.result : calls_handle(thread);
+    kernel->caller = NULL;
     if (result == CALL_GONE) {
         return false;
     }
@@ -336,13 +339,24 @@ static void schedule_check(struct kernel *kernel)
     }
 }
 
+/* A tap can crash the program at any effect. Its mapped files must then hold no later writes. */
+static bool schedule_awaits_effects(const struct kernel *kernel)
+{
+    return kernel->fx->count > 0 && mappings_exist(kernel);
+}
+
 void schedule_run(struct kernel *kernel)
 {
     while (!kernel->over) {
         uint64_t next_ns;
-        uint64_t ready = schedule_wake(kernel, &next_ns);
+        uint64_t ready;
         struct thread *thread;
 
+        if (schedule_awaits_effects(kernel)) {
+            fx_wake(kernel->fx, kernel->step_us);
+            return;
+        }
+        ready = schedule_wake(kernel, &next_ns);
         if (ready == 0) {
             kernel->busy_stops = 0;
             kernel->busy_writes = 0;
@@ -357,7 +371,11 @@ void schedule_run(struct kernel *kernel)
         thread = schedule_choose(kernel, ready);
         kernel->current = thread;
         if (!thread->has_call || thread_answer(thread)) {
-            thread_run(thread);
+            if (schedule_awaits_effects(kernel)) {
+                kernel->urgent = thread;
+            } else {
+                thread_run(thread);
+            }
         }
         processes_end_doomed(kernel);
         if (!kernel->over) {

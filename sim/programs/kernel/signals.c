@@ -2,11 +2,18 @@
  * at a known place. This file only ends the simulated waits that a signal would interrupt. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 static void signals_notice_thread(struct thread *thread)
 {
+    const struct list *all = &thread->kernel->signalfds;
+
+    for (struct list *at = all->next; at != all; at = at->next) {
+        LIST_ITEM(at, struct object, member)->changes++;
+    }
     thread->signalled = true;
     if (thread->has_call && thread->state != THREAD_DISK && thread->state != THREAD_EXITED) {
         thread_wake(thread);
@@ -207,4 +214,35 @@ HANDLER(sigtimedwait)
         return CALL_PASSES;
     }
     return thread_wait(thread, wait);
+}
+
+/* Between calls the result does not matter, because each signal wakes the threads of its target. */
+bool signals_are_readable(const struct object *object)
+{
+    const struct thread *caller = object->kernel->caller;
+
+    return caller != NULL && (tracee_get_signals(caller->tracee).pending & object->count) != 0;
+}
+
+HANDLER(signalfd)
+{
+    const int flags = thread->call.number == SYS_signalfd4 ? arg_int(thread, 3) : 0;
+    const uint64_t mask_at = arg(thread, 1);
+    const int64_t result = tracee_execute(thread->tracee);
+    struct kernel *kernel = thread->kernel;
+    struct object *object = descriptor_find(thread, arg_int(thread, 0));
+
+    if (result < 0) {
+        return result;
+    }
+    if (object == NULL) {
+        object = object_make(kernel, OBJECT_SIGNALS, O_RDWR | (flags & O_NONBLOCK));
+        object->kernel = kernel;
+        list_push(&kernel->signalfds, &object->member);
+        descriptor_set(kernel, thread->process, (int)result, object);
+    }
+    (void)tracee_read(thread->tracee, mask_at, &object->count, sizeof(object->count));
+    object->count &= ~(signal_bit(SIGKILL) | signal_bit(SIGSTOP));
+    signals_notice(kernel, thread->process); /* another thread may be waiting for it */
+    return result;
 }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stddef.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
@@ -201,6 +202,11 @@ static int64_t transfer_try(struct thread *thread, struct object *object,
     case OBJECT_EVENT:
     case OBJECT_TIMER:
         return counter_transfer(thread, object, transfer);
+    case OBJECT_SIGNALS: /* Linux does not block in these cases */
+        return transfer->writes || transfer->len < sizeof(struct signalfd_siginfo) ||
+                       signals_are_readable(object)
+                   ? CALL_PASSES
+                   : -EAGAIN;
     case OBJECT_RANDOM:
         return transfer->writes ? (int64_t)piece
                                 : transfer_scatter(thread, transfer,

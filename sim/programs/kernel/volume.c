@@ -38,8 +38,16 @@ static struct node *node_make(struct kernel *kernel)
 
     node->status = (struct sim_file_status){
         .accessed_ns = start_ns, .modified_ns = start_ns, .changed_ns = start_ns};
+    list_init(&node->watched);
     list_push(&kernel->volume->nodes, &node->link);
     return node;
+}
+
+static void node_free(struct kernel *kernel, struct node *node)
+{
+    mapping_forget(node);
+    list_take(&node->link);
+    kernel_put(kernel, node, sizeof(*node));
 }
 
 static void node_set_inode(struct volume *volume, struct node *node, uint64_t inode)
@@ -60,8 +68,7 @@ static void node_set_name(struct node *node, enum file_dir dir, struct span name
     ENSURE(!text.cut);
 }
 
-static struct span node_path(const struct kernel *kernel, const struct node *node,
-                             char path[PATH_BYTES])
+struct span volume_path(const struct kernel *kernel, const struct node *node, char path[PATH_BYTES])
 {
     struct text text;
 
@@ -92,8 +99,7 @@ void volume_release(struct kernel *kernel, struct node *node)
     ENSURE(node->users > 0);
     if (--node->users == 0 && node->removed) {
         (void)map_take(&kernel->volume->by_inode, node->inode);
-        list_take(&node->link);
-        kernel_put(kernel, node, sizeof(*node));
+        node_free(kernel, node);
     }
 }
 
@@ -112,7 +118,7 @@ static void volume_load(struct kernel *kernel, struct bytes *files, const struct
     file.mode = node->status.mode;
     file.user = node->status.user;
     file.group = node->status.group;
-    file.path = (const char *)fx_copy(kernel->fx, node_path(kernel, node, path)).at;
+    file.path = (const char *)fx_copy(kernel->fx, volume_path(kernel, node, path)).at;
     ENSURE(file.path != NULL);
     bytes_raw(files, &file, sizeof(file));
 }
@@ -127,6 +133,7 @@ void volume_boot(struct kernel *kernel, struct bytes *files)
     volume->root = -1;
     list_init(&volume->nodes);
     list_init(&volume->syncs);
+    list_init(&volume->watched);
     map_init(&volume->by_inode, &kernel->heap.mem, 0);
     volume->last_number = sim_disk_mount(sim, kernel->number);
     volume->fills_blocks =
@@ -158,7 +165,7 @@ bool volume_attach(struct kernel *kernel)
     for (struct list *at = volume->nodes.next; at != &volume->nodes; at = at->next) {
         struct node *node = LIST_ITEM(at, struct node, link);
 
-        (void)node_path(kernel, node, path);
+        (void)volume_path(kernel, node, path);
         if (!place_stat(kernel, path, &status)) {
             return false;
         }
@@ -178,10 +185,7 @@ void volume_free(struct kernel *kernel)
         kernel_put(kernel, sync, sizeof(*sync));
     }
     while (!list_empty(&volume->nodes)) {
-        struct node *node = LIST_ITEM(volume->nodes.next, struct node, link);
-
-        list_take(&node->link);
-        kernel_put(kernel, node, sizeof(*node));
+        node_free(kernel, LIST_ITEM(volume->nodes.next, struct node, link));
     }
     if (volume->root >= 0) {
         close(volume->root);
@@ -281,7 +285,7 @@ void volume_set_status(struct kernel *kernel, struct node *node)
 
     node->status.changed_ns = volume_now_ns(kernel);
     if (node->name[0] != 0) {
-        path[node_path(kernel, node, path).len - (is_folder(node) ? 2 : 1)] = 0;
+        path[volume_path(kernel, node, path).len - (is_folder(node) ? 2 : 1)] = 0;
         if (strcmp(node->name, SIM_ROOT) == 0) { /* "." would need the permission to search it */
             *strrchr(path, '/') = 0;
         }
@@ -410,6 +414,7 @@ void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
     }
     node->status.length = length;
     node->stored = node->stored < length ? node->stored : length;
+    node->known.len = node->known.len < length ? node->known.len : length;
     volume_touch(kernel, node);
     volume_emit_status(kernel, node, SIM_SET_LENGTH);
 }
@@ -433,6 +438,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
         node->status.length = length;
         node->stored = offset + len > node->stored ? offset + len : node->stored;
         volume_touch(kernel, node);
+        mapping_note(node, offset + same, span_make(bytes.at + same, len - same));
         volume_emit(kernel, node,
                     (struct effect){.kind = FX_APPEND,
                                     .offset = offset + same,
@@ -457,6 +463,9 @@ void volume_sync(struct thread *thread, struct node *node, bool data_only)
 
     if (node->name[0] == 0) {
         return;
+    }
+    if (thread->call.number != SYS_msync) {
+        mapping_collect(kernel, node, 0, UINT64_MAX);
     }
     sync = kernel_get(kernel, sizeof(*sync));
     sync->tag = ++kernel->serial;
@@ -529,6 +538,7 @@ void volume_done(struct kernel *kernel, const struct input *in)
     if (failed) {
         sync->node->failures++;
         sync->node->status.stale = true;
+        sync->node->rewrites = true;
     }
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);

@@ -9,8 +9,10 @@
 
 #include <sys/stat.h>
 
-#define NAME_BYTES  256u /* of a path on the simulated disk, below its folder */
-#define BLOCK_BYTES 4096u
+#define NAME_BYTES     256u /* of a path on the simulated disk, below its folder */
+#define BLOCK_BYTES    4096u
+#define SECTOR_BYTES   512u
+#define HOLE_BYTES_MAX (1ull << 30) /* before data: the simulated disk stores those zeros */
 
 /* A file or folder of the tmpfs. If it is not on the simulated disk, only its times count. */
 struct node {
@@ -23,12 +25,18 @@ struct node {
     uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
     uint32_t users;
     uint64_t failures; /* of fsyncs */
+    /* Once it has had a writable shared mapping: */
+    struct list watched; /* in volume->watched */
+    int reader;          /* a descriptor of the simulator */
+    struct bytes known;  /* its stored bytes, as the simulated disk has got them */
+    bool rewrites;       /* an fsync has failed since they were compared */
 };
 
 struct volume {
     int root;     /* a descriptor of the simulator for the program's "/" */
     dev_t device; /* of the tmpfs */
-    struct list nodes, syncs;
+    struct list nodes, syncs, watched;
+    uint64_t collect_ns; /* when the watched nodes are compared next */
     struct map by_inode;
     uint64_t last_number;
     bool fills_blocks; /* as on ext4, a full disk takes the rest of a file's last block */
@@ -72,6 +80,9 @@ static inline bool path_begins(const char *path, const char *start)
 struct node *volume_find(const struct kernel *kernel, dev_t device, uint64_t inode);
 /* The same, but NULL only outside the tmpfs. */
 struct node *volume_get(struct kernel *kernel, const struct stat *status);
+/* The absolute path of a node that has a name on the disk, with its final zero. */
+struct span volume_path(const struct kernel *kernel, const struct node *node,
+                        char path[PATH_BYTES]);
 /* 0 if the disk accepts a request about the node now. Otherwise the result for the handler. */
 int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space);
 bool volume_is_full(const struct kernel *kernel, const struct node *node);
@@ -98,6 +109,13 @@ void volume_set_status(struct kernel *kernel, struct node *node);
 void volume_sync(struct thread *thread, struct node *node, bool data_only);
 /* Wait for those, if there are any. The call then returns `result` or an error. */
 int64_t volume_await(struct thread *thread, int64_t result);
+
+/* ---- mappings.c; these ignore a node that is not watched ---- */
+/* Pass on what the program has written to this part of the file through mappings. */
+void mapping_collect(struct kernel *kernel, struct node *node, uint64_t from, uint64_t end);
+/* The simulated disk gets these bytes. */
+void mapping_note(struct node *node, uint64_t offset, struct span bytes);
+void mapping_forget(struct node *node);
 
 /* ---- files.c ---- */
 /* NULL unless the descriptor is open for a file or folder of the tmpfs. */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define STATUS_BYTES 16384u /* of /proc/TID/status, which lists all supplementary groups */
@@ -58,47 +57,6 @@ bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size
         len += part;
     }
     return false;
-}
-
-/* A line of the file is "START-END rw-s OFFSET MAJOR:MINOR INODE PATH". */
-static bool place_parse(const char *line, uint64_t at, struct tracee_place *place)
-{
-    char *rest;
-    const uint64_t start = strtoull(line, &rest, 16);
-    const uint64_t end = strtoull(rest + 1, &rest, 16);
-    unsigned long major_number;
-
-    if (at < start || at >= end || rest[4] != 's') {
-        return false;
-    }
-    place->offset = strtoull(rest + 5, &rest, 16) + at - start;
-    major_number = strtoul(rest, &rest, 16);
-    place->device = makedev((unsigned)major_number, (unsigned)strtoul(rest + 1, &rest, 16));
-    place->inode = strtoull(rest, NULL, 10);
-    return true;
-}
-
-bool tracee_shared_place(const struct tracee *tracee, uint64_t at, struct tracee_place *place)
-{
-    char path[64];
-    struct text text;
-    char *line = NULL;
-    size_t room = 0;
-    bool found = false;
-    FILE *maps;
-
-    text_init(&text, path, sizeof(path));
-    text_format(&text, "/proc/%d/maps", (int)tracee->tid);
-    maps = fopen(path, "re");
-    if (maps == NULL) {
-        return false;
-    }
-    while (!found && getline(&line, &room, maps) > 0) {
-        found = place_parse(line, at, place);
-    }
-    free(line);
-    (void)fclose(maps);
-    return found;
 }
 
 /* ---- descriptors ---- */

@@ -153,7 +153,7 @@ static _Noreturn void run_init(const struct tracer_launch *launch, const struct 
 static pid_t clone_init(const struct tracer_launch *launch, const struct mounts_plan *plan,
                         int channel)
 {
-    const long flags = CLONE_NEWPID | CLONE_NEWNS | SIGCHLD;
+    const long flags = CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | SIGCHLD;
     struct identity identity = {.user = geteuid(), .group = getegid()};
     long pid = identity.user == 0 ? syscall(SYS_clone, flags, 0, 0, 0, 0) : -1;
 

@@ -184,7 +184,8 @@ static const char *make_private(const struct mounts_plan *plan)
     if (!cover("/tmp", kept, plan->kept_count)) {
         return "mounting a private /tmp";
     }
-    if (!cover("/dev", devices, ARRAY_COUNT(devices)) || mkdir("/dev/shm", 01777) != 0) {
+    if (!cover("/dev", devices, ARRAY_COUNT(devices)) || mkdir("/dev/shm", 0) != 0 ||
+        chmod("/dev/shm", 01777) != 0) {
         return "mounting a private /dev";
     }
     /* Some containers forbid this. The host's /proc then serves the few files that are visible. */
@@ -205,7 +206,8 @@ const char *mounts_make(const struct tracer_launch *launch, const struct mounts_
     (void)replace("/etc/nsswitch.conf", TRACER_OWN_FOLDER "/nsswitch.conf",
                   span_text("passwd: files\ngroup: files\nhosts: files\n"));
     if (!make_file(
-            &(struct tracer_file){.path = TRACER_CLOCK_FILE, .length = 2ull * TRACER_PAGE})) {
+            &(struct tracer_file){.path = TRACER_CLOCK_FILE, .length = 2ull * TRACER_PAGE}) ||
+        chmod(TRACER_CLOCK_FILE, 0666) != 0) { /* the program may change its user */
         return "creating the clock";
     }
     for (uint32_t i = 0; i < launch->file_count; i++) {

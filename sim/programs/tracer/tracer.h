@@ -131,11 +131,6 @@ bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size
 bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room);
 /* The status of the file behind a descriptor. False if it is not open. */
 bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *status);
-/* Where an address is in the file or shared memory behind it. False if its mapping is private. */
-struct tracee_place {
-    uint64_t device, inode, offset;
-};
-bool tracee_shared_place(const struct tracee *tracee, uint64_t at, struct tracee_place *place);
 /* A descriptor of this process for the same open file; -1 on failure. */
 int tracee_borrow(const struct tracee *tracee, int descriptor);
 
@@ -143,12 +138,12 @@ int tracee_borrow(const struct tracee *tracee, int descriptor);
 /* A descriptor of this process for the program's "/"; -1 on failure. */
 int tracer_open_root(const struct tracer *tracer);
 struct tracee_mapping {
-    uint64_t end;
+    uint64_t start, end;
     dev_t device;
-    uint64_t inode;
-    bool writable;
+    uint64_t inode, offset; /* of `start` in the file or shared memory */
 };
-/* The first shared mapping that overlaps the addresses [from, end). False if there is none. */
+/* The first shared mapping that overlaps the addresses [from, end), without its parts outside them.
+ * False if there is none. */
 bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
                         struct tracee_mapping *mapping);
 

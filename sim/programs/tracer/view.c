@@ -18,17 +18,16 @@ int tracer_open_root(const struct tracer *tracer)
 }
 
 /* A line of proc_pid_maps(5), such as "7f00-7f80 rw-s 00000000 00:2a 17 /tmp/a". */
-static bool mapping_parse(char *line, uint64_t *start, struct tracee_mapping *mapping)
+static bool mapping_parse(char *line, struct tracee_mapping *mapping)
 {
     unsigned long major;
     unsigned long minor;
     bool shared;
 
-    *start = strtoull(line, &line, 16);
+    mapping->start = strtoull(line, &line, 16);
     mapping->end = strtoull(line + 1, &line, 16);
-    mapping->writable = line[2] == 'w';
     shared = line[4] == 's';
-    (void)strtoull(line + 5, &line, 16);
+    mapping->offset = strtoull(line + 5, &line, 16);
     major = strtoul(line, &line, 16);
     minor = strtoul(line + 1, &line, 16);
     mapping->device = makedev((unsigned)major, (unsigned)minor);
@@ -43,7 +42,6 @@ bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end
     struct text text;
     char *line = NULL;
     size_t room = 0;
-    uint64_t start = 0;
     bool found = false;
     FILE *maps;
 
@@ -53,9 +51,15 @@ bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end
     if (maps == NULL) {
         return false;
     }
-    while (!found && start < end && getline(&line, &room, maps) > 0) {
-        found = mapping_parse(line, &start, mapping) && mapping->end > from && start < end;
+    mapping->start = 0;
+    while (!found && mapping->start < end && getline(&line, &room, maps) > 0) {
+        found = mapping_parse(line, mapping) && mapping->end > from && mapping->start < end;
     }
+    if (found && mapping->start < from) {
+        mapping->offset += from - mapping->start;
+        mapping->start = from;
+    }
+    mapping->end = found && mapping->end < end ? mapping->end : end;
     free(line);
     (void)fclose(maps);
     return found;

@@ -5,6 +5,7 @@
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
+#include "sim/world/cached.h"
 
 /* With its defaults, Linux has written data back after about 30 s (vm.dirty_expire_centisecs), and
  * ext4 has committed directory changes after 5 s. POSIX promises neither. */
@@ -62,6 +63,18 @@ void sim_inode_free(struct sim *sim, struct sim_inode *inode)
 static struct sim_file *cache_find(struct sim_store *disk, enum file_dir dir, struct span name)
 {
     return span_is(name, SIM_ROOT) ? disk->cache->roots[dir] : sim_file_find(disk, dir, name);
+}
+
+static struct sim_file *cache_find_number(const struct sim_store *disk, uint64_t number)
+{
+    for (uint32_t i = 0; i < disk->count; i++) {
+        struct sim_file *file = disk->files[i];
+
+        if (file->inode != NULL && file->inode->status.number == number) {
+            return file;
+        }
+    }
+    return NULL;
 }
 
 /* A scenario can put a file on the disk without its folders, or remove only a folder. */
@@ -404,6 +417,19 @@ void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effec
         }
     } else if (file != NULL) {
         cache_move(sim, p, effect, file);
+    }
+}
+
+void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, uint64_t offset,
+                           struct span bytes)
+{
+    struct sim_file *file = cache_find_number(&sim->processes[process]->disk, number);
+
+    if (file != NULL && sim_is_up(sim, process)) { /* unless the world is being closed */
+        sim_mix(sim, 32 + FX_APPEND, process, sim_hash(bytes) + offset);
+        cache_write(sim, file,
+                    &(struct effect){.offset = offset, .length = file->length, .bytes = bytes});
+        cache_touch(file, sim_disk_time_ns(sim, process));
     }
 }
 
