@@ -272,7 +272,7 @@ static void trace(struct guest_run *run, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
 
-    if (effect->id == CLUSTER_TRACE_WRONG) {
+    if (effect->id == CLUSTER_TRACE_WRONG && !guest_hides(run, event->process)) {
         guest_fail(run, effect->a != 0 ? "echoes" : CLUSTER_MESSAGE_CHECK, effect->bytes);
     } else if (effect->id == SIM_TRACE_OUTPUT && effect->b == 0) {
         take_line(run, event->process, effect->bytes);
@@ -389,7 +389,7 @@ static uint32_t tolerates(const struct guest_value *options, uint32_t servers)
     (void)servers;
     return (uint32_t)options[CLUSTER_TOLERATES].number;
 }
-static const struct guest_byzantine claim = {.tolerates = tolerates};
+static const struct guest_byzantine claim = {.tolerates = tolerates, .sees_faulty = true};
 
 /* What a cluster line chooses. */
 struct choice {

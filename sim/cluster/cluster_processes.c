@@ -126,6 +126,7 @@ void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span
     if (guest_set_has(&cluster->initialising, process) &&
         run_line_contains(line, span_text(PARTS_INIT_DONE), &rest)) {
         cluster->initialising.bits[process / 64] &= ~bit;
+        guest_set_initialising(run, process, false);
     }
     if (guest_set_has(&cluster->forming, process) &&
         run_line_contains(line, span_text(PARTS_FORM_DONE), &rest)) {
@@ -207,6 +208,7 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     }
     if (server && parts_have_step(owner, PART_INIT)) {
         guest_set_add(&cluster->initialising, process);
+        guest_set_initialising(run, process, true);
     }
     if (parts_have_step(owner, PART_FORM)) {
         guest_set_add(&cluster->forming, process);

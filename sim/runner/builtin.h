@@ -143,6 +143,9 @@ void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, 
  * number, or SIM_NONE when out of memory. */
 void guest_set_twins(struct guest_run *run,
                      uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original));
+/* Call this in `build` for a program that creates its keys in a first step, and again when that is
+ * done. Its twin and `forget` then use the files of that moment. */
+void guest_set_initialising(struct guest_run *run, uint32_t process, bool initialising);
 /* Send SIGTERM to a program. Its exit is then no violation. */
 void guest_terminate(struct guest_run *run, uint32_t process);
 /* End the world without a verdict, because the line that is running cannot work. */

@@ -330,7 +330,8 @@ static void restore(struct run *run, const struct scn_line *line, uint32_t proce
 
 void run_disk_keep_first(struct run *run, uint32_t process)
 {
-    if (run->byz_count > 0 && sim_is_program(run->sim, process) &&
+    if ((run->byz_count > 0 || run->scenario->twin_count > 0) &&
+        sim_is_program(run->sim, process) && !guest_set_has(&run->twins.initialising, process) &&
         (run->first_files == NULL || run->first_files[process] == NULL)) {
         (void)save_files(run, &run->first_files, process);
     }

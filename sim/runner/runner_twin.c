@@ -134,12 +134,37 @@ static void start_twin(struct sim *sim, void *context, uint64_t line_index)
     const struct scn_line *line = &run->scenario->lines[line_index];
     const uint32_t twin = run_twin_of_line(run, line);
 
-    if (run->over || guest_set_has(&run->twins.born, twin)) {
+    if (run->over || guest_set_has(&run->twins.born, twin) ||
+        guest_set_has(&run->twins.initialising, sim_original(sim, twin))) {
         return;
     }
     run_twins_prepare(run, twin);
     if (line->time_us > 0 || sim_is_up(sim, sim_original(sim, twin))) {
         sim_start(sim, twin);
+    }
+}
+
+void guest_set_initialising(struct guest_run *run, uint32_t process, bool initialising)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    if (initialising) {
+        guest_set_add(&whole->twins.initialising, process);
+        return;
+    }
+    whole->twins.initialising.bits[process / 64] &= ~(1ull << process % 64);
+    run_disk_keep_first(whole, process);
+    for (uint32_t i = 0; whole->scenario->twin_count > 0 && i < whole->scenario->line_count; i++) {
+        const struct scn_line *line = &whole->scenario->lines[i];
+        const uint32_t twin = line->kind == SCN_TWIN ? run_twin_of_line(whole, line) : SIM_NONE;
+
+        if (sim_original(run->sim, twin) == process && !sim_is_up(run->sim, twin) &&
+            (line->time_us == 0 || run_time_us(whole, line->time_us) <= sim_now(run->sim))) {
+            guest_set_add(&whole->twins.born, twin);
+            run_disk_forget(whole, twin);
+            tell_twin(whole, process, twin);
+            sim_start(run->sim, twin);
+        }
     }
 }
 

@@ -41,6 +41,16 @@ def files():
     expect_text('a forgotten vote', output, 'two values for 3')
 
 
+def initialised():
+    """The step makes a random key, which must be the same for both copies and after `forget`."""
+    Path('key.sh').write_text('touch "$1/key-$(od -An -N4 -tx4 /dev/urandom | tr -d " ")"\n')
+    lines = 'twin n3\nbyz n3 on any forget from 1500ms\nwithin 1s expect formed\nrun 4s'
+    output = run('tolerates=1 twins=apart', lines, '--program', 'node.init=sh key.sh {data}')
+    keys = re.findall(r'I am 3 .* (key-\w+) vote', output)
+    check(len(keys) == 3 and len(set(keys)) == 1, f'the keys of n3: {keys}')
+    expect('its votes', len(set(re.findall(r'heard 3 votes (\w+)', output))), 3)
+
+
 def honest_nodes():
     Path('check.sh').write_text('! grep " n3b* " "$1/honest.log" && grep -q " n3b " "$1/output.log"\n')
     run('tolerates=1 twins=apart', 'twin n3\nrun 2s', '--check', 'sh check.sh')
@@ -152,4 +162,4 @@ def ignored_lock():
 
 
 if __name__ == '__main__':
-    main([addresses, files, honest_nodes, maelstrom, worlds, cometbft, fork, small_quorum, ignored_lock])
+    main([addresses, files, initialised, honest_nodes, maelstrom, worlds, cometbft, fork, small_quorum, ignored_lock])
