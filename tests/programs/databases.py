@@ -65,4 +65,9 @@ def nats():
     example('nats', 30)
 
 
-main([sizes, redis, nats])
+def sqlite():
+    copy('sqlite')
+    example('sqlite', 30, loss='lacks .* had completed before|acknowledged writes are lost')
+
+
+main([sizes, redis, nats, sqlite])
