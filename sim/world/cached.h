@@ -4,6 +4,10 @@
 
 #include "sim/sim.h"
 
+/* Instead of SIM_SET_NEW: the name is a hard link to the file with the number in the status. The
+ * mode of a symbolic link or socket includes its type, and a link's target follows its status. */
+#define SIM_SET_LINK 3u
+
 /* Like an FX_APPEND to the file with that number, if it exists. Since the program has made this
  * write long ago, no tap can prevent it, and a program that is being killed may still report it. */
 void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, uint64_t offset,

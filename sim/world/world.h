@@ -268,6 +268,9 @@ struct sim_inode {
     /* After a failed fsync: the cached bytes XOR those of the disk; else NULL. */
     uint8_t *stale;
     uint64_t stale_from, stale_end; /* the first byte that is not zero, and the allocated size */
+    /* A hard link is only a name. It holds the file that has its content and status, even after
+     * that file has lost its own name. NULL for other files. */
+    struct sim_file *original;
     /* Scratch values of entries.c. */
     uint64_t entry_pass, status_pass, content_pass;
     struct sim_file *folder;
@@ -281,6 +284,9 @@ struct sim_cache {
     uint64_t pass;                   /* of entries.c over the changes */
     uint64_t last_number;            /* of a file */
 };
+
+/* NULL stays NULL. */
+struct sim_file *sim_file_original(struct sim_file *file);
 
 static inline bool cache_is_folder(struct span name)
 {

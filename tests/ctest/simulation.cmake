@@ -92,12 +92,12 @@ endfunction()
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
-              bypasses limits mappings)
+              bypasses limits mappings links)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads terminal host_locks
-              memory_calls ordinary_user)
+              memory_calls packet_calls ordinary_user)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)

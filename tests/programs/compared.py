@@ -13,7 +13,7 @@ from harness import HERE, execute, main
 from support.checks import ROOT, expect
 
 PROGRAMS = {'syscalls.c': 'FOLDER', 'time_calls.c': '', 'process_calls.c': 'FOLDER', 'file_calls.c': 'FOLDER 1 20',
-            'network/calls.c': '', 'memory_calls.c': 'FOLDER'}
+            'network/calls.c': '', 'memory_calls.c': 'FOLDER', 'packet_calls.c': 'FOLDER'}
 # Calls of which no error is compared, and why.
 WITHOUT_ERRORS = {
     **dict.fromkeys(('alarm', 'exit', 'exit_group', 'sched_yield', 'set_tid_address'), 'it cannot fail'),
@@ -39,7 +39,7 @@ def calls_made():
 
 
 def every_call():
-    modelled = set(re.findall(r'^ +MODELLED\((\w+),', Path(ROOT, 'sim/programs/kernel/calls.c').read_text(), re.M))
+    modelled = set(re.findall(r'^MODELLED\((\w+),', Path(ROOT, 'sim/programs/kernel/calls.h').read_text(), re.M))
     made, failed = calls_made()
     expect('the table is found', len(modelled) > 100)
     expect('modelled calls that no test compares, and those whose errors none compares',

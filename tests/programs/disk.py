@@ -48,7 +48,7 @@ def sequences():
     extents = 'extents' if execute('stat', '-fc%T', '.').strip() in ('ext2/ext3', 'xfs') else ''
     count = 500 if LONG else 150
     for first in range(1, 10001 if LONG else 2, count):
-        words = f'{first} {count} {extents}'
+        words = f'{first} {count} {extents} links'
         real = on_linux(words)
         ran, killed, synced = starts(play('disk c1 sync=1us\n' + steps(KILL, 'c1 input ""', POWER),
                                           f'./file_calls {{data}} {words}', *DETAILS))
@@ -67,7 +67,7 @@ def random_losses():
     """A power loss after random calls keeps everything if asked to, and always leaves a tree that can be mounted."""
     execute('cc', '-O1', '-o', 'file_calls', HERE / 'file_calls.c')
     for seed in range(1, 41 if LONG else 3):
-        rules, words = ('linux', 'posix')[seed % 2], f'{seed * 50} 50'
+        rules, words = ('linux', 'posix')[seed % 2], f'{seed * 50} 50 links'
         command = f'./file_calls {{data}} {words}'
         ran, kept = starts(play(f'disk c1 sync=1us rules={rules}\n' + steps(KEEP), command, *DETAILS))
         same('with disk=keep', trees(ran), kept, words)
@@ -148,6 +148,12 @@ LOSSES = {
                         *['f/ f/e/ f/e/g/ f/e/g/d/'] * 3),
     'modes': ('put("a"); put("b")', 'chmod("a", 0o600); chmod("b", 0o600); sync("a")',
               'a=:600 b=', 'a=:600 b=', 'a=:600 b=:600'),
+    'hard link': ('put("a", "old")', 'os.link("a", "b"); save("b", "new")', 'a=new b=new', 'a=new', 'a=new b=new'),
+    'unsynced content of a link': ('', 'put("a", "x"); os.link("a", "b"); remove("a"); sync(".")', 'b=', 'b=', 'b=x'),
+    'name that returns': ('mkdir("d"); put("d/a", "old"); os.link("d/a", "b")',
+                          'remove("d/a"); put("b", "new"); sync("b", call=os.fdatasync)', 'b=new d/ d/a=new',
+                          'b=new d/ d/a=new', 'b=new d/'),
+    'symbolic link': ('put("a", "x")', 'os.symlink("a", "b"); sync(".")', *['a=x b=x'] * 3),
     'msync': ('put("a", "old")', 'put("a", "new"); libc.msync(map_file("a"), 3, 4)', *['a=new'] * 3),
 }
 
@@ -284,18 +290,29 @@ else:
                                'ctypes.memset(at, 121, 1)', KILL)[-1], 'a=y')
 
 
+def links():
+    """Restarts keep hard links, symbolic links and the files of sockets. A backup copies each name."""
+    code = '''import socket
+if not os.listdir():
+    put('a', 'x'), os.link('a', 'b'), os.link('a', 'c'), remove('a'), os.symlink('b', 'd'), os.sync()
+print(attempt(socket.socket(socket.AF_UNIX).bind, 's'), os.stat('c').st_nlink, os.readlink('d'), open('c').read())'''
+    expect('the starts', results(code, "do put('d', 'y'); os.sync()", POWER, 'backup c1', 'crash c1', 'wipe c1',
+                                 'restore c1', 'start c1', "do put('b', 'z')", KILL),
+           ['0 2 b x', 'EADDRINUSE 2 b y', 'EADDRINUSE 1 b y', 'EADDRINUSE 1 b y'])
+
+
 def limits():
     """A program can continue without what the disk lacks."""
     expect('the errors', results('''put('a'), mkdir('d' * 200)
-print(attempt(os.link, 'a', 'b'), attempt(os.symlink, 'a', 'b'), attempt(put, 'a', 'x', 20 << 30),
+print(attempt(put, 'a', 'x', 20 << 30),
       attempt(rename, 'a', 'd' * 200 + '/' + 'a' * 100), attempt(os.open, '.', os.O_TMPFILE | os.O_RDWR))'''),
-           ['EPERM EPERM EFBIG ENAMETOOLONG ENOTSUP'])
+           ['EFBIG ENAMETOOLONG ENOTSUP'])
     expect('a sparse file, and a link to an unnamed one', results('''put('a', '\\0', 20 << 30)
 os.link('/proc/self/fd/%d' % os.open('/tmp', os.O_TMPFILE | os.O_RDWR), '/tmp/b', src_dir_fd=0)
 print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'])
     expect_text('a missing file of /proc', run('open("/proc/diskstats")', exit_code=2),
                 'uses the file .*/proc/diskstats')
-    check('does not support' not in run('attempt(open, "/proc/meminfo")'), 'a usual probe is reported as unsupported')
+    check('does not support' not in run('attempt(open, "/proc/self/io")'), 'a usual probe is reported as unsupported')
 
 
 # ---- programs with a bug ----
@@ -322,4 +339,4 @@ def rename_without_fsync():
 
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
-      mappings, retried_fsync, rename_without_fsync])
+      mappings, links, retried_fsync, rename_without_fsync])

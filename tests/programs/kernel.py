@@ -42,6 +42,10 @@ def memory_calls():
     compare('memory_calls')
 
 
+def packet_calls():
+    compare('packet_calls')
+
+
 def ordinary_user():
     """A server that refuses to run as root can drop that user, and keeps its files and the fast clock."""
     Path('user.sh').write_text('''cd "$1"
@@ -242,6 +246,6 @@ print("locked")
         expect('the output', printed(play('run 1s', command)), ['locked'])
 
 
-main([system_calls, time_calls, process_calls, memory_calls, ordinary_user,
+main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user,
       racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
       errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks])

@@ -85,7 +85,7 @@ def simulate(suite, tests):
     scenario.write_text('cluster zookeeper voters=1 start=none\nclient c1 program=app\non c1 halts\n end\n'
                         f'run {TEST_SECONDS + 2 * len(tests)}s\n')
     output = sim('run', scenario, '--trace', 'messages', '--seed', '1', '--program',
-                 'app=' + shlex.join(suite.command(tests, '/tmp')), code=(0, 1, 2, 3), cwd=suite.folder)
+                 'app=' + shlex.join(suite.command(tests, '{data}')), code=(0, 1, 2, 3), cwd=suite.folder)
     results = [found.groups() for line in printed(output) if (found := re.match(suite.result, line))]
     if len(results) < len(tests):
         results.append(('FAIL', output[-300:]))

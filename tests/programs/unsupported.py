@@ -73,14 +73,13 @@ def exits():
 def features():
     """What every Linux has either works, or is named as the cause of an exit."""
     for text, name in (
-            ('s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("127.0.0.1", 0)); s.sendto(b"a", s.getsockname())',
-             'UDP'),
-            ('one, other = socket.socketpair(); os.sendfile(one.fileno(), os.open("app.py", 0), 0, 10)', 'sendfile'),
+            ('socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("127.0.0.1", 9))', 'UDP'),
+            ('os.splice(os.open("app.py", 0), os.pipe()[1], 10)', 'splice'),
             ('s = socket.create_server(("", 0), reuse_port=True)\n'
              'socket.create_server(s.getsockname(), reuse_port=True)', 'SO_REUSEPORT'),
             ('os.chdir("/tmp")\nfor _ in range(30): os.mkdir("a" * 200); os.chdir("a" * 200)', 'absolute path'),
             ('os.openpty()', 'a pseudo-terminal'),
-            ('open("/proc/self/stat")', 'the file /proc/self/stat'),
+            ('open("/proc/diskstats")', 'the file /proc/diskstats'),
             ('os.makedirs(os.path.join(sys.argv[2], *["folder" * 10] * 5))', 'a path of more than')):
         expect_text(text, play('run 1s', program(text + '\nprint("works")'), code=(0, 2)),
                     f'prints: works|INVALID .*c1 uses .*{name}')

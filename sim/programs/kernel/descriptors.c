@@ -43,6 +43,9 @@ void object_free(struct kernel *kernel, struct object *object)
     while (object->socket != NULL && !list_empty(&object->socket->backlog)) {
         list_take(object->socket->backlog.next);
     }
+    if (object->socket != NULL) {
+        packets_clear(kernel, object->socket, false);
+    }
     if (object->copy >= 0) {
         close(object->copy);
     }
@@ -65,6 +68,8 @@ void object_release(struct kernel *kernel, struct object *object)
     epoll_forget(kernel, object);
     if (object->kind == OBJECT_SOCKET) {
         connection_close(kernel, object);
+    } else if (object->kind == OBJECT_PACKETS) {
+        local_close(kernel, object);
     } else if (object->kind == OBJECT_PIPE) {
         pipe_close(kernel, object);
     } else if (object->kind == OBJECT_OUTPUT) {
@@ -115,7 +120,7 @@ void descriptor_set(struct kernel *kernel, struct process *process, int descript
 int64_t descriptor_open(struct thread *thread, struct object *object, int flags)
 {
     const struct tracee_call stand_in = {SYS_socket,
-                                         {AF_UNIX, (uint64_t)(SOCK_STREAM | (flags & O_CLOEXEC))}};
+                                         {AF_UNIX, (uint64_t)(SOCK_DGRAM | (flags & O_CLOEXEC))}};
     int64_t result = tracee_substitute(thread->tracee, &stand_in);
 
     object->users++;

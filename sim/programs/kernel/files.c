@@ -189,6 +189,13 @@ static int64_t file_read(struct thread *thread, struct object *file,
     return CALL_PASSES;
 }
 
+int64_t files_check_read(struct thread *thread, int descriptor)
+{
+    const struct object *file = file_find(thread, descriptor);
+
+    return file == NULL ? 0 : volume_check(thread, file->node, false);
+}
+
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer)
 {

@@ -114,6 +114,9 @@ static int64_t socket_count_bytes(struct thread *thread, struct object *object, 
         network_count_queued(thread->kernel, object->socket);
     }
     count = (int)(input ? object_unread(object) : connection_queued(object->socket));
+    if (object->kind == OBJECT_PACKETS && input) {
+        count = (int)packets_unread(object->socket);
+    }
     thread->now.polled = input == (count == 0);
     return thread_put(thread, at, &count, sizeof(count));
 }

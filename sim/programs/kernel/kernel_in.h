@@ -45,9 +45,9 @@ struct timer {
 
 /* ---- objects: what a descriptor refers to, unless that is a file of the host ---- */
 enum object_kind {
-    OBJECT_SOCKET,   /* TCP */
-    OBJECT_UNUSABLE, /* a UDP or Unix socket, which only serves for queries */
-    OBJECT_PIPE,     /* one end of a pipe or of a socket pair */
+    OBJECT_SOCKET,  /* TCP */
+    OBJECT_PACKETS, /* every other socket */
+    OBJECT_PIPE,    /* one end of a pipe */
     OBJECT_EVENT,
     OBJECT_TIMER,
     OBJECT_SIGNALS, /* a signalfd, which Linux also has */
@@ -69,7 +69,7 @@ struct object {
     bool in_ended, out_ended;
     int error;                   /* pending, as in SO_ERROR */
     struct socket *socket;       /* of every kind of socket */
-    struct object *peer;         /* PIPE; NULL once that end is closed */
+    struct object *peer;         /* PIPE, Unix sockets; NULL once that end is closed */
     uint32_t capacity;           /* PIPE: in bytes, the same at both ends */
     struct list items;           /* EPOLL */
     uint64_t count;              /* EVENT, TIMER; SIGNALS: the mask; OUTPUT: its first descriptor */
@@ -278,22 +278,20 @@ static inline int64_t thread_put(const struct thread *thread, uint64_t at, const
 
 /* ---- calls.c ---- */
 int64_t calls_handle(struct thread *thread);
-#define HANDLER(name) int64_t call_##name(struct thread *thread)
+/* Define a handler that calls.h names. */
+#define HANDLER(name)                           \
+    int64_t call_##name(struct thread *thread); \
+    int64_t call_##name(struct thread *thread)
 
 /* ---- processes.c ---- */
 struct process *process_make(struct kernel *kernel, struct tracee *tracee);
+/* The threads of a process that have not exited; of all processes if it is NULL. */
+uint32_t threads_count(const struct kernel *kernel, const struct process *process);
 /* The process is exiting or being killed: wait for that, and clean up. Returns CALL_GONE. */
 int64_t process_end(struct kernel *kernel, struct process *process);
 /* End it as SIGKILL does, before the next thread runs. */
 void process_doom(struct kernel *kernel, struct process *process);
 void processes_end_doomed(struct kernel *kernel);
-HANDLER(clone);
-HANDLER(fork);
-HANDLER(vfork);
-HANDLER(execve);
-HANDLER(exit);
-HANDLER(exit_group);
-HANDLER(set_tid_address);
 
 /* ---- children.c ---- */
 /* Does `id`, as kill and wait4 take it, name the process? */
@@ -303,21 +301,17 @@ void children_notice(struct kernel *kernel, struct process *parent);
 /* The default action of a stop signal. */
 void process_stop(struct kernel *kernel, struct process *process, int number);
 void process_continue(struct kernel *kernel, struct process *process);
-HANDLER(wait4);
-HANDLER(waitid);
 
 /* ---- locks.c ---- */
 /* A lock on a file may have been released. */
 void locks_notice(struct kernel *kernel);
 bool locks_has_command(int command);
 int64_t locks_fcntl(struct thread *thread);
-HANDLER(flock);
 
 /* ---- futex.c ---- */
 int64_t futex_wake(struct thread *thread, uint64_t at, bool shared, int most);
 /* A thread has ended, so Linux may have marked its robust mutexes. */
 void futex_notice(struct kernel *kernel);
-HANDLER(futex);
 
 /* ---- signals.c ---- */
 static inline uint64_t signal_bit(int number)
@@ -330,16 +324,8 @@ void signals_notice(struct kernel *kernel, struct process *process);
 /* Does a signal end the thread's wait? */
 bool signals_interrupt(struct thread *thread);
 int64_t signals_broken_pipe(struct thread *thread, int flags);
-HANDLER(kill);
-HANDLER(tkill);
-HANDLER(tgkill);
-HANDLER(sigaction);
-HANDLER(pause);
-HANDLER(sigsuspend);
-HANDLER(sigtimedwait);
 /* Has the signalfd a signal for the thread whose call is being handled? */
 bool signals_are_readable(const struct object *object);
-HANDLER(signalfd);
 
 /* ---- clocks.c ---- */
 void clocks_set(struct kernel *kernel, const struct input *in);
@@ -355,12 +341,6 @@ int64_t clocks_write(const struct thread *thread, uint64_t at, uint64_t unit_ns,
 /* The time from now until a point on the wall clock or the monotonic one. */
 uint64_t clocks_until(const struct kernel *kernel, uint64_t point_ns, bool wall);
 uint64_t clocks_left(const struct thread *thread);
-HANDLER(clock_gettime);
-HANDLER(clock_getres);
-HANDLER(gettimeofday);
-HANDLER(time);
-HANDLER(nanosleep);
-HANDLER(clock_nanosleep);
 
 /* ---- timers.c ---- */
 /* Fire the timers that are due, and return the time of the next one. */
@@ -370,38 +350,13 @@ void timers_jump(struct kernel *kernel, int64_t jump_ns);
 void timers_begin(struct process *process);
 void timers_exec(struct process *process);
 void timers_forget(const struct thread *thread);
-HANDLER(alarm);
-HANDLER(setitimer);
-HANDLER(getitimer);
-HANDLER(timer_create);
-HANDLER(timer_settime);
-HANDLER(timer_gettime);
-HANDLER(timer_getoverrun);
-HANDLER(timer_delete);
-HANDLER(timerfd_create);
-HANDLER(timerfd_settime);
-HANDLER(timerfd_gettime);
 
 /* ---- machine.c ---- */
 const uint8_t *machine_noise(struct kernel *kernel, size_t len);
-HANDLER(getrandom);
-HANDLER(uname);
-HANDLER(sysinfo);
-HANDLER(shmctl);
-HANDLER(getaffinity);
-HANDLER(getcpu);
-HANDLER(getpriority);
-HANDLER(setpriority);
-HANDLER(setaffinity);
-HANDLER(getrusage);
-HANDLER(times);
-HANDLER(arch_prctl);
-HANDLER(yield);
-HANDLER(prctl);
 
 /* ---- procfs.c ---- */
-HANDLER(readlink);
-HANDLER(readlinkat);
+/* Answer open or openat. -ENOENT if the model has no such file. */
+int64_t procfs_open(struct thread *thread, const char *path, int flags);
 
 /* ---- descriptors.c ---- */
 struct object *object_make(struct kernel *kernel, enum object_kind kind, int flags);
@@ -421,11 +376,6 @@ void descriptor_set(struct kernel *kernel, struct process *process, int descript
                     struct object *object);
 /* Answer the call with a new descriptor for the object. `flags` may have O_CLOEXEC. */
 int64_t descriptor_open(struct thread *thread, struct object *object, int flags);
-HANDLER(close);
-HANDLER(close_range);
-HANDLER(dup);
-HANDLER(fcntl);
-HANDLER(ioctl);
 
 /* ---- transfer.c, pipes.c, output.c ---- */
 /* The buffers of a call that reads or writes. */
@@ -435,33 +385,26 @@ struct transfer {
     int flags;      /* MSG_* */
     int64_t offset; /* in a file; -1: its position */
     bool writes;
+    bool own; /* the only buffer is in the simulator's memory */
+    /* Of a socket: the arguments as sendmsg and recvmsg have them, and what a read has found. */
+    struct msghdr message;
+    struct address address; /* the destination or the sender */
+    size_t control_len;
+    int found_flags;
 };
 /* The next `len` bytes of the call in the scratch buffer; NULL for EFAULT. */
 const uint8_t *transfer_gather(struct thread *thread, const struct transfer *transfer, size_t len);
-HANDLER(transfer);
 uint32_t pipe_ready(const struct object *object);
-/* These two send as much as fits, and return that number or -errno. */
+/* Send as much as fits, and return that number or -errno. */
 int64_t pipe_send(struct thread *thread, struct object *object, const struct transfer *transfer);
 void pipe_close(struct kernel *kernel, struct object *object);
 /* fcntl with F_GETPIPE_SZ or F_SETPIPE_SZ. */
 int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
-HANDLER(pipe);
-HANDLER(socketpair);
-HANDLER(eventfd);
 void output_write(struct kernel *kernel, struct object *object, struct span bytes);
 void output_flush(struct kernel *kernel, struct object *object);
 
-/* ---- the calls for sockets; socket.h has the rest ---- */
+/* ---- sockets.c; socket.h has the rest ---- */
 struct object *socket_make(struct kernel *kernel, enum object_kind kind, int domain, int type);
-HANDLER(socket);
-HANDLER(bind);
-HANDLER(listen);
-HANDLER(connect);
-HANDLER(accept);
-HANDLER(socket_name);
-HANDLER(shutdown);
-HANDLER(setsockopt);
-HANDLER(getsockopt);
 
 /* ---- polling.c, epoll.c ---- */
 uint32_t object_ready(const struct object *object);
@@ -469,15 +412,10 @@ uint32_t object_ready(const struct object *object);
 uint64_t polling_timeout(int timeout_ms);
 /* Check the signal mask that a call wants during its wait. Returns 0 or -errno. */
 int64_t polling_check_mask(const struct thread *thread, uint64_t at, uint64_t len);
-HANDLER(poll);
-HANDLER(select);
 bool epoll_is_ready(const struct object *epoll);
 /* The object is being closed: remove it from every epoll, and its own items. */
 void epoll_forget(struct kernel *kernel, struct object *object);
 void epoll_clear(struct kernel *kernel, struct object *epoll);
-HANDLER(epoll_create);
-HANDLER(epoll_ctl);
-HANDLER(epoll_wait);
 
 /* ---- volume.c, places.c, paths.c, files.c, mappings.c, status.c ---- */
 /* Learn the files of the simulated disk, and append a struct tracer_file for each to `files`. */
@@ -494,50 +432,14 @@ bool mappings_exist(const struct kernel *kernel);
 uint64_t mappings_write_back(struct kernel *kernel, uint64_t next_ns);
 /* The absolute form of a path in the program's memory, with its links. Returns 0 or -errno. */
 int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
+/* Create the file of a Unix socket, or find out which one a path names. Both return 0 or the result
+ * for the handler. */
+int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, struct stat *status);
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer);
+/* Begin a read from the descriptor, which may be of the host. Returns 0 if the disk allows it. */
+int64_t files_check_read(struct thread *thread, int descriptor);
 /* fcntl with F_SETFL. */
 int64_t files_set_flags(struct thread *thread, struct object *file, int flags);
-HANDLER(open);
-HANDLER(openat);
-HANDLER(creat);
-HANDLER(truncate);
-HANDLER(mkdir);
-HANDLER(mkdirat);
-HANDLER(unlink);
-HANDLER(rmdir);
-HANDLER(unlinkat);
-HANDLER(rename);
-HANDLER(renameat);
-HANDLER(renameat2);
-HANDLER(link);
-HANDLER(linkat);
-HANDLER(symlink);
-HANDLER(symlinkat);
-HANDLER(fsync);
-HANDLER(fdatasync);
-HANDLER(sync);
-HANDLER(syncfs);
-HANDLER(file_advice);
-HANDLER(ftruncate);
-HANDLER(fallocate);
-HANDLER(mmap);
-HANDLER(mprotect);
-HANDLER(msync);
-HANDLER(stat);
-HANDLER(fstat);
-HANDLER(newfstatat);
-HANDLER(statfs);
-HANDLER(fstatfs);
-HANDLER(getdents);
-HANDLER(chmod);
-HANDLER(fchmod);
-HANDLER(fchmodat);
-HANDLER(lchown);
-HANDLER(fchownat);
-HANDLER(utime);
-HANDLER(utimes);
-HANDLER(futimesat);
-HANDLER(utimensat);
 
 #endif

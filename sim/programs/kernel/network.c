@@ -40,6 +40,18 @@ uint32_t network_find(const struct kernel *kernel, struct in_addr address)
     return network_is_host(kernel->run->sim, process) ? process : SIM_NONE;
 }
 
+void network_route(const struct kernel *kernel, struct in_addr *from, struct in_addr *to)
+{
+    if (from->s_addr == INADDR_ANY) {
+        *from = to->s_addr == INADDR_ANY || network_is_loopback(*to)
+                    ? (struct in_addr){htonl(INADDR_LOOPBACK)}
+                    : network_address(kernel, kernel->number);
+    }
+    if (to->s_addr == INADDR_ANY) {
+        *to = *from;
+    }
+}
+
 void network_hosts(const struct kernel *kernel, struct bytes *out)
 {
     static const char own[] = "127.0.0.1 localhost\n";

@@ -13,7 +13,6 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 
-#define BUFFER_BYTES_MAX   212992 /* the traditional wmem_max and rmem_max */
 #define SEND_BYTES_MIN     4608
 #define RECEIVE_BYTES_MIN  2304
 #define RECEIVE_BYTES_IDLE 131072
@@ -95,10 +94,17 @@ static const struct {
     int level, name;
     const char *text;
 } lacking[] = {
-    X(SOL_SOCKET, SO_BINDTODEVICE), X(SOL_SOCKET, SO_PASSCRED), X(SOL_SOCKET, SO_PEERCRED),
-    X(SOL_SOCKET, SO_TIMESTAMP),    X(SOL_SOCKET, SO_ZEROCOPY), X(SOL_SOCKET, SO_ATTACH_FILTER),
-    X(SOL_IP, IP_ADD_MEMBERSHIP),   X(SOL_IP, IP_MULTICAST_IF), X(SOL_IP, IP_FREEBIND),
-    X(SOL_IP, IP_TRANSPARENT),      X(SOL_TCP, TCP_MD5SIG),     X(SOL_TCP, TCP_ULP),
+    X(SOL_SOCKET, SO_BINDTODEVICE),
+    X(SOL_SOCKET, SO_PASSCRED),
+    X(SOL_SOCKET, SO_TIMESTAMP),
+    X(SOL_SOCKET, SO_ZEROCOPY),
+    X(SOL_SOCKET, SO_ATTACH_FILTER),
+    X(SOL_IP, IP_ADD_MEMBERSHIP),
+    X(SOL_IP, IP_MULTICAST_IF),
+    X(SOL_IP, IP_FREEBIND),
+    X(SOL_IP, IP_TRANSPARENT),
+    X(SOL_TCP, TCP_MD5SIG),
+    X(SOL_TCP, TCP_ULP),
 };
 #undef X
 
@@ -110,6 +116,7 @@ struct request {
         int number;
         struct linger linger;
         struct timeval time;
+        struct credentials credentials;
         struct tcp_info info;
         char text[16];
     } value;
@@ -182,7 +189,8 @@ static bool option_level_fits(const struct object *object, int level)
 /* Linux doubles the size, to allow for its own overhead. */
 static int option_buffer_bytes(int wanted, int least)
 {
-    const int bytes = 2 * (wanted < 0 || wanted > BUFFER_BYTES_MAX ? BUFFER_BYTES_MAX : wanted);
+    const int bytes =
+        2 * (wanted < 0 || wanted > SOCKET_BUFFER_BYTES ? SOCKET_BUFFER_BYTES : wanted);
 
     return bytes > least ? bytes : least;
 }
@@ -361,16 +369,22 @@ static int64_t option_get_socket(struct thread *thread, struct object *object,
         return option_give(request, socket->state == SOCKET_LISTENS);
     case SO_SNDBUF:
         if (!tcp && options->send_bytes == 0) {
-            return option_give(request, BUFFER_BYTES_MAX);
+            return option_give(request, SOCKET_BUFFER_BYTES);
         }
         return option_give(request, (int)connection_send_bytes(socket));
     case SO_RCVBUF:
         if (options->receive_bytes == 0) {
-            return option_give(request, tcp ? RECEIVE_BYTES_IDLE : BUFFER_BYTES_MAX);
+            return option_give(request, tcp ? RECEIVE_BYTES_IDLE : SOCKET_BUFFER_BYTES);
         }
         return option_give(request, options->receive_bytes);
     case SO_RCVLOWAT:
         return option_give(request, options->receive_low_bytes);
+    case SO_PEERCRED:
+        request->value.credentials = socket->other.process != 0
+                                         ? socket->other
+                                         : (struct credentials){0, UINT32_MAX, UINT32_MAX};
+        request->len = sizeof(request->value.credentials);
+        return 0;
     case SO_SNDLOWAT:
         return option_give(request, 1);
     case SO_LINGER:

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/syscall.h>
 
 /* 0 if the place can get a new name, or if Linux rejects it anyway. `node` is NULL for a new file.
  */
@@ -82,15 +83,13 @@ static bool is_hidden(const char *path)
 static bool is_probed(const char *path)
 {
     static const char *const names[] = {
-        "auxv",         "cgroup",    "cgroups", "comm",       "coredump_filter", "cpuinfo",
-        "filesystems",  "if_inet6",  "io",      "ipv6_route", "limits",          "loadavg",
-        "meminfo",      "mountinfo", "mounts",  "netstat",    "oom_score_adj",   "smaps",
-        "smaps_rollup", "stat",      "statm",   "status",     "uptime",          "version"};
+        "auxv",         "cgroup",   "cgroups", "comm",          "coredump_filter",
+        "filesystems",  "if_inet6", "io",      "ipv6_route",    "limits",
+        "mountinfo",    "mounts",   "netstat", "oom_score_adj", "smaps",
+        "smaps_rollup", "stat",     "statm",   "status",
+    };
     const char *name = strrchr(path, '/') + 1;
 
-    if (strcmp(path, "/proc/self/stat") == 0) { /* many readers have no fallback, such as Node.js */
-        return false;
-    }
     if (strspn(name, "0123456789") == strlen(name)) { /* the JVM looks up its threads */
         return true;
     }
@@ -102,11 +101,15 @@ static bool is_probed(const char *path)
     return path_begins(path, "/sys/") || path_begins(path, "/proc/sys/");
 }
 
-static int64_t open_hidden(struct thread *thread, const char *path)
+static int64_t open_hidden(struct thread *thread, const char *path, int flags)
 {
+    const int64_t result = procfs_open(thread, path, flags);
     char room[80];
     struct text what;
 
+    if (result != -ENOENT) {
+        return result;
+    }
     if (is_probed(path)) {
         return unsupported_probe(thread, ENOENT, "statistics and settings in /proc or /sys",
                                  "sandboxes often hide them");
@@ -231,7 +234,7 @@ static int64_t open_path(struct thread *thread, struct path path, int flags)
         return descriptor_open(thread, object, flags);
     }
     if (is_hidden(place.path)) {
-        return open_hidden(thread, place.path);
+        return open_hidden(thread, place.path, flags);
     }
     return open_on_host(thread, path, &place, flags);
 }
@@ -287,25 +290,51 @@ static bool is_same_mount(const struct place *one, const struct place *other)
     return one->on_disk == other->on_disk && one->dir == other->dir;
 }
 
-static int64_t create_at(struct thread *thread, const struct place *place)
+/* Execute a call that makes the name. */
+static int64_t create_at(struct thread *thread, const struct place *place,
+                         const struct tracee_call *call)
 {
     int64_t result;
 
     if (place->folder == NULL || place->node != NULL) {
-        return CALL_PASSES;
+        return tracee_substitute(thread->tracee, call);
     }
     result = place_check_new(thread, place);
     if (result != 0) {
         return result;
     }
-    result = tracee_execute(thread->tracee);
+    result = tracee_substitute(thread->tracee, call);
     if (result == 0 && volume_create(thread->kernel, place) == NULL) {
         return CALL_GONE;
     }
     return result;
 }
 
-static int64_t mkdir_path(struct thread *thread, struct path path)
+/* The sockets of the host are out of reach. Of the permissions, only the file's own are checked. */
+int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, struct stat *status)
+{
+    const struct tracee_call call = {SYS_mknod, {at, S_IFSOCK | 0777}};
+    struct place place;
+    int64_t result = place_find_changed(thread, (struct path){AT_FDCWD, at, !creates}, &place);
+    uint32_t user;
+
+    if (result == 0 && creates) {
+        result = create_at(thread, &place, &call);
+    }
+    if (result != 0) {
+        return result == CALL_PASSES ? -ELOOP : result;
+    }
+    if (!place_stat(thread->kernel, place.path, status) ||
+        !tracer_owns_device(thread->kernel->tracer, status->st_dev)) {
+        return -ENOENT;
+    }
+    user = tracee_get_ids(thread->tracee).user;
+    return creates || user == 0 || (status->st_mode & (user == status->st_uid ? 0200 : 022)) != 0
+               ? 0
+               : -EACCES;
+}
+
+static int64_t create_path(struct thread *thread, struct path path)
 {
     struct place place;
     int64_t result = place_find_changed(thread, path, &place);
@@ -313,17 +342,17 @@ static int64_t mkdir_path(struct thread *thread, struct path path)
     if (result != 0) {
         return result;
     }
-    return create_at(thread, &place);
+    return create_at(thread, &place, &thread->call);
 }
 
 HANDLER(mkdir)
 {
-    return mkdir_path(thread, path_plain(thread, 0, false));
+    return create_path(thread, path_plain(thread, 0, false));
 }
 
 HANDLER(mkdirat)
 {
-    return mkdir_path(thread, path_in_folder(thread, 0, false));
+    return create_path(thread, path_in_folder(thread, 0, false));
 }
 
 static int64_t remove_path(struct thread *thread, struct path path, int flags)
@@ -423,7 +452,7 @@ HANDLER(renameat2)
                        flags);
 }
 
-/* ---- links: link(2) and symlink(2) give EPERM on a file system that has none ---- */
+/* ---- links ---- */
 
 static int64_t link_path(struct thread *thread, struct path old, struct path new)
 {
@@ -444,13 +473,18 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
     if (!is_same_mount(&from, &to)) {
         return from.folder != NULL && from.node == NULL ? -ENOENT : -EXDEV;
     }
-    if (to.on_disk && from.node != NULL) {
-        return unsupported(thread, EPERM, "a hard link on the simulated disk",
-                           "configure it to copy or rename its files");
+    result = place_check_new(thread, &to);
+    if (result != 0) {
+        return result;
     }
     result = tracee_execute(thread->tracee);
+    if (result == 0 && to.on_disk && (from.node == NULL || from.node->name[0] == 0)) {
+        return kernel_refuse(thread->kernel,
+                             "a hard link to a file that is not on the simulated disk",
+                             "configure it to copy that file");
+    }
     if (result == 0) {
-        volume_touch(thread->kernel, to.folder);
+        volume_link(thread->kernel, from.node, &to);
     }
     return result;
 }
@@ -467,27 +501,12 @@ HANDLER(linkat)
     return link_path(thread, path_in_folder(thread, 0, follows), path_in_folder(thread, 2, false));
 }
 
-static int64_t symlink_path(struct thread *thread, struct path path)
-{
-    struct place place;
-    int64_t result = place_find_changed(thread, path, &place);
-
-    if (result != 0) {
-        return result;
-    }
-    if (place.on_disk && place.folder != NULL && place.node == NULL) {
-        return unsupported(thread, EPERM, "a symbolic link on the simulated disk",
-                           "configure it to copy or rename its files");
-    }
-    return create_at(thread, &place);
-}
-
 HANDLER(symlink)
 {
-    return symlink_path(thread, path_plain(thread, 1, false));
+    return create_path(thread, path_plain(thread, 1, false));
 }
 
 HANDLER(symlinkat)
 {
-    return symlink_path(thread, path_in_folder(thread, 1, false));
+    return create_path(thread, path_in_folder(thread, 1, false));
 }

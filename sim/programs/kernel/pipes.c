@@ -1,16 +1,14 @@
-/* pipes.c - pipes, socket pairs and eventfd: the channels inside one program. */
+/* pipes.c - pipes and eventfd. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #define PIPE_ATOMIC_BYTES 4096u    /* a shorter write is never split */
 #define PIPE_BYTES_MAX    1048576u /* the default of pipe-max-size */
-#define PAIR_BYTES        212992u
 
 static size_t pipe_room(const struct object *object)
 {
@@ -22,11 +20,6 @@ uint32_t pipe_ready(const struct object *object)
     uint32_t events = object_unread(object) > 0 ? POLLIN : 0;
     bool has_room = object->out_ended || pipe_room(object) >= PIPE_ATOMIC_BYTES;
 
-    if (object->socket != NULL) {
-        return events | (has_room ? POLLOUT : 0) |
-               (object->in_ended ? POLLIN | POLL_READ_ENDED : 0) |
-               (object->in_ended && object->out_ended ? POLLHUP : 0);
-    }
     if ((object->flags & O_ACCMODE) == O_RDONLY) {
         return events | (object->in_ended ? POLLHUP : 0);
     }
@@ -72,7 +65,7 @@ int64_t pipe_size(struct thread *thread, struct object *object, bool sets)
     struct object *other = object->peer != NULL ? object->peer : object;
     uint32_t capacity = PIPE_ATOMIC_BYTES;
 
-    if (object->kind != OBJECT_PIPE || object->socket != NULL) {
+    if (object->kind != OBJECT_PIPE) {
         return -EBADF;
     }
     if (!sets) {
@@ -96,7 +89,7 @@ int64_t pipe_size(struct thread *thread, struct object *object, bool sets)
     return capacity;
 }
 
-static int64_t pipe_open(struct thread *thread, bool pair, int flags, uint64_t at)
+static int64_t pipe_open(struct thread *thread, int flags, uint64_t at)
 {
     struct kernel *kernel = thread->kernel;
     struct object *ends[2];
@@ -109,10 +102,9 @@ static int64_t pipe_open(struct thread *thread, bool pair, int flags, uint64_t a
         return result;
     }
     for (int i = 0; i < 2; i++) {
-        ends[i] = pair ? socket_make(kernel, OBJECT_PIPE, AF_UNIX, SOCK_STREAM)
-                       : object_make(kernel, OBJECT_PIPE, i == 0 ? O_RDONLY : O_WRONLY);
+        ends[i] = object_make(kernel, OBJECT_PIPE, i == 0 ? O_RDONLY : O_WRONLY);
         ends[i]->flags |= flags & O_NONBLOCK;
-        ends[i]->capacity = pair ? PAIR_BYTES : PIPE_BYTES;
+        ends[i]->capacity = PIPE_BYTES;
         descriptor_set(kernel, thread->process, numbers[i], ends[i]);
     }
     ends[0]->peer = ends[1];
@@ -131,31 +123,7 @@ HANDLER(pipe)
     if ((flags & O_DIRECT) != 0) {
         return unsupported(thread, EINVAL, "a pipe for packets (O_DIRECT)", NO_ADVICE);
     }
-    return pipe_open(thread, false, flags, numbers_at);
-}
-
-HANDLER(socketpair)
-{
-    const int domain = arg_int(thread, 0);
-    const int flags = arg_int(thread, 1) & (SOCK_NONBLOCK | SOCK_CLOEXEC);
-    const int type = arg_int(thread, 1) & ~flags;
-    const int protocol = arg_int(thread, 2);
-    const uint64_t numbers_at = arg(thread, 3);
-
-    if (type < 0 || type > SOCK_PACKET) {
-        return -EINVAL;
-    }
-    if (domain != AF_UNIX) {
-        return domain == AF_INET ? -EOPNOTSUPP : -EAFNOSUPPORT;
-    }
-    if (protocol != 0 && protocol != PF_UNIX) {
-        return -EPROTONOSUPPORT;
-    }
-    if (type != SOCK_STREAM) {
-        return unsupported(thread, ESOCKTNOSUPPORT,
-                           "a socket pair for messages (SOCK_DGRAM or SOCK_SEQPACKET)", NO_ADVICE);
-    }
-    return pipe_open(thread, true, flags, numbers_at);
+    return pipe_open(thread, flags, numbers_at);
 }
 
 HANDLER(eventfd)

@@ -1,7 +1,7 @@
 /* places.c - finds out where a path leads, before Linux executes its call.
  *
- * The answer only has to be right if Linux accepts the path. A symbolic link of the host or of /tmp
- * can lead to the simulated disk, which has none itself. */
+ * The answer only has to be right if Linux accepts the path. Symbolic links can lead to the
+ * simulated disk, and away from it. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
@@ -81,13 +81,12 @@ static bool read_own_link(const struct thread *thread, const char *path, char ta
 
 static bool read_link(const struct thread *thread, const char *path, char target[PATH_BYTES])
 {
-    enum file_dir dir;
     ssize_t len;
 
     if (path_begins(path, "/proc/")) {
         return read_own_link(thread, path, target);
     }
-    if (path_begins(path, "/sys/") || name_on_disk(thread->kernel, path, &dir) != NULL) {
+    if (path_begins(path, "/sys/")) {
         return false;
     }
     len = readlinkat(thread->kernel->volume->root, path + 1, target, PATH_BYTES - 1);

@@ -21,8 +21,8 @@ static uint32_t polling_plain_events(const struct object *object)
         return signals_are_readable(object) ? POLLIN : 0;
     case OBJECT_EPOLL:
         return epoll_is_ready(object) ? POLLIN : 0;
-    case OBJECT_UNUSABLE:
-        return object->in_ended ? POLLIN | POLL_READ_ENDED | POLLOUT : POLLOUT;
+    case OBJECT_PACKETS:
+        return packets_ready(object);
     case OBJECT_OUTPUT:
         return POLLOUT;
     case OBJECT_RANDOM:

@@ -169,7 +169,7 @@ static struct object *listener_at(const struct kernel *kernel, struct sockaddr_i
     for (struct list *at = kernel->objects.next; at != &kernel->objects; at = at->next) {
         struct object *object = LIST_ITEM(at, struct object, link);
 
-        if (object->socket != NULL && object->socket->state == SOCKET_LISTENS &&
+        if (object->kind == OBJECT_SOCKET && object->socket->state == SOCKET_LISTENS &&
             same_address(object->socket->local, address) && (*count)++ == nth) {
             return object;
         }

@@ -24,8 +24,7 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee)
     return process;
 }
 
-/* The threads of a process that have not exited; of all processes if it is NULL. */
-static uint32_t count_threads(const struct kernel *kernel, const struct process *process)
+uint32_t threads_count(const struct kernel *kernel, const struct process *process)
 {
     uint32_t count = 0;
 
@@ -40,7 +39,7 @@ static uint32_t count_threads(const struct kernel *kernel, const struct process 
 /* A child that has ended keeps its number until its parent waits for it. */
 static uint32_t count_tasks(const struct kernel *kernel)
 {
-    uint32_t count = count_threads(kernel, NULL);
+    uint32_t count = threads_count(kernel, NULL);
 
     for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
         count += LIST_ITEM(at, struct process, link)->zombies;
@@ -141,7 +140,7 @@ HANDLER(execve)
     char path[PATH_BYTES];
     int64_t result;
 
-    if (thread != process->first || count_threads(kernel, process) > 1) {
+    if (thread != process->first || threads_count(kernel, process) > 1) {
         return unsupported(thread, ENOSYS, "execve in a process with several threads",
                            "start the other program directly, or as a child");
     }
@@ -317,7 +316,7 @@ HANDLER(exit)
 {
     const uint32_t zero = 0;
 
-    if (count_threads(thread->kernel, thread->process) == 1) {
+    if (threads_count(thread->kernel, thread->process) == 1) {
         return call_exit_group(thread);
     }
     if (thread->clear_at != 0) {

@@ -1,11 +1,96 @@
-/* procfs.c - the links in /proc/self/fd, for the objects of the model. */
-#include "sim/programs/kernel/kernel_in.h"
+/* procfs.c - the files of /proc and /sys that describe the simulated machine, and the links in
+ * /proc/self/fd for the objects of the model. */
+#define _GNU_SOURCE
+#include "sim/programs/kernel/volume.h"
+
+#include "base/array.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
-static bool begins(const char *text, const char *start)
+/* They agree with machine.c. Source of the formats: proc(5). */
+static const char *const fixed[][2] = {
+    {"/proc/cpuinfo",
+     "processor\t: 0\nvendor_id\t: Terrarium\nmodel name\t: simulated\ncpu MHz\t\t: 2000.000\n"
+     "physical id\t: 0\nsiblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\nflags\t\t: fpu tsc cx8 cmov "
+     "mmx fxsr sse sse2 lm\n\n"},
+    {"/proc/meminfo",
+     "MemTotal:        4194304 kB\nMemFree:         3145728 kB\nMemAvailable:    3145728 kB\n"
+     "Buffers:               0 kB\nCached:                0 kB\nSwapTotal:             0 "
+     "kB\nSwapFree:              0 kB\n"
+     "Hugepagesize:       2048 kB\n"},
+    {"/proc/loadavg", "0.00 0.00 0.00 1/1 2\n"},
+    {"/proc/version", "Linux version 5.15.0 (terrarium) #1 SMP\n"},
+    {"/proc/sys/kernel/osrelease", "5.15.0\n"},
+    {"/proc/sys/net/core/somaxconn", "4096\n"},
+    {"/sys/devices/system/cpu/online", "0\n"},
+    {"/sys/devices/system/cpu/possible", "0\n"},
+    {"/sys/devices/system/cpu/present", "0\n"},
+};
+
+/* A process has 1 GiB of addresses and uses 64 MiB, whatever it does. */
+static void procfs_describe(struct thread *thread, const char *path, struct text *text)
 {
-    return strncmp(text, start, strlen(start)) == 0;
+    const struct process *process = thread->process;
+    const int id = thread_id(process->first);
+    char own[24];
+    struct text prefix;
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(fixed); i++) {
+        text_str(text, strcmp(path, fixed[i][0]) == 0 ? fixed[i][1] : "");
+    }
+    if (strcmp(path, "/proc/uptime") == 0) {
+        text_format(text, "%u.00 0.00\n", (unsigned)(thread->kernel->now_ns / NS_PER_SECOND));
+    }
+    text_init(&prefix, own, sizeof(own));
+    text_format(&prefix, "/proc/%d/", id);
+    path = path_begins(path, own) || path_begins(path, "/proc/self/") ? strchr(path + 6, '/') : "";
+    if (strcmp(path, "/statm") == 0) {
+        text_str(text, "262144 16384 0 0 0 16384 0\n");
+    } else if (strcmp(path, "/stat") == 0) {
+        const struct tracee_ids ids = tracee_get_ids(thread->tracee);
+
+        text_format(text,
+                    "%d (program) R %d %d %d 0 -1 0 0 0 0 0 %u 0 0 0 20 %d %u 0 0 1073741824 16384",
+                    id, process->parent == NULL ? 1 : thread_id(process->parent->first), ids.group,
+                    ids.session, (unsigned)(process->cpu_ns / (NS_PER_SECOND / 100)), process->nice,
+                    threads_count(thread->kernel, process));
+        text_str(text, " 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n");
+    }
+}
+
+/* The program gets a memfd with the text. */
+int64_t procfs_open(struct thread *thread, const char *path, int flags)
+{
+    const struct timespec times[2] = {{SIM_WALL_START_MS / 1000, 0}, {SIM_WALL_START_MS / 1000, 0}};
+    const struct tracee_call call = {SYS_memfd_create,
+                                     {arg(thread, thread->call.number == SYS_openat ? 1 : 0),
+                                      (flags & O_CLOEXEC) != 0 ? MFD_CLOEXEC : 0}};
+    char room[400];
+    struct text text;
+    int64_t result;
+    int copy;
+
+    text_init(&text, room, sizeof(room));
+    procfs_describe(thread, path, &text);
+    if (text.len == 0 || (flags & (O_ACCMODE | O_DIRECTORY)) != O_RDONLY) {
+        return -ENOENT;
+    }
+    result = tracee_substitute(thread->tracee, &call);
+    if (result < 0) {
+        return result;
+    }
+    copy = tracee_borrow(thread->tracee, (int)result);
+    if (copy < 0 || pwrite(copy, room, text.len, 0) < 0 || futimens(copy, times) != 0) {
+        result =
+            kernel_fail(thread->kernel, "cannot be traced: filling a file of /proc has failed");
+    }
+    if (copy >= 0) {
+        close(copy);
+    }
+    return result;
 }
 
 static const char *object_link(const struct object *object)
@@ -40,11 +125,11 @@ static const struct object *object_named(const struct thread *thread, int folder
     char *name;
 
     if (paths_resolve(thread, folder, path_at, path) != 0 ||
-        (!begins(path, "/proc/") && !begins(path, "/dev/fd/"))) {
+        (!path_begins(path, "/proc/") && !path_begins(path, "/dev/fd/"))) {
         return NULL;
     }
     name = strrchr(path, '/') + 1;
-    if (!begins(name - strlen("/fd/"), "/fd/") ||
+    if (!path_begins(name - strlen("/fd/"), "/fd/") ||
         text_parse_u64(span_text(name), &number) != ERR_OK || number >= DESCRIPTORS_MAX) {
         return NULL;
     }

@@ -3,6 +3,8 @@
  *     sockets.c, options.c    the system calls
  *     ports.c                 which socket may have a port, and which listener gets a connection
  *     connection.c            the states of a TCP connection
+ *     packets.c               the input of other sockets, and the descriptors that it carries
+ *     local.c                 Unix sockets
  *     network.c               addresses, and the connections that cross the simulated network */
 #ifndef SIM_PROGRAMS_KERNEL_SOCKET_H
 #define SIM_PROGRAMS_KERNEL_SOCKET_H
@@ -11,6 +13,7 @@
 #include "sim/programs/kernel/kernel.h"
 
 #include <netinet/in.h>
+#include <sys/un.h>
 
 struct kernel;
 struct object;
@@ -50,13 +53,24 @@ struct socket_options {
     char congestion[16];
 };
 
+#define SOCKET_BUFFER_BYTES 212992 /* the traditional default and maximum of both buffers */
+struct address {
+    uint32_t len; /* 0: none */
+    union {
+        struct sockaddr_un local;
+        struct sockaddr_in inet;
+    };
+};
+struct credentials {
+    uint32_t process, user, group;
+};
+
 struct socket {
     enum socket_state state;
     enum socket_phase phase;
     enum socket_wire wire;
     int domain, type;
     struct sockaddr_in local, remote;
-    char name[7];                   /* of a Unix socket, if bind has chosen one */
     bool has_port;                  /* getsockname still shows a port that has been given up */
     bool keeps_port, keeps_address; /* bind has named it, so it outlasts a connection */
     bool fin_sent, fin_received;
@@ -71,6 +85,14 @@ struct socket {
     uint64_t queued;            /* WORLD: at least the unacknowledged bytes */
     bool awaits_room;           /* WORLD: it has asked for an IN_DRAINED */
     bool throttled;             /* WORLD: too much input is unread */
+    /* Of OBJECT_PACKETS: */
+    struct list packets;                 /* its input */
+    uint32_t packet_count, packet_bytes; /* the second with their overhead */
+    struct address name, peer_name;      /* except for UDP */
+    bool bound;                          /* others can find it by that name */
+    uint64_t device, inode;              /* of the file with that name */
+    struct credentials own, other;       /* at listen or connect */
+    struct object *awaited;              /* whose full queue makes its call wait */
 };
 
 /* ---- sockets.c ---- */
@@ -78,8 +100,39 @@ struct socket {
 int64_t socket_find(const struct thread *thread, struct object **object);
 /* Wait until the object has these events, unless it or `flags` forbid that. */
 int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags);
-int64_t socket_send_unusable(struct thread *thread, const struct object *object);
-int64_t socket_receive_unusable(const struct object *object, int flags);
+/* It always fails. */
+int64_t socket_send_udp(struct thread *thread, const struct object *object,
+                        const struct transfer *transfer);
+/* Copy an address into the program's buffer, and its length to `len_at`. Returns 0 or -errno. */
+int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
+                           const struct address *address);
+/* Returns 0 or -errno. A longer address than any family has is cut. */
+int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t len,
+                           struct address *address);
+
+/* ---- packets.c ---- */
+/* Append to the socket's input. */
+struct packet *packet_put(struct kernel *kernel, struct object *object, struct span bytes,
+                          const struct address *from);
+/* The same for the next `len` bytes of a call, with its descriptors. Returns `len` or -errno. */
+int64_t packets_send(struct thread *thread, struct object *object, const struct transfer *transfer,
+                     size_t len, const struct address *from);
+int64_t packets_receive(struct thread *thread, struct object *object, struct transfer *transfer);
+uint32_t packets_ready(const struct object *object);
+/* As FIONREAD counts. */
+size_t packets_unread(const struct socket *socket);
+/* Discard its input. With `closes`, the descriptors in it are closed properly. */
+void packets_clear(struct kernel *kernel, struct socket *socket, bool closes);
+
+/* ---- local.c ---- */
+int64_t local_bind(struct thread *thread, struct object *object, const struct address *address);
+int64_t local_listen(struct thread *thread, struct object *object);
+int64_t local_connect(struct thread *thread, struct object *object, const struct address *address);
+int64_t local_send(struct thread *thread, struct object *object, const struct transfer *transfer);
+bool local_is_writable(const struct object *object);
+/* The socket has taken something from its input or its backlog. */
+void local_taken(struct kernel *kernel, const struct object *object);
+void local_close(struct kernel *kernel, struct object *object);
 
 /* ---- options.c, interfaces.c ---- */
 void options_init(struct socket_options *options);
@@ -140,6 +193,8 @@ void connection_close(struct kernel *kernel, struct object *object);
 uint32_t network_find(const struct kernel *kernel, struct in_addr address);
 struct in_addr network_address(const struct kernel *kernel, uint32_t process);
 bool network_is_loopback(struct in_addr address);
+/* Replace INADDR_ANY in the two addresses of a packet. */
+void network_route(const struct kernel *kernel, struct in_addr *from, struct in_addr *to);
 void network_hosts(const struct kernel *kernel, struct bytes *out);
 /* Call these while the socket does not listen: before it begins, and after it has stopped. */
 int64_t network_listen(struct kernel *kernel, const struct socket *socket);

@@ -1,11 +1,10 @@
-/* sockets.c - the calls that create and connect sockets. Only TCP over IPv4 carries data. */
+/* sockets.c - the calls that create and connect sockets. */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/un.h>
 
 #define BACKLOG_MAX     4096u /* the default of somaxconn */
 #define SEND_BYTES_IDLE 16384u
@@ -18,12 +17,13 @@ struct object *socket_make(struct kernel *kernel, enum object_kind kind, int dom
     struct socket *socket = kernel_get(kernel, sizeof(*socket));
 
     socket->domain = domain;
-    socket->type = type;
+    socket->type = type == SOCK_RAW ? SOCK_DGRAM : type;
     socket->local.sin_family = (sa_family_t)domain;
     socket->remote.sin_family = (sa_family_t)domain;
     socket->send_bytes = SEND_BYTES_IDLE;
     options_init(&socket->options);
     list_init(&socket->backlog);
+    list_init(&socket->packets);
     object->socket = socket;
     return object;
 }
@@ -42,22 +42,46 @@ int64_t socket_find(const struct thread *thread, struct object **object)
     return 0;
 }
 
-/* The address of bind or connect. It is zero beyond the length that the program gives. */
-static int64_t socket_get_address(const struct thread *thread, struct sockaddr_in *address)
+/* It is zero beyond the length that the program gives. */
+int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t len,
+                           struct address *address)
 {
-    const uint64_t at = arg(thread, 1);
-    const uint32_t len = (uint32_t)arg(thread, 2);
-
-    *address = (struct sockaddr_in){0};
-    if (len > sizeof(struct sockaddr_storage) || len < sizeof(address->sin_family)) {
+    memset(address, 0, sizeof(*address));
+    address->len = len;
+    if (len > sizeof(struct sockaddr_storage)) {
         return -EINVAL;
     }
-    if (!tracee_read(thread->tracee, at, address,
-                     len < sizeof(*address) ? len : sizeof(*address))) {
-        return -EFAULT;
+    len = len < sizeof(address->local) ? len : sizeof(address->local);
+    return tracee_read(thread->tracee, at, &address->local, len) ? 0 : -EFAULT;
+}
+
+/* The socket and the address of bind or connect. */
+static int64_t socket_find_both(const struct thread *thread, struct object **object,
+                                struct address *address)
+{
+    const uint32_t len = (uint32_t)arg(thread, 2);
+    const int64_t result = socket_find(thread, object);
+
+    if (result != 0) {
+        return result;
     }
-    memset(address->sin_zero, 0, sizeof(address->sin_zero));
-    return 0;
+    return len < sizeof(sa_family_t) ? -EINVAL
+                                     : socket_get_address(thread, arg(thread, 1), len, address);
+}
+
+static struct address socket_address(const struct socket *socket, bool of_peer)
+{
+    struct address address = of_peer ? socket->peer_name : socket->name;
+
+    if (socket->domain == AF_INET) {
+        address.len = sizeof(address.inet);
+        address.inet = of_peer ? socket->remote : socket->local;
+        memset(address.inet.sin_zero, 0, sizeof(address.inet.sin_zero));
+    } else if (address.len == 0) {
+        address.len = sizeof(sa_family_t);
+        address.local.sun_family = AF_UNIX;
+    }
+    return address;
 }
 
 static int64_t socket_check_address(const struct thread *thread, const struct sockaddr_in *address)
@@ -73,10 +97,10 @@ static int64_t socket_check_address(const struct thread *thread, const struct so
     return 0;
 }
 
-static int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
-                                  struct span address)
+int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
+                           const struct address *address)
 {
-    const int len = (int)address.len;
+    const int len = (int)address->len;
     int room;
 
     if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
@@ -85,7 +109,7 @@ static int64_t socket_put_address(const struct thread *thread, uint64_t at, uint
     if (room < 0) {
         return -EINVAL;
     }
-    if (!tracee_write(thread->tracee, at, address.at, (size_t)(room < len ? room : len))) {
+    if (!tracee_write(thread->tracee, at, &address->local, (size_t)(room < len ? room : len))) {
         return -EFAULT;
     }
     return thread_put(thread, len_at, &len, sizeof(len));
@@ -111,25 +135,16 @@ int64_t socket_wait(struct thread *thread, struct object *object, uint32_t event
 }
 
 /* A datagram to an address outside the world fails as it would without a route. */
-int64_t socket_send_unusable(struct thread *thread, const struct object *object)
+int64_t socket_send_udp(struct thread *thread, const struct object *object,
+                        const struct transfer *transfer)
 {
-    struct sockaddr_in to = object->socket->remote;
-    uint64_t at = thread->call.number == SYS_sendto ? arg(thread, 4) : 0;
-    uint32_t host;
+    const bool named = transfer->address.len > 0;
+    const struct sockaddr_in to = named ? transfer->address.inet : object->socket->remote;
+    const uint32_t host = network_find(thread->kernel, to.sin_addr);
 
-    if (thread->call.number == SYS_sendmsg) {
-        (void)tracee_read(thread->tracee, arg(thread, 1), &at, sizeof(at)); /* msg_name */
-    }
-    if (object->socket->domain != AF_INET) {
-        return at != 0 && object->socket->type == SOCK_DGRAM ? -ENOENT : -ENOTCONN;
-    }
-    if (at == 0 && to.sin_port == 0) {
+    if (!named && to.sin_port == 0) {
         return -EDESTADDRREQ;
     }
-    if (at != 0 && !tracee_read(thread->tracee, at, &to, sizeof(to))) {
-        return -EFAULT;
-    }
-    host = network_find(thread->kernel, to.sin_addr);
     if (host == SIM_NONE) {
         return -ENETUNREACH;
     }
@@ -140,17 +155,6 @@ int64_t socket_send_unusable(struct thread *thread, const struct object *object)
     return unsupported(thread, ENETUNREACH, "UDP", "configure it to use TCP");
 }
 
-/* Nothing ever arrives, and a program that sends to this socket is told so. */
-int64_t socket_receive_unusable(const struct object *object, int flags)
-{
-    const bool blocks = (object->flags & O_NONBLOCK) == 0 && (flags & MSG_DONTWAIT) == 0;
-
-    if (object->socket->type != SOCK_DGRAM) {
-        return -EINVAL;
-    }
-    return object->in_ended && blocks ? 0 : -EAGAIN;
-}
-
 static int64_t socket_lacks_domain(struct thread *thread, int domain)
 {
     char room[48];
@@ -159,7 +163,7 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
     if (domain == AF_INET6) {
         return unsupported_probe(thread, EAFNOSUPPORT, "IPv6", "many hosts have only IPv4");
     }
-    if (domain == AF_NETLINK) { /* glibc's getaddrinfo asks for the addresses of the host */
+    if (domain == AF_NETLINK) {
         return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket",
                                  "many sandboxes forbid these, too");
     }
@@ -173,6 +177,9 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
 
 static int64_t socket_check_protocol(struct thread *thread, int domain, int type, int protocol)
 {
+    if (domain == AF_UNIX && (type == 0 || type == SOCK_RDM || type > SOCK_SEQPACKET)) {
+        return -ESOCKTNOSUPPORT;
+    }
     if (domain == AF_UNIX) {
         return protocol == 0 || protocol == PF_UNIX ? 0 : -EPROTONOSUPPORT;
     }
@@ -219,27 +226,9 @@ HANDLER(socket)
     if (result != 0) {
         return result;
     }
-    object = socket_make(thread->kernel, tcp ? OBJECT_SOCKET : OBJECT_UNUSABLE, domain, type);
+    object = socket_make(thread->kernel, tcp ? OBJECT_SOCKET : OBJECT_PACKETS, domain, type);
     object->flags |= flags & O_NONBLOCK;
     return descriptor_open(thread, object, flags);
-}
-
-static int64_t socket_lacks_names(struct thread *thread)
-{
-    return unsupported(thread, EOPNOTSUPP, "a named Unix socket", "configure it to use TCP");
-}
-
-/* Clients of the system's journal let Linux choose a name, which nobody else needs. It is a zero
- * and five hexadecimal digits: see "Autobind feature" in unix(7). */
-static int64_t socket_choose_name(struct kernel *kernel, struct socket *socket)
-{
-    struct text name;
-
-    if (socket->name[1] == 0) {
-        text_init(&name, socket->name + 1, sizeof(socket->name) - 1);
-        text_format(&name, "%x", 0x10000u + kernel->socket_names++ % 0xf0000u);
-    }
-    return 0;
 }
 
 /* ---- listening ---- */
@@ -247,24 +236,20 @@ static int64_t socket_choose_name(struct kernel *kernel, struct socket *socket)
 /* Source: Linux net/ipv4/af_inet.c, __inet_bind. */
 HANDLER(bind)
 {
-    const uint32_t len = (uint32_t)arg(thread, 2);
     struct sockaddr_in address;
+    struct address given;
     struct object *object;
     struct socket *socket;
-    int64_t result = socket_find(thread, &object);
+    int64_t result = socket_find_both(thread, &object, &given);
 
     if (result != 0) {
         return result;
     }
     socket = object->socket;
     if (socket->domain != AF_INET) {
-        return len == sizeof(sa_family_t) ? socket_choose_name(thread->kernel, socket)
-                                          : socket_lacks_names(thread);
+        return local_bind(thread, object, &given);
     }
-    result = socket_get_address(thread, &address);
-    if (result != 0) {
-        return result;
-    }
+    address = given.inet;
     if (address.sin_family == AF_UNSPEC && address.sin_addr.s_addr == INADDR_ANY) {
         address.sin_family = AF_INET;
     }
@@ -301,16 +286,16 @@ HANDLER(listen)
         return result;
     }
     socket = object->socket;
-    if (socket->domain != AF_INET && object->kind == OBJECT_UNUSABLE) {
-        return socket_lacks_names(thread);
-    }
-    if (socket->type != SOCK_STREAM) {
+    if (socket->type == SOCK_DGRAM) {
         return -EOPNOTSUPP;
     }
-    if (object->kind != OBJECT_SOCKET || socket->phase != PHASE_UNCONNECTED) {
+    if (socket->phase != PHASE_UNCONNECTED) {
         return -EINVAL;
     }
     socket->backlog_max = backlog < BACKLOG_MAX ? backlog : BACKLOG_MAX;
+    if (socket->domain == AF_UNIX) {
+        return local_listen(thread, object);
+    }
     if (socket->state == SOCKET_LISTENS) {
         return 0;
     }
@@ -342,19 +327,22 @@ HANDLER(accept)
     if (result != 0) {
         return result;
     }
-    if (listener->socket->type != SOCK_STREAM) {
+    if (listener->socket->type == SOCK_DGRAM) {
         return -EOPNOTSUPP;
     }
     if (listener->socket->state != SOCKET_LISTENS) {
         return -EINVAL;
     }
     if (list_empty(&listener->socket->backlog)) {
-        return socket_wait(thread, listener, POLLIN, 0);
+        return listener->in_ended && (listener->flags & O_NONBLOCK) == 0
+                   ? -EINVAL
+                   : socket_wait(thread, listener, POLLIN, 0);
     }
     object = LIST_ITEM(listener->socket->backlog.next, struct object, member);
     if (address_at != 0) {
-        result = socket_put_address(thread, address_at, len_at,
-                                    span_make(&object->socket->remote, sizeof(struct sockaddr_in)));
+        const struct address address = socket_address(object->socket, true);
+
+        result = socket_put_address(thread, address_at, len_at, &address);
     }
     if (result != 0) {
         return result;
@@ -364,6 +352,7 @@ HANDLER(accept)
         object->flags |= flags & O_NONBLOCK;
         list_take(&object->member);
         listener->socket->backlog_count--;
+        local_taken(thread->kernel, listener);
         object_release(thread->kernel, object);
     }
     return result;
@@ -389,14 +378,7 @@ static int64_t connect_route(struct thread *thread, struct object *object, struc
     if (host != kernel->number && network_is_loopback(from)) {
         return -EINVAL;
     }
-    if (from.s_addr == INADDR_ANY) {
-        from = to.sin_addr.s_addr == INADDR_ANY || network_is_loopback(to.sin_addr)
-                   ? (struct in_addr){htonl(INADDR_LOOPBACK)}
-                   : network_address(kernel, kernel->number);
-    }
-    if (to.sin_addr.s_addr == INADDR_ANY) {
-        to.sin_addr = from;
-    }
+    network_route(kernel, &from, &to.sin_addr);
     socket->local.sin_addr = from;
     socket->remote = to;
     result = port_take_for_peer(kernel, object);
@@ -465,25 +447,23 @@ static int64_t connect_stream(struct thread *thread, struct object *object, stru
 HANDLER(connect)
 {
     struct sockaddr_in to;
+    struct address given;
     struct object *object;
-    int64_t result = socket_find(thread, &object);
+    const int64_t result = socket_find_both(thread, &object, &given);
 
     if (result != 0) {
         return result;
     }
     if (object->socket->domain != AF_INET) {
-        return -ENOENT; /* no socket has a name, and those of the host are out of reach */
+        return local_connect(thread, object, &given);
     }
-    result = socket_get_address(thread, &to);
-    if (result != 0) {
-        return result;
-    }
+    to = given.inet;
     if (to.sin_family == AF_UNSPEC) {
         object->socket->phase = PHASE_UNCONNECTED;
         connection_disconnect(thread->kernel, object);
         return 0;
     }
-    if (object->kind == OBJECT_UNUSABLE) { /* this is how programs learn their own address */
+    if (object->kind == OBJECT_PACKETS) {
         return connect_route(thread, object, to);
     }
     return connect_stream(thread, object, to);
@@ -494,7 +474,7 @@ static bool socket_is_connected(const struct object *object)
     if (object->kind == OBJECT_SOCKET) {
         return object->socket->state == SOCKET_OPEN;
     }
-    return object->kind == OBJECT_PIPE || object->socket->remote.sin_port != 0;
+    return object->socket->phase == PHASE_CONNECTED || object->socket->remote.sin_port != 0;
 }
 
 HANDLER(socket_name)
@@ -502,7 +482,7 @@ HANDLER(socket_name)
     const bool peer = thread->call.number == SYS_getpeername;
     const uint64_t address_at = arg(thread, 1);
     const uint64_t len_at = arg(thread, 2);
-    const struct socket *socket;
+    struct address address;
     struct object *object;
     int64_t result = socket_find(thread, &object);
 
@@ -512,18 +492,8 @@ HANDLER(socket_name)
     if (peer && !socket_is_connected(object)) {
         return -ENOTCONN;
     }
-    socket = object->socket;
-    if (socket->domain != AF_INET) {
-        struct sockaddr_un address = {.sun_family = AF_UNIX};
-        const size_t len = peer || socket->name[1] == 0 ? 0 : sizeof(socket->name) - 1;
-
-        memcpy(address.sun_path, socket->name, len);
-        return socket_put_address(thread, address_at, len_at,
-                                  span_make(&address, sizeof(sa_family_t) + len));
-    }
-    return socket_put_address(
-        thread, address_at, len_at,
-        span_make(peer ? &socket->remote : &socket->local, sizeof(socket->local)));
+    address = socket_address(object->socket, peer);
+    return socket_put_address(thread, address_at, len_at, &address);
 }
 
 /* Source: Linux net/ipv4/af_inet.c, inet_shutdown. */
@@ -543,11 +513,12 @@ HANDLER(shutdown)
         return -EINVAL;
     }
     socket = object->socket;
-    connected = socket_is_connected(object);
+    connected = socket_is_connected(object) || socket->domain == AF_UNIX;
     if (socket->state == SOCKET_LISTENS && how == SHUT_WR) {
         return 0;
     }
-    if (socket->state == SOCKET_LISTENS || socket->state == SOCKET_DIALS) {
+    if (socket->domain == AF_INET &&
+        (socket->state == SOCKET_LISTENS || socket->state == SOCKET_DIALS)) {
         socket->phase = PHASE_UNCONNECTED;
         connection_disconnect(kernel, object); /* this ends a waiting accept or connect */
         return 0;
@@ -561,7 +532,7 @@ HANDLER(shutdown)
     if (how != SHUT_RD) {
         connection_send_fin(kernel, object);
     }
-    if (object->peer != NULL) { /* a socket pair */
+    if (object->peer != NULL && socket->type != SOCK_DGRAM) { /* a Unix socket */
         object->peer->in_ended = object->peer->in_ended || how != SHUT_RD;
         object->peer->out_ended = object->peer->out_ended || how != SHUT_WR;
         object_touch(kernel, object->peer);

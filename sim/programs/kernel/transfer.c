@@ -7,8 +7,10 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
-#define PIECE_BYTES (1u << 20) /* of output or random bytes in one call */
+#define PIECE_BYTES    (1u << 20) /* of output or random bytes in one call */
+#define SENDFILE_BYTES (4u << 20)
 
 /* ---- the arguments ---- */
 
@@ -25,30 +27,38 @@ static int64_t transfer_parts(const struct thread *thread, struct transfer *tran
     return 0;
 }
 
-/* A stream has no addresses and no control messages. */
 static int64_t transfer_message(struct thread *thread, struct transfer *transfer)
 {
-    const uint64_t message_at = arg(thread, 1);
-    struct msghdr message;
+    struct msghdr *message = &transfer->message;
 
     transfer->flags = arg_int(thread, 2);
-    if (!tracee_read(thread->tracee, message_at, &message, sizeof(message))) {
+    if (!tracee_read(thread->tracee, arg(thread, 1), message, sizeof(*message))) {
         return -EFAULT;
     }
-    if (message.msg_iovlen > PARTS_MAX) {
+    if (message->msg_iovlen > PARTS_MAX) {
         return -EMSGSIZE;
     }
-    if (transfer->writes && message.msg_controllen > 0) {
-        return unsupported(thread, EINVAL, "a control message of sendmsg",
-                           "turn off the passing of descriptors between its processes");
+    return transfer_parts(thread, transfer, (uintptr_t)message->msg_iov, message->msg_iovlen);
+}
+
+/* Report the sender and the flags of what a socket has received. Returns `len` or -errno. */
+static int64_t transfer_report(struct thread *thread, struct transfer *transfer, int64_t len)
+{
+    struct msghdr *message = &transfer->message;
+    uint64_t len_at = arg(thread, 5);
+    int64_t result = 0;
+
+    if (thread->call.number == SYS_recvmsg) {
+        len_at = arg(thread, 1) + offsetof(struct msghdr, msg_namelen);
+        message->msg_controllen = transfer->control_len;
+        message->msg_flags = transfer->found_flags | (transfer->flags & MSG_CMSG_CLOEXEC);
+        result = thread_put(thread, arg(thread, 1), message, sizeof(*message));
     }
-    if (!transfer->writes) {
-        message.msg_namelen = 0;
-        message.msg_controllen = 0;
-        message.msg_flags = 0;
-        (void)thread_put(thread, message_at, &message, sizeof(message));
+    if (result == 0 && message->msg_name != NULL) {
+        result =
+            socket_put_address(thread, (uintptr_t)message->msg_name, len_at, &transfer->address);
     }
-    return transfer_parts(thread, transfer, (uintptr_t)message.msg_iov, message.msg_iovlen);
+    return result != 0 ? result : len;
 }
 
 static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
@@ -56,8 +66,6 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
     const uint64_t call = thread->call.number;
     const uint64_t at = arg(thread, 1);
     const uint64_t count = arg(thread, 2); /* of bytes, or of parts */
-    const uint64_t sender_at = call == SYS_recvfrom ? arg(thread, 4) : 0;
-    const uint64_t sender_len_at = arg(thread, 5);
     const bool positional =
         call == SYS_pread64 || call == SYS_preadv || call == SYS_pwrite64 || call == SYS_pwritev;
 
@@ -65,6 +73,7 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
                        call == SYS_pwritev || call == SYS_sendto || call == SYS_sendmsg;
     transfer->flags = call == SYS_sendto || call == SYS_recvfrom ? arg_int(thread, 3) : 0;
     transfer->count = 0;
+    memset(&transfer->own, 0, sizeof(*transfer) - offsetof(struct transfer, own));
     transfer->offset = positional ? (int64_t)arg(thread, 3) : -1;
     if (positional && transfer->offset < 0) {
         return -EINVAL;
@@ -77,8 +86,9 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
     }
     transfer->parts[0] = (struct iovec){(void *)(uintptr_t)at, count};
     transfer->count = 1;
-    if (sender_at != 0) {
-        return thread_put(thread, sender_len_at, &(socklen_t){0}, sizeof(socklen_t));
+    if (call == SYS_sendto || call == SYS_recvfrom) {
+        transfer->message.msg_name = (void *)(uintptr_t)arg(thread, 4);
+        transfer->message.msg_namelen = (socklen_t)arg(thread, 5);
     }
     return 0;
 }
@@ -101,8 +111,12 @@ static void transfer_skip(struct transfer *transfer, size_t skipped)
 
 const uint8_t *transfer_gather(struct thread *thread, const struct transfer *transfer, size_t len)
 {
-    uint8_t *bytes = kernel_scratch(thread->kernel, len);
+    uint8_t *bytes;
 
+    if (transfer->own) {
+        return transfer->parts[0].iov_base;
+    }
+    bytes = kernel_scratch(thread->kernel, len);
     return tracee_gather(thread->tracee, transfer->parts, transfer->count, bytes, len) ? bytes
                                                                                        : NULL;
 }
@@ -183,8 +197,19 @@ static int64_t counter_transfer(struct thread *thread, struct object *object,
     return sizeof(number);
 }
 
-static int64_t transfer_try(struct thread *thread, struct object *object,
-                            const struct transfer *transfer)
+static int64_t packets_transfer(struct thread *thread, struct object *object,
+                                struct transfer *transfer)
+{
+    if (!transfer->writes) {
+        return packets_receive(thread, object, transfer);
+    }
+    if (object->socket->domain == AF_UNIX) {
+        return local_send(thread, object, transfer);
+    }
+    return socket_send_udp(thread, object, transfer);
+}
+
+static int64_t transfer_try(struct thread *thread, struct object *object, struct transfer *transfer)
 {
     size_t piece = transfer->len < PIECE_BYTES ? transfer->len : PIECE_BYTES;
     const uint8_t *bytes;
@@ -193,9 +218,8 @@ static int64_t transfer_try(struct thread *thread, struct object *object,
     case OBJECT_SOCKET:
         return transfer->writes ? connection_send(thread, object, transfer)
                                 : stream_receive(thread, object, transfer);
-    case OBJECT_UNUSABLE:
-        return transfer->writes ? socket_send_unusable(thread, object)
-                                : socket_receive_unusable(object, transfer->flags);
+    case OBJECT_PACKETS:
+        return packets_transfer(thread, object, transfer);
     case OBJECT_PIPE:
         return transfer->writes ? pipe_send(thread, object, transfer)
                                 : stream_receive(thread, object, transfer);
@@ -229,6 +253,10 @@ static int64_t transfer_try(struct thread *thread, struct object *object,
 /* The number of bytes for which a blocking call continues. */
 static size_t transfer_target(const struct object *object, const struct transfer *transfer)
 {
+    if (object->kind == OBJECT_PACKETS &&
+        (object->socket->type != SOCK_STREAM || transfer->writes)) {
+        return object->socket->type == SOCK_STREAM ? SIZE_MAX : 1;
+    }
     if ((object->flags & O_NONBLOCK) != 0 || (transfer->flags & (MSG_DONTWAIT | MSG_PEEK)) != 0 ||
         object->kind == OBJECT_EVENT) {
         return 1;
@@ -243,28 +271,33 @@ static size_t transfer_target(const struct object *object, const struct transfer
 static int64_t transfer_stream(struct thread *thread, struct object *object,
                                struct transfer *transfer)
 {
-    const size_t target = transfer_target(object, transfer);
     int64_t result;
 
     while ((result = transfer_try(thread, object, transfer)) > 0) {
         thread->now.moved += (size_t)result;
         transfer_skip(transfer, (size_t)result);
-        if (thread->now.moved >= target || transfer->len == 0) {
+        if (thread->now.moved >= transfer_target(object, transfer) || transfer->len == 0) {
             return (int64_t)thread->now.moved;
         }
     }
     if (result == -EAGAIN) {
         result = socket_wait(thread, object, transfer->writes ? POLLOUT : POLLIN, transfer->flags);
     }
+    if (result != CALL_WAITS && object->socket != NULL && transfer->writes) {
+        object->socket->awaited = NULL;
+    }
     if (thread->now.moved > 0 && result != CALL_WAITS && result != CALL_GONE) {
         return (int64_t)thread->now.moved;
     }
-    return result == -EPIPE ? signals_broken_pipe(thread, transfer->flags) : result;
+    if (result == -EPIPE && (object->socket == NULL || object->socket->type == SOCK_STREAM)) {
+        return signals_broken_pipe(thread, transfer->flags);
+    }
+    return result;
 }
 
 /* The flags that are neither modelled nor checked here are harmless. MSG_MORE and MSG_EOR only
- * influence where packets end. MSG_DONTROUTE and MSG_CONFIRM concern routes, MSG_CMSG_CLOEXEC
- * control messages, and Linux ignores MSG_ZEROCOPY without its socket option. */
+ * influence where packets end. MSG_DONTROUTE and MSG_CONFIRM concern routes, and
+ * Linux ignores MSG_ZEROCOPY without its socket option. */
 static int64_t transfer_check_flags(struct thread *thread, const struct object *object,
                                     const struct transfer *transfer)
 {
@@ -272,6 +305,10 @@ static int64_t transfer_check_flags(struct thread *thread, const struct object *
 
     if ((flags & MSG_OOB) != 0) {
         return unsupported(thread, EOPNOTSUPP, "urgent data (MSG_OOB)", NO_ADVICE);
+    }
+    if (transfer->writes && transfer->message.msg_controllen > 0 &&
+        object->socket->domain != AF_UNIX) {
+        return unsupported(thread, EINVAL, "a control message for TCP or UDP", NO_ADVICE);
     }
     if (transfer->writes && (flags & MSG_FASTOPEN) != 0) {
         return unsupported(thread, EOPNOTSUPP, "MSG_FASTOPEN", "turn off TCP Fast Open");
@@ -316,6 +353,13 @@ HANDLER(transfer)
     if (transfer.offset >= 0) {
         return -ESPIPE;
     }
+    if (transfer.writes && transfer.message.msg_name != NULL && object->kind == OBJECT_PACKETS) {
+        result = socket_get_address(thread, (uintptr_t)transfer.message.msg_name,
+                                    transfer.message.msg_namelen, &transfer.address);
+    }
+    if (result != 0) {
+        return result;
+    }
     if (transfer.len == 0 && (call == SYS_readv || call == SYS_writev)) {
         return 0;
     }
@@ -327,5 +371,70 @@ HANDLER(transfer)
     if (result != 0) {
         return result;
     }
-    return transfer_stream(thread, object, &transfer);
+    result = transfer_stream(thread, object, &transfer);
+    return result < 0 || transfer.writes ? result : transfer_report(thread, &transfer, result);
+}
+
+/* ---- sendfile ---- */
+
+/* Read the part of the file that the call may send, and write it like a buffer of the program. */
+static int64_t sendfile_from(struct thread *thread, struct object *out, int in, int64_t offset)
+{
+    const size_t count = arg(thread, 3) < SENDFILE_BYTES ? arg(thread, 3) : SENDFILE_BYTES;
+    uint8_t *bytes = kernel_scratch(thread->kernel, count);
+    const ssize_t len = pread(in, bytes, count, offset);
+    struct transfer transfer = {
+        .parts = {{bytes, (size_t)len}}, .count = 1, .offset = -1, .writes = true, .own = true};
+
+    if (len < 0) {
+        return errno == EISDIR ? -EINVAL : -errno;
+    }
+    if ((out->flags & O_ACCMODE) == O_RDONLY) {
+        return -EBADF;
+    }
+    if ((out->flags & O_APPEND) != 0) {
+        return -EINVAL;
+    }
+    if (out->kind == OBJECT_PACKETS && out->socket->domain == AF_INET) {
+        return unsupported(thread, EINVAL, "sendfile with UDP", NO_ADVICE);
+    }
+    transfer_skip(&transfer, thread->now.moved);
+    if (transfer.len == 0) {
+        return (int64_t)thread->now.moved;
+    }
+    return out->kind == OBJECT_FILE ? files_transfer(thread, out, &transfer)
+                                    : transfer_stream(thread, out, &transfer);
+}
+
+HANDLER(sendfile)
+{
+    struct object *out = descriptor_find(thread, arg_int(thread, 0));
+    const struct object *in = descriptor_find(thread, arg_int(thread, 1));
+    const uint64_t offset_at = arg(thread, 2);
+    int64_t result = files_check_read(thread, arg_int(thread, 1));
+    int64_t offset = 0;
+    int copy;
+
+    if (in != NULL && in->kind != OBJECT_FILE) {
+        return unsupported(thread, EINVAL, "sendfile from something other than a file", NO_ADVICE);
+    }
+    if (result != 0 || out == NULL) {
+        return result != 0 ? result : CALL_PASSES;
+    }
+    if (offset_at != 0 && !tracee_read(thread->tracee, offset_at, &offset, sizeof(offset))) {
+        return -EFAULT;
+    }
+    copy = tracee_borrow(thread->tracee, arg_int(thread, 1));
+    if (copy < 0) {
+        return -EBADF;
+    }
+    offset = offset_at != 0 ? offset : lseek(copy, 0, SEEK_CUR);
+    result = sendfile_from(thread, out, copy, offset);
+    if (result > 0 || thread->now.disk_tag != 0) { /* O_SYNC waits, but the bytes are written */
+        offset += result > 0 ? result : thread->now.result;
+        (void)(offset_at != 0 ? thread_put(thread, offset_at, &offset, sizeof(offset))
+                              : lseek(copy, offset, SEEK_SET));
+    }
+    close(copy);
+    return result;
 }

@@ -6,6 +6,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/world/cached.h"
 #include "sim/world/impact.h"
 
 #include <sys/syscall.h>
@@ -114,6 +115,13 @@ static void volume_load(struct kernel *kernel, struct bytes *files, const struct
     node_set_name(node, view->dir, view->name, false);
     node->status = sim_file_get_status(kernel->run->sim, kernel->number, view->dir, view->name);
     node->stored = view->size;
+    node->original = map_find(&kernel->volume->by_inode, node->status.number);
+    if (node->original == NULL) { /* until volume_attach, that map has the numbers of the disk */
+        node_set_inode(kernel->volume, node, node->status.number);
+    } else {
+        file.original =
+            (const char *)fx_copy(kernel->fx, volume_path(kernel, node->original, path)).at;
+    }
     file.length = node->status.length;
     file.mode = node->status.mode;
     file.user = node->status.user;
@@ -162,6 +170,8 @@ bool volume_attach(struct kernel *kernel)
         return false;
     }
     volume->device = status.st_dev;
+    map_drop(&volume->by_inode);
+    map_init(&volume->by_inode, &kernel->heap.mem, 0);
     for (struct list *at = volume->nodes.next; at != &volume->nodes; at = at->next) {
         struct node *node = LIST_ITEM(at, struct node, link);
 
@@ -169,7 +179,9 @@ bool volume_attach(struct kernel *kernel)
         if (!place_stat(kernel, path, &status)) {
             return false;
         }
-        node_set_inode(volume, node, status.st_ino);
+        if (node->original == NULL) {
+            node_set_inode(volume, node, status.st_ino);
+        }
     }
     return true;
 }
@@ -259,7 +271,7 @@ static void volume_emit(struct kernel *kernel, const struct node *node, struct e
     }
 }
 
-static void volume_emit_status(struct kernel *kernel, const struct node *node, enum sim_set what)
+static void volume_emit_status(struct kernel *kernel, const struct node *node, uint32_t what)
 {
     volume_emit(kernel, node,
                 (struct effect){.kind = FX_TRUNCATE,
@@ -273,7 +285,8 @@ static void volume_emit_status(struct kernel *kernel, const struct node *node, e
 /* The simulator's own user stays anonymous, so that a fingerprint does not depend on it. */
 static void node_take_status(struct node *node, const struct stat *status)
 {
-    node->status.mode = status->st_mode & 07777;
+    node->status.mode = status->st_mode &
+                        (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode) ? 07777 : UINT32_MAX);
     node->status.user = status->st_uid == geteuid() ? SIM_OWN_ID : status->st_uid;
     node->status.group = status->st_gid == getegid() ? SIM_OWN_ID : status->st_gid;
 }
@@ -296,6 +309,21 @@ void volume_set_status(struct kernel *kernel, struct node *node)
     }
 }
 
+/* The target of a symbolic link follows its status, because it is as durable as its name. */
+static void volume_emit_new(struct kernel *kernel, struct node *node, const struct place *place)
+{
+    char bytes[sizeof(node->status) + PATH_BYTES];
+    const ssize_t len =
+        readlinkat(kernel->volume->root, place->path + 1, bytes + sizeof(node->status), PATH_BYTES);
+
+    node->stored = len < 0 ? 0 : (uint64_t)len;
+    memcpy(bytes, &node->status, sizeof(node->status));
+    volume_emit(kernel, node,
+                (struct effect){.kind = FX_TRUNCATE,
+                                .c = SIM_SET_NEW,
+                                .bytes = span_make(bytes, sizeof(node->status) + node->stored)});
+}
+
 struct node *volume_create(struct kernel *kernel, const struct place *place)
 {
     struct stat status;
@@ -315,19 +343,60 @@ struct node *volume_create(struct kernel *kernel, const struct place *place)
         node_set_name(node, place->dir, span_text(place->name), S_ISDIR(status.st_mode));
         node_take_status(node, &status);
         node->status.number = ++kernel->volume->last_number;
-        volume_emit_status(kernel, node, SIM_SET_NEW);
+        volume_emit_new(kernel, node, place);
     }
     return node;
+}
+
+void volume_link(struct kernel *kernel, struct node *node, const struct place *place)
+{
+    volume_touch(kernel, place->folder);
+    if (place->on_disk) {
+        struct node *further = node_make(kernel);
+
+        node->status.changed_ns = volume_now_ns(kernel);
+        node_set_name(further, place->dir, span_text(place->name), false);
+        further->original = node;
+        further->status = node->status;
+        volume_emit_status(kernel, further, SIM_SET_LINK);
+    }
+}
+
+/* Exchange the node's name with one of its others: that of the place, or any if it has none.
+ * Returns the node that holds the old name; NULL if there is no such name. */
+static struct node *node_swap_name(struct kernel *kernel, struct node *node,
+                                   const struct place *place)
+{
+    const struct list *nodes = &kernel->volume->nodes;
+
+    for (struct list *at = nodes->next; place->has_other_names && at != nodes; at = at->next) {
+        struct node *further = LIST_ITEM(at, struct node, link);
+        char name[NAME_BYTES];
+
+        if (further->original == node &&
+            (node->name[0] == 0 || strcmp(further->name, place->name) == 0)) {
+            memcpy(name, further->name, NAME_BYTES);
+            memcpy(further->name, node->name, NAME_BYTES);
+            memcpy(node->name, name, NAME_BYTES);
+            return further;
+        }
+    }
+    return NULL;
 }
 
 /* A removed file exists while it is open. */
 static void volume_forget(struct kernel *kernel, const struct place *place)
 {
     struct node *node = place->node;
+    struct node *further;
 
     volume_touch(kernel, place->folder);
     node->status.changed_ns = volume_now_ns(kernel);
     node->name[0] = 0;
+    further = node_swap_name(kernel, node, place);
+    if (further != NULL) {
+        node_free(kernel, further);
+    }
     node->removed = !place->has_other_names;
     node->users++;
     volume_release(kernel, node);
@@ -335,6 +404,7 @@ static void volume_forget(struct kernel *kernel, const struct place *place)
 
 void volume_remove(struct kernel *kernel, const struct place *place)
 {
+    (void)node_swap_name(kernel, place->node, place);
     volume_emit(kernel, place->node, (struct effect){.kind = FX_REMOVE});
     volume_forget(kernel, place);
 }
@@ -381,11 +451,14 @@ static void volume_rename_content(struct kernel *kernel, const struct node *old,
 void volume_rename(struct kernel *kernel, const struct place *from, const struct place *to)
 {
     struct node *node = from->node;
-    const struct node old = *node;
+    struct node old;
 
     if (to->node == node) {
         return;
     }
+    (void)node_swap_name(kernel, node, from);
+    (void)node_swap_name(kernel, to->node, to);
+    old = *node;
     volume_touch(kernel, from->folder);
     volume_touch(kernel, to->folder);
     node->status.changed_ns = volume_now_ns(kernel);
@@ -461,7 +534,7 @@ void volume_sync(struct thread *thread, struct node *node, bool data_only)
     struct kernel *kernel = thread->kernel;
     struct sync *sync;
 
-    if (node->name[0] == 0) {
+    if (node->name[0] == 0 || node->original != NULL) {
         return;
     }
     if (thread->call.number != SYS_msync) {

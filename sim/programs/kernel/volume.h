@@ -21,6 +21,7 @@ struct node {
     bool on_disk, removed;
     enum file_dir dir;
     char name[NAME_BYTES]; /* on the disk, with a slash after a folder; empty if it has none */
+    struct node *original; /* if this is only a further name of that file; else NULL */
     struct sim_file_status status;
     uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
     uint32_t users;
@@ -96,6 +97,8 @@ bool volume_fits(const struct kernel *kernel, const struct node *node, const str
 
 /* Linux has made these changes. */
 struct node *volume_create(struct kernel *kernel, const struct place *place);
+/* `node` may be NULL outside the simulated disk. */
+void volume_link(struct kernel *kernel, struct node *node, const struct place *place);
 void volume_remove(struct kernel *kernel, const struct place *place);
 void volume_rename(struct kernel *kernel, const struct place *from, const struct place *to);
 /* `same` leading bytes were in the file already. */

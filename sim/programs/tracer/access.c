@@ -3,10 +3,12 @@
 #include "sim/programs/tracer/tracer_in.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -99,6 +101,29 @@ int tracee_borrow(const struct tracee *tracee, int descriptor)
     return copy;
 }
 
+bool tracee_offer(const struct tracee *tracee, int socket, const int *descriptors, size_t count)
+{
+    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(TRACEE_OFFER_MAX * sizeof(int))] = {0};
+    const struct cmsghdr header = {CMSG_LEN(count * sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
+    const struct msghdr message = {.msg_control = control, .msg_controllen = header.cmsg_len};
+    const int copy = tracee_borrow(tracee, socket);
+    struct sockaddr name = {.sa_family = AF_UNIX}; /* Linux chooses a short one */
+    socklen_t len = sizeof(name);
+    bool sent;
+
+    if (copy < 0) {
+        return false;
+    }
+    memcpy(control, &header, sizeof(header));
+    memcpy(control + CMSG_LEN(0), descriptors, count * sizeof(int));
+    sent = connect(copy, &(struct sockaddr){.sa_family = AF_UNSPEC}, sizeof(name)) == 0 &&
+           (bind(copy, &name, sizeof(name.sa_family)) == 0 || errno == EINVAL) &&
+           getsockname(copy, &name, &len) == 0 && connect(copy, &name, len) == 0 &&
+           sendmsg(copy, &message, MSG_DONTWAIT) == 0;
+    close(copy);
+    return sent;
+}
+
 /* ---- its status ---- */
 
 /* The number after the last tab in the line of a status file that begins with `key`. */
@@ -134,7 +159,9 @@ struct tracee_ids tracee_get_ids(const struct tracee *tracee)
     status_read(tracee->tid, status);
     return (struct tracee_ids){.thread = (pid_t)status_field(status, "\nNSpid:", 10),
                                .group = (pid_t)status_field(status, "\nNSpgid:", 10),
-                               .session = (pid_t)status_field(status, "\nNSsid:", 10)};
+                               .session = (pid_t)status_field(status, "\nNSsid:", 10),
+                               .user = (uint32_t)status_field(status, "\nUid:", 10),
+                               .user_group = (uint32_t)status_field(status, "\nGid:", 10)};
 }
 
 static bool is_new(ino_t *seen, uint32_t *count, ino_t inode)

@@ -95,6 +95,22 @@ static bool make_folders(const char *path)
     return true;
 }
 
+/* A fault may have emptied the target of a link. */
+static bool make_special(const struct tracer_file *file)
+{
+    char target[PATH_MAX];
+    struct text text;
+
+    (void)unlink(file->path);
+    if (file->original != NULL) {
+        return link(file->original, file->path) == 0;
+    }
+    text_init(&text, target, sizeof(target));
+    text_span(&text, file->bytes);
+    return S_ISLNK(file->mode) ? symlink(target[0] == 0 ? "?" : target, file->path) == 0
+                               : mknod(file->path, S_IFSOCK, 0) == 0;
+}
+
 static bool make_file(const struct tracer_file *file)
 {
     struct span rest = file->bytes;
@@ -103,6 +119,9 @@ static bool make_file(const struct tracer_file *file)
 
     if (!good || file->path[strlen(file->path) - 1] == '/') {
         return good;
+    }
+    if (file->original != NULL || (file->mode & S_IFMT) != 0) {
+        return make_special(file);
     }
     descriptor = open(file->path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
     good = descriptor >= 0 && ftruncate(descriptor, (off_t)file->length) == 0;
@@ -119,7 +138,8 @@ static bool make_file(const struct tracer_file *file)
 static bool set_status(const struct tracer_file *file)
 {
     return !file->has_status ||
-           (chown(file->path, file->user, file->group) == 0 && chmod(file->path, file->mode) == 0);
+           (lchown(file->path, file->user, file->group) == 0 &&
+            (S_ISLNK(file->mode) || chmod(file->path, file->mode & 07777) == 0));
 }
 
 /* ---- mounts ---- */

@@ -20,13 +20,15 @@
 struct tracer; /* a program with all its processes */
 struct tracee; /* one thread */
 
-/* A file in the private /tmp. Missing folders are created; a path that ends with / is a folder. */
+/* A file in the private /tmp. Missing folders are created; a path that ends with / is a folder.
+ * With S_IFLNK in its mode, the bytes are the target of a symbolic link. S_IFSOCK is also known. */
 struct tracer_file {
     const char *path;
     struct span bytes;
     uint64_t length; /* zeros follow the bytes up to this length */
     bool has_status;
     uint32_t mode, user, group; /* as for chmod and chown, where -1 changes nothing */
+    const char *original;       /* NULL, or the earlier file of which this is a hard link */
 };
 struct tracer_launch {
     const char *path;
@@ -100,6 +102,7 @@ int tracee_reap(struct tracee *tracee);
 /* The numbers that the program sees. */
 struct tracee_ids {
     pid_t thread, group, session;
+    uint32_t user, user_group;
 };
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
 /* The number of its process for the simulator. */
@@ -133,6 +136,10 @@ bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_
 bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *status);
 /* A descriptor of this process for the same open file; -1 on failure. */
 int tracee_borrow(const struct tracee *tracee, int descriptor);
+#define TRACEE_OFFER_MAX 253u /* SCM_MAX_FD */
+/* Put an empty message with these descriptors of this process into a Unix datagram socket of the
+ * thread, which then is connected to itself. False on failure. */
+bool tracee_offer(const struct tracee *tracee, int socket, const int *descriptors, size_t count);
 
 /* ---- the program's view of the files ---- */
 /* A descriptor of this process for the program's "/"; -1 on failure. */

@@ -46,6 +46,13 @@ struct sim_inode *sim_inode_of(struct sim *sim, struct sim_store *disk, struct s
     return file->inode;
 }
 
+struct sim_file *sim_file_original(struct sim_file *file)
+{
+    return file != NULL && file->inode != NULL && file->inode->original != NULL
+               ? file->inode->original
+               : file;
+}
+
 static void stale_free(struct sim *sim, struct sim_inode *inode)
 {
     sim_put(sim, inode->stale, inode->stale_end);
@@ -56,6 +63,10 @@ static void stale_free(struct sim *sim, struct sim_inode *inode)
 
 void sim_inode_free(struct sim *sim, struct sim_inode *inode)
 {
+    if (inode->original != NULL) {
+        inode->original->refs--;
+        sim_file_free(sim, inode->original);
+    }
     stale_free(sim, inode);
     sim_put(sim, inode, sizeof(*inode));
 }
@@ -68,9 +79,9 @@ static struct sim_file *cache_find(struct sim_store *disk, enum file_dir dir, st
 static struct sim_file *cache_find_number(const struct sim_store *disk, uint64_t number)
 {
     for (uint32_t i = 0; i < disk->count; i++) {
-        struct sim_file *file = disk->files[i];
+        struct sim_file *file = sim_file_original(disk->files[i]);
 
-        if (file->inode != NULL && file->inode->status.number == number) {
+        if (file != NULL && file->inode != NULL && file->inode->status.number == number) {
             return file;
         }
     }
@@ -139,7 +150,7 @@ struct sim_file_status sim_file_get_status(struct sim *sim, uint32_t process, en
     struct sim_file *file;
 
     (void)sim_cache_of(sim, disk);
-    file = cache_find(disk, dir, name);
+    file = sim_file_original(cache_find(disk, dir, name));
     ENSURE(file != NULL);
     status = sim_inode_of(sim, disk, file)->status;
     status.length = file->length > file->size ? file->length : file->size;
@@ -152,7 +163,8 @@ void sim_file_put_status(struct sim *sim, uint32_t process, const struct file_vi
 {
     struct sim_store *disk = &sim->processes[process]->disk;
     struct sim_cache *cache = sim_cache_of(sim, disk);
-    struct sim_file *file = cache_find(disk, view->dir, view->name);
+    struct sim_file *file = sim_file_original(cache_find(disk, view->dir, view->name));
+    const struct sim_file *namesake = cache_find_number(disk, status->number);
 
     ENSURE(file != NULL);
     sim_inode_of(sim, disk, file)->status = *status;
@@ -160,6 +172,9 @@ void sim_file_put_status(struct sim *sim, uint32_t process, const struct file_vi
     file->durable_length = status->length;
     if (cache->last_number < status->number) { /* the file comes from another disk */
         cache->last_number = status->number;
+    }
+    if (namesake != NULL && namesake != file) { /* the copies of hard links are separate files */
+        file->inode->status.number = ++cache->last_number;
     }
 }
 
@@ -343,7 +358,22 @@ static struct sim_file *cache_create(struct sim *sim, struct sim_store *disk,
                                      const struct effect *effect, int64_t now_ns)
 {
     struct sim_file *file = sim_file_make(sim, (enum file_dir)effect->dir, effect->name);
+    struct sim_file_status status = {.number = UINT64_MAX};
+    struct sim_file *other = NULL;
 
+    if (effect->kind == FX_TRUNCATE) {
+        memcpy(&status, effect->bytes.at, sizeof(status));
+    }
+    if (status.number <= disk->cache->last_number) {
+        other = cache_find_number(disk, status.number);
+    }
+    if (other != NULL && effect->c == SIM_SET_LINK) {
+        file->inode = sim_get_zero(sim, sizeof(*file->inode));
+        file->inode->original = other;
+        other->refs++;
+    } else if (other != NULL) { /* a scenario has put it there behind the program's back */
+        other->inode->status.number |= 1ull << 40;
+    }
     sim_entries_create(sim, disk, file, now_ns);
     return file;
 }
@@ -353,7 +383,7 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
 {
     struct sim_file_status status;
 
-    ENSURE(effect->bytes.len == sizeof(status));
+    ENSURE(effect->bytes.len >= sizeof(status));
     memcpy(&status, effect->bytes.at, sizeof(status));
     if (status.number > disk->cache->last_number) {
         disk->cache->last_number = status.number;
@@ -364,6 +394,10 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
     }
     if (effect->c == SIM_SET_LENGTH || file->size > 0) {
         cache_truncate(sim, file, effect->size);
+    }
+    if (effect->bytes.len > sizeof(status)) { /* the target of a symbolic link */
+        sim_file_resize(sim, file, effect->bytes.len - sizeof(status));
+        memcpy(file->at, effect->bytes.at + sizeof(status), file->size);
     }
     file->inode->status = status;
     file->inode->written_ns = status.modified_ns;
@@ -405,9 +439,9 @@ void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effec
     if (effect->kind == FX_SYNC && cache_is_folder(effect->name)) {
         sim_store_sync_folder(sim, p, effect, file);
     } else if (effect->kind == FX_SYNC) {
-        sim_store_sync(sim, p, effect, file);
+        sim_store_sync(sim, p, effect, sim_file_original(file));
     } else if (effect->kind == FX_APPEND || effect->kind == FX_TRUNCATE) {
-        file = file != NULL ? file : cache_create(sim, disk, effect, now_ns);
+        file = file != NULL ? sim_file_original(file) : cache_create(sim, disk, effect, now_ns);
         (void)sim_inode_of(sim, disk, file);
         if (effect->kind == FX_APPEND) {
             cache_write(sim, file, effect);
@@ -455,7 +489,7 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         sim_entries_lose(sim, p);
     }
     for (uint32_t i = 0; i < disk->count; i++) {
-        struct sim_file *file = disk->files[i];
+        struct sim_file *file = sim_file_original(disk->files[i]);
 
         sim_inode_of(sim, disk, file)->submitted = 0;
         cache_write_back(sim, disk, file);

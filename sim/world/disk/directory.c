@@ -221,7 +221,8 @@ bool sim_file_at(const struct sim *sim, uint32_t process, uint32_t index, struct
     }
     *view = sim_file_view(disk->files[index]);
     view->whole = true;
-    view->bytes = span_make(disk->files[index]->at, disk->files[index]->size);
+    view->size = sim_file_original(disk->files[index])->size;
+    view->bytes = span_make(sim_file_original(disk->files[index])->at, view->size);
     return true;
 }
 
@@ -320,7 +321,7 @@ enum err sim_file_rot(struct sim *sim, uint32_t process, enum file_dir dir, stru
     struct sim_file *file;
 
     ENSURE(process < sim->process_count);
-    file = sim_file_find(&sim->processes[process]->disk, dir, name);
+    file = sim_file_original(sim_file_find(&sim->processes[process]->disk, dir, name));
     if (file == NULL) {
         return ERR_MISSING;
     }
@@ -338,7 +339,7 @@ enum err sim_file_misdirect(struct sim *sim, uint32_t process, const struct file
     uint64_t len;
 
     ENSURE(process < sim->process_count);
-    file = sim_file_find(&sim->processes[process]->disk, view->dir, view->name);
+    file = sim_file_original(sim_file_find(&sim->processes[process]->disk, view->dir, view->name));
     if (file == NULL) {
         return ERR_MISSING;
     }
@@ -362,7 +363,7 @@ enum err sim_file_blank(struct sim *sim, uint32_t process, const struct file_vie
     struct sim_file *file;
 
     ENSURE(process < sim->process_count);
-    file = sim_file_find(&sim->processes[process]->disk, view->dir, view->name);
+    file = sim_file_original(sim_file_find(&sim->processes[process]->disk, view->dir, view->name));
     if (file == NULL) {
         return ERR_MISSING;
     }
@@ -379,7 +380,7 @@ enum err sim_file_shorten(struct sim *sim, uint32_t process, const struct file_v
     struct sim_file *file;
 
     ENSURE(process < sim->process_count && !sim->processes[process]->up);
-    file = sim_file_find(&sim->processes[process]->disk, view->dir, view->name);
+    file = sim_file_original(sim_file_find(&sim->processes[process]->disk, view->dir, view->name));
     if (file == NULL) {
         return ERR_MISSING;
     }

@@ -114,7 +114,7 @@ static void change_record(struct sim *sim, struct sim_store *disk, struct change
                           int64_t now_ns)
 {
     struct sim_cache *cache = disk->cache;
-    struct sim_inode *inode = sim_inode_of(sim, disk, change->file);
+    struct sim_inode *inode = sim_inode_of(sim, disk, sim_file_original(change->file));
 
     change->serial = cache->serial++;
     change->at_us = sim->now_us;
@@ -198,7 +198,7 @@ void sim_entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *
     change.replaced = sim_file_find(disk, file->dir, name);
     ENSURE(change.replaced != file);
     if (change.replaced != NULL) {
-        (void)sim_inode_of(sim, disk, change.replaced);
+        sim_inode_of(sim, disk, sim_file_original(change.replaced))->status.changed_ns = now_ns;
     }
     change_record(sim, disk, &change, now_ns);
     entries_rename(sim, disk, file, name);
@@ -216,15 +216,15 @@ void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_
 /* ---- what a change needs ---- */
 
 /* An inode whose *_pass is the current one needs its earlier changes of that kind. */
-static void need_entry(const struct sim_cache *cache, const struct sim_file *file)
+static void need_entry(const struct sim_cache *cache, struct sim_file *file)
 {
     if (file != NULL) {
-        file->inode->entry_pass = cache->pass;
+        sim_file_original(file)->inode->entry_pass = cache->pass;
     }
 }
 
 /* Btrfs saves the name of a folder for the sake of its content only if the folder is new. */
-static void need_new_folder(const struct sim_cache *cache, const struct sim_file *folder)
+static void need_new_folder(const struct sim_cache *cache, struct sim_file *folder)
 {
     if (folder != NULL && !folder->entry_durable) {
         need_entry(cache, folder);
@@ -233,7 +233,7 @@ static void need_new_folder(const struct sim_cache *cache, const struct sim_file
 
 static bool change_is_needed(const struct sim_cache *cache, const struct change *change)
 {
-    const struct sim_inode *inode = change->file->inode;
+    const struct sim_inode *inode = sim_file_original(change->file)->inode;
 
     if (is_of_status(change)) {
         return inode->status_pass == cache->pass;
@@ -261,7 +261,7 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
     const struct sim_file *removed = change->to.folder == NULL ? change->file : change->replaced;
 
     if (is_of_status(change) || !cache->posix) {
-        change->file->inode->status_pass = cache->pass;
+        sim_file_original(change->file)->inode->status_pass = cache->pass;
     }
     if (is_of_status(change)) {
         return;
@@ -341,7 +341,7 @@ static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job
     if (change->from.folder == job->file || change->to.folder == job->file) {
         return true;
     }
-    if (change->file != job->file) {
+    if (sim_file_original(change->file) != job->file) {
         return false;
     }
     if (cache->posix) {
@@ -350,7 +350,7 @@ static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job
     return is_creation(change) || !job->data_only;
 }
 
-static void need_folders(struct sim *sim, struct sim_store *disk, const struct sim_file *file)
+static void need_folders(struct sim *sim, struct sim_store *disk, struct sim_file *file)
 {
     while (file->linked) { /* a root is not */
         file = entry_at(sim, disk, file->dir, file_path(file)).folder;

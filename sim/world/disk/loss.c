@@ -362,13 +362,13 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         struct sim_file *file = disk->files[i];
 
         if (kind == SIM_KILL) {
-            loss_kill_file(sim, p, file);
+            loss_kill_file(sim, p, sim_file_original(file));
         } else if (!file->entry_durable && !loss_keeps_entry(sim, p, file)) {
             sim_file_unlink(disk, file);
             sim_file_free(sim, file);
             continue;
         } else {
-            loss_power_file(sim, p, file);
+            loss_power_file(sim, p, sim_file_original(file));
             file->entry_durable = true;
         }
         i++;

@@ -1,0 +1,286 @@
+/* packet_calls.c - prints the results of calls for Unix sockets, passed descriptors,
+ * sendfile and the files about the machine. usage: FOLDER */
+#define _GNU_SOURCE
+#include "show.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/sendfile.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+
+#define NAME(path) \
+    (void *)&(struct sockaddr_un){AF_UNIX, path}, sizeof(sa_family_t) + sizeof(path) - 1
+
+static char buffer[300000];
+
+static int events(int fd)
+{
+    struct pollfd entry = {fd, POLLIN | POLLOUT | POLLRDHUP};
+
+    poll(&entry, 1, 0);
+    return entry.revents;
+}
+
+static int unread(int fd)
+{
+    int count;
+
+    return ioctl(fd, FIONREAD, &count) < 0 ? -1 : count;
+}
+
+static int local(int type)
+{
+    return socket(AF_UNIX, type | SOCK_NONBLOCK, 0);
+}
+
+static void show_name(const char *what, int (*get)(int, __SOCKADDR_ARG, socklen_t *), int fd)
+{
+    struct sockaddr_un name = {0};
+    socklen_t len = sizeof(name);
+
+    if (show(what, get(fd, &name, &len)) == 0) {
+        printf("%u \"%s\"\n", len, name.sun_path + (name.sun_path[0] == 0));
+    }
+}
+
+/* Receives at most `len` bytes, with room for `most` descriptors. Returns the last of those. */
+static int receive(int fd, size_t len, size_t most, int flags)
+{
+    _Alignas(8) char control[CMSG_SPACE(8 * sizeof(int))];
+    struct sockaddr_un name = {0};
+    struct msghdr message = {&name, sizeof(name), &(struct iovec){buffer, len},
+                             1,     control,      most == 0 ? 0 : CMSG_LEN(most * sizeof(int))};
+    const long got = SHOW(recvmsg(fd, &message, flags));
+    const struct cmsghdr *header = got < 0 ? NULL : CMSG_FIRSTHDR(&message);
+
+    printf("\"%.*s\" name %u, control %zu, flags %x\n",
+           (int)(got < 0           ? 0
+                 : got < (long)len ? got
+                                   : (long)len),
+           buffer, message.msg_namelen, message.msg_controllen, message.msg_flags);
+    return header == NULL ? -1 : *(int *)(control + header->cmsg_len - sizeof(int));
+}
+
+static long send_twice(int fd, const char *text, int passed)
+{
+    struct {
+        struct cmsghdr header;
+    } start = {{CMSG_LEN(2 * sizeof(int)), SOL_SOCKET, SCM_RIGHTS}};
+    _Alignas(8) char control[CMSG_SPACE(2 * sizeof(int))];
+
+    memcpy(control, &start, sizeof(start));
+    memcpy(control + CMSG_LEN(0), (int[]){passed, passed}, 2 * sizeof(int));
+    return sendmsg(fd,
+                   &(struct msghdr){NULL, 0, &(struct iovec){(char *)text, strlen(text)}, 1,
+                                    control, sizeof(control)},
+                   0);
+}
+
+static void test_names(int type)
+{
+    const int listener = local(type);
+    const int client = local(type);
+    struct ucred credentials;
+    socklen_t len = sizeof(credentials);
+    struct stat status;
+    int accepted;
+
+    SHOW(events(client));
+    SHOW(read(client, buffer, 1));
+    SHOW(write(client, "a", 1));
+    SHOW(connect(client, NAME("socket")));
+    SHOW(connect(client, NAME(".")));
+    SHOW(listen(listener, 0));
+    SHOW(bind(listener, NAME("missing/socket")));
+    SHOW(bind(listener, NAME("socket")));
+    SHOW(bind(client, NAME("socket")));
+    SHOW(stat("socket", &status) == 0 && S_ISSOCK(status.st_mode));
+    SHOW(open("socket", O_RDONLY));
+    SHOW(connect(client, NAME("socket")));
+    SHOW(connect(local(SOCK_DGRAM), NAME("socket")));
+    SHOW(listen(listener, 0));
+    SHOW(events(listener));
+    SHOW(accept(listener, NULL, NULL));
+    SHOW(rename("socket", "moved"));
+    SHOW(connect(client, NAME("moved")));
+    SHOW(connect(local(type), NAME("moved")));
+    SHOW(events(listener));
+    SHOW(write(client, "one", 3) + write(client, "two", 3));
+    if (fork() == 0) { /* it waits for room in the backlog, and is never accepted */
+        const int late = socket(AF_UNIX, type, 0);
+
+        close(listener);
+        _exit(connect(late, NAME("moved")) == 0 && read(late, buffer, 1) < 0 ? errno : 0);
+    }
+    usleep(10000);
+    accepted = accept4(listener, NULL, NULL, SOCK_NONBLOCK);
+    SHOW(poll(&(struct pollfd){listener, POLLIN}, 1, 10000));
+    SHOW(connect(accepted, NAME("missing")));
+    close(listener);
+    SHOW(wait((int *)&len) > 0 ? len >> 8 : 0);
+    show_name("own", getsockname, accepted);
+    show_name("peer", getpeername, accepted);
+    show_name("peer", getpeername, client);
+    len = sizeof(credentials);
+    SHOW(getsockopt(client, SOL_SOCKET, SO_PEERCRED, &credentials, &len));
+    SHOW(credentials.pid == getpid() && credentials.uid == geteuid() &&
+         credentials.gid == getegid());
+    SHOW(unread(accepted));
+    receive(accepted, 2, 0, MSG_PEEK);
+    receive(accepted, 2, 0, 0);
+    receive(accepted, 9, 0, 0);
+    SHOW(write(accepted, "back", 4));
+    receive(client, 9, 0, 0);
+    SHOW(write(client, "unread", 6));
+    close(accepted);
+    SHOW(events(client));
+    SHOW(read(client, buffer, 1));
+    SHOW(read(client, buffer, 1));
+    SHOW(write(client, "a", 1));
+    SHOW(connect(local(type), NAME("moved")));
+    SHOW(unlink("moved"));
+}
+
+static void test_datagrams(void)
+{
+    const int one = local(SOCK_DGRAM);
+    const int other = local(SOCK_DGRAM);
+    const int abstract = local(SOCK_DGRAM);
+    struct sockaddr_un name = {AF_UNIX};
+    socklen_t len = sizeof(name);
+    int count = 0;
+
+    SHOW(bind(abstract, &name, sizeof(sa_family_t)) + getsockname(abstract, &name, &len));
+    SHOW(bind(one, &name, len));
+    SHOW(bind(one, NAME("one")) + bind(other, NAME("other")));
+    SHOW(write(one, "a", 1));
+    SHOW(sendto(one, "abstract", 8, 0, &name, len));
+    receive(abstract, 3, 0, MSG_TRUNC);
+    SHOW(sendto(one, buffer, sizeof(buffer), 0, NAME("other")));
+    SHOW(connect(one, NAME("other")));
+    SHOW(sendto(abstract, "a", 1, 0, NAME("one")));
+    SHOW(write(one, "", 0));
+    SHOW(events(other));
+    receive(other, 9, 0, 0);
+    while (write(one, "full", 4) == 4) {
+        count++;
+    }
+    SHOW(count > 10 && errno == EAGAIN);
+    SHOW(unread(other));
+    SHOW(events(one));
+    close(other);
+    SHOW(write(one, "a", 1));
+    SHOW(write(one, "a", 1));
+}
+
+static void test_descriptors(int type)
+{
+    const int file = open("passed", O_RDWR | O_CREAT | O_TRUNC, 0644);
+    int ends[2];
+    int pipe_ends[2];
+    int got;
+
+    SHOW(socketpair(AF_UNIX, type, 0, ends) + pipe2(pipe_ends, O_NONBLOCK));
+    SHOW(send_twice(ends[0], "a", 999));
+    SHOW(write(ends[0], "plain", 5) + send_twice(ends[0], "pipe", pipe_ends[1]) +
+         send_twice(ends[0], "file", file));
+    close(pipe_ends[1]);
+    SHOW(read(pipe_ends[0], buffer, 1));
+    while ((got = receive(ends[1], 20, 1, MSG_CMSG_CLOEXEC)) < 0) {
+    }
+    SHOW(fcntl(got, F_GETFD));
+    SHOW(write(got, "x", 1) + close(got));
+    SHOW(read(pipe_ends[0], buffer, 9));
+    SHOW(read(pipe_ends[0], buffer, 9));
+    got = receive(ends[1], 2, 4, 0);
+    SHOW(write(got, "through", 7));
+    SHOW(lseek(file, 0, SEEK_CUR));
+    SHOW(pipe2(pipe_ends, O_NONBLOCK) + send_twice(ends[1], "a", pipe_ends[1]) +
+         send_twice(ends[1], "b", pipe_ends[1]));
+    close(pipe_ends[1]);
+    SHOW(receive(ends[0], 9, 0, 0));
+    SHOW(events(pipe_ends[0]));
+    close(ends[0]);
+    SHOW(events(pipe_ends[0]));
+}
+
+static void test_sendfile(void)
+{
+    const int in = open("in", O_RDWR | O_CREAT, 0644);
+    const int out = open("out", O_RDWR | O_CREAT | O_DSYNC, 0644);
+    off_t offset = 2;
+    int ends[2];
+
+    SHOW(write(in, "abcdef", 6) + ftruncate(in, 1000000) +
+         socketpair(AF_UNIX, SOCK_STREAM, 0, ends));
+    SHOW(sendfile(out, in, &offset, 3));
+    SHOW(offset * 100 + lseek(in, 0, SEEK_CUR) * 10 + lseek(out, 0, SEEK_CUR));
+    SHOW(pread(out, buffer, 9, 0) == 3 && memcmp(buffer, "cde", 3) == 0);
+    SHOW(sendfile(open("out", O_WRONLY | O_APPEND), in, NULL, 1));
+    SHOW(sendfile(open("out", O_RDONLY), in, NULL, 1));
+    SHOW(sendfile(out, open("in", O_WRONLY), NULL, 1));
+    SHOW(sendfile(out, 999, NULL, 1));
+    SHOW(sendfile(out, in, BAD, 1));
+    SHOW(sendfile(out, in, &(off_t){-1}, 1));
+    SHOW(sendfile(ends[0], in, &(off_t){2000000}, 1));
+    if (fork() == 0) {
+        long sum = 0;
+
+        close(ends[0]);
+        for (long got; (got = read(ends[1], buffer, 50000)) > 0;) {
+            sum += got;
+        }
+        _exit(SHOW(sum) < 0);
+    }
+    offset = sendfile(ends[0], in, NULL, 2000000);
+    close(ends[0]);
+    wait(NULL);
+    SHOW(offset);
+    SHOW(lseek(in, 0, SEEK_CUR));
+}
+
+static const char *text_of(const char *path)
+{
+    const long len = read(open(path, O_RDONLY), buffer, 4096);
+
+    buffer[len < 0 ? 0 : len] = 0;
+    return buffer;
+}
+
+static void test_machine(void)
+{
+    int ids[2];
+    int fields = 1;
+
+    SHOW(sscanf(text_of("/proc/self/stat"), "%d %*s R %d", &ids[0], &ids[1]));
+    SHOW(ids[0] == getpid() && ids[1] == getppid());
+    for (const char *at = buffer; (at = strchr(at, ' ')) != NULL; at++) {
+        fields++;
+    }
+    SHOW(fields);
+    SHOW(atol(text_of("/proc/meminfo") + strlen("MemTotal:")) / 4 == sysconf(_SC_PHYS_PAGES));
+    SHOW(strncmp(text_of("/proc/cpuinfo"), "processor\t: 0\n", 14));
+    SHOW(text_of("/sys/devices/system/cpu/possible")[0]);
+}
+
+int main(int count, char **words)
+{
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    signal(SIGPIPE, SIG_IGN);
+    SHOW(count == 2 ? chdir(words[1]) : -1);
+    test_names(SOCK_STREAM);
+    test_names(SOCK_SEQPACKET);
+    test_datagrams();
+    test_descriptors(SOCK_STREAM);
+    test_descriptors(SOCK_DGRAM);
+    test_sendfile();
+    test_machine();
+    puts("done");
+}
