@@ -153,7 +153,7 @@ def small_quorum():
     for first in 1, 1001, 2001:
         seed = re.search(r'seed (\d+) violates agree', search(fuzz, first, 1))[1]
         output = sim(*fuzz, '--profile', 'twins', '--seeds', f'{seed}..{seed}', '--omit', 'twin', '--plain', code=3)
-        expect_text('the same world without its twin', output, '1 world, 0 findings')
+        expect_text('the same world without its twin', output, '1 worlds?, 0 findings')
 
 
 def ignored_lock():
