@@ -43,6 +43,7 @@ enum bench_option {
     OPTION_JAAS,
     OPTION_DIGEST,
     OPTION_SERIES,
+    OPTION_DETAILS,
     OPTION_PLOT,
     OPTION_REPORT,
     OPTION_JSON,
@@ -109,6 +110,9 @@ static const struct cli_option bench_options[] = {
     [OPTION_SERIES] = {"series", 0, NULL,
                        "print a line for each second, also without\n"
                        "a terminal, and in JSON and TSV"},
+    [OPTION_DETAILS] = {"details", 0, NULL,
+                        "in JSON and TSV, add a row for each operation\n"
+                        "of a mix, and for each kill"},
     [OPTION_PLOT] = {"plot", 0, "OUT", "draw the results as OUT.svg or OUT.png"},
     [OPTION_REPORT] = {"report", 0, "OUT", "write results, plot and hardware to OUT.html"},
     [OPTION_JSON] = {"json", 0, NULL, "print each result as one JSON object"},
@@ -348,6 +352,41 @@ static bool options_fit(given_options given, const struct study *study)
                   "the measurement would end before the first kill; raise --seconds");
 }
 
+/* Earlier releases accepted these options, so they are no errors. */
+static void warn_ignored(given_options given, const struct study *study)
+{
+    const struct bench_plan *plan = &study->plan;
+    const bool history = plan->history != NULL;
+    const struct {
+        enum bench_option option;
+        bool ignored;
+        const char *why;
+    } rows[] = {
+        {OPTION_READS, strcmp(study->workload, "mixed") != 0, "only the workload mixed uses it"},
+        {OPTION_CHILDREN, plan->weights[BENCH_LIST] == 0, "only the workload list uses it"},
+        {OPTION_SIZE, plan->weights[BENCH_IDLE] > 0, "the workload idle has no znodes"},
+        {OPTION_JVM_WARM,
+         history || !(study->systems[0].program.apache || study->systems[1].program.apache),
+         "it applies to Apache servers that bench starts, and not with --history"},
+        {OPTION_PIDS, study->systems[0].hosts == NULL, "bench knows the servers that it starts"},
+        {OPTION_TSV, given[OPTION_JSON] != NULL, "--json overrides it"},
+        {OPTION_DETAILS, study->format == AS_TEXT, "the text always has these details"},
+        {OPTION_SERIES, history, "--history has no results for each second"},
+        {OPTION_THREADS, history, "--history chooses its own threads"},
+    };
+    char why[160];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (given[rows[i].option] != NULL && rows[i].ignored) {
+            snprintf(why, sizeof why, "this option has no effect, because %s", rows[i].why);
+            cli_option_warn(bench_options[rows[i].option].name, why);
+        }
+    }
+    if (given[OPTION_THREADS] != NULL && strtoul(given[OPTION_THREADS], NULL, 10) > plan->threads) {
+        cli_option_warn("threads", "there is at most one thread for each session");
+    }
+}
+
 /* Nothing that could fail is left until after the measurement. */
 static bool outputs_are_ready(const struct study *study)
 {
@@ -417,7 +456,7 @@ static int exit_code_of(const struct study *study)
     for (enum metric i = 0; i < METRIC_COUNT; i++) {
         bad = bad || baseline_is_missed(study, i);
     }
-    return bad ? CLI_VIOLATED : CLI_OK;
+    return study->interrupt != 0 ? 128 + study->interrupt : bad ? CLI_VIOLATED : CLI_OK;
 }
 
 static int bench_report(const struct study *study, int argc, char **argv)
@@ -461,6 +500,7 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
                                      : given[OPTION_TSV] ? AS_TSV
                                                          : AS_TEXT,
                            .series = given[OPTION_SERIES] != NULL,
+                           .details = given[OPTION_DETAILS] != NULL,
                            .plot = given[OPTION_PLOT],
                            .report = given[OPTION_REPORT],
                            .baseline = given[OPTION_BASELINE]};
@@ -470,9 +510,10 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
     bytes_init(&secrets.login, &secrets.heap.mem);
     if (read_numbers(given, &study) && options_fit(given, &study) && read_systems(given, &study) &&
         read_workload(workload, &study) && outputs_are_ready(&study) &&
-        (study.baseline == NULL || baseline_read(&study)) &&
-        read_secrets(given, &secrets, &study.plan) && study_run(&study)) {
-        result = bench_report(&study, argc, argv);
+        read_secrets(given, &secrets, &study.plan) &&
+        (study.baseline == NULL || baseline_read(&study))) {
+        warn_ignored(given, &study);
+        result = study_run(&study) ? bench_report(&study, argc, argv) : CLI_USAGE;
     }
     study_drop(&study);
     tls_context_drop(study.plan.keys);
@@ -488,9 +529,9 @@ const struct cli_command cli_bench = {
                "(--hosts), or starts temporary ones (--servers). The workload can also be a mix,\n"
                "such as write=70,list=20,lock=10. The command prints throughput, latency and CPU\n"
                "usage, and removes its znodes afterwards. Ctrl-C ends the measurement early.\n"
-               "Exit code 1 means that requests failed or were not answered, that sessions were\n"
-               "lost, or that a bound or the baseline was missed. Exit code 2 means that the\n"
-               "benchmark could not start.",
+               "Exit code 1 means that requests failed or were not answered, that connections\n"
+               "broke, or that a bound or the baseline was missed. Exit code 2 means that the\n"
+               "benchmark could not start, and 130 or 143 that it was interrupted.",
     .example = "terrarium bench write --hosts zk1:2181,zk2:2181,zk3:2181/team --sweep 10ms",
     CLI_OPTIONS(bench_options),
     .run = bench_main,

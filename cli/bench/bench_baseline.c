@@ -8,31 +8,54 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A member that an earlier release did not write has the value `otherwise`. */
+/* A member that an earlier release did not write has the value `otherwise`. Other tools may write
+ * 5000 as 5000.0 or 5e3. */
 static uint64_t number_in(struct span row, const char *key, uint64_t otherwise)
 {
     struct span text;
-    uint64_t number;
+    char room[40];
+    char *end;
+    double number;
 
-    return json_find(row, key, &text) && text_parse_u64(text, &number) == ERR_OK ? number
-                                                                                 : otherwise;
+    if (!json_find(row, key, &text) || text.len == 0 || text.len >= sizeof room) {
+        return otherwise;
+    }
+    snprintf(room, sizeof room, "%.*s", (int)text.len, (const char *)text.at);
+    number = strtod(room, &end);
+    return *end == '\0' && number >= 0 && number < 1e18 ? (uint64_t)(number + 0.5) : otherwise;
 }
 
 static bool has_text(struct span row, const char *key, const char *wanted, bool otherwise)
 {
+    struct mem_heap heap;
+    struct bytes plain;
     struct span text;
+    bool same;
 
-    return json_find(row, key, &text) && (text.len == 0 ? otherwise : span_is(text, wanted));
+    if (!json_find(row, key, &text)) {
+        return false;
+    }
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&plain, &heap.mem);
+    same = json_unescape(text, &plain) && span_is(bytes_span(&plain), wanted);
+    bytes_drop(&plain);
+    return text.len == 0 ? otherwise : same;
 }
 
-/* Results of another load would say nothing about the servers. */
+/* Results of another load or ensemble would say nothing about a change of the servers. */
 static bool has_same_load(const struct study *study, struct span row)
 {
     const struct bench_plan *plan = &study->plan;
+    const struct system *system = &study->systems[0];
+    const uint32_t servers = system->hosts == NULL ? study->server_count : 0;
     const struct {
         const char *key, *option;
         uint64_t value, otherwise;
     } settings[] = {
+        {servers > 0 ? "servers" : "", "--servers", servers, servers},
+        {"hosts", "--hosts", system_host_count(system), system_host_count(system)},
+        {"security", "TLS and login", study_security(study), study_security(study)},
+        {"threads", "--threads", plan->threads, plan->threads},
         {"sessions", "--sessions", plan->sessions, 0},
         {"outstanding", "--outstanding", plan->outstanding, 0},
         {"size", "--size", plan->size, 0},
@@ -45,6 +68,11 @@ static bool has_same_load(const struct study *study, struct span row)
 
     if (!has_text(row, "workload", study->workload, false)) {
         cli_error(study->baseline, "it was measured with another workload");
+        return false;
+    }
+    if (!has_text(row, "system", system->name, true)) {
+        cli_error(study->baseline, "it was measured with other servers; use the same --hosts or "
+                                   "--program, or compare two ensembles with --against");
         return false;
     }
     for (uint32_t i = 0; i < ARRAY_COUNT(settings); i++) {
@@ -76,6 +104,10 @@ static bool take_row(const struct study *study, struct span row, struct saved *s
     if (!has_same_load(study, row)) {
         return false;
     }
+    if (number_in(row, "interrupted", 0) != 0) {
+        cli_error(study->baseline, "that benchmark was interrupted; save a complete one");
+        return false;
+    }
     if (at == ROUNDS_MAX || operations == 0 ||
         (study->bound_us > 0 && !number_in(row, "best", 0))) {
         return true;
@@ -91,6 +123,27 @@ static bool take_row(const struct study *study, struct span row, struct saved *s
     return true;
 }
 
+/* The next object from `*at` on, which may have several lines or be in a list; empty at the end. */
+static struct span next_object(const struct cli_text *file, size_t *at)
+{
+    size_t from = *at;
+    uint32_t depth = 0;
+    bool quoted = false;
+
+    for (; *at < file->len; ++*at) {
+        const char byte = file->at[*at];
+
+        *at += quoted && byte == '\\' ? 1 : 0;
+        quoted = depth > 0 && quoted != (byte == '"');
+        if (!quoted && byte == '{' && depth++ == 0) {
+            from = *at;
+        } else if (!quoted && byte == '}' && depth > 0 && --depth == 0) {
+            return span_make(file->at + from, ++*at - from);
+        }
+    }
+    return (struct span){0};
+}
+
 bool baseline_read(struct study *study)
 {
     static struct saved saved;
@@ -100,11 +153,8 @@ bool baseline_read(struct study *study)
     if (!cli_read_text(study->baseline, &file)) {
         return false;
     }
-    for (size_t at = 0, len; at < file.len && fine; at += len + 1) {
-        const char *end = memchr(file.at + at, '\n', file.len - at);
-
-        len = end == NULL ? file.len - at : (size_t)(end - file.at) - at;
-        fine = take_row(study, text_trim(span_make(file.at + at, len)), &saved);
+    for (size_t at = 0; at < file.len && fine;) {
+        fine = take_row(study, next_object(&file, &at), &saved);
     }
     free(file.at);
     if (fine && saved.count == 0) {

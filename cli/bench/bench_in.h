@@ -60,11 +60,12 @@ struct study {
     struct system systems[2];
     uint32_t system_count;
     enum format format;
-    bool series, progress;
+    bool series, details, progress;
     const char *plot, *report, *baseline;
     uint32_t threshold_percent;
     double saved[METRIC_COUNT]; /* from the baseline; 0: unknown */
     struct measurement *first, *last;
+    int interrupt; /* the signal that has cut the study short, or 0 */
 };
 
 /* ---- bench_study.c ---- */
@@ -74,6 +75,14 @@ bool study_run(struct study *study);
 void study_drop(struct study *study);
 /* The result of a round; NULL if it has none. */
 const struct measurement *study_find(const struct study *study, uint32_t system, uint32_t round);
+
+/* The outage after the kill at the start of second `index`: the longest gap before the next kill. */
+uint64_t study_outage_us(const struct measurement *measurement, uint32_t index);
+/* The number of servers in --hosts; 0 if the study starts them. */
+uint32_t system_host_count(const struct system *system);
+/* 1 for TLS, plus 2 for a login. */
+uint32_t study_security(const struct study *study);
+extern const char *const study_kind_names[BENCH_KINDS];
 
 struct spread {
     double median, low, high;

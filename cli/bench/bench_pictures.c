@@ -113,17 +113,31 @@ static void put_seconds(FILE *out, const struct measurement *shown, uint32_t sys
     fprintf(out, "END\n");
 }
 
+static void put_kills(FILE *out, const struct measurement *shown, uint32_t system)
+{
+    fprintf(out, "$kills%u << END\n", system + 1);
+    for (uint32_t i = 0; i < shown->second_count; i++) {
+        if (shown->seconds[i].killed) {
+            fprintf(out, "%u %.3f\n", i, plotted_ms(study_outage_us(shown, i)));
+        }
+    }
+    fprintf(out, "0 NaN\nEND\n");
+}
+
 static void put_script(FILE *out, const struct study *study, bool svg)
 {
     const struct bench_plan *plan = &study->plan;
     uint32_t systems = find_shown(study, 1) == NULL ? 1 : 2;
     bool errors = false;
+    bool killed = false;
+    uint64_t gap_us = 1000;
 
     fprintf(out, "set terminal %s noenhanced background rgb 'white'\n",
             svg ? "svg size 1100,720 dynamic font 'sans-serif,13'"
                 : "pngcairo size 1100,720 font 'sans,10'");
-    fprintf(out, "heading = '%s: %u sessions, %u operations in flight each, %u bytes",
-            study->workload, plan->sessions, plan->outstanding, plan->size);
+    fprintf(out, "heading = '%s%s: %u sessions, %u operations in flight each, %u bytes",
+            study->interrupt != 0 ? "INTERRUPTED: " : "", study->workload, plan->sessions,
+            plan->outstanding, plan->size);
     fprintf(out, plan->rate > 0 ? ", %llu per second'\n" : "'\n", (unsigned long long)plan->rate);
     for (uint32_t system = 0; system < systems; system++) {
         const struct measurement *shown = find_shown(study, system);
@@ -132,14 +146,18 @@ static void put_script(FILE *out, const struct study *study, bool svg)
         put_runs(out, study, system);
         put_ranks(out, study, system);
         put_seconds(out, shown, system);
+        put_kills(out, shown, system);
         errors = errors || shown->result.errors > 0;
+        gap_us = shown->result.gap_us > gap_us ? shown->result.gap_us : gap_us;
+        killed = killed || shown->result.kills > 0;
     }
     fprintf(out, "name1 = '%s'\nname2 = '%s'\n", study->systems[0].name,
             study->systems[systems - 1].name);
     fprintf(out, "systems = %u\nrounds = %u\nbound_ms = %.3f\nseconds = %llu\n", systems,
             study->last->round, (double)study->bound_us / 1000,
             (unsigned long long)plan->run_us / 1000000);
-    fprintf(out, "errors = %d\nkills = %d\n", errors, plan->kill_every > 0);
+    fprintf(out, "errors = %d\nkill_every = %d\n", errors, killed ? (int)plan->kill_every : 0);
+    fprintf(out, "outage_ms = %.3f\n", plotted_ms(gap_us));
     fwrite(bench_script, 1, sizeof bench_script, out);
 }
 

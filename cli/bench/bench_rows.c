@@ -139,6 +139,11 @@ static void put_run(struct printer *printer, const struct study *study,
         NUMBER("ensemble", it->system + 1),
         TEXT("system", system->name),
         NUMBER("round", it->round),
+        NUMBER("reconnections", result->reconnections),
+        NUMBER("expired_sessions", result->expired),
+        NUMBER("hosts", system_host_count(system)),
+        NUMBER("security", study_security(study)),
+        NUMBER("interrupted", study->interrupt != 0),
     };
 
     put_row(printer, "run", fields, ARRAY_COUNT(fields));
@@ -163,6 +168,60 @@ static void put_second(struct printer *printer, const struct study *study,
     };
 
     put_row(printer, "second", fields, ARRAY_COUNT(fields));
+}
+
+static void put_operation(struct printer *printer, const struct study *study,
+                          const struct measurement *it, uint32_t kind)
+{
+    const struct bench_figures *figures = &it->result.kinds[kind];
+    const struct field fields[] = {
+        TEXT("row", "operation"),
+        NUMBER("ensemble", it->system + 1),
+        TEXT("system", study->systems[it->system].name),
+        NUMBER("round", it->round),
+        NUMBER("rate", it->rate),
+        TEXT("operation", study_kind_names[kind]),
+        NUMBER("operations", figures->operations),
+        NUMBER("errors", figures->errors),
+        NUMBER("per_second", figures->operations * 1000000 / (it->result.wall_us + 1)),
+        LATENCIES(figures->latency_us),
+    };
+
+    put_row(printer, "operation", fields, ARRAY_COUNT(fields));
+}
+
+static void put_kill(struct printer *printer, const struct study *study,
+                     const struct measurement *it, uint32_t index)
+{
+    const struct field fields[] = {
+        TEXT("row", "kill"),
+        NUMBER("ensemble", it->system + 1),
+        TEXT("system", study->systems[it->system].name),
+        NUMBER("round", it->round),
+        NUMBER("at_second", index),
+        NUMBER("outage_us", study_outage_us(it, index)),
+    };
+
+    put_row(printer, "kill", fields, ARRAY_COUNT(fields));
+}
+
+/* Scripts for earlier releases expect no such rows, so they need --details. */
+static void put_details(struct printer *printer, const struct study *study)
+{
+    for (const struct measurement *it = study->first; it != NULL; it = it->next) {
+        for (uint32_t kind = 0; bench_is_mix(&study->plan) && kind < BENCH_KINDS; kind++) {
+            if (study->plan.weights[kind] > 0) {
+                put_operation(printer, study, it, kind);
+            }
+        }
+    }
+    for (const struct measurement *it = study->first; it != NULL; it = it->next) {
+        for (uint32_t i = 0; i < it->second_count; i++) {
+            if (it->seconds[i].killed) {
+                put_kill(printer, study, it, i);
+            }
+        }
+    }
 }
 
 static const char *const metric_names[METRIC_COUNT] = {"per_second", "p50_us", "p99_us",
@@ -221,6 +280,9 @@ void rows_print(FILE *out, const struct study *study, enum format format)
         for (uint32_t i = 0; i < it->second_count; i++) {
             put_second(&printer, study, it, i);
         }
+    }
+    if (study->details || format == AS_HTML) {
+        put_details(&printer, study);
     }
     fputs(format == AS_HTML ? "</table></div>\n" : "", out);
 }

@@ -142,7 +142,7 @@ static bool sweep_rates(struct study *study, uint32_t system, uint32_t round)
     for (uint32_t i = 0; i < SWEEP_HALVINGS && sweep.best != NULL && sweep.missed > 0; i++) {
         (void)sweep_try(&sweep, (sweep.best->rate + sweep.missed) / 2);
     }
-    if (sweep.best != NULL) {
+    if (sweep.best != NULL && !bench_is_interrupted(0)) { /* a higher rate was not tried */
         sweep.best->best = true;
     }
     return closed != NULL && !sweep.broken;
@@ -203,6 +203,7 @@ bool study_run(struct study *study)
         fine = study->bound_us > 0 ? sweep_rates(study, system, round)
                                    : measure(study, system, round, study->plan.rate) != NULL;
     }
+    study->interrupt = bench_interrupt();
     for (uint32_t i = 0; i < study->system_count; i++) {
         if (study->systems[i].hosts == NULL && study->systems[i].has_servers) {
             bench_servers_stop(&study->systems[i].servers);
@@ -223,6 +224,54 @@ void study_drop(struct study *study)
         free(first->seconds);
         free(first);
     }
+}
+
+/* ---- what a measurement was ---- */
+
+const char *const study_kind_names[BENCH_KINDS] = {
+#define X(kind, text) text,
+    BENCH_KIND_MAP(X)
+#undef X
+};
+
+uint32_t system_host_count(const struct system *system)
+{
+    uint32_t count = 0;
+
+    for (const char *at = system->hosts; at != NULL && *at != '\0' && *at != '/';) {
+        size_t len = strcspn(at, ",/");
+
+        count += text_trim(span_make(at, len)).len > 0 ? 1 : 0;
+        at += at[len] == ',' ? len + 1 : len;
+    }
+    return count;
+}
+
+uint32_t study_security(const struct study *study)
+{
+    return (study->plan.keys != NULL ? 1u : 0) +
+           (study->plan.login.len + study->plan.digest.len > 0 ? 2u : 0);
+}
+
+/* A gap that outlasts the measurement belongs to no second. */
+uint64_t study_outage_us(const struct measurement *measurement, uint32_t index)
+{
+    uint64_t outage_us = 0;
+    uint64_t longest_us = 0;
+    uint32_t end = index + 1;
+
+    while (end < measurement->second_count && !measurement->seconds[end].killed) {
+        end++;
+    }
+    for (uint32_t i = 0; i < measurement->second_count; i++) {
+        uint64_t gap_us = measurement->seconds[i].gap_us;
+
+        longest_us = gap_us > longest_us ? gap_us : longest_us;
+        outage_us = i >= index && i < end && gap_us > outage_us ? gap_us : outage_us;
+    }
+    return end == measurement->second_count && measurement->result.gap_us > longest_us
+               ? measurement->result.gap_us
+               : outage_us;
 }
 
 /* ---- medians and ratios ---- */

@@ -82,16 +82,15 @@ static void text_load(FILE *out, const struct study *study)
     }
 }
 
-static void text_remarks(FILE *out, const struct study *study,
-                         const struct measurement *measurement)
+static void text_remarks(FILE *out, const struct measurement *measurement)
 {
     const struct bench_result *result = &measurement->result;
 
     if (result->errors > 0) {
         fprintf(out, "first error: %s\n", zk_code_name(result->first_error));
     }
-    if (result->broken > 0 && study->plan.history == NULL) {
-        fprintf(out, "a session counts as lost if its connection broke, even if it reconnected\n");
+    if (result->broken > 0 && result->reconnections + result->expired == 0) {
+        fprintf(out, "%" PRIu32 " sessions have lost their connection\n", result->broken);
     }
     if (result->unanswered > 0) {
         fprintf(out,
@@ -115,6 +114,37 @@ static void text_remarks(FILE *out, const struct study *study,
     }
 }
 
+/* The operations of a mix, and the kills. */
+static void text_details(FILE *out, const struct study *study, const struct measurement *it,
+                         const char *name)
+{
+    const char *before = "outage after each kill, ms:";
+
+    for (uint32_t kind = 0;
+         bench_is_mix(&study->plan) && study->plan.history == NULL && kind < BENCH_KINDS; kind++) {
+        const struct bench_figures *figures = &it->result.kinds[kind];
+
+        if (study->plan.weights[kind] > 0) {
+            fprintf(out,
+                    "%s%s%-6s %8" PRIu64 " per second, %" PRIu64
+                    " errors, ms: 50%% %.2f, 99%% %.2f, max %.2f\n",
+                    name, name[0] == '\0' ? "  " : ", ", study_kind_names[kind],
+                    figures->operations * 1000000 / (it->result.wall_us + 1), figures->errors,
+                    in_ms(figures->latency_us[BENCH_P50]), in_ms(figures->latency_us[BENCH_P99]),
+                    in_ms(figures->latency_us[BENCH_MAX]));
+        }
+    }
+    for (uint32_t i = 0; i < it->second_count; i++) {
+        if (it->seconds[i].killed) {
+            fprintf(out, "%s%s%s %.1f", name, name[0] == '\0' ? "" : ", ", before,
+                    in_ms(study_outage_us(it, i)));
+            name = "";
+            before = ",";
+        }
+    }
+    fputs(before[0] == ',' ? "\n" : "", out);
+}
+
 static void text_single(FILE *out, const struct study *study, const struct measurement *measurement)
 {
     const struct bench_result *result = &measurement->result;
@@ -125,23 +155,27 @@ static void text_single(FILE *out, const struct study *study, const struct measu
 
     text_load(out, study);
     fprintf(out, "%.1f s\n", (double)result->wall_us / 1e6);
-    fprintf(out,
-            "%" PRIu64 " operations per second (%" PRIu64 " in total), %" PRIu64 " errors, %" PRIu32
-            " sessions lost\n",
-            measurement->per_second, result->operations, result->errors, result->broken);
-    fprintf(out,
-            "latency in us: min %" PRIu64 ", mean %" PRIu64 ", 50%% %" PRIu64 ", 90%% %" PRIu64
-            ", 99%% %" PRIu64 ", 99.9%% %" PRIu64 ", max %" PRIu64 "\n",
-            us[0], us[1], us[2], us[3], us[4], us[5], us[6]);
-    fprintf(out,
-            "load generator: %" PRIu64 "%% of a core, %" PRIu64 " ns of CPU time per operation\n",
-            result->cpu_us * 100 / wall_us, result->cpu_us * 1000 / operations);
+    fprintf(out, "%" PRIu64 " operations per second (%" PRIu64 " in total), %" PRIu64 " errors",
+            measurement->per_second, result->operations, result->errors);
+    if (study->plan.history == NULL) {
+        fprintf(out, ", %" PRIu32 " reconnections, %" PRIu32 " sessions expired",
+                result->reconnections, result->expired);
+    }
+    fprintf(
+        out,
+        "\nlatency in ms: min %.2f, mean %.2f, 50%% %.2f, 90%% %.2f, 99%% %.2f, 99.9%% %.2f, max "
+        "%.2f\n",
+        in_ms(us[0]), in_ms(us[1]), in_ms(us[2]), in_ms(us[3]), in_ms(us[4]), in_ms(us[5]),
+        in_ms(us[6]));
+    text_details(out, study, measurement, "");
+    fprintf(out, "load generator: %" PRIu64 "%% of a core, %.1f us of CPU time per operation\n",
+            result->cpu_us * 100 / wall_us, (double)result->cpu_us / (double)operations);
     if (system->has_servers) {
         fprintf(out,
-                "servers (%" PRIu32 "): %" PRIu64 "%% of a core, %" PRIu64
-                " ns of CPU time per operation, %" PRIu64 " KiB resident\n",
+                "servers (%" PRIu32 "): %" PRIu64
+                "%% of a core, %.1f us of CPU time per operation, %" PRIu64 " KiB resident\n",
                 system->servers.count, result->servers_cpu_us * 100 / wall_us,
-                result->servers_cpu_us * 1000 / operations, result->servers_kib);
+                (double)result->servers_cpu_us / (double)operations, result->servers_kib);
     }
     if (study->plan.history == NULL) {
         fprintf(out, "longest gap without a successful operation: %.1f ms\n",
@@ -153,7 +187,7 @@ static void text_single(FILE *out, const struct study *study, const struct measu
     if (study->plan.kill_every > 0) {
         fprintf(out, "leaders killed: %u\n", result->kills);
     }
-    text_remarks(out, study, measurement);
+    text_remarks(out, measurement);
 }
 
 /* ---- several ---- */
@@ -201,7 +235,18 @@ static void text_several(FILE *out, const struct study *study)
                 in_ms(study->bound_us));
     }
     text_table(out, study);
-    for (uint32_t system = 0; study->bound_us > 0 && system < study->system_count; system++) {
+    for (uint32_t system = 0; system < study->system_count; system++) {
+        const struct measurement *last = study_find(study, system, study->last->round);
+        char name[64];
+
+        snprintf(name, sizeof name, study->rounds > 1 ? "%s, last round" : "%s",
+                 study->systems[system].name);
+        if (last != NULL) {
+            text_details(out, study, last, name);
+        }
+    }
+    for (uint32_t system = 0;
+         study->bound_us > 0 && study->interrupt == 0 && system < study->system_count; system++) {
         uint32_t count = study_spread(study, system, METRIC_RATE).count;
 
         if (count < study->last->round) {
@@ -239,6 +284,9 @@ static void text_baseline(FILE *out, const struct study *study)
 
 void text_results(FILE *out, const struct study *study)
 {
+    if (study->interrupt != 0) {
+        fputs("INTERRUPTED: these results are incomplete\n", out);
+    }
     if (study->first == study->last && study->bound_us == 0) {
         text_single(out, study, study->first);
     } else {

@@ -262,14 +262,22 @@ static struct bench_figures load_collect(struct load *load, struct bench_result 
             result->errors += counts->errors;
             result->interrupted += counts->interrupted;
             result->queued += counts->queued;
-            result->gap_us =
-                counts->gap_ns / 1000 > result->gap_us ? counts->gap_ns / 1000 : result->gap_us;
+            figures.gap_us =
+                counts->gap_ns / 1000 > figures.gap_us ? counts->gap_ns / 1000 : figures.gap_us;
+            for (uint32_t kind = 0; kind < BENCH_KINDS; kind++) {
+                result->kinds[kind].operations +=
+                    load->end_ns == UINT64_MAX ? counts->kinds[kind].operations : 0;
+                result->kinds[kind].errors += counts->kinds[kind].errors;
+            }
+        } else if (worker->kind_latencies != NULL) {
+            memset(worker->kind_latencies, 0, BENCH_KINDS * sizeof(*worker->kind_latencies));
         }
         worker->counts = (struct counts){0};
         pthread_mutex_unlock(&worker->lock);
     }
     if (result != NULL) {
         bench_histogram_join(&result->latency, &latency);
+        result->gap_us = figures.gap_us > result->gap_us ? figures.gap_us : result->gap_us;
     }
     bench_latencies(&latency, figures.latency_us);
     return figures;
@@ -337,6 +345,19 @@ static void load_watch(struct load *load, struct bench_result *result)
     load->end_ns = load_now_ns();
 }
 
+static void load_finish_kinds(const struct load *load, struct bench_result *result)
+{
+    static struct bench_histogram sum;
+
+    for (uint32_t kind = 0; bench_is_mix(load->plan) && kind < BENCH_KINDS; kind++) {
+        sum = (struct bench_histogram){0};
+        for (uint32_t i = 0; i < load->plan->threads; i++) {
+            bench_histogram_join(&sum, &load->workers[i].kind_latencies[kind]);
+        }
+        bench_latencies(&sum, result->kinds[kind].latency_us);
+    }
+}
+
 /* After the threads have ended. Their last replies count for everything but the throughput. */
 static void load_finish(struct load *load, struct bench_result *result)
 {
@@ -347,6 +368,7 @@ static void load_finish(struct load *load, struct bench_result *result)
         result->unanswered += worker_give_up(&load->sessions[i], now_ns);
     }
     (void)load_collect(load, result);
+    load_finish_kinds(load, result);
     if (load->plan->rate == 0 && result->unanswered == 0) { /* sessions may have stayed down */
         gap_us = load_gap_ns(load, load->served_ns, load->end_ns) / 1000;
     }
@@ -357,6 +379,8 @@ static void load_finish(struct load *load, struct bench_result *result)
         uint32_t percent = (uint32_t)(load->workers[i].cpu_us * 100 / (result->wall_us + 1));
 
         result->broken += load->workers[i].broken;
+        result->reconnections += load->workers[i].reconnections;
+        result->expired += load->workers[i].expired;
         result->busiest_percent =
             percent > result->busiest_percent ? percent : result->busiest_percent;
     }
@@ -461,6 +485,10 @@ static bool load_init(struct load *load, struct bytes *texts)
         bytes_init(&worker->out, &worker->heap.mem);
         list_init(&worker->down);
         pthread_mutex_init(&worker->lock, NULL);
+        if (bench_is_mix(plan)) {
+            worker->kind_latencies = calloc(BENCH_KINDS, sizeof(*worker->kind_latencies));
+            fine = fine && worker->kind_latencies != NULL;
+        }
         fine = fine && worker->epoll >= 0;
     }
     for (uint32_t i = 0; i <= plan->sessions; i++) {
@@ -483,6 +511,7 @@ static void load_drop(struct load *load)
     for (uint32_t i = 0; i < load->plan->threads && load->workers[i].load != NULL; i++) {
         close(load->workers[i].epoll);
         bytes_drop(&load->workers[i].out);
+        free(load->workers[i].kind_latencies);
     }
 }
 

@@ -36,6 +36,7 @@ struct bench_figures {
     uint64_t errors;
     uint64_t events;        /* watch events */
     uint64_t latency_us[7]; /* min mean p50 p90 p99 p99.9 max */
+    uint64_t gap_us;        /* the longest gap that has ended in this second */
     bool killed;            /* a leader was killed at its start */
 };
 enum bench_latency {
@@ -66,6 +67,16 @@ struct bench_plan {
     void *context;
 };
 
+static inline bool bench_is_mix(const struct bench_plan *plan)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < BENCH_KINDS; i++) {
+        count += plan->weights[i] > 0 ? 1 : 0;
+    }
+    return count > 1;
+}
+
 struct bench_result {
     /* In ns, of every operation: in an open loop from the time when it was due, and for one without
      * a reply until the load gave up. */
@@ -77,7 +88,9 @@ struct bench_result {
     uint64_t gap_us;     /* the longest time in which one was due, and none succeeded */
     int32_t first_error; /* its code */
     uint32_t broken;     /* sessions that have lost a connection */
+    uint32_t reconnections, expired;
     uint32_t kills;
+    struct bench_figures kinds[BENCH_KINDS]; /* only of a mix: counts and latencies */
     uint32_t busiest_percent; /* of one core, for the thread that has used the most */
     uint64_t wall_us, cpu_us; /* of the measured time; cpu: of this process */
     uint64_t servers_cpu_us;  /* of plan->servers */

@@ -37,6 +37,7 @@ enum step {
 struct request {
     uint64_t due_ns; /* of its operation; 0: it is not measured */
     enum step step;
+    enum bench_kind kind;
 };
 
 struct session {
@@ -51,6 +52,7 @@ struct session {
     uint64_t sent_ns, ping_ns; /* it pings after so much silence */
     int32_t xid;
     bool wants_out, was_broken, closing;
+    enum bench_kind kind; /* of the operation that it has begun last */
     enum bench_kind next; /* drawn already; BENCH_KINDS: none */
     uint64_t created;     /* odd: the last znode of `create` exists */
     struct {
@@ -64,6 +66,9 @@ struct session {
 /* What the workers have seen since it was last collected. */
 struct counts {
     struct bench_histogram latency;
+    struct {
+        uint64_t operations, errors;
+    } kinds[BENCH_KINDS];
     uint64_t operations, errors, interrupted, events, queued, gap_ns;
     int32_t first_error;
 };
@@ -82,7 +87,8 @@ struct worker {
     uint64_t in_flight, open; /* requests and operations of all its sessions */
     clockid_t clock;
     uint64_t cpu_us;
-    uint32_t broken;
+    uint32_t broken, reconnections, expired;
+    struct bench_histogram *kind_latencies; /* of a mix, since the warm-up; otherwise NULL */
     int32_t setup_error;
     pthread_mutex_t lock; /* held while it works, and while `counts` is collected */
     struct counts counts;
@@ -120,7 +126,7 @@ void worker_turn(struct worker *worker, uint64_t wait_ns);
 /* The function of a thread. */
 void *worker_run(void *context);
 /* An operation has ended with this code. */
-void worker_complete(struct session *session, uint64_t due_ns, int32_t code);
+void worker_complete(struct session *session, enum bench_kind kind, uint64_t due_ns, int32_t code);
 /* Add the operations that have not ended to the latencies, and return their number. */
 uint64_t worker_give_up(struct session *session, uint64_t now_ns);
 
@@ -131,6 +137,7 @@ void ops_connected(struct session *session);
 void ops_make_folders(struct session *session);
 void ops_make_own(struct session *session);
 void ops_ping(struct session *session);
+enum bench_kind ops_draw(struct session *session);
 /* False if the next operation must wait for an earlier one. */
 bool ops_begin(struct session *session, uint64_t due_ns);
 void ops_replied(struct session *session, struct request request, int32_t code, struct span record);

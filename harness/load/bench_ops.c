@@ -50,7 +50,7 @@ static size_t frame_begin(struct session *session, int32_t type, enum step step,
         struct request *request = ring_push(&session->requests);
 
         ENSURE(request != NULL);
-        *request = (struct request){due_ns, step};
+        *request = (struct request){due_ns, step, step >= STEP_QUEUED ? BENCH_LOCK : session->kind};
         session->worker->in_flight++;
     }
     session->xid = session->xid == INT32_MAX ? 1 : session->xid + 1;
@@ -180,7 +180,7 @@ static void lock_replied(struct session *session, enum step step, int32_t code, 
         lock_list(session);
     } else if (code != ZK_OK || step == STEP_RELEASED) {
         session->lock.active = false;
-        worker_complete(session, session->lock.due_ns, code);
+        worker_complete(session, BENCH_LOCK, session->lock.due_ns, code);
     } else if (step == STEP_QUEUED) {
         session->lock.sequence = sequence_of(reply.path);
         lock_list(session);
@@ -193,7 +193,7 @@ static void lock_replied(struct session *session, enum step step, int32_t code, 
 
 /* ---- operations ---- */
 
-static enum bench_kind draw(struct session *session)
+enum bench_kind ops_draw(struct session *session)
 {
     const struct load *load = load_of(session);
     uint64_t rest = rand_below(&session->worker->rand, load->weight_sum);
@@ -252,13 +252,14 @@ static struct wire_request request_of(struct session *session, enum bench_kind k
 
 bool ops_begin(struct session *session, uint64_t due_ns)
 {
-    enum bench_kind kind = session->next == BENCH_KINDS ? draw(session) : session->next;
+    enum bench_kind kind = session->next == BENCH_KINDS ? ops_draw(session) : session->next;
     char room[PATH_ROOM];
 
     session->next = kind == BENCH_LOCK && session->lock.active ? kind : BENCH_KINDS;
     if (session->next != BENCH_KINDS) {
         return false;
     }
+    session->kind = kind;
     if (kind == BENCH_LOCK) {
         lock_queue(session, due_ns);
     } else if (kind == BENCH_MULTI) {
@@ -291,7 +292,7 @@ void ops_replied(struct session *session, struct request request, int32_t code, 
     struct worker *worker = session->worker;
 
     if (request.step == STEP_LAST || request.step == STEP_MULTI) {
-        worker_complete(session, request.due_ns,
+        worker_complete(session, request.kind, request.due_ns,
                         request.step == STEP_MULTI && code == ZK_OK ? multi_code(record) : code);
     } else if (request.step >= STEP_QUEUED) {
         lock_replied(session, request.step, code, record);
@@ -321,7 +322,7 @@ void ops_lost(struct session *session)
     session->created += 2 - session->created % 2;
     if (session->lock.waits) {
         session->lock.waits = false;
-        worker_complete(session, session->lock.due_ns, ZK_CONNECTIONLOSS);
+        worker_complete(session, BENCH_LOCK, session->lock.due_ns, ZK_CONNECTIONLOSS);
     }
     session->lock.active = false;
 }

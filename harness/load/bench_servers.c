@@ -28,26 +28,33 @@
 #define DEBIAN_JAR       "/usr/share/java/zookeeper.jar"
 #define SNAPSHOTS_KEPT   3u
 
+static int interrupt; /* the signal that has arrived, or 0 */
+
+int bench_interrupt(void)
+{
+    return interrupt;
+}
+
 bool bench_is_interrupted(uint64_t wait_ns)
 {
-    static bool interrupted;
     uint64_t until_us = cli_wall_us() + wait_ns / 1000;
     sigset_t signals;
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGINT);
     sigaddset(&signals, SIGTERM);
-    for (uint64_t now_us = cli_wall_us(); !interrupted; now_us = cli_wall_us()) {
+    for (uint64_t now_us = cli_wall_us(); interrupt == 0; now_us = cli_wall_us()) {
         uint64_t left_us = until_us > now_us ? until_us - now_us : 0;
         const struct timespec wait = {(time_t)(left_us / 1000000),
                                       (long)(left_us % 1000000 * 1000)};
+        const int number = sigtimedwait(&signals, NULL, &wait);
 
-        interrupted = sigtimedwait(&signals, NULL, &wait) > 0;
-        if (!interrupted && errno != EINTR) { /* EINTR: this process was suspended */
+        interrupt = number > 0 ? number : 0;
+        if (interrupt == 0 && errno != EINTR) { /* EINTR: this process was suspended */
             break;
         }
     }
-    return interrupted;
+    return interrupt != 0;
 }
 
 /* ---- starting ---- */

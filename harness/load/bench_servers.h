@@ -36,6 +36,8 @@ struct bench_servers {
 /* Wait for at most that long. True once INT or TERM has arrived, which the caller must have
  * blocked. */
 bool bench_is_interrupted(uint64_t wait_ns);
+/* The signal that the last function has seen, or 0. */
+int bench_interrupt(void);
 
 /* Start `count` servers (1: standalone) and wait until all serve. On failure, sets `why`;
  * bench_servers_stop must still be called. The data is in TMPDIR, or else in /var/tmp, which is

@@ -61,7 +61,15 @@ uint64_t load_gap_ns(const struct load *load, uint64_t served_ns, uint64_t now_n
     return now_ns > from_ns ? now_ns - from_ns : 0;
 }
 
-void worker_complete(struct session *session, uint64_t due_ns, int32_t code)
+static void add_latency(struct worker *worker, enum bench_kind kind, uint64_t latency_ns)
+{
+    bench_histogram_add(&worker->counts.latency, latency_ns);
+    if (worker->kind_latencies != NULL) {
+        bench_histogram_add(&worker->kind_latencies[kind], latency_ns);
+    }
+}
+
+void worker_complete(struct session *session, enum bench_kind kind, uint64_t due_ns, int32_t code)
 {
     struct worker *worker = session->worker;
     struct counts *counts = &worker->counts;
@@ -71,13 +79,15 @@ void worker_complete(struct session *session, uint64_t due_ns, int32_t code)
     }
     session->open--;
     worker->open--;
-    bench_histogram_add(&counts->latency, worker->now_ns > due_ns ? worker->now_ns - due_ns : 0);
+    add_latency(worker, kind, worker->now_ns > due_ns ? worker->now_ns - due_ns : 0);
     if (code != ZK_OK) {
         counts->first_error = counts->errors++ == 0 ? code : counts->first_error;
+        counts->kinds[kind].errors++;
         counts->interrupted += code == ZK_CONNECTIONLOSS ? 1 : 0;
         return;
     }
     counts->operations++;
+    counts->kinds[kind].operations++;
     if (atomic_load_explicit(&worker->load->served_ns, memory_order_relaxed) < worker->now_ns) {
         uint64_t gap_ns =
             load_gap_ns(worker->load, atomic_exchange(&worker->load->served_ns, worker->now_ns),
@@ -97,9 +107,19 @@ static uint64_t count_unsent(const struct session *session)
     return own > session->begun ? own - session->begun : 0;
 }
 
+/* Their kind was never drawn, so it is drawn here. */
+static void add_unsent(struct session *session, uint64_t latency_ns, uint64_t count)
+{
+    struct worker *worker = session->worker;
+
+    bench_histogram_add_many(&worker->counts.latency, latency_ns, count);
+    if (worker->kind_latencies != NULL) {
+        bench_histogram_add_many(&worker->kind_latencies[ops_draw(session)], latency_ns, count);
+    }
+}
+
 uint64_t worker_give_up(struct session *session, uint64_t now_ns)
 {
-    struct bench_histogram *latency = &session->worker->counts.latency;
     uint64_t unsent = count_unsent(session);
     uint64_t stride = unsent / STRIDES_MAX + 1;
     uint64_t count = unsent + session->open;
@@ -108,16 +128,16 @@ uint64_t worker_give_up(struct session *session, uint64_t now_ns)
         struct request *request = ring_at(&session->requests, i);
 
         if (request->due_ns != 0) {
-            bench_histogram_add(latency, now_ns - request->due_ns);
+            add_latency(session->worker, request->kind, now_ns - request->due_ns);
         }
         *request = (struct request){.step = STEP_IGNORED};
     }
     if (session->lock.waits && session->lock.due_ns != 0) {
-        bench_histogram_add(latency, now_ns - session->lock.due_ns);
+        add_latency(session->worker, BENCH_LOCK, now_ns - session->lock.due_ns);
     }
     for (uint64_t i = 0; i < unsent; i += stride) {
-        bench_histogram_add_many(latency, now_ns - next_due_ns(session, i),
-                                 unsent - i < stride ? unsent - i : stride);
+        add_unsent(session, now_ns - next_due_ns(session, i),
+                   unsent - i < stride ? unsent - i : stride);
     }
     session->lock.waits = false;
     session->begun += unsent;
@@ -266,7 +286,10 @@ static void worker_reconnect(struct worker *worker)
             list_take(at);
         }
         if (blocking_client_get_state(session->link) == BLOCKING_CLIENT_CONNECTED) {
+            worker->reconnections++;
             worker_attach(session);
+        } else if (blocking_client_get_state(session->link) == BLOCKING_CLIENT_EXPIRED) {
+            worker->expired++;
         }
     }
 }

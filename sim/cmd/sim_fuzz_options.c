@@ -82,7 +82,7 @@ static const struct cli_option fuzz_options[] = {
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
                     "measure the table of Byzantine behaviour against outcome with extra runs\n"
-                    "of the first N worlds (default: 300, or 0 with --plain)"},
+                    "of the first N worlds (default: 300, or 0 with --plain or --program)"},
     [FUZZ_REPORT] = {"report", 0, "OUT",
                      "write the verdict and that table as a web page (OUT.html), with a\n"
                      "scenario and its page for each cell in the folder OUT-files"},

@@ -112,7 +112,7 @@ def shared_ensemble(lab):
         await_load(process)
         expect_text('during the run', lab.shell(server, 'ls', '/team'), r'\[terrarium-bench\]')
         process.send_signal(signal.SIGINT)
-        expect_text('after Ctrl-C', finish(process, 0), ' 0 errors')
+        expect_text('after Ctrl-C', finish(process, 130), '(?s)^INTERRUPTED.* 0 errors.*\n  list +\\d+ per second')
         expect_text('after the run', lab.shell(server, 'ls', '/team'), r'\[\]')
 
 
@@ -127,7 +127,7 @@ def foreign_znode(lab):
         lab.shell(server, 'create', folder + '/mine')
         process.send_signal(signal.SIGINT)
         expect_text('the warning', process.stderr.read(), f'warning: cannot remove {folder}; delete it')
-        finish(process, 0)
+        finish(process, 130)
         expect_text('after the run', lab.shell(server, 'ls', folder), r'\[mine\]')
 
 
@@ -146,11 +146,28 @@ def tls(lab):
 
 
 def failover(lab):
-    total, *seconds = lab.rows('write,lock,watch,create', '--servers', '3', *SMALL, '--seconds',
-                               '4', '--kill-leader', '2', '--rate', '200', '--series', '--plot', 'kill.svg')
+    total, *rows = lab.rows('write,lock,watch,create', '--servers', '3', *SMALL, '--seconds', '4',
+                            '--kill-leader', '2', '--rate', '200', '--series', '--details', '--plot', 'kill.svg')
+    seconds, operations, [kill] = ([row for row in rows if row['row'] == kind]
+                                   for kind in ('second', 'operation', 'kill'))
     check(total['kills'] == 1 and total['lost_sessions'] > 0 and total['unanswered'] == 0, str(total))
+    check(total['reconnections'] >= total['lost_sessions'] and total['expired_sessions'] == 0, str(total))
     expect('kills', [second['kills'] for second in seconds], [0, 0, 1, 0])
-    expect_text('the plot', Path(lab.directory, 'kill.svg').read_text(), 'leader killed')
+    check(kill['at_second'] == 2 and 0 < kill['outage_us'] <= total['gap_us'], str(kill))
+    expect('the operations', [row['operation'] for row in operations], ['write', 'create', 'lock', 'watch'])
+    expect('their sum', sum(row['operations'] for row in operations), total['operations'])
+    expect('their maximum', max(row['max_us'] for row in operations), total['max_us'])
+    expect_text('the plot', Path(lab.directory, 'kill.svg').read_text(), '(?s)Outage after each kill.*leader killed')
+
+
+def interrupted_sweep(lab):
+    process = lab.start('write', '--servers', '1', *SMALL, '--sweep', '5s', '--json', '--plot', 'cut.svg')
+    while ', rate ' not in (line := process.stderr.readline()):
+        check(line, 'the sweep has tried no rate')
+    process.terminate()
+    runs = [row for row in rows_of(finish(process, 143)) if row['row'] == 'run']
+    check(all(row['interrupted'] and not row['best'] for row in runs), str(runs))
+    expect_text('the plot', Path(lab.directory, 'cut.svg').read_text(), 'INTERRUPTED')
 
 
 def sweep(lab):
@@ -185,6 +202,13 @@ def baseline(lab):
         expect_text('the verdict', lab.bench(*words, '--baseline', saved, '--threshold', '20%', code=code),
                     'WORSE by more than 20%' if code else 'not worse')
     expect_text('another load', lab.bench(*words, '--size', '7', '--baseline', saved, code=2), 'use the same --size')
+    expect_text('another ensemble', lab.bench(*words, '--servers', '3', '--baseline', saved, code=2), 'same --servers')
+    expect_text('other servers', lab.bench(*words, '--program', 'apache', '--baseline', saved, code=2), 'other servers')
+    rewritten = {key: float(value) if isinstance(value, int) else value for key, value in row.items()}
+    saved = lab.write('saved.json', json.dumps([{**rewritten, 'per_second': 1e9}], indent=2, sort_keys=True))
+    expect_text('a rewritten file', lab.bench(*words, '--baseline', saved, code=1), ' 1000000000 .*WORSE')
+    saved = lab.write('saved.json', json.dumps({**row, 'interrupted': 1}))
+    expect_text('an incomplete file', lab.bench(*words, '--baseline', saved, code=2), 'was interrupted')
     table = lab.write('saved.tsv', 'a\tb\n')
     expect_text('no JSON', lab.bench(*words, '--baseline', table, code=2), 'it has no result')
 
@@ -199,11 +223,14 @@ def wrong_options(lab):
                          ('write --servers 1 --plot a.pdf', r'\.svg or \.png'),
                          ('lock --history h', 'requires the workload')):
         expect_text(words, lab.bench(*words.split(), code=2), cause)
+    closed = f'127.0.0.1:{free_ports(1)[0]}'
+    for words in '--reads 5', '--children 5', '--jvm-warm 5', '--tsv --json', '--details', '--threads 9 --sessions 2':
+        expect_text(words, lab.bench('write', '--hosts', closed, *words.split(), code=2), words.split()[0] + ': warning')
 
 
 def main(program, directory):
-    run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, sweep, against,
-                baseline), Lab(program, directory))
+    run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, sweep,
+                interrupted_sweep, against, baseline), Lab(program, directory))
 
 
 run(main)
