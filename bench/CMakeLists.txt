@@ -19,7 +19,3 @@ endforeach()
 if(TARGET bench_apache)
   target_link_libraries(bench_apache PRIVATE ${TERRARIUM_APACHE_CLIENT} Threads::Threads)
 endif()
-# Preloaded by bench/stages.
-add_library(bench_stages SHARED stages.c)
-target_link_libraries(bench_stages PRIVATE terrarium_flags ${CMAKE_DL_LIBS})
-set_target_properties(bench_stages PROPERTIES PREFIX "")

@@ -44,8 +44,9 @@ stand_in cmake 'exit 0'
 
 expect 2 'tset: unknown; did you mean test?' - tset
 expect 2 'xyzzy: unknown; expected one of: .* demo ' - xyzzy
-expect 2 'bench: nonsense: unknown; expected one of: base tree' - bench nonsense
-expect 2 'bench: tre: unknown; did you mean tree?' - bench base tre
+expect 2 'bench: nonsense: unknown; expected one of: tree image' - bench nonsense
+expect 2 'bench: tre: unknown; did you mean tree?' - bench image tre
+expect 1 'bench: wire: this benchmark was removed; use server' - bench wire
 expect 2 'ensemble: upp: unknown; did you mean up?' - ensemble upp
 expect 2 'ensemble needs one of these commands: up' - ensemble
 expect 2 'test: --ful: unknown; did you mean --full?' - test --ful
