@@ -20,6 +20,10 @@ enum cli_exit {
     CLI_UNDECIDED = 5,
     CLI_DEFECT = 70,
 };
+static inline const char *cli_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
 /* The worse of two exit codes. */
 int cli_worse(int a, int b);
 
@@ -72,6 +76,11 @@ struct cli_shared {
     bool (*is_for_guest)(void);
     uint32_t zookeeper_only; /* so many options at the start of the table are then left out */
 };
+/* A part of the help with its own heading. Bit i of `options` stands for option i. */
+struct cli_topic {
+    const char *heading; /* NULL ends a list */
+    uint64_t options;
+};
 struct cli_command {
     const char *name; /* "sim run" */
     const char *usage;
@@ -84,6 +93,7 @@ struct cli_command {
     const char *page;                 /* documentation page; NULL: docs/commands.md */
     const struct cli_shared *shared;  /* may be NULL */
     uint64_t zookeeper_only;          /* bit i: the help for another protocol leaves out option i */
+    const struct cli_topic *topics;   /* may be NULL */
     void (*help_protocol)(FILE *out); /* prints help about the selected protocol; may be NULL */
 };
 

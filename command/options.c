@@ -117,24 +117,37 @@ static void help_usage(FILE *out, const char *usage)
     fprintf(out, "%s\n", usage);
 }
 
+static void help_options(const struct cli_command *command, uint64_t shown, FILE *out)
+{
+    for (uint32_t i = 0; i < command->option_count; i++) {
+        if ((shown >> (i < 63 ? i : 63) & 1) != 0) {
+            help_option(out, &command->options[i]);
+        }
+    }
+}
+
 void cli_help(const struct cli_command *command, FILE *out)
 {
     const struct cli_shared *shared = command->shared;
     bool guest = shared != NULL && shared->is_for_guest != NULL && shared->is_for_guest();
+    uint64_t common = guest ? ~command->zookeeper_only : UINT64_MAX;
 
     help_usage(out, command->usage);
     fprintf(out, "\n%s\n", command->summary);
     if (command->option_count > 0 || shared != NULL) {
         fprintf(out, "\noptions:\n");
     }
-    for (uint32_t i = 0; i < command->option_count; i++) {
-        if (!guest || i >= 64 || (command->zookeeper_only >> i & 1) == 0) {
-            help_option(out, &command->options[i]);
-        }
+    for (const struct cli_topic *it = command->topics; it != NULL && it->heading != NULL; it++) {
+        common &= ~it->options;
     }
+    help_options(command, common, out);
     for (uint32_t i = guest ? shared->zookeeper_only : 0;
          shared != NULL && i < shared->option_count; i++) {
         help_option(out, &shared->options[i]);
+    }
+    for (const struct cli_topic *it = command->topics; it != NULL && it->heading != NULL; it++) {
+        fprintf(out, "\noptions for %s:\n", it->heading);
+        help_options(command, it->options, out);
     }
     if (command->help_protocol != NULL) {
         command->help_protocol(out);

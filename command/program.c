@@ -69,10 +69,26 @@ static const char *sim_word(const struct cli_command *command)
     return strncmp(command->name, "sim ", 4) == 0 ? command->name + 4 : NULL;
 }
 
+/* The program lists its commands in this order. */
+static void usage_heading(FILE *out, const struct cli_command *command)
+{
+    static const char *const groups[][2] = {
+        {"server", "Run ZooKeeper"},       {"log", "Inspect and repair its data"},
+        {"sim run", "Replay scenarios"},   {"sim fuzz", "Search for bugs"},
+        {"sim new", "Test your own code"}, {"bench", "Other commands"}};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(groups); i++) {
+        if (strcmp(command->name, groups[i][0]) == 0) {
+            fprintf(out, "\n%s:\n", groups[i][1]);
+        }
+    }
+}
+
 static void usage(FILE *out)
 {
-    fprintf(out, "usage: terrarium COMMAND ...\n\n");
+    fprintf(out, "usage: terrarium COMMAND ...\n");
     for (uint32_t i = 0; cli_program.commands[i] != NULL; i++) {
+        usage_heading(out, cli_program.commands[i]);
         usage_row(out, cli_program.commands[i]->name, cli_program.commands[i]->summary);
     }
     fprintf(out, "\n"

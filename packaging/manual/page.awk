@@ -102,11 +102,11 @@ function page_of(command) {
 { sub(/\r$/, "") }
 /^examples?: / { flush(); part = "examples"; sub(/^examples?: /, ""); example($0); next }
 /^more: / { flush(); part = "more"; more = substr($0, 7); next }
-/^options:$/ { flush(); part = "options"; next }
+/^options( for .*)?:$/ { flush(); part = "options"; next }
 /^$/ { flush(); if (part != "options") part = "text"; next }
 part == "examples" { sub(/^ +/, ""); example($0); next }
 part == "usage" { sub(/^usage: /, ""); sub(/^ +/, ""); usage = usage (usage == "" ? "" : "\n.br\n") usage_words($0); next }
-kind == "program" && /^usage: / { next }
+kind == "program" && (/^usage: / || /^[A-Z][A-Za-z ]*:$/) { next }
 kind != "script" && /^  (-|[a-z])/ { flush(); part = "options"; option($0); next }
 part == "options" && (/^  / || kind == "command") { sub(/^ +/, ""); items = items " " words($0); next }
 kind == "script" && /^  / { next } # --help says the same

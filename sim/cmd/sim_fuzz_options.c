@@ -562,6 +562,13 @@ const struct cli_command cli_sim_fuzz = {
     .page = "docs/fuzzing.md",
     .shared = &cli_scenario_options,
     .zookeeper_only = OPTION(SERVERS),
+    .topics =
+        (const struct cli_topic[]){
+            {"Byzantine faults (docs/bft.md)",
+             OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
+            {"guided search (docs/guided.md)", OPTION(GUIDED) | OPTION(CORPUS)},
+            {"many machines (docs/how-to/fleet.md)", OPTION(SHARD) | OPTION(MERGE)},
+            {0}},
     .help_protocol = help_protocol,
     .run = sim_fuzz_main,
 };

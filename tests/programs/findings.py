@@ -41,6 +41,17 @@ def conditions():
         expect_text(f'{condition} without a match', play(lines, printer('other'), '--strict', code=2), 'test.scn:3')
 
 
+def idle_world():
+    """One world in which nothing is printed does not make a search fail --strict, but all of them do."""
+    Path('base.scn').write_text('cluster programs nodes=1\nalways expect once "end {id}"\nwarmup 0s optional\n'
+                                'run 1s\nfinally expect printed n1 "up"\n')
+    Path('sometimes.sh').write_text('echo up; [ "$(od -An -N1 -tu1 /dev/urandom)" -lt "$1" ] && echo end 1\n'
+                                    'exec sleep 99\n')
+    for chance, code in (128, 0), (0, 2):
+        sim('fuzz', 'base.scn', '--strict', '--profile', 'quiet', '--seeds', '1..8', '--program',
+            f'node=sh sometimes.sh {chance}', code=code)
+
+
 def checker():
     Path('check.sh').write_text('grep -q "c1 wrong" "$1/output.log" || exit 0\necho "c1 did wrong"; exit 1\n')
     play('run 1s', printer('right'), '--check', 'sh check.sh')
@@ -182,5 +193,5 @@ def explore():
 
 
 if __name__ == '__main__':
-    main([conditions, checker, checker_errors, kept_folder, cores, story, lost_writes, twice, shrinking,
+    main([conditions, idle_world, checker, checker_errors, kept_folder, cores, story, lost_writes, twice, shrinking,
           application_faults, explore])

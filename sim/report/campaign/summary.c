@@ -171,8 +171,8 @@ static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind 
         return;
     }
     fuzz_options_again(report->world, kind->only, world);
-    fprintf(out, "%llu of %llu worlds\n", (unsigned long long)kind->count,
-            (unsigned long long)report->worlds);
+    fprintf(out, "%llu of %llu world%s\n", (unsigned long long)kind->count,
+            (unsigned long long)report->worlds, cli_plural(report->worlds));
     if (!report->guided) {
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
@@ -314,9 +314,11 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
 
     print_kinds(report, true);
     print_kinds(report, false);
-    printf("fuzz %s: %llu worlds, %llu findings, %llu cut short, %llu with an untriggered fault, ",
-           report->world, (unsigned long long)report->worlds, (unsigned long long)report->found,
-           COUNT(report, CUT_SHORT), COUNT(report, UNTRIGGERED));
+    printf(
+        "fuzz %s: %llu world%s, %llu finding%s, %llu cut short, %llu with an untriggered fault, ",
+        report->world, (unsigned long long)report->worlds, cli_plural(report->worlds),
+        (unsigned long long)report->found, cli_plural(report->found), COUNT(report, CUT_SHORT),
+        COUNT(report, UNTRIGGERED));
     if (undecided > 0) {
         printf("%llu undecided, ", (unsigned long long)undecided);
     }

@@ -310,7 +310,9 @@ void run_evidence_report(const struct run *run, struct run_report *report)
 
         checked = checked || ((mark == RUN_HELD || mark == RUN_SEEN) &&
                               run->verdicts[i].line->condition.kind != SCN_IF_CHECKS);
-        if (passed && (mark == RUN_UNREACHED || mark == RUN_OPEN || mark == RUN_SKIPPED)) {
+        /* A skipped line is an open obligation, which another random world can meet. */
+        if (passed && (mark == RUN_UNREACHED || mark == RUN_OPEN ||
+                       (mark == RUN_SKIPPED && !run->options.generated))) {
             counts[EVIDENCE_CUT_SHORT].all = 1;
         }
     }
