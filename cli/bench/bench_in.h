@@ -76,7 +76,7 @@ void study_drop(struct study *study);
 /* The result of a round; NULL if it has none. */
 const struct measurement *study_find(const struct study *study, uint32_t system, uint32_t round);
 
-/* The outage after the kill at the start of second `index`: the longest gap before the next kill. */
+/* The outage after the kill at the start of second `index`: the longest gap before the next one. */
 uint64_t study_outage_us(const struct measurement *measurement, uint32_t index);
 /* The number of servers in --hosts; 0 if the study starts them. */
 uint32_t system_host_count(const struct system *system);

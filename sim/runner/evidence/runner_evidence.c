@@ -296,6 +296,20 @@ static void count_whole_run(const struct run *run, struct evidence *evidence)
     }
 }
 
+/* Another random world can meet an open obligation, or use a check that was idle. */
+static bool is_left_to_others(const struct run *run, const struct scn_line *line)
+{
+    for (uint32_t i = 0; run->options.generated && i < run->noop_count; i++) {
+        const struct run_noop *noop = &run->noops[i];
+
+        if (noop->line == line->number && !noop->partial &&
+            (!noop->warning || strcmp(noop->code, "check-off") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void run_evidence_report(const struct run *run, struct run_report *report)
 {
     struct evidence_count *counts = report->evidence.counts;
@@ -310,9 +324,8 @@ void run_evidence_report(const struct run *run, struct run_report *report)
 
         checked = checked || ((mark == RUN_HELD || mark == RUN_SEEN) &&
                               run->verdicts[i].line->condition.kind != SCN_IF_CHECKS);
-        /* A skipped line is an open obligation, which another random world can meet. */
         if (passed && (mark == RUN_UNREACHED || mark == RUN_OPEN ||
-                       (mark == RUN_SKIPPED && !run->options.generated))) {
+                       (mark == RUN_SKIPPED && !is_left_to_others(run, run->verdicts[i].line)))) {
             counts[EVIDENCE_CUT_SHORT].all = 1;
         }
     }

@@ -511,6 +511,14 @@ bool run_output_is_lasting(const struct scenario *scenario, const struct scn_con
            all[condition->index].ask != output_ask_advanced;
 }
 
+/* The line has been evaluated, but that has shown nothing. */
+static void leave_open(struct run *run, const struct scn_line *line, const char *code,
+                       const char *why)
+{
+    run_obligation_of(run, line->number)->met &= ~1ull;
+    run_noop_text(run, line, code, why);
+}
+
 static void warn_few(struct run *run, const struct scn_line *line,
                      const struct output_reader *reader)
 {
@@ -520,10 +528,10 @@ static void warn_few(struct run *run, const struct scn_line *line,
     struct text why;
 
     if (condition->ask == output_ask_agree && reader->compared == 0) {
-        run_noop_text(run, line, "no-subject", "no key was printed twice, so nothing could differ");
+        leave_open(run, line, "no-subject", "no key was printed twice, so nothing could differ");
     } else if (condition->ask == output_ask_increasing && reader->compared < 2) {
-        run_noop_text(run, line, "no-subject",
-                      "only one number was printed, so it could not decrease");
+        leave_open(run, line, "no-subject",
+                   "only one number was printed, so it could not decrease");
     } else if (reader->partly.len > 0) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "only the first digits of a number were compared; print it in decimal "
@@ -556,7 +564,7 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
         text_quoted(&why, reader->begin);
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
-        run_noop_text(run, verdict->line, "not-printed", room);
+        leave_open(run, verdict->line, "not-printed", room);
     }
 }
 

@@ -274,6 +274,16 @@ static uint64_t all_but_longest(const struct step *step, uint32_t kept)
     return cut;
 }
 
+static uint64_t repairs(const struct step *step)
+{
+    uint64_t cut = 0;
+
+    for (uint32_t i = 0; i < step->fault_count; i++) {
+        cut |= step->units[i].breaks || step->units[i].acts ? 0 : bits(i, i + 1);
+    }
+    return cut;
+}
+
 static uint64_t fuzz_line(const struct step *step)
 {
     uint32_t at = step->fault_count;
@@ -302,7 +312,7 @@ static void keep_likely_faults(struct step *step)
     step->cut_count = 0;
     if (!step->shrink->control && !step->shrink->at_end && all_but_longest(step, 1) != 0 &&
         step->shrink->report->claim.faulty > 0) {
-        add_cut(step, all_but_longest(step, 1) | fuzz_line(step) | ENDLESS);
+        add_cut(step, all_but_longest(step, 1) | repairs(step) | fuzz_line(step) | ENDLESS);
     }
     for (uint32_t kept = 2; kept <= 16; kept *= 2) {
         if (kept <= 4) {
