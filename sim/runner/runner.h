@@ -273,9 +273,10 @@ const char *run_mark_word(enum run_mark mark);
 void run_put_expectation(const struct scn_line *line, struct text *text);
 
 /* Is the condition about what programs print? The second is true for those that hold until a line
- * violates them, and the third for `finished`. */
+ * violates them, the third for those with placeholders, and the last for `finished`. */
 bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition);
 bool run_output_is_lasting(const struct scenario *scenario, const struct scn_condition *condition);
+bool run_output_has_ids(const struct scenario *scenario, const struct scn_condition *condition);
 bool run_output_is_finished(const struct scenario *scenario, const struct scn_condition *condition);
 
 struct run_image;

@@ -110,7 +110,7 @@ programs_test(suites.go programs 250 suites.py go.sync go.time go.os go.os/signa
 programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
 programs_test(findings simulation 20 findings.py conditions idle_world checker checker_errors kept_folder cores story
-              lost_writes twice shrinking application_faults explore)
+              lost_writes twice shrinking shrinking_ids application_faults explore)
 programs_test(twins simulation 15 twins.py addresses files initialised honest_nodes maelstrom worlds)
 programs_test(cometbft programs 900 twins.py cometbft fork)
 programs_test(cometbft.bugs programs 1500 twins.py small_quorum ignored_lock)

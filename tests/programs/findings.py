@@ -173,6 +173,16 @@ def shrinking():
     check(faults == ['at 400ms  crash c1 for 2ms'] and int(runs) < 25, f'{runs} runs:\n{text}')
 
 
+def shrinking_ids():
+    """Each restart changes the id, and the failure is still the same."""
+    Path('ids.sh').write_text('id=$(od -An -N8 -tx8 /dev/urandom | tr -d " "); sleep 1\n'
+                              'echo end x$id; echo end x$id; exec sleep 99\n')
+    Path('long.scn').write_text('cluster programs nodes=1\nalways expect once "end {id}"\nfuzz seeds=1\n'
+                                'at 100ms crash n1 for 10ms\nrun 5s\n')
+    sim('shrink', 'long.scn', '-o', 'short.scn', '--program', 'node=sh ids.sh')
+    check('crash' not in Path('short.scn').read_text(), Path('short.scn').read_text())
+
+
 def application_faults():
     def worlds(*words):
         return ''.join(sim('fuzz', '--program', 'app=true', '--seeds', f'{seed}..{seed}', '--print', *words)
@@ -194,4 +204,4 @@ def explore():
 
 if __name__ == '__main__':
     main([conditions, idle_world, checker, checker_errors, kept_folder, cores, story, lost_writes, twice, shrinking,
-          application_faults, explore])
+          shrinking_ids, application_faults, explore])

@@ -574,6 +574,12 @@ bool run_output_nothing_begun(const struct run *run, const struct scn_condition 
            (run->output.asked == NULL || !run->output.asked->seen);
 }
 
+bool run_output_has_ids(const struct scenario *scenario, const struct scn_condition *condition)
+{
+    return run_reads_output(scenario, condition) &&
+           has_patterns(&scenario->guest->conditions[condition->index]);
+}
+
 bool run_output_is_finished(const struct scenario *scenario, const struct scn_condition *condition)
 {
     return run_reads_output(scenario, condition) &&

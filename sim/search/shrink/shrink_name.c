@@ -99,7 +99,11 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
     text_init(&text, signature->why, sizeof(signature->why));
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
-            sign_reason(report->verdicts[i].why, &text);
+            const struct run_verdict *verdict = &report->verdicts[i];
+
+            /* Ids and values, such as hashes, differ between runs that fail in the same way. */
+            sign_reason(run_output_has_ids(scenario, &verdict->line->condition) ? "" : verdict->why,
+                        &text);
             return;
         }
     }
