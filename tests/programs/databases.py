@@ -35,8 +35,9 @@ def example(name, worlds, loss='still lacks'):
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
+    failover = 'at 3s crash zookeeper-leader power for 2s\n' if 'zookeeper=' in cluster else ''
     Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 power for 1s\n'
-                                 'at 8s verify\nwithin 2m expect verified\nat +0s end\nrun 3m\n')
+                                 f'{failover}at 10s verify\nwithin 2m expect verified\nat +0s end\nrun 3m\n')
     sim('twice', 'power.scn', '--programs', f'{name}.programs')
     sim('run', 'power.scn', '--programs', f'{name}.programs')
     before = cpu_seconds()
@@ -70,4 +71,11 @@ def sqlite():
     example('sqlite', 30, loss='lacks .* had completed before|acknowledged writes are lost')
 
 
-main([sizes, redis, nats, sqlite])
+def kafka():
+    execute('mvn', '-B', '-q', '-f', f'{ROOT}/tests/products/kafka/pom.xml', '-DincludeScope=runtime',
+            f'-DoutputDirectory={copy("kafka")}/libs',
+            'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies')
+    example('kafka', 10)
+
+
+main([sizes, redis, nats, sqlite, kafka])
