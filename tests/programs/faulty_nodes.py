@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests twins of unmodified programs, and the CometBFT example. usage: twins.py PROGRAM [CHECK...]"""
+"""Tests twins of unmodified programs, and the CometBFT example. usage: faulty_nodes.py PROGRAM [CHECK...]"""
 import re
 import resource
 import shutil
