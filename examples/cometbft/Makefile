@@ -4,7 +4,7 @@ NODES ?= 4
 FUZZ = $(TERRARIUM) sim fuzz bft.scn --with nodes=$(NODES) --program node="./node.sh {id} {name} {data}" --save found
 
 test: cometbft found/keys
-	$(FUZZ) --profile byzantine --strict --seeds 1..60
+	$(FUZZ) --profile twins --strict --seeds 1..60
 fork: cometbft found/keys
 	$(FUZZ) --profile twins --faulty 2 --seeds 1..4
 

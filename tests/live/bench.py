@@ -225,7 +225,8 @@ def wrong_options(lab):
         expect_text(words, lab.bench(*words.split(), code=2), cause)
     closed = f'127.0.0.1:{free_ports(1)[0]}'
     for words in '--reads 5', '--children 5', '--jvm-warm 5', '--tsv --json', '--details', '--threads 9 --sessions 2':
-        expect_text(words, lab.bench('write', '--hosts', closed, *words.split(), code=2), words.split()[0] + ': warning')
+        output = lab.bench('write', '--hosts', closed, *words.split(), code=2)
+        expect_text(words, output, words.split()[0] + ': warning')
 
 
 def main(program, directory):

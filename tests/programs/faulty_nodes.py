@@ -123,7 +123,7 @@ def prepare(nodes, bug=None):
 def cometbft():
     fuzz = prepare(4)
     Path('count.sh').write_text('! grep -qi "conflicting votes" "$1/honest.log" || echo >>conflicts\n')
-    print(sim(*fuzz, '--profile', 'byzantine', '--strict', '--seeds', '1..60', '--plain', '--check', 'sh count.sh'))
+    print(sim(*fuzz, '--profile', 'twins', '--strict', '--seeds', '1..60', '--plain', '--check', 'sh count.sh'))
     print(f'honest validators logged conflicting votes in {len(Path("conflicts").read_text())} worlds')
 
 
