@@ -254,54 +254,55 @@ static void write_planned(struct fuzz *fuzz)
     fuzz_write_planned_rounds(fuzz);
 }
 
+static const struct {
+    void (*write)(struct fuzz *);
+    uint32_t least, most; /* voters */
+    uint32_t weight;      /* relative probability */
+    bool fragile;         /* see fuzz_write_varied */
+} themes[] = {
+    {write_chains, 1, 5, 1, false},
+    {fuzz_write_burst, 1, 5, 3, false},
+    {fuzz_write_crowd, 1, 5, 1, false},
+    {fuzz_write_slices, 1, 3, 3, false},
+    {write_maintenance, 1, 5, 2, false},
+    {fuzz_write_votes, 3, 5, 2, true},
+    {write_twins, 3, 3, 1, true},
+    {write_sides, 3, 3, 2, false},
+    {write_moved, 3, 3, 1, true},
+    {fuzz_write_calm_stall, 1, 3, 1, false},
+    {fuzz_write_wiped, 3, 3, 1, true},
+    {fuzz_write_scaled, 3, 3, 1, true},
+    {write_planned, 3, 5, 2, false},
+    {fuzz_write_stranded, 1, 5, 3, false},
+    {fuzz_write_holder, 1, 5, 3, false},
+    {fuzz_write_late_locks, 3, 5, 1, false},
+    {write_deaf_leader, 3, 5, 1, false},
+    {fuzz_write_contention, 1, 5, 12, false},
+    {fuzz_write_sessions, 1, 5, 3, false},
+    {fuzz_write_read_only, 3, 3, 1, false},
+    {fuzz_write_members, 3, 3, 3, false},
+    {fuzz_write_failover, 3, 5, 3, false},
+    {fuzz_write_catch_up, 3, 3, 3, false},
+    {fuzz_write_resets, 3, 5, 3, false},
+    {fuzz_write_slow_names, 3, 5, 1, false},
+    {fuzz_write_pipeline, 1, 3, 1, false},
+    {fuzz_write_throttled, 1, 3, 1, false},
+    {fuzz_write_flapping, 3, 3, 1, false},
+    {fuzz_write_backlog, 3, 5, 1, false},
+    {fuzz_write_recoveries, 3, 3, 4, true},
+    {fuzz_write_lagging, 3, 5, 1, false},
+    {fuzz_write_stale_leader, 3, 5, 1, false},
+    {fuzz_write_episodes, 3, 3, 6, false},
+    {fuzz_write_joining, 3, 3, 1, true},
+    {fuzz_write_overtaken, 3, 3, 1, false},
+    {fuzz_write_demoted, 3, 3, 1, false},
+    {fuzz_write_readers, 1, 3, 3, false},
+};
+
 void fuzz_write_calm(struct fuzz *fuzz)
 {
     static const uint64_t ticks_ms[] = {200, 500, 2000};
     static const uint32_t voters[] = {1, 3, 3, 5};
-    static const struct {
-        void (*write)(struct fuzz *);
-        uint32_t least, most; /* voters */
-        uint32_t weight;      /* relative probability */
-        bool fragile;         /* see fuzz_write_varied */
-    } themes[] = {
-        {write_chains, 1, 5, 1, false},
-        {fuzz_write_burst, 1, 5, 3, false},
-        {fuzz_write_crowd, 1, 5, 1, false},
-        {fuzz_write_slices, 1, 3, 3, false},
-        {write_maintenance, 1, 5, 2, false},
-        {fuzz_write_votes, 3, 5, 2, true},
-        {write_twins, 3, 3, 1, true},
-        {write_sides, 3, 3, 2, false},
-        {write_moved, 3, 3, 1, true},
-        {fuzz_write_calm_stall, 1, 3, 1, false},
-        {fuzz_write_wiped, 3, 3, 1, true},
-        {fuzz_write_scaled, 3, 3, 1, true},
-        {write_planned, 3, 5, 2, false},
-        {fuzz_write_stranded, 1, 5, 3, false},
-        {fuzz_write_holder, 1, 5, 3, false},
-        {fuzz_write_late_locks, 3, 5, 1, false},
-        {write_deaf_leader, 3, 5, 1, false},
-        {fuzz_write_contention, 1, 5, 12, false},
-        {fuzz_write_sessions, 1, 5, 3, false},
-        {fuzz_write_read_only, 3, 3, 1, false},
-        {fuzz_write_members, 3, 3, 3, false},
-        {fuzz_write_failover, 3, 5, 3, false},
-        {fuzz_write_catch_up, 3, 3, 3, false},
-        {fuzz_write_resets, 3, 5, 3, false},
-        {fuzz_write_slow_names, 3, 5, 1, false},
-        {fuzz_write_pipeline, 1, 3, 1, false},
-        {fuzz_write_throttled, 1, 3, 1, false},
-        {fuzz_write_flapping, 3, 3, 1, false},
-        {fuzz_write_backlog, 3, 5, 1, false},
-        {fuzz_write_recoveries, 3, 3, 4, true},
-        {fuzz_write_lagging, 3, 5, 1, false},
-        {fuzz_write_stale_leader, 3, 5, 1, false},
-        {fuzz_write_episodes, 3, 3, 6, false},
-        {fuzz_write_joining, 3, 3, 1, true},
-        {fuzz_write_overtaken, 3, 3, 1, false},
-        {fuzz_write_demoted, 3, 3, 1, false},
-        {fuzz_write_readers, 1, 3, 3, false},
-    };
     const uint32_t asked = fuzz->ask->servers;
     uint64_t weights[ARRAY_COUNT(themes)];
     uint64_t all = 0;
