@@ -200,6 +200,10 @@ def explore():
     app = f'app={PYTHON} {example}/jobs.py {{hosts}} {{name}} {{data}} --bug duplicate'
     output = sim('explore', example / 'scenarios/few_jobs.scn', '--findings', '1', '--program', app, code=1)
     expect_text('the duplicate', output, 'finished c1-')
+    start = ('--faults', 'isolate', '--for', '12s', '--window', '100ms..140ms', '--program', app)
+    text = (example / 'scenarios/few_jobs.scn').read_text()
+    Path('typo.scn').write_text(text.replace('once "finished', 'once "done'))
+    expect_text('a pattern that no line matches', sim('explore', 'typo.scn', *start, code=5), 'UNDECIDED')
 
 
 if __name__ == '__main__':

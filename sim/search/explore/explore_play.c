@@ -99,7 +99,10 @@ static const char *doubt(const struct trial *trial)
     for (uint32_t i = 0; i < trial->report.verdict_count; i++) {
         const struct run_verdict *verdict = &trial->report.verdicts[i];
 
-        if (verdict->line->kind != SCN_SOMETIMES && verdict->mark != RUN_HELD) {
+        /* A fault may keep an application from printing anything that an invariant could judge. */
+        if (verdict->line->kind != SCN_SOMETIMES && verdict->mark != RUN_HELD &&
+            !(verdict->mark == RUN_SKIPPED && trial->count > 0 &&
+              explore_keeps(trial->scenario, verdict->line))) {
             return "an expectation of the ending was not evaluated";
         }
     }
