@@ -453,10 +453,13 @@ static int exit_code_of(const struct study *study)
         bad =
             bad || (study->bound_us == 0 ? it->failed : !study_find(study, it->system, it->round));
     }
+    if (study->interrupt != 0) { /* only failed requests are certain */
+        return bad && study->bound_us == 0 ? CLI_VIOLATED : 128 + study->interrupt;
+    }
     for (enum metric i = 0; i < METRIC_COUNT; i++) {
         bad = bad || baseline_is_missed(study, i);
     }
-    return study->interrupt != 0 ? 128 + study->interrupt : bad ? CLI_VIOLATED : CLI_OK;
+    return bad ? CLI_VIOLATED : CLI_OK;
 }
 
 static int bench_report(const struct study *study, int argc, char **argv)

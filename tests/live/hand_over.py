@@ -45,7 +45,7 @@ def await_load(process):
 def end_load(process):
     process.send_signal(signal.SIGINT)
     output = process.communicate(timeout=60)[0]
-    check(process.returncode == 0, 'a request or session of clients was lost: ' + output)
+    check(process.returncode == 130, 'a request or session of clients was lost: ' + output)
 
 
 def hand_overs(ensemble, admins, directory):
