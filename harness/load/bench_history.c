@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -387,9 +386,7 @@ static void history_join(struct bench_result *sum, const struct bench_result *pa
 static bool history_run(const struct history_client *first, struct history_board *board)
 {
     const struct bench_plan *plan = first->plan;
-    struct timespec time = {.tv_sec = (time_t)(plan->run_us / 1000000)};
     pid_t pids[BENCH_HISTORY_SESSIONS_MAX] = {0};
-    sigset_t interrupts;
     bool fine = true;
     int status;
 
@@ -405,10 +402,7 @@ static bool history_run(const struct history_client *first, struct history_board
         }
         fine = fine && pids[i] > 0;
     }
-    sigemptyset(&interrupts);
-    sigaddset(&interrupts, SIGINT);
-    sigaddset(&interrupts, SIGTERM);
-    (void)sigtimedwait(&interrupts, NULL, &time);
+    (void)bench_is_interrupted(plan->run_us * 1000);
     atomic_store(&board->stopping, true);
     for (uint32_t i = 0; i < plan->sessions; i++) {
         fine = pids[i] > 0 && waitpid(pids[i], &status, 0) == pids[i] && status == 0 && fine;
