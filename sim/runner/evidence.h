@@ -24,7 +24,8 @@
     X(OPERATIONS, "operations")     /* begun */                                                 \
     X(ACKNOWLEDGED, "acknowledged") /* operations */                                            \
     X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */ \
-    X(EVALUATIONS, "evaluations")   /* of expectations, except those that only name checks */
+    X(EVALUATIONS, "evaluations")   /* of expectations, except those that only name checks */   \
+    X(SKIPPED, "skipped")           /* runs, not cut short, that left an expectation to others */
 enum evidence_kind {
 #define X(name, text) EVIDENCE_##name,
     EVIDENCE_MAP(X)

@@ -19,7 +19,8 @@ static const char *untested(const struct verdict_facts *facts)
     if (runs == 0) {
         return "no world finished";
     }
-    if (evidence_all(evidence, EVIDENCE_CUT_SHORT) == runs) {
+    if (evidence_all(evidence, EVIDENCE_CUT_SHORT) + evidence_all(evidence, EVIDENCE_SKIPPED) ==
+        runs) {
         return "every world was cut short before all of its expectations were evaluated; run one "
                "with --print and `sim run` to see which";
     }

@@ -47,7 +47,7 @@ def idle_world():
                                 'run 1s\nfinally expect printed n1 "up"\n')
     Path('sometimes.sh').write_text('echo up; [ "$(od -An -N1 -tu1 /dev/urandom)" -lt "$1" ] && echo end 1\n'
                                     'exec sleep 99\n')
-    for chance, code in (128, 0), (0, 2):
+    for chance, code in (128, 0), (0, 3):
         sim('fuzz', 'base.scn', '--strict', '--profile', 'quiet', '--seeds', '1..8', '--program',
             f'node=sh sometimes.sh {chance}', code=code)
 

@@ -314,6 +314,7 @@ void run_evidence_report(const struct run *run, struct run_report *report)
 {
     struct evidence_count *counts = report->evidence.counts;
     bool passed = report->result == RUN_GOOD && !report->inverted;
+    bool skipped = false;
     bool checked;
 
     report->evidence = run->evidence;
@@ -328,7 +329,9 @@ void run_evidence_report(const struct run *run, struct run_report *report)
                        (mark == RUN_SKIPPED && !is_left_to_others(run, run->verdicts[i].line)))) {
             counts[EVIDENCE_CUT_SHORT].all = 1;
         }
+        skipped = skipped || (passed && mark == RUN_SKIPPED);
     }
+    counts[EVIDENCE_SKIPPED].all = skipped && counts[EVIDENCE_CUT_SHORT].all == 0;
     for (uint32_t p = 0; run->down != NULL && run->paused != NULL && p < run->server_count; p++) {
         counts[EVIDENCE_STOPPED].all += run->down[p] || run->paused[p] ? 1 : 0;
     }
