@@ -95,7 +95,8 @@ programs_test(disk simulation 10 disk.py sequences random_losses power_losses or
               bypasses limits mappings links)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
-programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage)
+programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
+              datagrams)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads terminal host_locks
               memory_calls packet_calls ordinary_user)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)

@@ -102,6 +102,40 @@ def faults():
             check(is_near(result, case, seconds, 0.15 + seconds / 200), f'{case}: {result}, not {RESULTS[case]}')
 
 
+def datagrams():
+    """UDP between hosts follows the faults of the link, and a closed port refuses."""
+    command = script('''import socket, sys, time
+link = socket.socket(type=socket.SOCK_DGRAM)
+link.bind(('', 7000))
+time.sleep(1)
+if sys.argv[1] == 'c1':
+    for number in range(50):
+        link.sendto(b'%d' % number, ('c2', 7000))
+        time.sleep(0.0001)
+    link.connect(('c2', 7001))
+    link.send(b'')
+    try: link.recv(1)
+    except ConnectionRefusedError: print('refused')
+else:
+    link.settimeout(1)
+    try:
+        while got := link.recvfrom(9): print('got', int(got[0]), *got[1])
+    except TimeoutError: pass''')
+
+    def received(fault):
+        lines = printed(play(fault + '\nrun 5s', command, *DETAILS, '--seed', '1', clients=2))
+        check(fault or 'refused' in lines, lines)
+        return [int(found[1]) for line in lines if (found := re.fullmatch(r'got (\d+) 10.0.0.2 7000', line))]
+
+    sent = list(range(50))
+    expect('no faults', received(''), sent)
+    expect('a cut', received('at 500ms cut c1 -> c2'), [])
+    lost, doubled, reordered = (received(f'at 500ms {fault} c1 -> c2 50%') for fault in ('drop', 'dup', 'reorder'))
+    check(0 < len(lost) < 50 and lost == sorted(set(lost)), lost)
+    check(len(doubled) > 50 and set(doubled) == set(sent), doubled)
+    check(reordered != sent and sorted(reordered) == sent, reordered)
+
+
 def faults_on_linux():
     def problem(case):
         *settings, seconds = SHORTENED.get(case, RESULTS[case][1:])
@@ -194,4 +228,4 @@ def bugs():
         print(output, sim(*words, node + ' correct {name}', '--seeds', '1..200' if LONG else '1..2'))
 
 
-main([calls, random_calls, faults, faults_on_linux, restarts, builtin_peer, back_off_is_no_outage, bugs])
+main([calls, datagrams, random_calls, faults, faults_on_linux, restarts, builtin_peer, back_off_is_no_outage, bugs])

@@ -1,16 +1,18 @@
-/* packet_calls.c - prints the results of calls for Unix sockets, passed descriptors,
+/* packet_calls.c - prints the results of calls for Unix sockets, passed descriptors, UDP, netlink,
  * sendfile and the files about the machine. usage: FOLDER */
 #define _GNU_SOURCE
 #include "show.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <poll.h>
 #include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/sendfile.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -211,6 +213,44 @@ static void test_descriptors(int type)
     SHOW(events(pipe_ends[0]));
 }
 
+static int udp(struct sockaddr_in *address)
+{
+    const int fd = socket(AF_INET, SOCK_DGRAM, 0);
+
+    *address = (struct sockaddr_in){AF_INET, 0, {htonl(INADDR_LOOPBACK)}};
+    bind(fd, address, sizeof(*address));
+    getsockname(fd, address, &(socklen_t){sizeof(*address)});
+    return fd;
+}
+
+static void test_udp(void)
+{
+    struct sockaddr_in at[3];
+    const int one = udp(&at[0]);
+    const int other = udp(&at[1]);
+    const int unbound = socket(AF_INET, SOCK_DGRAM, 0);
+    socklen_t len = sizeof(at[2]);
+
+    SHOW(write(one, "a", 1));
+    SHOW(sendto(one, "a", 1, 0, &at[1], 8));
+    SHOW(sendto(one, buffer, 65508, 0, &at[1], len));
+    SHOW(sendto(unbound, "first", 5, 0, &at[1], len) + sendto(one, "", 0, 0, &at[1], len));
+    SHOW(recvfrom(other, buffer, 2, MSG_PEEK, &at[2], &len));
+    SHOW(unread(other));
+    receive(other, 2, 1, 0);
+    receive(other, 2, 0, MSG_WAITALL);
+    SHOW(sendto(other, "reply", 5, 0, &at[2], len));
+    receive(unbound, 9, 0, 0);
+    SHOW(connect(one, &at[1], len));
+    SHOW(sendto(unbound, "foreign", 7, 0, &at[0], len) + sendto(other, "peer", 4, 0, &at[0], len));
+    receive(one, 9, 0, 0);
+    SHOW(recv(unbound, buffer, 1, MSG_DONTWAIT));
+    close(other);
+    SHOW(write(one, "a", 1));
+    SHOW(read(one, buffer, 1));
+    SHOW(events(one));
+}
+
 static void test_sendfile(void)
 {
     const int in = open("in", O_RDWR | O_CREAT, 0644);
@@ -256,9 +296,20 @@ static const char *text_of(const char *path)
 
 static void test_machine(void)
 {
+    struct ifaddrs *list;
     int ids[2];
     int fields = 1;
 
+    SHOW(getifaddrs(&list));
+    for (; list != NULL; list = list->ifa_next) {
+        if (list->ifa_addr != NULL && list->ifa_addr->sa_family == AF_INET &&
+            strcmp(list->ifa_name, "lo") == 0) {
+            printf("%s %x", inet_ntoa(((struct sockaddr_in *)list->ifa_addr)->sin_addr),
+                   list->ifa_flags & 0xff);
+            printf(" %s\n", inet_ntoa(((struct sockaddr_in *)list->ifa_netmask)->sin_addr));
+        }
+    }
+    SHOW(strcmp(if_nameindex()->if_name, "lo"));
     SHOW(sscanf(text_of("/proc/self/stat"), "%d %*s R %d", &ids[0], &ids[1]));
     SHOW(ids[0] == getpid() && ids[1] == getppid());
     for (const char *at = buffer; (at = strchr(at, ' ')) != NULL; at++) {
@@ -280,6 +331,7 @@ int main(int count, char **words)
     test_datagrams();
     test_descriptors(SOCK_STREAM);
     test_descriptors(SOCK_DGRAM);
+    test_udp();
     test_sendfile();
     test_machine();
     puts("done");

@@ -73,7 +73,7 @@ def exits():
 def features():
     """What every Linux has either works, or is named as the cause of an exit."""
     for text, name in (
-            ('socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("127.0.0.1", 9))', 'UDP'),
+            ('socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("224.0.0.1", 9))', 'multicast'),
             ('os.splice(os.open("app.py", 0), os.pipe()[1], 10)', 'splice'),
             ('s = socket.create_server(("", 0), reuse_port=True)\n'
              'socket.create_server(s.getsockname(), reuse_port=True)', 'SO_REUSEPORT'),

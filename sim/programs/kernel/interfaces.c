@@ -1,11 +1,13 @@
-/* interfaces.c - the ioctls of sockets. Most describe the interfaces of the host: lo and eth0. */
+/* interfaces.c - the interfaces lo and eth0, as netlink and the ioctls of sockets show them. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
 
+#include <linux/rtnetlink.h>
 #include <linux/sockios.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -101,6 +103,89 @@ static int64_t interfaces_ask(struct thread *thread, uint32_t question, uint64_t
     }
     return -ENODEV;
 }
+
+/* ---- netlink: only the lists of interfaces and addresses; see rtnetlink(7) ---- */
+
+int64_t netlink_bind(struct thread *thread, struct socket *socket)
+{
+    if (socket->name.netlink[1] == 0) { /* nothing ever changes, so its groups do not matter */
+        socket->name.netlink[1] = 0x10000u + thread->kernel->socket_names++;
+    }
+    return 0;
+}
+
+static void netlink_attribute(struct bytes *out, uint16_t type, const void *value, size_t len)
+{
+    bytes_raw(out, &(struct rtattr){(uint16_t)RTA_LENGTH(len), type}, sizeof(struct rtattr));
+    bytes_raw(out, value, len);
+    bytes_fill(out, 0, RTA_ALIGN(len) - len);
+}
+
+static void netlink_describe(const struct kernel *kernel, struct bytes *out, uint32_t index,
+                             bool link)
+{
+    const in_addr_t address = interface_address(kernel, index);
+    struct ifreq request;
+
+    if (link) {
+        (void)interface_describe(kernel, index, SIOCGIFFLAGS, &request);
+        bytes_raw(out,
+                  &(struct ifinfomsg){.ifi_type = index == 0 ? ARPHRD_LOOPBACK : ARPHRD_ETHER,
+                                      .ifi_index = (int)index + 1,
+                                      .ifi_flags = (unsigned)request.ifr_flags},
+                  sizeof(struct ifinfomsg));
+        (void)interface_describe(kernel, index, SIOCGIFMTU, &request);
+        netlink_attribute(out, IFLA_MTU, &request.ifr_mtu, sizeof(request.ifr_mtu));
+        (void)interface_describe(kernel, index, SIOCGIFHWADDR, &request);
+        netlink_attribute(out, IFLA_ADDRESS, request.ifr_hwaddr.sa_data, IFHWADDRLEN);
+    } else {
+        bytes_raw(out,
+                  &(struct ifaddrmsg){AF_INET, index == 0 ? 8 : 16, IFA_F_PERMANENT,
+                                      index == 0 ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE, index + 1},
+                  sizeof(struct ifaddrmsg));
+        netlink_attribute(out, IFA_ADDRESS, &address, sizeof(address));
+        netlink_attribute(out, IFA_LOCAL, &address, sizeof(address));
+    }
+    netlink_attribute(out, link ? IFLA_IFNAME : IFA_LABEL, interfaces[index],
+                      strlen(interfaces[index]) + 1);
+}
+
+int64_t netlink_send(struct thread *thread, struct object *object, const struct transfer *transfer)
+{
+    const struct address from = {.len = sizeof(from.netlink), .netlink = {AF_NETLINK}};
+    const uint8_t *request = transfer_gather(thread, transfer, NLMSG_HDRLEN + 1);
+    struct bytes *out = &thread->kernel->scratch;
+    struct nlmsghdr header = {0};
+    uint32_t count = ARRAY_COUNT(interfaces);
+    bool link;
+
+    if (request != NULL) {
+        memcpy(&header, request, sizeof(header));
+    }
+    link = header.nlmsg_type == RTM_GETLINK;
+    if (request == NULL || (!link && header.nlmsg_type != RTM_GETADDR) ||
+        (header.nlmsg_flags & NLM_F_DUMP) == 0) {
+        return unsupported(thread, EOPNOTSUPP, "netlink for more than the list of addresses",
+                           "give it its address");
+    }
+    count = !link && request[NLMSG_HDRLEN] == AF_INET6 ? 0 : count;
+    (void)netlink_bind(thread, object->socket);
+    for (uint32_t i = 0; i <= count; i++) {
+        bytes_clear(out);
+        bytes_fill(out, 0, NLMSG_HDRLEN + (i < count ? 0 : sizeof(int)));
+        if (i < count) {
+            netlink_describe(thread->kernel, out, i, link);
+        }
+        header = (struct nlmsghdr){(uint32_t)out->len, link ? RTM_NEWLINK : RTM_NEWADDR,
+                                   NLM_F_MULTI, header.nlmsg_seq, object->socket->name.netlink[1]};
+        header.nlmsg_type = i < count ? header.nlmsg_type : NLMSG_DONE;
+        memcpy(out->at, &header, sizeof(header));
+        (void)packet_put(thread->kernel, object, bytes_span(out), &from);
+    }
+    return (int64_t)transfer->len;
+}
+
+/* ---- the ioctls ---- */
 
 static int64_t socket_count_bytes(struct thread *thread, struct object *object, bool input,
                                   uint64_t at)

@@ -185,7 +185,7 @@ struct kernel {
     struct object *input, *probe;
     struct map connections;
     uint32_t listener_count; /* in the world */
-    uint32_t socket_names;   /* how many it has chosen for Unix sockets */
+    uint32_t socket_names;   /* how many it has chosen for Unix and netlink sockets */
     bool dials_again;        /* a local connect may be waiting for a full backlog */
     struct bytes scratch;
     struct rand entropy, schedule;

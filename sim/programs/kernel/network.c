@@ -326,6 +326,8 @@ void network_input(struct kernel *kernel, const struct input *in)
         network_drained(kernel, network_socket(kernel, in->drained.conn));
     } else if (in->kind == IN_CLOSED) {
         network_closed(kernel, network_socket(kernel, in->closed.conn), in->closed.err);
+    } else if (in->kind == IN_POST) {
+        udp_input(kernel, in->post.span);
     }
 }
 

@@ -30,6 +30,7 @@ static const struct option modelled[] = {
     {SOL_SOCKET, SO_REUSEADDR, AT(reuse_address)},
     {SOL_SOCKET, SO_REUSEPORT, AT(reuse_port)},
     {SOL_SOCKET, SO_KEEPALIVE, AT(keepalive)},
+    {SOL_IP, IP_PKTINFO, AT(packet_info)},
     {SOL_TCP, TCP_KEEPIDLE, 7200, 1, 32767, AT(keep_idle_s)},
     {SOL_TCP, TCP_KEEPINTVL, 75, 1, 32767, AT(keep_interval_s)},
     {SOL_TCP, TCP_KEEPCNT, 9, 1, 127, AT(keep_count)},
@@ -74,10 +75,9 @@ static const struct option harmless[] = {
     NUMBER(SOL_IP, IP_TOS, 0, INT_MIN, INT_MAX),
     NUMBER(SOL_IP, IP_TTL, 64, -1, 255),
     FLAG(SOL_IP, IP_RECVERR, 0),
-    /* They concern datagrams and urgent data, whose sending is reported as unsupported. */
+    /* They concern multicast and urgent data, whose sending is reported as unsupported. */
     FLAG(SOL_SOCKET, SO_BROADCAST, 0),
     FLAG(SOL_SOCKET, SO_OOBINLINE, 0),
-    FLAG(SOL_IP, IP_PKTINFO, 0),
     FLAG(SOL_IP, IP_MULTICAST_LOOP, 1),
     NUMBER(SOL_IP, IP_MULTICAST_TTL, 1, -1, 255),
 };

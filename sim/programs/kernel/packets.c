@@ -1,4 +1,4 @@
-/* packets.c - the input of Unix sockets, and the descriptors that it carries. */
+/* packets.c - the input of Unix, UDP and netlink sockets, and the descriptors that it carries. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 

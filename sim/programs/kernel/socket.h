@@ -4,7 +4,7 @@
  *     ports.c                 which socket may have a port, and which listener gets a connection
  *     connection.c            the states of a TCP connection
  *     packets.c               the input of other sockets, and the descriptors that it carries
- *     local.c                 Unix sockets
+ *     local.c, udp.c          Unix sockets and UDP; interfaces.c has netlink
  *     network.c               addresses, and the connections that cross the simulated network */
 #ifndef SIM_PROGRAMS_KERNEL_SOCKET_H
 #define SIM_PROGRAMS_KERNEL_SOCKET_H
@@ -44,7 +44,7 @@ enum socket_wire {
 struct socket_options {
     int reuse_address, reuse_port;
     int keepalive, keep_idle_s, keep_interval_s, keep_count;
-    int user_timeout_ms, syn_retries;
+    int user_timeout_ms, syn_retries, packet_info;
     int receive_low_bytes;
     int send_bytes, receive_bytes; /* 0: the kernel sizes the buffer */
     int lingers, linger_s;
@@ -59,6 +59,7 @@ struct address {
     union {
         struct sockaddr_un local;
         struct sockaddr_in inet;
+        uint32_t netlink[3]; /* the family, the port and the groups */
     };
 };
 struct credentials {
@@ -100,9 +101,6 @@ struct socket {
 int64_t socket_find(const struct thread *thread, struct object **object);
 /* Wait until the object has these events, unless it or `flags` forbid that. */
 int64_t socket_wait(struct thread *thread, struct object *object, uint32_t events, int flags);
-/* It always fails. */
-int64_t socket_send_udp(struct thread *thread, const struct object *object,
-                        const struct transfer *transfer);
 /* Copy an address into the program's buffer, and its length to `len_at`. Returns 0 or -errno. */
 int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t len_at,
                            const struct address *address);
@@ -124,7 +122,7 @@ size_t packets_unread(const struct socket *socket);
 /* Discard its input. With `closes`, the descriptors in it are closed properly. */
 void packets_clear(struct kernel *kernel, struct socket *socket, bool closes);
 
-/* ---- local.c ---- */
+/* ---- local.c, udp.c ---- */
 int64_t local_bind(struct thread *thread, struct object *object, const struct address *address);
 int64_t local_listen(struct thread *thread, struct object *object);
 int64_t local_connect(struct thread *thread, struct object *object, const struct address *address);
@@ -133,10 +131,15 @@ bool local_is_writable(const struct object *object);
 /* The socket has taken something from its input or its backlog. */
 void local_taken(struct kernel *kernel, const struct object *object);
 void local_close(struct kernel *kernel, struct object *object);
+int64_t udp_send(struct thread *thread, struct object *object, const struct transfer *transfer);
+/* A datagram of the world has arrived. */
+void udp_input(struct kernel *kernel, struct span bytes);
 
 /* ---- options.c, interfaces.c ---- */
 void options_init(struct socket_options *options);
 int64_t socket_ioctl(struct thread *thread, struct object *object);
+int64_t netlink_bind(struct thread *thread, struct socket *socket);
+int64_t netlink_send(struct thread *thread, struct object *object, const struct transfer *transfer);
 
 /* ---- ports.c ---- */
 /* Give the socket that port at its local address, or any free one for 0. Returns 0 or -errno. */

@@ -2,6 +2,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
+#include <linux/netlink.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -9,7 +10,6 @@
 #define BACKLOG_MAX     4096u /* the default of somaxconn */
 #define SEND_BYTES_IDLE 16384u
 #define TYPE_MASK       0xf
-#define PORT_DNS        53u
 
 struct object *socket_make(struct kernel *kernel, enum object_kind kind, int domain, int type)
 {
@@ -18,6 +18,10 @@ struct object *socket_make(struct kernel *kernel, enum object_kind kind, int dom
 
     socket->domain = domain;
     socket->type = type == SOCK_RAW ? SOCK_DGRAM : type;
+    if (domain == AF_NETLINK) {
+        socket->name =
+            (struct address){.len = sizeof(socket->name.netlink), .netlink = {AF_NETLINK}};
+    }
     socket->local.sin_family = (sa_family_t)domain;
     socket->remote.sin_family = (sa_family_t)domain;
     socket->send_bytes = SEND_BYTES_IDLE;
@@ -134,27 +138,6 @@ int64_t socket_wait(struct thread *thread, struct object *object, uint32_t event
                                              .restarts = timeout_ns == NEVER});
 }
 
-/* A datagram to an address outside the world fails as it would without a route. */
-int64_t socket_send_udp(struct thread *thread, const struct object *object,
-                        const struct transfer *transfer)
-{
-    const bool named = transfer->address.len > 0;
-    const struct sockaddr_in to = named ? transfer->address.inet : object->socket->remote;
-    const uint32_t host = network_find(thread->kernel, to.sin_addr);
-
-    if (!named && to.sin_port == 0) {
-        return -EDESTADDRREQ;
-    }
-    if (host == SIM_NONE) {
-        return -ENETUNREACH;
-    }
-    if (host == thread->kernel->number && ntohs(to.sin_port) == PORT_DNS) {
-        return unsupported_probe(thread, ENETUNREACH, "a name server",
-                                 "all simulated hosts are in /etc/hosts");
-    }
-    return unsupported(thread, ENETUNREACH, "UDP", "configure it to use TCP");
-}
-
 static int64_t socket_lacks_domain(struct thread *thread, int domain)
 {
     char room[48];
@@ -164,7 +147,7 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
         return unsupported_probe(thread, EAFNOSUPPORT, "IPv6", "many hosts have only IPv4");
     }
     if (domain == AF_NETLINK) {
-        return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket",
+        return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket that is not for addresses",
                                  "many sandboxes forbid these, too");
     }
     if (domain <= AF_UNSPEC || domain >= AF_MAX) {
@@ -177,6 +160,9 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
 
 static int64_t socket_check_protocol(struct thread *thread, int domain, int type, int protocol)
 {
+    if (domain == AF_NETLINK) {
+        return type == SOCK_RAW || type == SOCK_DGRAM ? 0 : -ESOCKTNOSUPPORT;
+    }
     if (domain == AF_UNIX && (type == 0 || type == SOCK_RDM || type > SOCK_SEQPACKET)) {
         return -ESOCKTNOSUPPORT;
     }
@@ -194,7 +180,7 @@ static int64_t socket_check_protocol(struct thread *thread, int domain, int type
                                  "many kernels are built without it");
     }
     if (protocol != 0 && protocol != IPPROTO_TCP && protocol != IPPROTO_UDP) {
-        return unsupported(thread, EPROTONOSUPPORT, "a protocol other than TCP",
+        return unsupported(thread, EPROTONOSUPPORT, "a protocol other than TCP and UDP",
                            "configure it to use TCP");
     }
     if (type != SOCK_STREAM && type != SOCK_DGRAM) {
@@ -219,7 +205,8 @@ HANDLER(socket)
     if ((flags & ~(O_NONBLOCK | O_CLOEXEC)) != 0 || type > SOCK_PACKET) {
         return -EINVAL;
     }
-    if (domain != AF_INET && domain != AF_UNIX) {
+    if (domain != AF_INET && domain != AF_UNIX &&
+        (domain != AF_NETLINK || protocol != NETLINK_ROUTE)) {
         return socket_lacks_domain(thread, domain);
     }
     result = socket_check_protocol(thread, domain, type, protocol);
@@ -247,7 +234,8 @@ HANDLER(bind)
     }
     socket = object->socket;
     if (socket->domain != AF_INET) {
-        return local_bind(thread, object, &given);
+        return socket->domain == AF_UNIX ? local_bind(thread, object, &given)
+                                         : netlink_bind(thread, socket);
     }
     address = given.inet;
     if (address.sin_family == AF_UNSPEC && address.sin_addr.s_addr == INADDR_ANY) {
@@ -455,7 +443,7 @@ HANDLER(connect)
         return result;
     }
     if (object->socket->domain != AF_INET) {
-        return local_connect(thread, object, &given);
+        return object->socket->domain == AF_UNIX ? local_connect(thread, object, &given) : 0;
     }
     to = given.inet;
     if (to.sin_family == AF_UNSPEC) {

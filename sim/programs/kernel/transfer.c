@@ -206,7 +206,7 @@ static int64_t packets_transfer(struct thread *thread, struct object *object,
     if (object->socket->domain == AF_UNIX) {
         return local_send(thread, object, transfer);
     }
-    return socket_send_udp(thread, object, transfer);
+    return (object->socket->domain == AF_INET ? udp_send : netlink_send)(thread, object, transfer);
 }
 
 static int64_t transfer_try(struct thread *thread, struct object *object, struct transfer *transfer)

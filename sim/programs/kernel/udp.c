@@ -1,0 +1,166 @@
+/* udp.c - UDP. Between hosts it uses the world's datagrams, which can be lost, duplicated and
+ * reordered. */
+#include "sim/programs/kernel/kernel_in.h"
+
+#include "sim/world/twin.h"
+
+#define PAYLOAD_BYTES_MAX 65507u
+#define PORT_DNS          53u
+
+/* It precedes the payload in the world, and has no padding. */
+struct udp_header {
+    char kind[4]; /* "UDP", or "ICMP" if nobody has the port */
+    struct in_addr from, to;
+    in_port_t from_port, to_port;
+};
+
+/* A connected socket comes first, and then one that is bound to the address itself. */
+static struct object *udp_find(const struct kernel *kernel, const struct udp_header *header)
+{
+    struct object *best = NULL;
+    int best_score = 0;
+
+    for (struct list *at = kernel->objects.next; at != &kernel->objects; at = at->next) {
+        const struct socket *socket = LIST_ITEM(at, struct object, link)->socket;
+        int score;
+
+        if (socket == NULL || socket->type != SOCK_DGRAM || !socket->has_port ||
+            socket->local.sin_port != header->to_port ||
+            (socket->local.sin_addr.s_addr != INADDR_ANY &&
+             socket->local.sin_addr.s_addr != header->to.s_addr) ||
+            (socket->remote.sin_port != 0 &&
+             (socket->remote.sin_port != header->from_port ||
+              socket->remote.sin_addr.s_addr != header->from.s_addr))) {
+            continue;
+        }
+        score =
+            1 + (socket->local.sin_addr.s_addr != INADDR_ANY) + 2 * (socket->remote.sin_port != 0);
+        if (score >= best_score) {
+            best = LIST_ITEM(at, struct object, link);
+            best_score = score;
+        }
+    }
+    return best;
+}
+
+/* `bytes` begins with the header. */
+static void udp_route(struct kernel *kernel, struct in_addr to, struct span bytes)
+{
+    const uint32_t host = network_find(kernel, to);
+
+    if (host == kernel->number) {
+        udp_input(kernel, bytes);
+    } else {
+        fx_post(kernel->fx, sim_original(kernel->run->sim, host), bytes);
+    }
+}
+
+void udp_input(struct kernel *kernel, struct span bytes)
+{
+    struct udp_header header = {0};
+    struct address from = {.len = sizeof(from.inet)};
+    struct object *object;
+
+    memcpy(&header, bytes.at, bytes.len < sizeof(header) ? 0 : sizeof(header));
+    if (header.to_port == 0 || network_find(kernel, header.to) != kernel->number) {
+        return; /* a twin with its own address gets the datagrams of both */
+    }
+    object = udp_find(kernel, &header);
+    if (memcmp(header.kind, "ICMP", 4) == 0 && object != NULL &&
+        object->socket->remote.sin_port != 0) {
+        object->error = ECONNREFUSED;
+        object_touch(kernel, object);
+    }
+    if (memcmp(header.kind, "UDP", 4) != 0) {
+        return;
+    }
+    if (object == NULL) {
+        header = (struct udp_header){
+            {'I', 'C', 'M', 'P'}, header.to, header.from, header.to_port, header.from_port};
+        udp_route(kernel, header.to, span_make(&header, sizeof(header)));
+    } else if ((int)object->socket->packet_bytes <= (object->socket->options.receive_bytes != 0
+                                                         ? object->socket->options.receive_bytes
+                                                         : SOCKET_BUFFER_BYTES)) {
+        from.inet = (struct sockaddr_in){AF_INET, header.from_port, header.from, {0}};
+        (void)packet_put(kernel, object,
+                         span_make(bytes.at + sizeof(header), bytes.len - sizeof(header)), &from);
+        if (object->socket->options.packet_info) {
+            unsupported_note(kernel, "the control message of IP_PKTINFO", "bind it to one address");
+        }
+    }
+}
+
+/* 0 if the model can send there. An address outside the world has no route. */
+static int64_t udp_check_route(struct thread *thread, const struct udp_header *header)
+{
+    const struct kernel *kernel = thread->kernel;
+    const uint32_t host = network_find(kernel, header->to);
+    const struct sim_program *program = sim_get_program(kernel->run->sim, host);
+
+    if (IN_MULTICAST(ntohl(header->to.s_addr)) || (~ntohl(header->to.s_addr) & 0xffff) == 0) {
+        return unsupported(thread, ENETUNREACH, "multicast or broadcast",
+                           "give it a list of its peers");
+    }
+    if (host == SIM_NONE) {
+        return -ENETUNREACH;
+    }
+    if (host == kernel->number) {
+        return ntohs(header->to_port) == PORT_DNS && udp_find(kernel, header) == NULL
+                   ? unsupported_probe(thread, ENETUNREACH, "a name server",
+                                       "all simulated hosts are in /etc/hosts")
+                   : 0;
+    }
+    /* Other processes would take the datagram for a message of their own protocol. */
+    if (program == NULL || program->step != kernel->program.step ||
+        sim_get_program(kernel->run->sim, kernel->number) != &kernel->program) {
+        return unsupported(
+            thread, ENETUNREACH,
+            "UDP with a built-in process, or with a program that exchanges JSON messages",
+            "configure it to use TCP");
+    }
+    return network_is_loopback(header->from) ? -EINVAL : 0;
+}
+
+/* Source: Linux net/ipv4/udp.c, udp_sendmsg. */
+int64_t udp_send(struct thread *thread, struct object *object, const struct transfer *transfer)
+{
+    struct kernel *kernel = thread->kernel;
+    const struct socket *socket = object->socket;
+    const bool named = transfer->address.len > 0;
+    const struct sockaddr_in to = named ? transfer->address.inet : socket->remote;
+    struct udp_header header = {"UDP", socket->local.sin_addr, to.sin_addr, 0, to.sin_port};
+    int64_t result = socket->has_port ? 0 : port_take(kernel, object, 0);
+    uint8_t *bytes;
+
+    if (result != 0 || transfer->len > PAYLOAD_BYTES_MAX) {
+        return result != 0 ? -ENOBUFS : -EMSGSIZE;
+    }
+    if (named && transfer->address.len >= sizeof(to) && to.sin_family != AF_INET &&
+        to.sin_family != AF_UNSPEC) {
+        return -EAFNOSUPPORT;
+    }
+    if (to.sin_port == 0 || (named && transfer->address.len < sizeof(to))) {
+        return named ? -EINVAL : -EDESTADDRREQ;
+    }
+    if ((transfer->flags & MSG_MORE) != 0) {
+        return unsupported(thread, EOPNOTSUPP, "MSG_MORE with UDP", NO_ADVICE);
+    }
+    network_route(kernel, &header.from, &header.to);
+    header.from_port = socket->local.sin_port;
+    result = udp_check_route(thread, &header);
+    if (result == 0 && (object->error != 0 || object->out_ended)) {
+        result = object->error != 0 ? -object->error : -EPIPE;
+        object->error = 0;
+    }
+    if (result != 0) {
+        return result;
+    }
+    bytes = kernel_scratch(kernel, sizeof(header) + transfer->len);
+    memcpy(bytes, &header, sizeof(header));
+    if (!tracee_gather(thread->tracee, transfer->parts, transfer->count, bytes + sizeof(header),
+                       transfer->len)) {
+        return -EFAULT;
+    }
+    udp_route(kernel, header.to, span_make(bytes, sizeof(header) + transfer->len));
+    return (int64_t)transfer->len;
+}
