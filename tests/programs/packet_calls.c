@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <time.h>
 
 #define NAME(path) \
     (void *)&(struct sockaddr_un){AF_UNIX, path}, sizeof(sa_family_t) + sizeof(path) - 1
@@ -321,6 +322,49 @@ static void test_machine(void)
     SHOW(text_of("/sys/devices/system/cpu/possible")[0]);
 }
 
+static long boot_time(void)
+{
+    FILE *file = fopen("/proc/stat", "r");
+    long seconds = 0;
+
+    while (seconds == 0 && fgets(buffer, 4096, file) != NULL) {
+        seconds = strncmp(buffer, "btime ", 6) == 0 ? atol(buffer + 6) : 0;
+    }
+    fclose(file);
+    return seconds;
+}
+
+/* What `ps` and psutil read about another process. */
+static void test_other_process(void)
+{
+    const pid_t child = fork();
+    char path[40];
+    char state;
+    int parent;
+    long ticks;
+
+    if (child == 0) {
+        execl("/bin/sleep", "sleep", "100", NULL);
+    }
+    snprintf(path, sizeof(path), "/proc/%d/cmdline", child);
+    while (strcmp(text_of(path), "sleep") != 0) {
+        usleep(1000);
+    }
+    puts(buffer + sizeof("sleep"));
+    kill(child, SIGSTOP);
+    waitpid(child, NULL, WUNTRACED);
+    snprintf(path, sizeof(path), "/proc/%d/stat", child);
+    SHOW(sscanf(
+        text_of(path),
+        "%*d %*s %c %d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d %ld",
+        &state, &parent, &ticks));
+    printf("%c %d\n", state, parent == getpid());
+    SHOW(labs(boot_time() + ticks / sysconf(_SC_CLK_TCK) - time(NULL)) < 30);
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
+    SHOW(open(path, O_RDONLY));
+}
+
 int main(int count, char **words)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
@@ -334,5 +378,6 @@ int main(int count, char **words)
     test_udp();
     test_sendfile();
     test_machine();
+    test_other_process();
     puts("done");
 }

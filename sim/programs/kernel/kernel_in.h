@@ -17,6 +17,7 @@
 
 #define NEVER           UINT64_MAX
 #define NS_PER_SECOND   1000000000u
+#define NS_PER_TICK     10000000u
 #define DESCRIPTORS_MAX 4096
 #define PATH_BYTES      4096u
 #define PARTS_MAX       1024u
@@ -100,7 +101,7 @@ struct process {
     struct process *space; /* the process whose memory it uses */
     struct object *table[DESCRIPTORS_MAX];
     int table_end; /* above the highest descriptor that it has had */
-    uint64_t cpu_ns;
+    uint64_t start_ns, cpu_ns;
     int nice;
     struct alarm alarms[ALARMS_MAX];
     uint32_t alarm_end; /* above the highest one that it has used */

@@ -16,7 +16,6 @@
 
 #define MEMORY_BYTES     (4ull << 30)
 #define RANDOM_BYTES_MAX (32u << 20) /* in one call, as on Linux */
-#define NS_PER_TICK      10000000u
 #define NICE_LEAST       (-20)
 #define NICE_MOST        19
 

@@ -83,10 +83,13 @@ static bool is_hidden(const char *path)
 static bool is_probed(const char *path)
 {
     static const char *const names[] = {
-        "auxv",         "cgroup",   "cgroups", "comm",          "coredump_filter",
-        "filesystems",  "if_inet6", "io",      "ipv6_route",    "limits",
-        "mountinfo",    "mounts",   "netstat", "oom_score_adj", "smaps",
-        "smaps_rollup", "stat",     "statm",   "status",
+        "auxv",        "cgroup",       "cgroups",
+        "cmdline",     "comm",         "coredump_filter",
+        "filesystems", "if_inet6",     "io",
+        "ipv6_route",  "limits",       "mountinfo",
+        "mounts",      "netstat",      "oom_score_adj",
+        "smaps",       "smaps_rollup", "stat",
+        "statm",       "status",
     };
     const char *name = strrchr(path, '/') + 1;
 

@@ -19,6 +19,7 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee)
 
     list_push(&kernel->processes, &process->link);
     process->space = process;
+    process->start_ns = kernel->now_ns;
     timers_begin(process);
     process->first = thread_make(process, kernel, tracee);
     return process;

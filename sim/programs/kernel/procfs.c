@@ -6,6 +6,7 @@
 #include "base/array.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -30,34 +31,55 @@ static const char *const fixed[][2] = {
     {"/sys/devices/system/cpu/present", "0\n"},
 };
 
+static char thread_letter(const struct thread *thread)
+{
+    if (thread->process->stopped) {
+        return 'T';
+    }
+    return thread->state == THREAD_READY ? 'R' : 'S';
+}
+
 /* A process has 1 GiB of addresses and uses 64 MiB, whatever it does. */
-static void procfs_describe(struct thread *thread, const char *path, struct text *text)
+static void process_describe(struct thread *thread, const char *name, struct text *text)
 {
     const struct process *process = thread->process;
-    const int id = thread_id(process->first);
-    char own[24];
-    struct text prefix;
+
+    if (strcmp(name, "statm") == 0) {
+        text_str(text, "262144 16384 0 0 0 16384 0\n");
+    } else if (strcmp(name, "cmdline") == 0) {
+        text->len = tracee_command_line(thread->tracee, text->at, text->room - 1);
+    } else if (strcmp(name, "stat") == 0) {
+        const struct tracee_ids ids = tracee_get_ids(thread->tracee);
+
+        text_format(
+            text, "%d (program) %c %d %d %d 0 -1 0 0 0 0 0 %u 0 0 0 20 %d %u 0 %u", ids.thread,
+            thread_letter(thread), process->parent == NULL ? 1 : thread_id(process->parent->first),
+            ids.group, ids.session, (unsigned)(process->cpu_ns / NS_PER_TICK), process->nice,
+            threads_count(thread->kernel, process), (unsigned)(process->start_ns / NS_PER_TICK));
+        text_str(text,
+                 " 1073741824 16384 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n");
+    }
+}
+
+static void procfs_describe(struct thread *thread, const char *path, struct text *text)
+{
+    const struct kernel *kernel = thread->kernel;
+    const unsigned ticks = (unsigned)(kernel->now_ns / NS_PER_TICK);
+    char *name;
+    struct thread *named = thread_find(kernel, (pid_t)strtol(path + strlen("/proc/"), &name, 10));
 
     for (uint32_t i = 0; i < ARRAY_COUNT(fixed); i++) {
         text_str(text, strcmp(path, fixed[i][0]) == 0 ? fixed[i][1] : "");
     }
     if (strcmp(path, "/proc/uptime") == 0) {
-        text_format(text, "%u.00 0.00\n", (unsigned)(thread->kernel->now_ns / NS_PER_SECOND));
-    }
-    text_init(&prefix, own, sizeof(own));
-    text_format(&prefix, "/proc/%d/", id);
-    path = path_begins(path, own) || path_begins(path, "/proc/self/") ? strchr(path + 6, '/') : "";
-    if (strcmp(path, "/statm") == 0) {
-        text_str(text, "262144 16384 0 0 0 16384 0\n");
-    } else if (strcmp(path, "/stat") == 0) {
-        const struct tracee_ids ids = tracee_get_ids(thread->tracee);
-
-        text_format(text,
-                    "%d (program) R %d %d %d 0 -1 0 0 0 0 0 %u 0 0 0 20 %d %u 0 0 1073741824 16384",
-                    id, process->parent == NULL ? 1 : thread_id(process->parent->first), ids.group,
-                    ids.session, (unsigned)(process->cpu_ns / (NS_PER_SECOND / 100)), process->nice,
-                    threads_count(thread->kernel, process));
-        text_str(text, " 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n");
+        text_format(text, "%u.00 0.00\n", ticks / 100);
+    } else if (strcmp(path, "/proc/stat") == 0) { /* the processor is always idle */
+        text_format(text, "cpu  0 0 0 %u 0 0 0 0 0 0\ncpu0 0 0 0 %u 0 0 0 0 0 0\nbtime %u\n", ticks,
+                    ticks, (unsigned)(kernel->wall_ns / NS_PER_SECOND));
+    } else if (path_begins(path, "/proc/self/")) {
+        process_describe(thread->process->first, path + strlen("/proc/self/"), text);
+    } else if (named != NULL && path_begins(path, "/proc/") && name[0] == '/') {
+        process_describe(named, name + 1, text);
     }
 }
 
@@ -68,7 +90,7 @@ int64_t procfs_open(struct thread *thread, const char *path, int flags)
     const struct tracee_call call = {SYS_memfd_create,
                                      {arg(thread, thread->call.number == SYS_openat ? 1 : 0),
                                       (flags & O_CLOEXEC) != 0 ? MFD_CLOEXEC : 0}};
-    char room[400];
+    char room[PATH_BYTES];
     struct text text;
     int64_t result;
     int copy;

@@ -64,6 +64,17 @@ void tracee_executable(const struct tracee *tracee, char *to, size_t room)
     to[len < 0 ? 0 : len] = 0;
 }
 
+size_t tracee_command_line(const struct tracee *tracee, char *to, size_t room)
+{
+    const int file = open_proc(tracee, "cmdline");
+    const ssize_t len = file < 0 ? 0 : read(file, to, room);
+
+    if (file >= 0) {
+        close(file);
+    }
+    return len < 0 ? 0 : (size_t)len;
+}
+
 /* ---- notes ---- */
 
 static void put_note(struct core *core, uint32_t type, struct span data)

@@ -105,6 +105,8 @@ struct tracee_ids {
     uint32_t user, user_group;
 };
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
+/* Copy its arguments, each with its terminator, and return their length. */
+size_t tracee_command_line(const struct tracee *tracee, char *to, size_t room);
 /* The number of its process for the simulator. */
 pid_t tracee_host_pid(const struct tracee *tracee);
 
