@@ -1,5 +1,6 @@
 #include "cli/server/apache_compare.h"
 
+#include "base/substring.h"
 #include "cli/server/apache_keys.h"
 #include "cli/server/check.h"
 #include "protocol/config/properties.h"
@@ -32,11 +33,6 @@ struct compare {
     char value[CONFIG_VALUE_MAX + 2]; /* a text that is too long stays too long */
 };
 
-static bool compare_begins(struct span text, const char *start)
-{
-    return text.len > strlen(start) && memcmp(text.at, start, strlen(start)) == 0;
-}
-
 static bool compare_is_flag(const struct compare_setting *setting)
 {
     return setting->place == APACHE_FLAG || setting->place == APACHE_BARE_FLAG;
@@ -44,7 +40,7 @@ static bool compare_is_flag(const struct compare_setting *setting)
 
 static bool compare_is_ours(struct span key)
 {
-    return compare_begins(key, "terrarium.") || config_key_kind(key) == CONFIG_KEY_UNKNOWN;
+    return span_has_prefix(key, "terrarium.") || config_key_kind(key) == CONFIG_KEY_UNKNOWN;
 }
 
 static bool compare_apache_reads(const struct compare_setting *setting)
@@ -265,7 +261,7 @@ static void compare_judge(struct compare *compare)
 static struct compare_setting compare_make(struct span name, struct span text, uint32_t line,
                                            bool flag)
 {
-    size_t skip = compare_begins(name, PREFIX) ? sizeof PREFIX - 1 : 0;
+    size_t skip = span_has_prefix(name, PREFIX) ? sizeof PREFIX - 1 : 0;
     enum apache_place bare = flag ? APACHE_BARE_FLAG : APACHE_LINE;
     enum apache_place prefixed = flag ? APACHE_FLAG : APACHE_PREFIXED_LINE;
 
@@ -286,14 +282,14 @@ static struct compare_setting compare_make_flag(const struct server_flag *flag, 
     /* zkServer.sh passes some properties that have no prefix. */
     setting.own = !flag->java && setting.place == APACHE_BARE_FLAG &&
                   (apache_key_find(setting.key).places & APACHE_BARE_FLAG) == 0 &&
-                  !compare_begins(setting.key, "jute.");
+                  !span_has_prefix(setting.key, "jute.");
     return setting;
 }
 
 static bool compare_is_membership(struct span key)
 {
-    return compare_begins(key, "server.") || compare_begins(key, "group.") ||
-           compare_begins(key, "weight.") || span_is(key, "version");
+    return span_has_prefix(key, "server.") || span_has_prefix(key, "group.") ||
+           span_has_prefix(key, "weight.") || span_is(key, "version");
 }
 
 /* Put the flags into `list` and then the lines, so that the last setting of a key wins. `copies`
@@ -334,7 +330,7 @@ static bool compare_replaces(const struct compare_setting *later,
                              const struct compare_setting *earlier)
 {
     bool family =
-        compare_begins(later->key, "superUser.") || compare_begins(later->key, "authProvider.");
+        span_has_prefix(later->key, "superUser.") || span_has_prefix(later->key, "authProvider.");
 
     return span_equal(later->key, earlier->key) && compare_counts(later) &&
            !(family && earlier->place == APACHE_PREFIXED_LINE && later->place == APACHE_LINE);

@@ -1,3 +1,4 @@
+#include "base/substring.h"
 #include "cli/server/check.h"
 #include "protocol/config/config_keys.h"
 
@@ -7,20 +8,6 @@
 #include <strings.h>
 
 /* check_effects.c - warns about valid settings whose effect is probably not the intended one. */
-
-static bool value_ends(struct span value, const char *end)
-{
-    size_t len = strlen(end);
-
-    return value.len >= len && memcmp(value.at + value.len - len, end, len) == 0;
-}
-
-static bool value_begins(struct span value, const char *start)
-{
-    size_t len = strlen(start);
-
-    return value.len >= len && memcmp(value.at, start, len) == 0;
-}
 
 /* ---- single settings ---- */
 
@@ -94,7 +81,7 @@ static bool value_check_one_word(struct check *check, uint32_t line, struct span
 
 void check_value(struct check *check, uint32_t line, struct span key, struct span value)
 {
-    if (value_begins(key, "zookeeper.")) {
+    if (span_has_prefix(key, "zookeeper.")) {
         key = span_make(key.at + 10, key.len - 10);
     }
     for (size_t i = 0; i < sizeof(value_lists) / sizeof(value_lists[0]); i++) {
@@ -106,7 +93,7 @@ void check_value(struct check *check, uint32_t line, struct span key, struct spa
         return;
     }
     if (span_is(key, "DigestAuthenticationProvider.superDigest") &&
-        !(value_begins(value, "super:") && value_ends(value, "="))) {
+        !(span_has_prefix(value, "super:") && span_has_suffix(value, "="))) {
         check_warning(check, line,
                       "DigestAuthenticationProvider.superDigest must be super: followed by a "
                       "digest, not a password: generate it with `terrarium digest super`");
@@ -116,9 +103,9 @@ void check_value(struct check *check, uint32_t line, struct span key, struct spa
                       "snapshot.compression.method=snappy writes gzip, unlike Apache ZooKeeper, "
                       "which reads both formats: write gz");
     } else if (span_is(key, "metricsProvider.className") &&
-               !value_ends(value, "PrometheusMetricsProvider") &&
-               !value_ends(value, "DefaultMetricsProvider") &&
-               !value_ends(value, "NullMetricsProvider")) {
+               !span_has_suffix(value, "PrometheusMetricsProvider") &&
+               !span_has_suffix(value, "DefaultMetricsProvider") &&
+               !span_has_suffix(value, "NullMetricsProvider")) {
         check_warning(check, line,
                       "metricsProvider.className: the only supported exporter is "
                       "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider");

@@ -3,6 +3,7 @@
  * `server --check` and a starting server both run these rules, so they reach the same verdict. A
  * setting whose protection this server cannot give is an error. A permissive setting or default is
  * a warning that names its key. docs/tls.md lists the rules. */
+#include "base/substring.h"
 #include "cli/server/check.h"
 #include "cli/server/server_http.h"
 #include "cli/server/server_tls.h"
@@ -216,11 +217,6 @@ static void security_check_provider(struct check *check, const struct config_pai
         flaw != NULL ? flaw : "only the schemes digest, ip, x509, sasl and ensemble are built in");
 }
 
-static bool security_begins(struct span text, const char *start)
-{
-    return text.len >= strlen(start) && memcmp(text.at, start, strlen(start)) == 0;
-}
-
 static void security_check_authentication(struct check *check)
 {
     const struct config *config = &check->config;
@@ -228,8 +224,8 @@ static void security_check_authentication(struct check *check)
     uint32_t line;
 
     for (uint32_t i = 0; i < config->other_count; i++) {
-        if (security_begins(config->others[i].key, "authProvider.") ||
-            security_begins(config->others[i].key, "zookeeper.authProvider.")) {
+        if (span_has_prefix(config->others[i].key, "authProvider.") ||
+            span_has_prefix(config->others[i].key, "zookeeper.authProvider.")) {
             security_check_provider(check, &config->others[i]);
         }
     }

@@ -1,5 +1,6 @@
 #include "cli/shell/shell.h"
 
+#include "base/substring.h"
 #include "tree/path.h"
 
 #include <stdlib.h>
@@ -277,15 +278,10 @@ bool shell_names_take(struct shell_names *names, const struct wire_vector *strin
     return true;
 }
 
-static int names_compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 void shell_names_sort(struct shell_names *names)
 {
     if (names->count > 1) {
-        qsort(names->at, names->count, sizeof *names->at, names_compare);
+        qsort(names->at, names->count, sizeof *names->at, name_order);
     }
 }
 

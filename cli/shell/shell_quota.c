@@ -1,5 +1,6 @@
 #include "cli/shell/shell.h"
 
+#include "base/substring.h"
 #include "tree/path.h"
 #include "tree/quota.h"
 
@@ -49,19 +50,6 @@ static void quota_text(const struct quota *quota, bool byte_hard, bool count_har
     }
 }
 
-/* Does the text of a quota node have this key? */
-static bool quota_names(struct span text, const char *key)
-{
-    size_t len = strlen(key);
-
-    for (size_t i = 0; i + len <= text.len; i++) {
-        if (memcmp(text.at + i, key, len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Read a quota node; `room` (may be NULL) gets its text in Apache's format. */
 static int32_t quota_read(struct shell *shell, const char *node, struct quota *quota, char *room)
 {
@@ -76,8 +64,8 @@ static int32_t quota_read(struct shell *shell, const char *node, struct quota *q
         return ZK_DATAINCONSISTENCY;
     }
     if (room != NULL) {
-        quota_text(quota, quota_names(text, "byteHardLimit"), quota_names(text, "countHardLimit"),
-                   room);
+        quota_text(quota, span_contains(text, "byteHardLimit"),
+                   span_contains(text, "countHardLimit"), room);
     }
     return ZK_OK;
 }

@@ -3,6 +3,7 @@
 #include "harness/programs/unmodified.h"
 
 #include "base/hash.h"
+#include "base/substring.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/file_hash.h"
@@ -178,11 +179,6 @@ static bool is_private(const char *path)
     return span_is(top, "/tmp") || span_is(top, "/dev") || span_is(top, "/proc");
 }
 
-static int by_name(const void *one, const void *other)
-{
-    return strcmp(*(char *const *)one, *(char *const *)other);
-}
-
 /* Paths below the working directory are relative, so that a project can be moved. Its own listing
  * is left out, because saving a finding changes it. */
 static void print_path(FILE *out, const char *folder, const char *path)
@@ -218,7 +214,7 @@ static void print_files(FILE *out)
         }
     }
     if (opened.count > 0) {
-        qsort(opened.paths, opened.count, sizeof(*opened.paths), by_name);
+        qsort(opened.paths, opened.count, sizeof(*opened.paths), name_order);
     }
     for (size_t i = 0; i < opened.count; i++) {
         if (i == 0 || strcmp(opened.paths[i], opened.paths[i - 1]) != 0) {

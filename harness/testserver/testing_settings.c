@@ -1,5 +1,6 @@
 #include "base/array.h"
 #include "base/nearest.h"
+#include "base/substring.h"
 #include "command/command.h"
 #include "harness/testserver/testing.h"
 #include "protocol/config/config.h"
@@ -51,18 +52,6 @@ static const struct {
     {"myid", "test-server numbers its servers from 1"},
 };
 
-static bool begins(struct span key, const char *prefix)
-{
-    return key.len > strlen(prefix) && memcmp(key.at, prefix, strlen(prefix)) == 0;
-}
-
-static bool ends(struct span value, const char *end)
-{
-    size_t len = strlen(end);
-
-    return value.len >= len && memcmp(value.at + value.len - len, end, len) == 0;
-}
-
 /* Why test-server cannot apply a known key; NULL if it can. */
 static const char *obstacle(struct span key, struct span value)
 {
@@ -71,7 +60,7 @@ static const char *obstacle(struct span key, struct span value)
     for (size_t i = 0; i < ARRAY_COUNT(unsupported) && !off; i++) {
         const char *name = unsupported[i].key;
 
-        if (name[strlen(name) - 1] == '.' ? begins(key, name) : span_is(key, name)) {
+        if (name[strlen(name) - 1] == '.' ? span_has_prefix(key, name) : span_is(key, name)) {
             return unsupported[i].why;
         }
     }
@@ -81,9 +70,11 @@ static const char *obstacle(struct span key, struct span value)
     if ((span_is(key, "forceSync") || span_is(key, "leaderServes")) && off) {
         return "as in Apache ZooKeeper, only the value \"no\" turns it off";
     }
-    if (begins(key, "authProvider.") && !ends(value, "EnsembleAuthenticationProvider") &&
-        !ends(value, "DigestAuthenticationProvider") && !ends(value, "IPAuthenticationProvider") &&
-        !ends(value, "SASLAuthenticationProvider")) {
+    if (span_has_prefix(key, "authProvider.") &&
+        !span_has_suffix(value, "EnsembleAuthenticationProvider") &&
+        !span_has_suffix(value, "DigestAuthenticationProvider") &&
+        !span_has_suffix(value, "IPAuthenticationProvider") &&
+        !span_has_suffix(value, "SASLAuthenticationProvider")) {
         return "test-server has only the providers for digest, ip, sasl and ensemble, and cannot "
                "load Java classes";
     }
@@ -157,7 +148,7 @@ bool testing_setting_add(struct testing *testing, const struct testing_setting *
         cli_error(name.at, "expected KEY=VALUE, such as maxSessionTimeout=4000");
         return false;
     }
-    if (begins(key, "zookeeper.")) {
+    if (span_has_prefix(key, "zookeeper.")) {
         key = span_make(key.at + strlen("zookeeper."), key.len - strlen("zookeeper."));
     }
     if (setting->property && is_for_clients(key)) {

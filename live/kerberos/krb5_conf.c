@@ -8,6 +8,7 @@
  * Source: OpenJDK sun.security.krb5.Config; MIT util/profile/prof_parse.c. */
 #define _GNU_SOURCE 1 /* memfd_create, memmem */
 #include "base/encoding.h"
+#include "base/substring.h"
 #include "base/text.h"
 #include "live/kerberos/kerberos.h"
 
@@ -67,11 +68,6 @@ static struct span conf_take(struct span *rest, const char *separators)
     }
     *rest = conf_rest(*rest, word.len < rest->len ? word.len + 1 : word.len);
     return word;
-}
-
-static bool conf_has(struct span text, const char *part)
-{
-    return text.len > 0 && memmem(text.at, text.len, part, strlen(part)) != NULL;
 }
 
 /* ---- files ---- */
@@ -211,7 +207,7 @@ static void conf_copy_kdcs(struct conf *conf, struct span list)
         bool bare;
 
         (void)conf_take(&port, ":");
-        bare = conf_has(port, ":") && !conf_has(host, "[") && !conf_has(host, "/");
+        bare = span_contains(port, ":") && !span_contains(host, "[") && !span_contains(host, "/");
         conf->repaired |= bare || host.len != whole_len;
         if (host.len > 0) {
             conf_print(conf, "kdc = %s%.*s%s\n", bare ? "[" : "", CONF_TEXT(host), bare ? "]" : "");
@@ -230,7 +226,7 @@ static void conf_copy_relation(struct conf *conf, struct span key, struct span v
         conf->repaired |= value.at[0] == '\'' || inner.len != value.len - 2;
         value = inner;
     }
-    if (key.len == 0 || conf_has(key, " ") || conf_has(key, "\t")) {
+    if (key.len == 0 || span_contains(key, " ") || span_contains(key, "\t")) {
         key = span_text("ignored"); /* Java never looks such a key up, and MIT refuses the file */
         conf->repaired = true;
     }
@@ -256,7 +252,7 @@ static struct span conf_cut_comment(struct span line)
 
         quoted = quoted != (line.at[i] == '"');
         if (!quoted && (line.at[i] == '#' || line.at[i] == ';') &&
-            (i == 0 || line.at[i - 1] <= ' ') && !conf_has(before, "enctypes")) {
+            (i == 0 || line.at[i - 1] <= ' ') && !span_contains(before, "enctypes")) {
             return text_trim(before);
         }
     }
@@ -283,7 +279,7 @@ static void conf_copy_line(struct conf *conf, struct span raw)
         conf_copy_section(conf, line);
     } else if (!conf->in_section) {
         conf_print(conf, "%.*s\n", CONF_TEXT(raw));
-    } else if (conf_has(line, "=") && line.at[0] != '}') {
+    } else if (span_contains(line, "=") && line.at[0] != '}') {
         struct span key = text_trim(conf_take(&line, "="));
 
         conf_copy_relation(conf, key, text_trim(line));
@@ -350,7 +346,7 @@ static const char *conf_judge_file(const char *path, bool optional)
 static bool conf_copy(const struct kerberos_config *config, struct span originals,
                       struct text *paths)
 {
-    struct conf conf = {.repaired = config->realm.len > 0 || conf_has(config->file, ":")};
+    struct conf conf = {.repaired = config->realm.len > 0 || span_contains(config->file, ":")};
     char path[CONF_PATH_MAX];
     bool used;
 
@@ -403,7 +399,7 @@ bool kerberos_use_config(const struct kerberos_config *config, char why[KERBEROS
     text_init(&paths, copies, sizeof copies);
     if (conf_copy(&own, span_text(originals), &paths)) {
         originals = copies;
-    } else if (own.realm.len > 0 || conf_has(own.file, ":")) {
+    } else if (own.realm.len > 0 || span_contains(own.file, ":")) {
         snprintf(why, KERBEROS_REASON_MAX,
                  "cannot pass the Kerberos configuration to the library through /proc/self/fd: "
                  "mount /proc, or use only a krb5.conf whose path has no colon");

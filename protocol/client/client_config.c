@@ -1,5 +1,6 @@
 #include "protocol/client/client_state.h"
 
+#include "base/substring.h"
 #include "base/text.h"
 #include "tree/path.h"
 
@@ -221,18 +222,6 @@ static enum err client_config_word(struct client_config *config, struct mem *mem
     return ERR_UNKNOWN;
 }
 
-/* If *text begins with `key`, strip the key and return true. */
-static bool client_config_rest(struct span *text, const char *key)
-{
-    size_t len = strlen(key);
-
-    if (text->len < len || memcmp(text->at, key, len) != 0) {
-        return false;
-    }
-    *text = span_make(text->at + len, text->len - len);
-    return true;
-}
-
 enum err client_config_read(struct client_config *config, struct mem *mem, struct span text)
 {
     struct span word;
@@ -240,7 +229,7 @@ enum err client_config_read(struct client_config *config, struct mem *mem, struc
 
     *config =
         (struct client_config){.timeout_ms = DEFAULT_TIMEOUT_MS, .queue_max = DEFAULT_QUEUE_MAX};
-    while (err == ERR_OK && !client_config_rest(&text, "connect=") &&
+    while (err == ERR_OK && !span_cut_prefix(&text, "connect=") &&
            client_config_cut(&text, " \t\r\n", &word)) {
         if (word.len > 0) {
             err = client_config_word(config, mem, word);

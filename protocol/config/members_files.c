@@ -1,6 +1,7 @@
 #include "protocol/config/members_files.h"
 
 #include "base/ensure.h"
+#include "base/substring.h"
 #include "protocol/config/properties.h"
 
 #define MEMBER_LINES_MAX (3u * MEMBERS_MAX + 3u) /* servers, groups, weights, version; a guest */
@@ -156,18 +157,11 @@ void members_print_dynamic(const struct membership *membership, const struct mem
     bytes_drop(&text);
 }
 
-static bool files_begins(struct span key, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return key.len >= len && memcmp(key.at, prefix, len) == 0;
-}
-
 /* Is this key in the dynamic file from now on? */
 static bool files_moves(struct span key, const struct member *own)
 {
-    return files_begins(key, "server.") || files_begins(key, "group.") ||
-           files_begins(key, "weight.") || span_is(key, "dynamicConfigFile") ||
+    return span_has_prefix(key, "server.") || span_has_prefix(key, "group.") ||
+           span_has_prefix(key, "weight.") || span_is(key, "dynamicConfigFile") ||
            span_is(key, "peerType") ||
            (own->client.len > 0 &&
             (span_is(key, "clientPort") || span_is(key, "clientPortAddress"))) ||

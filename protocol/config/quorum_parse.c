@@ -3,6 +3,7 @@
 
 #include "base/encoding.h"
 #include "base/ensure.h"
+#include "base/substring.h"
 #include "protocol/config/properties.h"
 
 enum pair_kind {
@@ -96,17 +97,6 @@ void membership_builder_drop(struct membership_builder *builder)
     builder->count = 0;
 }
 
-static bool builder_has_prefix(struct span key, const char *prefix, struct span *rest)
-{
-    size_t len = strlen(prefix);
-
-    if (key.len < len || memcmp(key.at, prefix, len) != 0) {
-        return false;
-    }
-    *rest = span_make(key.at + len, key.len - len);
-    return true;
-}
-
 /* The pair of this key, made when it is new; NULL when there is no room. */
 static struct membership_pair *builder_slot(struct membership_builder *builder, enum pair_kind kind,
                                             int64_t id)
@@ -130,7 +120,7 @@ enum err membership_builder_take(struct membership_builder *builder, struct span
 {
     struct membership_pair *pair;
     enum pair_kind kind;
-    struct span rest;
+    struct span rest = key;
     int64_t id;
 
     *taken = true;
@@ -142,11 +132,11 @@ enum err membership_builder_take(struct membership_builder *builder, struct span
         builder->has_version = true;
         return ERR_OK;
     }
-    if (builder_has_prefix(key, "server.", &rest)) {
+    if (span_cut_prefix(&rest, "server.")) {
         kind = PAIR_SERVER;
-    } else if (builder_has_prefix(key, "group.", &rest)) {
+    } else if (span_cut_prefix(&rest, "group.")) {
         kind = PAIR_GROUP;
-    } else if (builder_has_prefix(key, "weight.", &rest)) {
+    } else if (span_cut_prefix(&rest, "weight.")) {
         kind = PAIR_WEIGHT;
     } else {
         *taken = false;

@@ -11,6 +11,7 @@
  * lowest number holds the lock. If the answer to a create is lost, the node is looked for by its
  * guid after a sync: the session has moved to another connection, so it exists by then, or never
  * will. Source: kazoo.recipe.lock, Apache Curator LockInternals; ZooKeeper Recipes, "Locks". */
+#include "base/substring.h"
 #include "protocol/recipes/recipe.h"
 
 enum turn_phase {
@@ -31,13 +32,6 @@ enum turn_phase {
 #define TURN_SHARED  "__rlock__"
 #define TURN_CURATOR "-lock-"
 
-static bool turn_ends(struct span name, const char *end)
-{
-    size_t len = strlen(end);
-
-    return name.len >= len && memcmp(name.at + name.len - len, end, len) == 0;
-}
-
 /* Is it the name of a contender? Sets its number, and whether its lock is shared. */
 static bool turn_read(struct span name, uint32_t *sequence, bool *shared)
 {
@@ -45,8 +39,8 @@ static bool turn_read(struct span name, uint32_t *sequence, bool *shared)
         return false;
     }
     name.len -= 10;
-    *shared = turn_ends(name, TURN_SHARED);
-    return *shared || turn_ends(name, TURN_KAZOO) || turn_ends(name, TURN_CURATOR);
+    *shared = span_has_suffix(name, TURN_SHARED);
+    return *shared || span_has_suffix(name, TURN_KAZOO) || span_has_suffix(name, TURN_CURATOR);
 }
 
 static struct span turn_own(struct recipe *recipe)

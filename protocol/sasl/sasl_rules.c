@@ -1,5 +1,6 @@
 #include "protocol/sasl/sasl_rules.h"
 
+#include "base/substring.h"
 #include "protocol/sasl/pattern.h"
 #include "protocol/sasl/sasl.h"
 
@@ -18,17 +19,6 @@ struct sasl_rules {
     struct rule *at;
     uint32_t count, room;
 };
-
-static bool skip(struct span *rest, const char *word)
-{
-    size_t len = strlen(word);
-
-    if (rest->len < len || memcmp(rest->at, word, len) != 0) {
-        return false;
-    }
-    *rest = span_make(rest->at + len, rest->len - len);
-    return true;
-}
 
 static bool has(struct span text, uint8_t c)
 {
@@ -120,7 +110,7 @@ static enum err parse_substitution(struct mem *mem, struct span *rest, struct ru
         *why = "the substitution must have the form s/FROM/TO/, with an optional g";
         return ERR_FORMAT;
     }
-    rule->repeats = skip(rest, "g");
+    rule->repeats = span_cut_prefix(rest, "g");
     err = pattern_compile(&rule->from, mem, from, why);
     if (err != ERR_OK) {
         return err;
@@ -134,25 +124,26 @@ static enum err parse_rule(struct mem *mem, struct span *rest, struct rule *rule
     struct span part;
     enum err err;
 
-    rule->is_default = skip(rest, "DEFAULT");
+    rule->is_default = span_cut_prefix(rest, "DEFAULT");
     if (rule->is_default) {
         return ERR_OK;
     }
-    *why = rest->at[0] == ','                    ? "separate the rules with spaces, not commas"
-           : skip(rest, "L") || skip(rest, "/L") ? "Hadoop's flag /L does not exist in ZooKeeper"
-                                                 : RULES_FORM;
-    if (!skip(rest, "RULE:[") || !split(rest, ':', &part) ||
+    *why = rest->at[0] == ',' ? "separate the rules with spaces, not commas"
+           : span_cut_prefix(rest, "L") || span_cut_prefix(rest, "/L")
+               ? "Hadoop's flag /L does not exist in ZooKeeper"
+               : RULES_FORM;
+    if (!span_cut_prefix(rest, "RULE:[") || !split(rest, ':', &part) ||
         text_parse_u64(part, &rule->components) != ERR_OK || !split(rest, ']', &rule->format)) {
         return ERR_FORMAT;
     }
     *why = "in the format, $ needs a number from 0 to the number of components";
     err = try_template(mem, rule->format, rule->components < 9 ? rule->components : 9, false);
-    rule->has_filter = err == ERR_OK && skip(rest, "(");
+    rule->has_filter = err == ERR_OK && span_cut_prefix(rest, "(");
     if (rule->has_filter) {
         *why = "the filter lacks its closing )";
         err = split(rest, ')', &part) ? pattern_compile(&rule->filter, mem, part, why) : ERR_FORMAT;
     }
-    rule->substitutes = err == ERR_OK && skip(rest, "s/");
+    rule->substitutes = err == ERR_OK && span_cut_prefix(rest, "s/");
     return rule->substitutes ? parse_substitution(mem, rest, rule, why) : err;
 }
 

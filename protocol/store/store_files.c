@@ -1,5 +1,6 @@
 /* store_files.c - the table of the store's files, and the effects on them. */
 #include "base/ensure.h"
+#include "base/substring.h"
 #include "protocol/store/store_state.h"
 
 static struct sorted *store_table(struct store *store, enum store_kind kind)
@@ -190,13 +191,6 @@ bool store_files_boot(struct store *store, const struct input *in)
     return true;
 }
 
-static bool store_begins(struct span name, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return name.len >= len && memcmp(name.at, prefix, len) == 0;
-}
-
 /* The next log or snapshot in `dir`, from *at on. */
 static const struct file_view *store_next_view(const struct input *in, enum file_dir dir,
                                                uint32_t *at)
@@ -205,7 +199,7 @@ static const struct file_view *store_next_view(const struct input *in, enum file
         const struct file_view *view = &in->boot.files[(*at)++];
 
         if (view->dir == dir &&
-            (store_begins(view->name, "log.") || store_begins(view->name, "snapshot."))) {
+            (span_has_prefix(view->name, "log.") || span_has_prefix(view->name, "snapshot."))) {
             return view;
         }
     }
@@ -240,13 +234,13 @@ const struct file_view *store_files_stray(const struct input *in)
         return NULL;
     }
     while ((view = store_next_view(in, DIR_DATA, &at)) != NULL) {
-        if (store_begins(view->name, "log.")) {
+        if (span_has_prefix(view->name, "log.")) {
             return view;
         }
     }
     at = 0;
     while ((view = store_next_view(in, DIR_LOG, &at)) != NULL) {
-        if (store_begins(view->name, "snapshot.")) {
+        if (span_has_prefix(view->name, "snapshot.")) {
             return view;
         }
     }

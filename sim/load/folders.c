@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* tdestroy */
 #include "sim/load/folders.h"
 
+#include "base/substring.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/guests.h"
@@ -135,11 +136,6 @@ static bool folder_read(struct walk *walk, const char *folder)
     return good;
 }
 
-static int path_order(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 bool cli_files_add_folder(struct cli_files *files, const char *folder)
 {
     struct walk walk = {.files = files};
@@ -154,7 +150,7 @@ bool cli_files_add_folder(struct cli_files *files, const char *folder)
     cli_files_drop(&walk.folders);
     tdestroy(walk.seen, free);
     if (files->count > first) {
-        qsort(files->paths + first, files->count - first, sizeof(char *), path_order);
+        qsort(files->paths + first, files->count - first, sizeof(char *), name_order);
     }
     return good;
 }

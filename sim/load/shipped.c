@@ -1,6 +1,7 @@
 #include "sim/load/shipped.h"
 
 #include "base/nearest.h"
+#include "base/substring.h"
 #include "command/command.h"
 #include "sim/load/folders.h"
 
@@ -61,19 +62,6 @@ static bool find_root(char root[PATH_MAX])
 
 /* ---- names ---- */
 
-static bool ends_with(const char *text, const char *end)
-{
-    size_t len = strlen(text);
-    size_t end_len = strlen(end);
-
-    return len > end_len && strcmp(text + len - end_len, end) == 0;
-}
-
-static int name_order(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 bool shipped_open(struct shipped *shipped)
 {
     struct cli_files files = {0};
@@ -124,7 +112,7 @@ static struct span short_name(const char *typed)
 
     typed += strncmp(typed, folder, strlen(folder)) == 0 ? strlen(folder) : 0;
     name = span_text(typed);
-    name.len -= ends_with(typed, SUFFIX) ? strlen(SUFFIX) : 0;
+    name.len -= span_has_suffix(span_text(typed), SUFFIX) ? strlen(SUFFIX) : 0;
     return name;
 }
 
@@ -243,12 +231,12 @@ bool shipped_find_folder(const char *typed, char path[PATH_MAX])
     uint32_t first = 0;
     bool found;
 
-    if (place != PLACE_NONE || ends_with(typed, SUFFIX)) {
+    if (place != PLACE_NONE || span_has_suffix(span_text(typed), SUFFIX)) {
         snprintf(path, PATH_MAX, "%s", typed);
         return place == PLACE_FOLDER;
     }
     found = shipped_open(&shipped) && matches(&shipped, name, &first) == 0;
-    name.len -= ends_with(typed, "/") && name.len > 0 ? 1 : 0;
+    name.len -= span_has_suffix(span_text(typed), "/") && name.len > 0 ? 1 : 0;
     found = found && is_folder(&shipped, name) && join(path, shipped.root, (const char *)name.at);
     shipped_close(&shipped);
     return found;

@@ -1,4 +1,5 @@
 /* pipe_describe.c - converts the program's first line into the tables of a struct guest. */
+#include "base/substring.h"
 #include "sim/pipe/pipe_entries.h"
 #include "sim/scenario/scenario.h"
 
@@ -96,14 +97,6 @@ static void take_records(struct text *why, const struct pipe_value *value)
     }
 }
 
-static bool is_among(const char *name, const char *const *names)
-{
-    while (*names != NULL && strcmp(*names, name) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
 static void take_traces(struct text *why, const struct pipe_value *value)
 {
     static const char *const own_events[] = {"start", "crash", "end", NULL};
@@ -123,7 +116,7 @@ static void take_traces(struct text *why, const struct pipe_value *value)
             pipe_reject(why, "more than three numeric fields in the trace event ", events[i].name);
             return;
         }
-        if (is_among(events[i].name, own_events)) {
+        if (name_is_among(events[i].name, own_events)) {
             pipe_warn_at_load("the checks cannot tell this trace event from the simulator's own: ",
                               events[i].name);
         }
@@ -133,7 +126,7 @@ static void take_traces(struct text *why, const struct pipe_value *value)
                 pipe_reject(why, "the name of this trace field has more than 255 bytes: ",
                             names.at[j].name);
             }
-            if (is_among(names.at[j].name, own_members)) {
+            if (name_is_among(names.at[j].name, own_members)) {
                 pipe_warn_at_load(
                     "the pipe protocol has a member of its own with the name of the trace field ",
                     names.at[j].name);

@@ -29,14 +29,7 @@ static void get_settings(const struct scenario *scenario, const char *release,
     if (options == NULL) {
         return;
     }
-    for (uint32_t i = 0; i < guest->option_count; i++) {
-        const struct scn_arg *arg = &scenario->cluster_args[i];
-
-        options[i] = (struct guest_value){.given = arg->given,
-                                          .number = arg->number,
-                                          .number_high = arg->number_high,
-                                          .text = arg->text};
-    }
+    scenario_cluster_values(scenario, options);
     guest->old_defaults(release, options, &text);
     free(options);
 }

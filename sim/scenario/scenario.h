@@ -340,6 +340,9 @@ void scenario_print_problem(const struct scenario *scenario, const struct scn_pr
 
 /* "10us", "1.5s"; a leading sign is allowed if `sign`. False: not a time. */
 bool scn_read_time(struct span text, bool sign, int64_t *time_us);
+/* The options of the cluster line, as the guest gets them. */
+void scenario_cluster_values(const struct scenario *scenario, struct guest_value *values);
+bool scn_guest_has_role(const struct guest *guest, const char *name);
 /* A time with the largest unit that needs no fraction: 1500ms, 2s. */
 void scenario_print_time(struct text *out, int64_t time_us);
 

@@ -37,7 +37,7 @@ void scn_each_mark(struct scenario *scenario)
     }
 }
 
-static bool guest_has_role(const struct guest *guest, const char *name)
+bool scn_guest_has_role(const struct guest *guest, const char *name)
 {
     for (uint32_t i = 0; i < guest->role_count; i++) {
         if (strcmp(guest->roles[i].name, name) == 0) {
@@ -55,7 +55,7 @@ static bool parse_members(struct scn_parse *parse)
     struct scn_line *line = parse->line;
     uint32_t start = parse->at;
 
-    if (!guest_has_role(parse->scenario->guest, "server") && scn_take_word(parse, "server")) {
+    if (!scn_guest_has_role(parse->scenario->guest, "server") && scn_take_word(parse, "server")) {
         line->from = (struct scn_roles){.at = &servers, .count = 1};
         return true;
     }

@@ -225,16 +225,7 @@ static bool server_names(struct scn_parse *parse)
         return false;
     }
     parse->options = values;
-    for (uint32_t i = 0; i < guest->option_count; i++) {
-        const struct scn_arg *arg = &scenario->cluster_args[i];
-
-        values[i] = (struct guest_value){
-            .given = arg->given,
-            .number = arg->number,
-            .number_high = arg->number_high,
-            .text = arg->text,
-        };
-    }
+    scenario_cluster_values(scenario, values);
     parse->line = NULL;
     for (uint32_t i = 0; i < GUEST_PROCESS_MAX && guest->server_name(values, i, name); i++) {
         struct span copy = bump_copy(&scenario->bump, span_text(name));
@@ -512,4 +503,16 @@ void scenario_drop(struct scenario *scenario)
     }
     bump_drop(&scenario->bump);
     free(scenario);
+}
+
+void scenario_cluster_values(const struct scenario *scenario, struct guest_value *values)
+{
+    for (uint32_t i = 0; i < scenario->guest->option_count; i++) {
+        const struct scn_arg *arg = &scenario->cluster_args[i];
+
+        values[i] = (struct guest_value){.given = arg->given,
+                                         .number = arg->number,
+                                         .number_high = arg->number_high,
+                                         .text = arg->text};
+    }
 }

@@ -1,5 +1,6 @@
 #include "sim/search/stop.h"
 
+#include "command/command.h"
 #include "sim/search/crashes.h"
 
 #include <signal.h>
@@ -16,25 +17,18 @@ static volatile sig_atomic_t asked; /* the signal; 0: none yet */
 static volatile int64_t asked_ms;
 static struct run *volatile playing;
 
-static int64_t clock_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static void on_signal(int number)
 {
     if (asked != 0) {
-        if (clock_ms() - asked_ms >= AGAIN_MS) { /* a second request: exit immediately */
+        if ((int64_t)(cli_wall_us() / 1000) - asked_ms >=
+            AGAIN_MS) { /* a second request: exit immediately */
             signal(number, SIG_DFL);
             raise(number);
         }
         return;
     }
     asked = number;
-    asked_ms = clock_ms();
+    asked_ms = (int64_t)(cli_wall_us() / 1000);
     if (playing != NULL) {
         run_interrupt(playing);
     }

@@ -5,12 +5,6 @@
 #include "sim/world/isolate.h"
 #include "sim/world/world.h"
 
-static struct sim_process *process_at(struct sim *sim, uint32_t process)
-{
-    ENSURE(process < sim->process_count);
-    return sim->processes[process];
-}
-
 static enum sim_verdict process_tell(struct sim *sim, enum sim_at at, uint32_t process)
 {
     struct sim_event event = {.at = at, .process = process, .peer = SIM_NONE};
@@ -341,7 +335,7 @@ void sim_schedule_crash(struct sim *sim, struct sim_process *p, enum sim_crash_k
 
 void sim_crash(struct sim *sim, uint32_t process, enum sim_crash_kind kind)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     if (p->up) {
         sim_schedule_crash(sim, p, kind);
@@ -382,7 +376,7 @@ void sim_make(struct sim *sim, struct sim_process *p)
 
 void sim_start(struct sim *sim, uint32_t process)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     if (p->up) {
         p->reborn = p->pending_crash != 0;
@@ -472,7 +466,7 @@ void sim_halt(struct sim *sim, struct sim_process *p, const struct effect *effec
 
 void sim_starve(struct sim *sim, uint32_t process, uint64_t nth)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     p->mem->fail_at = nth == 0 || !p->up ? 0 : p->mem->get_count + nth;
     p->mem->limit_bytes = nth == 0 ? UINT64_MAX : p->mem->limit_bytes;
@@ -480,9 +474,9 @@ void sim_starve(struct sim *sim, uint32_t process, uint64_t nth)
 
 void sim_squeeze(struct sim *sim, uint32_t process, uint64_t left_bytes)
 {
-    struct mem *mem = process_at(sim, process)->mem;
+    struct mem *mem = sim_process_at(sim, process)->mem;
 
-    if (process_at(sim, process)->up) {
+    if (sim_process_at(sim, process)->up) {
         mem->limit_bytes = mem->used_bytes + left_bytes;
         mem->fail_at = mem->fail_at == 0 ? UINT64_MAX : mem->fail_at; /* steps may fail */
     }
@@ -490,17 +484,17 @@ void sim_squeeze(struct sim *sim, uint32_t process, uint64_t left_bytes)
 
 void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable)
 {
-    process_at(sim, process)->expendable = expendable;
+    sim_process_at(sim, process)->expendable = expendable;
 }
 
 void sim_send_from(struct sim *sim, uint32_t process, bool elsewhere)
 {
-    process_at(sim, process)->sends_elsewhere = elsewhere;
+    sim_process_at(sim, process)->sends_elsewhere = elsewhere;
 }
 
 void sim_deafen(struct sim *sim, uint32_t process, bool deaf)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     if (p->up && p->deaf != deaf) {
         p->deaf = deaf;
@@ -521,7 +515,7 @@ bool sim_is_deaf(const struct sim *sim, uint32_t process)
 
 void sim_pause(struct sim *sim, uint32_t process)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     if (p->up && !p->paused) {
         p->paused = true;
@@ -538,7 +532,7 @@ void sim_pause(struct sim *sim, uint32_t process)
 
 void sim_resume(struct sim *sim, uint32_t process)
 {
-    struct sim_process *p = process_at(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     if (!p->up || !p->paused) {
         return;

@@ -8,6 +8,7 @@
  * messages adds every trace event and the essential records that are sent; full adds every record,
  * input and effect. */
 #include "base/ensure.h"
+#include "base/substring.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
 
@@ -55,14 +56,6 @@ static void trace_end(struct sim *sim, struct trace_line *line)
     sim->options.trace_line(sim->options.trace_context, span_make(text->at, text->len));
 }
 
-static bool trace_ends_in(const char *name, const char *tail)
-{
-    size_t len = strlen(name);
-    size_t tail_len = strlen(tail);
-
-    return len >= tail_len && strcmp(name + len - tail_len, tail) == 0;
-}
-
 /* Add a space, unless there is one already. */
 static void trace_gap(struct text *text)
 {
@@ -79,9 +72,9 @@ static void trace_field(struct text *text, const char *name, uint64_t value)
     trace_gap(text);
     text_str(text, name);
     text_char(text, '=');
-    if (trace_ends_in(name, "zxid") || trace_ends_in(name, "epoch") ||
-        trace_ends_in(name, "session") || trace_ends_in(name, "hash") ||
-        trace_ends_in(name, "digest")) {
+    if (span_has_suffix(span_text(name), "zxid") || span_has_suffix(span_text(name), "epoch") ||
+        span_has_suffix(span_text(name), "session") || span_has_suffix(span_text(name), "hash") ||
+        span_has_suffix(span_text(name), "digest")) {
         text_str(text, "0x");
         text_hex(text, value);
     } else {

@@ -184,23 +184,17 @@ uint32_t sim_count(const struct sim *sim)
     return sim->process_count - sim->twin_count;
 }
 
-static struct sim_process *world_process(const struct sim *sim, uint32_t process)
-{
-    ENSURE(process < sim->process_count);
-    return sim->processes[process];
-}
-
 /* The process, or the twin that stands in for it. */
 static struct sim_process *world_copy(const struct sim *sim, uint32_t process)
 {
     return sim->stand_in != NULL && sim->stand_in->identity == process
                ? sim->stand_in
-               : world_process(sim, process);
+               : sim_process_at(sim, process);
 }
 
 const char *sim_name(const struct sim *sim, uint32_t process)
 {
-    return world_process(sim, process)->name;
+    return sim_process_at(sim, process)->name;
 }
 
 uint32_t sim_find(const struct sim *sim, struct span name)
@@ -231,17 +225,17 @@ const void *sim_self(const struct sim *sim, uint32_t process)
 
 const struct process_ops *sim_ops(const struct sim *sim, uint32_t process)
 {
-    return world_process(sim, process)->ops;
+    return sim_process_at(sim, process)->ops;
 }
 
 struct span sim_config(const struct sim *sim, uint32_t process)
 {
-    return world_process(sim, process)->config;
+    return sim_process_at(sim, process)->config;
 }
 
 void sim_set_config(struct sim *sim, uint32_t process, struct span config)
 {
-    struct sim_process *p = world_process(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
     uint8_t *copy;
 
     ENSURE(config.len > 0);
@@ -256,7 +250,7 @@ void sim_set_config(struct sim *sim, uint32_t process, struct span config)
 
 uint32_t sim_incarnation(const struct sim *sim, uint32_t process)
 {
-    return world_process(sim, process)->incarnation;
+    return sim_process_at(sim, process)->incarnation;
 }
 
 void sim_ask(struct sim *sim, uint32_t process, uint64_t tag, struct span span)

@@ -10,6 +10,7 @@
 #ifndef SIM_WORLD_WORLD_H
 #define SIM_WORLD_WORLD_H
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "base/heap.h"
 #include "base/list.h"
@@ -546,6 +547,11 @@ void sim_scheduled_drop(struct sim *sim, struct sim_scheduled *scheduled);
 void sim_scheduled_due(struct sim *sim, struct sim_scheduled *scheduled);
 
 /* ---- process.c ---- */
+static inline struct sim_process *sim_process_at(const struct sim *sim, uint32_t process)
+{
+    ENSURE(process < sim->process_count);
+    return sim->processes[process];
+}
 static inline bool sim_takes_input(const struct sim_process *p)
 {
     return !p->paused && !p->barrier;
@@ -831,6 +837,8 @@ void sim_file_link(struct sim *sim, struct sim_store *disk, struct sim_file *fil
 void sim_file_unlink(struct sim_store *disk, struct sim_file *file);
 void sim_file_name(struct sim_file *file, const char *name, uint32_t len);
 void sim_file_free(struct sim *sim, struct sim_file *file);
+/* Give up one reference. NULL is allowed. */
+void sim_file_release(struct sim *sim, struct sim_file *file);
 void sim_file_resize(struct sim *sim, struct sim_file *file, uint64_t size);
 /* A sync failed: the writes up to sequence `mark` will never reach the disk. */
 void sim_file_give_up(struct sim *sim, struct sim_file *file, uint64_t mark);

@@ -543,14 +543,17 @@ bool zk_view(const struct zk_run *zk, uint32_t process, struct server_view *view
  * memory. */
 bool zk_reserve(struct zk_run *zk, void *array, uint32_t *room, uint32_t count, size_t item);
 struct span zk_copy(struct zk_run *zk, struct span span);
-/* Format a zxid as epoch and counter: "1:8". */
-void zk_text_zxid(struct text *text, int64_t zxid);
+/* Begin a text of ZK_WORDS_MAX bytes with the name of a process. */
+void zk_text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t process);
 void zk_text_server(const struct zk_run *zk, struct text *text, int64_t sid);
 /* "0x1000a3", followed by "(c1)" if it is a session of a client here. */
 void zk_text_session(const struct zk_run *zk, struct text *text, int64_t session);
 /* Report a violation; `text` describes it. Only the first one counts, or with Byzantine servers
  * the first one of each check. */
 void zk_fail(struct zk_run *zk, enum zk_check check, const struct text *text);
+/* The same with the text "PROCESS `does` ZXID `what`". */
+void zk_fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
+                  int64_t zxid, const char *what);
 /* Would zk_fail report a violation now, if the check is on? */
 bool zk_may_fail(const struct zk_run *zk, enum zk_check check);
 /* Call this before a check compares something that could violate it. `judged` is false if the check

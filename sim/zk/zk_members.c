@@ -7,6 +7,8 @@
 #include "protocol/store/store_log.h"
 #include "sim/zk/zk_guest.h"
 
+#define ACTIVATES " activates the membership of zxid "
+
 /* ---- memberships ---- */
 
 static bool members_put(struct zk_run *zk, struct membership *membership, int64_t version)
@@ -203,19 +205,6 @@ int64_t zk_members_version(const struct zk_run *zk)
 
 /* ---- reports of servers ---- */
 
-static void members_fail(struct zk_run *zk, uint32_t process, int64_t version, const char *what)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, " activates the membership of zxid ");
-    zk_text_zxid(&text, version);
-    text_str(&text, what);
-    zk_fail(zk, ZK_CHECK_MEMBERS, &text);
-}
-
 /* A leader may know proposed members whose transaction is in no history any more. It sends them
  * with NEWLEADER, and they become active once quorums of the old and of the new members have
  * acknowledged that. Source: Leader.lead, getLastSeenQuorumVerifier; docs/reconfig.md, "A change
@@ -278,7 +267,8 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
         zk->members_us = sim_now(zk->run->sim);
     }
     if (version <= server->members) {
-        members_fail(zk, process, version, " after a newer membership");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     " after a newer membership");
     }
     server->members = version;
     if (zxid_counter(version) == 0) {
@@ -286,7 +276,8 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
     }
     zk_meets(zk, ZK_CHECK_MEMBERS, true);
     if (members == NULL) {
-        members_fail(zk, process, version, ", which no server has proposed");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     ", which no server has proposed");
         return;
     }
     if (members_committed(zk, members)) {
@@ -302,6 +293,7 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
     if (zk_has_quorum_for(zk, durable, version)) {
         members->adopted = true;
     } else {
-        members_fail(zk, process, version, ", which is not on the disks of the required quorums");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     ", which is not on the disks of the required quorums");
     }
 }

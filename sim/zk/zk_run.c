@@ -104,11 +104,23 @@ struct span zk_copy(struct zk_run *zk, struct span span)
     return span_make(at, span.len);
 }
 
-void zk_text_zxid(struct text *text, int64_t zxid)
+void zk_text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t process)
 {
-    text_i64(text, zxid_epoch(zxid));
-    text_char(text, ':');
-    text_u64(text, zxid_counter(zxid));
+    text_init(text, room, ZK_WORDS_MAX);
+    text_str(text, sim_name(zk->run->sim, process));
+}
+
+void zk_fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
+                  int64_t zxid, const char *what)
+{
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    zk_text_begin(zk, &text, room, process);
+    text_str(&text, does);
+    zk_text_zxid(&text, zxid);
+    text_str(&text, what);
+    zk_fail(zk, check, &text);
 }
 
 void zk_text_server(const struct zk_run *zk, struct text *text, int64_t sid)

@@ -36,13 +36,7 @@ static int64_t inject(struct tracee *tracee, const struct user_regs_struct *star
 
     *r = *start;
     r->rax = call->number;
-    r->rdi = call->args[0];
-    r->rsi = call->args[1];
-    r->rdx = call->args[2];
-    r->r10 = call->args[3];
-    r->r8 = call->args[4];
-    r->r9 = call->args[5];
-    tracee->changed = true;
+    tracee_set_call(tracee, call);
     for (uint32_t stops = 0; stops < 2;) { /* entry and exit */
         int status = tracee_step(tracee, PTRACE_SYSCALL);
 

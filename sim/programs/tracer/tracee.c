@@ -171,7 +171,7 @@ int64_t tracee_execute(struct tracee *tracee)
     return tracee_result(tracee, tracee_step(tracee, PTRACE_SYSCALL));
 }
 
-static void tracee_set_call(struct tracee *tracee, const struct tracee_call *call)
+void tracee_set_call(struct tracee *tracee, const struct tracee_call *call)
 {
     struct user_regs_struct *r = &tracee->registers;
 

@@ -45,6 +45,7 @@ void tracer_fail(struct tracer *tracer, struct text *text);
 /* Resume the thread with a ptrace request, and return the status of its next stop; -1 on
  * failure. */
 int tracee_step(struct tracee *tracee, int request);
+void tracee_set_call(struct tracee *tracee, const struct tracee_call *call);
 void tracee_load(struct tracee *tracee);
 
 /* ---- watchdog.c ---- */

@@ -3,6 +3,7 @@
 
 #include "base/ensure.h"
 #include "base/json.h"
+#include "base/substring.h"
 #include "sim/support/release.h"
 #include "sim/world/twin.h"
 
@@ -13,14 +14,6 @@ static void put_time(struct json *json, const char *key, uint64_t us)
 }
 
 /* ---- fields of records ---- */
-
-static bool ends_in(const char *name, const char *tail)
-{
-    size_t len = strlen(name);
-    size_t tail_len = strlen(tail);
-
-    return len >= tail_len && strcmp(name + len - tail_len, tail) == 0;
-}
 
 static const struct guest_field *field_of(const struct guest *guest, const char *record,
                                           const char *name)
@@ -105,8 +98,10 @@ void view_fields(struct run *played, const struct sim_event *event, struct text 
             text_i64(text, value >> 32);
             text_char(text, ':');
             text_u64(text, (uint32_t)value);
-        } else if (ends_in(name, "zxid") || ends_in(name, "session") || ends_in(name, "hash") ||
-                   ends_in(name, "digest")) { /* as in trace lines */
+        } else if (span_has_suffix(span_text(name), "zxid") ||
+                   span_has_suffix(span_text(name), "session") ||
+                   span_has_suffix(span_text(name), "hash") ||
+                   span_has_suffix(span_text(name), "digest")) { /* as in trace lines */
             text_str(text, "0x");
             text_hex(text, (uint64_t)value);
         } else {

@@ -17,14 +17,7 @@ static uint32_t tolerated(const struct world *world, const struct scenario *scen
     if (options == NULL) {
         return 0;
     }
-    for (uint32_t i = 0; i < guest->option_count; i++) {
-        const struct scn_arg *arg = &scenario->cluster_args[i];
-
-        options[i] = (struct guest_value){.given = arg->given,
-                                          .number = arg->number,
-                                          .number_high = arg->number_high,
-                                          .text = arg->text};
-    }
+    scenario_cluster_values(scenario, options);
     count = guest->byzantine->tolerates(options, scenario->server_count);
     mem_put(world->out->mem, options, size);
     return count;

@@ -1,6 +1,7 @@
 /* random_put.c - prints the words of random faults, and resolves their placeholders. */
 #include "base/array.h"
 #include "base/ensure.h"
+#include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
 #include "sim/search/random/template.h"
 
@@ -36,21 +37,11 @@ static void put_link(void *context)
     random_put_name(world, second);
 }
 
-static bool has_leader(const struct guest *guest)
-{
-    for (uint32_t i = 0; i < guest->role_count; i++) {
-        if (strcmp(guest->roles[i].name, "leader") == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void random_choose_focus(struct world *world)
 {
     const struct guest *guest = world->guest;
 
-    if (has_leader(guest) && draws_one_in(&world->draws, 2)) {
+    if (scn_guest_has_role(guest, "leader") && draws_one_in(&world->draws, 2)) {
         world->focus = span_text("leader");
     } else if (guest->role_count > 0 && !draws_one_in(&world->draws, 3)) {
         world->focus = span_text(guest->roles[draws_below(&world->draws, guest->role_count)].name);

@@ -137,7 +137,7 @@ void sim_file_unlink(struct sim_store *disk, struct sim_file *file)
 }
 
 /* ---- changes that can be undone ---- */
-static void directory_forget(struct sim *sim, struct sim_file *file)
+void sim_file_release(struct sim *sim, struct sim_file *file)
 {
     if (file != NULL) {
         ENSURE(file->refs > 0);
@@ -152,8 +152,8 @@ void sim_moves_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_
         struct sim_move move = *(const struct sim_move *)ring_at(&journal->moves, 0);
 
         ring_pop(&journal->moves);
-        directory_forget(sim, move.file);
-        directory_forget(sim, move.old);
+        sim_file_release(sim, move.file);
+        sim_file_release(sim, move.old);
     }
 }
 
@@ -192,8 +192,8 @@ void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *mov
     if (move->old != NULL) {
         directory_restore(sim, disk, move->old);
     }
-    directory_forget(sim, move->file);
-    directory_forget(sim, move->old);
+    sim_file_release(sim, move->file);
+    sim_file_release(sim, move->old);
 }
 
 /* ---- access from outside the process ---- */

@@ -56,12 +56,6 @@ void sim_store_open(struct sim_process *p)
     }
 }
 
-static struct sim_process *disk_process(const struct sim *sim, uint32_t process)
-{
-    ENSURE(process < sim->process_count);
-    return sim->processes[process];
-}
-
 bool sim_store_is_stalled(const struct sim_store *disk, uint32_t device)
 {
     return disk->set.stall || (disk->set.separate && (disk->set.stall_dirs >> device & 1) != 0);
@@ -79,7 +73,7 @@ static void disk_arm(struct sim *sim, struct sim_process *p, uint32_t index)
 
 void sim_set_disk(struct sim *sim, uint32_t process, const struct sim_disk *disk)
 {
-    struct sim_process *p = disk_process(sim, process);
+    struct sim_process *p = sim_process_at(sim, process);
 
     ENSURE(disk->sync_min_us <= disk->sync_max_us);
     p->disk.set = *disk;
@@ -94,7 +88,7 @@ void sim_set_disk(struct sim *sim, uint32_t process, const struct sim_disk *disk
 
 void sim_get_disk(const struct sim *sim, uint32_t process, struct sim_disk *disk)
 {
-    *disk = disk_process(sim, process)->disk.set;
+    *disk = sim_process_at(sim, process)->disk.set;
 }
 
 /* ---- content ---- */

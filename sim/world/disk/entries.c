@@ -93,15 +93,6 @@ static void file_hold(struct sim_file *file)
     }
 }
 
-static void file_release(struct sim *sim, struct sim_file *file)
-{
-    if (file != NULL) {
-        ENSURE(file->refs > 0);
-        file->refs--;
-        sim_file_free(sim, file);
-    }
-}
-
 static void entry_touch(const struct entry *entry, int64_t now_ns)
 {
     if (entry->folder != NULL) {
@@ -311,10 +302,10 @@ static void change_forget(struct sim *sim, const struct change *change)
     if (is_creation(change)) {
         change->file->entry_durable = true;
     }
-    file_release(sim, change->file);
-    file_release(sim, change->replaced);
-    file_release(sim, change->from.folder);
-    file_release(sim, change->to.folder);
+    sim_file_release(sim, change->file);
+    sim_file_release(sim, change->replaced);
+    sim_file_release(sim, change->from.folder);
+    sim_file_release(sim, change->to.folder);
 }
 
 static void changes_forget_kept(struct sim *sim, struct ring *changes)
@@ -541,7 +532,7 @@ void sim_entries_lose(struct sim *sim, struct sim_process *p)
     files_link_all(sim, disk, &files);
     sim_entries_settle(sim, disk, UINT64_MAX);
     for (uint64_t i = 0; i < ring_count(&files); i++) {
-        file_release(sim, *(struct sim_file **)ring_at(&files, i));
+        sim_file_release(sim, *(struct sim_file **)ring_at(&files, i));
     }
     ring_drop(&files);
 }

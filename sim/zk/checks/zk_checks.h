@@ -228,8 +228,6 @@ void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
 uint32_t zk_watches_consumed(int32_t type);
 /* The kind of a persistent watch in `armed` that gets this event; 0: none. */
 uint32_t zk_watches_kept(const struct zk_armed *armed, struct span path, int32_t type);
-/* Is `path` equal to `top`, or below it? */
-bool zk_is_below(struct span path, struct span top);
 
 /* zk_events.c */
 void zk_events_restart(struct zk_run *zk, struct zk_client *client);

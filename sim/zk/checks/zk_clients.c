@@ -92,13 +92,6 @@ bool zk_op_put(struct zk_run *zk, uint64_t tag, const struct zk_ask *op)
     return true;
 }
 
-static void text_begin(const struct zk_run *zk, struct text *text, char *room,
-                       const struct zk_client *client)
-{
-    text_init(text, room, ZK_WORDS_MAX);
-    text_str(text, sim_name(zk->run->sim, client->process));
-}
-
 /* ---- the state that clients observe ---- */
 
 /* A client has learned that the ensemble is at `zxid`. */
@@ -114,7 +107,7 @@ static void client_sees(struct zk_run *zk, struct zk_client *client, int64_t zxi
         zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
     }
     if (zxid < client->seen_zxid) {
-        text_begin(zk, &text, room, client);
+        zk_text_begin(zk, &text, room, client->process);
         text_str(&text, " receives a reply at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, ", although it has already seen ");
@@ -310,7 +303,7 @@ static void check_lost(struct zk_run *zk, const struct zk_client *client)
         (!zk->config.leader_serves && zk->servers[client->server].role == ROLE_LEADING)) {
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_format(&text,
                 " has lost its connection to %s, although that server still serves clients and "
                 "there was no recent fault",
@@ -334,7 +327,7 @@ static void check_taken(struct zk_run *zk, const struct zk_client *client, uint3
     if (tree_zxid(view.tree) >= client->seen_zxid) {
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_str(&text, " has seen zxid ");
     zk_text_zxid(&text, client->seen_zxid);
     text_format(&text, ", but its connection is accepted by %s, which is only at ",
@@ -567,7 +560,7 @@ static void check_acknowledged(struct zk_run *zk, struct zk_client *client, cons
         zk_faulty_acknowledged(zk, client, zxid);
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_format(&text, ": a %s is acknowledged as zxid ", zk_op_name(op->op));
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
@@ -668,7 +661,7 @@ static void on_refused(struct zk_run *zk, const struct zk_client *client,
     if (guest_set_count(&zk->run->liars) > 0 || zk->record_dropped) {
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_str(&text, " rejects a message from its server: ");
     text_span(&text, effect->bytes);
     zk_fail(zk, ZK_CHECK_IN_TURN, &text);

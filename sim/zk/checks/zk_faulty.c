@@ -55,12 +55,6 @@ enum zk_check zk_fork_check(const struct zk_run *zk, enum zk_check check)
 
 /* ---- losses ---- */
 
-static void text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t process)
-{
-    text_init(text, room, ZK_WORDS_MAX);
-    text_str(text, sim_name(zk->run->sim, process));
-}
-
 void zk_faulty_on_send(struct zk_run *zk, const struct sim_event *event)
 {
     struct wire_packet packet;
@@ -112,7 +106,7 @@ static void check_has(struct zk_run *zk, uint32_t process, struct zk_witness now
     if (may_be_hidden(zk, before.zxid) || zk_ledger_contains(&zk->ledger, now.zxid, before.zxid)) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, "%s%" PRId64 " without zxid ",
                 zk_is_server(zk, process) ? " serves epoch " : " has written in epoch ", now.epoch);
     zk_text_zxid(&text, before.zxid);
@@ -133,7 +127,7 @@ void zk_faulty_check_kept(struct zk_run *zk, uint32_t process, const struct serv
         return;
     }
     if (zk_is_mislabelled(zk, process, now.zxid)) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " serves clients at zxid ");
         zk_text_zxid(&text, now.zxid);
         text_str(&text, ", but its snapshot has the tree of another zxid");
@@ -178,7 +172,7 @@ void zk_faulty_served(struct zk_run *zk, uint32_t process, struct zk_txn *txn, u
     }
     zk_meets(zk, ZK_CHECK_AGREEMENT, true);
     if (txn->served_hash != hash) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " serves a different transaction at zxid ");
         zk_text_zxid(&text, txn->zxid);
         text_format(&text, " than %s did", sim_name(zk->run->sim, txn->served_by));
@@ -195,7 +189,7 @@ void zk_faulty_check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
     if (txn == NULL || !txn->served || may_be_hidden(zk, skipped) || !zk_has_faulty_server(zk)) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_str(&text, " skips zxid ");
     zk_text_zxid(&text, skipped);
     text_format(&text, ", which was served as committed by %s",
@@ -280,7 +274,7 @@ void zk_faulty_check_blame(struct zk_run *zk, uint32_t process, const struct eff
     if (blamed == SIM_NONE || guest_lies(zk->run, blamed) || guest_lies(zk->run, process)) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, " names the honest server %s as faulty: ", sim_name(zk->run->sim, blamed));
     text_span(&text, effect->bytes);
     zk_fail(zk, ZK_CHECK_BLAME, &text);
@@ -306,7 +300,7 @@ void zk_faulty_check_rejoins(struct zk_run *zk, uint32_t process)
     if (++rejoins->count <= REJOINS_MAX) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_str(&text, " has joined and left ");
     zk_text_server(zk, &text, server->follows);
     text_format(&text, " %u times within %u s", rejoins->count, REJOINS_PERIOD_US / 1000000u);
@@ -333,7 +327,7 @@ void zk_faulty_check_snapshot(struct zk_run *zk, uint32_t process, const struct 
                                  reason_of(effect->bytes) == REASON_PROPOSAL_OUT_OF_ORDER;
         rejoins->has_snapshot = false;
     } else if (effect->id == TRACE_SYNC_DONE && rejoins->contradicted) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " rejoins with the snapshot at zxid ");
         zk_text_zxid(&text, rejoins->snapshot_zxid);
         text_str(&text, ", which the next proposal has contradicted");

@@ -4,6 +4,7 @@
 
 #include "base/codec/sums.h"
 #include "base/hash.h"
+#include "base/substring.h"
 #include "protocol/config/properties.h"
 #include "sim/zk/zk_sasl.h"
 
@@ -69,17 +70,6 @@ static void read_users(struct zk_run *zk)
     }
 }
 
-static bool cut_prefix(struct span *key, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    if (key->len < len || memcmp(key->at, prefix, len) != 0) {
-        return false;
-    }
-    *key = span_make(key->at + len, key->len - len);
-    return true;
-}
-
 /* The keys that give users more permissions are read here, not taken from struct config, so that a
  * bug in their rules shows. */
 static void read_privileges(struct zk_run *zk, struct span lines)
@@ -92,8 +82,8 @@ static void read_privileges(struct zk_run *zk, struct span lines)
     while (properties_next(&pair) == ERR_OK) {
         struct span key = pair.key;
 
-        (void)cut_prefix(&key, "zookeeper.");
-        if (span_is(key, "superUser") || cut_prefix(&key, "superUser.")) {
+        (void)span_cut_prefix(&key, "zookeeper.");
+        if (span_is(key, "superUser") || span_cut_prefix(&key, "superUser.")) {
             access->supers |= zk_access_user(access, pair.value);
         } else if (span_is(key, "letAnySaslUserDoX")) {
             access->any_user = zk_copy(zk, pair.value);
@@ -154,8 +144,8 @@ static struct span directive(struct span token, const char *key)
             quoted = quoted != (token.at[item.len++] == '"');
         }
         token = span_make(token.at + item.len, token.len - item.len);
-        (void)cut_prefix(&token, ",");
-        if (cut_prefix(&item, key) && cut_prefix(&item, "=")) {
+        (void)span_cut_prefix(&token, ",");
+        if (span_cut_prefix(&item, key) && span_cut_prefix(&item, "=")) {
             return item.len >= 2 && item.at[0] == '"' ? span_make(item.at + 1, item.len - 2) : item;
         }
     }

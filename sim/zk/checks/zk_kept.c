@@ -78,8 +78,7 @@ static void kept_fail(struct zk_run *zk, uint32_t process, const char *does, int
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
+    zk_text_begin(zk, &text, room, process);
     text_str(&text, does);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);

@@ -1,5 +1,6 @@
 /* zk_reconfigs.c - a part of the check `membership`: a reconfiguration produces the members that
  * its request names, and all servers end up with them. Source: docs/reconfig.md, "The request". */
+#include "base/substring.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 
@@ -8,19 +9,6 @@ struct roster {
     uint64_t voters, observers;
     bool known; /* all ids fit, and the request has nothing but ids and server lines */
 };
-
-static void report(struct zk_run *zk, uint32_t process, const char *what, int64_t zxid,
-                   const char *why)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_format(&text, "%s %s ", sim_name(zk->run->sim, process), what);
-    zk_text_zxid(&text, zxid);
-    text_str(&text, why);
-    zk_fail(zk, ZK_CHECK_MEMBERS, &text);
-}
 
 static struct roster roster_of(const struct membership *membership)
 {
@@ -34,18 +22,6 @@ static struct roster roster_of(const struct membership *membership)
             1ull << (member->sid & 63);
     }
     return roster;
-}
-
-static bool contains(struct span text, const char *part)
-{
-    size_t len = strlen(part);
-
-    for (size_t at = 0; at + len <= text.len; at++) {
-        if (memcmp(text.at + at, part, len) == 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Apply a list of ids to remove, or of lines "server.N=..." to add. */
@@ -63,13 +39,14 @@ static void roster_apply(struct roster *roster, struct span list, bool adds)
         if (adds && equals != NULL && equals - item.at > 7 && memcmp(item.at, "server.", 7) == 0) {
             id = span_make(item.at + 7, (size_t)(equals - item.at) - 7);
         }
-        roster->known = text_parse_u64(id, &sid) == ERR_OK && sid < 64 &&
-                        (!adds || contains(item, ":observer") || contains(item, ":participant"));
+        roster->known =
+            text_parse_u64(id, &sid) == ERR_OK && sid < 64 &&
+            (!adds || span_contains(item, ":observer") || span_contains(item, ":participant"));
         roster->voters &= ~(1ull << (sid & 63));
         roster->observers &= ~(1ull << (sid & 63));
         if (adds) {
-            *(contains(item, ":observer") ? &roster->observers : &roster->voters) |= 1ull
-                                                                                     << (sid & 63);
+            *(span_contains(item, ":observer") ? &roster->observers : &roster->voters) |=
+                1ull << (sid & 63);
         }
     }
 }
@@ -140,7 +117,7 @@ static void check_accepted(struct zk_run *zk, uint32_t process, int64_t zxid,
         why = ", which has too few voters";
     }
     if (why != NULL) {
-        report(zk, process, "proposes the membership of zxid", zxid, why);
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, " proposes the membership of zxid ", zxid, why);
     }
 }
 
@@ -169,8 +146,8 @@ void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_
                (code == ZK_BADVERSION &&
                 (request.reconfig.config_id == -1 ||
                  (uint64_t)request.reconfig.config_id == before->version))) {
-        report(zk, process, "refuses the reconfig of zxid", txn->zxid,
-               ", although the reason that it gives does not apply");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, " refuses the reconfig of zxid ", txn->zxid,
+                     ", although the reason that it gives does not apply");
     }
 }
 
@@ -201,10 +178,10 @@ void zk_reconfigs_check_end(struct zk_run *zk, uint32_t process, const struct se
         return;
     }
     if ((int64_t)view->ensemble->committed->version < version) {
-        report(zk, process, "has applied the reconfiguration of zxid", version,
-               ", but uses an older membership");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, " has applied the reconfiguration of zxid ",
+                     version, ", but uses an older membership");
     } else if (!shows(zk, view->tree, proposed_by(zk, version))) {
-        report(zk, process, "has applied the reconfiguration of zxid", version,
-               ", but its /zookeeper/config shows other members");
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, " has applied the reconfiguration of zxid ",
+                     version, ", but its /zookeeper/config shows other members");
     }
 }

@@ -3,12 +3,6 @@
 
 #include <inttypes.h>
 
-static void text_begin(struct zk_run *zk, struct text *text, char *room, uint32_t process)
-{
-    text_init(text, room, ZK_WORDS_MAX);
-    text_str(text, sim_name(zk->run->sim, process));
-}
-
 static void set_lane(struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
@@ -131,7 +125,7 @@ static void epoch_fail(struct zk_run *zk, uint32_t process, const char *what, in
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, "%s%" PRId64 " to %" PRId64, what, from, to);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
@@ -166,7 +160,7 @@ static void check_announced(struct zk_run *zk, uint32_t process, int64_t number)
         is_overlapped(zk, zk_leader_of(zk, process), number)) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, " receives the new epoch %" PRId64 " from ", number);
     zk_text_server(zk, &text, server->follows);
     text_str(&text, ", which has not accepted that epoch itself");
@@ -228,7 +222,7 @@ static void check_intact(struct zk_run *zk, uint32_t process, const struct serve
 
     if (!view->trusted && server->had_all && !server->may_lose &&
         guest_set_count(&zk->run->liars) == 0) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text,
                  " reports that it has lost data, although no fault has corrupted its files");
         zk_fail(zk, ZK_CHECK_RECOVERY, &text);
@@ -257,7 +251,7 @@ static void on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid, int6
     }
     if (!zk_ledger_contains(&zk->ledger, zxid, server->promised) &&
         !zk_ledger_contains(&zk->ledger, server->pledged, server->promised)) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " had acknowledged up to zxid ");
         zk_text_zxid(&text, server->promised);
         text_str(&text, ", but restarts with zxid ");
@@ -291,7 +285,7 @@ static void epoch_led(struct zk_run *zk, uint32_t process, int64_t number)
     }
     zk_meets(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), true);
     if (epoch->is_led && epoch->leader != process) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_format(&text, " leads epoch %" PRId64 ", which %s has led already", number,
                     sim_name(zk->run->sim, epoch->leader));
         zk_fail(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), &text);
@@ -314,7 +308,7 @@ static void check_promises(struct zk_run *zk, uint32_t process, int64_t epoch)
     if (zk_has_quorum_for(zk, bits, zk->servers[process].durable)) {
         return;
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, " proceeds as the leader of epoch %" PRId64 ", which no quorum has accepted",
                 epoch);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
@@ -373,7 +367,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     if (zxid < 0 || (zxid == server->durable && epoch == server->current)) {
         return; /* zxid < 0: an observer, or a server without a vote */
     }
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_str(&text, " votes for itself with zxid ");
     zk_text_zxid(&text, zxid);
     text_format(&text, " of epoch %" PRId64 ", but its disk has ", epoch);
@@ -436,7 +430,7 @@ static void on_vote(struct zk_run *zk, uint32_t process, const struct effect *ef
      * equal. */
     if (round == server->round && server->vote_zxid >= 0 && guest_set_count(&zk->run->liars) == 0 &&
         !vote_is_better(zk, process, leader, zxid, epoch)) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " changes its vote from ");
         zk_text_server(zk, &text, server->votes_for);
         text_str(&text, " with zxid ");
@@ -525,7 +519,7 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
     if (effect->b != SYNC_DIFF || zk_ledger_contains(&zk->ledger, view.last_zxid, zxid)) {
         return;
     }
-    text_begin(zk, &text, room, leader);
+    zk_text_begin(zk, &text, room, leader);
     text_str(&text, ", whose history ends with ");
     zk_text_zxid(&text, view.last_zxid);
     text_format(&text, ", sends DIFF to %s, which has ", sim_name(zk->run->sim, learner));
@@ -553,7 +547,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
              ? !zk_ledger_contains(&zk->ledger, server->durable, zxid)
              : zxid != server->durable) ||
         epoch != server->current_durable) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_format(&text, " acknowledges epoch %" PRId64 " with zxid ", epoch);
         zk_text_zxid(&text, zxid);
         text_format(&text, ", but its disk has epoch %" PRId64 " and zxid ",
@@ -569,7 +563,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     /* A transaction of the epoch on disk proves that everything the epoch began with is there. */
     if (server->raised && zxid_epoch(server->current_with) < epoch &&
         !zk_ledger_contains(&zk->ledger, server->current_with, zxid)) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_format(&text, " set currentEpoch to %" PRId64 " with only zxid ", epoch);
         zk_text_zxid(&text, server->current_with);
         text_str(&text, " on its disk, but the epoch begins with ");
@@ -586,7 +580,7 @@ static void established_fail(struct zk_run *zk, uint32_t process, enum zk_check 
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, room, process);
     text_format(&text, " begins epoch %" PRId64 " with zxid ", number);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
@@ -677,7 +671,7 @@ static void on_serving(struct zk_run *zk, uint32_t process, int64_t epoch, int64
         zk_meets(zk, ZK_CHECK_PREFIX, true);
     }
     if (!zk_ledger_contains(&zk->ledger, zk->ledger.committed, zxid) && !zk->standalone) {
-        text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, room, process);
         text_str(&text, " serves clients at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, ", which is not committed");

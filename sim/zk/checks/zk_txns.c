@@ -1,20 +1,6 @@
 /* zk_txns.c - proposals, commits and applies; checks of agreement, order and durability. */
 #include "sim/zk/checks/zk_checks.h"
 
-static void fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
-                      int64_t zxid, const char *what)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, does);
-    zk_text_zxid(&text, zxid);
-    text_str(&text, what);
-    zk_fail(zk, check, &text);
-}
-
 /* ---- proposing ---- */
 
 /* Does it change nothing? Errors are transactions, too, and a failed multi is a multi of errors.
@@ -131,21 +117,21 @@ static void on_propose(struct zk_run *zk, uint32_t process, const struct effect 
         zk_meets(zk, ZK_CHECK_PREFIX, true);
     }
     if (!zk->standalone && (epoch == NULL || !epoch->established || epoch->leader != process)) {
-        fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), process, " proposes zxid ", zxid,
-                  ", but is not the established leader of that epoch");
+        zk_fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), process, " proposes zxid ", zxid,
+                     ", but is not the established leader of that epoch");
     }
     if (zxid_counter(zxid) > zk->config.counter_max) {
-        fail_zxid(zk, ZK_CHECK_ONE_LEADER, process, " proposes zxid ", zxid,
-                  ", which exceeds the maximum zxid counter of an epoch");
+        zk_fail_zxid(zk, ZK_CHECK_ONE_LEADER, process, " proposes zxid ", zxid,
+                     ", which exceeds the maximum zxid counter of an epoch");
     }
     if (txn != NULL && !zk->standalone) {
-        fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_AGREEMENT), process, " proposes zxid ", zxid,
-                  ", which already belongs to another transaction");
+        zk_fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_AGREEMENT), process, " proposes zxid ", zxid,
+                     ", which already belongs to another transaction");
     }
     if (zxid_counter(zxid) > 1 && !zk->standalone &&
         zk_ledger_find(&zk->ledger, zxid - 1) == NULL) {
-        fail_zxid(zk, ZK_CHECK_PREFIX, process, " proposes zxid ", zxid,
-                  ", but has skipped the previous zxid");
+        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " proposes zxid ", zxid,
+                     ", but has skipped the previous zxid");
     }
     if (zk->standalone) {
         find_lone_base(zk, zxid);
@@ -256,8 +242,9 @@ void zk_txns_check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool w
     zk_meets(zk, ZK_CHECK_ACK_DURABLE, zk->config.force_sync);
     if (zk->config.force_sync && !sim_file_is_durable(zk->run->sim, process, newest, wrote) &&
         !is_in_snapshot(zk, process, zxid)) {
-        fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process, " reports that its log is durable up to zxid ",
-                  zxid, ", but the data is not fsynced and a power loss could destroy it");
+        zk_fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process,
+                     " reports that its log is durable up to zxid ", zxid,
+                     ", but the data is not fsynced and a power loss could destroy it");
     }
 }
 
@@ -280,8 +267,8 @@ static void on_ack(struct zk_run *zk, uint32_t process, int64_t zxid)
 
     zk_meets(zk, ZK_CHECK_ACK_DURABLE, true);
     if (!zk_ledger_contains(&zk->ledger, server->durable, zxid)) {
-        fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process, " acknowledges zxid ", zxid,
-                  ", which is not on its disk");
+        zk_fail_zxid(zk, ZK_CHECK_ACK_DURABLE, process, " acknowledges zxid ", zxid,
+                     ", which is not on its disk");
     }
     server->acked_before = server->acked;
     server->acked = zxid;
@@ -333,8 +320,9 @@ void zk_txns_check_kept(struct zk_run *zk, uint32_t process)
     if (zk_has_faulty_server(zk)) {
         zk_faulty_at_risk(zk, ~has);
     } else {
-        fail_zxid(zk, ZK_CHECK_COMMITTED_KEPT, process, " no longer has the committed zxid ",
-                  zk->ledger.committed, " on its disk, so a quorum could now continue without it");
+        zk_fail_zxid(zk, ZK_CHECK_COMMITTED_KEPT, process, " no longer has the committed zxid ",
+                     zk->ledger.committed,
+                     " on its disk, so a quorum could now continue without it");
     }
 }
 
@@ -378,29 +366,29 @@ static void on_commit(struct zk_run *zk, uint32_t process, const struct effect *
     int64_t before;
 
     if (txn == NULL) {
-        fail_zxid(zk, ZK_CHECK_PREFIX, process, " commits zxid ", zxid,
-                  ", which no server has proposed");
+        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " commits zxid ", zxid,
+                     ", which no server has proposed");
         return;
     }
     if (zk_has_faulty_server(zk)) {
         zk_meets(zk, ZK_CHECK_ONE_HISTORY, true);
     }
     if (txn->hash != effect->b) {
-        fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_AGREEMENT), process,
-                  " commits a transaction at zxid ", zxid, " that differs from the proposal");
+        zk_fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_AGREEMENT), process,
+                     " commits a transaction at zxid ", zxid, " that differs from the proposal");
     }
     if (txn->committed) {
         return; /* by a leader that got it from this server */
     }
     before = zk_ledger_before(&zk->ledger, zxid);
     if (before != zk->ledger.committed && before >= 0 && !zk->standalone) {
-        fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_PREFIX), process, " commits zxid ", zxid,
-                  " out of order");
+        zk_fail_zxid(zk, zk_fork_check(zk, ZK_CHECK_PREFIX), process, " commits zxid ", zxid,
+                     " out of order");
     }
     zk_meets(zk, ZK_CHECK_COMMIT_DURABLE, true);
     if (!zk_has_quorum_for(zk, durable_bits(zk, zxid) | pledged_bits(zk, zxid), zxid)) {
-        fail_zxid(zk, ZK_CHECK_COMMIT_DURABLE, process, " commits zxid ", zxid,
-                  ", which is not on the disks of a quorum");
+        zk_fail_zxid(zk, ZK_CHECK_COMMIT_DURABLE, process, " commits zxid ", zxid,
+                     ", which is not on the disks of a quorum");
     }
     if (zk->liar_speaks) {
         zk_faulty_adopt_time(zk, txn);
@@ -427,7 +415,7 @@ static void digest_fail(struct zk_run *zk, uint32_t process, int64_t zxid, uint3
     text_init(&text, room, sizeof(room));
     text_format(&text, ", but its tree differs from that of %s at the same zxid",
                 other == SIM_NONE ? "the set-up lines" : sim_name(zk->run->sim, other));
-    fail_zxid(zk, ZK_CHECK_DIGEST, process, " is at zxid ", zxid, room);
+    zk_fail_zxid(zk, ZK_CHECK_DIGEST, process, " is at zxid ", zxid, room);
 }
 
 static void digest_check(struct zk_run *zk, struct zk_txn *txn, uint32_t process, uint64_t digest)
@@ -481,7 +469,7 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
         text_init(&text, room, sizeof(room));
         text_str(&text, " out of order, directly after ");
         zk_text_zxid(&text, server->applied);
-        fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid, room);
+        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid, room);
         if (before > server->applied) {
             zk_faulty_check_gap(zk, process, before);
         }
@@ -498,12 +486,12 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
         zk_faulty_served(zk, process, txn, effect->b);
     }
     if (txn->hash != effect->b && !zk_has_faulty_server(zk) && !zk_txns_may_vary(zk, txn)) {
-        fail_zxid(zk, ZK_CHECK_AGREEMENT, process, " applies a transaction at zxid ", zxid,
-                  " that differs from the proposal");
+        zk_fail_zxid(zk, ZK_CHECK_AGREEMENT, process, " applies a transaction at zxid ", zxid,
+                     " that differs from the proposal");
     }
     if (server->serving && !txn->committed) {
-        fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid,
-                  ", which is not committed, while it serves clients");
+        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid,
+                     ", which is not committed, while it serves clients");
     }
     digest_check(zk, txn, process, effect->c);
 }

@@ -6,13 +6,6 @@
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/zk_multi.h"
 
-static void text_begin(const struct zk_run *zk, struct text *text, char *room,
-                       const struct zk_client *client)
-{
-    text_init(text, room, ZK_WORDS_MAX);
-    text_str(text, sim_name(zk->run->sim, client->process));
-}
-
 /* A reply that shows a state must come after the watch events that announce that state. */
 void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, int64_t zxid)
 {
@@ -26,7 +19,7 @@ void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, i
         if (fire->session != client->session || fire->zxid > zxid || fire->zxid < 0) {
             continue;
         }
-        text_begin(zk, &text, room, client);
+        zk_text_begin(zk, &text, room, client->process);
         text_str(&text, " receives a reply at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, " before the watch event for ");
@@ -175,7 +168,7 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
          (zk->identity != NULL && zk_identity_may_hide(zk, op->client, op->path)))) {
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_str(&text, " reads a new state of ");
     text_quoted(&text, op->path);
     text_str(&text, ", but its watch on that znode has not fired");
@@ -196,12 +189,6 @@ uint32_t zk_watches_consumed(int32_t type)
     default:
         return 0;
     }
-}
-
-bool zk_is_below(struct span path, struct span top)
-{
-    return top.len == 1 || span_equal(path, top) ||
-           (path.len > top.len && path.at[top.len] == '/' && memcmp(path.at, top.at, top.len) == 0);
 }
 
 /* Recursive watches get events of nodes, but not of their lists of children. */
@@ -275,7 +262,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
     if (armed != NULL && armed->stale) {
         return; /* the client has restored a consumed watch beside a new one, and both fire */
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_format(&text, " receives the watch event %s ", zk_event_name(type));
     text_quoted(&text, path);
     text_str(&text, ", but no longer has a watch on that znode");
@@ -363,7 +350,7 @@ static void check_found(struct zk_run *zk, const struct zk_client *client, const
     if (op->code != (has ? ZK_NOWATCHER : ZK_OK)) {
         return;
     }
-    text_begin(zk, &text, room, client);
+    zk_text_begin(zk, &text, room, client->process);
     text_format(&text, ": %s ", zk_op_name(op->op));
     text_quoted(&text, op->path);
     text_str(&text, has ? " returns NOWATCHER, although the client has such a watch"

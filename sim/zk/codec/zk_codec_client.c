@@ -8,13 +8,6 @@ struct client_flow {
     bool greeted; /* this direction's connect record has been read */
 };
 
-static void put(struct sim_record *record, const char *name, int64_t value)
-{
-    record->fields[record->field_count].name = name;
-    record->fields[record->field_count].value = value;
-    record->field_count++;
-}
-
 static void cut_connect(struct span frame, struct sim_record *record)
 {
     struct wire_connect connect;
@@ -23,9 +16,9 @@ static void cut_connect(struct span frame, struct sim_record *record)
     record->key = 1;
     record->essential = true;
     if (wire_connect_decode(frame, &connect) == ERR_OK) {
-        put(record, "session", connect.session);
-        put(record, "timeout", connect.timeout_ms);
-        put(record, "zxid", connect.last_zxid);
+        zk_field(record, "session", connect.session);
+        zk_field(record, "timeout", connect.timeout_ms);
+        zk_field(record, "zxid", connect.last_zxid);
     }
 }
 
@@ -37,8 +30,8 @@ static void cut_connected(struct span frame, struct sim_record *record)
     record->key = 2;
     record->essential = true;
     if (wire_connected_decode(frame, &connected) == ERR_OK) {
-        put(record, "session", connected.session);
-        put(record, "timeout", connected.timeout_ms);
+        zk_field(record, "session", connected.session);
+        zk_field(record, "timeout", connected.timeout_ms);
     }
 }
 
@@ -55,7 +48,7 @@ static void cut_request(struct span frame, struct sim_record *record)
     record->key = 16 + (uint64_t)(uint32_t)header.type;
     record->essential = header.type != OP_PING;
     if (header.type != OP_PING) {
-        put(record, "xid", header.xid);
+        zk_field(record, "xid", header.xid);
     }
 }
 
@@ -78,15 +71,15 @@ static void cut_reply(struct span frame, struct sim_record *record)
     if (header.xid == XID_EVENT) {
         record->name = "EVENT";
         record->key = 6;
-        put(record, "type", wire_event_decode(frame, &event) == ERR_OK ? event.type : 0);
-        put(record, "zxid", header.zxid);
+        zk_field(record, "type", wire_event_decode(frame, &event) == ERR_OK ? event.type : 0);
+        zk_field(record, "zxid", header.zxid);
         return;
     }
     record->name = "REPLY";
     record->key = 7 + ((uint64_t)(uint32_t)header.err << 8);
-    put(record, "xid", header.xid);
-    put(record, "zxid", header.zxid);
-    put(record, "err", header.err);
+    zk_field(record, "xid", header.xid);
+    zk_field(record, "zxid", header.zxid);
+    zk_field(record, "err", header.err);
 }
 
 static size_t client_cut(void *state, bool from_dialer, struct span input,

@@ -9,13 +9,6 @@ struct election_flow {
     bool greeted;
 };
 
-static void put(struct sim_record *record, const char *name, int64_t value)
-{
-    record->fields[record->field_count].name = name;
-    record->fields[record->field_count].value = value;
-    record->field_count++;
-}
-
 static size_t cut_hello(struct span input, struct sim_record *record)
 {
     struct wire_hello hello;
@@ -26,7 +19,7 @@ static size_t cut_hello(struct span input, struct sim_record *record)
     }
     record->name = "HELLO";
     record->key = 1;
-    put(record, "sid", hello.sid);
+    zk_field(record, "sid", hello.sid);
     return used;
 }
 
@@ -46,11 +39,11 @@ static size_t cut_vote(struct span input, struct sim_record *record)
     }
     record->key = 16 + (uint64_t)vote.state + ((uint64_t)vote.leader << 8);
     record->essential = true;
-    put(record, "leader", vote.leader);
-    put(record, "zxid", vote.zxid);
-    put(record, "epoch", vote.peer_epoch);
-    put(record, "round", vote.election_epoch);
-    put(record, "state", vote.state);
+    zk_field(record, "leader", vote.leader);
+    zk_field(record, "zxid", vote.zxid);
+    zk_field(record, "epoch", vote.peer_epoch);
+    zk_field(record, "round", vote.election_epoch);
+    zk_field(record, "state", vote.state);
     return used;
 }
 

@@ -14,21 +14,11 @@ struct quorum_flow {
 
 #define MARK_BYTES (sizeof(WIRE_SNAP_SIGNATURE) - 1)
 
-static void put(struct sim_record *record, const char *name, int64_t value)
-{
-    if (record->brief) {
-        return;
-    }
-    record->fields[record->field_count].name = name;
-    record->fields[record->field_count].value = value;
-    record->field_count++;
-}
-
 static void put_zxid(struct sim_record *record, int64_t zxid)
 {
-    put(record, "zxid", zxid);
-    put(record, "epoch", zxid_epoch(zxid));
-    put(record, "counter", zxid_counter(zxid));
+    zk_field(record, "zxid", zxid);
+    zk_field(record, "epoch", zxid_epoch(zxid));
+    zk_field(record, "counter", zxid_counter(zxid));
 }
 
 static size_t cut_stream(struct quorum_flow *flow, struct span input, struct sim_record *record)
@@ -65,9 +55,9 @@ static void put_txn(struct sim_record *record, int64_t zxid, struct span txn)
     if (txn_decode_header(txn, &header) != ERR_OK) {
         return;
     }
-    put(record, "session", header.client_id);
-    put(record, "cxid", header.cxid);
-    put(record, "op", header.type);
+    zk_field(record, "session", header.client_id);
+    zk_field(record, "cxid", header.cxid);
+    zk_field(record, "op", header.type);
     record->key += (uint64_t)(uint32_t)header.type << 8;
 }
 
@@ -80,12 +70,12 @@ static void put_forward(struct sim_record *record, struct span data)
     }
     if (forward.type == OP_SYNC) {
         record->name = "SYNC";
-        put(record, "xid", forward.cxid);
+        zk_field(record, "xid", forward.cxid);
     }
-    put(record, "session", forward.session);
-    put(record, "cxid", forward.cxid);
+    zk_field(record, "session", forward.session);
+    zk_field(record, "cxid", forward.cxid);
     if (forward.type != OP_SYNC) {
-        put(record, "op", forward.type);
+        zk_field(record, "op", forward.type);
     }
     record->key += (uint64_t)(uint32_t)forward.type << 8;
 }
@@ -94,9 +84,9 @@ static void put_info(struct sim_record *record, const struct wire_packet *packet
 {
     struct wire_learner learner;
 
-    put(record, "epoch", zxid_epoch(packet->zxid));
+    zk_field(record, "epoch", zxid_epoch(packet->zxid));
     if (wire_learner_decode(packet->data, &learner) == ERR_OK) {
-        put(record, "sid", learner.sid);
+        zk_field(record, "sid", learner.sid);
     }
 }
 
@@ -105,7 +95,7 @@ static void put_ackepoch(struct sim_record *record, const struct wire_packet *pa
     int32_t current;
 
     if (wire_int_decode(packet->data, &current) == ERR_OK) {
-        put(record, "current", current);
+        zk_field(record, "current", current);
     }
     put_zxid(record, packet->zxid);
 }
@@ -113,7 +103,7 @@ static void put_ackepoch(struct sim_record *record, const struct wire_packet *pa
 static void put_session(struct sim_record *record, struct span data)
 {
     if (data.len >= 8) {
-        put(record, "session", (int64_t)peek_u64(data.at));
+        zk_field(record, "session", (int64_t)peek_u64(data.at));
     }
 }
 
@@ -149,7 +139,7 @@ static void put_fields(struct sim_record *record, const struct wire_packet *pack
         return;
     case PACKET_LEADERINFO:
     case PACKET_NEWLEADER:
-        put(record, "epoch", zxid_epoch(packet->zxid));
+        zk_field(record, "epoch", zxid_epoch(packet->zxid));
         return;
     case PACKET_ACKEPOCH:
         put_ackepoch(record, packet);
@@ -180,7 +170,7 @@ size_t zk_cut_quorum_auth(struct span input, struct sim_record *record)
     record->name = "QUORUMAUTH";
     record->key = 65 + ((uint64_t)(uint32_t)status << 8);
     record->essential = true;
-    put(record, "status", status);
+    zk_field(record, "status", status);
     return header + (size_t)len;
 }
 

@@ -1,4 +1,5 @@
 #include "base/array.h"
+#include "base/substring.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include <string.h>
@@ -107,20 +108,12 @@ static void put_number(struct fuzz *fuzz)
     }
 }
 
-static bool is_among(const char *record, const char *const *names)
-{
-    while (*names != NULL && strcmp(*names, record) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
 static bool is_to_leader(const char *record)
 {
     static const char *const names[] = {"FOLLOWERINFO", "OBSERVERINFO", "ACKEPOCH",
                                         "ACK",          "REQUEST",      NULL};
 
-    return is_among(record, names);
+    return name_is_among(record, names);
 }
 
 /* Does the server send this record in the role that it probably has? Three of four others are
@@ -132,11 +125,11 @@ static bool is_likely(struct fuzz *fuzz, const char *record, uint64_t faulty)
     static const char *const seldom[] = {"TRUNC",      "SNAP", "SNAPSHOT", "INFORM",
                                          "REVALIDATE", "SYNC", NULL};
     bool observes = faulty > fuzz->voters;
-    bool likely = is_among(record, of_leaders)          ? faulty == fuzz->voters
+    bool likely = name_is_among(record, of_leaders)     ? faulty == fuzz->voters
                   : strcmp(record, "OBSERVERINFO") == 0 ? observes
                   : strcmp(record, "FOLLOWERINFO") == 0 ? faulty < fuzz->voters
                   : is_to_leader(record)                ? faulty != fuzz->voters
-                                                        : !is_among(record, seldom);
+                                                        : !name_is_among(record, seldom);
 
     return likely || fuzz_one_in(fuzz, 4);
 }

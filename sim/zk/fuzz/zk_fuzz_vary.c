@@ -3,6 +3,7 @@
  * A theme writes a whole scenario, with expectations that are exact for it. Settings that no client
  * can notice leave those valid. One more fault does not, so the world is then treated as by `sim
  * explore`: its deadlines only wait, the checks judge, and all faults are healed at the end. */
+#include "base/substring.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define FAULTS_MS 30000u
@@ -10,11 +11,6 @@
 static bool has_text(const struct bytes *text, size_t from, size_t to, const char *words)
 {
     return fuzz_find(text, from, span_text(words)) < to;
-}
-
-static bool begins(const struct bytes *text, size_t at, const char *words)
-{
-    return at + strlen(words) <= text->len && memcmp(text->at + at, words, strlen(words)) == 0;
 }
 
 /* A cluster option of one digit. */
@@ -63,14 +59,15 @@ static void put_relaxed(struct fuzz *fuzz, const struct bytes *theme, size_t at)
 
         end = fuzz_find(theme, at, span_text("\n"));
         expect = fuzz_find(theme, at, span_text(" expect "));
-        if (begins(theme, at, "within ") && expect < end) {
+        if (span_has_prefix(bytes_tail(theme, at), "within ") && expect < end) {
             put_part(fuzz, theme, at, expect);
             fuzz_put(fuzz, " await ");
             put_part(fuzz, theme, expect + strlen(" expect "), end);
-        } else if (expect < end || begins(theme, at, "run ")) {
+        } else if (expect < end || span_has_prefix(bytes_tail(theme, at), "run ")) {
             continue;
         } else {
-            put_part(fuzz, theme, at, begins(theme, end - 4, " end") ? end - 4 : end);
+            put_part(fuzz, theme, at,
+                     span_has_prefix(bytes_tail(theme, end - 4), " end") ? end - 4 : end);
         }
         fuzz_put(fuzz, "\n");
     }

@@ -46,16 +46,6 @@ static bool is_follower(const struct zk_run *zk, uint32_t process)
     return zk->servers[process].role == ROLE_FOLLOWING;
 }
 
-static bool is_observer(const struct zk_run *zk, uint32_t process)
-{
-    return zk_is_observer(zk, process);
-}
-
-static bool is_voter(const struct zk_run *zk, uint32_t process)
-{
-    return zk_is_voter(zk, process);
-}
-
 static bool is_joiner(const struct zk_run *zk, uint32_t process)
 {
     return !zk_is_member(zk, process);
@@ -73,7 +63,7 @@ static void resolve_follower(struct guest_run *run, uint32_t index, struct guest
 
 static void resolve_observer(struct guest_run *run, uint32_t index, struct guest_set *set)
 {
-    resolve_nth(run, index, set, is_observer);
+    resolve_nth(run, index, set, zk_is_observer);
 }
 
 static void resolve_joiner(struct guest_run *run, uint32_t index, struct guest_set *set)
@@ -83,7 +73,7 @@ static void resolve_joiner(struct guest_run *run, uint32_t index, struct guest_s
 
 static void resolve_voter(struct guest_run *run, uint32_t index, struct guest_set *set)
 {
-    resolve_nth(run, index, set, is_voter);
+    resolve_nth(run, index, set, zk_is_voter);
 }
 
 static void resolve_looker(struct guest_run *run, uint32_t index, struct guest_set *set)
@@ -109,7 +99,7 @@ static void resolve_observers(struct guest_run *run, uint32_t index, struct gues
 
     (void)index;
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (is_observer(zk, p)) {
+        if (zk_is_observer(zk, p)) {
             guest_set_add(set, p);
         }
     }
@@ -125,7 +115,7 @@ static void quorum_of(const struct zk_run *zk, struct guest_set *set)
         bits = 1ull << zk->leader;
     }
     for (uint32_t p = 0; p < zk->server_count && !zk_has_quorum(zk, bits); p++) {
-        if (is_voter(zk, p) && p != zk->leader) {
+        if (zk_is_voter(zk, p) && p != zk->leader) {
             guest_set_add(set, p);
             bits |= 1ull << p;
         }
@@ -146,7 +136,7 @@ static void resolve_minority(struct guest_run *run, uint32_t index, struct guest
     (void)index;
     quorum_of(zk, &quorum);
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (is_voter(zk, p) && !guest_set_has(&quorum, p)) {
+        if (zk_is_voter(zk, p) && !guest_set_has(&quorum, p)) {
             guest_set_add(set, p);
         }
     }

@@ -139,3 +139,9 @@ enum zk_grant zk_access_grant_at(const struct zk_access *access, const struct zk
     node = zk_model_node_at(model, need.place, zxid);
     return node == NULL ? ZK_UNDECIDED : zk_access_grant(access, node->acl, need.perms, users);
 }
+
+bool zk_is_below(struct span path, struct span top)
+{
+    return top.len == 1 || span_equal(path, top) ||
+           (path.len > top.len && path.at[top.len] == '/' && memcmp(path.at, top.at, top.len) == 0);
+}

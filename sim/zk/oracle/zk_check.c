@@ -236,10 +236,10 @@ static void check_life(struct zk_check *check, const struct zk_commit *txn,
     }
     text_init(&text, room, sizeof(room));
     text_format(&text, "%s at ", zk_op_name(txn->op));
-    zk_oracle_text_zxid(&text, txn->moment.zxid);
+    zk_text_zxid(&text, txn->moment.zxid);
     if (session->closed != 0 && txn->op != OP_CLOSE_SESSION) {
         text_str(&text, ": its session was closed at ");
-        zk_oracle_text_zxid(&text, session->closed);
+        zk_text_zxid(&text, session->closed);
         check_found(check, ZK_PROMISE_LIFE, line, &text);
     } else if (operation != NULL && !check_turn_advance(&session->committed, operation)) {
         text_str(&text, ": it was executed after a later request of the same session");
@@ -263,7 +263,7 @@ static bool is_first(struct zk_check *check, uint32_t i)
     if (txn[-1].moment.session != txn->moment.session || txn[-1].cxid != txn->cxid ||
         txn[-1].op != txn->op) {
         text_init(&text, room, sizeof(room));
-        zk_oracle_text_zxid(&text, txn->moment.zxid);
+        zk_text_zxid(&text, txn->moment.zxid);
         text_str(&text, " is already the zxid of another transaction");
         check_found(check, ZK_PROMISE_EFFECT, txn->line, &text);
     }
@@ -308,7 +308,7 @@ static void answer_text(struct text *text, char *room, const struct check_operat
 {
     text_init(text, room, WORDS_MAX);
     text_format(text, "%s is answered at ", zk_op_name(operation->call.op));
-    zk_oracle_text_zxid(text, operation->zxid);
+    zk_text_zxid(text, operation->zxid);
 }
 
 /* A session never sees an older state than before, and its responses arrive in request order. */
@@ -327,7 +327,7 @@ static void check_session(struct zk_check *check, const struct check_operation *
     if (operation->zxid < session->seen) {
         answer_text(&text, room, operation);
         text_str(&text, ", but its session has already seen ");
-        zk_oracle_text_zxid(&text, session->seen);
+        zk_text_zxid(&text, session->seen);
         text_str(&text, "");
         check_found(check, ZK_PROMISE_SESSION, operation->call.line, &text);
     } else if (!in_turn) {

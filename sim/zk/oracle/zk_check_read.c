@@ -2,6 +2,7 @@
  * check. */
 #include "base/encoding.h"
 #include "base/hash.h"
+#include "sim/zk/oracle/zk_access.h"
 #include "sim/zk/oracle/zk_check_fields.h"
 
 #define STAT_NUMBERS 11u
@@ -67,12 +68,6 @@ static void names_of(struct check_read *read, const struct check_fields *fields,
     }
 }
 
-static bool is_data_asked(int32_t op)
-{
-    return op == OP_SET_DATA || op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER ||
-           op == OP_CREATE_TTL;
-}
-
 static void part_of(struct check_read *read, const struct check_fields *fields, int32_t op,
                     struct zk_part *part)
 {
@@ -86,7 +81,7 @@ static void part_of(struct check_read *read, const struct check_fields *fields, 
         .acl = field_acl(read, fields),
     };
     (void)zk_model_place(&read->check->oracle.model, part); /* while the text is cached */
-    if (is_data_asked(op)) {
+    if ((op == OP_SET_DATA || zk_is_create(op))) {
         part->data = field_data(read, fields, &part->length);
     }
 }

@@ -5,6 +5,7 @@
  * Until the event has arrived, no response may carry that zxid or a later one. */
 #include "protocol/trace.h"
 #include "protocol/wire/wire_client.h"
+#include "sim/zk/oracle/zk_access.h"
 #include "sim/zk/oracle/zk_check_in.h"
 
 #define WORDS_MAX 400u
@@ -189,11 +190,11 @@ void check_watches_answer(struct zk_check *check, const struct check_operation *
         } else if (!may_be_hidden(check, watch->place, watch->due[kind])) {
             text_init(&text, room, sizeof(room));
             text_format(&text, "%s is answered at ", zk_op_name(operation->call.op));
-            zk_oracle_text_zxid(&text, operation->zxid);
+            zk_text_zxid(&text, operation->zxid);
             text_str(&text, " before the watch event for ");
             text_quoted(&text, zk_places_path(&check->oracle.model.places, watch->place));
             text_str(&text, ", which changed at ");
-            zk_oracle_text_zxid(&text, watch->due[kind]);
+            zk_text_zxid(&text, watch->due[kind]);
             check_found(check, ZK_PROMISE_WATCH, operation->call.line, &text);
         }
     }
@@ -203,12 +204,6 @@ void check_watches_answer(struct zk_check *check, const struct check_operation *
 }
 
 /* ---- events ---- */
-
-static bool is_below(struct span path, struct span top)
-{
-    return top.len == 1 || span_equal(path, top) ||
-           (path.len > top.len && path.at[top.len] == '/' && memcmp(path.at, top.at, top.len) == 0);
-}
 
 /* Does a persistent watch explain the event? Recursive ones get events of nodes, but not of their
  * lists of children. */
@@ -223,7 +218,7 @@ static bool is_kept(const struct zk_check *check, const struct check_watch *watc
     for (const struct check_watch *top = client->below; top != NULL; top = top->next) {
         if (top->life == client->life && (top->kinds >> STAYS_BELOW & 1) != 0 &&
             news->type != EVENT_CHILDREN_CHANGED &&
-            is_below(news->path, zk_places_path(&check->oracle.model.places, top->place))) {
+            zk_is_below(news->path, zk_places_path(&check->oracle.model.places, top->place))) {
             return true;
         }
     }

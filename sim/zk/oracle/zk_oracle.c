@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "protocol/store/history.h"
+#include "sim/zk/oracle/zk_access.h"
 
 const char *zk_promise_name(enum zk_promise promise)
 {
@@ -45,7 +46,7 @@ bool zk_oracle_is_write(int32_t op)
 
 /* ---- messages ---- */
 
-void zk_oracle_text_zxid(struct text *text, int64_t zxid)
+void zk_text_zxid(struct text *text, int64_t zxid)
 {
     text_i64(text, zxid_epoch(zxid));
     text_char(text, ':');
@@ -77,7 +78,7 @@ void oracle_text_begin(struct text *text, char *room, const struct zk_part *part
     text_init(text, room, ORACLE_WORDS_MAX);
     text_part(text, part);
     text_str(text, " at ");
-    zk_oracle_text_zxid(text, zxid);
+    zk_text_zxid(text, zxid);
     text_str(text, ": ");
 }
 
@@ -102,12 +103,6 @@ static uint32_t refused_at(const struct zk_commit *commit, int32_t *code)
     return commit->part_count;
 }
 
-static bool has_data(int32_t op)
-{
-    return op == OP_SET_DATA || op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER ||
-           op == OP_CREATE_TTL;
-}
-
 /* Describe how the recorded transaction differs from the result of the request, which has already
  * been applied. */
 static const char *difference(struct zk_oracle *oracle, const struct zk_part *asked,
@@ -118,7 +113,7 @@ static const char *difference(struct zk_oracle *oracle, const struct zk_part *as
     if (asked->place != zk_model_place(&oracle->model, recorded)) {
         return "the path in the transaction does not match the request";
     }
-    if (has_data(asked->op) &&
+    if ((asked->op == OP_SET_DATA || zk_is_create(asked->op)) &&
         (asked->data != recorded->data || asked->length != recorded->length)) {
         return "the data in the transaction does not match the request";
     }
@@ -288,7 +283,7 @@ static void commit_close(struct zk_oracle *oracle, const struct zk_commit *commi
     }
     text_init(&text, room, sizeof(room));
     text_str(&text, "closeSession at ");
-    zk_oracle_text_zxid(&text, commit->moment.zxid);
+    zk_text_zxid(&text, commit->moment.zxid);
     text_format(&text, ": it removes %u ephemeral nodes, but the session has %u",
                 commit->part_count, count);
     oracle_found(oracle, ZK_PROMISE_EFFECT, commit->line, &text);

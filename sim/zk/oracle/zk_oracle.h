@@ -115,6 +115,6 @@ bool zk_oracle_is_write(int32_t op);
 /* Does the code follow from the tree alone? */
 bool zk_oracle_is_judged(int32_t code);
 /* Format a zxid as "1:8". */
-void zk_oracle_text_zxid(struct text *text, int64_t zxid);
+void zk_text_zxid(struct text *text, int64_t zxid);
 
 #endif

@@ -40,9 +40,9 @@ static bool differs_zxid(struct text *why, const char *name, int64_t is, int64_t
         return false;
     }
     text_format(why, "%s is ", name);
-    zk_oracle_text_zxid(why, is);
+    zk_text_zxid(why, is);
     text_str(why, ", expected ");
-    zk_oracle_text_zxid(why, wanted);
+    zk_text_zxid(why, wanted);
     return true;
 }
 
@@ -99,7 +99,7 @@ static bool read_differs(const struct zk_oracle *oracle, const struct zk_part *p
     }
     if (part->op == OP_GET_DATA && (found->data != node->data || found->length != node->length)) {
         text_str(why, "the returned data differs from the data written at ");
-        zk_oracle_text_zxid(why, node->mzxid);
+        zk_text_zxid(why, node->mzxid);
         return true;
     }
     if (part->op == OP_GET_CHILDREN || part->op == OP_GET_CHILDREN2) {
@@ -304,7 +304,7 @@ static void check_floor(struct zk_oracle *oracle, const struct zk_call *call, in
     }
     oracle_text_begin(&text, room, call->part_count > 0 ? &call->parts[0] : &none, zxid);
     text_str(&text, "it started after a client had seen zxid ");
-    zk_oracle_text_zxid(&text, call->floor);
+    zk_text_zxid(&text, call->floor);
     text_str(&text,
              sync ? ", but does not make that zxid visible" : ", but did not get a higher zxid");
     oracle_found(oracle, sync ? ZK_PROMISE_SYNC : ZK_PROMISE_ORDER, call->line, &text);
@@ -321,7 +321,7 @@ static void answer_unknown(struct zk_oracle *oracle, const struct zk_call *call,
                         ? "it was acknowledged, but has no committed transaction"
                         : "it was acknowledged with this zxid, but its transaction has zxid ");
     if (call->zxid != 0) {
-        zk_oracle_text_zxid(&text, call->zxid);
+        zk_text_zxid(&text, call->zxid);
     }
     oracle_found(oracle, ZK_PROMISE_RESULT, call->line, &text);
 }

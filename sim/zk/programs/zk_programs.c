@@ -3,6 +3,7 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "base/array.h"
+#include "base/substring.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 
@@ -11,11 +12,6 @@
 #define CONF_FOLDER PROGRAM_DISK "/conf"
 
 /* ---- zoo.cfg ---- */
-
-static bool begins(struct span text, const char *start)
-{
-    return text.len >= strlen(start) && memcmp(text.at, start, strlen(start)) == 0;
-}
 
 static struct span take_line(struct span *rest)
 {
@@ -70,15 +66,16 @@ static bool is_for_apache(struct span line)
             return true;
         }
     }
-    return begins(key, "server.") || begins(key, "group.") || begins(key, "weight.");
+    return span_has_prefix(key, "server.") || span_has_prefix(key, "group.") ||
+           span_has_prefix(key, "weight.");
 }
 
 /* The program gets these in another way. Apache has no settings of Terrarium. */
 static bool is_left_out(struct span line, enum program_kind kind)
 {
-    return line.len == 0 || begins(line, "#") || span_is(line, "dataDir=/data") ||
-           begins(line, "myid=") || begins(line, "terrarium.fact.") ||
-           (kind == PROGRAM_APACHE && begins(line, "terrarium."));
+    return line.len == 0 || span_has_prefix(line, "#") || span_is(line, "dataDir=/data") ||
+           span_has_prefix(line, "myid=") || span_has_prefix(line, "terrarium.fact.") ||
+           (kind == PROGRAM_APACHE && span_has_prefix(line, "terrarium."));
 }
 
 static uint32_t server_files(struct guest_run *run, uint32_t process, struct bytes *scratch,

@@ -2,6 +2,7 @@
 
 #include "base/codec/sums.h"
 #include "base/json.h"
+#include "sim/zk/oracle/zk_access.h"
 #include "sim/zk/zk_multi.h"
 
 /* ---- values ---- */
@@ -62,11 +63,6 @@ static void put_stat(struct json *json, const struct zk_stat *stat)
 
 /* ---- operations ---- */
 
-static bool is_create(int32_t op)
-{
-    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
-}
-
 /* The members of the object, beginning with "op". */
 static void put_request(struct json *json, const struct wire_request *request, int32_t type)
 {
@@ -74,10 +70,11 @@ static void put_request(struct json *json, const struct wire_request *request, i
     if (request->path.len > 0) {
         json_put_text(json, "path", request->path);
     }
-    if (is_create(type) || type == OP_SET_DATA) {
+    if (zk_is_create(type) || type == OP_SET_DATA) {
         put_data(json, request->data, wire_is_null(request->data));
     }
-    if ((is_create(type) || type == OP_SET_ACL) && !span_equal(request->acl.raw, acl_open().raw)) {
+    if ((zk_is_create(type) || type == OP_SET_ACL) &&
+        !span_equal(request->acl.raw, acl_open().raw)) {
         put_acl(json, request->acl);
     }
     if (request->flags != 0) {

@@ -1,6 +1,7 @@
 #include "sim/zk/setup/zk_mistakes.h"
 
 #include "base/array.h"
+#include "base/substring.h"
 #include "protocol/config/config_keys.h"
 #include "protocol/config/properties.h"
 #include "protocol/reason.h"
@@ -109,14 +110,6 @@ const char *zk_trace_text_code(uint32_t kind, uint32_t index)
     return has_reason && index + 1 < REASON_COUNT ? reason_code((enum reason)(index + 1)) : NULL;
 }
 
-static bool is_one_of(const char *word, const char *const *words)
-{
-    while (*words != NULL && strcmp(word, *words) != 0) {
-        words++;
-    }
-    return *words != NULL;
-}
-
 bool zk_can_be(const char *role, const char *state)
 {
     static const char *const of_clients[] = {"connecting", "connected", "expired",
@@ -124,9 +117,9 @@ bool zk_can_be(const char *role, const char *state)
     static const char *const of_both[] = {"up", "down", "paused", NULL};
     static const char *const running[] = {"leader", "follower", "followers", "looker", NULL};
 
-    if (is_one_of(state, of_both)) {
-        return strcmp(state, "down") != 0 || !is_one_of(role, running);
+    if (name_is_among(state, of_both)) {
+        return strcmp(state, "down") != 0 || !name_is_among(role, running);
     }
-    return is_one_of(state, of_clients) ==
+    return name_is_among(state, of_clients) ==
            (strcmp(role, "clients") == 0 || strcmp(role, "holder") == 0);
 }

@@ -1,0 +1,55 @@
+/* substring.h - finds a string at the start, at the end or inside of a text, or in a list. */
+#ifndef BASE_SUBSTRING_H
+#define BASE_SUBSTRING_H
+
+#include "base/span.h"
+
+/* A text is its own prefix and suffix. */
+static inline bool span_has_prefix(struct span text, const char *prefix)
+{
+    const size_t len = strlen(prefix);
+
+    return text.len >= len && span_is(span_make(text.at, len), prefix);
+}
+
+static inline bool span_has_suffix(struct span text, const char *suffix)
+{
+    const size_t len = strlen(suffix);
+
+    return len == 0 || (text.len >= len && memcmp(text.at + text.len - len, suffix, len) == 0);
+}
+
+/* Remove the prefix if the text has it. */
+static inline bool span_cut_prefix(struct span *text, const char *prefix)
+{
+    if (!span_has_prefix(*text, prefix)) {
+        return false;
+    }
+    *text = span_make(text->at + strlen(prefix), text->len - strlen(prefix));
+    return true;
+}
+
+static inline bool span_contains(struct span text, const char *part)
+{
+    while (text.len > strlen(part) && !span_has_prefix(text, part)) {
+        text = span_make(text.at + 1, text.len - 1);
+    }
+    return span_has_prefix(text, part);
+}
+
+/* `names` ends with NULL. */
+static inline bool name_is_among(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+/* For qsort of an array of strings. */
+static inline int name_order(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+#endif
