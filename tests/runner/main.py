@@ -39,7 +39,7 @@ class Outcome:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev test", description=__doc__, allow_abbrev=False)
     parser.add_argument("names", nargs="*")
-    for flag in ("gate", "full", "failed", "list", "print-groups", *SUITES):
+    for flag in ("gate", "release", "full", "failed", "list", "print-groups", *SUITES):
         parser.add_argument("--" + flag, action="store_true")
     for flag in ("group", "without"):
         parser.add_argument("--" + flag, action="append", default=[], choices=read_groups())

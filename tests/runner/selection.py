@@ -42,6 +42,11 @@ def read_groups() -> dict[str, Group]:
     return groups
 
 
+def read_release() -> list[str]:
+    lines = Path(__file__).with_name("release.txt").read_text(encoding="utf-8").splitlines()
+    return [name for line in lines if not line.startswith("#") for name in line.split()]
+
+
 def read_tests(build: Path) -> list[Test]:
     listing = subprocess.run(["ctest", "--test-dir", build, "--show-only=json-v1"], stdout=subprocess.PIPE, check=True)
     tests = []
@@ -83,10 +88,12 @@ def by_name(tests: list[Test], pattern: str) -> set[str]:
 def choose(options: argparse.Namespace, tests: list[Test], failed: set[str]) -> tuple[list[Test], list[str]]:
     """Returns the tests, and the files to which the static analyzer is limited (none: no limit)."""
     groups = read_groups()
-    wanted = {name for name, group in groups.items() if options.full or options.gate and group.in_gate}
-    wanted.update(options.group)
+    gate = options.gate or options.release
+    release = read_release() if options.release else []
+    wanted = {name for name, group in groups.items() if options.full or gate and group.in_gate}
+    wanted.update(options.group, (name for name in release if name in groups))
     wanted.update(*(members for suite, members in SUITES.items() if getattr(options, suite)))
-    patterns = options.names
+    patterns = options.names + [name for name in release if name not in groups]
     if options.products is not None:
         patterns = patterns + ["products." + name for name in options.products or ["*"]]
     names = set().union(*(by_name(tests, pattern) for pattern in patterns))

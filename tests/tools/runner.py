@@ -130,6 +130,16 @@ class Runner(Project):
         self.assertEqual(self.listed("--wide"), {"d.orphan"})
         self.assertEqual(len(self.listed("--full")), PROJECT[1].count("terrarium_test(") - 1)
 
+    def test_a_release_needs_the_gate_and_every_listed_test(self):
+        self.assertIn("no such test", self.run_tests(2, "--release", "--list"))
+        listed = (ROOT / "tests/runner/release.txt").read_text().replace("*", "one").splitlines()
+        names = {name for line in listed if not line.startswith("#") for name in line.split() if "." in name}
+        self.write("tests/CMakeLists.txt",
+                   PROJECT[1] + "".join(f"terrarium_test({name} long 1 COMMAND true)\n" for name in names))
+        self.call(0, "cmake", "-B", "build")
+        self.assertEqual(self.listed("--release"), self.listed("--gate") | names
+                         | {"d.orphan", "d.unbuilt", "ports.one", "ports.two"})
+
     def test_changes_select_groups_scripts_and_analyzed_files(self):
         self.call(0, "sh", "-c", "git init -q && git add . && git -c user.name=test "
                   "-c user.email=test@terrarium.invalid -c commit.gpgsign=false commit -q -m first")
