@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "command/files.h"
+#include "harness/link/apache_java.h"
 #include "protocol/config/properties.h"
 
 #include <errno.h>
@@ -25,7 +26,6 @@
 
 #define SERVERS_START_US 60000000u
 #define SERVERS_PROGRAM  "/proc/self/exe"
-#define DEBIAN_JAR       "/usr/share/java/zookeeper.jar"
 #define SNAPSHOTS_KEPT   3u
 
 static int interrupt; /* the signal that has arrived, or 0 */
@@ -123,24 +123,17 @@ static bool servers_write(const struct bench_servers *servers, uint32_t index)
 /* Only Apache's defaults apply, as with its own start script. */
 static void servers_exec_apache(const struct bench_program *program, const char *config)
 {
-    const char *home = getenv("JAVA_HOME");
-    const char *folder = program->path;
-    char class_path[3 * PATH_MAX + 32] = "/usr/share/java/slf4j-simple.jar:" DEBIAN_JAR;
-    char java[PATH_MAX + 16] = "java";
     char login[PATH_MAX + 64] = "-Dterrarium.bench=true";
+    struct apache_java apache;
 
-    if (folder != NULL) {
-        snprintf(class_path, sizeof class_path, "%s/*:%s/lib/*:%s/conf", folder, folder, folder);
-    }
-    if (home != NULL && home[0] != '\0') {
-        snprintf(java, sizeof java, "%s/bin/java", home);
-    }
+    apache_java_init(&apache, program->path, getenv("JAVA_HOME"));
     if (program->jaas != NULL) {
         snprintf(login, sizeof login, "-Djava.security.auth.login.config=%s", program->jaas);
     }
-    execlp(java, "java", "-Xmx1000m", login, "-Dzookeeper.fips-mode=false", "-cp", class_path,
-           "org.apache.zookeeper.server.quorum.QuorumPeerMain", config, (char *)NULL);
-    fprintf(stderr, "terrarium: %s: %s; install default-jre-headless\n", java, strerror(errno));
+    execlp(apache.java, "java", "-Xmx1000m", login, "-Dzookeeper.fips-mode=false", "-cp",
+           apache.class_path, APACHE_MAIN, config, (char *)NULL);
+    fprintf(stderr, "terrarium: %s: %s; install default-jre-headless\n", apache.java,
+            strerror(errno));
 }
 
 static bool servers_run(struct bench_servers *servers, uint32_t index)
@@ -267,10 +260,11 @@ bool bench_servers_start(struct bench_servers *servers, uint32_t count,
     for (uint32_t i = 0; i < count; i++) {
         servers->servers[i] = (struct bench_server){.held = {-1, -1, -1}};
     }
-    if (program->apache && access(program->path == NULL ? DEBIAN_JAR : program->path, R_OK) != 0) {
+    if (program->apache &&
+        access(program->path == NULL ? APACHE_DEBIAN_JAR : program->path, R_OK) != 0) {
         snprintf(why, room,
                  "%s: %s; install libzookeeper-java, or name an unpacked release with apache:DIR",
-                 program->path == NULL ? DEBIAN_JAR : program->path, strerror(errno));
+                 program->path == NULL ? APACHE_DEBIAN_JAR : program->path, strerror(errno));
         return false;
     }
     snprintf(servers->directory, sizeof servers->directory, "%s/terrarium-bench.XXXXXX", place);

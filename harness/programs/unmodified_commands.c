@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/nearest.h"
 #include "command/command.h"
+#include "harness/link/apache_java.h"
 #include "sim/pipe/pipe.h"
 
 #include <errno.h>
@@ -18,12 +19,12 @@
 #define COMMAND_BYTES 4000u
 #define TEXT_BYTES    100000u /* Linux allows 128 KiB in one argument */
 #define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-#define DEBIAN_JAR    "/usr/share/java/zookeeper.jar"
 #define SERVERS       "binary, binary:PATH, apache, apache:DIR or builtin"
 
 /* The storage of one command. */
 struct command_room {
-    char text[COMMAND_BYTES + 2], path[PATH_MAX], class_path[4 * PATH_MAX];
+    char text[COMMAND_BYTES + 2], path[PATH_MAX];
+    struct apache_java apache;
     char inherited[3][PATH_MAX];
     char *words[COMMAND_BYTES + 2];
     const char *environment[COMMAND_BYTES + 16], *server_words[20];
@@ -163,30 +164,21 @@ static bool use_apache(struct command_room *room, const char *folder)
                                  "-Djavax.net.ssl.trustStore=NONE",
                                  "-Dzookeeper.jmx.log4j.disable=true",
                                  "-cp",
-                                 room->class_path,
-                                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                                 room->apache.class_path,
+                                 APACHE_MAIN,
                                  "{config}"};
-    const char *home = variable(room->environment, "JAVA_HOME=", 9);
-    char java[PATH_MAX + 16] = "java";
 
-    if (folder == NULL && access(DEBIAN_JAR, R_OK) != 0) {
-        return refuse(room, "there is no " DEBIAN_JAR "; install the package libzookeeper-java, "
-                            "or name an unpacked release with apache:DIR");
+    if (folder == NULL && access(APACHE_DEBIAN_JAR, R_OK) != 0) {
+        return refuse(room,
+                      "there is no " APACHE_DEBIAN_JAR "; install the package libzookeeper-java, "
+                      "or name an unpacked release with apache:DIR");
     }
     if (folder != NULL && !has_jar(folder, "*")) {
         return refuse(room, "%s: neither this folder nor its lib/ has a zookeeper*.jar", folder);
     }
-    if (folder == NULL) {
-        strcpy(room->class_path, "/usr/share/java/slf4j-simple.jar:" DEBIAN_JAR);
-    } else {
-        snprintf(room->class_path, sizeof(room->class_path), "%s/*:%s/lib/*:%s/conf", folder,
-                 folder, folder);
-    }
-    if (home != NULL && home[0] != 0) {
-        snprintf(java, sizeof(java), "%s/bin/java", home);
-    }
+    apache_java_init(&room->apache, folder, variable(room->environment, "JAVA_HOME=", 9));
     memcpy(room->server_words, words, sizeof(words));
-    return find_executable(room, java);
+    return find_executable(room, room->apache.java);
 }
 
 static bool parse_server(struct command_room *room, char **words, struct program_command *command)

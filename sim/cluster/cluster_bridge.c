@@ -286,9 +286,9 @@ static void take_effects(struct bridge *bridge, uint32_t from)
         bool message;
 
         memcpy(&effect, bridge->effects.at + at, sizeof(effect));
-        message = effect.kind == FX_TRACE && effect.id == SIM_TRACE_OUTPUT && effect.a == 1 &&
-                  text_trim(effect.bytes).len > 0;
-        effect.b = message ? 1 : effect.b;
+        message = effect.kind == FX_TRACE && effect.id == SIM_TRACE_OUTPUT &&
+                  effect.OUTPUT_DESCRIPTOR == 1 && text_trim(effect.bytes).len > 0;
+        effect.OUTPUT_IS_MESSAGE = message ? 1 : effect.OUTPUT_IS_MESSAGE;
         fx_emit(fx, effect);
         if (message) {
             take_line(bridge, effect.bytes);

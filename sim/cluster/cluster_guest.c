@@ -274,7 +274,7 @@ static void trace(struct guest_run *run, const struct sim_event *event)
 
     if (effect->id == CLUSTER_TRACE_WRONG && !guest_hides(run, event->process)) {
         guest_fail(run, effect->a != 0 ? "echoes" : CLUSTER_MESSAGE_CHECK, effect->bytes);
-    } else if (effect->id == SIM_TRACE_OUTPUT && effect->b == 0) {
+    } else if (effect->id == SIM_TRACE_OUTPUT && effect->OUTPUT_IS_MESSAGE == 0) {
         take_line(run, event->process, effect->bytes);
     }
 }

@@ -244,8 +244,7 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     }
     settings->file = scenario->file;
     settings->warned = scenario->problem_count > 0;
-    options->copies =
-        !options->every_point && !guests_in_pipe(scenario->guest) && programs.count == 0;
+    options->copies = !options->every_point && guests_can_be_copied(scenario->guest);
     if (options->seed == 0) {
         (void)cli_seeds_of(scenario, &options->seed, &last);
     }

@@ -6,6 +6,7 @@
 #include "sim/load/host.h"
 #include "sim/main.h"
 #include "sim/pipe/pipe.h"
+#include "sim/programs/programs.h"
 #include "sim/scenario/guest_tables.h"
 #include "sim/service/service_guest.h"
 #include "sim/world/isolate.h"
@@ -68,6 +69,11 @@ uint64_t guests_hash(void)
 bool guests_in_pipe(const struct guest *guest)
 {
     return guest == known.in_pipe;
+}
+
+bool guests_can_be_copied(const struct guest *guest)
+{
+    return !guests_in_pipe(guest) && programs.count == 0;
 }
 
 bool guests_have_program(void)

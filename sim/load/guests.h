@@ -30,6 +30,8 @@ uint64_t guests_hash(void);
 uint64_t cli_cpu_us(void);
 /* Does the guest run in an external program? Copying a world does not copy that program's state. */
 bool guests_in_pipe(const struct guest *guest);
+/* Is all of the state of its worlds in this process? */
+bool guests_can_be_copied(const struct guest *guest);
 
 /* Race detectors and leak checkers report through the exit status of a guest program. guests_close
  * ends the programs of this process, and writes the reason to `why` if one has failed. */

@@ -112,7 +112,7 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     if (page->alone || !has_violation(report)) {
         return;
     }
-    if (guests_in_pipe(scenario->guest) || programs.count > 0) {
+    if (!guests_can_be_copied(scenario->guest)) {
         if (page->copies > 0) {
             cli_option_warn("copies", "this option has no effect, because the memory of a guest "
                                       "program cannot be copied");

@@ -15,9 +15,11 @@
 
 #include "sim/sim.h"
 
-/* FX_TRACE: bytes = a line of output, a = its descriptor, b = 1 if the line is a message. */
-#define SIM_TRACE_OUTPUT 0x6f757470u
-#define SIM_CLOSE_HALF   2u /* FX_CLOSE: only stop sending */
+/* FX_TRACE: its bytes are a line of output, and two of its numbers have these names. */
+#define SIM_TRACE_OUTPUT  0x6f757470u
+#define OUTPUT_DESCRIPTOR a
+#define OUTPUT_IS_MESSAGE b
+#define SIM_CLOSE_HALF    2u /* FX_CLOSE: only stop sending */
 
 /* Something that a program has used, and that its kernel lacks. */
 #define SIM_UNSUPPORTED_MAX 48u

@@ -5,7 +5,6 @@ import glob
 import hashlib
 import os
 import re
-import socket
 import struct
 import subprocess
 import sys
@@ -16,6 +15,7 @@ import urllib.request
 
 from support.launcher import spawn
 from support.ports import free_ports
+from support.raw_client import RawClient
 
 PROGRAM, SOURCE = (os.path.abspath(path) for path in sys.argv[1:3])
 
@@ -58,21 +58,16 @@ CASES = [
 
 def log_in(port, password):
     """The code of the last reply to a login as bob."""
-    def ask(body):
-        peer.sendall(struct.pack(">i", len(body)) + body)
-        return stream.read(struct.unpack(">i", stream.read(4))[0])
-
     def md5(*parts):
         return hashlib.md5(b":".join(parts))
 
-    with socket.create_connection(("127.0.0.1", port), 30) as peer, peer.makefile("rb") as stream:
-        ask(struct.pack(">iqiqi16s?", 0, 0, 30000, 0, 16, b"", False))
-        nonce = re.search(rb'nonce="([^"]*)"', ask(struct.pack(">iii", 1, 102, 0)))[1]
+    with RawClient(port) as client:
+        nonce = re.search(rb'nonce="([^"]*)"', client.exchange(struct.pack(">iii", 1, 102, 0)))[1]
         first = md5(md5(b"bob", b"zk-sasl-md5", password.encode()).digest(), nonce, b"c").hexdigest().encode()
         second = md5(b"AUTHENTICATE:zookeeper/zk-sasl-md5").hexdigest().encode()
         token = (b'username="bob",realm="zk-sasl-md5",nonce="%s",cnonce="c",digest-uri="zookeeper/zk-sasl-md5",response=%s'
                  % (nonce, md5(first, nonce, b"00000001:c:auth", second).hexdigest().encode()))
-        return struct.unpack(">iqi", ask(struct.pack(">iii", 2, 102, len(token)) + token)[:16])[2]
+        return struct.unpack(">iqi", client.exchange(struct.pack(">iii", 2, 102, len(token)) + token)[:16])[2]
 
 
 class Jaas(unittest.TestCase):

@@ -66,12 +66,12 @@ server_test(live.failover_clients.long apache 30 failover_clients.py 5)
 server_test(live.first_steps apache 20 notes.py)
 
 # --- test-server ---
-server_test(test_server.faults servers 15 test_server.py ${program})
-server_test(test_server.setup servers 10 test_server_setup.py ${program})
-server_test(test_server.fixtures servers 10 test_server_fixtures.py ${program})
-server_test(test_server.clients servers 10 test_server_clients.py ${program})
-server_test(test_server.ports servers 10 test_server_ports.py ${program})
-server_test(test_server.replay servers 10 test_server_replay.py ${program})
+server_test(test_server.faults servers 15 testserver.py ${program})
+server_test(test_server.setup servers 10 testserver_setup.py ${program})
+server_test(test_server.fixtures servers 10 testserver_fixtures.py ${program})
+server_test(test_server.clients servers 10 testserver_clients.py ${program})
+server_test(test_server.ports servers 10 testserver_ports.py ${program})
+server_test(test_server.replay servers 10 testserver_replay.py ${program})
 server_test(test_server.python servers 15 replayed.sh ${program} 5
             env -C examples/testing/python ${python} -m pytest -q -p no:cacheprovider test_client_bugs.py)
 terrarium_test(test_server.java libraries 40 SERVERS LOCK maven COMMAND tests/live/replayed.sh ${program} 5 make -C examples/testing/java test)

@@ -13,6 +13,7 @@ import time
 
 from support.checks import PATIENCE_S, Failure, cannot_run, run, wait_until
 from support.launcher import Ensemble, apache_command, class_path, compat
+from support.raw_client import connect_request
 
 LEADER, OBSERVER = 3, 4
 APACHE = (1, 2, OBSERVER)
@@ -92,7 +93,7 @@ class Session:
         self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile('rb')
-        self.send(struct.pack('>iqiqi16s?', 0, 0, 40000, self.id, 16, self.password, False))
+        self.send(connect_request(self.id, self.password, 40000) + b'\0')
         _, timeout, self.id, _, self.password = struct.unpack_from('>iiqi16s', self.receive('the connect request'))
         if timeout <= 0:
             raise Failure(f'port {port} reports the session as expired')

@@ -11,7 +11,7 @@ import subprocess
 from pathlib import Path
 
 from help_admin import Admins
-from help_test_server import Session
+from help_testserver import Session
 from support.checks import check, expect, expect_text, run, wait_until
 from support.launcher import Ensemble
 

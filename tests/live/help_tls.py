@@ -9,6 +9,7 @@ import warnings
 from support.checks import PATIENCE_S, Failure
 from support.launcher import Server
 from support.ports import free_ports
+from support.raw_client import connect_request
 
 EC = 'ec -pkeyopt ec_paramgen_curve:P-256'
 LOOPBACK = 'subjectAltName=IP:127.0.0.1'
@@ -88,7 +89,7 @@ class Client:
         except (ssl.SSLError, ConnectionResetError, BrokenPipeError, struct.error):
             return None
 
-    CONNECT = sized(struct.pack('>iqiq', 0, 0, 10000, 0) + sized(bytes(16)))
+    CONNECT = sized(connect_request(timeout_ms=10000))
 
     def session(self, node):
         return self.exchange(node.secure, self.CONNECT) is not None

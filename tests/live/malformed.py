@@ -3,11 +3,11 @@
 An Apache 3.9 leader stops committing after a request that it cannot decode. Each client must get MARSHALLINGERROR,
 and the next write must succeed. Exit code 77 means that a dependency is missing.
 """
-import socket
 import struct
 
-from support.checks import PATIENCE_S, Failure, cannot_run, run, wait_until
+from support.checks import Failure, cannot_run, run, wait_until
 from support.launcher import Ensemble, apache_command, class_path
+from support.raw_client import RawClient
 
 LEADER, FOLLOWER = 3, 2
 MARSHALLING_ERROR = -5
@@ -40,21 +40,7 @@ MALFORMED = [
 ]
 
 
-class Client:
-    def __init__(self, port):
-        self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE_S)
-        self.file = self.socket.makefile('rb')
-        self.xid = 0
-        self.send(struct.pack('>iqiqi', 0, 0, 30000, 0, 16) + bytes(17))
-        self.receive()
-
-    def send(self, frame):
-        self.socket.sendall(text(frame))
-
-    def receive(self):
-        length, = struct.unpack('>i', self.file.read(4))
-        return self.file.read(length)
-
+class Client(RawClient):
     def ask(self, kind, record):
         """The error code of the answer."""
         self.xid += 1

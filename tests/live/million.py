@@ -8,7 +8,6 @@ import glob
 import os
 import re
 import shutil
-import socket
 import struct
 import subprocess
 import sys
@@ -19,6 +18,7 @@ from support import launcher
 from support.checks import check, complain, finish
 from support.launcher import APACHE_MAIN, NO_ADMIN, mode, try_word
 from support.ports import free_ports
+from support.raw_client import RawClient
 
 PROGRAM, ZNODES = sys.argv[1], int(sys.argv[2])
 BATCH = 500  # creates in a multi
@@ -63,31 +63,20 @@ class Server(launcher.Server):
         return super().stop(60)
 
 
-class Client:
+class Client(RawClient):
     """The part of the protocol that this test needs."""
 
     def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port), 120)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.file = self.socket.makefile("rb")
-        self.xid = 0
+        super().__init__(port, timeout_ms=300000)
+        self.socket.settimeout(120)
         self.zxid = 0
-        self.send(struct.pack(">iqiqi", 0, 0, 300000, 0, 16) + b"\0" * 16 + b"\0")
-        self.frame()
-
-    def send(self, payload):
-        self.socket.sendall(struct.pack(">i", len(payload)) + payload)
-
-    def frame(self):
-        length = struct.unpack(">i", self.file.read(4))[0]
-        return self.file.read(length)
 
     def request(self, op, body):
         self.xid += 1
         self.send(struct.pack(">ii", self.xid, op) + body)
 
     def reply(self):
-        frame = self.frame()
+        frame = self.receive()
         _, self.zxid, error = struct.unpack(">iqi", frame[:16])
         # A multi that failed has err 0 in the header and -1 as the type of its first result.
         if error != 0 or (len(frame) > 20 and struct.unpack(">i", frame[16:20])[0] == -1):

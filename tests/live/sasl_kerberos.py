@@ -21,6 +21,7 @@ from kdc import MODULE, REALM, Kdc
 from support.checks import PATIENCE_S, ROOT, cannot_run, expect, expect_text, run, wait_until
 from support.console import Shell
 from support.launcher import QUICK, Ensemble, mode
+from support.raw_client import RawClient
 
 try:
     import kerberos
@@ -75,22 +76,7 @@ class Login:
             return code or re.findall(r"[a-z/]+@" + REALM, connection.ask(107, b"")[1].decode("latin-1"))
 
 
-class Connection(contextlib.AbstractContextManager):
-    """A session on the client port."""
-
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
-        self.stream = self.socket.makefile("rb")
-        self.exchange(struct.pack(">iqiqi16sb", 0, 0, 30000, 0, 16, b"", 0))
-
-    def __exit__(self, *_):
-        self.stream.close()
-        self.socket.close()
-
-    def exchange(self, frame):
-        self.socket.sendall(struct.pack(">i", len(frame)) + frame)
-        return self.stream.read(struct.unpack(">i", self.stream.read(4))[0])
-
+class Connection(RawClient):
     def ask(self, operation, record):
         reply = self.exchange(struct.pack(">ii", 1, operation) + record)
         return struct.unpack(">i", reply[12:16])[0], reply[16:]

@@ -1,4 +1,4 @@
-"""Tests the verdicts of the pytest fixtures. usage: test_server_fixtures.py [PROGRAM]"""
+"""Tests the verdicts of the pytest fixtures. usage: testserver_fixtures.py [PROGRAM]"""
 import glob
 import os
 import shutil

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 
 from support.checks import Failure, expect
+from support.raw_client import connect_request, frame
 
 
 class TestServer:
@@ -60,12 +61,8 @@ def string(text):
     return struct.pack(">i", len(data)) + data
 
 
-def frame(record):
-    return struct.pack(">i", len(record)) + record
-
-
 def handshake(session=0, password=bytes(16), timeout_ms=600000):
-    return frame(struct.pack(">iqiqi16s", 0, 0, timeout_ms, session, 16, password))
+    return frame(connect_request(session, password, timeout_ms))
 
 
 def create(path, flags=0):

@@ -1,11 +1,11 @@
-"""Compares the client ports of `terrarium test-server` with those of a real server. usage: test_server_ports.py [PROGRAM]"""
+"""Compares the client ports of `terrarium test-server` with those of a real server. usage: testserver_ports.py [PROGRAM]"""
 import contextlib
 import os
 import signal
 import socket
 import struct
 
-from help_test_server import Session, TestServer, frame, handshake, read
+from help_testserver import Session, TestServer, frame, handshake, read
 from support.checks import expect, run, run_checks, wait_until
 from support.launcher import Server
 from support.ports import free_ports

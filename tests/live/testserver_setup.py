@@ -1,11 +1,11 @@
-"""Tests the options, data directories and fault report of `terrarium test-server`. usage: test_server_setup.py [PROGRAM]"""
+"""Tests the options, data directories and fault report of `terrarium test-server`. usage: testserver_setup.py [PROGRAM]"""
 import glob
 import hashlib
 import os
 import re
 import subprocess
 
-from help_test_server import Session, TestServer, create, read, string
+from help_testserver import Session, TestServer, create, read, string
 from support.checks import expect, run, run_checks
 
 

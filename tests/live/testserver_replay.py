@@ -1,6 +1,6 @@
 """Tests that recordings of `terrarium test-server` replay, and that the replay detects differences.
 
-usage: test_server_replay.py PROGRAM
+usage: testserver_replay.py PROGRAM
 """
 import glob
 import json
@@ -12,7 +12,7 @@ import struct
 import subprocess
 import tempfile
 
-from help_test_server import Session, TestServer, create, frame, handshake, multi, read, string
+from help_testserver import Session, TestServer, create, frame, handshake, multi, read, string
 from support.checks import expect, run, run_checks, wait_until
 
 CREATE, DELETE, EXISTS, GET, SET, GET_ACL, LIST, MULTI, AUTH, CLOSE = 1, 2, 3, 4, 5, 6, 12, 14, 100, -11

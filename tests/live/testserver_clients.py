@@ -1,4 +1,4 @@
-"""Tests the faults of `terrarium test-server` for single clients and requests. usage: test_server_clients.py [PROGRAM]
+"""Tests the faults of `terrarium test-server` for single clients and requests. usage: testserver_clients.py [PROGRAM]
 
 Each run must also replay from its recording.
 """
@@ -12,7 +12,7 @@ import struct
 import subprocess
 import time
 
-from help_test_server import Session, TestServer, create, frame, handshake, multi, read, string
+from help_testserver import Session, TestServer, create, frame, handshake, multi, read, string
 from support.checks import cannot_run, expect, run, run_checks, wait_until
 
 try:
