@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/programs/parts.h"
 
 /* generates the faults of a `fuzz` line from the seed. Each random value is keyed by feature, fault
  * number and purpose, so changing one feature does not affect the others.
@@ -164,7 +165,24 @@ static void fuzz_rate(const struct run *run, enum scn_fuzz_param feature, uint32
     }
 }
 
-static void fuzz_links(struct run *run)
+/* The steps that form a cluster are spared the faults of single records. */
+static bool rates_wait(const struct run *run)
+{
+    return parts_have_steps() && run->scenario->warmup != NULL &&
+           run->scenario->warmup->time_us > 0;
+}
+
+static void fuzz_rates(const struct run *run, struct sim_link *link)
+{
+    fuzz_rate(run, SCN_FUZZ_LOSE, &link->lose_ppm);
+    fuzz_rate(run, SCN_FUZZ_DUP, &link->double_ppm);
+    fuzz_rate(run, SCN_FUZZ_REORDER, &link->reorder_ppm);
+    fuzz_rate(run, SCN_FUZZ_CHOP, &link->chop_ppm);
+    fuzz_rate(run, SCN_FUZZ_RESET, &link->reset_ppm);
+    fuzz_rate(run, SCN_FUZZ_LATE, &link->late_ppm);
+}
+
+static void fuzz_links(struct run *run, bool with_rates)
 {
     for (uint32_t from = 0; from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
@@ -178,12 +196,12 @@ static void fuzz_links(struct run *run)
                 link.delay_min_us = (uint32_t)fuzz_arg(run, SCN_FUZZ_DELAY)->number;
                 link.delay_max_us = (uint32_t)fuzz_arg(run, SCN_FUZZ_DELAY)->number_high;
             }
-            fuzz_rate(run, SCN_FUZZ_LOSE, &link.lose_ppm);
-            fuzz_rate(run, SCN_FUZZ_DUP, &link.double_ppm);
-            fuzz_rate(run, SCN_FUZZ_REORDER, &link.reorder_ppm);
-            fuzz_rate(run, SCN_FUZZ_CHOP, &link.chop_ppm);
-            fuzz_rate(run, SCN_FUZZ_RESET, &link.reset_ppm);
-            fuzz_rate(run, SCN_FUZZ_LATE, &link.late_ppm);
+            if (with_rates) {
+                fuzz_rates(run, &link);
+            }
+            if (with_rates && run->base_links != NULL) {
+                fuzz_rates(run, &run->base_links[from * run->process_count + to]);
+            }
             sim_set_link(run->sim, from, to, &link);
         }
     }
@@ -270,7 +288,7 @@ void run_fuzz_set_up(struct run *run)
     if (!fuzzing(run) || !run_fuzz_remember(run)) {
         return;
     }
-    fuzz_links(run);
+    fuzz_links(run, !rates_wait(run));
     fuzz_machines(run);
     if (run->options.unroll != NULL) {
         unroll_world(run);
@@ -602,6 +620,9 @@ void run_fuzz_start(struct run *run)
 {
     uint64_t quiet;
 
+    if (fuzzing(run) && rates_wait(run)) {
+        fuzz_links(run, true);
+    }
     if (!fuzzing(run) || run->options.without_faults) {
         return;
     }

@@ -129,6 +129,9 @@ def spared_steps():
     programs = f'node = {SERVICE} server {{data}}\nclient = {SERVICE} client\nnode.form = sleep 3\n'
     run('cluster programs nodes=1 service=set\nworkload clients=1\non c1 opens to n1\nwithin 0s expect formed\n'
         'at +2s end\n', programs)
+    output = run('cluster programs nodes=1 service=set\nworkload clients=1\nwarmup 10s\nfuzz reset=100%\nrun 2s\n',
+                 programs, '--seed', '1', code=1)
+    expect_text('random resets wait too', output, '(?s)the service is up.*Connection reset')
     Path('steps').write_text(IDLE + 'node.init = sleep 1\n')
     Path('none').write_text(IDLE)
 
