@@ -1,3 +1,4 @@
+#include "base/decimal.h"
 #include "base/ensure.h"
 #include "base/json.h"
 #include "sim/history/history.h"
@@ -75,13 +76,8 @@ static void write_text(struct bytes *out, const char *text)
 
 static void write_number(struct bytes *out, const char *before, int64_t number)
 {
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, number);
     write_text(out, before);
-    bytes_raw(out, text.at, text.len);
+    write_text(out, decimal_i64(number).at);
 }
 
 /* json_quote uses only escapes that Clojure's EDN reader knows too. */

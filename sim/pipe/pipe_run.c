@@ -1,6 +1,7 @@
 /* pipe_run.c - the guest functions for an external program: cluster setup, events and verbs. */
 #include "sim/pipe/pipe_in.h"
 
+#include "base/decimal.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/impact.h"
 
@@ -111,12 +112,8 @@ static void put_buggify(struct pipe_writer *writer, const struct guest_run *run)
 static void send_world(struct guest_run *run)
 {
     struct pipe_writer *writer = pipe_begin(pipe_only.now);
-    char room[24];
-    struct text text;
 
-    text_init(&text, room, sizeof(room));
-    text_u64(&text, run->seed);
-    pipe_put_text(writer, "world", span_make(text.at, text.len));
+    pipe_put_text(writer, "world", span_text(decimal_u64(run->seed).at));
     pipe_put_open(writer, "options", false);
     pipe_put_values(writer, pipe_only.guest.options, pipe_only.guest.option_count, run->options);
     pipe_write_close(writer);

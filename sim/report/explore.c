@@ -356,12 +356,7 @@ static bool report_findings(const struct explore_search *search, const struct ex
 
 static void print_time(const char *before, uint64_t time_us)
 {
-    char room[32];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    scenario_print_time(&text, (int64_t)time_us);
-    printf("%s%s", before, room);
+    printf("%s%s", before, scenario_time_text((int64_t)time_us).at);
 }
 
 static void print_kinds(uint32_t kinds)

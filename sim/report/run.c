@@ -50,23 +50,12 @@ void cli_tell(void *context, const struct run_line *line)
 
 static const char *mark_word(enum run_mark mark)
 {
-    switch (mark) {
-    case RUN_UNREACHED:
-        return "not reached";
-    case RUN_OPEN:
-        return "open";
-    case RUN_HELD:
-        return "held";
-    case RUN_FAILED:
+    if (mark == RUN_FAILED) {
         return "VIOLATED";
-    case RUN_SKIPPED:
-        return "skipped";
-    case RUN_SEEN:
-        return "seen";
-    case RUN_UNSEEN:
-        return "not seen";
     }
-    UNREACHABLE();
+    return mark == RUN_UNREACHED ? "not reached"
+           : mark == RUN_UNSEEN  ? "not seen"
+                                 : run_mark_word(mark);
 }
 
 static enum cli_colour mark_colour(enum run_mark mark)

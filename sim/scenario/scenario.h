@@ -9,6 +9,7 @@
 #define SIM_SCENARIO_SCENARIO_H
 
 #include "base/bytes.h"
+#include "base/decimal.h"
 #include "sim/guest.h"
 #include "sim/support/bump.h"
 
@@ -345,5 +346,8 @@ void scenario_cluster_values(const struct scenario *scenario, struct guest_value
 bool scn_guest_has_role(const struct guest *guest, const char *name);
 /* A time with the largest unit that needs no fraction: 1500ms, 2s. */
 void scenario_print_time(struct text *out, int64_t time_us);
+struct decimal scenario_time_text(int64_t time_us);
+/* Does this `fuzz` line have faults that occur at random times? */
+bool scenario_fuzz_is_timed(const struct scn_line *fuzz);
 
 #endif

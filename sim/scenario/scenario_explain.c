@@ -1,3 +1,4 @@
+#include "base/decimal.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
 
@@ -32,22 +33,12 @@ static void put_span(struct explain *explain, struct span span)
 
 static void put_u64(struct explain *explain, uint64_t value)
 {
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_u64(&text, value);
-    put(explain, room);
+    put(explain, decimal_u64(value).at);
 }
 
 static void put_time(struct explain *explain, uint64_t time_us)
 {
-    char room[32];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    scenario_print_time(&text, (int64_t)time_us);
-    put(explain, room);
+    put(explain, scenario_time_text((int64_t)time_us).at);
 }
 
 static void put_role(struct explain *explain, const struct scn_role *role)

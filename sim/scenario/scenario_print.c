@@ -198,3 +198,13 @@ void scenario_print_problem(const struct scenario *scenario, const struct scn_pr
     text_char(&text, '\n');
     bytes_raw(out, text.at, text.len);
 }
+
+struct decimal scenario_time_text(int64_t time_us)
+{
+    struct decimal time;
+    struct text text;
+
+    text_init(&text, time.at, sizeof(time.at));
+    scenario_print_time(&text, time_us);
+    return time;
+}

@@ -488,3 +488,9 @@ const struct scn_role_word scn_role_words[] = {
     {"peer", SCN_ROLE_PEER, "the other process involved in the event"},
 };
 const uint32_t scn_role_word_count = ARRAY_COUNT(scn_role_words);
+
+bool scenario_fuzz_is_timed(const struct scn_line *fuzz)
+{
+    return fuzz->args[SCN_FUZZ_CRASH].given || fuzz->args[SCN_FUZZ_CUT].given ||
+           fuzz->args[SCN_FUZZ_PAUSE].given || fuzz->args[SCN_FUZZ_BREAK].given;
+}

@@ -7,6 +7,7 @@
  * Source: maelstrom.workload.kafka; jepsen.tests.kafka. */
 #include "sim/service/custom.h"
 
+#include "base/decimal.h"
 #include "base/sorted.h"
 #include "sim/guest.h"
 
@@ -132,16 +133,13 @@ static void put_request(const struct custom_op *op, struct json *json)
                                 : json_put_map)(json, op->verb == KAFKA_LIST ? "keys" : "offsets");
     }
     for (uint32_t i = 0; i < op->part_count; i++) {
-        char key[24];
-        struct text text;
+        const struct decimal key = decimal_i64(op->parts[i].key);
 
-        text_init(&text, key, sizeof(key));
-        text_i64(&text, op->parts[i].key);
         if (op->verb == KAFKA_SEND || op->verb == KAFKA_LIST) {
-            json_put_str(json, op->verb == KAFKA_SEND ? "key" : NULL, key);
+            json_put_str(json, op->verb == KAFKA_SEND ? "key" : NULL, key.at);
         }
         if (op->verb != KAFKA_LIST) {
-            json_put_i64(json, op->verb == KAFKA_SEND ? "msg" : key, op->parts[i].value);
+            json_put_i64(json, op->verb == KAFKA_SEND ? "msg" : key.at, op->parts[i].value);
         }
     }
     if (op->verb != KAFKA_SEND) {

@@ -47,14 +47,6 @@ static void begin(struct guest_run *run)
     service_workload_begin(run);
 }
 
-static void on_started(struct sim *sim, void *context, uint64_t process)
-{
-    struct guest_run *run = context;
-
-    (void)sim;
-    service_verify_continue(run, service_client(run, (uint32_t)process));
-}
-
 static void tap_client(struct guest_run *run, struct service_client *client,
                        const struct sim_event *event)
 {
@@ -67,7 +59,7 @@ static void tap_client(struct guest_run *run, struct service_client *client,
             guest_set_state(run, client->process, run->guest->state_count - 1);
         }
         if (service_run(run)->verify.begun) {
-            sim_schedule(run->sim, sim_now(run->sim), on_started, run, client->process);
+            sim_schedule(run->sim, sim_now(run->sim), service_verify_call, run, client->process);
         }
     }
 }

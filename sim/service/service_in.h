@@ -255,6 +255,8 @@ enum service_route service_workload_route(const struct guest_run *run,
 void service_verify_begin(struct guest_run *run);
 /* Let the client begin or continue its final operations, if they are due. */
 void service_verify_continue(struct guest_run *run, struct service_client *client);
+/* The same as a sim_call, whose context is the run. */
+void service_verify_call(struct sim *sim, void *context, uint64_t process);
 uint32_t service_verify_steps(const struct guest_run *run);
 /* A running client that has not finished its final operations; NULL if there is none. */
 const struct service_client *service_verify_unfinished(const struct guest_run *run);

@@ -327,7 +327,7 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
     service_submit(run, client, &task);
 }
 
-static void on_verify(struct sim *sim, void *context, uint64_t process)
+void service_verify_call(struct sim *sim, void *context, uint64_t process)
 {
     struct guest_run *run = context;
 
@@ -361,6 +361,6 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
         sim_schedule(run->sim,
                      sim_now(run->sim) +
                          service_run(run)->timeout_us / (ok ? 1 : CLIENT_PAUSE_DIVISOR),
-                     on_verify, run, client->process);
+                     service_verify_call, run, client->process);
     }
 }

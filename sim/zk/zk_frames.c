@@ -2,6 +2,7 @@
 #include "sim/zk/zk_frames.h"
 
 #include "base/array.h"
+#include "base/decimal.h"
 #include "base/text.h"
 #include "protocol/wire/wire_client.h"
 
@@ -193,8 +194,6 @@ static int32_t print_int(struct printer *printer, char kind)
 {
     const uint8_t *at = print_begin(printer, 4);
     int32_t number = at == NULL ? 0 : (int32_t)peek_u32(at);
-    char room[16];
-    struct text text;
 
     if (at == NULL) {
         return 0;
@@ -205,9 +204,7 @@ static int32_t print_int(struct printer *printer, char kind)
             return number;
         }
     }
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, number);
-    put(printer->out, room);
+    put(printer->out, decimal_i64(number).at);
     return number;
 }
 

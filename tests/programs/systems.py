@@ -144,6 +144,16 @@ def spared_steps():
     expect('if asked', warmups('warmup 0s\n', 'steps'), {'0s until formed'})
 
 
+def own_random_faults():
+    """The faults of the file's `fuzz` line come before the repairs, although the run lasts much longer."""
+    Path('base.scn').write_text('cluster programs\nfuzz cut=3 cut-for=1s\nwarmup 0s\nrun 5s\n'
+                                'finally expect all are up\n')
+    Path('idle').write_text(IDLE)
+    Path('world.scn').write_text(world_texts(1, 'fuzz', 'base.scn', '--programs', 'idle', '--profile', 'quiet')[0])
+    output = sim('run', 'world.scn', '--programs', 'idle', '--seed', '1')
+    expect('the cuts', len(re.findall(r'(?m)^ +[0-4]\.\d+ +\S+ +(?:one-way cut|cut|isolate|partition)', output)), 3)
+
+
 def groups():
     show = 'sh -c "echo {name} {id} {peers} {nodes} {guard:{id}@{address}} {proxy}; sleep 100"'
     kept('cluster programs nodes=2 groups=guard:2,proxy:1\nat 1s crash guard\nat 2s pause nodes\n'
@@ -228,4 +238,4 @@ def ensemble_worlds():
         expect_text('stale reads', str(objects(output)), 'linearizable')
 
 
-main([files, mistakes, steps, spared_steps, groups, findings, ensemble, ensemble_worlds])
+main([files, mistakes, steps, spared_steps, own_random_faults, groups, findings, ensemble, ensemble_worlds])

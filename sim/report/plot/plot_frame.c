@@ -1,3 +1,4 @@
+#include "base/decimal.h"
 #include "sim/report/plot/plot_in.h"
 
 /* ---- writing ---- */
@@ -9,12 +10,7 @@ void plot_put(struct plot *plot, const char *text)
 
 void plot_put_u64(struct plot *plot, uint64_t value)
 {
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_u64(&text, value);
-    plot_put(plot, room);
+    plot_put(plot, decimal_u64(value).at);
 }
 
 /* Thousandths as a decimal. */

@@ -295,8 +295,7 @@ static void idle_fuzz(struct run *run, const struct scn_line *line)
         run_noop(run, line, RUN_NOOP_NO_SEEDS);
         return;
     }
-    if ((args[SCN_FUZZ_CRASH].given || args[SCN_FUZZ_CUT].given || args[SCN_FUZZ_PAUSE].given ||
-         args[SCN_FUZZ_BREAK].given) &&
+    if (scenario_fuzz_is_timed(line) &&
         (uint64_t)(args[SCN_FUZZ_FROM].number + args[SCN_FUZZ_QUIET].number) >=
             run_length_us(run)) {
         run_warn(run, line, "no-time", "from= and quiet= leave no time for faults; " MORE_TIME);

@@ -25,13 +25,8 @@ static void put(struct bytes *out, const char *words)
 
 static void put_time(struct bytes *out, const char *before, uint64_t time_us, const char *after)
 {
-    char room[32];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    scenario_print_time(&text, (int64_t)time_us);
     put(out, before);
-    put(out, room);
+    put(out, scenario_time_text((int64_t)time_us).at);
     put(out, after);
 }
 
@@ -206,8 +201,7 @@ static void put_fuzz_options(const struct explore *explore, uint64_t run_us, str
             bytes_raw(out, token->text.at, token->text.len);
         }
     }
-    if (args[SCN_FUZZ_CRASH].given || args[SCN_FUZZ_CUT].given || args[SCN_FUZZ_PAUSE].given ||
-        args[SCN_FUZZ_BREAK].given || args[SCN_FUZZ_QUIET].number > 0) {
+    if (scenario_fuzz_is_timed(fuzz) || args[SCN_FUZZ_QUIET].number > 0) {
         put_time(out, " quiet=", (uint64_t)args[SCN_FUZZ_QUIET].number + run_us - own_us, "");
     }
     if (!args[SCN_FUZZ_UNTIL].given && !heals_all(explore)) {

@@ -1,5 +1,6 @@
 #include "sim/search/random/draws.h"
 
+#include "base/decimal.h"
 #include "base/rand.h"
 #include "base/text.h"
 
@@ -72,10 +73,5 @@ void draws_put(struct bytes *out, const char *words)
 
 void draws_put_u64(struct bytes *out, uint64_t number)
 {
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_u64(&text, number);
-    bytes_raw(out, text.at, text.len);
+    draws_put(out, decimal_u64(number).at);
 }

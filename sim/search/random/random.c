@@ -73,16 +73,13 @@ void random_put_warmup(const struct random_ask *ask, const char *until, struct b
     struct span condition = own != NULL && (own->condition.words.len > 0 || !spares)
                                 ? own->condition.words
                                 : span_text(until == NULL ? "" : until);
-    char room[40];
-    struct text time;
+    const uint64_t time_us = own != NULL ? own->time_us : WARMUP_US;
 
     if (programs.count == 0) {
         return;
     }
-    text_init(&time, room, sizeof(room));
-    scenario_print_time(&time, cold ? 0 : (int64_t)(own != NULL ? own->time_us : WARMUP_US));
     draws_put(out, "warmup    ");
-    draws_put(out, room);
+    draws_put(out, scenario_time_text(cold ? 0 : (int64_t)time_us).at);
     draws_put(out, condition.len > 0 ? " until " : "");
     bytes_raw(out, condition.at, condition.len);
     draws_put(out, own != NULL && own->waived ? " optional\n" : "\n");
@@ -268,6 +265,21 @@ static uint64_t time_allowed_ms(struct span lines)
     return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
 }
 
+/* The file's `fuzz` line spreads its faults over the whole run, most of which follows the repairs. */
+static void confine_own_faults(const struct scenario *base, uint64_t limit_ms, struct bytes *out)
+{
+    char room[40];
+    struct text quiet;
+
+    if (base != NULL && base->fuzz != NULL && scenario_fuzz_is_timed(base->fuzz)) {
+        text_init(&quiet, room, sizeof(room));
+        text_str(&quiet, "quiet=");
+        scenario_print_time(&quiet,
+                            (int64_t)limit_ms * 1000 + base->fuzz->args[SCN_FUZZ_QUIET].number);
+        (void)random_add_words("fuzz", room, out);
+    }
+}
+
 static void write_world(const struct random_ask *ask, struct bytes *out)
 {
     struct world world = begin(ask, out);
@@ -310,6 +322,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     draws_put(out, "at +0s    end\nrun       ");
     draws_put_u64(out, world.calm_ms + limit_ms);
     draws_put(out, "ms\n");
+    confine_own_faults(ask->base, limit_ms, out);
 }
 
 /* The template's lines for the time after the faults, with the choices of seed 1. */

@@ -36,16 +36,6 @@ static struct span behind(struct span text, size_t at)
                           : span_make(text.at + at + 1, text.len - at - 1);
 }
 
-static void put_time(struct bytes *out, int64_t time_us)
-{
-    char room[32];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    scenario_print_time(&text, time_us);
-    bytes_raw(out, text.at, text.len);
-}
-
 static uint64_t draw_from(struct draws *draws, uint64_t low, uint64_t high)
 {
     if (high <= low) {
@@ -83,9 +73,10 @@ static bool put_between(struct draws *draws, struct span text, struct bytes *out
     if (scn_read_time(low, false, &times[0]) && scn_read_time(high, false, &times[1])) {
         uint64_t unit = times[0] % 1000 == 0 ? 1000 : 1; /* whole milliseconds read better */
 
-        put_time(out,
-                 (int64_t)(draw_from(draws, (uint64_t)times[0] / unit, (uint64_t)times[1] / unit) *
-                           unit));
+        draws_put(out, scenario_time_text((int64_t)(draw_from(draws, (uint64_t)times[0] / unit,
+                                                              (uint64_t)times[1] / unit) *
+                                                    unit))
+                           .at);
         return true;
     }
     return false;
@@ -98,7 +89,7 @@ void random_choose(struct draws *draws, struct span choice, uint64_t calm_us, st
     uint64_t nth;
 
     if (span_is(choice, "calm")) {
-        put_time(out, (int64_t)calm_us);
+        draws_put(out, scenario_time_text((int64_t)calm_us).at);
         return;
     }
     for (size_t at = find(rest, '|'); at < rest.len; at = find(rest, '|')) {

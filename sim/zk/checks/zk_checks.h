@@ -238,6 +238,7 @@ void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct z
 void zk_events_reply(struct zk_run *zk, struct zk_client *client, int64_t zxid);
 
 /* zk_permissions.c */
+bool zk_acl_has_scheme(struct acl_list list, const char *scheme);
 void zk_permissions_init(struct zk_run *zk);
 void zk_permissions_ask(struct zk_run *zk, struct zk_ask *op, const struct wire_request *request);
 /* A transaction is committed, and the model does not have it yet. `op` may be NULL. */

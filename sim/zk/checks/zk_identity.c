@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/substring.h"
 #include "protocol/config/properties.h"
+#include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/zk_sasl.h"
 
 #define MD5_BYTES 16u
@@ -234,28 +235,16 @@ static void on_connect(struct zk_run *zk, struct zk_identity_client *client, uin
     }
 }
 
-static bool lists_sasl(struct acl_list list)
-{
-    struct acl entry;
-
-    while (acl_next(&list, &entry)) {
-        if (span_is(entry.scheme, "sasl")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool names_sasl_user(struct wire_request *request)
 {
     struct wire_request part;
 
     while (request->type == OP_MULTI && wire_multi_next(&request->multi, &part)) {
-        if (lists_sasl(part.acl)) {
+        if (zk_acl_has_scheme(part.acl, "sasl")) {
             return true;
         }
     }
-    return request->type != OP_MULTI && lists_sasl(request->acl);
+    return request->type != OP_MULTI && zk_acl_has_scheme(request->acl, "sasl");
 }
 
 static void on_request(struct zk_run *zk, uint32_t index, struct span frame)

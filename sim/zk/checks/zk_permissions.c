@@ -217,7 +217,7 @@ static bool repeats_entries(struct acl_list list)
     return false;
 }
 
-static bool has_scheme(struct acl_list list, const char *scheme)
+bool zk_acl_has_scheme(struct acl_list list, const char *scheme)
 {
     struct acl entry;
 
@@ -305,7 +305,7 @@ static void check_list(struct zk_run *zk, const struct zk_ask *op, const struct 
                              : " fails with INVALIDACL, although its ACL is valid");
     } else if (code == ZK_OK && get_list(zk, stored_hash, &stored) &&
                (!keeps_entries(zk, op, asked, stored) || adds_entries(zk, op, asked, stored) ||
-                (!has_scheme(asked, "auth") && repeats_entries(stored)))) {
+                (!zk_acl_has_scheme(asked, "auth") && repeats_entries(stored)))) {
         report(zk, op, part, " stores an ACL that differs from the one in the request");
     }
 }
@@ -402,7 +402,7 @@ static void check_returned(struct zk_run *zk, const struct zk_ask *op, uint64_t 
     if (zk_parts_acl(returned) != acl &&
         (zk_access_grant(&zk->access, acl, PERM_ADMIN, op->digests) == ZK_GRANTED ||
          (get_list(zk, acl, &stored) &&
-          (stored.count != returned.count || !has_scheme(stored, "digest"))))) {
+          (stored.count != returned.count || !zk_acl_has_scheme(stored, "digest"))))) {
         report(zk, op, op->call->parts, " returns an ACL that differs from the stored one");
     }
     while (is_denied(zk, &zk->clients[op->client], acl, PERM_ADMIN) &&

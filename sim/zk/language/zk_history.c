@@ -6,6 +6,7 @@
  * history is a list of epochs with their last counters, "1:8,2:3": eight transactions of epoch 1,
  * then three of epoch 2. All servers must agree on where epoch 2 branches off from epoch 1; a line
  * that differs is refused, since an epoch has one leader, which began with one history. */
+#include "base/decimal.h"
 #include "base/hash.h"
 #include "protocol/store/store_log.h"
 #include "sim/zk/zk_guest.h"
@@ -289,13 +290,8 @@ static enum err write_txns(struct past *past, const struct guest_value *values)
 
 static enum err put_epoch(struct past *past, uint32_t process, const char *name, int64_t epoch)
 {
-    char digits[24];
-    struct text text;
-
-    text_init(&text, digits, sizeof(digits));
-    text_i64(&text, epoch);
     return sim_file_put(past->zk->run->sim, process, DIR_DATA, span_text(name),
-                        span_make(digits, text.len));
+                        span_text(decimal_i64(epoch).at));
 }
 
 static enum err put_file(struct past *past, uint32_t process, enum file_dir dir, const char *kind,

@@ -1,4 +1,5 @@
 /* zk_results.c - responses as text, for the condition `returned`. */
+#include "base/decimal.h"
 #include "base/hash.h"
 #include "sim/zk/report/zk_report.h"
 #include "sim/zk/zk_multi.h"
@@ -78,16 +79,6 @@ static void put_multi(struct bytes *out, struct wire_multi results)
     }
 }
 
-static void put_number(struct bytes *out, int64_t number)
-{
-    char room[24];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_i64(&text, number);
-    put_span(out, span_make(room, text.len));
-}
-
 static void put_reply(struct bytes *out, const struct sim *sim, const struct client_answer *answer)
 {
     const struct wire_reply *reply = &answer->reply;
@@ -115,7 +106,7 @@ static void put_reply(struct bytes *out, const struct sim *sim, const struct cli
         put_ids(out, sim, reply->strings);
         return;
     case OP_GET_ALL_CHILDREN_NUMBER:
-        put_number(out, reply->number);
+        put_span(out, span_text(decimal_i64(reply->number).at));
         return;
     case OP_MULTI:
     case OP_MULTI_READ:
