@@ -135,9 +135,10 @@ static void put_script(FILE *out, const struct study *study, bool svg)
     fprintf(out, "set terminal %s noenhanced background rgb 'white'\n",
             svg ? "svg size 1100,720 dynamic font 'sans-serif,13'"
                 : "pngcairo size 1100,720 font 'sans,10'");
-    fprintf(out, "heading = '%s%s: %u sessions, %u operations in flight each, %u bytes",
+    fprintf(out, "heading = '%s%s: %u session%s, %u operation%s in flight each, %u bytes",
             study->interrupt != 0 ? "INTERRUPTED: " : "", study->workload, plan->sessions,
-            plan->outstanding, plan->size);
+            cli_plural(plan->sessions), plan->outstanding, cli_plural(plan->outstanding),
+            plan->size);
     fprintf(out, plan->rate > 0 ? ", %llu per second'\n" : "'\n", (unsigned long long)plan->rate);
     for (uint32_t system = 0; system < systems; system++) {
         const struct measurement *shown = find_shown(study, system);

@@ -94,9 +94,9 @@ static void text_remarks(FILE *out, const struct measurement *measurement)
     }
     if (result->unanswered > 0) {
         fprintf(out,
-                "%" PRIu64 " operations were still unanswered 5 s after the end; their latency "
+                "%" PRIu64 " operation%s still unanswered 5 s after the end; the latency "
                 "counts until then\n",
-                result->unanswered);
+                result->unanswered, result->unanswered == 1 ? " was" : "s were");
     }
     if (result->operations == 0) {
         fprintf(out, "no operation succeeded during the measurement\n");
@@ -155,8 +155,9 @@ static void text_single(FILE *out, const struct study *study, const struct measu
 
     text_load(out, study);
     fprintf(out, "%.1f s\n", (double)result->wall_us / 1e6);
-    fprintf(out, "%" PRIu64 " operations per second (%" PRIu64 " in total), %" PRIu64 " errors",
-            measurement->per_second, result->operations, result->errors);
+    fprintf(out, "%" PRIu64 " operations per second (%" PRIu64 " in total), %" PRIu64 " error%s",
+            measurement->per_second, result->operations, result->errors,
+            cli_plural(result->errors));
     if (study->plan.history == NULL) {
         fprintf(out, ", %" PRIu32 " reconnections, %" PRIu32 " sessions expired",
                 result->reconnections, result->expired);

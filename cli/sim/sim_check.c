@@ -165,11 +165,13 @@ static void print_report(const struct check_run *run, const struct zk_check_repo
     bool good = report->found == 0;
 
     print_findings(run, report);
-    printf("%s %s%s%s %llu operations, %llu transactions, ", run->files[0],
+    printf("%s %s%s%s %llu operation%s, %llu transaction%s, ", run->files[0],
            cli_colour(stdout, good ? CLI_GREEN : CLI_RED), good ? "holds" : "VIOLATED",
            cli_colour(stdout, CLI_PLAIN), (unsigned long long)report->operations,
-           (unsigned long long)report->transactions);
-    printf("%llu responses checked, ", (unsigned long long)report->checked);
+           cli_plural(report->operations), (unsigned long long)report->transactions,
+           cli_plural(report->transactions));
+    printf("%llu response%s checked, ", (unsigned long long)report->checked,
+           cli_plural(report->checked));
     if (report->unsettled > 0) {
         printf("%llu writes of unknown fate, ", (unsigned long long)report->unsettled);
     }

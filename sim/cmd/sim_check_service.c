@@ -290,11 +290,12 @@ static void judged_print(const struct judged *judged)
                result->out_of_memory ? "record a shorter history"
                                      : "raise the limit with --steps N");
     }
-    printf("%s %s%s%s %s, %u operations (%u ok, %u failed, %u unknown), %" PRIu64 " steps, %" PRIu64
-           ".%03" PRIu64 " ms\n",
+    printf("%s %s%s%s %s, %u operation%s (%u ok, %u failed, %u unknown), %" PRIu64
+           " steps, %" PRIu64 ".%03" PRIu64 " ms\n",
            judged->path, cli_colour(stdout, colours[result->verdict]),
            history_verdict_name(result->verdict), cli_colour(stdout, CLI_PLAIN),
-           kind_of(&judged->history), judged->history.op_count, judged->outcomes[HISTORY_OK],
+           kind_of(&judged->history), judged->history.op_count,
+           cli_plural(judged->history.op_count), judged->outcomes[HISTORY_OK],
            judged->outcomes[HISTORY_FAILED], judged->outcomes[HISTORY_UNKNOWN], result->steps,
            judged->wall_us / 1000, judged->wall_us % 1000);
 }

@@ -68,9 +68,10 @@ void cli_evidence_print(FILE *out, const struct guest *guest, const struct evide
     const struct evidence_count *counts = evidence->counts;
     const char *before = "  never traced: ";
 
-    fprintf(out, "evidence: %llu faults, %llu starts and %llu exits of servers",
-            (llu)evidence_faults(evidence), (llu)counts[EVIDENCE_STARTS].all,
-            (llu)counts[EVIDENCE_EXITS].all);
+    fprintf(out, "evidence: %llu fault%s, %llu start%s and %llu exit%s of servers",
+            (llu)evidence_faults(evidence), cli_plural(evidence_faults(evidence)),
+            (llu)counts[EVIDENCE_STARTS].all, cli_plural(counts[EVIDENCE_STARTS].all),
+            (llu)counts[EVIDENCE_EXITS].all, cli_plural(counts[EVIDENCE_EXITS].all));
     fprintf(out,
             "\n  in all (after a world's last fault): %llu (%llu) of %llu operations acknowledged, "
             "%llu (%llu) events checked\n",

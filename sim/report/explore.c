@@ -422,10 +422,10 @@ static void print_stage(const struct explore_stage *stage, const char *name)
            "server\n",
            name, (int)(7 - strlen(name)), "", ULL(tally->points), ULL(tally->runs),
            ULL(tally->equivalent), ULL(tally->inapplicable));
-    printf("           %llu runs in which the fault had no effect, %llu in which a line of the "
+    printf("           %llu run%s in which the fault had no effect, %llu in which a line of the "
            "file never completed; took %llu.%llu s\n",
-           ULL(tally->no_effect), ULL(tally->unfinished), ULL(stage->wall_us / 1000000),
-           ULL(stage->wall_us % 1000000 / 100000));
+           ULL(tally->no_effect), cli_plural(tally->no_effect), ULL(tally->unfinished),
+           ULL(stage->wall_us / 1000000), ULL(stage->wall_us % 1000000 / 100000));
 }
 
 static void json_stage(struct json *json, const struct explore_stage *stage, const char *name)

@@ -257,9 +257,10 @@ static void print_summary(const struct guided_report *report)
             printf("          %s %s\n", cli_again("run"), room);
         }
     }
-    printf("fuzz --guided %s: %llu worlds (%llu from the corpus), %llu findings, ", sum->world,
-           (unsigned long long)sum->worlds, (unsigned long long)report->replayed,
-           (unsigned long long)sum->found);
+    printf("fuzz --guided %s: %llu world%s (%llu from the corpus), %llu finding%s, ", sum->world,
+           (unsigned long long)sum->worlds, cli_plural(sum->worlds),
+           (unsigned long long)report->replayed, (unsigned long long)sum->found,
+           cli_plural(sum->found));
     if (report->losses > 0) {
         printf("%llu expected losses, ", (unsigned long long)report->losses);
     }

@@ -439,9 +439,9 @@ static bool merge_take(struct merge *merge, struct fuzz_report *report)
     }
     if (report->interrupted && report->shard.of > 0) {
         fprintf(cli_message(),
-                "%s:%llu: shard %llu was interrupted; it is ignored, with its %llu findings\n",
+                "%s:%llu: shard %llu was interrupted; it is ignored, with its %llu finding%s\n",
                 merge->path, (unsigned long long)merge->line, (unsigned long long)report->shard.nth,
-                (unsigned long long)report->found);
+                (unsigned long long)report->found, cli_plural(report->found));
         return true;
     }
     merge->sum.interrupted = merge->sum.interrupted || report->interrupted;
