@@ -1,6 +1,6 @@
 #include "cli/server/apache_compare.h"
 
-#include "base/substring.h"
+#include "base/strings.h"
 #include "cli/server/apache_keys.h"
 #include "cli/server/check.h"
 #include "protocol/config/properties.h"

@@ -1,4 +1,4 @@
-#include "base/substring.h"
+#include "base/strings.h"
 #include "cli/server/check.h"
 #include "protocol/config/config_keys.h"
 

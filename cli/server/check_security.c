@@ -3,7 +3,7 @@
  * `server --check` and a starting server both run these rules, so they reach the same verdict. A
  * setting whose protection this server cannot give is an error. A permissive setting or default is
  * a warning that names its key. docs/tls.md lists the rules. */
-#include "base/substring.h"
+#include "base/strings.h"
 #include "cli/server/check.h"
 #include "cli/server/server_http.h"
 #include "cli/server/server_tls.h"

@@ -1,6 +1,6 @@
 #include "cli/shell/shell.h"
 
-#include "base/substring.h"
+#include "base/strings.h"
 #include "tree/path.h"
 #include "tree/quota.h"
 

@@ -3,7 +3,7 @@
 #include "harness/programs/unmodified.h"
 
 #include "base/hash.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/file_hash.h"

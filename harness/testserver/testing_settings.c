@@ -1,6 +1,6 @@
 #include "base/array.h"
 #include "base/nearest.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "harness/testserver/testing.h"
 #include "protocol/config/config.h"

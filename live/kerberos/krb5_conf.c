@@ -8,7 +8,7 @@
  * Source: OpenJDK sun.security.krb5.Config; MIT util/profile/prof_parse.c. */
 #define _GNU_SOURCE 1 /* memfd_create, memmem */
 #include "base/encoding.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "base/text.h"
 #include "live/kerberos/kerberos.h"
 

@@ -1,6 +1,6 @@
 #include "protocol/client/client_state.h"
 
-#include "base/substring.h"
+#include "base/strings.h"
 #include "base/text.h"
 #include "tree/path.h"
 

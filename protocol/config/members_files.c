@@ -1,7 +1,7 @@
 #include "protocol/config/members_files.h"
 
 #include "base/ensure.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/config/properties.h"
 
 #define MEMBER_LINES_MAX (3u * MEMBERS_MAX + 3u) /* servers, groups, weights, version; a guest */

@@ -3,7 +3,7 @@
 
 #include "base/encoding.h"
 #include "base/ensure.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/config/properties.h"
 
 enum pair_kind {

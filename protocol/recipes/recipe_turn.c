@@ -11,7 +11,7 @@
  * lowest number holds the lock. If the answer to a create is lost, the node is looked for by its
  * guid after a sync: the session has moved to another connection, so it exists by then, or never
  * will. Source: kazoo.recipe.lock, Apache Curator LockInternals; ZooKeeper Recipes, "Locks". */
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/recipes/recipe.h"
 
 enum turn_phase {

@@ -1,6 +1,6 @@
 #include "protocol/sasl/sasl_rules.h"
 
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/sasl/pattern.h"
 #include "protocol/sasl/sasl.h"
 

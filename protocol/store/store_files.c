@@ -1,6 +1,6 @@
 /* store_files.c - the table of the store's files, and the effects on them. */
 #include "base/ensure.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/store/store_state.h"
 
 static struct sorted *store_table(struct store *store, enum store_kind kind)

@@ -1,6 +1,6 @@
-#include "base/decimal.h"
 #include "base/ensure.h"
 #include "base/json.h"
+#include "base/strings.h"
 #include "sim/history/history.h"
 
 /* history_write.c - writes a history as JSON lines or as EDN (docs/formats/service-history.md). */

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* tdestroy */
 #include "sim/load/folders.h"
 
-#include "base/substring.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/guests.h"

@@ -1,7 +1,7 @@
 #include "sim/load/shipped.h"
 
 #include "base/nearest.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "sim/load/folders.h"
 

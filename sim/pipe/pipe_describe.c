@@ -1,5 +1,5 @@
 /* pipe_describe.c - converts the program's first line into the tables of a struct guest. */
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/pipe/pipe_entries.h"
 #include "sim/scenario/scenario.h"
 

@@ -1,7 +1,7 @@
 /* pipe_run.c - the guest functions for an external program: cluster setup, events and verbs. */
 #include "sim/pipe/pipe_in.h"
 
-#include "base/decimal.h"
+#include "base/strings.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/impact.h"
 

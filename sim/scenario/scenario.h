@@ -9,7 +9,7 @@
 #define SIM_SCENARIO_SCENARIO_H
 
 #include "base/bytes.h"
-#include "base/decimal.h"
+#include "base/strings.h"
 #include "sim/guest.h"
 #include "sim/support/bump.h"
 

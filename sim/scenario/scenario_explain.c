@@ -1,4 +1,4 @@
-#include "base/decimal.h"
+#include "base/strings.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
 

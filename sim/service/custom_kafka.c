@@ -7,8 +7,8 @@
  * Source: maelstrom.workload.kafka; jepsen.tests.kafka. */
 #include "sim/service/custom.h"
 
-#include "base/decimal.h"
 #include "base/sorted.h"
+#include "base/strings.h"
 #include "sim/guest.h"
 
 #define OFFSET_MAX  (INT64_C(1) << 62)

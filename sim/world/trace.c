@@ -8,7 +8,7 @@
  * messages adds every trace event and the essential records that are sent; full adds every record,
  * input and effect. */
 #include "base/ensure.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
 

@@ -2,7 +2,7 @@
 #include "sim/zk/zk_frames.h"
 
 #include "base/array.h"
-#include "base/decimal.h"
+#include "base/strings.h"
 #include "base/text.h"
 #include "protocol/wire/wire_client.h"
 

@@ -1,4 +1,4 @@
-#include "base/decimal.h"
+#include "base/strings.h"
 #include "sim/report/plot/plot_in.h"
 
 /* ---- writing ---- */

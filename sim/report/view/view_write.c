@@ -3,7 +3,7 @@
 
 #include "base/ensure.h"
 #include "base/json.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/support/release.h"
 #include "sim/world/twin.h"
 

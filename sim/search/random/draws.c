@@ -1,7 +1,7 @@
 #include "sim/search/random/draws.h"
 
-#include "base/decimal.h"
 #include "base/rand.h"
+#include "base/strings.h"
 #include "base/text.h"
 
 void draws_stream(struct draws *draws, uint64_t stream)

@@ -4,7 +4,7 @@
 
 #include "base/codec/sums.h"
 #include "base/hash.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/config/properties.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/zk_sasl.h"

@@ -1,5 +1,5 @@
 #include "base/array.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include <string.h>

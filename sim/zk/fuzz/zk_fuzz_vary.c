@@ -3,7 +3,7 @@
  * A theme writes a whole scenario, with expectations that are exact for it. Settings that no client
  * can notice leave those valid. One more fault does not, so the world is then treated as by `sim
  * explore`: its deadlines only wait, the checks judge, and all faults are healed at the end. */
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define FAULTS_MS 30000u

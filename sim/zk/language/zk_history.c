@@ -6,8 +6,8 @@
  * history is a list of epochs with their last counters, "1:8,2:3": eight transactions of epoch 1,
  * then three of epoch 2. All servers must agree on where epoch 2 branches off from epoch 1; a line
  * that differs is refused, since an epoch has one leader, which began with one history. */
-#include "base/decimal.h"
 #include "base/hash.h"
+#include "base/strings.h"
 #include "protocol/store/store_log.h"
 #include "sim/zk/zk_guest.h"
 #include "sim/zk/zk_tables.h"

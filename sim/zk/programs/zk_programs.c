@@ -3,7 +3,7 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "base/array.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 

@@ -1,6 +1,6 @@
 /* zk_results.c - responses as text, for the condition `returned`. */
-#include "base/decimal.h"
 #include "base/hash.h"
+#include "base/strings.h"
 #include "sim/zk/report/zk_report.h"
 #include "sim/zk/zk_multi.h"
 

@@ -1,7 +1,7 @@
 #include "sim/zk/setup/zk_mistakes.h"
 
 #include "base/array.h"
-#include "base/substring.h"
+#include "base/strings.h"
 #include "protocol/config/config_keys.h"
 #include "protocol/config/properties.h"
 #include "protocol/reason.h"

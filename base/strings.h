@@ -1,8 +1,8 @@
-/* substring.h - finds a string at the start, at the end or inside of a text, or in a list. */
-#ifndef BASE_SUBSTRING_H
-#define BASE_SUBSTRING_H
+/* strings.h - small operations on strings: prefixes, suffixes, lists of names, and numbers. */
+#ifndef BASE_STRINGS_H
+#define BASE_STRINGS_H
 
-#include "base/span.h"
+#include "base/text.h"
 
 /* A text is its own prefix and suffix. */
 static inline bool span_has_prefix(struct span text, const char *prefix)
@@ -50,6 +50,31 @@ static inline bool name_is_among(const char *name, const char *const *names)
 static inline int name_order(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* For use within one expression, as in puts(decimal_u64(7).at). */
+struct decimal {
+    char at[24];
+};
+
+static inline struct decimal decimal_u64(uint64_t value)
+{
+    struct decimal decimal;
+    struct text text;
+
+    text_init(&text, decimal.at, sizeof(decimal.at));
+    text_u64(&text, value);
+    return decimal;
+}
+
+static inline struct decimal decimal_i64(int64_t value)
+{
+    struct decimal decimal;
+    struct text text;
+
+    text_init(&text, decimal.at, sizeof(decimal.at));
+    text_i64(&text, value);
+    return decimal;
 }
 
 #endif
