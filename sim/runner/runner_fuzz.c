@@ -557,6 +557,7 @@ static void fuzz_cut(struct sim *sim, void *context, uint64_t nth)
         return;
     }
     unroll_cut(run, nth, cut_us);
+    run_note_fault(run, NULL, "random cut or partition", SIM_NONE);
     cut_change(run, nth, true);
     fuzz_schedule(run, sim_now(sim) + cut_us, fuzz_uncut, nth);
 }
