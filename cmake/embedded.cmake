@@ -11,7 +11,7 @@ set(made ${PROJECT_BINARY_DIR})
 file(GLOB whole CONFIGURE_DEPENDS ${root}/client/*.c)
 list(TRANSFORM kerberos_folders REPLACE "(.+)" "${root}/\\1/*.c" OUTPUT_VARIABLE kerberos_patterns)
 file(GLOB parts CONFIGURE_DEPENDS ${root}/protocol/client/*.c ${root}/protocol/recipes/*.c ${root}/protocol/wire/*.c
-     ${root}/protocol/sasl/*.c ${root}/tree/*.c ${root}/base/*.c ${root}/base/codec/kerberos_message.c ${kerberos_patterns})
+     ${root}/protocol/sasl/*.c ${root}/tree/*.c ${root}/base/*.c ${root}/base/codec/kerberos_message.c ${root}/base/codec/md5.c ${kerberos_patterns})
 add_library(terrarium_client STATIC EXCLUDE_FROM_ALL ${whole})
 add_library(terrarium_parts STATIC EXCLUDE_FROM_ALL ${parts})
 target_include_directories(terrarium_parts SYSTEM PRIVATE ${kerberos_includes})

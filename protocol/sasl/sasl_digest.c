@@ -2,7 +2,7 @@
  * subsequent authentication. Where the RFC leaves a choice, it follows Java's DigestMD5Server. */
 #include "protocol/sasl/sasl_digest.h"
 
-#include "base/md5.h"
+#include "base/codec/md5.h"
 #include "base/text.h"
 
 #define DIGEST_CHALLENGE_MAX 2048u

@@ -1,7 +1,7 @@
 /* DIGEST-MD5 for both roles. */
 #include "base/array.h"
+#include "base/codec/md5.h"
 #include "base/codec/sums.h"
-#include "base/md5.h"
 #include "protocol/sasl/sasl_digest.h"
 
 #include <check.h>

@@ -1,5 +1,5 @@
-/* md5.c - base/md5.h behind OpenSSL's interface. */
-#include "base/md5.h"
+/* md5.c - base/codec/md5.h behind OpenSSL's interface. */
+#include "base/codec/md5.h"
 #include "sim/browser/libs/digests.h"
 
 static void take_block(union digest_sum *sum, const uint8_t *at, size_t len)

@@ -1,8 +1,8 @@
 /* md5.h - MD5 (RFC 1321) for short texts, without a library.
  *
  * The client library and the WebAssembly module do not link OpenSSL, and both need MD5. */
-#ifndef BASE_MD5_H
-#define BASE_MD5_H
+#ifndef BASE_CODEC_MD5_H
+#define BASE_CODEC_MD5_H
 
 #include "base/span.h"
 
