@@ -11,6 +11,32 @@ from harness import PYTHON, execute, main, sim
 from support.checks import ROOT, check, expect_text
 
 EXAMPLES = Path(ROOT, 'examples/systems')
+KRAFT = '''node.init = java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp {here}/libs/* kafka.tools.StorageTool format
+    -t AAAAAAAAAAAAAAAAAAAAAw -c {config}/server.properties
+node.file = {config}/server.properties
+    process.roles=broker,controller
+    node.id={id}
+    controller.quorum.voters={peers:{id}@{name}:9093}
+    controller.listener.names=CONTROLLER
+    listeners=PLAINTEXT://{name}:9092,CONTROLLER://{name}:9093
+    log.dirs={data}/kafka
+    min.insync.replicas=2
+    log.cleaner.enable=false
+    log.index.size.max.bytes=65536
+'''
+LMDB = '''import lmdb
+environment = sys.argv[1] == 'serve' and lmdb.open(sys.argv[2] + '.lmdb')
+
+
+def call_lmdb(request):
+    with environment.begin(write=request['type'] == 'add') as transaction:
+        if request['type'] == 'read':
+            return {'type': 'read_ok', 'value': [int(key) for key, _ in transaction.cursor()]}
+        transaction.put(b'%d' % request['element'], b'')
+    return {'type': 'add_ok'}
+
+
+'''
 
 
 def sizes():
@@ -26,8 +52,17 @@ def cpu_seconds():
     return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
-def copy(name):
-    return Path(shutil.copytree(EXAMPLES / name, name)).resolve()
+def copy(name, to=None):
+    return Path(shutil.copytree(EXAMPLES / name, to or name)).resolve()
+
+
+def survives_power_loss(cluster, *programs):
+    failover = 'at 3s crash zookeeper-leader power for 2s\n' if 'zookeeper=' in cluster else ''
+    Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 power for 1s\n'
+                                 f'{failover}at 10s verify\nwithin 2m expect verified\nfinally expect all are up\n'
+                                 'at +0s end\nrun 3m\n')
+    sim('twice', 'power.scn', *programs)
+    print(sim('run', 'power.scn', *programs).splitlines()[-1])
 
 
 def example(name, worlds, loss='still lacks'):
@@ -35,11 +70,7 @@ def example(name, worlds, loss='still lacks'):
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
-    failover = 'at 3s crash zookeeper-leader power for 2s\n' if 'zookeeper=' in cluster else ''
-    Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 power for 1s\n'
-                                 f'{failover}at 10s verify\nwithin 2m expect verified\nat +0s end\nrun 3m\n')
-    sim('twice', 'power.scn', '--programs', f'{name}.programs')
-    sim('run', 'power.scn', '--programs', f'{name}.programs')
+    survives_power_loss(cluster, '--programs', f'{name}.programs')
     before = cpu_seconds()
     output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
     seconds = cpu_seconds() - before
@@ -71,11 +102,40 @@ def sqlite():
     example('sqlite', 30, loss='lacks .* had completed before|acknowledged writes are lost')
 
 
-def kafka():
+def lmdb():
+    """The server of the SQLite example, with another library."""
+    os.chdir(copy('sqlite', 'lmdb'))
+    store = Path('store.py').read_text().replace('call(database, request)', 'call_lmdb(request)')
+    check('call_lmdb' in store, 'the SQLite example has changed')
+    Path('store.py').write_text(store.replace('def translate', LMDB + 'def translate'))
+    survives_power_loss('cluster programs nodes=1 service=set', '--programs', 'sqlite.programs')
+    os.chdir('..')
+
+
+def copy_kafka(name):
     execute('mvn', '-B', '-q', '-f', f'{ROOT}/tests/products/kafka/pom.xml', '-DincludeScope=runtime',
-            f'-DoutputDirectory={copy("kafka")}/libs',
+            f'-DoutputDirectory={copy("kafka", name)}/libs',
             'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies')
+
+
+def kafka():
+    copy_kafka('kafka')
     example('kafka', 10)
 
 
-main([sizes, redis, nats, sqlite, kafka])
+def kraft():
+    copy_kafka('kraft')
+    os.chdir('kraft')
+    Path('kraft.programs').write_text(KRAFT)
+    survives_power_loss('cluster programs nodes=3 service=g-set timeout=2s', '--programs', 'kafka.programs',
+                        '--programs', 'kraft.programs')
+    os.chdir('..')
+
+
+def patroni():
+    copy('patroni')
+    os.chmod('.', 0o755)  # for the user postgres
+    example('patroni', 10)
+
+
+main([sizes, redis, nats, sqlite, lmdb, kafka, kraft, patroni])
