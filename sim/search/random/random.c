@@ -265,7 +265,7 @@ static uint64_t time_allowed_ms(struct span lines)
     return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
 }
 
-/* The file's `fuzz` line spreads its faults over the whole run, most of which follows the repairs. */
+/* The file's `fuzz` line would spread its faults over the whole run, mostly after the repairs. */
 static void confine_own_faults(const struct scenario *base, uint64_t limit_ms, struct bytes *out)
 {
     char room[40];
