@@ -98,7 +98,7 @@ programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
               datagrams)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads terminal host_locks
-              memory_calls packet_calls ordinary_user)
+              memory_calls packet_calls ordinary_user cpu_time)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)

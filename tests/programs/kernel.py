@@ -4,6 +4,7 @@ import difflib
 import fcntl
 import os
 import re
+import resource
 import signal
 import socket
 import subprocess
@@ -54,6 +55,13 @@ exec $drop sh -c 'id -u | grep -cx 0; ls; touch a /dev/shm/a && grep -c simulato
 ''')
     output = play('at 1s restart c1\nrun 2s', 'sh user.sh {data}', *DETAILS)
     expect('two starts', printed(output), ['0', '1', '0', 'a', '1'])
+
+
+def cpu_time():
+    """The time of a program counts as that of the simulator's children, as `time` reports it."""
+    before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+    play('run 1s', script('sum(range(50_000_000))\ninput()'))
+    check(sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before > 0.2, 'its CPU time is lost')
 
 
 def replays(command):
@@ -246,6 +254,6 @@ print("locked")
         expect('the output', printed(play('run 1s', command)), ['locked'])
 
 
-main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user,
+main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user, cpu_time,
       racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
       errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks])

@@ -31,14 +31,6 @@ static const char *const fixed[][2] = {
     {"/sys/devices/system/cpu/present", "0\n"},
 };
 
-static char thread_letter(const struct thread *thread)
-{
-    if (thread->process->stopped) {
-        return 'T';
-    }
-    return thread->state == THREAD_READY ? 'R' : 'S';
-}
-
 /* A process has 1 GiB of addresses and uses 64 MiB, whatever it does. */
 static void process_describe(struct thread *thread, const char *name, struct text *text)
 {
@@ -50,12 +42,14 @@ static void process_describe(struct thread *thread, const char *name, struct tex
         text->len = tracee_command_line(thread->tracee, text->at, text->room - 1);
     } else if (strcmp(name, "stat") == 0) {
         const struct tracee_ids ids = tracee_get_ids(thread->tracee);
+        const char state = thread->state == THREAD_READY ? 'R' : 'S';
 
-        text_format(
-            text, "%d (program) %c %d %d %d 0 -1 0 0 0 0 0 %u 0 0 0 20 %d %u 0 %u", ids.thread,
-            thread_letter(thread), process->parent == NULL ? 1 : thread_id(process->parent->first),
-            ids.group, ids.session, (unsigned)(process->cpu_ns / NS_PER_TICK), process->nice,
-            threads_count(thread->kernel, process), (unsigned)(process->start_ns / NS_PER_TICK));
+        text_format(text, "%d (program) %c %d %d %d 0 -1 0 0 0 0 0 %u 0 0 0 20 %d %u 0 %u",
+                    ids.thread, process->stopped ? 'T' : state,
+                    process->parent == NULL ? 1 : thread_id(process->parent->first), ids.group,
+                    ids.session, (unsigned)(process->cpu_ns / NS_PER_TICK), process->nice,
+                    threads_count(thread->kernel, process),
+                    (unsigned)(process->start_ns / NS_PER_TICK));
         text_str(text,
                  " 1073741824 16384 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n");
     }

@@ -161,7 +161,9 @@ struct tracee_ids tracee_get_ids(const struct tracee *tracee)
                                .group = (pid_t)status_field(status, "\nNSpgid:", 10),
                                .session = (pid_t)status_field(status, "\nNSsid:", 10),
                                .user = (uint32_t)status_field(status, "\nUid:", 10),
-                               .user_group = (uint32_t)status_field(status, "\nGid:", 10)};
+                               .user_group = (uint32_t)status_field(status, "\nGid:", 10),
+                               .orphan = (pid_t)status_field(status, "\nPPid:", 10) ==
+                                         tracee->tracer->init};
 }
 
 static bool is_new(ino_t *seen, uint32_t *count, ino_t inode)

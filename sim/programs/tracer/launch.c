@@ -142,7 +142,6 @@ static _Noreturn void run_init(const struct tracer_launch *launch, const struct 
         run_program(launch);
     }
     close(CHANNEL);
-    signal(SIGCHLD, SIG_IGN); /* orphans then leave /proc at once, not when this process runs */
     while (wait(NULL) > 0 || errno == EINTR) {
     }
     _exit(0);

@@ -12,6 +12,7 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #define TRAPS_MAX      1000u  /* signals and emulated instructions between two stops */
 #define RESTART_RESULT (-512) /* ERESTARTSYS, which Linux turns into a restart or into EINTR */
@@ -286,6 +287,7 @@ void tracee_exit_process(struct tracee *tracee, int code)
 int tracee_reap(struct tracee *tracee)
 {
     struct list *all = &tracee->tracer->tracees;
+    const bool orphan = tracee_get_ids(tracee).orphan;
     pid_t pid = tracee->pid;
     int status = 0;
 
@@ -296,6 +298,9 @@ int tracee_reap(struct tracee *tracee)
         if (thread->pid == pid) {
             status = tracee_bury(thread);
         }
+    }
+    while (orphan && kill(pid, 0) == 0) { /* /proc shows it until init has waited for it */
+        usleep(20);
     }
     return status;
 }

@@ -103,6 +103,7 @@ int tracee_reap(struct tracee *tracee);
 struct tracee_ids {
     pid_t thread, group, session;
     uint32_t user, user_group;
+    bool orphan; /* init is its parent */
 };
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
 /* Copy its arguments, each with its terminator, and return their length. */
