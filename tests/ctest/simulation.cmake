@@ -127,7 +127,7 @@ programs_test(systems simulation 20 systems.py files mistakes steps spared_steps
               ensemble_worlds)
 programs_test(systems.sizes simulation 1 databases.py sizes)
 programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options histories worlds)
-programs_test(starter install 40 starters.py kazoo)
+programs_test(starter install 40 starters.py redirection kazoo)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)
 programs_test(network.faults programs 60 network.py faults faults_on_linux LONG)

@@ -57,6 +57,16 @@ def follow(client, app, worlds):
         check(len(lines) <= 10 and Path('worker/found/bug.svg').exists(), lines)
 
 
+def redirection():
+    """Shells open the target of > with O_CREAT, which Linux checks more strictly."""
+    home = start('kazoo')
+    Path('null.scn').write_text('cluster programs nodes=1\nwithin 1s expect printed n1 "written"\n')
+    shell('terrarium sim run null.scn --program "node=sh -c \'echo >/dev/null && echo written; sleep 9\'"')
+    os.chdir(home)
+    shutil.rmtree('kazoo')
+    shutil.rmtree('prefix')
+
+
 def kazoo():
     home, app = start('kazoo'), f'{PYTHON} worker.py {{hosts}}'
     follow('kazoo', app, 200 if LONG else 4)
@@ -78,4 +88,4 @@ def curator():
     os.chdir(home)
 
 
-main([kazoo, curator])
+main([redirection, kazoo, curator])

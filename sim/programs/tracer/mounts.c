@@ -204,8 +204,9 @@ static const char *make_private(const struct mounts_plan *plan)
     if (!cover("/tmp", kept, plan->kept_count)) {
         return "mounting a private /tmp";
     }
-    if (!cover("/dev", devices, ARRAY_COUNT(devices)) || mkdir("/dev/shm", 0) != 0 ||
-        chmod("/dev/shm", 01777) != 0) {
+    /* In a sticky /dev, Linux would refuse `>/dev/null` unless the simulator runs as root. */
+    if (!cover("/dev", devices, ARRAY_COUNT(devices)) || chmod("/dev", 0755) != 0 ||
+        mkdir("/dev/shm", 0) != 0 || chmod("/dev/shm", 01777) != 0) {
         return "mounting a private /dev";
     }
     /* Some containers forbid this. The host's /proc then serves the few files that are visible. */
