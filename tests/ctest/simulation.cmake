@@ -60,7 +60,7 @@ endforeach()
 # --- in a browser ---
 terrarium_test(browser.runs browser 90 COMMAND tests/browser/run.sh build 5)
 terrarium_test(browser.services browser 10 COMMAND ${python} tests/services/services.py build/terrarium . WebAssembly)
-terrarium_test(browser.page browser 90 NEEDS fetch.playwright COMMAND tests/wide/page.sh)
+terrarium_test(browser.page browser 90 ALONE NEEDS fetch.playwright COMMAND tests/wide/page.sh)
 terrarium_test(browser.tour browser 90 NEEDS fetch.playwright COMMAND tests/wide/tour.sh)
 terrarium_test(timing.browser timing 10 ALONE COMMAND node bench/browser_speed.mjs build/terrarium build/terrarium.wasm)
 
