@@ -53,6 +53,9 @@ def probes():
     expect_text('a probe', output, 'has probed in vain for the system call clone3')
     napi_id = 'try: socket.socket().getsockopt(socket.SOL_SOCKET, 56)\nexcept OSError: print("done")'
     expect_text('the probe of every JVM', play(DONE, program(napi_id), '--strict', '--trace', 'messages'), 'NAPI_ID')
+    routes = ('try: socket.socket(socket.AF_NETLINK, socket.SOCK_RAW).send(bytes([17, 0, 0, 0, 26, 0, 1, 3] + [0] * 9))'
+              '\nexcept OSError: print("done")')
+    expect_text('the routes, for etcd', play(DONE, program(routes), '--strict', '--trace', 'messages'), 'netlink')
     expect_text('an exit', play('run 1s', program(probe + 'sys.exit(1)'), code=1), r'(?s)clone3.*VIOLATED program-exit')
 
 

@@ -165,8 +165,8 @@ int64_t netlink_send(struct thread *thread, struct object *object, const struct 
     link = header.nlmsg_type == RTM_GETLINK;
     if (request == NULL || (!link && header.nlmsg_type != RTM_GETADDR) ||
         (header.nlmsg_flags & NLM_F_DUMP) == 0) {
-        return unsupported(thread, EOPNOTSUPP, "netlink for more than the list of addresses",
-                           "give it its address");
+        return unsupported_probe(thread, EOPNOTSUPP, "netlink for more than the list of addresses",
+                                 "many sandboxes forbid that, too");
     }
     count = !link && request[NLMSG_HDRLEN] == AF_INET6 ? 0 : count;
     (void)netlink_bind(thread, object->socket);
