@@ -71,7 +71,8 @@ static void text_load(FILE *out, const struct study *study)
 {
     const struct bench_plan *plan = &study->plan;
 
-    fprintf(out, "%s, %" PRIu32 " sessions", study->workload, plan->sessions);
+    fprintf(out, "%s, %" PRIu32 " session%s", study->workload, plan->sessions,
+            cli_plural(plan->sessions));
     if (plan->weights[BENCH_IDLE] == 0) {
         fprintf(out, " x %" PRIu32 " in flight, %" PRIu32 " bytes", plan->outstanding, plan->size);
     }
@@ -90,7 +91,8 @@ static void text_remarks(FILE *out, const struct measurement *measurement)
         fprintf(out, "first error: %s\n", zk_code_name(result->first_error));
     }
     if (result->broken > 0 && result->reconnections + result->expired == 0) {
-        fprintf(out, "%" PRIu32 " sessions have lost their connection\n", result->broken);
+        fprintf(out, "%" PRIu32 " %s connection\n", result->broken,
+                result->broken == 1 ? "session has lost its" : "sessions have lost their");
     }
     if (result->unanswered > 0) {
         fprintf(out,
@@ -159,8 +161,9 @@ static void text_single(FILE *out, const struct study *study, const struct measu
             measurement->per_second, result->operations, result->errors,
             cli_plural(result->errors));
     if (study->plan.history == NULL) {
-        fprintf(out, ", %" PRIu32 " reconnections, %" PRIu32 " sessions expired",
-                result->reconnections, result->expired);
+        fprintf(out, ", %" PRIu32 " reconnection%s, %" PRIu32 " session%s expired",
+                result->reconnections, cli_plural(result->reconnections), result->expired,
+                cli_plural(result->expired));
     }
     fprintf(
         out,

@@ -173,7 +173,8 @@ static void print_report(const struct check_run *run, const struct zk_check_repo
     printf("%llu response%s checked, ", (unsigned long long)report->checked,
            cli_plural(report->checked));
     if (report->unsettled > 0) {
-        printf("%llu writes of unknown fate, ", (unsigned long long)report->unsettled);
+        printf("%llu write%s of unknown fate, ", (unsigned long long)report->unsettled,
+               cli_plural(report->unsettled));
     }
     printf("%llu.%03llu ms\n", (unsigned long long)(wall_us / 1000),
            (unsigned long long)(wall_us % 1000));

@@ -351,8 +351,8 @@ void unmodified_compare_depends(const struct scenario *scenario)
         }
     }
     if (count > SHOWN_MAX) {
-        fprintf(cli_message(), "%s: warning: %u more files differ from %s\n", scenario->file,
-                count - SHOWN_MAX, path);
+        fprintf(cli_message(), "%s: warning: %u more %s from %s\n", scenario->file,
+                count - SHOWN_MAX, count == SHOWN_MAX + 1 ? "file differs" : "files differ", path);
     }
     free(file.at);
 }

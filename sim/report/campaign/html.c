@@ -441,8 +441,8 @@ bool fuzz_html_write(const struct fuzz_settings *settings, const struct fuzz_rep
     folder_of(settings->report, page.folder);
     list_examples(&page);
     fflush(stdout);
-    fprintf(stderr, "writing %s, with %u examples in %s/\n", settings->report, page.count,
-            page.folder);
+    fprintf(stderr, "writing %s, with %u example%s in %s/\n", settings->report, page.count,
+            cli_plural(page.count), page.folder);
     complete = write_examples(&page);
     good = write_page(&page);
     if (!complete && !stop_asked()) {

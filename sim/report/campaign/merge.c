@@ -625,8 +625,8 @@ int fuzz_merge(char **paths, uint32_t count, bool json, bool probes, bool strict
             cli_error("warning", "a shard has worlds that were cut short");
         }
         if (merge.skipped > 0) {
-            fprintf(cli_message(), "note: %llu lines are not JSON, and were skipped\n",
-                    (unsigned long long)merge.skipped);
+            fprintf(cli_message(), "note: skipped %llu line%s of input other than JSON\n",
+                    (unsigned long long)merge.skipped, cli_plural(merge.skipped));
         }
         merge.sum.warned = merge.sum.warned || cli_options_have_warned();
         merge.sum.shard = (struct fuzz_shard){0};
