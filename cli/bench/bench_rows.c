@@ -3,6 +3,7 @@
 #include "cli/bench/bench_in.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "command/json.h"
 
 #include <string.h>
@@ -61,30 +62,67 @@ static void put_json(FILE *out, const struct field *fields, uint32_t count)
 }
 
 /* Texts are fixed words, or a workload, which has only letters, digits, = and commas. */
-static void put_cells(const struct printer *printer, const struct field *fields, uint32_t count,
-                      bool names)
+static void put_tsv(FILE *out, const struct field *fields, uint32_t count, bool names)
 {
-    bool html = printer->format == AS_HTML;
-
-    for (uint32_t i = 0; i < count; i++) {
-        const struct field *it = &fields[i];
-
-        fputs(html ? (i == 0 ? "<tr>" : "") : (i == 0 ? "" : "\t"), printer->out);
-        fputs(html ? (names ? "<th>" : "<td>") : "", printer->out);
+    for (const struct field *it = fields; it < fields + count; it++) {
+        fputs(it == fields ? "" : "\t", out);
         if (names || it->text != NULL) {
-            fputs(names ? it->name : it->text, printer->out);
+            fputs(names ? it->name : it->text, out);
         } else if (it->decimals > 0) {
-            fprintf(printer->out, "%.4f", (double)it->value / 10000);
+            fprintf(out, "%.4f", (double)it->value / 10000);
         } else {
-            fprintf(printer->out, "%llu", (unsigned long long)it->value);
+            fprintf(out, "%llu", (unsigned long long)it->value);
         }
     }
-    fputc('\n', printer->out);
+    fputc('\n', out);
+}
+
+/* People read the report, so its times are in milliseconds, like those of its text. */
+static void put_html_cell(FILE *out, const struct field *field, bool name)
+{
+    const char *unit = strrchr(field->name, '_');
+    bool is_time = unit != NULL && strcmp(unit, "_us") == 0;
+
+    if (name && is_time) {
+        fprintf(out, "<th>%.*s_ms", (int)(unit - field->name), field->name);
+    } else if (name || field->text != NULL) {
+        fprintf(out, name ? "<th>%s" : "<td>%s", name ? field->name : field->text);
+    } else if (is_time) {
+        fprintf(out, "<td>%.2f", (double)field->value / 1000);
+    } else {
+        fprintf(out, "<td>%llu", (unsigned long long)field->value);
+    }
+}
+
+/* The tables are wider than a screen, so they begin with what tells their rows apart. */
+static void put_html(FILE *out, const struct field *fields, uint32_t count, bool names)
+{
+    static const char *const leading[] = {"system",     "round",  "rate",   "operation", "second",
+                                          "per_second", "p50_us", "p99_us", "max_us"};
+    uint64_t done = 0;
+
+    ENSURE(count <= 64);
+    fputs("<tr>", out);
+    for (uint32_t place = 0; place <= ARRAY_COUNT(leading); place++) {
+        for (uint32_t i = 0; i < count; i++) {
+            bool fits = place < ARRAY_COUNT(leading) ? strcmp(fields[i].name, leading[place]) == 0
+                                                     : strcmp(fields[i].name, "row") != 0;
+
+            if (fits && (done >> i & 1) == 0) {
+                put_html_cell(out, &fields[i], names);
+                done |= UINT64_C(1) << i;
+            }
+        }
+    }
+    fputc('\n', out);
 }
 
 static void put_row(struct printer *printer, const char *table, const struct field *fields,
                     uint32_t count)
 {
+    void (*put_cells)(FILE *, const struct field *, uint32_t, bool) =
+        printer->format == AS_HTML ? put_html : put_tsv;
+
     if (printer->format == AS_JSON) {
         put_json(printer->out, fields, count);
         return;
@@ -94,10 +132,10 @@ static void put_row(struct printer *printer, const char *table, const struct fie
             fputs(printer->format == AS_HTML ? "</table></div>\n" : "\n", printer->out);
         }
         fputs(printer->format == AS_HTML ? "<div><table>\n" : "", printer->out);
-        put_cells(printer, fields, count, true);
+        put_cells(printer->out, fields, count, true);
         printer->table = table;
     }
-    put_cells(printer, fields, count, false);
+    put_cells(printer->out, fields, count, false);
 }
 
 /* The fields up to max_us are in the order of the first release. */
@@ -260,11 +298,12 @@ static void put_baseline(struct printer *printer, const struct study *study, enu
 void rows_print(FILE *out, const struct study *study, enum format format)
 {
     struct printer printer = {.out = out, .format = format};
+    bool summaries = format != AS_HTML; /* the text at the top of the report has them */
 
     for (const struct measurement *it = study->first; it != NULL; it = it->next) {
         put_run(&printer, study, it);
     }
-    for (enum metric i = 0; study->first != study->last && i < METRIC_COUNT; i++) {
+    for (enum metric i = 0; summaries && study->first != study->last && i < METRIC_COUNT; i++) {
         for (uint32_t system = 0; system < study->system_count; system++) {
             put_spread(&printer, "summary", study->systems[system].name, i,
                        study_spread(study, system, i));
@@ -273,7 +312,7 @@ void rows_print(FILE *out, const struct study *study, enum format format)
             put_spread(&printer, "ratio", study->systems[0].name, i, study_ratio(study, i));
         }
     }
-    for (enum metric i = 0; study->baseline != NULL && i < METRIC_COUNT; i++) {
+    for (enum metric i = 0; summaries && study->baseline != NULL && i < METRIC_COUNT; i++) {
         put_baseline(&printer, study, i);
     }
     for (const struct measurement *it = study->first; study->series && it != NULL; it = it->next) {

@@ -43,6 +43,13 @@ void text_second(FILE *out, uint32_t second, const struct bench_figures *figures
     fprintf(out, "%s\n", figures->killed ? "   the leader was killed" : "");
 }
 
+static void text_sessions(FILE *out, const struct bench_result *result)
+{
+    fprintf(out, ", %" PRIu32 " reconnection%s, %" PRIu32 " session%s expired",
+            result->reconnections, cli_plural(result->reconnections), result->expired,
+            cli_plural(result->expired));
+}
+
 void text_brief(FILE *out, const struct study *study, const struct measurement *measurement)
 {
     const struct bench_result *result = &measurement->result;
@@ -61,6 +68,9 @@ void text_brief(FILE *out, const struct study *study, const struct measurement *
     if (result->errors + result->unanswered > 0) {
         fprintf(out, ", %" PRIu64 " failed, %" PRIu64 " unanswered", result->errors,
                 result->unanswered);
+    }
+    if (result->kills + result->reconnections + result->expired > 0) {
+        text_sessions(out, result);
     }
     fprintf(out, "%s\n", generator_was_limit(measurement) ? "; limited by the load generator" : "");
 }
@@ -161,9 +171,7 @@ static void text_single(FILE *out, const struct study *study, const struct measu
             measurement->per_second, result->operations, result->errors,
             cli_plural(result->errors));
     if (study->plan.history == NULL) {
-        fprintf(out, ", %" PRIu32 " reconnection%s, %" PRIu32 " session%s expired",
-                result->reconnections, cli_plural(result->reconnections), result->expired,
-                cli_plural(result->expired));
+        text_sessions(out, result);
     }
     fprintf(
         out,
@@ -260,7 +268,8 @@ static void text_several(FILE *out, const struct study *study)
     }
     for (const struct measurement *it = study->first; it != NULL; it = it->next) {
         if (study->bound_us > 0 ? it->best && generator_was_limit(it)
-                                : it->failed || it->result.errors > 0 || generator_was_limit(it)) {
+                                : it->failed || it->result.errors + it->result.kills > 0 ||
+                                      generator_was_limit(it)) {
             text_brief(out, study, it);
         }
     }
