@@ -66,6 +66,7 @@ case $release in
 esac
 
 [ -n "${TERRARIUM_LONG:-}" ] || exit 0
-# With the defaults of their own release, too. This run leaves out the canaries and the files with random faults.
-grep -rL '^fuzz ' --include='*.scn' scenarios | grep -v /canary/ | sort >../plain
+# With the defaults of their own release, too. This run leaves out the canaries and the files with random faults. A file with
+# a `release` line has just run with the defaults that it names, which the option would replace.
+grep -rLE '^(fuzz|release) ' --include='*.scn' scenarios | grep -v /canary/ | sort >../plain
 xargs "$program" sim run --quiet --jobs "$(nproc)" --release "$release" <../plain || fail "see the files above, with --release $release"
