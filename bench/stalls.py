@@ -66,10 +66,12 @@ class Loads:
         subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=localhost', '-keyout',
                         work / 'key.pem', '-out', work / 'cert.pem'], check=True, capture_output=True)
         (work / 'both.pem').write_bytes((work / 'key.pem').read_bytes() + (work / 'cert.pem').read_bytes())
+        # One thread plays all TLS clients, so it leaves some of them waiting for longer than the default of 5 s.
         for i in range(3):
             self.ensemble.configure(i, f'4lw.commands.whitelist=*\nadmin.enableServer=true\n'
                                        f'admin.serverAddress=127.0.0.1\nadmin.serverPort={self.admin_ports[i]}\n'
                                        f'secureClientPort={self.secure_ports[i]}\n'
+                                       'ssl.handshakeDetectionTimeoutMillis=60000\n'
                                        f'ssl.keyStore.location={work}/both.pem\nssl.clientAuth=none\n')
         self.ensemble.start_all()
         self.leader = self.ensemble.leader()
