@@ -24,6 +24,9 @@ class Picture {
         /** The position of each event, and of the arrival of its message. */
         this.places = new Float64Array(this.run.count);
         this.ends = new Float64Array(this.run.count);
+        /** The events that send a message between two lanes, and the number of that link. */
+        this.sent = this.findMessages();
+        this.links = this.sent.map(i => this.run.who[i] * this.run.processes.length + this.run.a[i]);
         /** @type {Ruler} */
         this.ruler = this.useRuler(new Ruler([this.run], false));
         this.colours = {paper: '', ink: '', quiet: '', line: '', alarm: '', cut: '', shade: ''};
@@ -43,6 +46,17 @@ class Picture {
         /** @type {Map<string, number>} of the labels in this picture, most of which are tried in several places */
         this.widths = new Map();
         this.measure();
+    }
+
+    findMessages() {
+        const {count, kind, who, a} = this.run, sent = new Int32Array(count);
+        let found = 0;
+        for (let i = 0; i < count; i++) {
+            if (kind[i] === SENT && who[i] >= 0 && a[i] >= 0) {
+                sent[found++] = i;
+            }
+        }
+        return sent.slice(0, found);
     }
 
     /** @param {Ruler} ruler @returns {Ruler} */
@@ -372,17 +386,17 @@ class Picture {
         const {begin, left, places, ends} = this, scale = (this.width - left - 8) / this.span, hides = look.hidden.size > 0;
         /** @type {{i: number, x0: number, y0: number, x1: number, y1: number}[][]} */
         const arrows = [[], [], []];
-        let i = 0;
-        while (i < end && run.latest[i >> 8] < this.from) {
-            i = ((i >> 8) + 1) << 8;
-        }
-        for (; i < end; i++) {
-            if ((i & 255) === 0 && run.latest[i >> 8] < this.from) {
-                i |= 255;
+        const {sent, links} = this, {chain, now} = look, [lastDim, lastPlain] = last, altered = this.lanes.alterations.size > 0;
+        for (let n = 0; n < sent.length && sent[n] < end; n++) {
+            const i = sent[n], link = links[n];
+            if (run.latest[i >> 8] < this.from) {
                 continue;
             }
-            const from = run.who[i], to = run.a[i];
-            if (run.kind[i] !== SENT || from < 0 || to < 0 || hides && look.hidden.has(this.lanes.kindOf[i])) {
+            // With a long run in view, most messages overlap another one in either strength, so that is tested first.
+            const x0 = left + (places[i] - begin) * scale, x1 = left + (ends[i] - begin) * scale;
+            const dimRoom = x1 - x0 > 4 ? 1.5 : 9, plainRoom = x1 - x0 > 4 ? 1.5 : 6;
+            if (x0 - lastDim[link] < dimRoom && x0 - lastPlain[link] < plainRoom && !chain[i] && i !== now ||
+                hides && look.hidden.has(this.lanes.kindOf[i])) {
                 continue;
             }
             const lost = run.arrival[i] === Infinity;
@@ -392,18 +406,12 @@ class Picture {
             // A message that is in flight during the whole visible period is dimmed.
             const passes = run.time[i] < this.from && run.arrival[i] > this.to;
             const strength = passes || run.time[i] > look.playing ? DIM : look.chain[i] || i === look.now ? STRONG :
-                look.found ? look.found[i] ? PLAIN : DIM : !look.past || look.past[i] || this.lanes.alterations.has(i) ? PLAIN : DIM;
-            const x0 = left + (places[i] - begin) * scale, link = from * count + to;
-            if (x0 - last[strength][link] < (strength === STRONG ? 0 : 1.5)) {
-                continue;
-            }
-            const x1 = left + (ends[i] - begin) * scale;
-            const room = strength === STRONG ? 0 : x1 - x0 > 4 ? 1.5 : strength === DIM ? 9 : 6;
-            if (x0 - last[strength][link] < room) {
+                look.found ? look.found[i] ? PLAIN : DIM : !look.past || look.past[i] || altered && this.lanes.alterations.has(i) ? PLAIN : DIM;
+            if (x0 - last[strength][link] < (strength === STRONG ? 0 : strength === DIM ? dimRoom : plainRoom)) {
                 continue;
             }
             last[strength][link] = x0;
-            const down = to > from ? 1 : -1, y0 = this.y(from) + down * BAR_PX / 2;
+            const from = run.who[i], to = run.a[i], down = to > from ? 1 : -1, y0 = this.y(from) + down * BAR_PX / 2;
             const y1 = lost ? y0 + down * this.lane * 0.24 : this.y(to) - down * BAR_PX / 2;
             arrows[strength].push({i, x0, y0, x1, y1});
         }
