@@ -223,6 +223,10 @@ static void servers_explain(const struct bench_servers *servers, char *why, size
     char line[1024];
     FILE *file;
 
+    if (bench_interrupt() != 0) {
+        snprintf(why, room, "interrupted before the measurement began");
+        return;
+    }
     snprintf(why, room, "a temporary server did not start serving requests");
     snprintf(path, sizeof path, "%s/log", servers->directory);
     file = fopen(path, "r");

@@ -170,6 +170,15 @@ def interrupted_sweep(lab):
     expect_text('the plot', Path(lab.directory, 'cut.svg').read_text(), 'INTERRUPTED')
 
 
+def interrupted_start(lab):
+    slow = Path(lab.directory, lab.write('slow', '#!/bin/sh\n: >"$0.started"\nexec sleep 60\n'))
+    slow.chmod(0o755)
+    process = lab.start('write', '--servers', '1', '--program', f'binary:{slow}')
+    wait_until('the server starts', Path(f'{slow}.started').exists)
+    process.terminate()
+    expect_text('the message', finish(process, 2), 'interrupted before the measurement began')
+
+
 def sweep(lab):
     rows = lab.rows('write', '--servers', '1', *SMALL, '--sweep', '1us', code=1)
     check(len(rows) > 2 and not any(row.get('best') for row in rows), str(rows))
@@ -233,7 +242,7 @@ def wrong_options(lab):
 
 def main(program, directory):
     run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, sweep,
-                interrupted_sweep, against, baseline), Lab(program, directory))
+                interrupted_sweep, interrupted_start, against, baseline), Lab(program, directory))
 
 
 run(main)
