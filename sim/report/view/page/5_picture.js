@@ -24,7 +24,7 @@ class Picture {
         /** The position of each event, and of the arrival of its message. */
         this.places = new Float64Array(this.run.count);
         this.ends = new Float64Array(this.run.count);
-        /** The events that send a message between two lanes, and the number of that link. */
+        /** The events that send a message between two lanes, and for each an index of its pair of lanes. */
         this.sent = this.findMessages();
         this.links = this.sent.map(i => this.run.who[i] * this.run.processes.length + this.run.a[i]);
         /** @type {Ruler} */
@@ -405,7 +405,7 @@ class Picture {
             }
             // A message that is in flight during the whole visible period is dimmed.
             const passes = run.time[i] < this.from && run.arrival[i] > this.to;
-            const strength = passes || run.time[i] > look.playing ? DIM : look.chain[i] || i === look.now ? STRONG :
+            const strength = passes || run.time[i] > look.playing ? DIM : chain[i] || i === now ? STRONG :
                 look.found ? look.found[i] ? PLAIN : DIM : !look.past || look.past[i] || altered && this.lanes.alterations.has(i) ? PLAIN : DIM;
             if (x0 - last[strength][link] < (strength === STRONG ? 0 : strength === DIM ? dimRoom : plainRoom)) {
                 continue;
