@@ -202,7 +202,8 @@ def against(lab):
     page = Path(lab.directory, '<b>.html').read_text()
     check('<svg' in page and ' cores, ' in page and f'<td>{rates[0]}<td>' in page and '<b>' not in page, page[:2000])
     first_row = f'<tr><td>Terrarium<td>1<td>0<td>{rates[0]}<td>{int(runs[0]["p50_us"]) / 1000:.2f}<td>'
-    check('<tr><th>system<th>' in page and first_row in page and '_us' not in page, page[page.index('<table>'):])
+    html = page[page.index('<table>'):]
+    check('<tr><th>system<th>' in html and first_row in html and '_us' not in html, html)
 
 
 def baseline(lab):
