@@ -15,7 +15,7 @@ import subprocess
 import threading
 
 from support.checks import cannot_run, run, wait_until
-from support.launcher import QUICK, Ensemble, apache_command, class_path
+from support.launcher import QUICK, STANDARD, Ensemble, apache_command, class_path
 
 LINES = QUICK + '4lw.commands.whitelist=*\n'
 SNAP = LINES + 'forceSnapshotSync=true\n'
@@ -207,8 +207,13 @@ def deposed_leader(ensemble):
     data = ensemble.directory(leader) + '/version-2'
     shutil.copytree(data, data + '.deposed')
     for server in others:
+        ensemble.configure(server, STANDARD)  # with the long limits, one failed election would last two minutes
         ensemble.start(server, command=apache_command('-Dzookeeper.forceSnapshotSync=true') + [ensemble.config(server)])
-    wait_until('an Apache leader', lambda: {ensemble.mode(server) for server in others} == {'leader', 'follower'})
+
+    def elected():
+        ensemble.check_alive(*others)
+        return {ensemble.mode(server) for server in others} == {'leader', 'follower'}
+    wait_until('an Apache leader', elected)
 
     start(ensemble, leader)  # the snapshot still has its last committed write
     assert not files(ensemble, leader, 'replaced-*') and 'to be replaced' not in ensemble.log(leader), ensemble.log(leader)
