@@ -23,6 +23,7 @@ from typing import Any, Callable
 
 from kazoo.client import KazooClient  # type: ignore[import]
 
+from raw import allow_many_sockets
 from relays import ELECTION, QUORUM, RelayedEnsemble
 from servers import APACHE, Ensemble, default_place
 
@@ -191,6 +192,7 @@ def main() -> int:
     parser.add_argument('--alone', action='store_true', help="measure only Terrarium with its default settings, without Apache")
     options = parser.parse_args()
     logging.disable(logging.CRITICAL)
+    allow_many_sockets()
     if options.what == 'idle':
         idle(options)
     elif partitions(options) > 0:

@@ -1,5 +1,5 @@
 """An ensemble whose servers reach each other through relays, so that a benchmark can reset or silence their links."""
-import select
+import selectors
 import socket
 import struct
 import threading
@@ -9,6 +9,14 @@ from support.ports import free_ports
 
 QUORUM, ELECTION = 0, 1
 HELLO_BYTES = 20  # protocol version, server id, length of the address
+
+
+def readable(ends: list[socket.socket]) -> list[socket.socket]:
+    """Waits for input. select() would refuse descriptors from 1,024 on, which many ensembles in one process reach."""
+    with selectors.PollSelector() as selector:
+        for end in ends:
+            selector.register(end, selectors.EVENT_READ, end)
+        return [key.data for key, _ in selector.select()]
 
 
 class Relay:
@@ -66,7 +74,7 @@ class Relay:
     def pump(self, ends: list[socket.socket]) -> None:
         first = ends[0]
         while ends and self.state != 'reset':
-            for end in select.select(ends, [], [])[0]:
+            for end in readable(ends):
                 data = end.recv(65536)
                 passes = len(ends) == 2 and self.sender == int(end is not first)
                 if self.state == 'silent' and not passes:
