@@ -62,6 +62,7 @@ case $release in
 0.2) check_release 86608249 ;;
 0.3) check_release a9c89745 ;;
 0.4) check_release e2e69bf3 ;;
+0.5) check_release 9b56c942 ;;
 *) fail 'unknown release' ;;
 esac
 
