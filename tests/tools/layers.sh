@@ -50,4 +50,5 @@ cp "$1/tools/lint_layers" tools/
 for number in $(seq 46); do
     plant "protocol/zab/zab_$number.c" ''
 done
-expect 'protocol/zab: more than 45 files: split the folder by purpose'
+said=$(tools/lint_layers) # a large folder is no mistake
+[ "$said" = 'files in the largest folder, protocol/zab/: 46' ]
