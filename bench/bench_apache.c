@@ -15,7 +15,7 @@
 
 #include "base/ensure.h"
 #include "bench/bench.h"
-#include "harness/load/bench_histogram.h"
+#include "cli/bench/load/bench_histogram.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>

@@ -14,7 +14,7 @@
 #define _GNU_SOURCE 1 /* O_DIRECT */
 
 #include "bench/bench.h"
-#include "harness/load/bench_histogram.h"
+#include "cli/bench/load/bench_histogram.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
 find_package(Git QUIET)
 
 # Everything except the list of guests. The tests link these objects with another list.
-file(GLOB sources CONFIGURE_DEPENDS *.c */*.c ../harness/*/*.c)
+file(GLOB sources CONFIGURE_DEPENDS *.c */*.c */*/*.c)
 # The tracer knows the registers and the system calls of one architecture.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$" AND CMAKE_SIZEOF_VOID_P EQUAL 8)
   file(GLOB tracer CONFIGURE_DEPENDS ../sim/programs/*/*.c)

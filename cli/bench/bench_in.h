@@ -5,8 +5,8 @@
 #ifndef CLI_BENCH_BENCH_IN_H
 #define CLI_BENCH_BENCH_IN_H
 
+#include "cli/bench/load/bench_load.h"
 #include "command/command.h"
-#include "harness/load/bench_load.h"
 
 #include <stdio.h>
 

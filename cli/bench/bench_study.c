@@ -1,7 +1,7 @@
 /* bench_study.c - runs the measurements: alternating rounds, and sweeps over the rate. */
 #include "cli/bench/bench_in.h"
 
-#include "harness/load/bench_history.h"
+#include "cli/bench/load/bench_history.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
+#include "cli/link/resolve.h"
 #include "command/json.h"
-#include "harness/link/resolve.h"
 #include "live/http.h"
 
 #include <errno.h>

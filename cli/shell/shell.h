@@ -6,8 +6,8 @@
 #ifndef CLI_SHELL_SHELL_H
 #define CLI_SHELL_SHELL_H
 
+#include "cli/link/blocking_client.h"
 #include "cli/shell/shell_words.h"
-#include "harness/link/blocking_client.h"
 #include "protocol/client/client_watch.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
+#include "cli/link/blocking_socket.h"
 #include "cli/shell/shell_keys.h"
-#include "harness/link/blocking_socket.h"
 
 #include <poll.h>
 #include <signal.h>

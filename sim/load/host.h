@@ -4,7 +4,7 @@
 
 #include "sim/scenario/scenario.h"
 
-/* Real processes for `sim run --live`: harness/realnet/. */
+/* Real processes for `sim run --live`: cli/sim/realnet/. */
 struct realnet;
 struct cli_realnet {
     /* Enter new namespaces. Prints an error and returns NULL on failure. */
@@ -15,7 +15,7 @@ struct cli_realnet {
     /* Can every line of the scenario run live? If `say`, report each line that cannot. */
     bool (*can_play)(const struct scenario *scenario, bool say);
 };
-/* Unmodified programs, for --program: harness/programs/. The functions print their errors. */
+/* Unmodified programs, for --program: cli/sim/programs/. The functions print their errors. */
 struct run;
 struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */

@@ -1,6 +1,6 @@
 /* `terrarium bench` against a real server, and its histogram. */
+#include "cli/bench/load/bench_histogram.h"
 #include "client/terrarium.h"
-#include "harness/load/bench_histogram.h"
 #include "help_session.h"
 
 #include <check.h>

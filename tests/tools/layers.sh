@@ -19,7 +19,7 @@ expect() { # WORDS: the lint fails, and says just this
     fi
 }
 
-for folder in base tree protocol command sim live client harness cli examples; do
+for folder in base tree protocol command sim live client cli examples; do
     mkdir "$folder"
 done
 plant protocol/server/server.c '#include "protocol/wire/wire_jute.h"'

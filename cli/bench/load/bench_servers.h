@@ -1,0 +1,63 @@
+/* bench_servers.h - servers that `bench` starts itself: Terrarium or Apache in a temporary
+ * directory, on free ports of 127.0.0.1, and removed afterwards. */
+#ifndef CLI_BENCH_LOAD_BENCH_SERVERS_H
+#define CLI_BENCH_LOAD_BENCH_SERVERS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#define BENCH_SERVERS_MAX 7u
+
+struct bench_server {
+    pid_t pid;    /* 0: none */
+    int ports[3]; /* for clients, followers, elections */
+    int held[3];  /* sockets that reserve the ports; -1: none */
+};
+
+/* What the servers are. */
+struct bench_program {
+    bool apache;
+    /* Terrarium: a program, or NULL for this one. Apache: a folder, or NULL for Debian's jars. */
+    const char *path;
+    const char *jaas; /* a file with which they require a login; NULL: no SASL */
+};
+
+struct bench_servers {
+    char directory[256];
+    char hosts[BENCH_SERVERS_MAX * 24]; /* "127.0.0.1:P,..." */
+    uint32_t count;
+    struct bench_program program;
+    uint64_t ended_cpu_us; /* of those that were killed */
+    struct bench_server servers[BENCH_SERVERS_MAX];
+};
+
+/* Wait for at most that long. True once INT or TERM has arrived, which the caller must have
+ * blocked. */
+bool bench_is_interrupted(uint64_t wait_ns);
+/* The signal that the last function has seen, or 0. */
+int bench_interrupt(void);
+
+/* Start `count` servers (1: standalone) and wait until all serve. On failure, sets `why`;
+ * bench_servers_stop must still be called. The data is in TMPDIR, or else in /var/tmp, which is
+ * rarely an in-memory file system. */
+bool bench_servers_start(struct bench_servers *servers, uint32_t count,
+                         const struct bench_program *program, char *why, size_t room);
+/* Start the killed ones again, wait until all serve, and delete the files that they no longer
+ * need: a minute of load can leave 20 GB. On failure, sets `why`. */
+bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room);
+/* Send SIGKILL to the leader; false if there is none. */
+bool bench_servers_kill_leader(struct bench_servers *servers);
+/* Start the killed ones again, without waiting. */
+void bench_servers_revive(struct bench_servers *servers);
+/* Measure other servers on this machine, given by their process ids "PID,PID...". False: not such a
+ * list. */
+bool bench_servers_name(struct bench_servers *servers, const char *pids);
+/* The CPU time of all servers so far. */
+uint64_t bench_servers_cpu_us(const struct bench_servers *servers);
+/* The resident memory of all servers. */
+uint64_t bench_servers_memory_kib(const struct bench_servers *servers);
+void bench_servers_stop(struct bench_servers *servers);
+
+#endif

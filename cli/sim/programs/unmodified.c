@@ -1,0 +1,387 @@
+/* unmodified.c - the option --program, and the lines of a scenario that cannot work with it. */
+#include "cli/sim/programs/unmodified.h"
+
+#include "base/array.h"
+#include "command/command.h"
+#include "sim/cluster/cluster.h"
+#include "sim/scenario/verbs.h"
+#include "sim/zk/programs/zk_programs.h"
+
+#include <stdio.h>
+
+#ifdef __x86_64__
+#include "sim/programs/kernel/kernel.h"
+#include "sim/programs/tracer/tracer.h"
+#endif
+
+#define MEMORY_MIB_MAX 1000000u
+#define FILES_MAX      8u
+
+static struct program_command commands[UNMODIFIED_MAX];
+static struct program_part parts[UNMODIFIED_MAX];
+/* The file that each of those comes from; NULL for the command line. */
+static const char *command_files[UNMODIFIED_MAX], *part_files[UNMODIFIED_MAX];
+static const char *files[FILES_MAX + 1];
+static char given[4096];
+
+void unmodified_init(void)
+{
+    cluster_set_ensemble((struct cluster_ensemble){&zookeeper_guest, zk_programs_adopt});
+    programs.commands = commands;
+    program_parts.at = parts;
+}
+
+bool unmodified_is_possible(const char *option)
+{
+#ifdef __x86_64__
+    programs.make = kernel_make;
+#endif
+    if (programs.make == NULL) {
+        cli_error(option, "unmodified programs need an x86-64 processor; on this one, use "
+                          "`terrarium test-server` or a --guest program");
+    }
+    return programs.make != NULL;
+}
+
+/* Should an entry replace one of the same name that came from `earlier`? The command line overrides
+ * every file, and a file overrides those before it. */
+static bool overrides(const struct unmodified_source *source, const char *earlier)
+{
+    if (source->file == earlier) {
+        cli_option_warn(earlier == NULL ? "program" : "programs",
+                        "this name is given twice, so only its last command runs");
+    }
+    return source->file == NULL || earlier != NULL;
+}
+
+static bool take_command(const struct unmodified_source *source, const char *binding)
+{
+    struct program_command command;
+    uint32_t at = 0;
+
+    if (!unmodified_parse(source, binding, &command)) {
+        return false;
+    }
+    while (at < programs.count && strcmp(commands[at].name, command.name) != 0) {
+        at++;
+    }
+    if (at == programs.count || overrides(source, command_files[at])) {
+        programs.count += at == programs.count ? 1 : 0;
+        commands[at] = command;
+        command_files[at] = source->file;
+    }
+    return true;
+}
+
+static bool is_same_part(const struct program_part *one, const struct program_part *other)
+{
+    return one->kind == other->kind && strcmp(one->command.name, other->command.name) == 0 &&
+           (one->kind >= PART_INIT || strcmp(one->command.words[0], other->command.words[0]) == 0);
+}
+
+static bool take_part(const struct unmodified_source *source, const char *binding)
+{
+    struct program_part part;
+    uint32_t at = 0;
+
+    if (!unmodified_parse_part(source, binding, &part)) {
+        return false;
+    }
+    while (at < program_parts.count && !is_same_part(&parts[at], &part)) {
+        at++;
+    }
+    if (at == program_parts.count || overrides(source, part_files[at])) {
+        program_parts.count += at == program_parts.count ? 1 : 0;
+        parts[at] = part;
+        part_files[at] = source->file;
+    }
+    return true;
+}
+
+bool unmodified_take(const struct unmodified_source *source, const char *binding)
+{
+    bool is_part = binding != NULL && binding[strcspn(binding, ".= ")] == '.' &&
+                   binding[0] != '.' && binding[strcspn(binding, "= ")] == '=';
+
+    if ((is_part ? program_parts.count : programs.count) == UNMODIFIED_MAX) {
+        cli_error(source->place, "there may be at most 80 programs, and 80 files and steps");
+        return false;
+    }
+    return is_part ? take_part(source, binding) : take_command(source, binding);
+}
+
+static void note_option(const char *option, const char *value)
+{
+    size_t len = strlen(given);
+    struct text options;
+
+    text_init(&options, given + len, sizeof(given) - len);
+    text_format(&options, " %s ", option);
+    cli_shell_word(&options, value);
+}
+
+static bool take(const char *binding)
+{
+    if (!unmodified_is_possible("--program") ||
+        !unmodified_take(&(struct unmodified_source){.place = "--program"}, binding)) {
+        return false;
+    }
+    note_option("--program", binding);
+    return true;
+}
+
+static bool take_file(const char *path)
+{
+    uint32_t count = 0;
+
+    while (files[count] != NULL) {
+        count++;
+    }
+    /* A replay must be able to read it again. */
+    if (path == NULL || path[0] == 0 || strcmp(path, "-") == 0 || count == FILES_MAX) {
+        cli_error("--programs", "expected the name of a file, at most eight times");
+        return false;
+    }
+    if (!unmodified_is_possible("--programs") || !unmodified_read_file(path)) {
+        return false;
+    }
+    files[count] = path;
+    note_option("--programs", path);
+    return true;
+}
+
+const char *unmodified_file(uint32_t nth)
+{
+    return nth < FILES_MAX ? files[nth] : NULL;
+}
+
+static bool take_memory(const char *mib)
+{
+    size_t len = strlen(given);
+    struct text options;
+    uint64_t limit;
+
+    if (mib == NULL || text_parse_u64(text_trim(span_text(mib)), &limit) != ERR_OK || limit == 0 ||
+        limit > MEMORY_MIB_MAX) {
+        cli_error("--program-memory", "expected a number of MiB from 1 to 1000000, such as 8192");
+        return false;
+    }
+    programs.memory_mib = limit;
+    text_init(&options, given + len, sizeof(given) - len);
+    text_format(&options, " --program-memory %llu", (unsigned long long)limit);
+    return true;
+}
+
+static const char *options(void)
+{
+    return given;
+}
+
+static uint64_t cpu_us(void)
+{
+#ifdef __x86_64__
+    return tracer_cpu_us();
+#else
+    return 0;
+#endif
+}
+
+/* ---- lines that cannot work ---- */
+
+static bool is_zookeeper_server(const struct scenario *scenario, const struct scn_name *name)
+{
+    return name->kind == SCN_NAME_SERVER && (scenario->guest == &zookeeper_guest ||
+                                             (cluster_has_zookeeper(scenario->guest) &&
+                                              name->text.at[0] == 's' && name->text.at[1] <= '9'));
+}
+
+static bool is_member(const struct scenario *scenario, const struct scn_name *name,
+                      const char *group)
+{
+    return (name->kind == SCN_NAME_SERVER || name->kind == SCN_NAME_CLIENT) &&
+           cluster_runs(scenario->guest, group, name->text, name->kind == SCN_NAME_CLIENT);
+}
+
+static bool is_used(const struct scenario *scenario, const struct program_command *command)
+{
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        if (is_member(scenario, &scenario->names[i], command->name)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; command->kind != PROGRAM_APPLICATION && i < scenario->name_count; i++) {
+        if (is_zookeeper_server(scenario, &scenario->names[i]) &&
+            (strcmp(command->name, "servers") == 0 ||
+             span_is(scenario->names[i].text, command->name))) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        if (line->kind == SCN_CLIENT && scenario->guest == &zookeeper_guest &&
+            span_is(line->args[ZK_CLIENT_PROGRAM].text, command->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The word of a line that needs the memory of a built-in server; NULL if there is none. Actions are
+ * refused when they run, since only then is their subject known. */
+static const char *word_refused(const struct scenario *scenario, const struct scn_line *line)
+{
+    static const char *const conditions[] = {"voteless", "members", "changing"};
+    bool optional = scenario->fuzz != NULL && scenario->fuzz->args[SCN_FUZZ_TRIGGERS].number != 0;
+
+    if (!optional && line->pattern != NULL && line->pattern->trace != NULL &&
+        !zk_programs_observes(line->pattern->trace->kind)) {
+        return line->pattern->trace->name;
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(conditions); i++) {
+        if (line->condition.words.len > 0 && line->condition.kind == SCN_IF_GUEST &&
+            strcmp(scenario->guest->conditions[line->condition.index].name, conditions[i]) == 0) {
+            return conditions[i];
+        }
+    }
+    return NULL;
+}
+
+/* The command of a group does not apply to a process that has its own. */
+static bool is_overridden(const struct scenario *scenario, const struct program_command *command)
+{
+    bool of_servers = strcmp(command->name, "servers") == 0;
+
+    if (!of_servers &&
+        (!cluster_is_guest(scenario->guest) || command->kind != PROGRAM_APPLICATION)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        const struct scn_name *name = &scenario->names[i];
+        const struct program_command *own = programs_find(name->text);
+        bool member = of_servers ? is_zookeeper_server(scenario, name)
+                                 : is_member(scenario, name, command->name);
+
+        if (member && (own == NULL || own == command)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool runs(const struct scenario *scenario, uint32_t index)
+{
+    return is_used(scenario, &commands[index]) && !is_overridden(scenario, &commands[index]);
+}
+
+/* A file describes the whole system, also for a scenario without clients. And shrinking may have
+ * removed a process, while the same options must still work. */
+static bool may_be_idle(const struct scenario *scenario, const char *name, const char *file)
+{
+    return (file != NULL && cluster_is_guest(scenario->guest) && strcmp(name, "client") == 0) ||
+           unmodified_was_saved_with(scenario, file != NULL ? NULL : name);
+}
+
+/* The owner of a part is a group, a process or an application. */
+static bool has_owner(const struct scenario *scenario, const struct program_part *part)
+{
+    const struct program_command *command = programs_find(span_text(part->command.name));
+    bool has = is_used(scenario, &part->command);
+
+    if (scenario->guest != &zookeeper_guest) {
+        return has;
+    }
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        has = has || (line->kind == SCN_CLIENT && line->args[ZK_CLIENT_PROGRAM].given &&
+                      span_is(scenario->names[line->name].text, part->command.name));
+    }
+    return has || command != NULL;
+}
+
+static bool parts_fit(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        const char *name = parts[i].command.name;
+        const char *why = NULL;
+
+        if (parts[i].kind == PART_FORM && !cluster_is_guest(scenario->guest)) {
+            why = "the step form needs `cluster programs`; add zookeeper=3 to that line for an "
+                  "ensemble";
+        } else if (!has_owner(scenario, &parts[i]) && !may_be_idle(scenario, name, part_files[i])) {
+            why = "no process or group has this name";
+        }
+        if (why != NULL) {
+            fprintf(cli_message(), "%s: %s.%s has no effect, because %s\n", scenario->file, name,
+                    parts[i].kind < PART_INIT    ? "file"
+                    : parts[i].kind == PART_INIT ? "init"
+                                                 : "form",
+                    why);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool can_play(const struct scenario *scenario)
+{
+    bool has_server = false;
+    bool can = parts_fit(scenario);
+
+    for (uint32_t i = 0; i < programs.count; i++) {
+        const struct program_command *command = &programs.commands[i];
+
+        has_server = has_server || command->kind > PROGRAM_BUILTIN;
+        if (is_used(scenario, command) && is_overridden(scenario, command)) {
+            cli_option_warn("program", "one command never runs, because each process has its own");
+        }
+        if (is_used(scenario, command) || may_be_idle(scenario, command->name, command_files[i])) {
+            continue;
+        }
+        can = false;
+        if (cluster_is_guest(scenario->guest)) {
+            fprintf(
+                cli_message(), "%s: --program %s has no effect, because no process runs it; %s\n",
+                scenario->file, command->name,
+                command->kind == PROGRAM_APPLICATION
+                    ? "name it node, client, after a group of groups=, or after one process, such "
+                      "as n1"
+                    : "add zookeeper=3 to the line `cluster programs` for the servers s1 to s3");
+        } else {
+            fprintf(cli_message(), "%s: --program %s has no effect, because %s%s\n", scenario->file,
+                    command->name,
+                    command->kind == PROGRAM_APPLICATION ? "no line has program="
+                                                         : "the cluster has no ZooKeeper server ",
+                    command->name);
+        }
+    }
+    for (uint32_t i = 0; has_server && can && i < scenario->line_count; i++) {
+        const char *word = word_refused(scenario, &scenario->lines[i]);
+
+        if (word != NULL) {
+            fprintf(cli_message(),
+                    "%s:%u: \"%s\" is not supported with an unmodified server, because neither "
+                    "its packets nor its files show it\n",
+                    scenario->file, scenario->lines[i].number, word);
+            can = false;
+        }
+    }
+    unmodified_compare_depends(scenario);
+    return can;
+}
+
+const struct cli_programs unmodified_programs = {.take = take,
+                                                 .take_file = take_file,
+                                                 .take_memory = take_memory,
+                                                 .options = options,
+                                                 .hash = unmodified_hash,
+                                                 .cpu_us = cpu_us,
+                                                 .runs = runs,
+                                                 .can_play = can_play,
+                                                 .save_depends = unmodified_save_depends,
+                                                 .cores_begin = unmodified_cores_begin,
+                                                 .cores_write = unmodified_cores_write,
+                                                 .cores_end = unmodified_cores_end,
+                                                 .take_rival = unmodified_take_rival,
+                                                 .compare = unmodified_compare};

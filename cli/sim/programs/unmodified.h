@@ -1,0 +1,57 @@
+/* unmodified.h - the command-line side of unmodified programs (docs/programs.md). */
+#ifndef CLI_SIM_PROGRAMS_UNMODIFIED_H
+#define CLI_SIM_PROGRAMS_UNMODIFIED_H
+
+#include "sim/load/host.h"
+#include "sim/programs/parts.h"
+
+#define UNMODIFIED_MAX 80u /* commands */
+
+extern const struct cli_programs unmodified_programs;
+/* Call this once, before a scenario is parsed. */
+void unmodified_init(void);
+/* Can this build run programs? Prints an error under `option` if not. */
+bool unmodified_is_possible(const char *option);
+
+/* Where a binding NAME=COMMAND comes from. */
+struct unmodified_source {
+    const char *place;       /* for errors: an option, or a line of the file */
+    const char *file, *here; /* that of --programs, and its folder; NULL on the command line */
+};
+/* Add a command or a part. Prints an error on failure. */
+bool unmodified_take(const struct unmodified_source *source, const char *binding);
+/* The nth file of --programs, or NULL. */
+const char *unmodified_file(uint32_t nth);
+
+/* ---- unmodified_file.c ---- */
+/* `path` must stay valid. Prints an error on failure. */
+bool unmodified_read_file(const char *path);
+
+/* ---- unmodified_commands.c ---- */
+/* These parse NAME=COMMAND, and NAME.PART=VALUE. The result is never freed. They print an error on
+ * failure. */
+bool unmodified_parse(const struct unmodified_source *source, const char *binding,
+                      struct program_command *command);
+bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
+                           struct program_part *part);
+
+/* ---- unmodified_depends.c ---- */
+void unmodified_save_depends(const struct scenario *scenario, uint64_t seed);
+/* Is the file a saved finding that was found with a program or part of this name? NULL stands for
+ * any file of --programs. */
+bool unmodified_was_saved_with(const struct scenario *scenario, const char *name);
+/* A hash of the executables of the programs, and of the files that their arguments name. */
+uint64_t unmodified_hash(void);
+void unmodified_compare_depends(const struct scenario *scenario);
+
+/* ---- unmodified_cores.c ---- */
+void unmodified_cores_begin(struct run *run, const char *folder);
+void unmodified_cores_write(void);
+int unmodified_cores_end(void);
+
+/* ---- unmodified_against.c ---- */
+bool unmodified_take_rival(const char *servers);
+int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t tolerance_us,
+                       bool json);
+
+#endif

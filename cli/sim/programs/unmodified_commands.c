@@ -1,0 +1,397 @@
+/* unmodified_commands.c - turns the value of --program into a command, without a shell. */
+#include "cli/sim/programs/unmodified.h"
+
+#include "base/array.h"
+#include "base/nearest.h"
+#include "cli/link/apache_java.h"
+#include "command/command.h"
+#include "sim/pipe/pipe.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define COMMAND_BYTES 4000u
+#define TEXT_BYTES    100000u /* Linux allows 128 KiB in one argument */
+#define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define SERVERS       "binary, binary:PATH, apache, apache:DIR or builtin"
+
+/* The storage of one command. */
+struct command_room {
+    char text[COMMAND_BYTES + 2], path[PATH_MAX];
+    struct apache_java apache;
+    char inherited[3][PATH_MAX];
+    char *words[COMMAND_BYTES + 2];
+    const char *environment[COMMAND_BYTES + 16], *server_words[20];
+    const char *place;           /* valid while it is parsed */
+    struct command_room *before; /* for leak checkers */
+};
+
+__attribute__((format(printf, 2, 3))) static bool refuse(const struct command_room *room,
+                                                         const char *format, ...)
+{
+    char why[2 * PATH_MAX];
+    va_list values;
+
+    va_start(values, format);
+    vsnprintf(why, sizeof(why), format, values);
+    va_end(values);
+    cli_error(room->place, why);
+    return false;
+}
+
+/* The length of NAME in NAME=VALUE; 0 if the word has another form. */
+static size_t name_length(const char *word, const char *letters)
+{
+    size_t len = strspn(word, letters);
+
+    return word[len] == '=' ? len : 0;
+}
+
+static const char *variable(const char *const *environment, const char *name, size_t len)
+{
+    for (; *environment != NULL; environment++) {
+        if (strncmp(*environment, name, len + 1) == 0) {
+            return *environment + len + 1;
+        }
+    }
+    return NULL;
+}
+
+/* Few variables are inherited, since each of them could change a replay. Returns the first word of
+ * the command itself. */
+static char **take_environment(struct command_room *room)
+{
+    static const char *const inherited[] = {"PATH", "HOME", "JAVA_HOME"};
+    static const char *const fixed[] = {"LANG=C.UTF-8", "TZ=UTC", "TERM=dumb", "NO_COLOR=1"};
+    char **word = room->words;
+    uint32_t count = 0;
+
+    while (*word != NULL && name_length(*word, NAME_LETTERS) > 0) {
+        room->environment[count++] = *word++;
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(inherited) + ARRAY_COUNT(fixed); i++) {
+        const char *entry = i < ARRAY_COUNT(fixed) ? fixed[i] : NULL;
+        uint32_t k = i - (uint32_t)ARRAY_COUNT(fixed);
+
+        if (entry == NULL && getenv(inherited[k]) != NULL) {
+            snprintf(room->inherited[k], PATH_MAX, "%s=%s", inherited[k], getenv(inherited[k]));
+            entry = room->inherited[k];
+        }
+        if (entry != NULL && variable(room->environment, entry, strcspn(entry, "=")) == NULL) {
+            room->environment[count++] = entry;
+        }
+    }
+    return word;
+}
+
+/* 0, or why the file cannot be executed. */
+static int executable_error(const char *path)
+{
+    struct stat status;
+
+    if (stat(path, &status) != 0 || access(path, X_OK) != 0) {
+        return errno;
+    }
+    return S_ISREG(status.st_mode) ? 0 : EACCES;
+}
+
+static bool find_executable(struct command_room *room, const char *word)
+{
+    const char *folders = variable(room->environment, "PATH=", 4);
+    int error = ENOENT;
+
+    if (strchr(word, '/') != NULL) {
+        snprintf(room->path, sizeof(room->path), "%s", word);
+        error = executable_error(word);
+        folders = "";
+    }
+    for (folders = folders == NULL ? "/usr/bin:/bin" : folders; *folders != 0 && error != 0;) {
+        size_t len = strcspn(folders, ":");
+
+        snprintf(room->path, sizeof(room->path), "%.*s/%s", (int)len, folders, word);
+        error = executable_error(room->path) == 0 ? 0 : ENOENT;
+        folders += folders[len] == 0 ? len : len + 1;
+    }
+    return error == 0 || refuse(room, "%s: %s", word, pipe_exec_remedy(word, error));
+}
+
+/* ---- servers ---- */
+
+static bool use_binary(struct command_room *room, const char *path)
+{
+    room->server_words[0] = "terrarium";
+    room->server_words[1] = "server";
+    room->server_words[2] = "{config}";
+    if (path != NULL) {
+        return find_executable(room, path);
+    }
+    return realpath("/proc/self/exe", room->path) != NULL ||
+           refuse(room, "this program cannot find its own file; use binary:PATH");
+}
+
+/* In the folder or its lib/. `version` is a pattern. */
+static bool has_jar(const char *folder, const char *version)
+{
+    char pattern[PATH_MAX + 40];
+    bool has = false;
+
+    for (uint32_t i = 0; i < 2 && !has; i++) {
+        glob_t found;
+
+        snprintf(pattern, sizeof(pattern), "%s/%szookeeper%s.jar", folder, i == 0 ? "" : "lib/",
+                 version);
+        has = glob(pattern, GLOB_NOESCAPE, NULL, &found) == 0;
+        globfree(&found);
+    }
+    return has;
+}
+
+/* The flags only save time. */
+static bool use_apache(struct command_room *room, const char *folder)
+{
+    const char *const words[] = {"java",
+                                 "-XX:+UseSerialGC",
+                                 "-XX:TieredStopAtLevel=1",
+                                 "-XX:CompileThresholdScaling=10",
+                                 "-XX:-UsePerfData",
+                                 "-Xmx256m",
+                                 "-Djavax.net.ssl.trustStore=NONE",
+                                 "-Dzookeeper.jmx.log4j.disable=true",
+                                 "-cp",
+                                 room->apache.class_path,
+                                 APACHE_MAIN,
+                                 "{config}"};
+
+    if (folder == NULL && access(APACHE_DEBIAN_JAR, R_OK) != 0) {
+        return refuse(room,
+                      "there is no " APACHE_DEBIAN_JAR "; install the package libzookeeper-java, "
+                      "or name an unpacked release with apache:DIR");
+    }
+    if (folder != NULL && !has_jar(folder, "*")) {
+        return refuse(room, "%s: neither this folder nor its lib/ has a zookeeper*.jar", folder);
+    }
+    apache_java_init(&room->apache, folder, variable(room->environment, "JAVA_HOME=", 9));
+    memcpy(room->server_words, words, sizeof(words));
+    return find_executable(room, room->apache.java);
+}
+
+static bool parse_server(struct command_room *room, char **words, struct program_command *command)
+{
+    char *path = strchr(words[0], ':');
+
+    if (path != NULL) {
+        *path++ = 0;
+    }
+    command->words = room->server_words;
+    command->kind = strcmp(words[0], "binary") == 0    ? PROGRAM_TERRARIUM
+                    : strcmp(words[0], "apache") == 0  ? PROGRAM_APACHE
+                    : strcmp(words[0], "builtin") == 0 ? PROGRAM_BUILTIN
+                                                       : PROGRAM_APPLICATION;
+    if (command->kind == PROGRAM_APPLICATION || (path != NULL && path[0] == 0) ||
+        (path != NULL && command->kind == PROGRAM_BUILTIN)) {
+        return refuse(room, "a server is one of " SERVERS);
+    }
+    if (words[1] != NULL) {
+        return refuse(room, "a server takes no arguments; put quotes around a path with blanks");
+    }
+    command->before_39 = command->kind == PROGRAM_APACHE &&
+                         has_jar(path == NULL ? "/usr/share/java" : path, "-3.[4-8].*");
+    return command->kind == PROGRAM_BUILTIN ||
+           (command->kind == PROGRAM_APACHE ? use_apache(room, path) : use_binary(room, path));
+}
+
+/* ---- any program ---- */
+
+static bool is_server_name(const char *name)
+{
+    return strcmp(name, "servers") == 0 ||
+           (name[0] == 's' && name[1] != 0 && name[1 + strspn(name + 1, "0123456789")] == 0);
+}
+
+static bool needs_shell(char *const *words)
+{
+    static const char *const signs[] = {"|", "||", "&", "&&", ";", "<", ">", ">>", "2>&1"};
+
+    for (; *words != NULL; words++) {
+        for (uint32_t i = 0; i < ARRAY_COUNT(signs); i++) {
+            if (strcmp(*words, signs[i]) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Braces also occur in JSON, in awk and in ${VARIABLE}, so only a near miss is questioned. */
+static void check_placeholders(const char *command)
+{
+    for (const char *at = strchr(command, '{'); at != NULL; at = strchr(at + 1, '{')) {
+        const struct span word = span_make(at + 1, strspn(at + 1, NAME_LETTERS));
+        struct nearest near;
+        char why[200];
+
+        nearest_init(&near, word);
+        nearest_try_words(&near, "hosts|name|data|address|peers|config|id");
+        if (word.len > 2 && word.at[word.len] == '}' && at[-1] != '$' && near.distance > 0 &&
+            nearest_found(&near) && near.best.len > 2) {
+            snprintf(
+                why, sizeof(why),
+                "{%.*s} is no placeholder, so the program gets it as it is; did you mean {%.*s}?",
+                (int)word.len, (const char *)word.at, (int)near.best.len,
+                (const char *)near.best.at);
+            cli_option_warn("program", why);
+        }
+    }
+}
+
+static struct command_room *room_make(const struct unmodified_source *source)
+{
+    static struct command_room *last;
+    struct command_room *room = calloc(1, sizeof(*room));
+
+    if (room == NULL) {
+        cli_error(source->place, "out of memory");
+        return NULL;
+    }
+    room->place = source->place;
+    room->before = last;
+    last = room;
+    return room;
+}
+
+/* A copy of the text with the folder in the place of {here}; NULL when out of memory. */
+static char *with_here(const char *text, const char *here)
+{
+    char *filled = NULL;
+    size_t size;
+    FILE *out = open_memstream(&filled, &size);
+
+    if (out == NULL) {
+        return NULL;
+    }
+    for (const char *at; here != NULL && (at = strstr(text, "{here}")) != NULL; text = at + 6) {
+        fprintf(out, "%.*s%s", (int)(at - text), text, here);
+    }
+    fputs(text, out);
+    return fclose(out) == 0 ? filled : NULL;
+}
+
+/* The folder is filled in after the split, because it may have blanks. */
+static bool split(struct command_room *room, const char *here, const char *command, char *storage)
+{
+    pipe_split(command, storage, room->words);
+    for (char **word = room->words; here != NULL && *word != NULL; word++) {
+        *word = with_here(*word, here);
+        if (*word == NULL) {
+            return refuse(room, "out of memory");
+        }
+    }
+    return true;
+}
+
+/* `len` is the length of the name at the start of the binding. */
+static bool parse_command(struct command_room *room, const char *here, const char *binding,
+                          size_t len, struct program_command *command)
+{
+    char **words;
+
+    if (strlen(binding) > COMMAND_BYTES) {
+        return refuse(room, "the command has more than %u bytes; put it into a script",
+                      COMMAND_BYTES);
+    }
+    check_placeholders(binding);
+    memcpy(room->text, binding, len);
+    if (!split(room, here, binding + len + 1, room->text + len + 1)) {
+        return false;
+    }
+    words = take_environment(room);
+    *command = (struct program_command){.name = room->text,
+                                        .path = room->path,
+                                        .words = (const char *const *)words,
+                                        .environment = room->environment};
+    if (words[0] == NULL) {
+        return refuse(room, "expected a command after %s=", room->text);
+    }
+    if (needs_shell(words)) {
+        return refuse(room, "the command runs without a shell; write sh -c 'COMMAND' to get one");
+    }
+    return is_server_name(room->text) ? parse_server(room, words, command)
+                                      : find_executable(room, words[0]);
+}
+
+bool unmodified_parse(const struct unmodified_source *source, const char *binding,
+                      struct program_command *command)
+{
+    struct command_room *room = room_make(source);
+    size_t len = binding == NULL ? 0 : name_length(binding, NAME_LETTERS "-");
+
+    if (room != NULL && len == 0) {
+        return refuse(room, "expected NAME=COMMAND, such as app=\"python3 app.py {hosts}\" or "
+                            "servers=binary");
+    }
+    return room != NULL && parse_command(room, source->here, binding, len, command);
+}
+
+/* ---- parts ---- */
+
+/* The first line of the value is the path, and the rest is the text. */
+static bool parse_file(struct command_room *room, const char *here, const char *value,
+                       struct program_part *part)
+{
+    const size_t len = strcspn(value, "\n");
+    const struct span path = text_trim(span_make(value, len));
+
+    snprintf(room->path, sizeof(room->path), "%.*s", (int)path.len, (const char *)path.at);
+    part->kind = strncmp(room->path, "{data}/", 7) == 0 ? PART_DATA : PART_FILE;
+    if ((part->kind == PART_FILE && strncmp(room->path, "{config}/", 9) != 0) ||
+        room->path[strlen(room->path) - 1] == '/' || strpbrk(room->path, " \t") != NULL) {
+        return refuse(room, "expected a path without blanks, {config}/NAME or {data}/NAME, and "
+                            "the text of the file in the next lines");
+    }
+    room->words[0] = room->path;
+    room->words[1] = with_here(value[len] == 0 ? "" : value + len + 1, here);
+    if (room->words[1] == NULL || strlen(room->words[1]) > TEXT_BYTES) {
+        return refuse(room, "the text has more than %u bytes; let the program read it from a file",
+                      TEXT_BYTES);
+    }
+    check_placeholders(value);
+    part->command =
+        (struct program_command){.name = room->text, .words = (const char *const *)room->words};
+    return true;
+}
+
+bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
+                           struct program_part *part)
+{
+    struct command_room *room = room_make(source);
+    const size_t owner_len = strspn(binding, NAME_LETTERS "-");
+    const char *word = binding + owner_len;
+    bool good;
+
+    if (room == NULL) {
+        return false;
+    }
+    part->kind = strncmp(word, ".form=", 6) == 0 ? PART_FORM : PART_INIT;
+    if (owner_len == 0 || owner_len > COMMAND_BYTES ||
+        (part->kind != PART_FORM && strncmp(word, ".init=", 6) != 0 &&
+         strncmp(word, ".file=", 6) != 0)) {
+        return refuse(room, "expected NAME, NAME.file, NAME.init or NAME.form before the = "
+                            "(docs/systems.md)");
+    }
+    memcpy(room->text, binding, owner_len);
+    if (is_server_name(room->text)) {
+        return refuse(room, "a ZooKeeper server has no files or steps; use config= in the cluster "
+                            "line");
+    }
+    good = strncmp(word, ".file=", 6) == 0
+               ? parse_file(room, source->here, word + 6, part)
+               : parse_command(room, source->here, binding, owner_len + 5, &part->command);
+    room->text[owner_len] = 0;
+    return good;
+}

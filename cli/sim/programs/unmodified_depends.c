@@ -1,0 +1,358 @@
+/* unmodified_depends.c - records what the replay of a saved finding depends on, in NAME.depends
+ * next to NAME.scn, and reports what has changed since. Nothing in that file is ever executed. */
+#include "cli/sim/programs/unmodified.h"
+
+#include "base/hash.h"
+#include "base/strings.h"
+#include "command/command.h"
+#include "command/files.h"
+#include "sim/load/file_hash.h"
+#include "sim/runner/runner.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#ifdef __x86_64__
+#include "sim/programs/kernel/kernel.h"
+#include "sim/programs/tracer/tracer.h"
+#endif
+
+#define SHOWN_MAX  8u
+#define FACT_BYTES 4200u
+
+#define RDRAND_LINE "rdrand visible"
+
+/* X(NAME, the first words of its line, what differs). The last ones are the variables that
+ * unmodified_commands.c passes on. */
+#define FACT_MAP(X)                                     \
+    X(TERRARIUM, "terrarium", "another Terrarium")      \
+    X(PROCESSOR, "processor", "another processor")      \
+    X(OPTIONS, "options", "other options")              \
+    X(LINUX, "linux", "another Linux")                  \
+    X(USER, "user", "another user and group")           \
+    X(FOLDER, "directory", "another working directory") \
+    X(PATH, "variable PATH", "another PATH")            \
+    X(HOME, "variable HOME", "another HOME")            \
+    X(JAVA_HOME, "variable JAVA_HOME", "another JAVA_HOME")
+enum fact {
+#define X(name, key, other) FACT_##name,
+    FACT_MAP(X)
+#undef X
+    FACTS
+};
+static const struct {
+    const char *key, *other;
+} facts[] = {
+#define X(name, key, other) {key, other},
+    FACT_MAP(X)
+#undef X
+};
+static struct {
+    char **paths;
+    size_t count;
+} opened;
+
+static bool path_of(const struct scenario *scenario, char path[PATH_MAX])
+{
+    size_t len = strlen(scenario->file);
+
+    return len > 4 && strcmp(scenario->file + len - 4, ".scn") == 0 &&
+           snprintf(path, PATH_MAX, "%.*s.depends", (int)len - 4, scenario->file) < PATH_MAX;
+}
+
+static void processor_name(char value[FACT_BYTES])
+{
+    FILE *file = fopen("/proc/cpuinfo", "re");
+    char line[256];
+
+    while (file != NULL && value[0] == 0 && fgets(line, sizeof(line), file) != NULL) {
+        (void)sscanf(line, "model name : %200[^\n]", value);
+    }
+    if (file != NULL) {
+        fclose(file);
+    }
+}
+
+static void fact_get(uint32_t fact, char value[FACT_BYTES])
+{
+    struct utsname names;
+    const char *text = NULL;
+
+    value[0] = 0;
+    if (fact == FACT_TERRARIUM) {
+        text = cli_program.commit;
+    } else if (fact == FACT_PROCESSOR) {
+        processor_name(value);
+    } else if (fact == FACT_OPTIONS) {
+        text = unmodified_programs.options();
+    } else if (fact == FACT_LINUX) {
+        text = uname(&names) == 0 ? names.release : NULL;
+    } else if (fact == FACT_USER) {
+        snprintf(value, FACT_BYTES, "%u:%u", (unsigned)geteuid(), (unsigned)getegid());
+    } else if (fact == FACT_FOLDER) {
+        text = getcwd(value, FACT_BYTES) == NULL ? "?" : NULL;
+    } else {
+        text = getenv(strchr(facts[fact].key, ' ') + 1);
+        text = text == NULL ? "(not set)" : text;
+    }
+    if (text != NULL) {
+        snprintf(value, FACT_BYTES, "%s", text);
+    }
+    for (char *at = value; *at != 0; at++) {
+        *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
+    }
+}
+
+static uint64_t hash_command(const struct program_command *command, uint64_t sum)
+{
+    uint64_t hash;
+
+    if (command->path != NULL && file_hash(command->path, &hash)) {
+        sum = hash_u64(hash, sum);
+    }
+    for (const char *const *word = command->words; word != NULL && *word != NULL; word++) {
+        sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
+    }
+    return sum;
+}
+
+uint64_t unmodified_hash(void)
+{
+    uint64_t sum = 0;
+    uint64_t hash;
+
+    for (uint32_t i = 0; i < programs.count; i++) {
+        sum = hash_command(&programs.commands[i], sum);
+    }
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        sum = hash_command(&program_parts.at[i].command, sum);
+    }
+    for (uint32_t i = 0; unmodified_file(i) != NULL; i++) {
+        sum = file_hash(unmodified_file(i), &hash) ? hash_u64(hash, sum) : sum;
+    }
+    return sum;
+}
+
+/* Of the names in a folder, in the order in which a program gets them. */
+static bool folder_hash(const char *path, uint64_t *hash)
+{
+    DIR *folder = opendir(path);
+
+    *hash = 0;
+    if (folder == NULL) {
+        return false;
+    }
+    for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+        *hash = hash_bytes(span_text(entry->d_name), *hash);
+    }
+    return closedir(folder) == 0;
+}
+
+/* ---- saving ---- */
+
+/* The tracer replaces the two files in /etc. */
+static void note_path(const char *path)
+{
+    char **paths;
+
+    if (strchr(path, '\n') != NULL || strcmp(path, "/etc/hosts") == 0 ||
+        strcmp(path, "/etc/nsswitch.conf") == 0) {
+        return;
+    }
+    paths = realloc(opened.paths, (opened.count + 1) * sizeof(*paths));
+    if (paths != NULL) {
+        opened.paths = paths;
+        paths[opened.count] = strdup(path);
+        opened.count += paths[opened.count] == NULL ? 0 : 1;
+    }
+}
+
+/* Each program has folders of its own in these places. */
+static bool is_private(const char *path)
+{
+    const struct span top = span_make(path, 1 + strcspn(path + 1, "/"));
+
+    return span_is(top, "/tmp") || span_is(top, "/dev") || span_is(top, "/proc");
+}
+
+/* Paths below the working directory are relative, so that a project can be moved. Its own listing
+ * is left out, because saving a finding changes it. */
+static void print_path(FILE *out, const char *folder, const char *path)
+{
+    const size_t len = strlen(folder);
+    const bool below = len > 1 && strncmp(path, folder, len) == 0 && path[len] == '/';
+    const char *shown = below ? path + len + 1 : path;
+    uint64_t hash;
+
+    if (file_hash(path, &hash)) {
+        fprintf(out, "file %016llx %s\n", (unsigned long long)hash, shown);
+    } else if (strcmp(path, folder) == 0 || (!below && is_private(path))) {
+        return;
+    } else if (folder_hash(path, &hash)) {
+        fprintf(out, "list %016llx %s\n", (unsigned long long)hash, shown);
+    } else if (access(path, F_OK) != 0) {
+        fprintf(out, "absent %s\n", shown);
+    }
+}
+
+static void print_files(FILE *out)
+{
+    char folder[PATH_MAX] = "";
+
+    if (getcwd(folder, sizeof(folder)) == NULL) {
+        folder[0] = 0;
+    }
+    for (uint32_t i = 0; unmodified_file(i) != NULL; i++) {
+        char path[PATH_MAX];
+
+        if (realpath(unmodified_file(i), path) != NULL) {
+            note_path(path);
+        }
+    }
+    if (opened.count > 0) {
+        qsort(opened.paths, opened.count, sizeof(*opened.paths), name_order);
+    }
+    for (size_t i = 0; i < opened.count; i++) {
+        if (i == 0 || strcmp(opened.paths[i], opened.paths[i - 1]) != 0) {
+            print_path(out, folder, opened.paths[i]);
+        }
+    }
+    while (opened.count > 0) {
+        free(opened.paths[--opened.count]);
+    }
+}
+
+void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
+{
+    struct run *run = programs.count == 0 ? NULL : run_make(scenario);
+    struct run_report report;
+    char value[FACT_BYTES];
+    char path[PATH_MAX];
+    char *text = NULL;
+    size_t len = 0;
+    FILE *out = run == NULL || !path_of(scenario, path) ? NULL : open_memstream(&text, &len);
+
+    if (out != NULL) {
+        fprintf(out, "# An exact replay depends on these. `terrarium sim run` reports changes.\n");
+#ifdef __x86_64__
+        kernel_reads = note_path;
+        run_play(run, &(struct run_options){.seed = seed, .stop_at_failure = true}, &report);
+        kernel_reads = NULL;
+        fputs(tracer_traps_cpuid() ? "" : RDRAND_LINE "\n", out);
+#endif
+        for (uint32_t fact = 0; fact < FACTS; fact++) {
+            fact_get(fact, value);
+            fprintf(out, "%s %s\n", facts[fact].key, value + strspn(value, " "));
+        }
+        print_files(out);
+        if (fclose(out) == 0) {
+            (void)cli_write(path, span_make(text, len));
+        }
+    }
+    (void)seed;
+    (void)report;
+    free(text);
+    run_drop(run);
+}
+
+/* ---- comparing ---- */
+
+/* Describe how a line of the file differs from the present; leave `why` empty if it does not. */
+static void compare_line(char *line, struct text *why)
+{
+    char value[FACT_BYTES];
+    uint64_t saved;
+    uint64_t hash;
+
+    if (strcmp(line, RDRAND_LINE) == 0) {
+        text_str(why,
+                 "the processor could not hide RDRAND, whose random numbers a program may use");
+    }
+    if (strncmp(line, "absent ", 7) == 0 && programs.count > 0 && access(line + 7, F_OK) == 0) {
+        text_quoted(why, span_text(line + 7));
+        text_str(why, " is new");
+    }
+    if ((strncmp(line, "file ", 5) == 0 || strncmp(line, "list ", 5) == 0) && strlen(line) > 22 &&
+        text_parse_hex(span_make(line + 5, 16), &saved) == ERR_OK) {
+        bool exists = (line[0] == 'f' ? file_hash : folder_hash)(line + 22, &hash);
+
+        if (programs.count > 0 && (!exists || hash != saved)) {
+            text_quoted(why, span_text(line + 22));
+            text_str(why, exists ? " has changed" : " is missing");
+        }
+    }
+    for (uint32_t fact = 0; fact < FACTS; fact++) {
+        size_t len = strlen(facts[fact].key);
+
+        if (strncmp(line, facts[fact].key, len) != 0 || line[len] != ' ') {
+            continue;
+        }
+        fact_get(fact, value);
+        if (!span_equal(text_trim(span_text(line + len)), text_trim(span_text(value)))) {
+            text_format(why, "it was saved with %s: ", facts[fact].other);
+            text_quoted(why, text_trim(span_text(line + len)));
+        }
+    }
+}
+
+static bool read_depends(const struct scenario *scenario, char path[PATH_MAX],
+                         struct cli_text *file)
+{
+    return path_of(scenario, path) && access(path, R_OK) == 0 && cli_read_text(path, file);
+}
+
+bool unmodified_was_saved_with(const struct scenario *scenario, const char *name)
+{
+    struct cli_text file;
+    char path[PATH_MAX];
+    char option[FACT_BYTES];
+    bool found = false;
+
+    if (!read_depends(scenario, path, &file)) {
+        return false;
+    }
+    snprintf(option, sizeof(option), "--program%s%s", name == NULL ? "s " : " '",
+             name == NULL ? "" : name);
+    for (size_t at = 0, len = strlen(option); !found && at + len < file.len; at++) {
+        found = memcmp(file.at + at, option, len) == 0 &&
+                (name == NULL || file.at[at + len] == '=' || file.at[at + len] == '.');
+    }
+    free(file.at);
+    return found;
+}
+
+void unmodified_compare_depends(const struct scenario *scenario)
+{
+    struct cli_text file;
+    char path[PATH_MAX];
+    uint32_t count = 0;
+
+    if (!read_depends(scenario, path, &file)) {
+        return;
+    }
+    for (size_t at = 0, end; at < file.len; at = end + 1) {
+        char line[FACT_BYTES + 40];
+        char room[600];
+        struct text why;
+
+        for (end = at; end < file.len && file.at[end] != '\n'; end++) {
+        }
+        text_init(&why, line, sizeof(line));
+        text_span(&why, text_trim(span_make(file.at + at, end - at)));
+        text_init(&why, room, sizeof(room));
+        compare_line(line, &why);
+        if (why.len > 0 && count++ < SHOWN_MAX) {
+            fprintf(cli_message(), "%s: warning: the replay may differ: %s\n", scenario->file,
+                    room);
+        }
+    }
+    if (count > SHOWN_MAX) {
+        fprintf(cli_message(), "%s: warning: %u more %s from %s\n", scenario->file,
+                count - SHOWN_MAX, count == SHOWN_MAX + 1 ? "file differs" : "files differ", path);
+    }
+    free(file.at);
+}

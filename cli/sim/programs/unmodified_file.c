@@ -1,0 +1,188 @@
+/* unmodified_file.c - reads the file of --programs, whose entries are values of --program.
+ *
+ *     NAME = VALUE
+ *         further lines of the value */
+#include "cli/sim/programs/unmodified.h"
+
+#include "command/command.h"
+#include "command/files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define FILE_BYTES 1000000u
+#define BLANKS     " \t"
+
+struct reading {
+    struct unmodified_source source;
+    char *rest; /* NULL at the end */
+    uint32_t line_number;
+};
+
+static char *take_line(struct reading *reading)
+{
+    char *line = strsep(&reading->rest, "\n");
+    size_t len = strlen(line);
+
+    if (len > 0 && line[len - 1] == '\r') {
+        line[len - 1] = 0;
+    }
+    reading->line_number++;
+    return line;
+}
+
+/* Also skips the comments before it that are not indented. */
+static bool next_is_indented(struct reading *reading)
+{
+    while (reading->rest != NULL && reading->rest[0] == '#') {
+        (void)take_line(reading);
+    }
+    return reading->rest != NULL && strchr(BLANKS "\r\n", reading->rest[0]) != NULL;
+}
+
+/* One line of a command, without a comment, and without a backslash that continues it. */
+static void put_words(FILE *out, const char *line, char *quote)
+{
+    struct span words = span_make(line, 0);
+
+    for (const char *at = line; *at != 0; at++, words.len++) {
+        if (*quote == 0 && *at == '#' && (at == line || strchr(BLANKS, at[-1]) != NULL)) {
+            break;
+        }
+        if (*at == *quote) {
+            *quote = 0;
+        } else if (*quote == 0 && (*at == '"' || *at == '\'')) {
+            *quote = *at;
+        }
+    }
+    words = text_trim(words);
+    words.len -= words.len > 0 && words.at[words.len - 1] == '\\' ? 1 : 0;
+    fprintf(out, "%.*s ", (int)words.len, (const char *)words.at);
+}
+
+/* The lines lose the indentation of the first one. Empty lines at both ends are left out. */
+static void put_text(FILE *out, struct reading *reading)
+{
+    size_t indent = 0;
+    uint32_t empty = 0;
+
+    fputc('\n', out);
+    while (next_is_indented(reading)) {
+        const char *line = take_line(reading);
+        size_t own = strspn(line, BLANKS);
+
+        if (line[own] == 0) {
+            empty += indent > 0 ? 1 : 0;
+            continue;
+        }
+        for (; empty > 0; empty--) {
+            fputc('\n', out);
+        }
+        indent = indent == 0 ? own : indent;
+        fprintf(out, "%s\n", line + (own < indent ? own : indent));
+    }
+}
+
+/* Returns false if a quote is left open. */
+static bool put_entry(FILE *out, struct reading *reading, struct span name, const char *value)
+{
+    char quote = 0;
+
+    fprintf(out, "%.*s=", (int)name.len, (const char *)name.at);
+    put_words(out, value, &quote);
+    if (name.len > 5 && memcmp(name.at + name.len - 5, ".file", 5) == 0) {
+        put_text(out, reading);
+    }
+    while (next_is_indented(reading)) {
+        put_words(out, take_line(reading), &quote);
+    }
+    return quote == 0;
+}
+
+static bool take_entry(struct reading *reading, const char *line)
+{
+    const size_t len = strcspn(line, BLANKS "=");
+    const char *sign = line + len + strspn(line + len, BLANKS);
+    char place[PATH_MAX + 16];
+    char *binding = NULL;
+    size_t size;
+    FILE *out;
+    bool good;
+
+    snprintf(place, sizeof(place), "%s:%u", reading->source.file, reading->line_number);
+    if (len == 0 || *sign != '=') {
+        cli_error(place, "expected NAME = COMMAND at the start of the line; indent only the lines "
+                         "that continue a command or a file (docs/systems.md)");
+        return false;
+    }
+    out = open_memstream(&binding, &size);
+    good = out != NULL && put_entry(out, reading, span_make(line, len), sign + 1);
+    if (out == NULL || fclose(out) != 0) {
+        cli_error(place, "out of memory");
+        good = false;
+    } else if (!good) {
+        cli_error(place, "a quote is not closed");
+    }
+    reading->source.place = place;
+    good = good && unmodified_take(&reading->source, binding);
+    reading->source.place = NULL;
+    free(binding);
+    return good;
+}
+
+static bool take_entries(struct reading *reading)
+{
+    uint32_t count = 0;
+
+    while (reading->rest != NULL) {
+        const char *line = take_line(reading);
+        const char first = line[strspn(line, BLANKS)];
+
+        if (first != 0 && first != '#') {
+            count++;
+            if (!take_entry(reading, line)) {
+                return false;
+            }
+        }
+    }
+    if (count == 0) {
+        cli_error(reading->source.file, "the file has no line NAME = COMMAND (docs/systems.md)");
+    }
+    return count > 0;
+}
+
+/* The folder as the user has named it, so a link to the file keeps its own neighbours. */
+static bool find_folder(const char *path, char here[PATH_MAX])
+{
+    const char *slash = strrchr(path, '/');
+    char folder[PATH_MAX];
+
+    snprintf(folder, sizeof(folder), "%.*s.", slash == NULL ? 0 : (int)(slash - path + 1), path);
+    return realpath(folder, here) != NULL;
+}
+
+bool unmodified_read_file(const char *path)
+{
+    char here[PATH_MAX];
+    struct reading reading = {.source = {.file = path, .here = here}};
+    struct cli_text file;
+    char *text = NULL;
+    bool good;
+
+    if (!cli_read_text(path, &file)) {
+        return false;
+    }
+    if (file.len > FILE_BYTES || (file.len > 0 && memchr(file.at, 0, file.len) != NULL)) {
+        cli_error(path, "expected a text file of at most 1 MB with lines NAME = COMMAND; to run "
+                        "a program, use --program NAME=COMMAND");
+    } else if (!find_folder(path, here) ||
+               (text = strndup(file.len == 0 ? "" : file.at, file.len)) == NULL) {
+        cli_error(path, "cannot find the folder of this file");
+    }
+    reading.rest = text;
+    good = text != NULL && take_entries(&reading);
+    free(text);
+    free(file.at);
+    return good;
+}
