@@ -4,7 +4,7 @@
  *
  * The lines apply in the order of the file. A line can make extra datagrams, which only the lines
  * below it apply to, so that no line feeds itself. */
-#include "sim/runner/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz.h"
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"

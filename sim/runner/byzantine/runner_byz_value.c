@@ -1,5 +1,5 @@
 /* runner_byz_value.c - computes the new content of one part of a record, in binary or as JSON. */
-#include "sim/runner/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz.h"
 
 #include "base/json.h"
 

@@ -1,5 +1,5 @@
 /* runner_byz_parts.c - alters the parts of a record, and has the guest sign the result. */
-#include "sim/runner/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz.h"
 
 #define EDITED_BYTES_MAX (16u << 20) /* `fill` and `copy` do not grow a record beyond this */
 

@@ -1,6 +1,6 @@
 /* runner_byz.h - internal declarations for the files that carry out `byz` lines. */
-#ifndef SIM_RUNNER_RUNNER_BYZ_H
-#define SIM_RUNNER_RUNNER_BYZ_H
+#ifndef SIM_RUNNER_BYZANTINE_RUNNER_BYZ_H
+#define SIM_RUNNER_BYZANTINE_RUNNER_BYZ_H
 
 #include "sim/runner/runner_in.h"
 #include "sim/support/parts.h"

@@ -1,5 +1,5 @@
 /* runner_byz_report.c - reports in the timeline what the Byzantine nodes do. */
-#include "sim/runner/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz.h"
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
