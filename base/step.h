@@ -1,7 +1,8 @@
 /* step.h - the contract between a process and its driver: one input in, a list of effects out.
  *
  * A process is a state machine: it sees its state, its input and nothing else. The same object code
- * runs in the simulator (sim/) and on real sockets. docs/step-contract.md has all the rules; in
+ * runs in the simulator (sim/) and on real sockets. docs/internals/step-contract.md has all the
+ * rules; in
  * short:
  *
  * - Inputs are valid during the call, effects until the next step of the same process. A process

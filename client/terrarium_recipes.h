@@ -24,7 +24,7 @@
  * executed.
  *
  * The nodes have the same layout as those of kazoo and Curator, so locks and the other recipes can
- * be shared with these libraries: see docs/recipes.md. */
+ * be shared with these libraries: see docs/reference/recipes.md. */
 #ifndef TERRARIUM_RECIPES_H
 #define TERRARIUM_RECIPES_H
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* The exit codes of docs/commands.md. */
+/* The exit codes of docs/reference/commands.md. */
 enum cli_exit {
     CLI_OK = 0,
     CLI_VIOLATED = 1,
@@ -90,7 +90,7 @@ struct cli_command {
     uint32_t option_count;
     int (*run)(const struct cli_command *command, int argc,
                char **argv);          /* argv[0]: first word after the name */
-    const char *page;                 /* documentation page; NULL: docs/commands.md */
+    const char *page;                 /* documentation page; NULL: docs/reference/commands.md */
     const struct cli_shared *shared;  /* may be NULL */
     uint64_t zookeeper_only;          /* bit i: the help for another protocol leaves out option i */
     const struct cli_topic *topics;   /* may be NULL */

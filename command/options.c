@@ -153,12 +153,13 @@ void cli_help(const struct cli_command *command, FILE *out)
         command->help_protocol(out);
     }
     if (cli_program.own || guest) { /* examples and pages are about ZooKeeper */
-        fputs(cli_program.own ? "" : "\nmore: docs/guests.md\n", out);
+        fputs(cli_program.own ? "" : "\nmore: docs/simulate/guests.md\n", out);
         return;
     }
     fprintf(out, "\nexample: ");
     help_lines(out, command->example, 9);
-    fprintf(out, "more: %s\n", command->page != NULL ? command->page : "docs/commands.md");
+    fprintf(out, "more: %s\n",
+            command->page != NULL ? command->page : "docs/reference/commands.md");
 }
 
 #define OPTIONS_MAX 64u

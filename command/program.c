@@ -124,7 +124,7 @@ static void sim_usage(FILE *out)
                  "`terrarium help sim COMMAND` prints a command's options.\n"
                  "example: terrarium sim run failover/after_quorum_logged (`sim list` lists the "
                  "bundled scenarios)\n"
-                 "more: docs/simulator.md\n");
+                 "more: docs/simulate/simulator.md\n");
 }
 
 static bool is_help(const char *word)

@@ -2,7 +2,7 @@
  *
  * A request becomes an IN_ASK of the process (protocol/admin/admin.h), and the body of the response
  * is its FX_ANSWER. libmicrohttpd has no thread of its own: the loop watches its descriptor.
- * docs/admin.md. */
+ * docs/operate/admin.md. */
 #ifndef LIVE_HTTP_H
 #define LIVE_HTTP_H
 

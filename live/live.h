@@ -1,7 +1,8 @@
 /* live.h - the driver for real sockets and files: runs one process (base/step.h) with libuv.
  *
  * The driver executes effects in order and turns their results into inputs. Sends from one
- * iteration of the event loop are batched; separate threads write the files. docs/live.md. */
+ * iteration of the event loop are batched; separate threads write the files.
+ * docs/internals/live.md. */
 #ifndef LIVE_LIVE_H
 #define LIVE_LIVE_H
 

@@ -5,8 +5,8 @@
  * begins and ends in one step takes 0 ms. Times are in ms, as in Apache.
  *
  * The tables list all of Apache's metrics, in the order in which mntr prints them. X: counted here.
- * O: has no counterpart in this design (docs/admin.md says why) and is always 0; it is still
- * printed, so that dashboards find it.
+ * O: has no counterpart in this design (docs/operate/admin.md says why) and is always 0; it is
+ * still printed, so that dashboards find it.
  *
  * Source: Apache ServerMetrics, ServerStats, AvgMinMaxCounter, AvgMinMaxPercentileCounter. */
 #ifndef PROTOCOL_METRICS_H

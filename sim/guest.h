@@ -1,5 +1,5 @@
-/* guest.h - the interface between scenario files (docs/scenario-language.md) and a guest, that is,
- * a protocol under test.
+/* guest.h - the interface between scenario files (docs/reference/scenario-language.md) and a guest,
+ * that is, a protocol under test.
  *
  * A guest is one constant `struct guest`: tables of words (roles, verbs, conditions, records, trace
  * events) and a few functions. The scenario parser takes every word, its parameters and its help
@@ -157,7 +157,7 @@ enum guest_level {
 };
 void guest_say(struct guest_run *run, enum guest_level level, uint32_t process, struct span words);
 /* Like guest_say, but with a stable code and values. Tools that read a recording of the run use
- * these, so the words can change freely (docs/formats/run-recording.md). */
+ * these, so the words can change freely (docs/reference/formats/run-recording.md). */
 struct guest_line {
     enum guest_level level;
     uint32_t process;

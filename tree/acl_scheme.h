@@ -1,7 +1,8 @@
 /* acl_scheme.h - which ids each authentication scheme accepts, and which clients they match.
  *
  * Source: Apache IPAuthenticationProvider (3.9.4), DigestAuthenticationProvider,
- * X509AuthenticationProvider, SASLAuthenticationProvider; docs/tree.md, "Access control". */
+ * X509AuthenticationProvider, SASLAuthenticationProvider; docs/internals/tree.md, "Access
+ * control". */
 #ifndef TREE_ACL_SCHEME_H
 #define TREE_ACL_SCHEME_H
 

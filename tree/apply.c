@@ -1,4 +1,5 @@
-/* apply.c - applies transactions to the tree, following the table in docs/tree.md, "Stat rules".
+/* apply.c - applies transactions to the tree, following the table in docs/internals/tree.md, "Stat
+ * rules".
  *
  * Every change first calls tree_before_change for the images that are being written. It then
  * updates the digest and adds its triggers in the order in which watches fire. */

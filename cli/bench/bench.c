@@ -538,5 +538,5 @@ const struct cli_command cli_bench = {
     .example = "terrarium bench write --hosts zk1:2181,zk2:2181,zk3:2181/team --sweep 10ms",
     CLI_OPTIONS(bench_options),
     .run = bench_main,
-    .page = "docs/bench.md",
+    .page = "docs/operate/bench.md",
 };

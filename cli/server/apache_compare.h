@@ -3,7 +3,7 @@
  * The last line of the file with a key wins, or else the last flag. A value that Terrarium's parser
  * accepts keeps its meaning, because released configurations depend on it. Any other value gets the
  * meaning that it has in Apache, unless that would switch a protection off.
- * docs/apache-differences.md has the rules for operators. */
+ * docs/operate/apache-differences.md has the rules for operators. */
 #ifndef CLI_SERVER_APACHE_COMPARE_H
 #define CLI_SERVER_APACHE_COMPARE_H
 

@@ -1,5 +1,5 @@
 /* check_sasl.c - decides whether the SASL settings can be honoured, and warns about permissive
- * ones. The parser has already checked the JAAS text. docs/sasl.md lists the findings. */
+ * ones. The parser has already checked the JAAS text. docs/operate/sasl.md lists the findings. */
 #include "cli/server/check.h"
 #include "live/kerberos/kerberos.h"
 #include "protocol/sasl/sasl_peer.h"

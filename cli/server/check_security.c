@@ -2,7 +2,7 @@
  *
  * `server --check` and a starting server both run these rules, so they reach the same verdict. A
  * setting whose protection this server cannot give is an error. A permissive setting or default is
- * a warning that names its key. docs/tls.md lists the rules. */
+ * a warning that names its key. docs/operate/tls.md lists the rules. */
 #include "base/strings.h"
 #include "cli/server/check.h"
 #include "cli/server/server_http.h"

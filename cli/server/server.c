@@ -44,7 +44,7 @@ enum server_option {
     OPTION_SETTINGS
 };
 
-/* Append `terrarium.fact.NAME=VALUE`, for `envi` and the version (docs/admin.md). */
+/* Append `terrarium.fact.NAME=VALUE`, for `envi` and the version (docs/operate/admin.md). */
 static void server_add_fact(char *text, size_t room, const char *name, const char *value)
 {
     char key[64];
@@ -587,6 +587,6 @@ const struct cli_command cli_server = {
     .example = "terrarium server 2181 data\n"
                "terrarium server --check conf/zoo.cfg\n"
                "terrarium server conf/zoo.cfg",
-    .page = "docs/configuration.md, docs/how-to/three-hosts.md",
+    .page = "docs/reference/configuration.md, docs/how-to/three-hosts.md",
     .run = server_main,
 };

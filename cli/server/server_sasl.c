@@ -126,7 +126,7 @@ const char *server_sasl_acls_text(const struct effect *trace, char *room, size_t
              "znodes with an ACL entry of the scheme sasl: %" PRIu64
              ". This server accepts no SASL logins, so these entries admit none of its clients. "
              "Set " CONFIG_JAAS_FILE_KEY " to a JAAS file with a Server section, or change the "
-             "ACLs as a super user (docs/sasl.md)",
+             "ACLs as a super user (docs/operate/sasl.md)",
              trace->a);
     return "WARN";
 }

@@ -271,6 +271,6 @@ const struct cli_command cli_hand_over = {
     CLI_OPTIONS(hand_over_options),
     .example = "terrarium hand-over\n"
                "terrarium hand-over --user super zk1:8080",
-    .page = "docs/admin.md",
+    .page = "docs/operate/admin.md",
     .run = hand_over_main,
 };

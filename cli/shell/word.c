@@ -214,6 +214,6 @@ const struct cli_command cli_word = {
     CLI_OPTIONS(word_options),
     .example = "terrarium word srvr\n"
                "terrarium word mntr zk1:2181",
-    .page = "docs/admin.md",
+    .page = "docs/operate/admin.md",
     .run = word_main,
 };

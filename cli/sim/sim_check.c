@@ -440,7 +440,7 @@ const struct cli_command cli_sim_check = {
         "5 the checker could not decide whether the history of a service is linearizable.",
     .example = "terrarium sim check history.jsonl",
     CLI_OPTIONS(check_options),
-    .page = "docs/formats/history.md",
+    .page = "docs/reference/formats/history.md",
     .shared = &cli_guest_options,
     .run = sim_check_main,
 };

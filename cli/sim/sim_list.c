@@ -253,7 +253,7 @@ const struct cli_command cli_sim_list = {
         "Exit code: 0 success, 1 no scenario matches, 2 the bundled scenarios were not found.",
     .example = "terrarium sim list failover",
     CLI_OPTIONS(list_options),
-    .page = "docs/scenario-language.md",
+    .page = "docs/reference/scenario-language.md",
     .shared = &cli_guest_options,
     .run = sim_list_main,
 };

@@ -507,7 +507,7 @@ const struct cli_command cli_test_server = {
     .example = "terrarium test-server --servers 3\n"
                "curl -d 'crash leader for 2s' localhost:PORT/do",
     CLI_OPTIONS(testing_options),
-    .page = "docs/test-server.md",
+    .page = "docs/simulate/test-server.md",
     .shared = &cli_release_options,
     .run = test_server_main,
 };

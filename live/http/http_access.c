@@ -1,6 +1,6 @@
 /* http_access.c - access control of the admin port, and the log of its privileged commands.
  *
- * docs/admin.md, "Access control". */
+ * docs/operate/admin.md, "Access control". */
 #include "live/http/http_state.h"
 #include "live/os/log_queue.h"
 

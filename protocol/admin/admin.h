@@ -14,7 +14,7 @@
  * ephemerals or watches come in pieces (report.h).
  *
  * Source: Apache FourLetterCommands, CommandExecutor, ZooKeeperServer.dumpMonitorValues;
- * docs/admin.md. */
+ * docs/operate/admin.md. */
 #ifndef PROTOCOL_ADMIN_ADMIN_H
 #define PROTOCOL_ADMIN_ADMIN_H
 

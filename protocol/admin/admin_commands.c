@@ -186,7 +186,7 @@ static bool is_secret(struct span key, struct span value)
     return hidden;
 }
 
-/* The configuration text without the lines that the driver appended (docs/admin.md). */
+/* The configuration text without the lines that the driver appended (docs/operate/admin.md). */
 static struct span own_text(const struct admin *admin)
 {
     static const char *const marks[] = {"\nterrarium.fact.", "\nterrarium.configFile="};

@@ -106,8 +106,9 @@ bool next_quorum_setting(const struct admin *admin, struct admin_walk *walk,
 
 /* ---- facts ---- */
 
-/* A fact that the driver added to the configuration (docs/admin.md), or Java's placeholder if it is
- * missing. The facts of a JVM have no key, but keep their lines for programs that expect them. */
+/* A fact that the driver added to the configuration (docs/operate/admin.md), or Java's placeholder
+ * if it is missing. The facts of a JVM have no key, but keep their lines for programs that expect
+ * them. */
 static struct span fact(const struct admin *admin, const char *key)
 {
     struct span told = key != NULL ? config_other(admin->config, key) : span_text("");

@@ -5,7 +5,8 @@
  * takes as system properties are named as in its documentation, with or without the prefix
  * "zookeeper.". Terrarium's own keys begin with "terrarium." and include all limits of the server.
  * This module reads no files, so the server's id comes from config_set_id, or from a key `myid` in
- * the simulator. Source: Apache QuorumPeerConfig and the classes named in docs/configuration.md. */
+ * the simulator. Source: Apache QuorumPeerConfig and the classes named in
+ * docs/reference/configuration.md. */
 #ifndef PROTOCOL_CONFIG_CONFIG_H
 #define PROTOCOL_CONFIG_CONFIG_H
 

@@ -14,8 +14,8 @@ static const char *const config_used[] = {
             "peerType",
     "observer.syncEnabled", "terrarium.compat", "myid", "version"};
 
-/* Why a key that Apache knows changes nothing here; X(NAME, "text"). docs/configuration.md lists
- * the keys by these reasons. */
+/* Why a key that Apache knows changes nothing here; X(NAME, "text").
+ * docs/reference/configuration.md lists the keys by these reasons. */
 #define CONFIG_IDLE_MAP(X)                                                                      \
     X(JAVA, "it tunes the threads, queues, caches or classes of Apache's Java server")          \
     X(RATE, "only maxCnxns and maxClientCnxns limit new connections")                           \

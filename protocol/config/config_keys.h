@@ -2,7 +2,7 @@
  * unknown.
  *
  * A server keeps unknown keys and starts, as Apache does. A check before the start warns about
- * them. Source: the table in docs/configuration.md. */
+ * them. Source: the table in docs/reference/configuration.md. */
 #ifndef PROTOCOL_CONFIG_CONFIG_KEYS_H
 #define PROTOCOL_CONFIG_CONFIG_KEYS_H
 

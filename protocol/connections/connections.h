@@ -29,12 +29,13 @@
  * (LOOKING, synchronising), a new connection is closed as soon as it has sent the length of a
  * frame, as Apache does.
  *
- * Flow control (docs/pipeline.md has the contract). `fx->taken` counts whole frames only: a partial
- * frame stays with the driver. The server stops reading from a connection (FX_THROTTLE) while its
- * session is being opened, and while too many requests or bytes of them wait (connections_flow.c).
- * When reading resumes, the driver offers the remaining bytes again. A connection with too much
- * undrained output is paused: it is still read, but its reads wait and its output is held
- * (connections_unread.c). Sessions stay alive while their clients wait (connections_waiting.c).
+ * Flow control (docs/internals/pipeline.md has the contract). `fx->taken` counts whole frames only:
+ * a partial frame stays with the driver. The server stops reading from a connection (FX_THROTTLE)
+ * while its session is being opened, and while too many requests or bytes of them wait
+ * (connections_flow.c). When reading resumes, the driver offers the remaining bytes again. A
+ * connection with too much undrained output is paused: it is still read, but its reads wait and its
+ * output is held (connections_unread.c). Sessions stay alive while their clients wait
+ * (connections_waiting.c).
  *
  * A step does a limited amount of work for clients, and the rest waits for its turn
  * (connections_work.c).
@@ -49,7 +50,7 @@
  * each event. SESSION_EXPIRED comes from the owner.
  *
  * Source: Apache NIOServerCnxn, ZooKeeperServer, CommitProcessor, FinalRequestProcessor;
- * docs/pipeline.md. */
+ * docs/internals/pipeline.md. */
 #ifndef PROTOCOL_CONNECTIONS_CONNECTIONS_H
 #define PROTOCOL_CONNECTIONS_CONNECTIONS_H
 

@@ -5,9 +5,9 @@
  * one is resent on every new connection. So notifications may be lost or duplicated, but the newest
  * one arrives.
  *
- * Intended differences from Apache (docs/election.md, "The election port"): a connection on which
- * the peer never responds is replaced; the numbers of unidentified connections and of unconfigured
- * ids are limited; a nudge is not repeated while its callback is due.
+ * Intended differences from Apache (docs/internals/election.md, "The election port"): a connection
+ * on which the peer never responds is replaced; the numbers of unidentified connections and of
+ * unconfigured ids are limited; a nudge is not repeated while its callback is due.
  *
  * Emits its own FX_LISTEN, FX_DIAL, FX_SEND and FX_CLOSE. The owner routes inputs here by
  * peers_owns_conn and the listener number, calls peers_next in a loop after peers_on_bytes, and

@@ -8,8 +8,9 @@
  *        program  --recipe_ask-->  recipe  --operation-->  client  --bytes-->  server
  *                 <-----------------------------------------------
  *
- * The configuration is that of the client. docs/recipes.md says which nodes each recipe creates,
- * and what it guarantees. MEMBERS needs servers from 3.6 on (multiRead), the others from 3.4 on. */
+ * The configuration is that of the client. docs/reference/recipes.md says which nodes each recipe
+ * creates, and what it guarantees. MEMBERS needs servers from 3.6 on (multiRead), the others from
+ * 3.4 on. */
 #ifndef PROTOCOL_RECIPES_RECIPES_H
 #define PROTOCOL_RECIPES_RECIPES_H
 

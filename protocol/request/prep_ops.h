@@ -3,8 +3,8 @@
  * Each function returns the code of the first check that fails (enum zk_code), or ZK_OK with *txn
  * filled in (except its header) and the change added to the view. Spans of *txn point into the
  * request and into prep's scratch, valid until the next operation. ZK_SYSTEMERROR with prep->failed
- * means out of memory. Source: Apache PrepRequestProcessor.pRequest2Txn; docs/pipeline.md, "Order
- * of checks". */
+ * means out of memory. Source: Apache PrepRequestProcessor.pRequest2Txn;
+ * docs/internals/pipeline.md, "Order of checks". */
 #ifndef PROTOCOL_REQUEST_PREP_OPS_H
 #define PROTOCOL_REQUEST_PREP_OPS_H
 

@@ -11,7 +11,7 @@
  *     dialled, with learnerRequireSasl ------------------------------------------------> LOGIN
  *
  * Source: Apache QuorumCnxManager.handleConnection and startConnection, LearnerHandler,
- * Learner.connectToLeader; docs/sasl.md. */
+ * Learner.connectToLeader; docs/operate/sasl.md. */
 #ifndef PROTOCOL_SERVER_SERVER_GATE_H
 #define PROTOCOL_SERVER_SERVER_GATE_H
 

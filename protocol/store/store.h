@@ -1,9 +1,9 @@
 /* store.h - the files of a server: transaction logs, snapshots, epochs, and recovery from them.
  *
  * A store owns the files log.<zxid> (DIR_LOG), snapshot.<zxid>, acceptedEpoch and currentEpoch
- * (DIR_DATA), in Apache's formats (docs/formats/). It does all I/O by effects; answers come back
- * through store_on_input. It loads the owner's tree and history, and writes them; it knows nothing
- * else of the server.
+ * (DIR_DATA), in Apache's formats (docs/reference/formats/). It does all I/O by effects; answers
+ * come back through store_on_input. It loads the owner's tree and history, and writes them; it
+ * knows nothing else of the server.
  *
  *      store_boot, store_reload
  *               |
@@ -26,7 +26,7 @@
  * transactions, which may never have been committed (as in Apache; synchronisation decides). All
  * trace events about files (RECOVERED, LOGGED, SNAPSHOT, TRUNCATED, EPOCH_*, DISK_ERROR) come from
  * here. Source: Apache FileTxnSnapLog, FileTxnLog, FileSnap, SyncRequestProcessor, QuorumPeer;
- * docs/storage.md. */
+ * docs/internals/storage.md. */
 #ifndef PROTOCOL_STORE_STORE_H
 #define PROTOCOL_STORE_STORE_H
 

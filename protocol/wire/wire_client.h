@@ -5,7 +5,8 @@
  * ignored. A frame of a client is a request header and a request record, a frame of a server is a
  * reply header and a reply record (none when err != 0, except for multi), or a connect response.
  * ACL lists travel as they are (tree/acl.h), stats as struct zk_stat.
- * Source: Apache zookeeper.jute, MultiOperationRecord, MultiResponse; docs/formats/wire.md. */
+ * Source: Apache zookeeper.jute, MultiOperationRecord, MultiResponse;
+ * docs/reference/formats/wire.md. */
 #ifndef PROTOCOL_WIRE_WIRE_CLIENT_H
 #define PROTOCOL_WIRE_WIRE_CLIENT_H
 

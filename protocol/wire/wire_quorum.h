@@ -3,7 +3,8 @@
  * The stream has no frames: packets follow each other, and after a SNAP packet comes the raw
  * snapshot, which tree/image.h reads. Spans of decoded structs point into the input.
  *
- * Source: Apache QuorumPacket, LearnerInfo, LearnerHandler, Learner; docs/formats/wire.md. */
+ * Source: Apache QuorumPacket, LearnerInfo, LearnerHandler, Learner;
+ * docs/reference/formats/wire.md. */
 #ifndef PROTOCOL_WIRE_WIRE_QUORUM_H
 #define PROTOCOL_WIRE_WIRE_QUORUM_H
 

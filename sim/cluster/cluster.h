@@ -1,4 +1,5 @@
-/* cluster.h - the guests whose servers are any unmodified program (docs/any-service.md). */
+/* cluster.h - the guests whose servers are any unmodified program
+ * (docs/simulate/any-service.md). */
 #ifndef SIM_CLUSTER_CLUSTER_H
 #define SIM_CLUSTER_CLUSTER_H
 

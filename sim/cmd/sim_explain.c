@@ -57,7 +57,7 @@ const struct cli_command cli_sim_explain = {
     .usage = "sim explain FILE|FOLDER...",
     .summary = "Describes each line of a scenario in words, without running it.",
     .example = "terrarium sim explain scenarios/failover/after_quorum_logged.scn",
-    .page = "docs/scenario-language.md",
+    .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,
     .run = sim_explain_main,
 };

@@ -366,7 +366,7 @@ const struct cli_command cli_sim_explore = {
         "3 incomplete or nothing was tested, 5 undecided, 70 the search itself failed.",
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",
     CLI_OPTIONS(options_table),
-    .page = "docs/explore.md",
+    .page = "docs/simulate/explore.md",
     .shared = &cli_scenario_options,
     .run = sim_explore_main,
 };

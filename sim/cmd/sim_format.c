@@ -108,7 +108,7 @@ const struct cli_command cli_sim_format = {
         "With --release, it adds a `release` line to each file, or changes the existing one.",
     .example = "terrarium sim format -i scenarios",
     CLI_OPTIONS(format_options),
-    .page = "docs/scenario-language.md",
+    .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,
     .run = sim_format_main,
 };

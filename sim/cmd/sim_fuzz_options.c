@@ -99,9 +99,10 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_MERGE] = {"merge", 0, NULL,
                     "combine the --json summaries of shards in FILE...; run nothing\n"
                     "(with --guided: merge and minimise the corpus directories DIR...)"},
-    [FUZZ_GUIDED] = {"guided", 0, NULL,
-                     "mutate the worlds that reach rare code and states (docs/guided.md);\n"
-                     "--seeds A..B then runs as many worlds as the range has seeds"},
+    [FUZZ_GUIDED] =
+        {"guided", 0, NULL,
+         "mutate the worlds that reach rare code and states (docs/simulate/guided.md);\n"
+         "--seeds A..B then runs as many worlds as the range has seeds"},
     [FUZZ_CORPUS] = {"corpus", 0, "DIR",
                      "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
                      "--merge, write only a minimal set of the worlds of the given directories"},
@@ -552,21 +553,21 @@ const struct cli_command cli_sim_fuzz = {
         "is a world that\n"
         "fails a check. If more servers are Byzantine than the protocol claims to tolerate, a "
         "violation is\n"
-        "an `expected loss` instead, and does not affect the exit code (docs/bft.md).\n"
+        "an `expected loss` instead, and does not affect the exit code (docs/simulate/bft.md).\n"
         "Exit code: 0 no findings, 1 a check was violated, 2 invalid input, 3 a world made no "
         "progress,\n"
         "nothing was tested or a shard is missing (--merge), 5 a check is undecided,\n"
         "70 an assertion failed, or the program crashed or hung.",
     .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
     CLI_OPTIONS(fuzz_options),
-    .page = "docs/fuzzing.md",
+    .page = "docs/simulate/fuzzing.md",
     .shared = &cli_scenario_options,
     .zookeeper_only = OPTION(SERVERS),
     .topics =
         (const struct cli_topic[]){
-            {"Byzantine faults (docs/bft.md)",
+            {"Byzantine faults (docs/simulate/bft.md)",
              OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
-            {"guided search (docs/guided.md)", OPTION(GUIDED) | OPTION(CORPUS)},
+            {"guided search (docs/simulate/guided.md)", OPTION(GUIDED) | OPTION(CORPUS)},
             {"many machines (docs/how-to/fleet.md)", OPTION(SHARD) | OPTION(MERGE)},
             {0}},
     .help_protocol = help_protocol,

@@ -291,6 +291,6 @@ const struct cli_command cli_sim_maelstrom = {
     .example = "terrarium sim maelstrom -w broadcast --bin ./node --node-count 5 --time-limit 20 "
                "--rate 10 --nemesis partition",
     CLI_OPTIONS(options),
-    .page = "docs/maelstrom.md",
+    .page = "docs/simulate/maelstrom.md",
     .run = sim_maelstrom_main,
 };

@@ -242,8 +242,9 @@ static int sim_mutants_main(const struct cli_command *command, int argc, char **
         }
     }
     if (!any) {
-        cli_error(guest->name, "this protocol defines no deliberate bugs; add some (see "
-                               "docs/guests.md), or select another protocol with --guest NAME");
+        cli_error(guest->name,
+                  "this protocol defines no deliberate bugs; add some (see "
+                  "docs/simulate/guests.md), or select another protocol with --guest NAME");
         return CLI_USAGE;
     }
     return stop_exit(result);
@@ -259,7 +260,7 @@ const struct cli_command cli_sim_mutants = {
                "deliberate bugs.",
     .example = "terrarium sim mutants --guest twophase",
     CLI_OPTIONS(mutants_options),
-    .page = "docs/guests.md",
+    .page = "docs/simulate/guests.md",
     .shared = &cli_guest_options,
     .run = sim_mutants_main,
 };

@@ -382,7 +382,7 @@ const struct cli_command cli_sim_run = {
         "(an awaited condition never became true), 5 a check is undecided, 70 an assertion failed.",
     .example = "terrarium sim run scenarios/failover/five_lose_two.scn --plot failover.svg",
     CLI_OPTIONS(run_options),
-    .page = "docs/scenario-language.md",
+    .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,
     .zookeeper_only =
         1ull << RUN_LIVE | 1ull << RUN_CORE | 1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,

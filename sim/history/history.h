@@ -9,7 +9,7 @@
  *     history_complete(&history, op, &reply);
  *     history_check(&history, mem, HISTORY_BUDGET_DEFAULT, &result);
  *
- * Source: Herlihy and Wing, "Linearizability" (1990); docs/formats/service-history.md. */
+ * Source: Herlihy and Wing, "Linearizability" (1990); docs/reference/formats/service-history.md. */
 #ifndef SIM_HISTORY_HISTORY_H
 #define SIM_HISTORY_HISTORY_H
 

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-/* history_read.c - reads a history from JSON lines (docs/formats/service-history.md). It
+/* history_read.c - reads a history from JSON lines (docs/reference/formats/service-history.md). It
  * passes Jepsen's formats on to history_jepsen.c. */
 
 #define READ_HEADER_BYTES_MAX 4096u

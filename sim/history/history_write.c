@@ -3,7 +3,8 @@
 #include "base/strings.h"
 #include "sim/history/history.h"
 
-/* history_write.c - writes a history as JSON lines or as EDN (docs/formats/service-history.md). */
+/* history_write.c - writes a history as JSON lines or as EDN
+ * (docs/reference/formats/service-history.md). */
 
 void history_write_header(const struct history_ops *history, struct bytes *out)
 {

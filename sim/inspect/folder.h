@@ -4,8 +4,8 @@
 
 #include "sim/runner/inspect.h"
 
-/* `folder` exists and is empty; docs/findings.md lists its files. On failure, returns false and
- * sets `why`. */
+/* `folder` exists and is empty; docs/simulate/findings.md lists its files. On failure, returns
+ * false and sets `why`. */
 bool folder_write(struct run *run, const char *folder, struct text *why);
 
 #endif

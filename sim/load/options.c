@@ -9,18 +9,18 @@
 
 static const struct cli_option options[] = {
     {"program", 0, "NAME=COMMAND",
-     "run an unmodified program (docs/programs.md): app=\"java -jar app.jar {hosts}\"\n"
+     "run an unmodified program (docs/simulate/programs.md): app=\"java -jar app.jar {hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
      "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
     {"programs", 0, "FILE",
      "read such commands from a file, with their configuration files and steps\n"
-     "(docs/systems.md); --program overrides its entries; may be repeated"},
+     "(docs/simulate/systems.md); --program overrides its entries; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
     {"check", 0, "COMMAND",
      "judge each world that passes with this command, which gets a folder with its\n"
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
-     "(docs/findings.md)"},
+     "(docs/simulate/findings.md)"},
     {"release", 0, "RELEASE",
      "use the server defaults of release " RELEASE_LIST ";\n"
      "overrides the `release` line of a scenario file"},

@@ -69,7 +69,7 @@ uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t 
 /* The process `from`, which may be deaf, and its link to `to` in that direction. */
 uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint32_t to);
 
-/* ---- unmodified programs: their words, for the tables of a guest (docs/programs.md) ----
+/* ---- unmodified programs: their words, for the tables of a guest (docs/simulate/programs.md) ----
  *
  * Such a guest also declares the check OUTPUT_EXIT_CHECK, and its `trace` function receives their
  * lines as SIM_TRACE_OUTPUT. */

@@ -20,7 +20,7 @@
 #define RUN_CHECKER   "checker" /* the name of a finding of run_checker (inspect.h) */
 #define RUN_STATES    32768u    /* abstract states are hashed to so many numbers */
 
-/* The codes of the runner's own timeline lines; see docs/formats/run-recording.md. */
+/* The codes of the runner's own timeline lines; see docs/reference/formats/run-recording.md. */
 #define RUN_CODE_FAULT     "sim.fault"
 #define RUN_CODE_FAULT_END "sim.fault-end"
 #define RUN_CODE_BYZANTINE "sim.byzantine"
@@ -184,7 +184,8 @@ struct run_record {
     uint32_t bar_count, arrow_count, tick_count, cut_count;
 };
 
-/* The Byzantine servers of a run, and how many of them the guest tolerates (docs/bft.md). */
+/* The Byzantine servers of a run, and how many of them the guest tolerates
+ * (docs/simulate/bft.md). */
 struct run_claim {
     bool made;                           /* otherwise `tolerated` is 0 */
     uint32_t servers, faulty, tolerated; /* the copies of a node count once */

@@ -4,7 +4,7 @@
  * canonical form. Parsing the printed text gives the same scenario, including comments. Each event
  * has one line, with at most one level of indented actions below it. Any single line can be
  * deleted: a line that refers to a deleted one does nothing, and gets a warning.
- * docs/scenario-language.md describes the language. */
+ * docs/reference/scenario-language.md describes the language. */
 #ifndef SIM_SCENARIO_SCENARIO_H
 #define SIM_SCENARIO_SCENARIO_H
 

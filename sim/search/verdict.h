@@ -1,4 +1,5 @@
-/* verdict.h - the one function that decides whether a command passes. (docs/verdicts.md) */
+/* verdict.h - the one function that decides whether a command passes.
+ * (docs/simulate/verdicts.md) */
 #ifndef SIM_SEARCH_VERDICT_H
 #define SIM_SEARCH_VERDICT_H
 

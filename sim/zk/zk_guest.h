@@ -117,7 +117,7 @@ enum zk_lane {
 };
 
 /* Checks that are always on: X(NAME, "name", "guarantee"). Codes like EP-1 are explained in
- * docs/invariants.md. */
+ * docs/reference/invariants.md. */
 #define ZK_CHECK_MAP(X)                                                                            \
     X(ONE_LEADER, "one-leader",                                                                    \
       "each epoch has one leader, only that leader proposes in it, and the zxid counter never "    \
@@ -557,7 +557,7 @@ void zk_fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, cons
 /* Would zk_fail report a violation now, if the check is on? */
 bool zk_may_fail(const struct zk_run *zk, enum zk_check check);
 /* Call this before a check compares something that could violate it. `judged` is false if the check
- * excuses the case. A check that never gets here has tested nothing (docs/verdicts.md). */
+ * excuses the case. A check that never gets here has tested nothing (docs/simulate/verdicts.md). */
 static inline void zk_meets(struct zk_run *zk, enum zk_check check, bool judged)
 {
     bool is_plain = !zk->failed && !zk->ledger.failed && !zk->liar_speaks;

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/help_sim.sh"
 
 # --- the example of the manual, and the three verdicts ---
-page=$source/docs/formats/service-history.md
+page=$source/docs/reference/formats/service-history.md
 sed -n 's/^    \({".*\)/\1/p' "$page" >stale.jsonl
 sed '$s/"result":1/"result":2/' stale.jsonl >good.jsonl
 expect 1 '^stale.jsonl VIOLATED kv, 3 operations (3 ok, 0 failed, 0 unknown)' check stale.jsonl

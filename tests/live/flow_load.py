@@ -1,4 +1,4 @@
-"""Tests the contract of flow control (docs/pipeline.md) on real sockets, with a memory budget of 64 MiB.
+"""Tests the contract of flow control (docs/internals/pipeline.md) on real sockets, with a memory budget of 64 MiB.
 
 Each mix has groups of fast, slow, bursting, deaf (pinging, but not reading) and frozen clients. A client that reads must
 never be disconnected or time out, and must get every reply and event. A frozen one must lose its session in time. No mix

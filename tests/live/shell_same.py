@@ -254,7 +254,7 @@ ls -R /bin
 IS_NEWER = compat().endswith("3.9")
 
 NORMAL = [
-    (r"^(WatchedEvent .*) zxid: -?\d+$", r"\1"),  # docs/apache-differences.md
+    (r"^(WatchedEvent .*) zxid: -?\d+$", r"\1"),  # docs/operate/apache-differences.md
     (r"^(cZxid|mZxid|pZxid) = 0x[1-9a-f][0-9a-f]*$", r"\1 = 0xZXID"),
     (r"^ephemeralOwner = 0x[1-9a-f][0-9a-f]*$", "ephemeralOwner = 0xSESSION"),
     (r"^(ctime|mtime) = (?!Thu Jan 01 00:00:00 UTC 1970)[A-Z][a-z]{2} [A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d \S+ \d{4}$", r"\1 = TIME"),

@@ -14,7 +14,7 @@ if [ "${2:-}" != inside ]; then
     cp "$1" "$work/terrarium.deb" || exit 2
     source=$(dirname "$0")/../..
     cp "$source/docs/how-to/three-hosts.md" "$work/page.md" || exit 2
-    cp "$source/docs/questions.md" "$source/tests/packaging/play_page.py" "$work" || exit 2
+    cp "$source/docs/operate/questions.md" "$source/tests/packaging/play_page.py" "$work" || exit 2
     unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$work" inside
     exit
 fi
@@ -129,7 +129,7 @@ on 3 dpkg --force-depends -i /terrarium.deb || complain 'it cannot be installed 
 on 3 terrarium recover /var/lib/terrarium || complain "the data do not open: $(cat space/3/last)"
 echo 'three_hosts: as the page says, on three hosts'
 
-# A fourth one answers the questions of docs/questions.md, by root, who may do that with a server of its own user.
+# A fourth one answers the questions of docs/operate/questions.md, by root, who may do that with a server of its own user.
 begin_host 4
 cp questions.md play_page.py space/4/tree/
 on 4 /usr/bin/python3 /play_page.py /questions.md || complain "questions: $(cat space/4/last)"

@@ -125,7 +125,7 @@ static void print_twice(const char *name, const char *text)
     scenario_drop(spaced);
 }
 
-/* docs/scenario-language.md: parsing a printed scenario gives the same scenario. */
+/* docs/reference/scenario-language.md: parsing a printed scenario gives the same scenario. */
 START_TEST(test_printing_is_the_identity)
 {
     ck_assert_uint_ge(for_files("samples", print_twice), 3);

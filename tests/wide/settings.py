@@ -4,7 +4,7 @@ usage: APACHE_JARS=DIRECTORY settings.py BUILD_DIRECTORY RELEASE [KEY_PATTERN]
 
 The keys come from Apache's jars. Settings.java asks Apache's classes for the effective value, and read_settings.c asks the code
 that starts a Terrarium server. Each combination must be equal, cause a warning that names the key, or be a refusal that
-docs/apache-differences.md lists. Whatever the parser of the commit RELEASE accepts must keep its meaning, and that includes every
+docs/operate/apache-differences.md lists. Whatever the parser of the commit RELEASE accepts must keep its meaning, and that includes every
 setting in the tests of that release. A real JVM shows which -D options zkServer.sh must pass on."""
 import collections
 import glob
@@ -70,7 +70,7 @@ CONTEXTS = {  # the lines without which a key would be an error, or have no effe
 OFF = (r"maxClientCnxns|autopurge\.purgeInterval|txnLogSizeLimitInKb|largeRequestThreshold|quorumCnxnTimeoutMs|clientPortListenBacklog"
        r"|connectToLearnerMasterLimit|snapSizeLimitInKb|preAllocSize|request_throttle_max_requests|throttled_op_wait_time"
        r"|netty\.server\.outstandingHandshake\.limit")
-OTHER_DEFAULTS = ["leader.maxTimeToWaitForEpoch"]  # docs/apache-differences.md
+OTHER_DEFAULTS = ["leader.maxTimeToWaitForEpoch"]  # docs/operate/apache-differences.md
 # When Terrarium's value `a` is less safe than Apache's value `b`. Such a difference must stop a migration. The third argument
 # says whether Apache has a setting for the key.
 HARMFUL = {
@@ -252,7 +252,7 @@ class Comparison:
         self.java, self.names, self.parsed = java, names, parsed
         everything = " ".join(f"-D{prefix}{key}=1" for key in names for prefix in ("", "zookeeper."))
         self.passed = script_flags(JVMFLAGS=everything), script_flags(_JAVA_OPTIONS=everything)
-        with open(ROOT + "/docs/apache-differences.md", encoding="utf-8") as file:
+        with open(ROOT + "/docs/operate/apache-differences.md", encoding="utf-8") as file:
             section = re.search(r"\n### Refusals\n(.*?)\n#", file.read(), re.S)[1]
         self.listed = "|".join(re.escape(key).replace(r"\*", ".*") for key in re.findall(r"`([\w.*-]+)`", section))
         self.counts, self.refused = collections.Counter(), collections.Counter()

@@ -254,8 +254,8 @@ static void mask_uncounted(const struct metric_name *(*table)(uint32_t), bool su
 
     for (uint32_t i = 0; (name = table(i)) != NULL; i++) {
         char pattern[256];
-        struct words_mask masks[] = {{"not counted (docs/admin.md)", summary ? 2 : 1, pattern},
-                                     {NULL, 0, NULL}};
+        struct words_mask masks[] = {
+            {"not counted (docs/operate/admin.md)", summary ? 2 : 1, pattern}, {NULL, 0, NULL}};
 
         snprintf(pattern, sizeof(pattern), "%s%s\t(.*)$", summary ? SUMMARY : "^zk_", name->text);
         if (name->index < 0) {

@@ -1,5 +1,5 @@
-/* Tests the vocabulary of docs/scenarios-zookeeper.md with real servers: every verb, every
- * condition and its negation, every role, the files that setup lines create, and the error
+/* Tests the vocabulary of docs/reference/scenarios-zookeeper.md with real servers: every verb,
+ * every condition and its negation, every role, the files that setup lines create, and the error
  * messages for impossible lines. */
 #include "sim/runner/runner.h"
 #include "sim/zk/zookeeper.h"
@@ -216,7 +216,7 @@ START_TEST(test_verbs_of_operations)
 }
 END_TEST
 
-/* docs/scenarios-zookeeper.md: joiners, reconfig, hosts, members, changing. */
+/* docs/reference/scenarios-zookeeper.md: joiners, reconfig, hosts, members, changing. */
 START_TEST(test_words_of_members)
 {
     play_good("cluster zookeeper voters=3 observers=1 joiners=1 tick=500ms "

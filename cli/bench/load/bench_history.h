@@ -1,9 +1,9 @@
 /* bench_history.h - load that can be checked: `bench WORKLOAD --history OUT`.
  *
  * Sessions share a few nodes, send one request at a time, and write down requests and answers
- * (docs/formats/history.md). They continue when servers crash, which is the purpose of this test.
- * Each session is a process of its own, since a client that reconnects blocks until it has an
- * answer. */
+ * (docs/reference/formats/history.md). They continue when servers crash, which is the purpose of
+ * this test. Each session is a process of its own, since a client that reconnects blocks until it
+ * has an answer. */
 #ifndef CLI_BENCH_LOAD_BENCH_HISTORY_H
 #define CLI_BENCH_LOAD_BENCH_HISTORY_H
 

@@ -382,7 +382,7 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
         (part->kind != PART_FORM && strncmp(word, ".init=", 6) != 0 &&
          strncmp(word, ".file=", 6) != 0)) {
         return refuse(room, "expected NAME, NAME.file, NAME.init or NAME.form before the = "
-                            "(docs/systems.md)");
+                            "(docs/simulate/systems.md)");
     }
     memcpy(room->text, binding, owner_len);
     if (is_server_name(room->text)) {

@@ -29,7 +29,7 @@
     (PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK | \
      PTRACE_O_TRACEEXEC | PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD)
 #define CHANNEL 3 /* the descriptor on which the new processes talk to the simulator */
-#define REMEDY  "; run as root, or allow user namespaces and ptrace (docs/programs.md)"
+#define REMEDY  "; run as root, or allow user namespaces and ptrace (docs/simulate/programs.md)"
 
 static uint64_t ended_cpu_us;
 

@@ -1,5 +1,5 @@
 /* byzantine.h - the Byzantine part of a campaign's report: the worlds by their number of
- * faulty servers, the verdict, and the table of behaviour against outcome (docs/bft.md).
+ * faulty servers, the verdict, and the table of behaviour against outcome (docs/simulate/bft.md).
  *
  * All members are sums or minima, so they do not depend on the order in which worlds finish. */
 #ifndef SIM_CMD_SIM_FUZZ_BYZANTINE_H

@@ -1,4 +1,4 @@
-/* view_write.c - writes the recording as JSON (docs/formats/run-recording.md). */
+/* view_write.c - writes the recording as JSON (docs/reference/formats/run-recording.md). */
 #include "sim/report/view/view_in.h"
 
 #include "base/ensure.h"

@@ -2,7 +2,7 @@
  *
  * Each run is a scenario of its own: the lines of the file without their expectations, a sequence
  * for each extra fault, and an ending that heals everything and expects a recovery. A finding
- * therefore needs nothing but its text to be replayed. (docs/explore.md)
+ * therefore needs nothing but its text to be replayed. (docs/simulate/explore.md)
  *
  * The work consists of independent units, which the caller may distribute among processes:
  *

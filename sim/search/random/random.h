@@ -6,7 +6,7 @@
  * is healed, and the protocol's guarantees must hold.
  *
  * `random_any` serves every protocol that describes its setup, workload and expectations in
- * guest->worlds. ZooKeeper has its own maker (sim/zk/fuzz/). See docs/fuzzing.md. */
+ * guest->worlds. ZooKeeper has its own maker (sim/zk/fuzz/). See docs/simulate/fuzzing.md. */
 #ifndef SIM_SEARCH_RANDOM_RANDOM_H
 #define SIM_SEARCH_RANDOM_RANDOM_H
 

@@ -1,7 +1,7 @@
 /* template.h - expands the templates from which the generators write scenario lines.
  *
  *   #         the next of the caller's numbers
- *   [1..50]   a random choice, as in a guest's `worlds` (docs/guests.md)
+ *   [1..50]   a random choice, as in a guest's `worlds` (docs/simulate/guests.md)
  *   <server>  what the generator's placeholder of that name prints */
 #ifndef SIM_SEARCH_RANDOM_TEMPLATE_H
 #define SIM_SEARCH_RANDOM_TEMPLATE_H

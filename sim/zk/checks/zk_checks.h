@@ -22,7 +22,7 @@ void zk_txns_trace(struct zk_run *zk, const struct sim_event *event);
 void zk_txns_check_kept(struct zk_run *zk, uint32_t process);
 /* A server reports that its log is durable up to `zxid`: check this against its newest log file.
  * `wrote` is true if this process wrote the data. If it only found the data at its start, it cannot
- * know of earlier fsync failures (docs/storage.md). */
+ * know of earlier fsync failures (docs/internals/storage.md). */
 void zk_txns_check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool wrote);
 /* Apache has two encodings of a multi that has failed. */
 bool zk_txns_may_vary(const struct zk_run *zk, const struct zk_txn *txn);

@@ -1,4 +1,4 @@
-/* zk_flow.c - the check `flow-control`: the contract of docs/pipeline.md, "Flow control".
+/* zk_flow.c - the check `flow-control`: the contract of docs/internals/pipeline.md, "Flow control".
  *
  * Its rules concern one server and its clients, so a fault elsewhere excuses nothing. `expiry`,
  * `in-turn` and `answered` judge the outcome for the client; a slow reader is no fault for them. */

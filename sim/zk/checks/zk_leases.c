@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-/* The bounds within which the guarantee holds (docs/session.md, "One lock holder"). */
+/* The bounds within which the guarantee holds (docs/internals/session.md, "One lock holder"). */
 #define DRIFT_MAX_PPM 10000
 #define DELAY_MAX_US  1000000u
 #define DELAY_SHARE   16u /* of the session timeout */

@@ -5,7 +5,8 @@
  * So this check reads every connection to a learner and applies Apache's rules to it.
  *
  * Source: Apache Learner.syncWithLeader, Follower, Observer, FollowerZooKeeperServer,
- * CommitProcessor, ObserverMaster; docs/zab.md, "Packet order that Apache's learners need". */
+ * CommitProcessor, ObserverMaster; docs/internals/zab.md, "Packet order that Apache's learners
+ * need". */
 #ifndef SIM_ZK_CHECKS_ZK_PACKET_ORDER_H
 #define SIM_ZK_CHECKS_ZK_PACKET_ORDER_H
 

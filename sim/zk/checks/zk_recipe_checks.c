@@ -1,4 +1,4 @@
-/* zk_recipe_checks.c - checks of the guarantees of recipes (docs/recipes.md). */
+/* zk_recipe_checks.c - checks of the guarantees of recipes (docs/reference/recipes.md). */
 #include "protocol/recipes/recipe_ask.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"

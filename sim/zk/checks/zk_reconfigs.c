@@ -1,5 +1,6 @@
 /* zk_reconfigs.c - a part of the check `membership`: a reconfiguration produces the members that
- * its request names, and all servers end up with them. Source: docs/reconfig.md, "The request". */
+ * its request names, and all servers end up with them. Source: docs/internals/reconfig.md, "The
+ * request". */
 #include "base/strings.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"

@@ -1,6 +1,6 @@
 /* zk_refusals.c - the check `refusals`. The model of the tree explains codes such as NONODE. Each
- * other code needs a setting or a request that can cause it. Source: docs/pipeline.md, "Order of
- * checks". */
+ * other code needs a setting or a request that can cause it. Source: docs/internals/pipeline.md,
+ * "Order of checks". */
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 

@@ -354,8 +354,8 @@ static void choose_kinds(struct fuzz *fuzz)
     fuzz->kinds = (fuzz->kinds & ~omit & ~KINDS_POWER) == 0 ? fuzz->kinds : fuzz->kinds & ~omit;
     /* After a power loss, a disk that ignores fsync may have lost data that the other servers
      * cannot replace. So may a disk that dropped data in a failed fsync, if the process died before
-     * it could truncate the log (docs/storage.md). A world therefore has power loss or these
-     * faults, not both. */
+     * it could truncate the log (docs/internals/storage.md). A world therefore has power loss or
+     * these faults, not both. */
     if ((fuzz->kinds & KINDS_POWER) != 0 && (fuzz->kinds & FRAGILE) != 0) {
         fuzz->kinds &= fuzz_one_in(fuzz, 2) ? ~FRAGILE : ~KINDS_POWER;
     }
@@ -372,8 +372,8 @@ static void choose_kinds(struct fuzz *fuzz)
     fuzz->kinds &=
         fuzz_has(fuzz, 1ull << KIND_ALONE) ? ~(KINDS_LOSS | 1ull << KIND_RECONFIG) : UINT64_MAX;
     /* Corruption looks like a torn write if it affects the last second before a power loss, or the
-     * last write that a failing or full disk accepted (docs/storage.md). Also, the other copies of
-     * the minority's data must be on disks that do not lose data. */
+     * last write that a failing or full disk accepted (docs/internals/storage.md). Also, the other
+     * copies of the minority's data must be on disks that do not lose data. */
     fuzz->kinds &=
         fuzz_has(fuzz, 1ull << KIND_DECAY)
             ? ~(KINDS_LOSS | KINDS_POWER | 1ull << KIND_SYNC_FAILS | 1ull << KIND_DISK_ERROR |

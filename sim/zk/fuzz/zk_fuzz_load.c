@@ -204,7 +204,7 @@ void fuzz_write_load(struct fuzz *fuzz)
 #define FUZZ_WAITING 10 /* this recipe and the later ones are not for Byzantine worlds */
 #define FUZZ_COUNTER 7
 
-/* Calls of recipes (docs/recipes.md), on paths of their own. */
+/* Calls of recipes (docs/reference/recipes.md), on paths of their own. */
 static void put_recipe(struct fuzz *fuzz, uint64_t client, uint64_t recipe)
 {
     switch (recipe) {

@@ -1,5 +1,5 @@
-/* zk_recipes.h - verbs of clients for recipes (docs/recipes.md); zk_recipes.c fills its part of the
- * table. */
+/* zk_recipes.h - verbs of clients for recipes (docs/reference/recipes.md); zk_recipes.c fills its
+ * part of the table. */
 #ifndef SIM_ZK_LANGUAGE_ZK_RECIPES_H
 #define SIM_ZK_LANGUAGE_ZK_RECIPES_H
 

@@ -1,5 +1,5 @@
-/* zk_check.h - checks a recorded client history (docs/formats/history.md) against ZooKeeper's
- * guarantees.
+/* zk_check.h - checks a recorded client history (docs/reference/formats/history.md) against
+ * ZooKeeper's guarantees.
  *
  * If the history includes the committed transactions, everything is checked. Otherwise they are
  * inferred from the responses. A write with unknown outcome then counts as applied if a read shows

@@ -1,5 +1,5 @@
-/* zk_check_read.c - reads the lines of a history (docs/formats/history.md) into the structs of the
- * check. */
+/* zk_check_read.c - reads the lines of a history (docs/reference/formats/history.md) into the
+ * structs of the check. */
 #include "base/encoding.h"
 #include "base/hash.h"
 #include "sim/zk/oracle/zk_access.h"

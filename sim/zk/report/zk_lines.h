@@ -1,4 +1,4 @@
-/* zk_lines.h - writes a client history, line by line: docs/formats/history.md.
+/* zk_lines.h - writes a client history, line by line: docs/reference/formats/history.md.
  *
  * Each function appends one line with its newline. Spans need only be valid during the call. */
 #ifndef SIM_ZK_REPORT_ZK_LINES_H

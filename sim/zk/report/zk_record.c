@@ -1,4 +1,4 @@
-/* zk_record.c - records the client history of a run: docs/formats/history.md. */
+/* zk_record.c - records the client history of a run: docs/reference/formats/history.md. */
 #include "sim/zk/report/zk_lines.h"
 #include "sim/zk/report/zk_report.h"
 

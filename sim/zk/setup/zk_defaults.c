@@ -8,7 +8,7 @@
 
 /* Every default that has changed, oldest first. A key that is newer than a release has a row if one
  * of its values restores the behaviour of that release. tests/zk/test_defaults.c finds missing
- * rows. docs/upgrading.md describes each row. */
+ * rows. docs/operate/upgrading.md describes each row. */
 static const struct {
     const char *until; /* the last release that behaved like this */
     const char *key, *value;

@@ -48,7 +48,7 @@ func sameList(a, b []int64) bool {
 	return len(a) == len(b)
 }
 
-// apply is the sequential specification in docs/formats/service-history.md. It never changes a list in place.
+// apply is the sequential specification in docs/reference/formats/service-history.md. It never changes a list in place.
 func apply(service string, s state, c call) (state, reply) {
 	switch service + " " + c.op {
 	case "kv get", "counter read":

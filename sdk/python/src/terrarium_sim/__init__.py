@@ -9,7 +9,7 @@ These two commands are equivalent:
     python3 lease.py run scenarios/first.scn
     terrarium sim run --guest "python3 lease.py" scenarios/first.scn
 
-Terrarium's docs/formats/pipe.md describes how this library communicates with the simulator. The library is a
+Terrarium's docs/reference/formats/pipe.md describes how this library communicates with the simulator. The library is a
 single file, so that a project can keep its own copy.
 """
 
@@ -143,7 +143,7 @@ class Process:
         self.do("state", state=state)
 
     def do(self, effect: str, **fields: Any) -> None:
-        """Produce any of the effects that docs/formats/pipe.md lists."""
+        """Produce any of the effects that docs/reference/formats/pipe.md lists."""
         for key, value in fields.items():
             if isinstance(value, (bytes, bytearray, memoryview)):
                 fields[key] = _bytes(value)
@@ -299,7 +299,7 @@ class Net:
 
 
 class Request:
-    """One attempt of a client to run an operation of the service (docs/services.md). It can be kept for later."""
+    """One attempt of a client to run an operation of the service (docs/simulate/services.md). It can be kept for later."""
 
     def __init__(self, process: Process, event: Mapping[str, Any]) -> None:
         self._process = process
@@ -464,7 +464,7 @@ class Condition(NamedTuple):
 # ---- Byzantine nodes ----
 
 class Altered(NamedTuple):
-    """A message or packet that a Byzantine node has altered, and is about to send (docs/bft.md).
+    """A message or packet that a Byzantine node has altered, and is about to send (docs/simulate/bft.md).
 
     Pass main() byzantine={"resign": function}. The function receives an Altered, and signs again whatever the `faulty`
     nodes have signed, but nothing else. It returns the new fields of a message, the new bytes of a packet, or None to

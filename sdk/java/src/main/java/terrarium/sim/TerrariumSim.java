@@ -45,7 +45,7 @@ import java.util.regex.Pattern;
  * terrarium sim run --guest "java -cp build Lease" scenarios/first.scn
  * </pre>
  *
- * <p>Terrarium's docs/formats/pipe.md describes how this class communicates with the simulator. The library is a
+ * <p>Terrarium's docs/reference/formats/pipe.md describes how this class communicates with the simulator. The library is a
  * single file, so that a project can keep its own copy.
  */
 public final class TerrariumSim {
@@ -131,7 +131,7 @@ public final class TerrariumSim {
          */
         public void event(String kind, Fields fields) {}
 
-        /** Produces any of the effects that docs/formats/pipe.md lists. */
+        /** Produces any of the effects that docs/reference/formats/pipe.md lists. */
         public final void act(String effect, Fields fields) {
             Fields all = Fields.of("do", effect);
             all.putAll(fields);
@@ -469,7 +469,7 @@ public final class TerrariumSim {
         }
     }
 
-    /** One attempt of a client to run an operation of the service (docs/services.md). It can be kept for later. */
+    /** One attempt of a client to run an operation of the service (docs/simulate/services.md). It can be kept for later. */
     public static final class Request {
         public final String client;
         /** Increases with each operation of this client, and is the same in retries. */
@@ -617,7 +617,7 @@ public final class TerrariumSim {
 
     // ---- Byzantine nodes ----
 
-    /** A message or packet that a Byzantine node has altered, and is about to send (docs/bft.md). */
+    /** A message or packet that a Byzantine node has altered, and is about to send (docs/simulate/bft.md). */
     public static final class Altered {
         public final String from;
         public final String to;
