@@ -278,20 +278,48 @@ static bool is_ok_of(struct span type, const char *request)
            memcmp(type.at + len, "_ok", 3) == 0;
 }
 
+/* Returns false. */
+static bool lacks(struct text *why, const char *form, const char *member)
+{
+    text_format(why, "should have %s in \"%s\"", form, member);
+    return false;
+}
+
+/* Take the result of a successful reply, if its operation has one. */
+static bool take_result(const struct guest_run *run, const struct message *message,
+                        const struct service_request *request, struct service_reply *reply,
+                        struct bytes *values, struct text *why)
+{
+    const struct cluster_workload *workload = cluster_run(run)->workload;
+    const struct custom_op *custom = service_custom_op(run, request);
+    const char *member = request->op == SERVICE_APPEND ? "offset" : workload->read;
+    struct json_value value;
+    bool found;
+
+    if (custom != NULL) {
+        member = custom->type->member;
+    }
+    if (member == NULL || request->op == SERVICE_PUT || request->op == SERVICE_CAS ||
+        request->op == SERVICE_ADD) {
+        return true;
+    }
+    found = message_member(message, member, &value);
+    if (custom != NULL) {
+        return (found && workload->custom->take_reply(custom, value, values)) ||
+               lacks(why, custom->type->form, member);
+    }
+    if (request->op == SERVICE_READ && workload->kind != SERVICE_COUNTER) {
+        return (found && take_list(&value, values)) || lacks(why, "a list of integers", member);
+    }
+    return (found && take_integer(&value, &reply->value)) || lacks(why, "an integer", member);
+}
+
 enum message_verdict message_take_reply(const struct guest_run *run, const struct message *message,
                                         const struct service_request *request,
                                         struct service_reply *reply, struct bytes *values,
                                         struct text *why)
 {
     const struct cluster_workload *workload = cluster_run(run)->workload;
-    const struct custom_op *custom = service_custom_op(run, request);
-    const char *member = custom != NULL                  ? custom->type->member
-                         : request->op == SERVICE_APPEND ? "offset"
-                                                         : workload->read;
-    bool list = request->op == SERVICE_READ && workload->kind != SERVICE_COUNTER;
-    const char *form = custom != NULL ? custom->type->form
-                       : list         ? "a list of integers"
-                                      : "an integer";
     struct json_value value;
     char room[32];
 
@@ -310,18 +338,12 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
     }
     reply->value = request->expected;
     bytes_clear(values);
-    if (member == NULL || request->op == SERVICE_PUT || request->op == SERVICE_CAS ||
-        request->op == SERVICE_ADD ||
-        (message_member(message, member, &value) &&
-         (custom != NULL ? workload->custom->take_reply(custom, value, values)
-          : list         ? take_list(&value, values)
-                         : take_integer(&value, &reply->value)))) {
-        reply->values = (const int64_t *)(const void *)values->at;
-        reply->value_count = (uint32_t)(values->len / sizeof(int64_t));
-        return MESSAGE_GOOD;
+    if (!take_result(run, message, request, reply, values, why)) {
+        return MESSAGE_WRONG;
     }
-    text_format(why, "should have %s in \"%s\"", form, member);
-    return MESSAGE_WRONG;
+    reply->values = (const int64_t *)(const void *)values->at;
+    reply->value_count = (uint32_t)(values->len / sizeof(int64_t));
+    return MESSAGE_GOOD;
 }
 
 /* ---- records ---- */

@@ -50,12 +50,20 @@ void cli_tell(void *context, const struct run_line *line)
 
 static const char *mark_word(enum run_mark mark)
 {
-    if (mark == RUN_FAILED) {
+    switch (mark) {
+    case RUN_FAILED:
         return "VIOLATED";
+    case RUN_UNREACHED:
+        return "not reached";
+    case RUN_UNSEEN:
+        return "not seen";
+    case RUN_OPEN:
+    case RUN_HELD:
+    case RUN_SKIPPED:
+    case RUN_SEEN:
+        return run_mark_word(mark);
     }
-    return mark == RUN_UNREACHED ? "not reached"
-           : mark == RUN_UNSEEN  ? "not seen"
-                                 : run_mark_word(mark);
+    UNREACHABLE();
 }
 
 static enum cli_colour mark_colour(enum run_mark mark)

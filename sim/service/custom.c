@@ -11,7 +11,8 @@ void custom_init(struct custom *custom, const struct custom_workload *workload, 
     history_ops_init(&custom->texts, mem, HISTORY_KV);
     map_init(&custom->values, mem, 0);
     map_init(&custom->logs, mem, 0);
-    map_init(&custom->polls, mem, 0);
+    map_init(&custom->messages, mem, 0);
+    map_init(&custom->consumers, mem, 0);
 }
 
 struct custom_op *custom_begin(struct custom *custom, const struct custom_op *call, uint64_t draw)

@@ -26,6 +26,13 @@ enum kafka_verb {
     KAFKA_LIST
 };
 
+/* How far the search for cycles has got with a transaction. */
+enum custom_colour {
+    CUSTOM_UNSEEN,
+    CUSTOM_ON_PATH,
+    CUSTOM_DONE
+};
+
 struct custom_op {
     uint32_t verb, client, server;
     const struct custom_verb *type;
@@ -43,18 +50,10 @@ struct custom_op {
     uint32_t result_count;
     uint64_t began_us, ended_us;
     uint64_t overdue_us; /* it must see the writes that were acknowledged before this time */
-    bool committed;      /* of a poll */
-    /* For the message of a send. */
-    const struct custom_op *placer; /* the first to name its offset */
-    int64_t offset;
-    int64_t clear_from; /* `clearer` has found no message from this offset up to this message */
-    const struct custom_op *clearer;
-    uint64_t missed_at; /* a bit for each server that lacked it when it was overdue */
-    struct custom_op *next_sent;
     /* For the search for cycles among transactions. */
     struct custom_op *caller;
     uint32_t next_part;
-    bool on_path;
+    enum custom_colour colour;
 };
 
 struct custom {
@@ -69,9 +68,10 @@ struct custom {
     } slots[CUSTOM_KEYS_MAX]; /* the keys in use */
     uint32_t retired;         /* the number of keys that were replaced */
     int64_t written;
-    struct history_ops texts;               /* only for custom_intern */
-    struct map values, logs, polls;         /* by value, by key and by client */
-    struct custom_op *unpolled, *last_sent; /* `verify` continues until this list is empty */
+    struct history_ops texts;                   /* only for custom_intern */
+    struct map values;                          /* the part that writes each value */
+    struct map messages, logs, consumers;       /* for kafka: by value, by key and by client */
+    struct kafka_message *unpolled, *last_sent; /* `verify` continues until this list is empty */
     /* These two describe the operation that has ended last. */
     bool judged;   /* it was compared with another one */
     bool advanced; /* it was the first to return a message, so `verify` can continue at once */

@@ -7,6 +7,7 @@
  * Source: maelstrom.workload.kafka; jepsen.tests.kafka. */
 #include "sim/service/custom.h"
 
+#include "base/ensure.h"
 #include "base/sorted.h"
 #include "base/strings.h"
 #include "sim/guest.h"
@@ -15,8 +16,26 @@
 #define LIST_ONE_IN 16u /* of the polls */
 #define TRIPLE      3u
 
+struct kafka_message {
+    const struct custom_op *send;
+    int64_t key, value;
+    const struct custom_op *placer; /* the first operation to name its offset */
+    int64_t offset;
+    const struct custom_op *reader; /* the first poll to return it */
+    int64_t clear_from; /* `clearer` has found no message from this offset up to this message */
+    const struct custom_op *clearer;
+    uint64_t missed_at; /* a bit for each server that lacked it when it was overdue */
+    struct kafka_message *next_sent;
+};
+
+/* A client that has received messages. */
+struct consumer {
+    const struct custom_op *poll; /* its last poll with messages */
+    bool committed;               /* it has begun to commit their offsets */
+};
+
 struct log {
-    struct sorted messages; /* their sends, by offset */
+    struct sorted messages; /* by offset */
     int64_t committed_to;   /* no commit has covered this offset or a later one */
     /* For each client: the offset at which it polls next, and its last acknowledged send. */
     int64_t next[GUEST_PROCESS_MAX];
@@ -29,8 +48,16 @@ static struct log *log_of(const struct custom *custom, int64_t key)
     return map_find(&custom->logs, (uint64_t)key);
 }
 
+/* NULL if no client has sent this value to this key. */
+static struct kafka_message *message_of(const struct custom *custom, int64_t key, int64_t value)
+{
+    struct kafka_message *message = map_find(&custom->messages, (uint64_t)value);
+
+    return message != NULL && message->key == key ? message : NULL;
+}
+
 /* The first message at this offset or after it; NULL if there is none. */
-static const struct custom_op *seek(const struct log *log, int64_t offset)
+static const struct kafka_message *seek(const struct log *log, int64_t offset)
 {
     void *message;
     uint64_t found;
@@ -43,9 +70,9 @@ static const struct custom_op *seek(const struct log *log, int64_t offset)
 /* Like Maelstrom's clients, a client commits whatever it has polled. */
 static uint32_t choose(struct custom *custom, uint32_t client, uint64_t draw)
 {
-    const struct custom_op *poll = map_find(&custom->polls, client);
+    const struct consumer *consumer = map_find(&custom->consumers, client);
 
-    if (poll != NULL && !poll->committed) {
+    if (consumer != NULL && !consumer->committed) {
         return KAFKA_COMMIT;
     }
     if (custom_choose(draw, 0, 1000000) >= custom->reads_ppm) {
@@ -77,39 +104,59 @@ static void set_part(struct custom_op *op, int64_t key, int64_t offset)
 
 static bool fill_send(struct custom *custom, struct custom_op *op, uint64_t slot)
 {
-    struct log *log = custom_write(custom, op, op->part_count++, slot)
-                          ? custom_record(&custom->logs, (uint64_t)op->parts[0].key, sizeof(*log))
-                          : NULL;
+    const struct custom_part *part = &op->parts[0];
+    struct kafka_message *message;
+    struct log *log;
 
-    if (log != NULL && log->messages.count == 0) {
+    op->part_count = 1;
+    if (!custom_write(custom, op, 0, slot)) {
+        return false;
+    }
+    message = custom_record(&custom->messages, (uint64_t)part->value, sizeof(*message));
+    log = custom_record(&custom->logs, (uint64_t)part->key, sizeof(*log));
+    if (message == NULL || log == NULL) {
+        return false;
+    }
+    *message = (struct kafka_message){.send = op, .key = part->key, .value = part->value};
+    if (log->messages.count == 0) {
         sorted_init(&log->messages, custom->mem);
     }
-    return log != NULL;
+    return true;
+}
+
+static void fill_commit(struct custom *custom, struct custom_op *op)
+{
+    struct consumer *consumer = map_find(&custom->consumers, op->client);
+
+    if (consumer == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < consumer->poll->result_count; i += TRIPLE) {
+        int64_t key = consumer->poll->results[i];
+        int64_t offset = consumer->poll->results[i + 1];
+        struct log *log = log_of(custom, key);
+
+        set_part(op, key, offset);
+        log->committed_to = log->committed_to > offset ? log->committed_to : offset + 1;
+    }
+    consumer->committed = true;
 }
 
 static bool fill(struct custom *custom, struct custom_op *op, uint64_t draw)
 {
     uint64_t slot = custom_choose(draw, 2, custom->key_count);
-    const struct custom_op *wanted = op->final ? custom->unpolled : NULL;
-    struct custom_op *poll = map_find(&custom->polls, op->client); /* its last one with messages */
+    const struct kafka_message *wanted = op->final ? custom->unpolled : NULL;
 
     if (op->verb == KAFKA_COMMIT) {
-        for (uint32_t i = 0; poll != NULL && i < poll->result_count; i += TRIPLE) {
-            struct log *log = log_of(custom, poll->results[i]);
-            int64_t offset = poll->results[i + 1];
-
-            set_part(op, poll->results[i], offset);
-            log->committed_to = log->committed_to > offset ? log->committed_to : offset + 1;
-            poll->committed = true;
-        }
+        fill_commit(custom, op);
     } else if (wanted != NULL) { /* continue after the message before it */
         uint64_t before;
         void *message;
         bool follows =
-            wanted->offset > 0 && sorted_seek_down(&log_of(custom, wanted->parts[0].key)->messages,
+            wanted->offset > 0 && sorted_seek_down(&log_of(custom, wanted->key)->messages,
                                                    (uint64_t)wanted->offset - 1, &before, &message);
 
-        set_part(op, wanted->parts[0].key, follows ? (int64_t)before + 1 : 0);
+        set_part(op, wanted->key, follows ? (int64_t)before + 1 : 0);
     } else if (op->verb != KAFKA_SEND) {
         for (uint32_t i = 0; i < CUSTOM_PARTS_MAX; i++) {
             int64_t key = custom_key(custom, slot + i);
@@ -126,24 +173,49 @@ static bool fill(struct custom *custom, struct custom_op *op, uint64_t draw)
 
 /* ---- messages ---- */
 
-static void put_request(const struct custom_op *op, struct json *json)
+static void put_send(const struct custom_op *op, struct json *json)
 {
-    if (op->verb != KAFKA_SEND) {
-        (op->verb == KAFKA_LIST ? json_put_list
-                                : json_put_map)(json, op->verb == KAFKA_LIST ? "keys" : "offsets");
-    }
+    const struct decimal key = decimal_i64(op->parts[0].key);
+
+    json_put_str(json, "key", key.at);
+    json_put_i64(json, "msg", op->parts[0].value);
+}
+
+static void put_keys(const struct custom_op *op, struct json *json)
+{
+    json_put_list(json, "keys");
     for (uint32_t i = 0; i < op->part_count; i++) {
         const struct decimal key = decimal_i64(op->parts[i].key);
 
-        if (op->verb == KAFKA_SEND || op->verb == KAFKA_LIST) {
-            json_put_str(json, op->verb == KAFKA_SEND ? "key" : NULL, key.at);
-        }
-        if (op->verb != KAFKA_LIST) {
-            json_put_i64(json, op->verb == KAFKA_SEND ? "msg" : key.at, op->parts[i].value);
-        }
+        json_put_str(json, NULL, key.at);
     }
-    if (op->verb != KAFKA_SEND) {
-        (op->verb == KAFKA_LIST ? json_list_end : json_map_end)(json);
+    json_list_end(json);
+}
+
+static void put_offsets(const struct custom_op *op, struct json *json)
+{
+    json_put_map(json, "offsets");
+    for (uint32_t i = 0; i < op->part_count; i++) {
+        const struct decimal key = decimal_i64(op->parts[i].key);
+
+        json_put_i64(json, key.at, op->parts[i].value);
+    }
+    json_map_end(json);
+}
+
+static void put_request(const struct custom_op *op, struct json *json)
+{
+    switch ((enum kafka_verb)op->verb) {
+    case KAFKA_SEND:
+        put_send(op, json);
+        break;
+    case KAFKA_LIST:
+        put_keys(op, json);
+        break;
+    case KAFKA_POLL:
+    case KAFKA_COMMIT:
+        put_offsets(op, json);
+        break;
     }
 }
 
@@ -225,19 +297,18 @@ static void put_value(const struct custom_op *op, struct text *text)
 
 /* "OP has message 1004 at offset 3 of key "2"". Returns false. */
 static bool put_place(struct text *why, const char *before, const struct custom_op *op,
-                      const struct custom_op *message, int64_t offset)
+                      const struct kafka_message *message, int64_t offset)
 {
     custom_put_op(why, before, op);
-    text_format(why, " has message %lld at offset %lld of key \"%lld\"",
-                (long long)message->parts[0].value, (long long)offset,
-                (long long)message->parts[0].key);
+    text_format(why, " has message %lld at offset %lld of key \"%lld\"", (long long)message->value,
+                (long long)offset, (long long)message->key);
     return false;
 }
 
 /* No message may lie where a poll has found none before `next`, which may be NULL. */
-static bool check_clear(const struct log *log, const struct custom_op *next, struct text *why)
+static bool check_clear(const struct log *log, const struct kafka_message *next, struct text *why)
 {
-    const struct custom_op *first = next == NULL ? NULL : seek(log, next->clear_from);
+    const struct kafka_message *first = next == NULL ? NULL : seek(log, next->clear_from);
 
     if (first == NULL || first == next) {
         return true;
@@ -248,13 +319,13 @@ static bool check_clear(const struct log *log, const struct custom_op *next, str
     return put_place(why, ", but ", first->placer, first, first->offset);
 }
 
-static bool place(struct log *log, struct custom_op *message, int64_t offset,
+static bool place(struct log *log, struct kafka_message *message, int64_t offset,
                   const struct custom_op *op, struct text *why)
 {
-    const struct custom_op *next = seek(log, offset);
-    const struct custom_op *rival = message->placer != NULL                  ? message
-                                    : next != NULL && next->offset == offset ? next
-                                                                             : NULL;
+    const struct kafka_message *next = seek(log, offset);
+    const struct kafka_message *rival = message->placer != NULL                  ? message
+                                        : next != NULL && next->offset == offset ? next
+                                                                                 : NULL;
 
     if (rival == NULL) {
         message->placer = op;
@@ -270,37 +341,43 @@ static bool place(struct log *log, struct custom_op *message, int64_t offset,
     return put_place(why, ", but ", op, message, offset);
 }
 
-static bool check_refused(const struct custom_op *message, struct text *why)
+static bool check_refused(const struct kafka_message *message, struct text *why)
 {
-    if (message->parts[0].reader == NULL || message->outcome != HISTORY_FAILED) {
+    if (message->reader == NULL || message->send->outcome != HISTORY_FAILED) {
         return true;
     }
-    put_place(why, "failed send took effect: ", message->parts[0].reader, message, message->offset);
-    custom_put_op(why, ", but a definite error was the reply to ", message);
+    put_place(why, "failed send took effect: ", message->reader, message, message->offset);
+    custom_put_op(why, ", but a definite error was the reply to ", message->send);
     return false;
 }
 
 static bool end_send(struct custom *custom, struct custom_op *op, struct text *why)
 {
     struct log *log = log_of(custom, op->parts[0].key);
+    struct kafka_message *message = message_of(custom, op->parts[0].key, op->parts[0].value);
     const struct custom_op *previous = log->sends[op->client];
 
+    ENSURE(message != NULL);
     if (op->outcome != HISTORY_OK) {
-        return check_refused(op, why);
+        return check_refused(message, why);
     }
-    if (!place(log, op, op->results[0], op, why)) {
+    if (!place(log, message, op->results[0], op, why)) {
         return false;
     }
     /* Maelstrom's clients stay with one server, so only that case is a violation there. */
     if (previous != NULL && previous->server == op->server &&
         previous->results[0] > op->results[0]) {
-        put_place(why, "offsets go backwards: ", op, op, op->results[0]);
+        put_place(why, "offsets go backwards: ", op, message, op->results[0]);
         text_format(why, ", but its previous send got %lld", (long long)previous->results[0]);
         return false;
     }
     log->sends[op->client] = op;
-    *(custom->unpolled == NULL ? &custom->unpolled : &custom->last_sent->next_sent) = op;
-    custom->last_sent = op;
+    if (custom->unpolled == NULL) {
+        custom->unpolled = message;
+    } else {
+        custom->last_sent->next_sent = message;
+    }
+    custom->last_sent = message;
     return true;
 }
 
@@ -308,9 +385,8 @@ static bool end_send(struct custom *custom, struct custom_op *op, struct text *w
 static bool check_polled(struct custom *custom, const struct custom_op *op, const int64_t *triple,
                          int64_t from, struct text *why)
 {
-    struct custom_part *sent = custom_find_write(custom, triple[0], triple[2]);
     struct log *log = log_of(custom, triple[0]);
-    struct custom_op *message = sent == NULL ? NULL : sent->writer;
+    struct kafka_message *message = message_of(custom, triple[0], triple[2]);
 
     if (message == NULL || log == NULL) {
         custom_put_op(why, "unexpected message: ", op);
@@ -326,8 +402,9 @@ static bool check_polled(struct custom *custom, const struct custom_op *op, cons
     if (!place(log, message, triple[1], op, why)) {
         return false;
     }
-    sent->reader = sent->reader == NULL ? op : sent->reader;
-    custom->advanced |= sent->reader->ended_us >= op->began_us; /* another client may be faster */
+    message->reader = message->reader == NULL ? op : message->reader;
+    custom->advanced |=
+        message->reader->ended_us >= op->began_us; /* another client may be faster */
     log->next[op->client] = triple[1] + 1;
     if (from < message->clear_from) {
         message->clear_from = from;
@@ -339,23 +416,25 @@ static bool check_polled(struct custom *custom, const struct custom_op *op, cons
 /* A final poll has returned nothing. */
 static bool check_overdue(struct custom *custom, const struct custom_op *op, struct text *why)
 {
-    struct custom_op *message = custom->unpolled;
+    struct kafka_message *message = custom->unpolled;
 
-    if (message == NULL || message->ended_us >= op->overdue_us ||
-        message->parts[0].key != op->parts[0].key || message->offset < op->parts[0].value) {
+    if (message == NULL || message->send->ended_us >= op->overdue_us ||
+        message->key != op->parts[0].key || message->offset < op->parts[0].value) {
         return true;
     }
     message->missed_at |= UINT64_C(1) << op->server;
     if ((uint32_t)__builtin_popcountll(message->missed_at) < custom->server_count) {
         return true;
     }
-    put_place(why, "lost message: ", message, message, message->offset);
+    put_place(why, "lost message: ", message->send, message, message->offset);
     text_str(why, ", but no node returns it, even after the recovery time");
     return false;
 }
 
 static bool end_poll(struct custom *custom, struct custom_op *op, struct text *why)
 {
+    struct consumer *consumer;
+
     if (op->result_count == 0) {
         return !op->final || check_overdue(custom, op, why);
     }
@@ -369,7 +448,11 @@ static bool end_poll(struct custom *custom, struct custom_op *op, struct text *w
             return false;
         }
     }
-    custom->judged = map_put(&custom->polls, op->client, op) == ERR_OK;
+    consumer = custom_record(&custom->consumers, op->client, sizeof(*consumer));
+    if (consumer != NULL) {
+        *consumer = (struct consumer){.poll = op};
+        custom->judged = true;
+    }
     return true;
 }
 
@@ -378,7 +461,7 @@ static bool end_list(struct custom *custom, const struct custom_op *op, struct t
 {
     for (uint32_t i = 0; i < op->result_count; i += TRIPLE) {
         const struct log *log = log_of(custom, op->results[i]);
-        const struct custom_op *first = log == NULL ? NULL : seek(log, log->committed_to);
+        const struct kafka_message *first = log == NULL ? NULL : seek(log, log->committed_to);
 
         if (first != NULL && first->offset < op->results[i + 1]) {
             custom_put_op(why, "uncommitted offset: ", op);
@@ -402,7 +485,7 @@ static bool end(struct custom *custom, struct custom_op *op, struct text *why)
     } else if (op->outcome == HISTORY_OK && op->verb != KAFKA_COMMIT) {
         good = op->verb == KAFKA_POLL ? end_poll(custom, op, why) : end_list(custom, op, why);
     }
-    while (custom->unpolled != NULL && custom->unpolled->parts[0].reader != NULL) {
+    while (custom->unpolled != NULL && custom->unpolled->reader != NULL) {
         custom->unpolled = custom->unpolled->next_sent;
     }
     return good;

@@ -183,33 +183,49 @@ static struct custom_op *source_of(const struct custom *custom, const struct cus
     return write == NULL || writes_later(write->writer, write) ? NULL : write->writer;
 }
 
-/* A depth-first search, whose stack is the chain of callers. It follows each part only once. */
-static bool finish(struct custom *custom, struct text *why)
+static void put_cycle(const struct custom *custom, const struct custom_op *first,
+                      const struct custom_op *next, struct text *why)
 {
-    struct custom_op *op = NULL;
+    put_txn(why,
+            custom->uncommitted ? "write cycle (G0): each overwrites the one before: "
+                                : "cycle (G1c): each reads a write of the one before: ",
+            first);
+    for (; next != NULL && next != first; next = next->caller) {
+        put_txn(why, ", ", next);
+    }
+    text_str(why, ", and the first again");
+}
 
-    for (uint32_t root = 0; op != NULL || root < custom->op_count;) {
+/* A depth-first search, whose stack is the chain of callers. Returns false at a cycle. */
+static bool search_from(const struct custom *custom, struct custom_op *op, struct text *why)
+{
+    while (op != NULL && op->colour != CUSTOM_DONE) {
         struct custom_op *source;
 
-        op = op != NULL ? op : custom->ops[root++];
-        op->on_path = op->next_part < op->part_count;
-        source = op->on_path ? source_of(custom, op, op->next_part++) : NULL;
-        if (source != NULL && source->on_path) {
-            put_txn(why,
-                    custom->uncommitted ? "write cycle (G0): each overwrites the one before: "
-                                        : "cycle (G1c): each reads a write of the one before: ",
-                    source);
-            for (; op != NULL && op != source; op = op->caller) {
-                put_txn(why, ", ", op);
-            }
-            text_str(why, ", and the first again");
+        if (op->next_part == op->part_count) {
+            op->colour = CUSTOM_DONE;
+            op = op->caller;
+            continue;
+        }
+        op->colour = CUSTOM_ON_PATH;
+        source = source_of(custom, op, op->next_part++);
+        if (source != NULL && source->colour == CUSTOM_ON_PATH) {
+            put_cycle(custom, source, op, why);
             return false;
         }
-        if (source != NULL && source->next_part == 0) {
+        if (source != NULL && source->colour == CUSTOM_UNSEEN) {
             source->caller = op;
             op = source;
-        } else if (!op->on_path) {
-            op = op->caller;
+        }
+    }
+    return true;
+}
+
+static bool finish(struct custom *custom, struct text *why)
+{
+    for (uint32_t i = 0; i < custom->op_count; i++) {
+        if (!search_from(custom, custom->ops[i], why)) {
+            return false;
         }
     }
     return true;
