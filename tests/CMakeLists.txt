@@ -101,7 +101,9 @@ add_dependencies(checks terrarium_pulse terrarium_without_kerberos)
 add_executable(list_words cli/list_words.c)
 target_link_libraries(list_words PRIVATE simzk ${TERRARIUM_GUESTS} terrarium_flags)
 target_include_directories(list_words PRIVATE ${CMAKE_BINARY_DIR}/cli/include)
-add_dependencies(checks list_words)
+add_executable(list_faults cli/list_faults.c)
+target_link_libraries(list_faults PRIVATE sim terrarium_flags)
+add_dependencies(checks list_words list_faults)
 # Reads thousands of configurations in one process, for wide/settings.py. It has the objects of `terrarium` without main.
 add_executable(read_settings wide/read_settings.c $<TARGET_OBJECTS:terrarium>
                "$<FILTER:$<TARGET_OBJECTS:commands>,EXCLUDE,/main\\.c\\.o$>")

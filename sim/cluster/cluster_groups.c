@@ -67,9 +67,7 @@ static bool is_taken(const struct guest *guest, const char *name)
     for (uint32_t i = 0; i < scn_role_word_count; i++) {
         taken = taken || strcmp(name, scn_role_words[i].name) == 0;
     }
-    for (uint32_t i = 0; i < scn_verb_count; i++) {
-        taken = taken || strcmp(name, scn_verbs[i].name) == 0;
-    }
+    taken = taken || scn_verb_find(span_text(name)) != NULL;
     for (uint32_t i = 0; i < guest->verb_count; i++) {
         taken = taken || strcmp(name, guest->verbs[i].name) == 0;
     }

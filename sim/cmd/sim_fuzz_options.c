@@ -52,7 +52,8 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_PROFILE] = {"profile", 0, "P",
                       "the faults to inject: one of the profiles below (default: all)"},
     [FUZZ_OMIT] = {"omit", 0, "KINDS",
-                   "kinds of faults not to inject, such as crash,cut; the profiles list them"},
+                   "kinds of faults not to inject, such as crash,cut; the profiles list them;\n"
+                   "a verb with a kind of its own, such as delay, stands for that kind"},
     [FUZZ_ONLY] = {"only", 0, "KIND",
                    "omit every Byzantine behaviour but this one, or all with `none`"},
     [FUZZ_SERVERS] = {"servers", 0, "N",

@@ -84,13 +84,11 @@ static bool verb_unknown(struct scn_parse *parse)
     const struct scn_token *token = scn_peek(parse);
     struct nearest near;
 
-    for (uint32_t i = 0; i < scn_verb_count; i++) {
-        if (token != NULL && span_is(token->text, scn_verbs[i].name)) {
-            return scn_wrong(parse, token->column,
-                             "expected a verb of the protocol (a fault comes before its process, "
-                             "as in `crash s1`), found ",
-                             token->text);
-        }
+    if (token != NULL && scn_verb_find(token->text) != NULL) {
+        return scn_wrong(parse, token->column,
+                         "expected a verb of the protocol (a fault comes before its process, "
+                         "as in `crash s1`), found ",
+                         token->text);
     }
     nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     for (uint32_t i = 0; i < guest->verb_count; i++) {
@@ -240,10 +238,8 @@ bool scn_action_begins(const struct scn_parse *parse)
     const struct scn_token *token = scn_peek(parse);
     uint32_t name = scn_name_find(parse->scenario, token->text);
 
-    for (uint32_t i = 0; i < scn_verb_count; i++) {
-        if (span_is(token->text, scn_verbs[i].name)) {
-            return true;
-        }
+    if (scn_verb_find(token->text) != NULL) {
+        return true;
     }
     return name == SCN_NONE ? !scn_name_shape(token->text) && guest_begins(parse)
                             : parse->scenario->names[name].kind != SCN_NAME_LOST;
@@ -254,11 +250,11 @@ bool scn_parse_action(struct scn_parse *parse, struct scn_action *action)
     const struct scn_token *token = scn_peek(parse);
 
     *action = (struct scn_action){.as = SCN_NONE};
-    for (uint32_t i = 0; token != NULL && token->kind == SCN_WORD && i < scn_verb_count; i++) {
-        if (span_is(token->text, scn_verbs[i].name)) {
-            action->fault = &scn_verbs[i];
-            return fault_parse(parse, action);
-        }
+    if (token != NULL && token->kind == SCN_WORD) {
+        action->fault = scn_verb_find(token->text);
+    }
+    if (action->fault != NULL) {
+        return fault_parse(parse, action);
     }
     if (token == NULL || !guest_begins(parse)) {
         return action_unknown(parse);

@@ -1,7 +1,7 @@
 /* impact.h - the world reports what a fault has really done, at the place where it does it.
  *
  * A fault that is merely switched on has tested nothing. The runner therefore waits for these
- * reports (sim/runner/runner_obligations.c). Reporting never changes the world. */
+ * reports (sim/runner/evidence/runner_obligations.c). Reporting never changes the world. */
 #ifndef SIM_WORLD_IMPACT_H
 #define SIM_WORLD_IMPACT_H
 

@@ -78,6 +78,7 @@ program_test(cli.byzantine_table fast 5 memory COMMAND ${python} tools/byzantine
 program_test(cli.tour fast 5 memory COMMAND tests/tools/tour.sh ${program} ${source})
 program_test(cli.wording fast 2 memory COMMAND tests/tools/wording.sh ${program} ${source})
 program_test(cli.released fast 2 memory COMMAND ${python} tests/cli/released.py <build>)
+program_test(cli.faults simulation 15 - COMMAND ${python} tests/cli/faults.py <build>)
 program_test(cli.sasl fast 2 memory COMMAND ${python} tests/cli/sasl.py ${program} ${source})
 program_test(cli.without_kerberos fast 1 memory COMMAND tests/cli/without_kerberos.sh <build>/tests/terrarium_without_kerberos)
 program_test(cli.scripts servers 15 memory SERVERS COMMAND tests/cli/scripts.sh ${program} ${source})

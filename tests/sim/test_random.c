@@ -296,6 +296,22 @@ START_TEST(data_is_lost_only_on_request)
 }
 END_TEST
 
+START_TEST(except_takes_a_verb_or_names_its_kind)
+{
+    char room[200];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    guest.worlds = (const char *const[]){"cluster pulse", "except delay slow", NULL};
+    ck_assert(!random_template_warning(&guest, &why));
+    ck_assert(random_is_excepted(&guest, "slow-link") && random_is_excepted(&guest, "slow-disk"));
+
+    guest.worlds = (const char *const[]){"cluster pulse", "except partition", NULL};
+    ck_assert(random_template_warning(&guest, &why) && strstr(room, "`cut`") != NULL);
+    ck_assert(!random_is_excepted(&guest, "cut"));
+}
+END_TEST
+
 START_TEST(only_a_minority_loses_data)
 {
     uint32_t most = 0;
@@ -310,7 +326,7 @@ START_TEST(only_a_minority_loses_data)
             enum scn_fault fault =
                 action == NULL || action->fault == NULL ? SCN_END : action->fault->fault;
 
-            if (fault == SCN_LIE_FSYNC || (fault >= SCN_WIPE && fault <= SCN_RESTORE)) {
+            if (fault == SCN_LIE_FSYNC || scn_verbs[fault].area == SCN_AREA_FILES) {
                 ck_assert(action->groups[0].at[0].kind == SCN_ROLE_NAME);
                 guest_set_add(&victims, action->groups[0].at[0].index);
             }
@@ -379,6 +395,7 @@ Suite *suite_random(void)
     tcase_add_test(tcase, partitions_have_many_shapes);
     tcase_add_test(tcase, stragglers_meet_other_faults_and_arrive_before_the_end);
     tcase_add_test(tcase, except_covers_the_stronger_forms);
+    tcase_add_test(tcase, except_takes_a_verb_or_names_its_kind);
     tcase_add_test(tcase, data_is_lost_only_on_request);
     tcase_add_test(tcase, only_a_minority_loses_data);
     tcase_add_test(tcase, clusters_of_any_size_get_valid_worlds);

@@ -11,68 +11,19 @@
 /* Why a fault is impossible with real processes; NULL: it is possible. */
 static const char *fault_refused(const struct scn_action *action)
 {
-    switch (action->fault->fault) {
-    case SCN_CUT:
-    case SCN_HEAL:
-    case SCN_PARTITION:
-    case SCN_ISOLATE:
-    case SCN_DELAY:
-    case SCN_START:
-    case SCN_RESTART:
-    case SCN_STOP:
-    case SCN_PAUSE:
-    case SCN_RESUME:
-    case SCN_WIPE:
-    case SCN_ROT:
-    case SCN_BLANK_OUT:
-    case SCN_SHORTEN:
-    case SCN_LOSE:
-    case SCN_END:
-        return NULL;
-    case SCN_DROP:
-        return action->group_count > 0
-                   ? NULL
-                   : "a real network can drop packets, but not individual protocol messages";
-    case SCN_CRASH:
-        return !action->args[SCN_CRASH_DISK].given && (!action->args[SCN_CRASH_KIND].given ||
-                                                       action->args[SCN_CRASH_KIND].number == 0)
-                   ? NULL
-                   : "a crash can only kill the process; it cannot affect the host or its disk";
-    case SCN_HOLD:
-    case SCN_DUP:
-    case SCN_REORDER:
-    case SCN_CHOP:
-    case SCN_RESET:
-    case SCN_LATE:
-    case SCN_NARROW:
-    case SCN_BREAK:
-    case SCN_REROUTE:
-    case SCN_LOOKUP:
-    case SCN_MOVE:
-        return "the only supported network faults are partitions, delay and packet loss";
-    case SCN_SKEW:
-    case SCN_DRIFT:
-    case SCN_JUMP:
-    case SCN_FREEZE_CLOCK:
-        return "all processes share this host's clocks";
-    case SCN_LIE_FSYNC:
-    case SCN_FAIL_FSYNC:
-    case SCN_EIO:
-    case SCN_FULL:
-    case SCN_STUCK:
-    case SCN_SLOW:
-    case SCN_REPAIR:
-        return "all processes share this host's disk";
-    case SCN_MISDIRECT:
-    case SCN_BACKUP:
-    case SCN_RESTORE:
-        return "files can only be corrupted, deleted or wiped";
-    case SCN_DEAF:
-        return "a real process cannot be made to stop reading its sockets";
-    case SCN_STARVE:
-        return "all processes share this host's memory";
+    const struct scn_verb *verb = action->fault;
+
+    if (verb->fault == SCN_DROP && action->group_count == 0) {
+        return "a real network can drop packets, but not individual protocol messages";
     }
-    return NULL;
+    if (verb->fault == SCN_CRASH) {
+        const struct scn_arg *kind = &action->args[SCN_CRASH_KIND];
+
+        if (action->args[SCN_CRASH_DISK].given || (kind->given && kind->number != 0)) {
+            return "a crash can only kill the process; it cannot affect the host or its disk";
+        }
+    }
+    return verb->not_live;
 }
 
 /* The same for a line before the start. */

@@ -40,15 +40,10 @@ const char *evidence_kind_name(enum evidence_kind kind)
 
 const char *evidence_fault_name(uint32_t fault)
 {
-    const struct scn_verb *verb = scn_verbs;
-
     if (fault >= EVIDENCE_POWER) {
         return fault == EVIDENCE_POWER ? "power" : "byz";
     }
-    while ((uint32_t)verb->fault != fault) {
-        verb++;
-    }
-    return verb->name;
+    return scn_verbs[fault].name;
 }
 
 uint64_t evidence_faults(const struct evidence *evidence)
@@ -120,12 +115,9 @@ void run_count_fault(struct run *run, const char *word)
     if (strcmp(word, "power") == 0) {
         fault = EVIDENCE_POWER;
     } else if (strcmp(word, "byz") != 0) {
-        const struct scn_verb *verb = scn_verbs;
+        const struct scn_verb *verb = scn_verb_find(span_text(word));
 
-        while (verb->fault != SCN_END && strcmp(verb->name, word) != 0) {
-            verb++;
-        }
-        fault = verb->fault;
+        fault = verb == NULL ? SCN_END : verb->fault;
     }
     run_count_change(run);
     run->evidence.faults[fault] +=
@@ -195,8 +187,11 @@ static bool is_damaged(const struct run *run, uint32_t process)
 {
     struct sim_disk disk;
 
-    for (uint32_t fault = SCN_STARVE; fault < SCN_END; fault++) {
-        if (run->evidence.faults[fault] > 0) {
+    for (uint32_t fault = 0; fault < scn_verb_count; fault++) {
+        enum scn_area area = scn_verbs[fault].area;
+
+        if (run->evidence.faults[fault] > 0 &&
+            (area == SCN_AREA_MEMORY || area == SCN_AREA_DISK || area == SCN_AREA_FILES)) {
             return true;
         }
     }

@@ -18,58 +18,6 @@ struct run_wait {
 
 /* ---- what each word must do ---- */
 
-static uint64_t fault_impacts(enum scn_fault fault)
-{
-    static const uint64_t impacts[SCN_END + 1] = {
-        [SCN_CUT] = IMPACT(BLOCKED),
-        [SCN_HEAL] = IMPACT(HEALED),
-        [SCN_PARTITION] = IMPACT(BLOCKED),
-        [SCN_ISOLATE] = IMPACT(BLOCKED),
-        [SCN_HOLD] = IMPACT(HELD),
-        [SCN_DROP] = IMPACT(LOST),
-        [SCN_DUP] = IMPACT(DOUBLED),
-        [SCN_REORDER] = IMPACT(REORDERED),
-        [SCN_CHOP] = IMPACT(CHOPPED),
-        [SCN_RESET] = IMPACT(RESET),
-        [SCN_DELAY] = IMPACT(DELAYED),
-        [SCN_LATE] = IMPACT(LATE),
-        [SCN_NARROW] = IMPACT(NARROWED),
-        [SCN_BREAK] = IMPACT(BROKEN),
-        [SCN_REROUTE] = IMPACT(REROUTED),
-        [SCN_LOOKUP] = IMPACT(LOOKED_UP),
-        [SCN_MOVE] = IMPACT(BROKEN) | IMPACT(MISDIALED),
-        [SCN_CRASH] = IMPACTS_CRASH,
-        [SCN_START] = IMPACT(STARTED),
-        [SCN_RESTART] = IMPACT(STARTED),
-        [SCN_STOP] = IMPACTS_CRASH,
-        [SCN_PAUSE] = IMPACT(PAUSED),
-        [SCN_RESUME] = IMPACT(RESUMED),
-        [SCN_DEAF] = IMPACT(UNREAD),
-        [SCN_SKEW] = IMPACT(CLOCK),
-        [SCN_DRIFT] = IMPACT(CLOCK),
-        [SCN_JUMP] = IMPACT(CLOCK),
-        [SCN_FREEZE_CLOCK] = IMPACT(CLOCK),
-        [SCN_STARVE] = IMPACT(STARVED),
-        [SCN_LIE_FSYNC] = IMPACT(SYNC_IGNORED),
-        [SCN_FAIL_FSYNC] = IMPACT(SYNC_FAILED),
-        [SCN_EIO] = IMPACT(IO_FAILED),
-        [SCN_FULL] = IMPACT(NO_SPACE),
-        [SCN_STUCK] = IMPACT(STALLED),
-        [SCN_SLOW] = IMPACT(SYNCED),
-        [SCN_REPAIR] = IMPACT(REPAIRED),
-        [SCN_WIPE] = IMPACT(DAMAGED),
-        [SCN_ROT] = IMPACT(DAMAGED),
-        [SCN_MISDIRECT] = IMPACT(DAMAGED),
-        [SCN_BLANK_OUT] = IMPACT(DAMAGED),
-        [SCN_SHORTEN] = IMPACT(DAMAGED),
-        [SCN_LOSE] = IMPACT(DAMAGED),
-        [SCN_BACKUP] = IMPACT(SAVED),
-        [SCN_RESTORE] = IMPACT(DAMAGED),
-    };
-
-    return impacts[fault];
-}
-
 uint64_t run_param_impacts(const struct scn_line *line, uint32_t param)
 {
     static const uint64_t of_link[SCN_LINK_PARAMS] = {
@@ -299,7 +247,7 @@ static void wait_set(struct run *run, struct run_wait *wait, uint32_t from, uint
 
 void run_await(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to)
 {
-    struct run_wait *wait = wait_for(run, run->acting, 0, fault_impacts(action->fault->fault));
+    struct run_wait *wait = wait_for(run, run->acting, 0, action->fault->impacts);
 
     if (wait != NULL) {
         wait->of_action = true;

@@ -379,12 +379,11 @@ void run_disk_fault(struct run *run, const struct scn_line *line, const struct s
 {
     enum scn_fault fault = action->fault->fault;
     /* The world has the files of a real process only while that process is down. */
-    bool needs_down = fault == SCN_WIPE || fault == SCN_LOSE || fault == SCN_SHORTEN ||
-                      fault == SCN_RESTORE || run->options.outside != NULL;
+    bool needs_down = action->fault->needs_down || run->options.outside != NULL;
 
     if (needs_down && sim_is_up(run->sim, process)) {
         run_noop(run, line, RUN_NOOP_NOT_DOWN);
-    } else if (fault < SCN_WIPE) {
+    } else if (action->fault->area == SCN_AREA_DISK) {
         disk_set(run, process, fault, action->args, true);
         return;
     } else if (fault == SCN_BACKUP) {

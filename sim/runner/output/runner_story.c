@@ -206,7 +206,7 @@ static const struct run_fault *last_fault(const struct run *run, const struct ru
 
         if (verb != NULL && run->faults[i].at_us <= story->at_us &&
             run_is_met(run, line->number, 0) &&
-            (kind == SCN_END ? scn_destroys_data(verb->fault) : verb->fault == kind)) {
+            (kind == SCN_END ? verb->destroys_data : verb->fault == kind)) {
             return &run->faults[i];
         }
     }

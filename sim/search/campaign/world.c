@@ -7,6 +7,7 @@
 #include "sim/load/host.h"
 #include "sim/load/release.h"
 #include "sim/programs/programs.h"
+#include "sim/search/random/kind_words.h"
 #include "sim/search/random/twins_space.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
@@ -524,25 +525,33 @@ bool fuzz_faulty_fits(const struct random_ask *ask)
 
 /* ---- sets of kinds ---- */
 
+static void refuse_kind(const char *option, struct span word)
+{
+    char room[200];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (kind_word_explain(kind_names(), word, &why)) {
+        cli_error(option, room);
+    } else {
+        snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
+        cli_unknown(option, room, kind_names());
+    }
+}
+
 bool fuzz_kinds_parse(const char *option, const char *list, uint64_t *kinds)
 {
-    char word[32];
-
     *kinds = 0;
     while (*list != 0) {
-        size_t len = strcspn(list, ", ");
-        uint32_t kind = 0;
+        struct span word = span_make(list, strcspn(list, ", "));
+        uint64_t kind = kind_word_find(kind_names(), word);
 
-        snprintf(word, sizeof(word), "%.*s", (int)len, list);
-        while (kind_names()[kind] != NULL && strcmp(word, kind_names()[kind]) != 0) {
-            kind++;
-        }
-        if (kind_names()[kind] == NULL) {
-            cli_unknown(option, word, kind_names());
+        if (kind == 0) {
+            refuse_kind(option, word);
             return false;
         }
-        *kinds |= 1ull << kind;
-        list += len;
+        *kinds |= kind;
+        list += word.len;
         list += strspn(list, ", ");
     }
     return true;

@@ -16,7 +16,7 @@ static bool loses_data(const struct scn_action *action, const struct random_make
 {
     const char *const *guard = maker == NULL ? NULL : maker->guards;
 
-    if (action->fault != NULL && scn_destroys_data(action->fault->fault)) {
+    if (action->fault != NULL && action->fault->destroys_data) {
         return true;
     }
     for (; action->verb != NULL && guard != NULL && *guard != NULL; guard++) {

@@ -1,6 +1,8 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
 #include "base/array.h"
+#include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
+#include "sim/search/random/kind_words.h"
 #include "sim/search/random/random_world.h"
 
 const char *const random_kind_names[] = {
@@ -117,13 +119,10 @@ static uint64_t listed(const struct guest *guest, const char *head, uint64_t all
 
         while (word != NULL && *word != 0) {
             struct span name = span_make(word, strcspn(word, " ,\r"));
-            uint32_t kind = 0;
+            uint64_t kind = kind_word_find(random_kind_names, name);
 
-            while (kind < KIND_COUNT && !span_is(name, random_kind_names[kind])) {
-                kind++;
-            }
-            if (kind < KIND_COUNT && (allowed >> kind & 1) != 0) {
-                kinds |= 1ull << kind;
+            if ((kind & allowed) != 0) {
+                kinds |= kind;
             } else if (unknown->len == 0) {
                 *unknown = name;
             }
@@ -146,6 +145,10 @@ bool random_template_warning(const struct guest *guest, struct text *why)
         return true;
     }
     (void)listed(guest, "except", UINT64_MAX, &unknown);
+    if (scn_verb_find(unknown) != NULL) {
+        text_str(why, "`except` in the `worlds` template: ");
+        return kind_word_explain(random_kind_names, unknown, why);
+    }
     if (unknown.len > 0) {
         text_str(why, "`except` in the `worlds` template names an unknown kind of fault: \"");
     } else {

@@ -1,5 +1,7 @@
 #include "sim/zk/report/zk_probes.h"
 
+#include "base/array.h"
+#include "sim/scenario/faults.h"
 #include "tree/code.h"
 
 /* The order of the counters: trace events, states with faults, disk corruption, operations with
@@ -9,47 +11,22 @@
 
 /* ---- states with faults ---- */
 
-/* Faults of a running server, then disk corruption, with their names in scenario files. */
-#define FAULT_MAP(X)            \
-    X(CRASH, "crash")           \
-    X(POWER, "power")           \
-    X(PAUSE, "pause")           \
-    X(CUT, "cut")               \
-    X(HOLD, "hold")             \
-    X(BREAK, "break")           \
-    X(DELAY, "delay")           \
-    X(LATE, "late")             \
-    X(NARROW, "narrow")         \
-    X(EIO, "eio")               \
-    X(FULL, "full")             \
-    X(STUCK, "stuck")           \
-    X(SLOW, "slow")             \
-    X(FAIL_FSYNC, "fail-fsync") \
-    X(LIE_FSYNC, "lie-fsync")   \
-    X(JUMP, "jump")             \
-    X(DRIFT, "drift")           \
-    X(FREEZE, "freeze-clock")   \
-    X(STARVE, "starve")         \
-    X(WIPE, "wipe")             \
-    X(RESTORE, "restore")       \
-    X(ROT, "rot")               \
-    X(BLANK, "blank")           \
-    X(SHORTEN, "shorten")       \
-    X(MISDIRECT, "misdirect")   \
-    X(LOSE, "lose")
+#define POWER_LOSS (SCN_END + 1u) /* a form of `crash` */
 
-enum {
-#define X(name, text) FAULT_##name,
-    FAULT_MAP(X) FAULTS_ALL
-#undef X
-};
-static const char *const fault_names[FAULTS_ALL] = {
-#define X(name, text) text,
-    FAULT_MAP(X)
-#undef X
-};
-#define FAULTS  ((uint32_t)FAULT_WIPE)
-#define DAMAGES (FAULTS_ALL - FAULTS)
+/* The faults that random worlds must inject in each state of a running server, and into files. */
+static const uint32_t faults[] = {
+    SCN_CRASH,     POWER_LOSS, SCN_PAUSE, SCN_CUT,          SCN_HOLD,  SCN_BREAK, SCN_DELAY,
+    SCN_LATE,      SCN_NARROW, SCN_EIO,   SCN_FULL,         SCN_STUCK, SCN_SLOW,  SCN_FAIL_FSYNC,
+    SCN_LIE_FSYNC, SCN_JUMP,   SCN_DRIFT, SCN_FREEZE_CLOCK, SCN_STARVE};
+static const uint32_t damages[] = {SCN_WIPE,    SCN_RESTORE,   SCN_ROT, SCN_BLANK_OUT,
+                                   SCN_SHORTEN, SCN_MISDIRECT, SCN_LOSE};
+#define FAULTS  ((uint32_t)ARRAY_COUNT(faults))
+#define DAMAGES ((uint32_t)ARRAY_COUNT(damages))
+
+static const char *fault_name(uint32_t fault)
+{
+    return fault == POWER_LOSS ? "power" : scn_verbs[fault].name;
+}
 
 /* States of servers, as in the plot. */
 #define PHASES (ZK_LANE_READ_ONLY + 1u)
@@ -209,7 +186,7 @@ static const char *pair_name(uint32_t pair, struct text *name)
 {
     text_str(name, phase_names[pair / FAULTS]);
     text_str(name, " + ");
-    text_str(name, fault_names[pair % FAULTS]);
+    text_str(name, fault_name(faults[pair % FAULTS]));
     return NULL;
 }
 
@@ -254,7 +231,7 @@ const char *zk_probe_name(uint32_t probe, struct text *name)
         return pair_name(probe - AT_PAIRS, name);
     }
     if (probe < AT_ASKS) {
-        text_format(name, "damage %s", fault_names[FAULTS + probe - AT_DAMAGE]);
+        text_format(name, "damage %s", fault_name(damages[probe - AT_DAMAGE]));
         return NULL;
     }
     if (probe < AT_CODES) {
@@ -288,16 +265,15 @@ void zk_probe_fault(struct guest_run *run, uint32_t process, const char *fault)
     if (!zk_is_server(zk, process) || phase >= PHASES) {
         return;
     }
-    for (uint32_t i = 0; i < FAULTS_ALL; i++) {
-        if (strcmp(fault, fault_names[i]) != 0) {
-            continue;
+    for (uint32_t i = 0; i < DAMAGES; i++) {
+        if (strcmp(fault, fault_name(damages[i])) == 0) {
+            run->reached[AT_DAMAGE + i]++;
         }
-        if (i >= FAULTS) {
-            run->reached[AT_DAMAGE + i - FAULTS]++;
-        } else if (sim_is_up(run->sim, process)) {
+    }
+    for (uint32_t i = 0; i < FAULTS; i++) {
+        if (strcmp(fault, fault_name(faults[i])) == 0 && sim_is_up(run->sim, process)) {
             run->reached[AT_PAIRS + phase * FAULTS + i]++;
         }
-        return;
     }
 }
 

@@ -1,0 +1,56 @@
+#include "sim/search/random/kind_words.h"
+
+#include "sim/scenario/faults.h"
+
+static uint64_t bit_of(const char *const *kinds, struct span name)
+{
+    for (uint32_t i = 0; kinds[i] != NULL; i++) {
+        if (span_is(name, kinds[i])) {
+            return 1ull << i;
+        }
+    }
+    return 0;
+}
+
+uint64_t kind_word_find(const char *const *kinds, struct span word)
+{
+    const struct scn_verb *verb = scn_verb_find(word);
+    uint64_t bit = bit_of(kinds, word);
+
+    if (bit == 0 && verb != NULL && verb->kind != NULL) {
+        return bit_of(kinds, span_text(verb->kind));
+    }
+    return bit;
+}
+
+bool kind_word_explain(const char *const *kinds, struct span word, struct text *why)
+{
+    const struct scn_verb *verb = scn_verb_find(word);
+    const char *wider[SCN_WIDER_KINDS_MAX];
+    uint32_t count = 0;
+
+    if (verb == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < SCN_WIDER_KINDS_MAX && verb->wider_kinds[i] != NULL; i++) {
+        if (bit_of(kinds, span_text(verb->wider_kinds[i])) != 0) {
+            wider[count++] = verb->wider_kinds[i];
+        }
+    }
+    text_format(why, "`%s` ", verb->name);
+    if (count == 1) {
+        text_format(why,
+                    "belongs to the kind `%s`, which also has other faults; name that kind instead",
+                    wider[0]);
+    } else if (count == 2) {
+        text_format(why,
+                    "belongs to the kinds `%s` and `%s`, which also have other faults; name those "
+                    "kinds instead",
+                    wider[0], wider[1]);
+    } else if (verb->purpose != SCN_BREAKS) {
+        text_str(why, "is not a fault, so it cannot be omitted");
+    } else {
+        text_str(why, "is not among the random faults of this protocol, so it cannot be omitted");
+    }
+    return true;
+}
