@@ -25,7 +25,7 @@ option(TERRARIUM_LTO "use link-time optimisation for the program and benchmarks 
 set(TERRARIUM_PROFILE "" CACHE PATH "where it is recorded how the program runs (gcc; cmake/flags.cmake)")
 option(TERRARIUM_RECORD "record that" OFF)
 option(TERRARIUM_JEMALLOC "link the program with jemalloc if it is installed" ON)
-option(TERRARIUM_WERROR "treat warnings as errors, as the presets do" OFF)
+set(TERRARIUM_WERROR OFF CACHE STRING "treat warnings as errors: ON, OFF, or AUTO (only with the compilers of CI), as the presets do")
 option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module and terrarium-guided" OFF)
 # With the sanitizers, optimisation takes three quarters of the compile time, and pays only for the hottest code.
 set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders that an unoptimised build compiles with -O1")

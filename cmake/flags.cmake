@@ -1,9 +1,23 @@
 # Warnings and sanitizers, on one interface target: terrarium_flags.
+
+# Sets `result` to -Werror or to nothing. Other versions than CI's have other warnings, which must not stop a user's build.
+function(terrarium_werror result compiler version)
+  set(${result} "" PARENT_SCOPE)
+  if(TERRARIUM_WERROR STREQUAL "AUTO" AND NOT "${compiler} ${version}" MATCHES "^(GNU 12|Clang 14)\\.")
+    return()
+  endif()
+  if(TERRARIUM_WERROR)
+    set(${result} -Werror PARENT_SCOPE)
+  endif()
+endfunction()
+
+if(NOT TERRARIUM_PROFILE)
+  terrarium_werror(werror "${CMAKE_C_COMPILER_ID}" "${CMAKE_C_COMPILER_VERSION}")
+endif()
 add_library(terrarium_flags INTERFACE)
 target_compile_options(terrarium_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wundef -Wvla
-  -Wcast-qual -Wwrite-strings -Wformat=2 -Wnull-dereference $<$<AND:$<BOOL:${TERRARIUM_WERROR}>,$<NOT:$<BOOL:${TERRARIUM_PROFILE}>>>:-Werror>
-  -fno-strict-aliasing)
+  -Wcast-qual -Wwrite-strings -Wformat=2 -Wnull-dereference ${werror} -fno-strict-aliasing)
 if(TERRARIUM_ASAN)
   add_compile_options(-fsanitize=address -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address)

@@ -5,7 +5,7 @@ ENV DEBIAN_FRONTEND=noninteractive
 RUN apt-get update && apt-get install -y --no-install-recommends \
         gcc libc6-dev cmake ninja-build pkg-config dpkg-dev file git libxxhash-dev libdeflate-dev zlib1g-dev \
         libssl-dev libuv1-dev libmicrohttpd-dev libedit-dev libjemalloc-dev libkrb5-dev libraft-dev \
-        python3 clang llvm lld wasi-libc libclang-rt-14-dev-wasm32 && \
+        python3 clang llvm lld wasi-libc libclang-rt-dev-wasm32 && \
     rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY . .

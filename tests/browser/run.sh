@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")/../.."
 . tests/support/lib.sh
 command -v node >/dev/null || { echo 'there is no node on this machine (Debian: nodejs)'; exit 77; }
-[ -e "$1/terrarium.wasm" ] || { echo "there is no $1/terrarium.wasm (Debian: clang llvm lld wasi-libc libclang-rt-14-dev-wasm32)"; exit 77; }
+[ -e "$1/terrarium.wasm" ] || { echo "there is no $1/terrarium.wasm (Debian: clang llvm lld wasi-libc libclang-rt-dev-wasm32)"; exit 77; }
 make_work
 
 # A protocol of somebody else's, as a library and as a module.

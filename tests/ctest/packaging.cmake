@@ -18,6 +18,7 @@ terrarium_test(package.three_hosts shipped 30 SERVERS NEEDS build.package COMMAN
 
 terrarium_test(systems.debian12 systems 300 NEEDS build.package COMMAND tests/packaging/guests_bare.sh build-shipped)
 terrarium_test(systems.debian13 systems 800 COMMAND tests/packaging/debian13.sh)
+terrarium_test(systems.first_steps systems 900 COMMAND tools/bare_debian 13)
 
 # Installing and packaging write files in the build directory, such as the systemd units for the prefix.
 set_property(TEST install.prefix install.library install.released_guests sdk.released_guests sdk.packages

@@ -10,6 +10,7 @@ import os
 import re
 import shlex
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
@@ -42,7 +43,7 @@ def python_with(module):
     for python in PYTHON, 'python3':
         if found := execute(python, '-c', code).strip():
             return found
-    cannot_run(f'a python3 with test.{module}', 'libpython3.11-testsuite')
+    cannot_run(f'a python3 with test.{module}', f'libpython3.{sys.version_info.minor}-testsuite')
 
 
 class CPython:

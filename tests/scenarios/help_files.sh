@@ -10,7 +10,7 @@ large_scenarios='larger_than_usual|same_children_elsewhere|many_observers|large_
 export jobs large_scenarios
 
 has_libraft() { grep -q '^RAFT_FOUND:INTERNAL=1' "$build/CMakeCache.txt"; }
-has_libraft || echo "skipped: the scenarios of libraft, which this build lacks (Debian: libraft-dev)"
+has_libraft || echo "skipped: the scenarios of libraft, which this build lacks (it needs version 0.15, as in Debian 12's libraft-dev)"
 
 scenario_files() {
     if has_libraft; then find scenarios -name '*.scn'; else find scenarios -name '*.scn' ! -name 'libraft_*'; fi |

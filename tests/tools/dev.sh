@@ -9,11 +9,11 @@ source=$(cd "$1" && pwd)
 make_work
 mkdir -p "$work/clone/tools" "$work/clone/tests/runner" "$work/bin" || exit 70
 cp "$source/dev" "$work/clone/"
-cp "$source/tools/progress" "$work/clone/tools/"
+cp "$source/tools/progress" "$source/tools/packages" "$work/clone/tools/"
 cp "$source/tests/runner/groups.txt" "$work/clone/tests/runner/"
 cp -r "$source/mutants" "$work/clone/"
 cd "$work/clone" || exit 70
-for tool in sh awk cat date dirname env find fold getconf grep id mkdir paste realpath rm sed sort stat tail; do
+for tool in sh awk cat date dirname env find fold getconf grep id mkdir paste realpath rm sed sort stat tail uname; do
     ln -s "$(command -v $tool)" "$work/bin/$tool"
 done
 
@@ -40,6 +40,7 @@ expect() {
 
 stand_in dpkg-query 'exit 1' # no package is installed
 stand_in apt-get 'exit 0'
+stand_in apt-cache 'echo "Package: $2"'
 stand_in cmake 'exit 0'
 
 expect 2 'tset: unknown; did you mean test?' - tset
@@ -63,7 +64,9 @@ expect 2 'test --group needs one of these groups: fast lint ' - test --group
 expect 2 'test --changed needs a commit' - test --changed
 expect 2 'test --changed: nowhere: not a commit' - test --changed nowhere
 expect 2 'ensemble: unexpected argument: now' - ensemble up now
-for command in demo lint released format packages package bare clean; do expect 2 "$command: unexpected argument: please" - $command please; done
+for command in demo lint released format packages package clean; do expect 2 "$command: unexpected argument: please" - $command please; done
+expect 2 'bare: please: unknown; expected one of: 12 13' - bare please
+expect 2 'dev is not a directory' - install dev/prefix
 expect 0 '^  ensemble up|status|down' - ensemble --help
 grep -q "expected one of: $(sed -n "s/^benchmarks='\(.*\)'/\1/p" dev)\"" "$source/bench/run" || complain 'dev and bench/run know different benchmarks'
 
@@ -106,4 +109,28 @@ stand_in apt-get 'exit 100'
 expect 0 'continuing without wasi-libc, which could not be installed' '^cmake --build' tour
 rm "$work/bin/sudo"
 expect 0 'continuing without wasi-libc, which only root can install' '^cmake --install' install prefix
+
+# An optional package that this release lacks does not keep the others from being installed.
+stand_in sudo 'exec "$@"'
+stand_in dpkg-query 'exit 1'
+stand_in apt-cache '[ "$2" != libraft-dev ] && echo "Package: $2"'
+stand_in apt-get 'case "$*" in *libraft-dev*) exit 100 ;; esac'
+expect 0 '^a story$' '^apt-get install .* gcc .* gnuplot-nox$' demo
+
+# Without apt, exactly the missing packages are listed, and only a required one stops the build.
+rm "$work/bin/apt-get" "$work/bin/dpkg-query"
+for tool in gcc make git gnuplot; do stand_in $tool 'exit 0'; done
+stand_in pkg-config '[ "$2" != libuv ]'
+expect 1 'dnf install ninja-build libuv-devel$' '^pkg-config' demo
+expect 1 'pacman -S --needed ninja libuv$' '^pkg-config' demo
+stand_in ninja 'exit 0'
+stand_in pkg-config '[ "$2" != jemalloc ]'
+expect 0 'dnf install jemalloc-devel$' '^cmake --build' demo
+! grep -q assuming "$work/out" || complain 'a package of the build has no row in tools/packages'
+
+stand_in uname 'echo Darwin'
+expect 1 'install.md#macos-and-windows' '^uname' demo
+stand_in uname 'echo MINGW64_NT-10.0'
+expect 1 'WSL 2' '^uname' test
+expect 0 '^usage' - --help
 exit $failed

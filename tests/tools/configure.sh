@@ -1,0 +1,22 @@
+#!/bin/sh
+# A newer libraft leaves its example out, and a newer compiler's warnings are not errors. usage: configure.sh SOURCE_DIR
+set -eu
+. "$(dirname "$0")/../support/lib.sh"
+source=$(cd "$1" && pwd)
+make_work
+
+# Configures the project as if it had found these versions, and writes its compile commands to $work/commands.
+configure() { # LIBRAFT GCC
+    printf 'Name: raft\nDescription: stand-in\nVersion: %s\n' "$1" >"$work/raft.pc"
+    echo "set(CMAKE_C_COMPILER_VERSION $2)" >"$work/compiler.cmake"
+    PKG_CONFIG_PATH=$work cmake -S "$source" --preset release -B "$work/$1" -DTERRARIUM_TESTS=OFF -DTERRARIUM_LEAN=ON \
+        -DCMAKE_PROJECT_INCLUDE="$work/compiler.cmake" >/dev/null
+    cp "$work/$1/compile_commands.json" "$work/commands"
+}
+
+configure 0.15.0 12.2.0
+grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.15 is not used'
+grep -q -e -Werror "$work/commands" || fail "the warnings of CI's compiler are not errors"
+configure 0.22.1 15.1.0
+! grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.22 is used'
+! grep -q -e -Werror "$work/commands" || fail 'the warnings of a newer compiler are errors'
