@@ -37,7 +37,7 @@ def check_omit(options, themes=()):
     for verb in sorted(found):
         done = fuzz(options, 1, [verb])
         kinds = (verb,) if done.returncode == 0 else tuple(re.findall(r'`(\S+)`', done.stderr)[1:])
-        verify(done.returncode in (0, 2) and 'did you mean' not in done.stderr, verb, done.stderr)
+        verify(done.returncode in (0, 2) and 'nearest' not in done.stderr, verb, done.stderr)
         verify(bool(kinds) != (verb in WITHOUT_KIND), verb, done.stderr)
         if not kinds or (verb == 'lose' and '--guest' in options):  # there, the kind `lose` drops datagrams
             continue
@@ -51,6 +51,7 @@ def check_omit(options, themes=()):
 
 page = Path(ROOT, 'docs/reference/scenario-language.md').read_text(encoding='utf-8')
 verify(f'---|\n{TABLE}\n' in page, 'the table of faults should be:\n' + TABLE)
+verify('"delay"' in fuzz((), 1, ['dealy']).stderr, 'a misspelt verb is not suggested')
 check_omit((), THEMES)
 check_omit(('--guest', 'paxos'))
 check_omit(('--guest', 'paxos', '--profile', 'damage'))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests docs/simulate/findings.md: the user's own properties, the explanation of a finding, and the ways to look into it.
+"""Tests docs/simulate/findings.md: a user's properties, the explanation of a finding, and the ways to look into it.
 
 usage: findings.py PROGRAM [CHECK...]
 """

@@ -1,7 +1,7 @@
 """Runs the chosen tests with ctest, and reports the result and the times of each.
 
-`./dev test` calls it after the build, and docs/internals/testing.md describes the options. --print-groups only prints the groups
-of the chosen tests, so that ./dev can install their packages.
+`./dev test` calls it after the build, and docs/internals/testing.md describes the options. --print-groups only prints
+the groups of the chosen tests, so that ./dev can install their packages.
 """
 import argparse
 import json

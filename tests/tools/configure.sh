@@ -1,6 +1,7 @@
 #!/bin/sh
 # A newer libraft leaves its example out, and a newer compiler's warnings are not errors. usage: configure.sh SOURCE_DIR
 set -eu
+# shellcheck source=tests/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 source=$(cd "$1" && pwd)
 make_work

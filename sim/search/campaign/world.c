@@ -527,16 +527,18 @@ bool fuzz_faulty_fits(const struct random_ask *ask)
 
 static void refuse_kind(const char *option, struct span word)
 {
+    const char *known[KIND_WORDS_MAX + 1];
     char room[200];
     struct text why;
 
     text_init(&why, room, sizeof(room));
     if (kind_word_explain(kind_names(), word, &why)) {
         cli_error(option, room);
-    } else {
-        snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
-        cli_unknown(option, room, kind_names());
+        return;
     }
+    kind_words_list(kind_names(), known);
+    snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
+    cli_unknown(option, room, known);
 }
 
 bool fuzz_kinds_parse(const char *option, const char *list, uint64_t *kinds)

@@ -54,3 +54,20 @@ bool kind_word_explain(const char *const *kinds, struct span word, struct text *
     }
     return true;
 }
+
+void kind_words_list(const char *const *kinds, const char *words[KIND_WORDS_MAX + 1])
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < scn_verb_count; i++) {
+        struct span name = span_text(scn_verbs[i].name);
+
+        if (bit_of(kinds, name) == 0 && kind_word_find(kinds, name) != 0) {
+            words[count++] = scn_verbs[i].name;
+        }
+    }
+    for (uint32_t i = 0; kinds[i] != NULL; i++) {
+        words[count++] = kinds[i];
+    }
+    words[count] = NULL;
+}

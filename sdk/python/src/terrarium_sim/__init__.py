@@ -299,7 +299,10 @@ class Net:
 
 
 class Request:
-    """One attempt of a client to run an operation of the service (docs/simulate/services.md). It can be kept for later."""
+    """One attempt of a client to run an operation of the service (docs/simulate/services.md).
+
+    It can be kept for later.
+    """
 
     def __init__(self, process: Process, event: Mapping[str, Any]) -> None:
         self._process = process
