@@ -95,6 +95,7 @@ struct input {
             uint64_t received;
             bool blocked;    /* output waits for the peer, in the driver or in the socket */
             bool progressed; /* the peer has taken output that was blocked at the last IN_DRAINED */
+            bool ended;      /* it is throttled, and the peer has closed or reset its side */
         } drained;
         struct {
             uint32_t conn;

@@ -92,6 +92,7 @@ static void write_input(struct bytes *out, const struct input *in)
         bytes_u64(out, in->drained.received);
         bytes_bool(out, in->drained.blocked);
         bytes_bool(out, in->drained.progressed);
+        bytes_bool(out, in->drained.ended);
         return;
     case IN_BYTES:
         bytes_u32(out, in->bytes.conn);
@@ -243,6 +244,7 @@ static void read_rest(struct reader *reader, struct input *in)
         in->drained.received = reader_u64(reader);
         in->drained.blocked = reader_u8(reader) != 0;
         in->drained.progressed = reader_u8(reader) != 0;
+        in->drained.ended = reader_u8(reader) != 0;
         return;
     case IN_BYTES:
         in->bytes.conn = reader_u32(reader);

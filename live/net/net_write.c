@@ -1,8 +1,10 @@
 /* net_write.c - sends everything of one turn of the loop with one write per connection. */
+#define _GNU_SOURCE /* POLLRDHUP */
 #include "base/ensure.h"
 #include "live/net/net.h"
 
 #include <linux/sockios.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 
@@ -32,6 +34,15 @@ uint64_t net_socket_bytes(const struct live_conn *conn, unsigned long request)
     return ioctl(file, request, &bytes) == 0 && bytes > 0 ? (uint64_t)bytes : 0;
 }
 
+/* libuv does not watch a socket that is neither read nor written. */
+static bool net_has_ended(const struct live_conn *conn)
+{
+    struct pollfd watched = {.fd = -1, .events = POLLRDHUP};
+
+    (void)uv_fileno((const uv_handle_t *)&conn->tcp, &watched.fd);
+    return poll(&watched, 1, 0) > 0;
+}
+
 /* SIOCOUTQNSD counts what the socket has not transmitted. Unlike SIOCOUTQ, it leaves out the bytes
  * that only wait for their acknowledgement, as the last ones of every write do. */
 void net_describe(struct live_conn *conn, struct input *in)
@@ -46,7 +57,8 @@ void net_describe(struct live_conn *conn, struct input *in)
                     .received =
                         conn->in_len + (conn->throttled ? net_socket_bytes(conn, FIONREAD) : 0),
                     .blocked = waiting > 0,
-                    .progressed = conn->blocked && transmitted > conn->transmitted}};
+                    .progressed = conn->blocked && transmitted > conn->transmitted,
+                    .ended = conn->throttled && net_has_ended(conn)}};
     conn->blocked = waiting > 0;
     conn->transmitted = transmitted;
 }
@@ -69,6 +81,16 @@ void net_check_drained(struct live_conn *conn)
     live_later(conn->live, &in);
 }
 
+/* Close the connection; the process is told after its step. */
+static void net_give_up(struct live_conn *conn)
+{
+    struct live *live = conn->live;
+    struct input in = {.kind = IN_CLOSED, .closed = {.conn = conn->number, .err = ERR_IO}};
+
+    net_let_go(conn, true);
+    live_later(live, &in);
+}
+
 static void net_on_written(uv_write_t *request, int status)
 {
     struct net_write *write = (struct net_write *)(void *)request;
@@ -77,10 +99,11 @@ static void net_on_written(uv_write_t *request, int status)
     conn->queued -= write->left;
     bytes_drop(&write->bytes);
     free(write);
-    if (status != 0 || conn->closing) {
-        return; /* the read side reports errors */
+    if (status == 0) {
+        net_check_drained(conn);
+    } else if (conn->throttled && !conn->closing) {
+        net_give_up(conn); /* otherwise the read side reports the error, after the last input */
     }
-    net_check_drained(conn);
 }
 
 /* With a slow reader the remainder may wait for a long time, so free the written part and the
@@ -207,16 +230,6 @@ void net_flush_some(struct live *live)
             return;
         }
     }
-}
-
-/* Close the connection; the process is told after its step. */
-static void net_give_up(struct live_conn *conn)
-{
-    struct live *live = conn->live;
-    struct input in = {.kind = IN_CLOSED, .closed = {.conn = conn->number, .err = ERR_IO}};
-
-    net_let_go(conn, true);
-    live_later(live, &in);
 }
 
 /* "host:port" of the other side; `room` has LIVE_ADDRESS_MAX bytes. */

@@ -24,6 +24,12 @@ void connections_on_drained(struct connections *connections, const struct input 
     if (connection == NULL) {
         return;
     }
+    /* A tool such as nc ends its side after a four-letter word, and still reads the response. */
+    if (in->drained.ended && connection->report == NULL) {
+        metrics_count(connections->options.metrics, METRIC_CONNS_DROPPED, 1);
+        conn_close(connections, connection, false, fx);
+        return;
+    }
     sent = conn_flow_received(connection, in->drained.received, 0) && connection->flow.stall != 0;
     if (sent || in->drained.progressed) {
         conn_mark_active(connections, connection);

@@ -399,13 +399,21 @@ void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
     }
 }
 
+/* Does input reach the socket of the end `side`, and wait there? */
+static bool arrive_fills_socket(const struct sim *sim, const struct sim_conn *conn, uint32_t side)
+{
+    const struct sim_pair *pair =
+        sim_pair_at(sim, conn->ends[1 - side].process, conn->ends[side].process);
+
+    return conn->ends[side].throttled && !conn->flows[1 - side].stalled && !pair->link.cut &&
+           !conn->severed;
+}
+
 /* The input of the end `side` that is not consumed: offered, or in its socket. */
 static uint64_t arrive_received(const struct sim *sim, const struct sim_conn *conn, uint32_t side)
 {
     const struct sim_flow *flow = &conn->flows[1 - side];
-    const struct sim_pair *pair =
-        sim_pair_at(sim, conn->ends[1 - side].process, conn->ends[side].process);
-    bool passes = conn->ends[side].throttled && !flow->stalled && !pair->link.cut && !conn->severed;
+    bool passes = arrive_fills_socket(sim, conn, side);
     uint64_t full = flow->arrived + flow->socket_bytes;
     uint64_t end = flow->arrived;
 
@@ -417,18 +425,32 @@ static uint64_t arrive_received(const struct sim *sim, const struct sim_conn *co
     return (end < full ? end : full) - flow->taken;
 }
 
+/* Has the peer's FIN reached the socket of the end `side`, which is not being read? */
+static bool arrive_has_ended(const struct sim *sim, const struct sim_conn *conn, uint32_t side)
+{
+    const struct sim_flow *flow = &conn->flows[1 - side];
+    const struct sim_segment *last;
+
+    if (flow->segment_count == 0 || !arrive_fills_socket(sim, conn, side)) {
+        return false;
+    }
+    last = sim_flow_segment(flow, flow->segment_count - 1);
+    return (last->mark == SEGMENT_END || last->mark == SEGMENT_HALF) &&
+           last->due_us <= sim->now_us && last->end <= flow->arrived + flow->socket_bytes;
+}
+
 /* The receiver's socket is half of what the sockets hold. The rest waits at the sender. */
 void sim_flow_describe(struct sim *sim, struct sim_conn *conn, uint32_t side, struct input *in)
 {
     struct sim_flow *flow = &conn->flows[side];
 
-    *in =
-        (struct input){.kind = IN_DRAINED,
-                       .drained = {.conn = conn->ends[side].number,
-                                   .queued = sim_flow_queued(flow),
-                                   .received = arrive_received(sim, conn, side),
-                                   .blocked = flow->sent - flow->offered > flow->socket_bytes / 2,
-                                   .progressed = flow->blocked && flow->offered > flow->reported}};
+    *in = (struct input){.kind = IN_DRAINED,
+                         .drained = {.conn = conn->ends[side].number,
+                                     .queued = sim_flow_queued(flow),
+                                     .received = arrive_received(sim, conn, side),
+                                     .blocked = flow->sent - flow->offered > flow->socket_bytes / 2,
+                                     .progressed = flow->blocked && flow->offered > flow->reported,
+                                     .ended = arrive_has_ended(sim, conn, side)}};
     flow->blocked = in->drained.blocked;
     flow->reported = flow->offered;
 }
