@@ -62,7 +62,7 @@ struct live {
     struct list all, slow_conns, listeners;
     struct list dirty[2];    /* connections with output: of servers, of clients */
     struct list turns[2];    /* net_turn.c: clients with little input, and with much */
-    struct list drained;     /* clients whose IN_DRAINED is due */
+    struct list drained[2];  /* connections whose IN_DRAINED is due: servers, clients */
     uint64_t reads_until_ns; /* clients are read until then in this turn; 0: none has been */
     struct live_handshakes handshakes;
     struct list binds;             /* listeners whose names are looked up */

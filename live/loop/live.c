@@ -359,6 +359,7 @@ static void live_on_turn(uv_prepare_t *prepare)
     struct live *live = prepare->data;
 
     net_accept_waiting(live);
+    net_feed_servers(live);
     live_flush_log(live);
     net_flush_some(live);
     live->reads_until_ns = 0;
@@ -377,7 +378,8 @@ static void live_on_stop(uv_timer_t *timer)
         live->stop_by_ms = uv_now(&live->loop) + LIVE_STOP_MS;
         net_quiet(live);
     }
-    if (ring_count(&live->later) == 0 && disk_idle(&live->disk) && net_unwritten(live) == 0) {
+    if (ring_count(&live->later) == 0 && list_empty(&live->drained[0]) && disk_idle(&live->disk) &&
+        net_unwritten(live) == 0) {
         live_halt(live, 0);
     } else if (uv_now(&live->loop) >= live->stop_by_ms) {
         live_log(live, "WARN",
@@ -479,7 +481,8 @@ static void live_open(struct live *live)
         list_init(&live->dirty[i]);
         list_init(&live->turns[i]);
     }
-    list_init(&live->drained);
+    list_init(&live->drained[0]);
+    list_init(&live->drained[1]);
     net_handshakes_init(live);
     list_init(&live->slow_conns);
     list_init(&live->listeners);

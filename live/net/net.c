@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #define NET_NO_ANSWER_MS  1000u /* a dial that the process abandons this late counts as failed */
 #define NET_SUBJECT_MAX   1024u
 #define NET_READ_LEAST    4096u
+#define NET_UNSENT_BYTES  65536
 
 struct live_conn *net_find(struct live *live, uint32_t number)
 {
@@ -363,6 +365,17 @@ void net_read(struct live_conn *conn, bool start)
     }
 }
 
+/* A socket otherwise accepts megabytes, which no urgent packet could overtake. The limit does not
+ * count bytes in flight, so it does not slow down a long link (tcp_notsent_lowat in Linux). */
+static void net_limit_unsent(const struct live_conn *conn)
+{
+    const int bytes = NET_UNSENT_BYTES;
+    int file = -1;
+
+    (void)uv_fileno((const uv_handle_t *)&conn->tcp, &file);
+    (void)setsockopt(file, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+}
+
 void net_begin(struct live_conn *conn)
 {
     struct live *live = conn->live;
@@ -373,6 +386,9 @@ void net_begin(struct live_conn *conn)
     conn->wired = true;
     conn->client = port != NULL && port->for_clients;
     uv_tcp_nodelay(&conn->tcp, 1);
+    if (!conn->client) {
+        net_limit_unsent(conn);
+    }
     if (conn->listener == 0) {
         security = live->options->dial_tls ? LIVE_TLS : LIVE_PLAIN;
     }

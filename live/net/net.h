@@ -41,7 +41,7 @@ struct live_conn {
     bool responded;       /* it has been sent something */
     uint64_t queued;      /* given to libuv and not written yet */
     uint64_t flushed;     /* all bytes that were given to the socket or to libuv */
-    uint64_t transmitted; /* those that had left the socket at a client's last IN_DRAINED */
+    uint64_t transmitted; /* those that had left the socket at the last IN_DRAINED */
     bool blocked;         /* others were waiting then */
 };
 
@@ -129,7 +129,10 @@ void net_stop(struct live *live);
 bool net_turn_parks(struct live_conn *conn);
 /* Offer a client's unconsumed bytes when its turn comes. */
 void net_turn_offer(struct live_conn *conn);
-/* Give the process IN_DRAINED for a client when its turn comes. */
+/* Write to the other servers. The process gives the driver only a little at a time, so this asks it
+ * for more while their sockets accept everything, for one slice of the turn. */
+void net_feed_servers(struct live *live);
+/* Give the process IN_DRAINED for a connection when its turn comes. */
 void net_turn_drained(struct live_conn *conn);
 /* Serve some of the clients that wait. */
 void net_take_turns(struct live *live);
@@ -206,7 +209,9 @@ void net_flush_some(struct live *live);
 uint64_t net_unsent(const struct live_conn *conn);
 /* The result of an ioctl that counts bytes in the socket; 0 if it fails. */
 uint64_t net_socket_bytes(const struct live_conn *conn, unsigned long request);
-/* Fill in the IN_DRAINED of a client. */
+/* Write the output for other servers, but not that for clients. */
+void net_flush_servers(struct live *live);
+/* Fill in the IN_DRAINED of a connection. */
 void net_describe(struct live_conn *conn, struct input *in);
 void net_flush_conn(struct live_conn *conn);
 void net_check_drained(struct live_conn *conn);

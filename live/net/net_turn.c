@@ -48,7 +48,7 @@ void net_turn_offer(struct live_conn *conn)
 void net_turn_drained(struct live_conn *conn)
 {
     if (list_empty(&conn->drained)) {
-        list_push(&conn->live->drained, &conn->drained);
+        list_push(&conn->live->drained[conn->client], &conn->drained);
     }
     live_keep_turning(conn->live);
 }
@@ -97,13 +97,25 @@ static void turn_serve_queue(struct live *live, struct list *queue, void (*serve
 
 void net_take_turns(struct live *live)
 {
-    turn_serve_queue(live, &live->drained, turn_tell_drained);
+    turn_serve_queue(live, &live->drained[1], turn_tell_drained);
     turn_serve_queue(live, &live->turns[0], turn_serve);
     turn_serve_queue(live, &live->turns[1], turn_serve);
 }
 
+static void turn_feed_server(struct list *link)
+{
+    turn_tell_drained(link);
+    net_flush_servers(LIST_ITEM(link, struct live_conn, drained)->live);
+}
+
+void net_feed_servers(struct live *live)
+{
+    net_flush_servers(live);
+    turn_serve_queue(live, &live->drained[0], turn_feed_server);
+}
+
 bool net_turns_wait(const struct live *live)
 {
-    return !list_empty(&live->drained) || !list_empty(&live->turns[0]) ||
-           !list_empty(&live->turns[1]);
+    return !list_empty(&live->drained[0]) || !list_empty(&live->drained[1]) ||
+           !list_empty(&live->turns[0]) || !list_empty(&live->turns[1]);
 }

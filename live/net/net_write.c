@@ -65,20 +65,12 @@ void net_describe(struct live_conn *conn, struct input *in)
 
 void net_check_drained(struct live_conn *conn)
 {
-    struct input in = {.kind = IN_DRAINED};
-
     if (conn->tell_drained == 0 || conn->closing ||
         (conn->tell_drained == 1 && conn->queued + conn->out.len > 0)) {
         return;
     }
     conn->tell_drained = 0;
-    if (conn->client) {
-        net_turn_drained(conn);
-        return;
-    }
-    in.drained.conn = conn->number;
-    in.drained.queued = net_unsent(conn);
-    live_later(conn->live, &in);
+    net_turn_drained(conn);
 }
 
 /* Close the connection; the process is told after its step. */
@@ -217,12 +209,17 @@ void net_flush(struct live *live)
     }
 }
 
+void net_flush_servers(struct live *live)
+{
+    while (net_flush_first(&live->dirty[0])) {
+    }
+}
+
 void net_flush_some(struct live *live)
 {
     uint64_t until_ns;
 
-    while (net_flush_first(&live->dirty[0])) {
-    }
+    net_flush_servers(live);
     until_ns = list_empty(&live->dirty[1]) ? 0 : uv_hrtime() + NET_FLUSH_NS;
     while (net_flush_first(&live->dirty[1]) && !list_empty(&live->dirty[1])) {
         if (uv_hrtime() >= until_ns) {

@@ -34,7 +34,8 @@ static inline uint64_t budget_requests(const struct config *config)
  * proposing. */
 static inline uint64_t budget_flight(const struct config *config)
 {
-    return (uint64_t)config->buffer_bytes / 16u;
+    return config->flight_bytes != 0 ? (uint64_t)config->flight_bytes
+                                     : (uint64_t)config->buffer_bytes / 16u;
 }
 
 /* Committed transactions that are kept in memory, for learners that reconnect. */

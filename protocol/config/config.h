@@ -101,9 +101,11 @@
     X(send_limit_bytes, "terrarium.sendLimitBytes", 268435456, 1048576,                          \
       INT64_MAX)                                                           /* then close */      \
     X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */      \
-    X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX)     /* resolved: see budget.h */   \
-    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX)     /* see budget.h */             \
-    X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000) /* idle */                     \
+    X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX) /* resolved: see budget.h */       \
+    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
+    X(flight_bytes, "terrarium.flightBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
+    X(peer_queue_bytes, "terrarium.peerQueueBytes", 65536, 16, 1073741824) /* zab_link.h */      \
+    X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000)          /* idle */            \
     X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                               \
     X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                  \

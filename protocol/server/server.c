@@ -316,7 +316,9 @@ static void server_on_drained(struct server *server, struct fx *fx, const struct
         zab_leader_on_drained(&server->observer_master.leader, fx, in);
     } else if (!server->config.standalone && peers_owns_conn(&server->peers, conn)) {
         peers_on_drained(&server->peers, in);
-    } else if (!zab_learner_owns(&server->learner, conn)) {
+    } else if (zab_learner_owns(&server->learner, conn)) {
+        zab_link_on_drained(&server->learner.wire, fx, in);
+    } else {
         connections_on_drained(server->connections, in, fx);
     }
 }

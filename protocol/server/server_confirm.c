@@ -34,6 +34,8 @@ static void confirm_at_authority(struct server *server, struct fx *fx, const str
 static void confirm_at_learner(struct server *server, struct fx *fx, const struct input *in)
 {
     struct server_confirm *confirm = &server->confirm;
+    /* A leader of release 0.3 sends no refusals, and offers no markers in LEADERINFO either. */
+    bool gets_refusals = !confirm->relays_old && server->learner.marks_offered > 0;
     struct bytes *out;
     size_t mark;
 
@@ -50,7 +52,7 @@ static void confirm_at_learner(struct server *server, struct fx *fx, const struc
     connections_request_confirmation(server->connections, in->mono_us, out);
     wire_packet_end(out, mark);
     zab_learner_send(&server->learner, fx, out);
-    observer_master_on_confirm_sent(&server->observer_master);
+    observer_master_on_confirm_sent(&server->observer_master, gets_refusals);
     confirm->requested = true;
 }
 

@@ -41,7 +41,7 @@ void server_forward(struct server *server, struct fx *fx, const struct request *
     } else {
         request_forward_encode(out, request);
     }
-    zab_learner_send(&server->learner, fx, out);
+    zab_learner_forward(&server->learner, fx, out);
 }
 
 static void master_on_request(struct server *server, struct fx *fx, const struct zab_event *event)
@@ -77,7 +77,7 @@ static void master_on_revalidate(struct server *server, struct fx *fx,
     }
     out = fx_out(fx);
     wire_revalidate_put(out, &event->revalidate);
-    zab_learner_send(&server->learner, fx, out);
+    zab_learner_forward(&server->learner, fx, out);
 }
 
 /* These sessions are reported to the leader in the reply to its next PING. */

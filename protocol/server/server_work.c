@@ -156,7 +156,7 @@ static void server_submit(struct server *server, struct fx *fx, const struct inp
     } else if (request->kind == REQUEST_REVALIDATE) {
         out = fx_out(fx);
         wire_revalidate_put(out, &ask);
-        zab_learner_send(&server->learner, fx, out);
+        zab_learner_forward(&server->learner, fx, out);
     } else {
         server_forward(server, fx, request, 0);
     }

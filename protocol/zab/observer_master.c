@@ -76,6 +76,7 @@ void observer_master_drop(struct observer_master *observer_master)
     ring_drop(&observer_master->syncs);
     ring_drop(&observer_master->asks);
     ring_drop(&observer_master->leader.barriers);
+    ring_drop(&observer_master->leader.backlog.marks);
     map_drop(&observer_master->leader.by_conn);
 }
 
@@ -95,6 +96,7 @@ void observer_master_start(struct observer_master *observer_master, struct fx *f
     leader->epoch = store_current_epoch(deps->store);
     leader->committed = history_commit_zxid(deps->history);
     leader->proposed = leader->committed;
+    zab_backlog_clear(&leader->backlog);
     leader->ping_at_us = now_us + config_us(deps->config->tick_ms) / 2;
     ring_clear(&observer_master->syncs);
     ring_clear(&observer_master->asks);
@@ -115,6 +117,22 @@ bool observer_master_runs(const struct observer_master *observer_master)
     return observer_master->leader.phase == LEADER_BROADCAST;
 }
 
+/* An observer that is being synchronised keeps the commits from `first` on in the history. */
+static void master_limit_backlog(struct zab_leader *leader, struct fx *fx, uint64_t first)
+{
+    const struct history_txn *txn;
+
+    for (uint64_t i = first;
+         (txn = history_at(leader->deps.history, i)) != NULL && txn->zxid <= leader->committed;
+         i++) {
+        if (zab_backlog_add(&leader->backlog, txn->zxid, txn->bytes.len) != ERR_OK) {
+            fx->failed = true;
+        }
+    }
+    leader->commit_place = zab_backlog_end(&leader->backlog);
+    zab_broadcast_drop_lagging(leader, fx);
+}
+
 static void master_commit_to(struct observer_master *observer_master, struct fx *fx, int64_t zxid,
                              const int64_t *leads)
 {
@@ -129,6 +147,7 @@ static void master_commit_to(struct observer_master *observer_master, struct fx 
     leader->committed = zxid;
     leader->proposed = zxid;
     zab_broadcast_inform(leader, fx, first, leads);
+    master_limit_backlog(leader, fx, first);
 }
 
 void observer_master_commit(struct observer_master *observer_master, struct fx *fx)
@@ -234,8 +253,9 @@ bool observer_master_on_validity(struct observer_master *observer_master, struct
     return !own;
 }
 
-void observer_master_on_confirm_sent(struct observer_master *observer_master)
+void observer_master_on_confirm_sent(struct observer_master *observer_master, bool gets_refusals)
 {
+    observer_master->leader.confirms_in_order = !gets_refusals;
     observer_master->leader.round += 1;
 }
 

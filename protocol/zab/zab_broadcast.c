@@ -4,8 +4,7 @@
 #include "protocol/trace.h"
 #include "protocol/zab/zab_peer.h"
 
-#define BARRIERS_MAX     65536u
-#define UNSENT_ASK_BYTES 65536u
+#define BARRIERS_MAX 65536u
 
 /* ---- proposing ---- */
 
@@ -61,9 +60,9 @@ enum err zab_leader_propose(struct zab_leader *leader, struct fx *fx, struct spa
     wire_packet_put(out, PACKET_PROPOSAL, entry->zxid, entry->bytes);
     packet = fx_copy(fx, bytes_span(out));
     for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
-        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
         if (peer->phase >= ZAB_PEER_NEWLEADER && !peer->observer) {
-            fx_send_lent(fx, peer->conn, packet);
+            zab_link_send(&peer->wire, fx, packet);
         }
     }
     return ERR_OK;
@@ -142,27 +141,31 @@ static void broadcast_send(struct zab_leader *leader, struct fx *fx, const struc
     struct span packets = fx_copy(fx, bytes_span(out));
 
     for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
-        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
         if (peer->phase >= ZAB_PEER_NEWLEADER && !peer->observer) {
-            fx_send_lent(fx, peer->conn, packets);
+            zab_link_send(&peer->wire, fx, packets);
         }
     }
 }
 
-/* An observer acknowledges nothing, so only the driver knows whether it keeps up. The driver is
- * asked only occasionally, since each answer costs a step (zab_leader_on_drained). */
+/* An observer acknowledges nothing, so only the driver knows whether it keeps up. */
 static void broadcast_send_observer(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                                     struct span packets)
 {
-    uint64_t limit = (uint64_t)leader->deps.config->observer_master_bytes;
+    struct wire_packet packet;
+    size_t used;
 
     ENSURE(peer->observer);
-    peer->unsent += packets.len;
-    fx_send_lent(fx, peer->conn, packets);
-    if (!peer->draining &&
-        peer->unsent >= (limit / 2 < UNSENT_ASK_BYTES ? limit / 2 : UNSENT_ASK_BYTES)) {
-        peer->draining = true;
-        fx_tell_queued(fx, peer->conn);
+    /* Nothing can overtake a part of one send, so a long batch is divided. */
+    while (packets.len > (uint64_t)leader->deps.config->peer_queue_bytes &&
+           wire_packet_next(packets, TXN_BYTES_MAX, &packet, &used) == ERR_OK &&
+           used < packets.len) {
+        zab_link_send(&peer->wire, fx, span_make(packets.at, used));
+        packets = span_make(packets.at + used, packets.len - used);
+    }
+    zab_link_send(&peer->wire, fx, packets);
+    if (zab_peer_exceeds_size_limit(leader, peer)) {
+        fx_tell_queued(fx, peer->conn); /* zab_leader_on_drained gets the exact number */
     }
 }
 
@@ -266,7 +269,7 @@ static bool broadcast_commit_to(struct zab_leader *leader, struct fx *fx, int64_
 /* Proposals that a slow learner has not acknowledged use memory, here or in its connection. Above a
  * limit the learner is dropped; it reconnects and catches up from the log files. A learner that is
  * needed for a quorum never reaches the limit, since nothing is committed without it. */
-static void broadcast_drop_lagging(struct zab_leader *leader, struct fx *fx)
+void zab_broadcast_drop_lagging(struct zab_leader *leader, struct fx *fx)
 {
     uint64_t limit = budget_behind(leader->deps.config);
     struct list *next;
@@ -334,7 +337,7 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
             zxid = leader->proposed; /* later proposals now need different quorums */
         }
         if (zab_backlog_reach(&leader->backlog, &leader->commit_place, leader->committed)) {
-            broadcast_drop_lagging(leader, fx);
+            zab_broadcast_drop_lagging(leader, fx);
         }
     }
 }
@@ -406,7 +409,7 @@ static void broadcast_send_ping(struct zab_peer *peer, struct fx *fx, struct spa
 {
     ENSURE(peer->phase >= ZAB_PEER_NEWLEADER);
     ENSURE(peer->pongs <= peer->pings);
-    fx_send_lent(fx, peer->conn, ping);
+    zab_link_send_ahead(&peer->wire, fx, ping);
     if (peer->phase == ZAB_PEER_ACTIVE) {
         peer->pings += 1;
         if (peer->round_ping == 0 || peer->round_ping == UINT64_MAX) {

@@ -6,7 +6,11 @@
  *
  * The reply never waits for a disk. A session whose closeSession is not committed yet must not get
  * a lease, so a refusal names it before the reply. Release 0.3 knows no refusals, and the reply to
- * such a learner waits for that commit instead. */
+ * such a learner waits for that commit instead.
+ *
+ * Refusals and replies go ahead of the proposals and commits that wait for a slow link. For the
+ * learner, that is the same as if those were not committed yet. A reply that relies on a commit
+ * instead of a refusal keeps its place. */
 #include "base/ensure.h"
 #include "protocol/zab/zab_peer.h"
 
@@ -50,7 +54,7 @@ void zab_leader_refuse_sessions(struct zab_leader *leader, struct fx *fx, uint32
             struct bytes *out = fx_out(fx);
 
             wire_packet_put(out, PACKET_CONFIRM, WIRE_CONFIRM_REFUSALS, sessions);
-            zab_peer_send(peer, fx, out);
+            zab_peer_send_ahead(peer, fx, out);
         }
     }
 }
@@ -68,7 +72,11 @@ void zab_leader_release_confirms(struct zab_leader *leader, struct fx *fx)
             struct bytes *out = fx_out(fx);
 
             wire_packet_put(out, PACKET_CONFIRM, -1, span_make(NULL, 0));
-            zab_peer_send(peer, fx, out);
+            if (confirm->zxid != 0 || leader->confirms_in_order) {
+                zab_peer_send(peer, fx, out);
+            } else {
+                zab_peer_send_ahead(peer, fx, out);
+            }
             confirm->waits = false;
         }
         leader->confirms_wait = leader->confirms_wait || confirm->waits;

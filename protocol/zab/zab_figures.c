@@ -125,8 +125,8 @@ void zab_leader_view_peer(const struct zab_leader *leader, const struct zab_peer
         .sent = figures->sent,
         .requests = figures->requests,
         .last_zxid = figures->last_zxid,
-        .waiting_bytes =
-            peer->observer ? peer->unsent : zab_backlog_behind(&leader->backlog, &peer->place),
+        .waiting_bytes = peer->observer ? zab_link_unsent(&peer->wire)
+                                        : zab_backlog_behind(&leader->backlog, &peer->place),
         .behind = &figures->behind,
         .answers = &figures->answers,
         .acks = &figures->acks};

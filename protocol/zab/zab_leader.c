@@ -90,6 +90,7 @@ static void leader_forget(struct zab_leader *leader, struct zab_peer *peer)
     ENSURE(leader->peer_count > 0);
     ENSURE(peer->image == NULL || peer->phase == ZAB_PEER_SNAP);
     ENSURE(peer->scan == NULL || peer->phase == ZAB_PEER_SCAN);
+    zab_link_drop(&peer->wire);
     image_writer_drop(peer->image);
     if (peer->scan != NULL) {
         store_scan_close(leader->deps.store, peer->scan);
@@ -107,6 +108,7 @@ void zab_leader_stop(struct zab_leader *leader, struct fx *fx)
     }
     while (!list_empty(&leader->peers)) {
         struct zab_peer *peer = LIST_ITEM(leader->peers.next, struct zab_peer, link);
+        zab_link_flush(&peer->wire, fx);
         fx_close(fx, peer->conn, false);
         leader_forget(leader, peer);
     }
@@ -153,16 +155,6 @@ void zab_peer_drop(struct zab_leader *leader, struct fx *fx, struct zab_peer *pe
     fx_trace(fx, TRACE_PEER_REFUSED, (uint64_t)peer->sid, leader->listener, 0, reason_text(why));
     fx_close(fx, peer->conn, true);
     leader_forget(leader, peer);
-}
-
-void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out)
-{
-    if (out->failed) {
-        fx->failed = true;
-        return;
-    }
-    peer->figures.sent += 1;
-    fx_send(fx, peer->conn, bytes_span(out));
 }
 
 struct acks zab_leader_bits(const struct zab_leader *leader, enum zab_peer_phase phase,
@@ -228,6 +220,7 @@ void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct
         return;
     }
     peer->conn = conn;
+    zab_link_init(&peer->wire, leader->deps.mem, leader->deps.config, conn);
     peer->owner = leader->next_owner++;
     peer->phase = ZAB_PEER_NEW;
     peer->sid = -1;
@@ -246,24 +239,6 @@ void zab_leader_on_closed(struct zab_leader *leader, uint32_t conn, uint64_t now
         leader_forget(leader, peer);
     }
     zab_reconfig_check(leader, now_us);
-}
-
-void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in)
-{
-    struct zab_peer *peer = zab_peer_find(leader, in->drained.conn);
-
-    if (peer == NULL || !peer->draining) {
-        return;
-    }
-    peer->draining = false;
-    peer->unsent = in->drained.queued;
-    peer->scan_us = in->mono_us; /* the scan was paused meanwhile */
-    if (peer->phase < ZAB_PEER_NEWLEADER) {
-        zab_sync_continue(leader, fx, peer, in->mono_us);
-    } else if (peer->unsent > (uint64_t)leader->deps.config->observer_master_bytes) {
-        /* Source: the size limit of Apache's ObserverMaster queue. */
-        zab_peer_drop(leader, fx, peer, REASON_OBSERVER_TOO_SLOW);
-    }
 }
 
 void zab_leader_on_scanned(struct zab_leader *leader, struct fx *fx, uint64_t now_us)
@@ -472,6 +447,7 @@ static void leader_try_establish(struct zab_leader *leader, struct fx *fx, uint6
             struct bytes *out = fx_out(fx);
             leader_put_uptodate(leader, out);
             zab_peer_send(peer, fx, out);
+            zab_link_fence(&peer->wire);
             peer->phase = ZAB_PEER_ACTIVE;
         }
         peer->deadline_us = now_us + (peer->phase == ZAB_PEER_ACTIVE ? leader_sync_us(leader)
@@ -632,6 +608,7 @@ static void leader_on_newleader_ack(struct zab_leader *leader, struct fx *fx, st
         struct bytes *out = fx_out(fx);
         leader_put_uptodate(leader, out);
         zab_peer_send(peer, fx, out);
+        zab_link_fence(&peer->wire); /* it would ignore a PING before UPTODATE */
         peer->phase = ZAB_PEER_ACTIVE;
         zab_broadcast_join_round(leader, fx, peer);
         if (peer->early != 0) {
@@ -739,6 +716,9 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
                            peer->phase >= ZAB_PEER_READY ? TXN_BYTES_MAX : PACKET_DATA_EARLY_MAX,
                            &packet, &used);
     if (err == ERR_SHORT) {
+        if (peer->phase == ZAB_PEER_ACTIVE && zab_link_on_partial(&peer->wire, input.len)) {
+            zab_peer_on_progress(leader, peer, now_us);
+        }
         return 0;
     }
     if (err != ERR_OK) {
@@ -748,9 +728,8 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
         return 0;
     }
     ENSURE(used <= input.len);
-    peer->deadline_us = now_us + (peer->phase >= ZAB_PEER_READY && leader->phase == LEADER_BROADCAST
-                                      ? leader_sync_us(leader)
-                                      : leader_init_us(leader));
+    zab_link_on_packet(&peer->wire);
+    peer->deadline_us = now_us + zab_peer_patience_us(leader, peer);
     peer->heard_us = now_us;
     peer->figures.received += 1;
     peer->figures.requests += packet.type == PACKET_REQUEST;
@@ -809,6 +788,7 @@ static void leader_check_deadlines(struct zab_leader *leader, struct fx *fx, uin
         if (now_us >= peer->deadline_us) {
             zab_peer_drop(leader, fx, peer, REASON_LEARNER_TIMEOUT);
         } else {
+            zab_link_ask_progress(&peer->wire, fx);
             zab_sync_on_time(leader, fx, peer, now_us);
         }
     }

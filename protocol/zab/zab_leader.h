@@ -122,13 +122,14 @@ struct zab_leader {
     int64_t designated;         /* the next leader; -1 if an election decides */
     uint64_t handover_until_us; /* deadline for retiring */
 
-    struct ring barriers;  /* struct zab_barrier: syncs that are not answered, oldest first */
-    uint64_t round;        /* number of the last quorum round begun; 0 for none */
-    uint64_t round_done;   /* the last round that a quorum has answered */
-    uint64_t round_wanted; /* the last round that is waited for */
-    uint32_t own_syncs;    /* released syncs of its own clients that the owner has not taken yet */
-    bool confirms;         /* it answers CONFIRM; an observer master only if its leader does */
-    bool confirms_wait;    /* a learner may be waiting for zab_leader_release_confirms */
+    struct ring barriers;   /* struct zab_barrier: syncs that are not answered, oldest first */
+    uint64_t round;         /* number of the last quorum round begun; 0 for none */
+    uint64_t round_done;    /* the last round that a quorum has answered */
+    uint64_t round_wanted;  /* the last round that is waited for */
+    uint32_t own_syncs;     /* released syncs of its own clients that the owner has not taken yet */
+    bool confirms;          /* it answers CONFIRM; an observer master only if its leader does */
+    bool confirms_wait;     /* a learner may be waiting for zab_leader_release_confirms */
+    bool confirms_in_order; /* an observer master gets no refusals for its present CONFIRM */
 };
 
 /* Statistics of a learner's connection, for operators. */
@@ -184,7 +185,7 @@ void zab_leader_on_listening(struct zab_leader *leader, enum err err);
 void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct input *in);
 bool zab_leader_owns(const struct zab_leader *leader, uint32_t conn);
 void zab_leader_on_closed(struct zab_leader *leader, uint32_t conn, uint64_t now_us);
-/* IN_DRAINED: a stream continues, or an observer is dropped if too much is queued for it. */
+/* IN_DRAINED: the output continues, or an observer is dropped if too much is queued for it. */
 void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in);
 /* Process one packet from the front of `input`. Returns the bytes consumed; 0 if the packet is
  * incomplete or the connection was dropped. *event is the action that the owner must take. */

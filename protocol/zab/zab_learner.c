@@ -128,6 +128,10 @@ void zab_learner_stop(struct zab_learner *learner, struct fx *fx)
     if (learner->phase == LEARNER_IDLE) {
         return;
     }
+    if (learner->connected) {
+        zab_link_flush(&learner->wire, fx);
+    }
+    zab_link_drop(&learner->wire);
     if (learner->connected || learner->dialing) {
         fx_close(fx, learner->conn, false);
     }
@@ -176,7 +180,14 @@ void zab_learner_send(struct zab_learner *learner, struct fx *fx, const struct b
         return;
     }
     if (learner->connected) {
-        fx_send(fx, learner->conn, bytes_span(packet));
+        zab_link_send_ahead(&learner->wire, fx, fx_copy(fx, bytes_span(packet)));
+    }
+}
+
+void zab_learner_forward(struct zab_learner *learner, struct fx *fx, const struct bytes *packet)
+{
+    if (learner->connected) {
+        zab_link_send_out(&learner->wire, fx, packet);
     }
 }
 
@@ -194,6 +205,7 @@ void zab_learner_on_opened(struct zab_learner *learner, struct fx *fx, uint64_t 
     if (learner->phase != LEARNER_CONNECT) {
         return;
     }
+    zab_link_init(&learner->wire, learner->deps.mem, learner->deps.config, learner->conn);
     learner->connected = true;
     learner->dialing = false;
     out = fx_out(fx);
@@ -734,6 +746,9 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
     }
     err = wire_packet_next(input, TXN_BYTES_MAX, &packet, &used);
     if (err == ERR_SHORT) {
+        if (zab_link_on_partial(&learner->wire, input.len)) {
+            learner->deadline_us = now_us + learner_limit_us(learner);
+        }
         return 0;
     }
     if (err != ERR_OK) {
@@ -741,6 +756,7 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
         return 0;
     }
     ENSURE(used <= input.len);
+    zab_link_on_packet(&learner->wire);
     if (learner->phase == LEARNER_REGISTER) {
         learner_on_leaderinfo(learner, fx, &packet);
     } else if (learner->phase == LEARNER_SYNC_START) {
@@ -758,6 +774,10 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
 void zab_learner_on_store(struct zab_learner *learner, struct fx *fx, uint32_t events,
                           uint64_t now_us)
 {
+    /* Its disk makes progress. If the leader does not wait, the next attempt needs only a DIFF. */
+    if (learner->phase == LEARNER_INSTALL || learner->phase == LEARNER_TRUNCATE) {
+        learner->deadline_us = now_us + learner_init_us(learner);
+    }
     switch (learner->phase) {
     case LEARNER_TRUNCATE:
         if ((events & STORE_TRUNCATED) != 0) {

@@ -27,6 +27,7 @@
 
 #include "base/step.h"
 #include "protocol/zab/zab_leader.h"
+#include "protocol/zab/zab_link.h"
 #include "tree/image.h"
 
 enum zab_learner_phase {
@@ -66,6 +67,7 @@ struct zab_learner {
     uint32_t conn;           /* the present connection */
     uint32_t conn_first;     /* start of the range of connection numbers */
     uint32_t conn_count;
+    struct zab_link wire; /* while connected */
     bool dialing, connected, throttled;
     uint32_t tries; /* connection attempts made */
     uint64_t retry_at_us;
@@ -131,7 +133,10 @@ uint64_t zab_learner_wake_us(const struct zab_learner *learner);
 void zab_learner_on_store(struct zab_learner *learner, struct fx *fx, uint32_t events,
                           uint64_t now_us);
 
-/* Send a packet that the owner encoded (REQUEST, REVALIDATE, or PING with the touch table). */
+/* Send a packet that the owner encoded (CONFIRM, or PING with the touch table). Like the ACKs, it
+ * goes ahead of the requests that wait for a slow link. */
 void zab_learner_send(struct zab_learner *learner, struct fx *fx, const struct bytes *packet);
+/* Send a REQUEST or REVALIDATE, after all earlier ones. */
+void zab_learner_forward(struct zab_learner *learner, struct fx *fx, const struct bytes *packet);
 
 #endif

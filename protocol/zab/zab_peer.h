@@ -6,6 +6,7 @@
 #include "protocol/trace.h"
 #include "protocol/wire/wire_quorum.h"
 #include "protocol/zab/zab_leader.h"
+#include "protocol/zab/zab_link.h"
 #include "tree/image.h"
 
 enum zab_peer_phase {
@@ -30,6 +31,7 @@ struct zab_confirm {
 struct zab_peer {
     struct list link;
     uint32_t conn;
+    struct zab_link wire;
     uint64_t owner;
     enum zab_peer_phase phase;
     bool observer;
@@ -43,20 +45,18 @@ struct zab_peer {
     int64_t acked;        /* last proposal acknowledged; NEWLEADER counts for `synced`; 0 before */
     int64_t synced;       /* last one sent with its COMMIT before NEWLEADER */
     int64_t early;        /* last one acknowledged before NEWLEADER was */
-    uint64_t deadline_us; /* deadline for its next packet */
+    uint64_t deadline_us; /* for its next packet, or for progress of a transfer */
     uint64_t heard_us;
     uint64_t waits_since_us; /* since when it gets no response (zab_twins.c); 0 if it does */
 
     struct image_writer *image; /* ZAB_PEER_SNAP */
-    bool draining;              /* waits for IN_DRAINED: a stream, or an observer's backlog */
-    uint64_t unsent;            /* of an observer: queued at the last IN_DRAINED, or sent since */
-    enum sync_mode mode;        /* how it is, or was, synchronised */
-    uint64_t next;              /* ZAB_PEER_SNAP, ZAB_PEER_SCAN: where to resume in the history */
-    struct store_scan *scan;    /* ZAB_PEER_SCAN */
-    int64_t scanned;            /* ZAB_PEER_SCAN: last zxid sent */
-    bool scan_decided;          /* ZAB_PEER_SCAN: DIFF or TRUNC has been sent */
-    uint64_t scan_us;           /* ZAB_PEER_SCAN: when the scan last returned data */
-    uint64_t scan_bytes;        /* ZAB_PEER_SCAN: bytes sent since the last drain */
+    uint64_t catch_up_bytes; /* of an observer: unsent output that is due to its synchronisation */
+    enum sync_mode mode;     /* how it is, or was, synchronised */
+    uint64_t next;           /* ZAB_PEER_SNAP, ZAB_PEER_SCAN: where to resume in the history */
+    struct store_scan *scan; /* ZAB_PEER_SCAN */
+    int64_t scanned;         /* ZAB_PEER_SCAN: last zxid sent */
+    bool scan_decided;       /* ZAB_PEER_SCAN: DIFF or TRUNC has been sent */
+    uint64_t scan_us;        /* ZAB_PEER_SCAN: when the scan last returned data */
 
     uint64_t pings, pongs; /* sent, answered */
     uint64_t round_ping;   /* number of the ping that belongs to the last round */
@@ -74,12 +74,22 @@ void zab_peer_drop(struct zab_leader *leader, struct fx *fx, struct zab_peer *pe
 /* The same, if the packet that it has just sent is a violation (zab_faulty.h). */
 void zab_peer_blame(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                     enum reason why);
-/* Send the contents of fx_out. */
-void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out);
 void zab_leader_retire(struct zab_leader *leader, enum reason why);
 /* The leader and the voters that have reached `phase`; either followers only or all peers. */
 struct acks zab_leader_bits(const struct zab_leader *leader, enum zab_peer_phase phase,
                             bool followers);
+
+/* zab_transfer.c */
+/* Send the contents of fx_out. */
+void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out);
+/* The same, ahead of the proposals and commits that wait for a slow link. */
+void zab_peer_send_ahead(struct zab_peer *peer, struct fx *fx, const struct bytes *out);
+/* A transfer to or from this learner has made progress, so its deadline begins again. */
+void zab_peer_on_progress(const struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us);
+/* Is it an observer that leaves more unread than observerMaster.sizeLimit allows? */
+bool zab_peer_exceeds_size_limit(const struct zab_leader *leader, const struct zab_peer *peer);
+/* How long the leader waits for its next packet: initLimit or syncLimit. */
+uint64_t zab_peer_patience_us(const struct zab_leader *leader, const struct zab_peer *peer);
 
 /* zab_twins.c. Must this learner, which has just given its id, wait because another one with the
  * same id is served, or because the leader backs off from it? */
@@ -144,6 +154,8 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
  * is NULL, or the last one is a reconfiguration, and *leads the leader from now on. */
 void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t first,
                           const int64_t *leads);
+/* leader->commit_place has advanced: drop the learners that are too far behind it. */
+void zab_broadcast_drop_lagging(struct zab_leader *leader, struct fx *fx);
 void zab_broadcast_ping(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 /* A follower has become active. The quorum round in progress may need its answer, if a follower
  * that was pinged has left. */

@@ -18,8 +18,7 @@
 #include "protocol/trace.h"
 #include "protocol/zab/zab_peer.h"
 
-#define SYNC_BURST_BYTES (1u << 20) /* stream bytes before waiting for a drain */
-#define SYNC_PIECE_BYTES 65536u     /* stream bytes per step */
+#define SYNC_PIECE_BYTES 65536u
 
 static void sync_trace(struct fx *fx, const struct zab_peer *peer, enum sync_mode mode)
 {
@@ -93,7 +92,8 @@ static bool sync_admit(struct zab_leader *leader, struct fx *fx, struct zab_peer
         const struct zab_peer *other = LIST_ITEM(link, struct zab_peer, link);
         count += other != peer && sync_is_under_way(other, snap);
     }
-    if (count >= max) {
+    /* Slow observers must leave one walk of the tree for a follower, and one for the store. */
+    if (count >= max || (snap && sync_count(leader, ZAB_PEER_SNAP) > IMAGE_WALKS - 2)) {
         zab_peer_drop(leader, fx, peer, snap ? REASON_TOO_MANY_SNAPS : REASON_TOO_MANY_DIFFS);
         return false;
     }
@@ -145,6 +145,8 @@ static void sync_finish(struct zab_leader *leader, struct fx *fx, struct zab_pee
     zab_reconfig_print(leader, out);
     wire_packet_end(out, mark);
     zab_peer_send(peer, fx, out);
+    zab_link_fence(&peer->wire);
+    peer->catch_up_bytes = peer->wire.held_bytes;
     peer->phase = ZAB_PEER_NEWLEADER;
     peer->place = zab_backlog_end(&leader->backlog);
 }
@@ -252,7 +254,6 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
         peer->phase = ZAB_PEER_SCAN;
         peer->place = zab_backlog_end(&leader->backlog);
         peer->scanned = 0;
-        peer->scan_bytes = 0;
         peer->scan_us = now_us;
         peer->next = history_after(history, history->base_zxid);
         zab_sync_continue(leader, fx, peer, now_us);
@@ -263,22 +264,24 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
 
 /* ---- streams that take many steps ---- */
 
-static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer)
+static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
+                        uint64_t now_us)
 {
+    size_t queue_bytes = (size_t)leader->deps.config->peer_queue_bytes;
+    size_t piece_bytes = queue_bytes < SYNC_PIECE_BYTES ? queue_bytes : SYNC_PIECE_BYTES;
     bool done = false;
-    size_t sent = 0;
 
     ENSURE(peer->image != NULL);
-    while (!done && sent < SYNC_BURST_BYTES) {
+    while (!done && !fx->failed && !zab_link_is_full(&peer->wire)) {
         struct bytes *out = fx_out(fx);
-        if (image_write(peer->image, out, SYNC_PIECE_BYTES, &done) != ERR_OK) {
+        if (image_write(peer->image, out, piece_bytes, &done) != ERR_OK) {
             zab_peer_drop(leader, fx, peer, REASON_SNAP_SEND_FAILED);
             return;
         }
         if (done) {
             bytes_ustring(out, span_text(WIRE_SNAP_SIGNATURE));
         }
-        sent += out->len;
+        zab_peer_on_progress(leader, peer, now_us);
         if (out->len > 0) {
             zab_peer_send(peer, fx, out);
         }
@@ -287,10 +290,7 @@ static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_pee
         image_writer_drop(peer->image);
         peer->image = NULL;
         sync_finish(leader, fx, peer);
-        return;
     }
-    peer->draining = true;
-    fx_tell_drained(fx, peer->conn);
 }
 
 /* The first transaction of a scan tells whether the learner's last one is in the history. */
@@ -328,7 +328,7 @@ static void sync_scan(struct zab_leader *leader, struct fx *fx, struct zab_peer 
     enum scan_result result;
 
     ENSURE(peer->scan != NULL);
-    while (peer->scan_bytes < SYNC_BURST_BYTES) {
+    while (!zab_link_is_full(&peer->wire)) {
         result = store_scan_next(leader->deps.store, peer->scan, fx, &txn);
         if (result == SCAN_WAIT) {
             return;
@@ -353,7 +353,7 @@ static void sync_scan(struct zab_leader *leader, struct fx *fx, struct zab_peer 
         if (history_find(history, txn.zxid) == NULL) {
             sync_committed(peer, fx, txn.zxid, txn.bytes);
             peer->scanned = txn.zxid;
-            peer->scan_bytes += txn.bytes.len;
+            zab_peer_on_progress(leader, peer, now_us);
             if (txn.zxid != history->base_zxid) {
                 continue;
             }
@@ -363,9 +363,6 @@ static void sync_scan(struct zab_leader *leader, struct fx *fx, struct zab_peer 
         sync_finish(leader, fx, peer);
         return;
     }
-    peer->scan_bytes = 0;
-    peer->draining = true;
-    fx_tell_drained(fx, peer->conn);
 }
 
 void zab_sync_on_time(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
@@ -374,7 +371,8 @@ void zab_sync_on_time(struct zab_leader *leader, struct fx *fx, struct zab_peer 
     uint64_t patience_us =
         config_us(leader->deps.config->tick_ms) * (uint64_t)leader->deps.config->init_ticks / 2;
 
-    if (peer->phase != ZAB_PEER_SCAN || peer->draining || now_us - peer->scan_us < patience_us) {
+    if (peer->phase != ZAB_PEER_SCAN || zab_link_is_full(&peer->wire) ||
+        now_us - peer->scan_us < patience_us) {
         return;
     }
     if (tree_zxid(*leader->deps.tree) != history_commit_zxid(leader->deps.history)) {
@@ -392,8 +390,8 @@ void zab_sync_continue(struct zab_leader *leader, struct fx *fx, struct zab_peer
                        uint64_t now_us)
 {
     if (peer->phase == ZAB_PEER_SNAP) {
-        sync_stream(leader, fx, peer);
-    } else if (peer->phase == ZAB_PEER_SCAN && !peer->draining) {
+        sync_stream(leader, fx, peer, now_us);
+    } else if (peer->phase == ZAB_PEER_SCAN) {
         sync_scan(leader, fx, peer, now_us);
     }
 }

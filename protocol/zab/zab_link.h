@@ -1,0 +1,61 @@
+/* zab_link.h - one end of the connection between a leader and a learner, which may be slow.
+ *
+ * The driver gets only about terrarium.peerQueueBytes at a time. Further packets are held here, in
+ * order, so that the small ones that show a server or a session to be alive can go ahead of them:
+ *
+ *     zab_link_send ---> [ held ] ---> [ driver ] ---> socket
+ *     zab_link_send_ahead ------------^
+ *
+ * When memory runs out, the functions set fx->failed. */
+#ifndef PROTOCOL_ZAB_ZAB_LINK_H
+#define PROTOCOL_ZAB_ZAB_LINK_H
+
+#include "base/step.h"
+#include "protocol/config/config.h"
+
+struct zab_link {
+    struct mem *mem;
+    const struct config *config;
+    uint32_t conn;
+    struct zab_held *first, *last;
+    uint64_t held_bytes;
+    uint64_t fence_bytes;  /* the first of those, which nothing may overtake */
+    uint64_t queued_bytes; /* in the driver at the last IN_DRAINED, or given to it since */
+    bool draining;         /* an IN_DRAINED is requested */
+    bool blocked;          /* as the last one reported it */
+    size_t partial_bytes;  /* of an incomplete packet from the peer, when it last made progress */
+};
+
+void zab_link_init(struct zab_link *link, struct mem *mem, const struct config *config,
+                   uint32_t conn);
+/* Discard the held packets. Harmless for a zeroed link. */
+void zab_link_drop(struct zab_link *link);
+/* Give all held packets to the driver, as before an orderly close. */
+void zab_link_flush(struct zab_link *link, struct fx *fx);
+
+/* Send whole packets after all earlier ones. `lent` is as for fx_send_lent. */
+void zab_link_send(struct zab_link *link, struct fx *fx, struct span lent);
+/* The same for the contents of fx_out. */
+void zab_link_send_out(struct zab_link *link, struct fx *fx, const struct bytes *out);
+/* Send them before the held ones, unless one of those is behind a fence. */
+void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent);
+/* No packet will overtake those that were sent so far. */
+void zab_link_fence(struct zab_link *link);
+
+/* Would another packet be held? An IN_DRAINED then follows when the peer has taken enough. */
+bool zab_link_is_full(const struct zab_link *link);
+/* The output that has not reached the socket. It is exact at an IN_DRAINED, and too high later. */
+uint64_t zab_link_unsent(const struct zab_link *link);
+/* If output waits for the peer, request an IN_DRAINED that shows whether it makes progress. */
+void zab_link_ask_progress(const struct zab_link *link, struct fx *fx);
+void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct input *in);
+
+/* The peer's next packet is incomplete, and `len` bytes of it have arrived. Returns true if that is
+ * progress. Call zab_link_on_packet when it is complete. */
+bool zab_link_on_partial(struct zab_link *link, size_t len);
+static inline void zab_link_on_packet(struct zab_link *link)
+{
+    link->partial_bytes = 0;
+}
+
+#endif
