@@ -70,6 +70,14 @@ __wasi_errno_t __wasi_fd_fdstat_get(__wasi_fd_t fd, __wasi_fdstat_t *stat)
     return __WASI_ERRNO_BADF;
 }
 
+/* Newer versions of wasi-libc refer to this in the object that has close(). */
+__wasi_errno_t __wasi_fd_renumber(__wasi_fd_t fd, __wasi_fd_t to)
+{
+    (void)fd;
+    (void)to;
+    return __WASI_ERRNO_BADF;
+}
+
 _Noreturn void __wasi_proc_exit(__wasi_exitcode_t code)
 {
     (void)code;
