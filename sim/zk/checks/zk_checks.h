@@ -28,6 +28,9 @@ void zk_txns_check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool w
 bool zk_txns_may_vary(const struct zk_run *zk, const struct zk_txn *txn);
 /* A server has a transaction whose proposal was never reported. */
 void zk_txns_adopt(struct zk_run *zk, uint32_t process, int64_t zxid, uint64_t hash);
+/* A leader has retired. If a failed barrier has dropped the reports of its last proposals, record
+ * them now: they may reach its log, and need not be in its memory when it applies them. */
+void zk_txns_adopt_unreported(struct zk_run *zk, uint32_t process);
 /* Check the current tree of a server. */
 void zk_txns_check_tree(struct zk_run *zk, uint32_t process, const struct server_view *view);
 /* Everything up to `zxid` is committed. */

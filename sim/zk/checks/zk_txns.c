@@ -179,6 +179,23 @@ void zk_txns_adopt(struct zk_run *zk, uint32_t process, int64_t zxid, uint64_t h
     }
 }
 
+void zk_txns_adopt_unreported(struct zk_run *zk, uint32_t process)
+{
+    const struct history_txn *txn;
+    struct server_view view;
+
+    if (zk->servers[process].role != ROLE_LEADING || !zk_view(zk, process, &view) ||
+        view.history == NULL) {
+        return;
+    }
+    for (uint64_t i = history_after(view.history, view.commit_zxid);
+         (txn = history_at(view.history, i)) != NULL; i++) {
+        if (zk_ledger_find(&zk->ledger, txn->zxid) == NULL) {
+            zk_txns_adopt(zk, process, txn->zxid, txn->hash);
+        }
+    }
+}
+
 /* ---- disks ---- */
 
 static bool is_log(const struct zk_run *zk, uint32_t process, uint32_t index)

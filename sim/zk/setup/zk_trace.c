@@ -109,6 +109,9 @@ void zk_trace(struct guest_run *run, const struct sim_event *event)
         if (kind == TRACE_LOOKING && zk_flow_is_pressed(zk, event->process)) {
             zk_probe_milestone(zk, ZK_MILESTONE_PRESSED_ELECTION);
         }
+        if (kind == TRACE_RETIRED) {
+            zk_txns_adopt_unreported(zk, event->process);
+        }
         zk_faulty_check_snapshot(zk, event->process, event->effect);
         zk_servers_trace(zk, event);
     }
