@@ -13,9 +13,11 @@ struct live;
 struct sockaddr;
 struct http; /* all endpoints of a driver */
 
-#define HTTP_CONNECTIONS_MAX 64u    /* for each endpoint */
-#define HTTP_IDLE_MAX        48u    /* above this, each new connection evicts an idle one */
-#define HTTP_MEMORY_MAX      32768u /* per connection: the request line and headers */
+/* For each endpoint. Between these two, the limit depends on that of open files. */
+#define HTTP_CONNECTIONS_LEAST 64u
+#define HTTP_CONNECTIONS_MAX   512u
+#define HTTP_SPARE             16u /* with fewer free connections, each new one evicts an idle one */
+#define HTTP_MEMORY_MAX        32768u /* per connection: the request line and headers */
 
 enum http_service {
     HTTP_COMMANDS, /* PATH: an index; PATH/NAME: a command, as JSON */

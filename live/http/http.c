@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #define HTTP_NAME_MAX 256u
 #define HTTP_ASK_MAX  4096u
@@ -42,14 +43,26 @@ void http_on_answer(struct http *http, const struct effect *effect)
     http->answered = true;
 }
 
+enum MHD_Result http_queue(struct MHD_Connection *connection, unsigned int status,
+                           struct MHD_Response *response)
+{
+    enum MHD_Result result;
+
+    if (secure_is_tunnel(connection)) { /* Source: Apache JettyAdminServer */
+        MHD_add_response_header(response, "Strict-Transport-Security",
+                                "max-age=86400; includeSubDomains");
+    }
+    result = MHD_queue_response(connection, status, response);
+    MHD_destroy_response(response);
+    return result;
+}
+
 #define HTTP_ALLOWED "GET, HEAD, OPTIONS"
 
 /* `allow` is the Allow header, for OPTIONS and for status 405; NULL omits it. */
 static enum MHD_Result http_send(struct MHD_Connection *connection, unsigned int status,
                                  struct MHD_Response *response, const char *type, const char *allow)
 {
-    enum MHD_Result result;
-
     if (response == NULL) {
         return MHD_NO;
     }
@@ -57,9 +70,7 @@ static enum MHD_Result http_send(struct MHD_Connection *connection, unsigned int
     if (allow != NULL) {
         MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, allow);
     }
-    result = MHD_queue_response(connection, status, response);
-    MHD_destroy_response(response);
-    return result;
+    return http_queue(connection, status, response);
 }
 
 static enum MHD_Result http_respond(struct MHD_Connection *connection, unsigned int status,
@@ -297,9 +308,17 @@ static void site_on_timer(uv_timer_t *timer)
     site_run(timer->data);
 }
 
+static void site_on_idle(uv_idle_t *idle)
+{
+    site_run(idle->data);
+}
+
+/* With a timer of 0 ms, libuv would not poll until a long response is finished. */
 void http_run_soon(struct http_site *site)
 {
-    uv_timer_start(&site->timer, site_on_timer, 0, 0);
+    if (!site->http->stopping) {
+        uv_idle_start(&site->idle, site_on_idle);
+    }
 }
 
 static unsigned int site_connections(const struct http_site *site)
@@ -315,6 +334,7 @@ static void site_run(struct http_site *site)
     unsigned int before;
     bool watches;
 
+    uv_idle_stop(&site->idle);
     call_resume(site, site->http->stopping);
     do {
         before = site_connections(site);
@@ -324,12 +344,13 @@ static void site_run(struct http_site *site)
         return;
     }
     watches = call_watch_bodies(site);
-    if (MHD_get_timeout(site->daemon, &wait_ms) == MHD_YES) {
-        wait_ms = watches && wait_ms > HTTP_WATCH_MS ? HTTP_WATCH_MS : wait_ms;
-        /* With 0 ms, libuv would not poll until a long response is finished. */
-        uv_timer_start(&site->timer, site_on_timer, wait_ms > 0 ? wait_ms : 1, 0);
-    } else {
+    if (MHD_get_timeout(site->daemon, &wait_ms) != MHD_YES) {
         uv_timer_stop(&site->timer);
+    } else if (wait_ms == 0) {
+        http_run_soon(site);
+    } else {
+        wait_ms = watches && wait_ms > HTTP_WATCH_MS ? HTTP_WATCH_MS : wait_ms;
+        uv_timer_start(&site->timer, site_on_timer, wait_ms, 0);
     }
 }
 
@@ -370,12 +391,13 @@ static struct MHD_Daemon *site_bind(struct http_site *site, const struct sockadd
         }
         flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET;
     }
-    return MHD_start_daemon(flags, endpoint->port, NULL, NULL, http_on_request, site,
-                            MHD_OPTION_SOCK_ADDR, address, MHD_OPTION_CONNECTION_LIMIT,
-                            HTTP_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-                            (size_t)HTTP_MEMORY_MAX, MHD_OPTION_CONNECTION_TIMEOUT, idle_s,
-                            MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, site,
-                            MHD_OPTION_NOTIFY_CONNECTION, idle_on_connection, site, MHD_OPTION_END);
+    /* The driver ignores SIGPIPE. Only if it knows that does the library use sendfile. */
+    return MHD_start_daemon(
+        flags, endpoint->port, NULL, NULL, http_on_request, site, MHD_OPTION_SOCK_ADDR, address,
+        MHD_OPTION_CONNECTION_LIMIT, site->http->connections_max, MHD_OPTION_SIGPIPE_HANDLED_BY_APP,
+        1, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_MEMORY_MAX,
+        MHD_OPTION_CONNECTION_TIMEOUT, idle_s, MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, site,
+        MHD_OPTION_NOTIFY_CONNECTION, idle_on_connection, site, MHD_OPTION_END);
 }
 
 /* As in Java and at the client port, 0.0.0.0 includes IPv6 where the machine has it. */
@@ -427,6 +449,8 @@ static void site_start(struct http_site *site)
         return;
     }
     uv_timer_init(&live->loop, &site->timer);
+    uv_idle_init(&live->loop, &site->idle);
+    site->idle.data = site;
     site->poll.data = site;
     site->timer.data = site;
     uv_poll_start(&site->poll, UV_READABLE, site_on_poll);
@@ -440,6 +464,18 @@ static void site_start(struct http_site *site)
     }
 }
 
+/* A connection with TLS has three descriptors, and most of them must remain for clients. */
+static uint32_t http_connections_max(void)
+{
+    struct rlimit files = {0};
+    uint64_t share = getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur / 16 : 0;
+
+    if (share < HTTP_CONNECTIONS_LEAST) {
+        return HTTP_CONNECTIONS_LEAST;
+    }
+    return share < HTTP_CONNECTIONS_MAX ? (uint32_t)share : HTTP_CONNECTIONS_MAX;
+}
+
 struct http *http_start(struct live *live, const struct http_endpoint *endpoints, uint32_t count)
 {
     struct http *http = calloc(1, sizeof *http + count * sizeof http->sites[0]);
@@ -449,6 +485,7 @@ struct http *http_start(struct live *live, const struct http_endpoint *endpoints
     }
     http->live = live;
     http->count = count;
+    http->connections_max = http_connections_max();
     http->users = 1;
     http->tag = HTTP_TAG_SHORT;
     list_init(&http->calls);
@@ -504,6 +541,7 @@ void http_stop(struct http *http)
             secure_stop(site);
             http_close_handle((uv_handle_t *)&site->poll);
             http_close_handle((uv_handle_t *)&site->timer);
+            http_close_handle((uv_handle_t *)&site->idle);
         }
     }
     bytes_drop(&http->answer);

@@ -260,7 +260,6 @@ static enum MHD_Result call_respond(struct http_call *call)
     const char *values[4] = {NULL};
     const char *file;
     struct MHD_Response *response;
-    enum MHD_Result result;
 
     if (len >= sizeof head) {
         return http_refuse(call->connection, MHD_HTTP_SERVICE_UNAVAILABLE,
@@ -282,9 +281,7 @@ static enum MHD_Result call_respond(struct http_call *call)
     for (uint32_t i = 0; i < 4 && names[i] != NULL; i++) {
         MHD_add_response_header(response, names[i], values[i]);
     }
-    result = MHD_queue_response(call->connection, (unsigned int)strtoul(head, NULL, 10), response);
-    MHD_destroy_response(response);
-    return result;
+    return http_queue(call->connection, (unsigned int)strtoul(head, NULL, 10), response);
 }
 
 /* Is the answer just 100 (Continue)? That answer is not forwarded to the client. */

@@ -51,7 +51,7 @@ void idle_on_connection(void *context, struct MHD_Connection *connection, void *
             conn->connection = connection;
             list_push(&site->conns, &conn->link);
             site->conn_count += 1;
-            if (site->conn_count > HTTP_IDLE_MAX) {
+            if (site->conn_count > site->http->connections_max - HTTP_SPARE) {
                 idle_close_oldest(site);
             }
         }

@@ -18,6 +18,7 @@ struct http_site {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;    /* data: this; the daemon's descriptor is readable */
     uv_timer_t timer;  /* data: this; the daemon's next deadline */
+    uv_idle_t idle;    /* data: this; the daemon has more to do at once */
     struct list conns; /* http_idle.c: its connections */
     uint32_t conn_count;
     bool loopback_only; /* it is bound to a loopback address */
@@ -32,6 +33,7 @@ struct http_site {
 struct http {
     struct live *live;
     uint32_t count;
+    uint32_t connections_max; /* of each site */
     uint32_t users; /* the driver, tunnels and closing handles: the last one frees the memory */
     bool stopping;
     bool answered;
@@ -76,6 +78,9 @@ struct http_call {
 /* Send the process an IN_ASK; the answer is in http->answer. Returns false if there is no answer
  * (the process is halting, or out of memory). */
 bool http_ask(struct http *http, struct span what);
+/* Send a response, and release it. */
+enum MHD_Result http_queue(struct MHD_Connection *connection, unsigned int status,
+                           struct MHD_Response *response);
 enum MHD_Result http_refuse(struct MHD_Connection *connection, unsigned int status,
                             const char *why);
 /* Process the site's requests after the current step. */
@@ -93,6 +98,8 @@ void http_release(struct http *http);
 int secure_bind(const struct sockaddr *address);
 /* Begin to accept at site->listener; false if that fails. */
 bool secure_start(struct http_site *site);
+/* Does this connection of the library come from a TLS tunnel? */
+bool secure_is_tunnel(struct MHD_Connection *connection);
 /* Close the listener and its connections, if the site has any. */
 void secure_stop(struct http_site *site);
 

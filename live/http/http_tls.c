@@ -8,9 +8,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-/* More than the library accepts, so that it goes on replacing its idle connections. */
-#define SECURE_TUNNELS_MAX (HTTP_CONNECTIONS_MAX + 16u)
-#define SECURE_RETRY_MS    100u
+#define SECURE_RETRY_MS 100u
 
 int secure_bind(const struct sockaddr *address)
 {
@@ -50,7 +48,8 @@ static bool secure_make_room(struct http_site *site)
         shaking = tunnel->library.fd < 0 ? tunnel : shaking;
         behind = tunnel->client.out.len > 0 ? tunnel : behind;
     }
-    if (count < SECURE_TUNNELS_MAX) {
+    /* More than the library accepts, so that it goes on replacing its idle connections. */
+    if (count < site->http->connections_max + HTTP_SPARE) {
         return true;
     }
     if (shaking == NULL && behind == NULL) {
@@ -100,6 +99,18 @@ bool secure_start(struct http_site *site)
     site->retry.data = site;
     uv_poll_start(&site->accepts, UV_READABLE, secure_on_connection);
     return true;
+}
+
+bool secure_is_tunnel(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+    int domain = AF_UNSPEC;
+    socklen_t len = sizeof domain;
+
+    return info != NULL &&
+           getsockopt(info->connect_fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) == 0 &&
+           domain == AF_UNIX;
 }
 
 void secure_stop(struct http_site *site)

@@ -118,6 +118,28 @@ static void rules_warn_of_defaults(struct tls_context *context)
     }
 }
 
+/* Remove the default suites that have no forward secrecy, or that use SHA-1 or MD5. Those of TLS 1.3
+ * are in a list of their own. Source: Jetty SslContextFactory, which Apache's HTTP ports use. */
+static void rules_use_strong_suites(struct tls_context *context, struct rules_versions *versions)
+{
+    const STACK_OF(SSL_CIPHER) *suites = SSL_CTX_get_ciphers(context->ssl);
+    char room[RULES_LIST_BYTES] = "";
+    struct text list;
+
+    text_init(&list, room, sizeof room);
+    for (int i = 0; i < sk_SSL_CIPHER_num(suites); i++) {
+        const SSL_CIPHER *suite = sk_SSL_CIPHER_value(suites, i);
+        int exchange = SSL_CIPHER_get_kx_nid(suite);
+        int digest = SSL_CIPHER_get_digest_nid(suite);
+
+        if ((exchange == NID_kx_ecdhe || exchange == NID_kx_dhe) && digest != NID_sha1 &&
+            digest != NID_md5) {
+            rules_append(&list, suite);
+        }
+    }
+    versions->tls12 = versions->tls12 && SSL_CTX_set_cipher_list(context->ssl, room) == 1;
+}
+
 static bool rules_use_listed_suites(struct tls_context *context, struct rules_versions *versions)
 {
     const char *list = context->settings.cipher_suites;
@@ -158,7 +180,9 @@ bool tls_rules_apply(struct tls_context *context, char *why, size_t room)
         return false;
     }
     if (settings->cipher_suites[0] == '\0') {
-        if (versions.tls12) {
+        if (settings->http) {
+            rules_use_strong_suites(context, &versions);
+        } else if (versions.tls12) {
             rules_warn_of_defaults(context);
         }
     } else if (!rules_use_listed_suites(context, &versions) ||

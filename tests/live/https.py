@@ -1,11 +1,15 @@
 """The admin port and the metrics port serve HTTPS with Apache's keys. usage: https.py PROGRAM"""
 import contextlib
+import http.client
 import json
 import os
+import resource
 import shutil
 import signal
 import socket
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from help_tls import AUTHORITY, Client, Node, certify, command, read, stores, write
@@ -18,6 +22,7 @@ EXPORTER = ('metricsProvider.className=org.apache.zookeeper.metrics.prometheus.P
 OPTIONAL = 'metricsProvider.ssl.need.client.auth=false\n'
 RUOK, METRICS = '/commands/ruok', '/metrics'
 REQUEST = b'GET /commands/ruok HTTP/1.1\r\nHost: localhost\r\n\r\n'
+TOO_MANY = 600  # connections for one port
 # The callers: plaintext, and HTTPS without a certificate, with a trusted one and with another one.
 PLAIN, ANONYMOUS, MEMBER, STRANGER = 'plain', 'anonymous', 'member', 'stranger'
 
@@ -126,10 +131,10 @@ def is_closed(link):
 def check_idle_connections(program):
     """Connections that stall before, in or after the handshake do not lock others out, or keep the server from stopping."""
     with contextlib.ExitStack() as links, started(program, FORCED + stores('ssl.quorum.') + 'admin.idleTimeout=0') as node:
-        for index in range(200):
+        for index in range(TOO_MANY):
             links.enter_context(socket.create_connection(('127.0.0.1', node.spare), PATIENCE_S)).sendall(b'\x16\x03' * (index % 2))
         check(curl(node.spare, RUOK), 'unfinished handshakes lock a client out')
-        for _ in range(100):
+        for _ in range(TOO_MANY):
             link = links.enter_context(Client().connect(node.spare))
             for _ in range(2):
                 link.sendall(REQUEST)
@@ -138,6 +143,45 @@ def check_idle_connections(program):
     with started(program, FORCED + stores('ssl.quorum.') + 'admin.idleTimeout=200') as node:
         with socket.create_connection(('127.0.0.1', node.spare), PATIENCE_S) as link:
             check(is_closed(link), 'no timeout for a handshake')
+
+
+def check_suites(program):
+    """Old suites are refused as by Jetty, unless the configuration lists them."""
+    def accepted(port, path):
+        return [suite for suite in ('ECDHE-RSA-AES128-GCM-SHA256', 'ECDHE-RSA-AES128-SHA', 'AES128-GCM-SHA256', 'AES128-SHA')
+                if curl(port, path, '--tls-max', '1.2', '--ciphers', suite, caller=MEMBER)]
+    certify('rsa', 'ca', key='rsa:2048')
+    lines = FORCED + stores('ssl.quorum.', 'rsa.pem') + EXPORTER + stores('metricsProvider.ssl.', 'rsa.pem')
+    with started(program, lines) as node:
+        expect('the admin port', accepted(node.spare, RUOK), ['ECDHE-RSA-AES128-GCM-SHA256'])
+        expect('the exporter', accepted(node.secure, METRICS), ['ECDHE-RSA-AES128-GCM-SHA256'])
+    with started(program, lines + 'ssl.quorum.ciphersuites=TLS_RSA_WITH_AES_128_CBC_SHA') as node:
+        expect('a listed suite', accepted(node.spare, RUOK), ['AES128-SHA'])
+
+
+def check_strict_transport(program):
+    with started(program, ADMIN + 'admin.portUnification=true\n' + stores('ssl.quorum.')) as node:
+        for path in RUOK, '/commands/snapshot?streaming=false':
+            for caller in PLAIN, ANONYMOUS:
+                response = curl(node.spare, path, '--include', '-H', 'Authorization: ip', caller=caller)
+                expect(f'HSTS for {path}, {caller}', 'Strict-Transport-Security: max-age=86400' in response, caller != PLAIN)
+
+
+def check_simultaneous_requests(program):
+    count = 200
+    together = threading.Barrier(count)
+    context = Client().context
+
+    def status(port):
+        with contextlib.closing(http.client.HTTPSConnection('127.0.0.1', port, timeout=PATIENCE_S, context=context)) as link:
+            try:
+                link.connect()
+            finally:
+                together.wait()
+            link.request('GET', RUOK)
+            return link.getresponse().status
+    with started(program, FORCED + stores('ssl.quorum.')) as node, ThreadPoolExecutor(count) as pool:
+        expect('successes', list(pool.map(status, [node.spare] * count)).count(200), count)
 
 
 def check_reload(program):
@@ -155,13 +199,15 @@ def main(program, directory):
     if shutil.which('curl') is None:
         cannot_run('curl', 'curl')
     os.chdir(directory)
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     for name in ('ca', 'other_ca'):
         certify(name, extensions=AUTHORITY)
     certify(MEMBER, 'ca', 'subjectAltName=DNS:elsewhere')
     for name, issuer in (('server', 'ca'), ('renewed', 'ca'), (STRANGER, 'other_ca')):
         certify(name, issuer)
     run_checks((check_both_ports, check_admin_callers, check_metrics_callers, check_address, check_large_bodies,
-                check_idle_connections, check_reload), program)
+                check_idle_connections, check_suites, check_strict_transport, check_simultaneous_requests, check_reload), program)
 
 
 run(main)

@@ -13,7 +13,7 @@
 /* Errors and limits of live/http/http.c. Successful commands are compared with Apache's by
  * admin.sh, and snapshots are tested in test_backup.c. */
 
-#define IDLE 200
+#define IDLE 600 /* more than a port accepts */
 
 static struct rig rig;
 static char answer[200000];
