@@ -2,16 +2,22 @@
 
 #include "base/ensure.h"
 
+#include <string.h>
+
 #define METRIC_EXACT 8u /* smaller values each have their own bucket */
 
 static const struct metric_sizes sizes_none = {.last = -1, .min = -1, .max = -1};
 
 void metrics_reset(struct metrics *metrics)
 {
-    *metrics = (struct metrics){.now_us = metrics->now_us,
-                                .wall_ms = metrics->wall_ms,
-                                .responses = sizes_none,
-                                .proposals = sizes_none};
+    uint64_t now_us = metrics->now_us;
+    int64_t wall_ms = metrics->wall_ms;
+
+    memset(metrics, 0, sizeof(*metrics)); /* a temporary would be too large for the stack */
+    metrics->now_us = now_us;
+    metrics->wall_ms = wall_ms;
+    metrics->responses = sizes_none;
+    metrics->proposals = sizes_none;
 }
 
 /* 8, 10, 12, 14 | 16, 20, 24, 28 | 32, 40, ...: the two bits after the highest one. */
@@ -58,28 +64,53 @@ uint64_t metric_spread_percentile(const struct metric_spread *spread, uint32_t p
     return 0;
 }
 
-void metric_median_add(struct metric_median *median, uint64_t value)
+void metric_window_add(struct metric_window *window, uint64_t value, uint64_t now_us)
 {
-    if (++median->steps[metric_step(value)] == UINT16_MAX) {
-        for (uint32_t step = 0; step < METRIC_STEPS; step++) {
-            median->steps[step] /= 2u;
-        }
+    uint64_t number = now_us / METRIC_PERIOD_US;
+    struct metric_period *period = &window->periods[number % METRIC_PERIODS];
+
+    if (period->number != number) {
+        *period = (struct metric_period){.number = number};
+    }
+    metric_summary_add(&period->summary, value);
+    period->steps[metric_step(value)] += 1;
+}
+
+void metric_spread_add(struct metric_spread *spread, uint64_t value, uint64_t now_us)
+{
+    metric_summary_add(&spread->summary, value);
+    spread->steps[metric_step(value)] += 1;
+    metric_window_add(&spread->window, value, now_us);
+}
+
+static void spread_join(struct metric_spread *sum, const struct metric_period *period)
+{
+    if (period->summary.min < sum->summary.min) {
+        sum->summary.min = period->summary.min;
+    }
+    if (period->summary.max > sum->summary.max) {
+        sum->summary.max = period->summary.max;
+    }
+    sum->summary.count += period->summary.count;
+    for (uint32_t step = 0; step < METRIC_STEPS; step++) {
+        sum->steps[step] += period->steps[step];
     }
 }
 
-uint64_t metric_median_value(const struct metric_median *median,
-                             const struct metric_summary *summary)
+uint64_t metric_window_percentile(const struct metric_window *window, uint32_t per_mille,
+                                  uint64_t now_us)
 {
-    uint32_t count = 0;
-    uint32_t step = 0;
+    struct metric_spread recent = {.summary.min = UINT64_MAX};
 
-    for (uint32_t i = 0; i < METRIC_STEPS; i++) {
-        count += median->steps[i];
+    for (uint32_t i = 0; i < METRIC_PERIODS; i++) {
+        const struct metric_period *period = &window->periods[i];
+
+        if (period->summary.count > 0 &&
+            now_us / METRIC_PERIOD_US < period->number + METRIC_PERIODS) {
+            spread_join(&recent, period);
+        }
     }
-    for (uint32_t seen = median->steps[0]; 2u * seen < count; seen += median->steps[step]) {
-        step++;
-    }
-    return metric_step_value(step) > summary->min ? metric_step_value(step) : summary->min;
+    return metric_spread_percentile(&recent, per_mille);
 }
 
 uint64_t metric_summary_average(const struct metric_summary *summary)

@@ -1,7 +1,7 @@
 /* metrics.h - a server's metrics, for mntr, stat and exporters.
  *
  * Each server has one struct. Modules hold a pointer to it, or NULL to disable counting. Counting
- * takes an addition or two and never allocates. The clock is read once per step, so work that
+ * takes a few additions and never allocates. The clock is read once per step, so work that
  * begins and ends in one step takes 0 ms. Times are in ms, as in Apache.
  *
  * The tables list all of Apache's metrics, in the order in which mntr prints them. X: counted here.
@@ -17,83 +17,108 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Counters. The last METRIC_COUNTERS_39 were added in 3.9, or exist only in Terrarium. */
-#define METRIC_COUNTERS_39 24u
-#define METRIC_COUNTER_MAP(X, O)                                  \
-    X(PROPOSALS, "proposal_count")                                \
-    X(WATCH_BYTES, "watch_bytes")                                 \
-    X(CHANGES_REMOVED, "outstanding_changes_removed")             \
-    X(THROTTLED_OPS, "throttled_ops")                             \
-    O("stale_requests_dropped")                                   \
-    X(LARGE_REFUSED, "large_requests_rejected")                   \
-    O("insecure_admin_count")                                     \
-    X(CONNS_REJECTED, "connection_rejected")                      \
-    X(CONNS_NOT_SERVING, "cnxn_closed_without_zk_server_running") \
-    X(CONNS_EXPIRED, "sessionless_connections_expired")           \
-    X(LOOKINGS, "looking_count")                                  \
-    O("dead_watchers_queued")                                     \
-    O("stale_requests")                                           \
-    X(CONNS_DROPPED, "connection_drop_count")                     \
-    X(PROPOSALS_RECEIVED, "learner_proposal_received_count")      \
-    X(DIGEST_MISMATCHES, "digest_mismatches_count")               \
-    O("dead_watchers_cleared")                                    \
-    O("response_packet_cache_hits")                               \
-    X(BYTES_RECEIVED, "bytes_received_count")                     \
-    O("add_dead_watcher_stall_time")                              \
-    X(THROTTLE_WAITS, "request_throttle_wait_count")              \
-    O("requests_not_forwarded_to_commit_processor")               \
-    O("response_packet_cache_misses")                             \
-    X(ENSEMBLE_NAMED, "ensemble_auth_success")                    \
-    X(REQUESTS_PREPARED, "prep_processor_request_queued")         \
-    X(COMMITS_RECEIVED, "learner_commit_received_count")          \
-    O("stale_replies")                                            \
-    X(CONNECT_REQUESTS, "connection_request_count")               \
-    X(RESPONSE_BYTES, "response_bytes")                           \
-    X(ENSEMBLE_REFUSED, "ensemble_auth_fail")                     \
-    X(DIFFS, "diff_count")                                        \
-    O("response_packet_get_children_cache_misses")                \
-    X(CONNS_RENEWED, "connection_revalidate_count")               \
-    X(VOTERS_LEFT, "quit_leading_due_to_disloyal_voter")          \
-    X(SNAPS, "snap_count")                                        \
-    X(DISK_ERRORS, "unrecoverable_error_count")                   \
-    O("unsuccessful_handshake")                                   \
-    X(COMMITS, "commit_count")                                    \
-    X(SESSIONS_EXPIRED, "stale_sessions_expired")                 \
-    O("response_packet_get_children_cache_hits")                  \
-    X(LOG_APPENDS, "sync_processor_request_queued")               \
-    X(CHANGES_QUEUED, "outstanding_changes_queued")               \
-    X(TXNS_APPLIED, "request_commit_queued")                      \
-    X(ENSEMBLE_SKIPPED, "ensemble_auth_skip")                     \
-    O("skip_learner_request_to_next_processor_count")             \
-    O("tls_handshake_exceeded")                                   \
-    X(REVALIDATIONS, "revalidate_count")                          \
-    X(SNAPSHOTS_FAILED, "snapshot_error_count")                   \
-    X(SNAPSHOTS_LIMITED, "snapshot_rate_limited_count")           \
-    X(RESTORES_FAILED, "restore_error_count")                     \
-    X(RESTORES_LIMITED, "restore_rate_limited_count")             \
-    /* enum turned_away */                                        \
-    X(TURNED_AWAY, "turned_away_host_full")                       \
-    X(AWAY_FULL, "turned_away_full")                              \
-    X(AWAY_LONG, "turned_away_long_request")                      \
-    X(AWAY_LARGE, "turned_away_large_request")                    \
-    X(AWAY_MALFORMED, "turned_away_malformed")                    \
-    X(AWAY_FUTURE, "turned_away_future_zxid")                     \
-    X(AWAY_SCHEME, "turned_away_scheme")                          \
-    X(AWAY_NO_AUTH, "turned_away_not_authenticated")              \
-    X(AWAY_SESSION, "turned_away_unknown_session")                \
-    X(AWAY_MOVED, "turned_away_moved_session")                    \
-    X(AWAY_READ_ONLY, "turned_away_read_only")                    \
-    X(AWAY_NOT_SERVING, "turned_away_not_serving")                \
-    X(AWAY_LEADER, "turned_away_leader")                          \
-    X(AWAY_TLS, "turned_away_tls_at_plain_port")                  \
-    X(AWAY_HTTP, "turned_away_http")                              \
-    X(AWAY_NO_CLIENT, "turned_away_other_protocol")               \
-    X(AWAY_LOGIN, "turned_away_sasl_login")                       \
-    /* connections_login.c */                                     \
-    X(SASL_LOGINS, "sasl_logins")                                 \
-    /* connections_keep.c */                                      \
-    X(CLIENTS_KEPT, "connections_kept")                           \
-    X(CLIENTS_LOST, "connections_lost_with_leader")
+/* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. */
+#define METRIC_COUNTERS_39 48u
+#define METRIC_COUNTER_MAP(X, O)                                      \
+    X(PROPOSALS, "proposal_count")                                    \
+    X(WATCH_BYTES, "watch_bytes")                                     \
+    X(CHANGES_REMOVED, "outstanding_changes_removed")                 \
+    X(THROTTLED_OPS, "throttled_ops")                                 \
+    O("stale_requests_dropped")                                       \
+    X(LARGE_REFUSED, "large_requests_rejected")                       \
+    O("insecure_admin_count")                                         \
+    X(CONNS_REJECTED, "connection_rejected")                          \
+    X(CONNS_NOT_SERVING, "cnxn_closed_without_zk_server_running")     \
+    X(CONNS_EXPIRED, "sessionless_connections_expired")               \
+    X(LOOKINGS, "looking_count")                                      \
+    O("dead_watchers_queued")                                         \
+    O("stale_requests")                                               \
+    X(CONNS_DROPPED, "connection_drop_count")                         \
+    X(PROPOSALS_RECEIVED, "learner_proposal_received_count")          \
+    X(DIGEST_MISMATCHES, "digest_mismatches_count")                   \
+    O("dead_watchers_cleared")                                        \
+    O("response_packet_cache_hits")                                   \
+    X(BYTES_RECEIVED, "bytes_received_count")                         \
+    O("add_dead_watcher_stall_time")                                  \
+    X(THROTTLE_WAITS, "request_throttle_wait_count")                  \
+    O("requests_not_forwarded_to_commit_processor")                   \
+    O("response_packet_cache_misses")                                 \
+    X(ENSEMBLE_NAMED, "ensemble_auth_success")                        \
+    X(REQUESTS_PREPARED, "prep_processor_request_queued")             \
+    X(COMMITS_RECEIVED, "learner_commit_received_count")              \
+    O("stale_replies")                                                \
+    X(CONNECT_REQUESTS, "connection_request_count")                   \
+    X(RESPONSE_BYTES, "response_bytes")                               \
+    X(ENSEMBLE_REFUSED, "ensemble_auth_fail")                         \
+    X(DIFFS, "diff_count")                                            \
+    O("response_packet_get_children_cache_misses")                    \
+    X(CONNS_RENEWED, "connection_revalidate_count")                   \
+    X(VOTERS_LEFT, "quit_leading_due_to_disloyal_voter")              \
+    X(SNAPS, "snap_count")                                            \
+    X(DISK_ERRORS, "unrecoverable_error_count")                       \
+    O("unsuccessful_handshake")                                       \
+    X(COMMITS, "commit_count")                                        \
+    X(SESSIONS_EXPIRED, "stale_sessions_expired")                     \
+    O("response_packet_get_children_cache_hits")                      \
+    X(LOG_APPENDS, "sync_processor_request_queued")                   \
+    X(CHANGES_QUEUED, "outstanding_changes_queued")                   \
+    X(TXNS_APPLIED, "request_commit_queued")                          \
+    X(ENSEMBLE_SKIPPED, "ensemble_auth_skip")                         \
+    O("skip_learner_request_to_next_processor_count")                 \
+    O("tls_handshake_exceeded")                                       \
+    X(REVALIDATIONS, "revalidate_count")                              \
+    X(SNAPSHOTS_FAILED, "snapshot_error_count")                       \
+    X(SNAPSHOTS_LIMITED, "snapshot_rate_limited_count")               \
+    X(RESTORES_FAILED, "restore_error_count")                         \
+    X(RESTORES_LIMITED, "restore_rate_limited_count")                 \
+    /* enum turned_away */                                            \
+    X(TURNED_AWAY, "turned_away_host_full")                           \
+    X(AWAY_FULL, "turned_away_full")                                  \
+    X(AWAY_LONG, "turned_away_long_request")                          \
+    X(AWAY_LARGE, "turned_away_large_request")                        \
+    X(AWAY_MALFORMED, "turned_away_malformed")                        \
+    X(AWAY_FUTURE, "turned_away_future_zxid")                         \
+    X(AWAY_SCHEME, "turned_away_scheme")                              \
+    X(AWAY_NO_AUTH, "turned_away_not_authenticated")                  \
+    X(AWAY_SESSION, "turned_away_unknown_session")                    \
+    X(AWAY_MOVED, "turned_away_moved_session")                        \
+    X(AWAY_READ_ONLY, "turned_away_read_only")                        \
+    X(AWAY_NOT_SERVING, "turned_away_not_serving")                    \
+    X(AWAY_LEADER, "turned_away_leader")                              \
+    X(AWAY_TLS, "turned_away_tls_at_plain_port")                      \
+    X(AWAY_HTTP, "turned_away_http")                                  \
+    X(AWAY_NO_CLIENT, "turned_away_other_protocol")                   \
+    X(AWAY_LOGIN, "turned_away_sasl_login")                           \
+    /* connections_login.c */                                         \
+    X(SASL_LOGINS, "sasl_logins")                                     \
+    /* connections_keep.c */                                          \
+    X(CLIENTS_KEPT, "connections_kept")                               \
+    X(CLIENTS_LOST, "connections_lost_with_leader")                   \
+    /* connections_stats.c */                                         \
+    X(OP_TOTAL, "op_count_total")                                     \
+    X(OP_ADD_WATCH, "op_count_add_watch")                             \
+    X(OP_CHECK, "op_count_check")                                     \
+    X(OP_CHECK_WATCHES, "op_count_check_watches")                     \
+    X(OP_CLOSE_SESSION, "op_count_close_session")                     \
+    X(OP_CREATE, "op_count_create")                                   \
+    X(OP_CREATE_SESSION, "op_count_create_session")                   \
+    X(OP_DELETE, "op_count_delete")                                   \
+    X(OP_EXISTS, "op_count_exists")                                   \
+    X(OP_GET_ACL, "op_count_get_acl")                                 \
+    X(OP_GET_ALL_CHILDREN_NUMBER, "op_count_get_all_children_number") \
+    X(OP_GET_CHILDREN, "op_count_get_children")                       \
+    X(OP_GET_DATA, "op_count_get_data")                               \
+    X(OP_GET_EPHEMERALS, "op_count_get_ephemerals")                   \
+    X(OP_MULTI, "op_count_multi")                                     \
+    X(OP_MULTI_READ, "op_count_multi_read")                           \
+    X(OP_PING, "op_count_ping")                                       \
+    X(OP_RECONFIG, "op_count_reconfig")                               \
+    X(OP_REMOVE_WATCHES, "op_count_remove_watches")                   \
+    X(OP_SET_ACL, "op_count_set_acl")                                 \
+    X(OP_SET_DATA, "op_count_set_data")                               \
+    X(OP_SET_WATCHES, "op_count_set_watches")                         \
+    X(OP_SYNC, "op_count_sync")                                       \
+    X(OP_WHO_AM_I, "op_count_who_am_i")
 
 /* Summaries: average, min, max, count, sum. The last METRIC_SUMMARIES_39 were added in 3.9. */
 #define METRIC_SUMMARIES_39 1u
@@ -194,20 +219,28 @@ struct metric_summary {
 
 /* A histogram: exact below 8, then four buckets ("steps") per power of two. */
 #define METRIC_STEPS 80u
+
+/* The samples of the last eight to ten minutes, for the quantiles of the exporter. Source: the
+ * defaults of Summary in Prometheus's Java client, which Apache 3.9 uses. */
+#define METRIC_PERIODS   5u
+#define METRIC_PERIOD_US UINT64_C(120000000)
+struct metric_window {
+    struct metric_period {
+        uint64_t number; /* the time divided by METRIC_PERIOD_US */
+        struct metric_summary summary;
+        uint32_t steps[METRIC_STEPS];
+    } periods[METRIC_PERIODS];
+};
+
 struct metric_spread {
     struct metric_summary summary;
     uint64_t steps[METRIC_STEPS];
+    struct metric_window window;
 };
 
 /* Sizes in bytes; -1 before the first. */
 struct metric_sizes {
     int64_t last, min, max;
-};
-
-/* A small histogram with the same buckets, for the median only. When a bucket overflows, all
- * buckets are halved. */
-struct metric_median {
-    uint16_t steps[METRIC_STEPS];
 };
 
 /* Bytes read and written below one child of the root (namespaces.h). */
@@ -216,7 +249,7 @@ struct metric_namespace {
     uint8_t name[METRIC_NAMESPACE_NAME];
     uint32_t name_len;
     struct metric_summary read, written;
-    struct metric_median read_median, written_median;
+    struct metric_window read_window, written_window;
     uint64_t exceeded; /* writes that were refused for a quota */
 };
 #define METRIC_NAMESPACES      64u
@@ -273,11 +306,8 @@ uint32_t metric_step(uint64_t value);
 /* The smallest value in a bucket. */
 uint64_t metric_step_value(uint32_t step);
 
-static inline void metric_spread_add(struct metric_spread *spread, uint64_t value)
-{
-    metric_summary_add(&spread->summary, value);
-    spread->steps[value < 8 ? value : metric_step(value)] += 1;
-}
+void metric_window_add(struct metric_window *window, uint64_t value, uint64_t now_us);
+void metric_spread_add(struct metric_spread *spread, uint64_t value, uint64_t now_us);
 
 static inline void metrics_count(struct metrics *metrics, enum metric_counter which, uint64_t more)
 {
@@ -290,7 +320,7 @@ static inline void metrics_add(struct metrics *metrics, enum metric_summary_kind
                                uint64_t value)
 {
     if (metrics != NULL) {
-        metric_spread_add(&metrics->summaries[which], value);
+        metric_spread_add(&metrics->summaries[which], value, metrics->now_us);
     }
 }
 
@@ -298,7 +328,7 @@ static inline void metrics_spread(struct metrics *metrics, enum metric_spread_ki
                                   uint64_t ms)
 {
     if (metrics != NULL) {
-        metric_spread_add(&metrics->spreads[which], ms);
+        metric_spread_add(&metrics->spreads[which], ms, metrics->now_us);
     }
 }
 
@@ -326,10 +356,9 @@ static inline uint64_t metrics_ms_since(const struct metrics *metrics, uint64_t 
 
 /* The `per_mille` quantile, accurate to 25%; 0 if there are no samples. */
 uint64_t metric_spread_percentile(const struct metric_spread *spread, uint32_t per_mille);
-void metric_median_add(struct metric_median *median, uint64_t value);
-/* The median, accurate to 25%. `summary` must have counted the same values. */
-uint64_t metric_median_value(const struct metric_median *median,
-                             const struct metric_summary *summary);
+/* The same for the samples that are still in the window. */
+uint64_t metric_window_percentile(const struct metric_window *window, uint32_t per_mille,
+                                  uint64_t now_us);
 /* The average in ten-thousandths, rounded half up; 0 if there are no samples. */
 uint64_t metric_summary_average(const struct metric_summary *summary);
 

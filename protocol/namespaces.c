@@ -55,7 +55,7 @@ void namespace_read(struct metrics *metrics, struct span path, uint64_t bytes)
 
     if (figures != NULL) {
         metric_summary_add(&figures->read, path.len + bytes + STAT_BYTES);
-        metric_median_add(&figures->read_median, path.len + bytes + STAT_BYTES);
+        metric_window_add(&figures->read_window, path.len + bytes + STAT_BYTES, metrics->now_us);
     }
 }
 
@@ -65,7 +65,7 @@ static void namespace_written(struct metrics *metrics, struct span path, uint64_
 
     if (figures != NULL) {
         metric_summary_add(&figures->written, path.len + bytes);
-        metric_median_add(&figures->written_median, path.len + bytes);
+        metric_window_add(&figures->written_window, path.len + bytes, metrics->now_us);
     }
 }
 

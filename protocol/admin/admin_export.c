@@ -162,9 +162,9 @@ void admin_put_keyed_quantile(struct bytes *out, const char *name, struct span k
 }
 
 static void put_traffic(struct bytes *out, const char *name, struct span key,
-                        const struct metric_summary *summary, const struct metric_median *median)
+                        const struct metric_summary *summary, uint64_t median)
 {
-    admin_put_keyed_quantile(out, name, key, "0.5", metric_median_value(median, summary));
+    admin_put_keyed_quantile(out, name, key, "0.5", median);
     admin_put_keyed(out, name, "_count", key, summary->count);
     admin_put_keyed(out, name, "_sum", key, summary->sum);
 }
@@ -180,12 +180,13 @@ static void put_namespaces(const struct admin *admin, struct bytes *out)
     admin_put_head(out, span_text(reads), "summary");
     for (uint32_t i = 0; i < all->count; i++) {
         put_traffic(out, reads, namespace_name(&all->at[i]), &all->at[i].read,
-                    &all->at[i].read_median);
+                    metric_window_percentile(&all->at[i].read_window, 500, admin->metrics->now_us));
     }
     admin_put_head(out, span_text(writes), "summary");
     for (uint32_t i = 0; i < all->count; i++) {
-        put_traffic(out, writes, namespace_name(&all->at[i]), &all->at[i].written,
-                    &all->at[i].written_median);
+        put_traffic(
+            out, writes, namespace_name(&all->at[i]), &all->at[i].written,
+            metric_window_percentile(&all->at[i].written_window, 500, admin->metrics->now_us));
     }
     admin_put_head(out, span_text(errors), "counter");
     for (uint32_t i = 0; i < all->count; i++) {

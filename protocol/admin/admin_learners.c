@@ -89,16 +89,20 @@ bool next_learner(const struct admin *admin, struct admin_walk *walk, struct adm
 }
 
 /* `tail`: also the quantiles 0.9 and 0.99. */
-static void put_summary(struct bytes *out, const char *name, int64_t sid,
+static void put_summary(const struct admin *admin, struct bytes *out, const char *name, int64_t sid,
                         const struct metric_spread *spread, bool tail)
 {
+    const struct metric_window *window = &spread->window;
+    uint64_t now_us = admin->metrics->now_us;
     char room[24];
     struct span key = learner_name(room, sid);
 
-    admin_put_keyed_quantile(out, name, key, "0.5", metric_spread_percentile(spread, 500));
+    admin_put_keyed_quantile(out, name, key, "0.5", metric_window_percentile(window, 500, now_us));
     if (tail) {
-        admin_put_keyed_quantile(out, name, key, "0.9", metric_spread_percentile(spread, 900));
-        admin_put_keyed_quantile(out, name, key, "0.99", metric_spread_percentile(spread, 990));
+        admin_put_keyed_quantile(out, name, key, "0.9",
+                                 metric_window_percentile(window, 900, now_us));
+        admin_put_keyed_quantile(out, name, key, "0.99",
+                                 metric_window_percentile(window, 990, now_us));
     }
     admin_put_keyed(out, name, "_count", key, spread->summary.count);
     admin_put_keyed(out, name, "_sum", key, spread->summary.sum);
@@ -114,16 +118,16 @@ void admin_put_learners(const struct admin *admin, struct bytes *out)
     }
     admin_put_head(out, span_text(QUEUE_SIZE), "summary");
     for (uint32_t i = 0; learner_at(admin, i, &view); i++) {
-        put_summary(out, QUEUE_SIZE, view.sid, view.behind, false);
+        put_summary(admin, out, QUEUE_SIZE, view.sid, view.behind, false);
     }
     admin_put_head(out, span_text(QUEUE_TIME), "summary");
     for (uint32_t i = 0; learner_at(admin, i, &view); i++) {
-        put_summary(out, QUEUE_TIME, view.sid, view.answers, true);
+        put_summary(admin, out, QUEUE_TIME, view.sid, view.answers, true);
     }
     admin_put_head(out, span_text(ACK_TIME), "summary");
     for (uint32_t i = 0; learner_at(admin, i, &view); i++) {
         if (view.acks->summary.count > 0) {
-            put_summary(out, ACK_TIME, view.sid, view.acks, true);
+            put_summary(admin, out, ACK_TIME, view.sid, view.acks, true);
         }
     }
     if (admin->config->compat != CONFIG_COMPAT_38) {

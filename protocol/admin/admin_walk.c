@@ -287,8 +287,8 @@ uint64_t part_value(const struct metric_spread *spread, const struct summary_par
 }
 
 /* Part walk->part of the summary at walk->at. */
-static void pair_part(struct admin_walk *walk, const char *name, const struct metric_spread *spread,
-                      struct admin_pair *pair)
+static void pair_part(const struct admin *admin, struct admin_walk *walk, const char *name,
+                      const struct metric_spread *spread, struct admin_pair *pair)
 {
     const struct summary_part *part =
         walk->topic == ADMIN_EXPORT ? &export_parts[walk->part] : &mntr_parts[walk->part];
@@ -298,6 +298,10 @@ static void pair_part(struct admin_walk *walk, const char *name, const struct me
                                 .kind = part->part == ADMIN_AVG ? ADMIN_RATIO : ADMIN_WHOLE,
                                 .part = part->part,
                                 .number = (int64_t)part_value(spread, part)};
+    if (walk->topic == ADMIN_EXPORT && part->per_mille != 0) {
+        pair->number = (int64_t)metric_window_percentile(&spread->window, part->per_mille,
+                                                         admin->metrics->now_us);
+    }
 }
 
 /* To the next summary after `parts` parts. */
@@ -320,8 +324,8 @@ static bool next_summary(const struct admin *admin, struct admin_walk *walk,
     if (name == NULL) {
         return false;
     }
-    pair_part(walk, name->text, name->index < 0 ? &none : &admin->metrics->summaries[name->index],
-              pair);
+    pair_part(admin, walk, name->text,
+              name->index < 0 ? &none : &admin->metrics->summaries[name->index], pair);
     walk->part++;
     if (walk->topic == ADMIN_EXPORT && pair->part == ADMIN_P50) {
         walk->part += 2; /* Apache's exporter has no further percentiles of these */
@@ -371,8 +375,8 @@ static bool next_spread(const struct admin *admin, struct admin_walk *walk, stru
     if (name->index < 0) {
         made = spread_made(admin, name->index);
     }
-    pair_part(walk, name->text, name->index < 0 ? &made : &admin->metrics->spreads[name->index],
-              pair);
+    pair_part(admin, walk, name->text,
+              name->index < 0 ? &made : &admin->metrics->spreads[name->index], pair);
     walk->part++;
     return true;
 }

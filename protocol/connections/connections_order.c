@@ -250,6 +250,9 @@ static void conn_answer_write(struct connections *connections, struct connection
         fx->failed = true;
         return;
     }
+    if (applied->txn->header.type != OP_ERROR) {
+        connections_count_operation(connections, item->header.type);
+    }
     conn_send_reply(connections, connection, item, bytes_span(out), fx);
     if (applied->txn->header.type == OP_ERROR) {
         conn_stats_write_refused(connection);

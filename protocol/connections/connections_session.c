@@ -29,6 +29,7 @@ static void conn_open(struct connections *connections, struct connection *connec
     if (!connection->session.renewing) {
         conn_stats_answered(connections, connection,
                             &(struct wire_request_header){.type = OP_CREATE_SESSION}, received_us);
+        connections_count_operation(connections, OP_CREATE_SESSION);
     }
     if (connection->phase != CONN_DEAD) {
         conn_resume(connection, STALL_JOINING, fx);

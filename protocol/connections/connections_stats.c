@@ -30,6 +30,77 @@ void conn_stats_sent(struct connections *connections, struct connection *connect
     }
 }
 
+/* METRIC_COUNTERS if Apache has no counter for the operation. */
+static enum metric_counter stats_counter_of(int32_t type)
+{
+    switch (type) {
+    case OP_ADD_WATCH:
+        return METRIC_OP_ADD_WATCH;
+    case OP_CHECK:
+        return METRIC_OP_CHECK;
+    case OP_CHECK_WATCHES:
+        return METRIC_OP_CHECK_WATCHES;
+    case OP_CLOSE_SESSION:
+        return METRIC_OP_CLOSE_SESSION;
+    case OP_CREATE:
+    case OP_CREATE2:
+    case OP_CREATE_TTL:
+    case OP_CREATE_CONTAINER:
+        return METRIC_OP_CREATE;
+    case OP_CREATE_SESSION:
+        return METRIC_OP_CREATE_SESSION;
+    case OP_DELETE:
+    case OP_DELETE_CONTAINER:
+        return METRIC_OP_DELETE;
+    case OP_EXISTS:
+        return METRIC_OP_EXISTS;
+    case OP_GET_ACL:
+        return METRIC_OP_GET_ACL;
+    case OP_GET_ALL_CHILDREN_NUMBER:
+        return METRIC_OP_GET_ALL_CHILDREN_NUMBER;
+    case OP_GET_CHILDREN:
+    case OP_GET_CHILDREN2:
+        return METRIC_OP_GET_CHILDREN;
+    case OP_GET_DATA:
+        return METRIC_OP_GET_DATA;
+    case OP_GET_EPHEMERALS:
+        return METRIC_OP_GET_EPHEMERALS;
+    case OP_MULTI:
+        return METRIC_OP_MULTI;
+    case OP_MULTI_READ:
+        return METRIC_OP_MULTI_READ;
+    case OP_PING:
+        return METRIC_OP_PING;
+    case OP_RECONFIG:
+        return METRIC_OP_RECONFIG;
+    case OP_REMOVE_WATCHES:
+        return METRIC_OP_REMOVE_WATCHES;
+    case OP_SET_ACL:
+        return METRIC_OP_SET_ACL;
+    case OP_SET_DATA:
+        return METRIC_OP_SET_DATA;
+    case OP_SET_WATCHES:
+    case OP_SET_WATCHES2:
+        return METRIC_OP_SET_WATCHES;
+    case OP_SYNC:
+        return METRIC_OP_SYNC;
+    case OP_WHO_AM_I:
+        return METRIC_OP_WHO_AM_I;
+    default:
+        return METRIC_COUNTERS;
+    }
+}
+
+void connections_count_operation(struct connections *connections, int32_t type)
+{
+    enum metric_counter counter = stats_counter_of(type);
+
+    if (counter != METRIC_COUNTERS) {
+        metrics_count(connections->options.metrics, counter, 1);
+        metrics_count(connections->options.metrics, METRIC_OP_TOTAL, 1);
+    }
+}
+
 void conn_stats_answered(struct connections *connections, struct connection *connection,
                          const struct wire_request_header *header, uint64_t received_us)
 {
@@ -64,6 +135,9 @@ void conn_stats_replied(struct connections *connections, struct connection *conn
     struct metrics *metrics = connections->options.metrics;
 
     conn_stats_answered(connections, connection, &item->header, item->received_us);
+    if (!request_is_write(item->header.type) && item->code == ZK_OK) {
+        connections_count_operation(connections, item->header.type);
+    }
     if (metrics != NULL) {
         uint64_t len = frame_payload(frame_len);
 

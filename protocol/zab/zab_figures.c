@@ -68,7 +68,7 @@ void zab_figures_on_ping(const struct zab_leader *leader, struct zab_peer *peer,
                        : 0; /* it has all earlier epochs */
 
     metric_spread_add(&figures->behind,
-                      behind ? (uint64_t)(zxid_counter(leader->proposed) - from) : 0);
+                      behind ? (uint64_t)(zxid_counter(leader->proposed) - from) : 0, now_us);
     if (figures->asked_ping == 0) {
         figures->asked_ping = peer->pings + 1;
         figures->asked_us = now_us;
@@ -81,7 +81,8 @@ void zab_figures_on_pong(const struct zab_leader *leader, struct zab_peer *peer)
 
     if (figures->asked_ping != 0 && peer->pongs >= figures->asked_ping) {
         metric_spread_add(&figures->answers,
-                          metrics_ms_since(leader->deps.metrics, figures->asked_us));
+                          metrics_ms_since(leader->deps.metrics, figures->asked_us),
+                          metrics_now_us(leader->deps.metrics));
         figures->asked_ping = 0;
     }
 }
@@ -107,7 +108,8 @@ void zab_figures_on_ack(const struct zab_leader *leader, struct zab_peer *peer)
 
     if (figures->sampled_zxid != 0 && peer->acked >= figures->sampled_zxid) {
         metric_spread_add(&figures->acks,
-                          metrics_ms_since(leader->deps.metrics, figures->sampled_us));
+                          metrics_ms_since(leader->deps.metrics, figures->sampled_us),
+                          metrics_now_us(leader->deps.metrics));
         figures->sampled_zxid = 0;
     }
 }

@@ -182,25 +182,23 @@ START_TEST(test_names_are_unique)
 }
 END_TEST
 
-/* The median stays right when its 16-bit counters overflow, and follows a change of the values. */
-START_TEST(test_median_survives_overflow)
+START_TEST(test_window_forgets_samples_after_ten_minutes)
 {
-    struct metric_median median = {.steps = {0}};
-    struct metric_summary summary = {.count = 0};
+    const uint64_t minute_us = 60000000;
+    struct metric_spread spread = {0};
 
-    ck_assert_uint_eq(metric_median_value(&median, &summary), 0);
     for (uint32_t i = 0; i < 3 * 65536; i++) {
-        uint64_t value = i % 3 == 0 ? 5 : i % 3 == 1 ? 128 : 4096;
-
-        metric_median_add(&median, value);
-        metric_summary_add(&summary, value);
+        metric_spread_add(&spread, i % 3 == 0 ? 5 : i % 3 == 1 ? 128 : 256, minute_us);
     }
-    ck_assert_uint_eq(metric_median_value(&median, &summary), 128);
+    metric_spread_add(&spread, 4000, 9 * minute_us);
 
-    for (uint32_t i = 0; i < 4 * 65536; i++) {
-        metric_median_add(&median, 4096);
-    }
-    ck_assert_uint_eq(metric_median_value(&median, &summary), 4096);
+    ck_assert_uint_eq(metric_window_percentile(&spread.window, 500, 9 * minute_us), 128);
+    ck_assert_uint_eq(metric_window_percentile(&spread.window, 990, 9 * minute_us), 256);
+    ck_assert_uint_eq(metric_window_percentile(&spread.window, 990, 10 * minute_us), 4000);
+    ck_assert_uint_eq(metric_window_percentile(&spread.window, 990, 18 * minute_us), 0);
+    metric_spread_add(&spread, 7, 21 * minute_us); /* in the place of the first period */
+    ck_assert_uint_eq(metric_window_percentile(&spread.window, 990, 21 * minute_us), 7);
+    ck_assert_uint_eq(metric_spread_percentile(&spread, 990), 256);
 }
 END_TEST
 
@@ -214,7 +212,7 @@ Suite *suite_metrics(void)
     tcase_add_test(tcase, test_averages_round_half_up_to_four_digits);
     tcase_add_test(tcase, test_counting_without_metrics_is_harmless);
     tcase_add_test(tcase, test_times_of_other_clocks);
-    tcase_add_test(tcase, test_median_survives_overflow);
+    tcase_add_test(tcase, test_window_forgets_samples_after_ten_minutes);
     tcase_add_test(tcase, test_namespaces);
     tcase_add_test(tcase, test_namespaces_are_bounded);
     tcase_add_test(tcase, test_names_are_unique);
