@@ -21,6 +21,7 @@ enum bench_option {
     OPTION_HOSTS,
     OPTION_SERVERS,
     OPTION_PROGRAM,
+    OPTION_SET,
     OPTION_PIDS,
     OPTION_SESSIONS,
     OPTION_OUTSTANDING,
@@ -34,6 +35,7 @@ enum bench_option {
     OPTION_THREADS,
     OPTION_SWEEP,
     OPTION_KILL,
+    OPTION_FREEZE,
     OPTION_AGAINST,
     OPTION_ROUNDS,
     OPTION_JVM_WARM,
@@ -59,6 +61,9 @@ static const struct cli_option bench_options[] = {
     [OPTION_PROGRAM] = {"program", 0, "WHAT",
                         "what --servers starts: binary (the default),\n"
                         "binary:PATH, apache or apache:DIR"},
+    [OPTION_SET] = {"set", 0, "KEY=VALUE",
+                    "set a zoo.cfg key of the temporary servers\n"
+                    "(repeatable)"},
     [OPTION_PIDS] = {"pids", 0, "LIST",
                      "process ids of local servers in --hosts;\n"
                      "also measure their CPU time and memory"},
@@ -88,6 +93,9 @@ static const struct cli_option bench_options[] = {
                       "find the highest rate that keeps the 99th\n"
                       "percentile within TIME, such as 10ms"},
     [OPTION_KILL] = {"kill-leader", 0, "N", "kill the leader of --servers every N seconds"},
+    [OPTION_FREEZE] = {"freeze-leader", 0, "N",
+                       "freeze it instead, like a host that dies\n"
+                       "without closing its connections"},
     [OPTION_AGAINST] = {"against", 0, "WHAT",
                         "alternate with a second ensemble: a list of\n"
                         "hosts, or servers as for --program"},
@@ -135,7 +143,8 @@ static bool refuse(const char *what, const char *why)
 static bool read_numbers(given_options given, struct study *study)
 {
     struct bench_plan *plan = &study->plan;
-    bool five = given[OPTION_AGAINST] && !given[OPTION_SWEEP] && !given[OPTION_KILL];
+    enum bench_option failover = given[OPTION_FREEZE] ? OPTION_FREEZE : OPTION_KILL;
+    bool five = given[OPTION_AGAINST] && !given[OPTION_SWEEP] && !given[failover];
     uint32_t seconds;
     uint32_t warm;
     uint32_t rate;
@@ -154,7 +163,7 @@ static bool read_numbers(given_options given, struct study *study)
         {OPTION_READS, &plan->read_percent, 0, 100, 50},
         {OPTION_CHILDREN, &plan->children, 0, 20000, 100},
         {OPTION_THREADS, &plan->threads, 1, BENCH_THREADS_MAX, 1},
-        {OPTION_KILL, &plan->kill_every, 2, 86400, 0},
+        {failover, &plan->kill_every, 2, 86400, 0},
         {OPTION_ROUNDS, &study->rounds, 1, ROUNDS_MAX, five ? 5 : 1},
         {OPTION_JVM_WARM, &study->jvm_warm_s, 0, 3600, 60},
         {OPTION_THRESHOLD, &study->threshold_percent, 0, 1000, 10},
@@ -174,6 +183,10 @@ static bool read_numbers(given_options given, struct study *study)
             return false;
         }
         *rows[i].value = (uint32_t)number;
+    }
+    plan->freezes = failover == OPTION_FREEZE;
+    if (plan->freezes && !given[OPTION_SECONDS]) {
+        seconds = 4 * plan->kill_every; /* three failovers */
     }
     plan->run_us = (uint64_t)seconds * 1000000;
     plan->warm_us = (uint64_t)warm * 1000000;
@@ -289,6 +302,13 @@ static bool read_program(const char *text, struct system *system)
     return true;
 }
 
+static bool read_setting(const char *value, struct bench_settings *settings)
+{
+    const char *why = bench_settings_add(settings, value);
+
+    return why == NULL || refuse("--set", why);
+}
+
 static bool read_systems(given_options given, struct study *study)
 {
     struct system *first = &study->systems[0];
@@ -298,6 +318,7 @@ static bool read_systems(given_options given, struct study *study)
 
     study->system_count = against == NULL ? 1 : 2;
     first->program.jaas = second->program.jaas = given[OPTION_JAAS];
+    first->program.settings = second->program.settings = &study->settings;
     if (given[OPTION_HOSTS] &&
         (given[OPTION_PROGRAM] || (given[OPTION_SERVERS] && !starts_second))) {
         return refuse("bench",
@@ -321,10 +342,15 @@ static bool read_systems(given_options given, struct study *study)
                       "expected a comma-separated list of ids of running processes");
     }
     first->has_servers = given[OPTION_PIDS] != NULL && first->hosts != NULL;
+    if (given[OPTION_SET] && first->hosts != NULL && !starts_second) {
+        return refuse("--set",
+                      "this option configures only servers that bench starts; add --servers");
+    }
     return study->plan.kill_every == 0 ||
            (first->hosts == NULL && second->hosts == NULL && study->server_count >= 3) ||
-           refuse("--kill-leader", "this option kills only servers that bench starts; use "
-                                   "--servers 3 or more");
+           refuse(study->plan.freezes ? "--freeze-leader" : "--kill-leader",
+                  "this option kills only servers that bench starts; use "
+                  "--servers 3 or more");
 }
 
 static bool options_fit(given_options given, const struct study *study)
@@ -334,7 +360,8 @@ static bool options_fit(given_options given, const struct study *study)
         {OPTION_HISTORY, OPTION_SWEEP},   {OPTION_HISTORY, OPTION_KILL},
         {OPTION_HISTORY, OPTION_AGAINST}, {OPTION_HISTORY, OPTION_ROUNDS},
         {OPTION_HISTORY, OPTION_DIGEST},  {OPTION_HISTORY, OPTION_PLOT},
-        {OPTION_HISTORY, OPTION_REPORT},
+        {OPTION_HISTORY, OPTION_REPORT},  {OPTION_KILL, OPTION_FREEZE},
+        {OPTION_SWEEP, OPTION_FREEZE},    {OPTION_HISTORY, OPTION_FREEZE},
     };
 
     for (size_t i = 0; i < sizeof conflicts / sizeof conflicts[0]; i++) {
@@ -346,6 +373,11 @@ static bool options_fit(given_options given, const struct study *study)
     }
     if (given[OPTION_THRESHOLD] && !given[OPTION_BASELINE]) {
         return refuse("--threshold", "this option requires --baseline FILE");
+    }
+    if (study->plan.freezes && (uint64_t)study->plan.kill_every * 2000000 > study->plan.run_us) {
+        return refuse(
+            "--freeze-leader",
+            "the measurement must last at least twice as long as this interval; raise --seconds");
     }
     return (uint64_t)study->plan.kill_every * 1000000 < study->plan.run_us ||
            refuse("--kill-leader",
@@ -481,6 +513,7 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
     static struct study study;
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     struct secrets secrets = {0};
+    struct bench_settings settings = {0};
     given_options given = {0};
     const char *workload = NULL;
     const char *value;
@@ -495,10 +528,14 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
             cli_error(value, "unexpected argument");
             return CLI_USAGE;
         }
+        if (option == OPTION_SET && !read_setting(value, &settings)) {
+            return CLI_USAGE;
+        }
         *(option == CLI_WORD ? &workload : &given[option]) =
             option == CLI_WORD || bench_options[option].value != NULL ? value : "";
     }
     study = (struct study){.plan.history = given[OPTION_HISTORY],
+                           .settings = settings,
                            .format = given[OPTION_JSON]  ? AS_JSON
                                      : given[OPTION_TSV] ? AS_TSV
                                                          : AS_TEXT,
@@ -507,8 +544,8 @@ static int bench_main(const struct cli_command *command, int argc, char **argv)
                            .plot = given[OPTION_PLOT],
                            .report = given[OPTION_REPORT],
                            .baseline = given[OPTION_BASELINE]};
-    study.progress =
-        study.series || given[OPTION_KILL] || (isatty(STDERR_FILENO) && !given[OPTION_SWEEP]);
+    study.progress = study.series || given[OPTION_KILL] || given[OPTION_FREEZE] ||
+                     (isatty(STDERR_FILENO) && !given[OPTION_SWEEP]);
     mem_heap_init(&secrets.heap, UINT64_MAX);
     bytes_init(&secrets.login, &secrets.heap.mem);
     if (read_numbers(given, &study) && options_fit(given, &study) && read_systems(given, &study) &&

@@ -1,5 +1,5 @@
 # The picture of `terrarium bench --plot`. bench_pictures.c first sets the terminal and defines:
-#   heading, systems, rounds, bound_ms (0 without a sweep), seconds, kill_every (0 without a kill), the longest outage_ms,
+#   heading, systems, rounds, bound_ms (0 without a sweep), seconds, kill_every (0 without a kill), freezes, the longest outage_ms,
 #   and the names name1 and name2
 #   $runsN      round, operations per second, p99 in ms, 1 if it is the best of a sweep
 #   $ranksN     1 / (1 - percentile), latency in ms
@@ -37,12 +37,13 @@ if (bound_ms > 0) {
     unset logscale
     set xtics norotate center format "%g"
 } else { if (kill_every > 0) {
-    set title "Outage after each kill".(rounds > 1 ? ", in the last round" : "")
+    fault = freezes ? "freeze" : "kill"
+    set title "Outage after each ".fault.(rounds > 1 ? ", in the last round" : "")
     set xrange [kill_every * 0.4:seconds + kill_every * 0.1]
     set logscale y
     set yrange [1:outage_ms * 3]
     set xtics kill_every * (1 + seconds / kill_every / 12)
-    set xlabel "time of the kill in seconds"
+    set xlabel "time of the ".fault." in seconds"
     set style fill solid 0.9 noborder
     set boxwidth 0.35 * kill_every
     place(second, i) = second + (i - (systems + 1) / 2.0) * 0.37 * kill_every
@@ -75,7 +76,7 @@ set offsets 0, 0, graph 0.05, 0
 plot for [i=1:systems] data("seconds", i) using ($1 - 0.5):2 with linespoints pt 7 ps 0.4 lw 2 lc rgb colour(i) title name(i), \
      for [i=1:systems] data("seconds", i) using ($1 - 0.5):($3 > 0 ? $3 : NaN) with points pt 2 lw 2 lc rgb colour(i) \
          title (errors && i == 1 ? "errors" : ""), \
-     $seconds1 using ($1 - 1):($7 > 0 ? 0 : NaN) with points pt 9 ps 1.2 lc rgb "#b2182b" title (kill_every > 0 ? "leader killed" : "")
+     $seconds1 using ($1 - 1):($7 > 0 ? 0 : NaN) with points pt 9 ps 1.2 lc rgb "#b2182b" title (kill_every > 0 ? (freezes ? "leader frozen" : "leader killed") : "")
 
 set title "Median (dashed) and maximum latency".period
 set logscale y

@@ -62,7 +62,8 @@ static bool has_same_load(const struct study *study, struct span row)
         {"read_percent", "--reads", plan->read_percent, 0},
         {"children", "--children", plan->children, plan->children},
         {"sweep_us", "--sweep", study->bound_us, 0},
-        {"kill_every", "--kill-leader", plan->kill_every, 0},
+        {"freezes", "--freeze-leader", plan->freezes, 0},
+        {"kill_every", plan->freezes ? "--freeze-leader" : "--kill-leader", plan->kill_every, 0},
         {study->bound_us == 0 ? "rate" : "", "--rate", plan->rate, 0},
     };
 

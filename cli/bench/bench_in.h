@@ -53,6 +53,7 @@ enum metric {
 
 struct study {
     const char *workload;
+    struct bench_settings settings;
     struct bench_plan plan;
     uint32_t server_count; /* to start for a system without hosts */
     uint32_t rounds, jvm_warm_s;
@@ -105,7 +106,8 @@ bool baseline_is_missed(const struct study *study, enum metric metric);
 
 /* ---- bench_text.c, bench_rows.c: the same results for people and for programs ---- */
 
-void text_second(FILE *out, uint32_t second, const struct bench_figures *figures);
+void text_second(FILE *out, const struct study *study, uint32_t second,
+                 const struct bench_figures *figures);
 /* One line about a measurement that is one of several. */
 void text_brief(FILE *out, const struct study *study, const struct measurement *measurement);
 void text_results(FILE *out, const struct study *study);

@@ -157,6 +157,7 @@ static void put_script(FILE *out, const struct study *study, bool svg)
     fprintf(out, "systems = %u\nrounds = %u\nbound_ms = %.3f\nseconds = %llu\n", systems,
             study->last->round, (double)study->bound_us / 1000,
             (unsigned long long)plan->run_us / 1000000);
+    fprintf(out, "freezes = %d\n", plan->freezes);
     fprintf(out, "errors = %d\nkill_every = %d\n", errors, killed ? (int)plan->kill_every : 0);
     fprintf(out, "outage_ms = %.3f\n", plotted_ms(gap_us));
     fwrite(bench_script, 1, sizeof bench_script, out);

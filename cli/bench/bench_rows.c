@@ -182,6 +182,10 @@ static void put_run(struct printer *printer, const struct study *study,
         NUMBER("hosts", system_host_count(system)),
         NUMBER("security", study_security(study)),
         NUMBER("interrupted", study->interrupt != 0),
+        NUMBER("freezes", plan->freezes),
+        NUMBER("elections", result->elections),
+        NUMBER("others_lost", result->others_lost),
+        TEXT("settings", study->settings.words[0] == '\0' ? "-" : study->settings.words),
     };
 
     put_row(printer, "run", fields, ARRAY_COUNT(fields));

@@ -25,7 +25,7 @@ static void on_second(void *context, uint32_t second, const struct bench_figures
     watcher->measurement->seconds[second - 1] = *figures;
     watcher->measurement->second_count = second;
     if (watcher->study->progress) {
-        text_second(stderr, second, figures);
+        text_second(stderr, watcher->study, second, figures);
     }
 }
 

@@ -29,7 +29,13 @@ bool generator_was_limit(const struct measurement *measurement)
     return measurement->result.busiest_percent >= BUSY_PERCENT;
 }
 
-void text_second(FILE *out, uint32_t second, const struct bench_figures *figures)
+static const char *fate_of_leader(const struct study *study)
+{
+    return study->plan.freezes ? "frozen" : "killed";
+}
+
+void text_second(FILE *out, const struct study *study, uint32_t second,
+                 const struct bench_figures *figures)
 {
     fprintf(out, "%5u s %9" PRIu64 " operations %6" PRIu64 " errors", second, figures->operations,
             figures->errors);
@@ -40,7 +46,10 @@ void text_second(FILE *out, uint32_t second, const struct bench_figures *figures
                 in_ms(figures->latency_us[BENCH_P50]), in_ms(figures->latency_us[BENCH_P99]),
                 in_ms(figures->latency_us[BENCH_MAX]));
     }
-    fprintf(out, "%s\n", figures->killed ? "   the leader was killed" : "");
+    if (figures->killed) {
+        fprintf(out, "   the leader was %s", fate_of_leader(study));
+    }
+    fputc('\n', out);
 }
 
 static void text_sessions(FILE *out, const struct bench_result *result)
@@ -126,11 +135,20 @@ static void text_remarks(FILE *out, const struct measurement *measurement)
     }
 }
 
+static void text_elections(FILE *out, const struct bench_result *result, const char *name)
+{
+    if (result->elections + result->kills > 0) {
+        fprintf(out, "%s%selections: %u; connections lost at servers that kept running: %u\n", name,
+                name[0] == '\0' ? "" : ", ", result->elections, result->others_lost);
+    }
+}
+
 /* The operations of a mix, and the kills. */
 static void text_details(FILE *out, const struct study *study, const struct measurement *it,
                          const char *name)
 {
-    const char *before = "outage after each kill, ms:";
+    const char *before =
+        study->plan.freezes ? "outage after each freeze, ms:" : "outage after each kill, ms:";
 
     for (uint32_t kind = 0;
          bench_is_mix(&study->plan) && study->plan.history == NULL && kind < BENCH_KINDS; kind++) {
@@ -146,6 +164,7 @@ static void text_details(FILE *out, const struct study *study, const struct meas
                     in_ms(figures->latency_us[BENCH_MAX]));
         }
     }
+    text_elections(out, &it->result, name);
     for (uint32_t i = 0; i < it->second_count; i++) {
         if (it->seconds[i].killed) {
             fprintf(out, "%s%s%s %.1f", name, name[0] == '\0' ? "" : ", ", before,
@@ -197,7 +216,7 @@ static void text_single(FILE *out, const struct study *study, const struct measu
         fprintf(out, "%" PRIu64 " watch events per second\n", result->events * 1000000 / wall_us);
     }
     if (study->plan.kill_every > 0) {
-        fprintf(out, "leaders killed: %u\n", result->kills);
+        fprintf(out, "leaders %s: %u\n", fate_of_leader(study), result->kills);
     }
     text_remarks(out, measurement);
 }

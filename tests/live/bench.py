@@ -160,6 +160,19 @@ def failover(lab):
     expect_text('the plot', Path(lab.directory, 'kill.svg').read_text(), '(?s)Outage after each kill.*leader killed')
 
 
+def frozen_leader(lab):
+    """The followers notice nothing before syncLimit, which would outlast the test without --set."""
+    total, kill = lab.rows('write', '--servers', '3', *SMALL, '--seconds', '12', '--freeze-leader', '6',
+                           '--rate', '200', '--details', '--plot', 'freeze.svg',
+                           '--set', 'tickTime=1000', '--set', ' syncLimit = 2')
+    expect('the settings', total['settings'], 'tickTime=1000 syncLimit=2')
+    check(total['kills'] == 1 and total['elections'] >= 1 and kill['outage_us'] > 1e6, f'{total} {kill}')
+    check(total['others_lost'] < total['reconnections'] and total['unanswered'] == 0, str(total))
+    expect_text('the plot', Path(lab.directory, 'freeze.svg').read_text(), '(?s)after each freeze.*leader frozen')
+    for wrong in 'tickTime', 'dataLogDir=elsewhere', 'a=1\ndataDir=elsewhere':
+        finish(lab.start('write', '--servers', '1', '--set', wrong), 2)
+
+
 def interrupted_sweep(lab):
     process = lab.start('write', '--servers', '1', *SMALL, '--sweep', '5s', '--json', '--plot', 'cut.svg')
     while ', rate ' not in (line := process.stderr.readline()):
@@ -242,7 +255,7 @@ def wrong_options(lab):
 
 
 def main(program, directory):
-    run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, sweep,
+    run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, frozen_leader, sweep,
                 interrupted_sweep, interrupted_start, against, baseline), Lab(program, directory))
 
 

@@ -305,13 +305,20 @@ static bool wait_until(uint64_t time_ns)
     return !bench_is_interrupted(time_ns > now_ns ? time_ns - now_ns : 0);
 }
 
-/* At the start of a second. Returns true if it has killed a leader. */
+/* At the start of a second. Returns true if it has killed or frozen a leader. */
 static bool load_disturb(const struct bench_plan *plan, uint32_t second)
 {
     uint32_t down_s = plan->kill_every / 2 < DOWN_S_MAX ? plan->kill_every / 2 : DOWN_S_MAX;
 
     if (plan->kill_every == 0 || second == 0) {
         return false;
+    }
+    if (plan->freezes) {
+        bool has_time = second + plan->kill_every <= plan->run_us / 1000000;
+
+        bench_servers_replace_frozen(plan->servers);
+        return second % plan->kill_every == 0 && has_time &&
+               bench_servers_freeze_leader(plan->servers);
     }
     if (second % plan->kill_every == down_s) {
         bench_servers_revive(plan->servers);
@@ -380,6 +387,7 @@ static void load_finish(struct load *load, struct bench_result *result)
 
         result->broken += load->workers[i].broken;
         result->reconnections += load->workers[i].reconnections;
+        result->others_lost += load->workers[i].others_lost;
         result->expired += load->workers[i].expired;
         result->busiest_percent =
             percent > result->busiest_percent ? percent : result->busiest_percent;
@@ -387,8 +395,15 @@ static void load_finish(struct load *load, struct bench_result *result)
     load->end_ns = 0;
 }
 
+static uint32_t load_epoch(const struct load *load)
+{
+    return load->plan->servers == NULL ? 0 : bench_servers_epoch(load->plan->servers);
+}
+
 static bool load_measure(struct load *load, struct bench_result *result, char *why)
 {
+    uint32_t first_epoch = load_epoch(load);
+    uint32_t last_epoch;
     uint32_t started = 0;
 
     load->start_ns = load_now_ns();
@@ -411,6 +426,8 @@ static bool load_measure(struct load *load, struct bench_result *result, char *w
         pthread_join(load->workers[i].thread, NULL);
     }
     load_finish(load, result);
+    last_epoch = load_epoch(load);
+    result->elections = first_epoch > 0 && last_epoch > first_epoch ? last_epoch - first_epoch : 0;
     return started == load->plan->threads;
 }
 

@@ -56,6 +56,7 @@ struct bench_plan {
     uint64_t rate;                 /* operations per second in all; 0: closed loop */
     struct bench_servers *servers; /* to be measured, too; may be NULL */
     uint32_t kill_every;           /* seconds between two kills of their leader; 0: none */
+    bool freezes;                  /* such a kill is a SIGSTOP, so no connection is closed */
     bool abandon;                  /* do not close sessions: the servers will be stopped */
     bool exact_zxids;              /* the servers are this program */
     const char *history;           /* a file for bench_history.h; NULL: none */
@@ -90,6 +91,8 @@ struct bench_result {
     uint32_t broken;     /* sessions that have lost a connection */
     uint32_t reconnections, expired;
     uint32_t kills;
+    uint32_t elections;   /* new epochs of the servers that bench has started */
+    uint32_t others_lost; /* lost connections to servers that were neither killed nor frozen */
     struct bench_figures kinds[BENCH_KINDS]; /* only of a mix: counts and latencies */
     uint32_t busiest_percent; /* of one core, for the thread that has used the most */
     uint64_t wall_us, cpu_us; /* of the measured time; cpu: of this process */

@@ -45,6 +45,7 @@ struct session {
     struct worker *worker;
     struct blocking_client *link;
     struct blocking_socket *conn; /* NULL while it has no connection */
+    int port;                     /* of its server */
     uint32_t number;
     struct ring requests;      /* that are in flight, since replies come in order */
     uint32_t open;             /* operations in progress */
@@ -87,7 +88,7 @@ struct worker {
     uint64_t in_flight, open; /* requests and operations of all its sessions */
     clockid_t clock;
     uint64_t cpu_us;
-    uint32_t broken, reconnections, expired;
+    uint32_t broken, reconnections, expired, others_lost;
     struct bench_histogram *kind_latencies; /* of a mix, since the warm-up; otherwise NULL */
     int32_t setup_error;
     pthread_mutex_t lock; /* held while it works, and while `counts` is collected */

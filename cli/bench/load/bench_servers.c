@@ -27,6 +27,7 @@
 #define SERVERS_START_US 60000000u
 #define SERVERS_PROGRAM  "/proc/self/exe"
 #define SNAPSHOTS_KEPT   3u
+#define SRVR_BYTES       1024u
 
 static int interrupt; /* the signal that has arrived, or 0 */
 
@@ -105,6 +106,7 @@ static bool servers_write(const struct bench_servers *servers, uint32_t index)
         fprintf(file, "server.%u=127.0.0.1:%d:%d\n", i + 1, servers->servers[i].ports[1],
                 servers->servers[i].ports[2]);
     }
+    fputs(servers->program.settings->lines, file);
     if (servers->program.jaas != NULL) {
         char room[2 * PATH_MAX];
         struct text line;
@@ -178,28 +180,35 @@ static bool servers_has_ended(const struct bench_server *server)
            info.si_pid != 0;
 }
 
-/* Does the response to `srvr` contain the text? */
-static bool servers_reports(const struct bench_server *server, const char *text)
+/* The response to `srvr`; empty if there is none. */
+static void servers_ask(const struct bench_server *server, char response[SRVR_BYTES])
 {
     const struct sockaddr_in address = {.sin_family = AF_INET,
                                         .sin_port = htons((uint16_t)server->ports[0]),
                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const struct timeval patience = {.tv_sec = 1};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    char response[1024];
+    int fd = server->frozen ? -1 : socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     ssize_t got = 0;
 
+    response[0] = '\0';
     if (fd < 0) {
-        return false;
+        return;
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     if (connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
         send(fd, "srvr", 4, MSG_NOSIGNAL) == 4) {
-        got = recv(fd, response, sizeof response - 1, MSG_WAITALL);
+        got = recv(fd, response, SRVR_BYTES - 1, MSG_WAITALL);
     }
     close(fd);
     response[got > 0 ? got : 0] = '\0';
+}
+
+static bool servers_reports(const struct bench_server *server, const char *text)
+{
+    char response[SRVR_BYTES];
+
+    servers_ask(server, response);
     return strstr(response, text) != NULL;
 }
 
@@ -349,20 +358,93 @@ static void servers_purge(const struct bench_servers *servers, uint32_t index)
     }
 }
 
-bool bench_servers_kill_leader(struct bench_servers *servers)
+/* NULL if no server reports that it leads. */
+static struct bench_server *servers_find_leader(struct bench_servers *servers)
 {
     for (uint32_t i = servers->count; i-- > 0;) {
-        struct bench_server *server = &servers->servers[i];
-
-        if (server->pid > 0 && servers_reports(server, "Mode: leader")) {
-            servers->ended_cpu_us += servers_cpu_us(server->pid);
-            kill(server->pid, SIGKILL);
-            waitpid(server->pid, NULL, 0);
-            server->pid = 0;
-            return true;
+        if (servers->servers[i].pid > 0 && servers_reports(&servers->servers[i], "Mode: leader")) {
+            return &servers->servers[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+static struct bench_server *servers_find_frozen(struct bench_servers *servers)
+{
+    for (uint32_t i = 0; i < servers->count; i++) {
+        if (servers->servers[i].frozen) {
+            return &servers->servers[i];
+        }
+    }
+    return NULL;
+}
+
+static void servers_kill(struct bench_servers *servers, struct bench_server *server)
+{
+    servers->ended_cpu_us += servers_cpu_us(server->pid);
+    kill(server->pid, SIGKILL);
+    waitpid(server->pid, NULL, 0);
+    server->pid = 0;
+    server->frozen = false;
+}
+
+bool bench_servers_kill_leader(struct bench_servers *servers)
+{
+    struct bench_server *leader = servers_find_leader(servers);
+
+    if (leader == NULL) {
+        return false;
+    }
+    servers->victim_port = leader->ports[0];
+    servers_kill(servers, leader);
+    return true;
+}
+
+bool bench_servers_freeze_leader(struct bench_servers *servers)
+{
+    struct bench_server *leader;
+
+    for (uint32_t i = 0; i < servers->count; i++) {
+        if (!servers_reports(&servers->servers[i], "Mode: ")) {
+            return false;
+        }
+    }
+    leader = servers_find_leader(servers);
+    if (leader == NULL) {
+        return false;
+    }
+    servers->victim_port = leader->ports[0];
+    leader->frozen = true;
+    kill(leader->pid, SIGSTOP);
+    return true;
+}
+
+void bench_servers_replace_frozen(struct bench_servers *servers)
+{
+    struct bench_server *frozen = servers_find_frozen(servers);
+
+    if (frozen != NULL && servers_find_leader(servers) != NULL) {
+        servers_kill(servers, frozen);
+        bench_servers_revive(servers);
+    }
+}
+
+uint32_t bench_servers_epoch(const struct bench_servers *servers)
+{
+    static const char label[] = "Zxid: ";
+    uint64_t highest = 0;
+
+    for (uint32_t i = 0; i < servers->count && servers->directory[0] != '\0'; i++) {
+        char response[SRVR_BYTES];
+        const char *line;
+        uint64_t zxid;
+
+        servers_ask(&servers->servers[i], response);
+        line = strstr(response, label);
+        zxid = line == NULL ? 0 : strtoull(line + strlen(label), NULL, 16);
+        highest = zxid > highest ? zxid : highest;
+    }
+    return (uint32_t)(highest >> 32);
 }
 
 void bench_servers_revive(struct bench_servers *servers)
@@ -376,6 +458,11 @@ void bench_servers_revive(struct bench_servers *servers)
 
 bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room)
 {
+    struct bench_server *frozen = servers_find_frozen(servers);
+
+    if (frozen != NULL) {
+        servers_kill(servers, frozen);
+    }
     bench_servers_revive(servers);
     if (!servers_wait_all(servers, why, room)) {
         return false;

@@ -11,10 +11,20 @@
 #define BENCH_SERVERS_MAX 7u
 
 struct bench_server {
-    pid_t pid;    /* 0: none */
+    pid_t pid; /* 0: none */
+    bool frozen;
     int ports[3]; /* for clients, followers, elections */
     int held[3];  /* sockets that reserve the ports; -1: none */
 };
+
+/* More keys of zoo.cfg. */
+#define BENCH_SETTINGS_BYTES 2048u
+struct bench_settings {
+    char lines[BENCH_SETTINGS_BYTES]; /* as in the file */
+    char words[BENCH_SETTINGS_BYTES]; /* for reports: KEY=VALUE KEY=VALUE */
+};
+/* Add KEY=VALUE. Returns NULL, or why it is refused. */
+const char *bench_settings_add(struct bench_settings *settings, const char *setting);
 
 /* What the servers are. */
 struct bench_program {
@@ -22,6 +32,7 @@ struct bench_program {
     /* Terrarium: a program, or NULL for this one. Apache: a folder, or NULL for Debian's jars. */
     const char *path;
     const char *jaas; /* a file with which they require a login; NULL: no SASL */
+    const struct bench_settings *settings;
 };
 
 struct bench_servers {
@@ -29,7 +40,8 @@ struct bench_servers {
     char hosts[BENCH_SERVERS_MAX * 24]; /* "127.0.0.1:P,..." */
     uint32_t count;
     struct bench_program program;
-    uint64_t ended_cpu_us; /* of those that were killed */
+    uint64_t ended_cpu_us;   /* of those that were killed */
+    _Atomic int victim_port; /* the client port of the last leader that was killed or frozen */
     struct bench_server servers[BENCH_SERVERS_MAX];
 };
 
@@ -49,6 +61,12 @@ bool bench_servers_start(struct bench_servers *servers, uint32_t count,
 bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room);
 /* Send SIGKILL to the leader; false if there is none. */
 bool bench_servers_kill_leader(struct bench_servers *servers);
+/* Send SIGSTOP to the leader; false if there is none, or if a server does not serve. */
+bool bench_servers_freeze_leader(struct bench_servers *servers);
+/* If another server leads, kill the frozen one and start it again, like a host that reboots. */
+void bench_servers_replace_frozen(struct bench_servers *servers);
+/* The highest epoch that a server reports; 0 if none does, or if they were not started here. */
+uint32_t bench_servers_epoch(const struct bench_servers *servers);
 /* Start the killed ones again, without waiting. */
 void bench_servers_revive(struct bench_servers *servers);
 /* Measure other servers on this machine, given by their process ids "PID,PID...". False: not such a

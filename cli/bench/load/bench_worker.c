@@ -6,6 +6,7 @@
 
 #include "base/ensure.h"
 
+#include <netinet/in.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/prctl.h>
@@ -162,6 +163,9 @@ static void worker_detach(struct session *session)
     if (session->closing) {
         blocking_socket_shut(session->conn);
     } else {
+        const struct bench_servers *servers = worker->load->plan->servers;
+
+        worker->others_lost += servers == NULL || session->port != servers->victim_port ? 1 : 0;
         worker->broken += session->was_broken ? 0 : 1;
         session->was_broken = true;
         blocking_client_take_back(session->link);
@@ -212,11 +216,20 @@ static void worker_fill(struct session *session)
     worker_flush(session);
 }
 
+static int peer_port(int fd)
+{
+    struct sockaddr_in address = {0}; /* IPv6 has the port in the same place */
+    socklen_t len = sizeof address;
+
+    return getpeername(fd, (struct sockaddr *)&address, &len) == 0 ? ntohs(address.sin_port) : -1;
+}
+
 void worker_attach(struct session *session)
 {
     struct epoll_event wanted = {.events = EPOLLIN, .data.ptr = session};
 
     session->conn = blocking_client_lend(session->link);
+    session->port = peer_port(session->conn->fd);
     session->wants_out = false;
     session->sent_ns = session->worker->now_ns;
     (void)epoll_ctl(session->worker->epoll, EPOLL_CTL_ADD, session->conn->fd, &wanted);
