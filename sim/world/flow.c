@@ -188,6 +188,13 @@ static void flow_reserve(struct sim *sim, struct sim_flow *flow, size_t len)
     flow->start = keep;
 }
 
+/* The stream position up to which bytes are on their way, or have arrived. */
+static uint64_t flow_queued_to(const struct sim_flow *flow)
+{
+    return flow->segment_count > 0 ? sim_flow_segment(flow, flow->segment_count - 1)->end
+                                   : flow->arrived;
+}
+
 /* ---- sending ---- */
 static void flow_queue_fate(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64_t end,
                             const struct sim_fate *fate)
@@ -196,10 +203,7 @@ static void flow_queue_fate(struct sim *sim, struct sim_conn *conn, uint32_t sid
     uint64_t from = end;
 
     if (fate->chop_at > 0) {
-        const struct sim_flow *flow = &conn->flows[side];
-
-        from = flow->segment_count > 0 ? sim_flow_segment(flow, flow->segment_count - 1)->end
-                                       : flow->arrived;
+        from = flow_queued_to(&conn->flows[side]);
     }
     if (from + fate->chop_at < end) {
         flow_queue(sim, conn, side, from + fate->chop_at, segment);
@@ -344,8 +348,12 @@ static void flow_release(struct sim *sim, struct sim_conn *conn, uint32_t side, 
     ENSURE(to <= flow->sent);
     flow->cut = to;
     if (sim->options.seed != 0) {
+        /* The earlier pieces of a long record have occupied the link already. */
+        uint64_t queued = flow_queued_to(flow);
+        uint64_t rest = queued > from && queued < to ? queued : from;
+
         sim->counts.messages++;
-        flow_queue_link(sim, conn, side, to, record->key, to - from);
+        flow_queue_link(sim, conn, side, to, record->key, to - rest);
     }
     if (sim_watched(sim, SIM_AT_RECEIVE) || sim_traces(sim, SIM_TRACE_FULL)) {
         *(struct sim_passage *)sim_ring_push(sim, &flow->passages) = (struct sim_passage){
@@ -450,8 +458,7 @@ static void flow_send_coded(struct sim *sim, struct sim_conn *conn, uint32_t sid
     if (flow->sent - flow->cut > FLOW_RECORD_MAX) {
         flow->coded = false; /* treat the rest of the connection as one unknown record */
     }
-    queued = flow->segment_count > 0 ? sim_flow_segment(flow, flow->segment_count - 1)->end
-                                     : flow->arrived;
+    queued = flow_queued_to(flow);
     if (queued < flow->sent) {
         sim->counts.messages += sim->options.seed == 0 ? 1 : 0;
         flow_queue_link(sim, conn, side, flow->sent, 0, flow->sent - queued);
