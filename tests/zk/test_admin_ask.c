@@ -406,6 +406,16 @@ START_TEST(test_metrics_have_quantiles_by_key)
     ck_assert_uint_eq(metric("max_file_descriptor_count"), 1024);
     snprintf(name, sizeof(name), "\"cnt_%u_ack_latency\" : 1", follower);
     ck_assert_ptr_nonnull(strstr(ask(leader, "monitor"), name));
+
+    ask_span(follower - 1, span_text("metrics"));
+    ck_assert_uint_eq(metric("op_count_create"), 1); /* the others were refused */
+    ck_assert_uint_eq(metric("op_count_create_session"), 1);
+    ck_assert_uint_eq(metric("op_count_total"), 2 + metric("op_count_ping"));
+    ck_assert_uint_gt(metric("updatelatency{quantile=\"0.99\",}"), 0);
+    run_ms(600000);
+    ask_span(follower - 1, span_text("metrics"));
+    ck_assert_uint_eq(metric("updatelatency{quantile=\"0.99\",}"), 0);
+    ck_assert_uint_eq(metric("updatelatency_count"), 1001);
     close_world();
 }
 END_TEST
