@@ -297,6 +297,8 @@ static const struct {
     {fuzz_write_overtaken, 3, 3, 1, false},
     {fuzz_write_demoted, 3, 3, 1, false},
     {fuzz_write_readers, 1, 3, 3, false},
+    {fuzz_write_narrow_link, 3, 5, 3, false},
+    {fuzz_write_lasting_fault, 3, 5, 3, false},
 };
 
 void fuzz_write_calm(struct fuzz *fuzz)

@@ -48,6 +48,8 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
     static const char *const faults[] = {"eio", "eio", "full", "fail-fsync"};
     uint64_t leader = fuzz->voters;
     uint64_t pause_ms = fuzz_between(fuzz, 1500, 3000);
+    const char *fault;
+    uint64_t fault_ms;
 
     fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms config=\"", leader);
     fuzz_put(fuzz, "reconfigEnabled=true\\nskipACL=yes\\nmaxSessionTimeout=60000\"\n");
@@ -56,10 +58,14 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
     fuzz_print(fuzz, FUZZ_CALM_TIMES "at [1500..2000]ms pause leader");
     fuzz_print(fuzz, " for #ms\n          c# ", pause_ms, fuzz_between(fuzz, 1, 2));
     fuzz_put(fuzz, FUZZ_PICK(fuzz, requests));
-    fuzz_put(fuzz, "\n          ");
-    fuzz_put(fuzz, FUZZ_PICK(fuzz, faults));
-    fuzz_print(fuzz, " leader for #ms\n", pause_ms + fuzz_spread(fuzz, 1, 500));
-    fuzz_put(fuzz, "at 6s\nwithin 9s expect converged all\nat +0s    crash leader for 500ms\n"
+    fault = FUZZ_PICK(fuzz, faults);
+    fault_ms = pause_ms + fuzz_spread(fuzz, 1, 500);
+    if (strcmp(fault, "eio") != 0 || (fuzz->ask->omit >> KIND_DISK_ERROR & 1) == 0) {
+        fuzz_put(fuzz, "\n          ");
+        fuzz_put(fuzz, fault);
+        fuzz_print(fuzz, " leader for #ms", fault_ms);
+    }
+    fuzz_put(fuzz, "\nat 6s\nwithin 9s expect converged all\nat +0s    crash leader for 500ms\n"
                    "at +600ms\nwithin 9s expect converged all\n" FUZZ_CALM_END);
 }
 

@@ -264,6 +264,9 @@ void fuzz_put_pressure_settings(struct fuzz *fuzz);
 void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client);
 void fuzz_write_pressure(struct fuzz *fuzz);
 void fuzz_write_readers(struct fuzz *fuzz);
+/* Calm worlds in which one server waits for another: zk_fuzz_links.c. */
+void fuzz_write_narrow_link(struct fuzz *fuzz);
+void fuzz_write_lasting_fault(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);

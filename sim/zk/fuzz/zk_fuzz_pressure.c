@@ -15,6 +15,8 @@ void fuzz_put_pressure_settings(struct fuzz *fuzz)
         fuzz_stream(fuzz, PRESSURE_STREAM);
         fuzz_print(fuzz, "\\nterrarium.sendQueueBytes=#", fuzz_spread(fuzz, 16, 2000));
         fuzz_print(fuzz, "\\nterrarium.unreadBytes=#", fuzz_spread(fuzz, 100, 30000));
+        fuzz_print(fuzz, "\\nterrarium.peerQueueBytes=#", fuzz_spread(fuzz, 16, 4000));
+        fuzz_print(fuzz, "\\nterrarium.flightBytes=#", fuzz_spread(fuzz, 500, 50000));
         fuzz->few_at_once = true;
     }
     fuzz->draws = outer;

@@ -1,0 +1,214 @@
+/* A leader with a slow link to one follower: the order of packets, and the deadlines. */
+#include "protocol/help_zab.h"
+
+#include <check.h>
+
+#define SLOW (CONN_ACCEPTED + 0)
+#define FAST (CONN_ACCEPTED + 1)
+
+static struct zab_bench bench;
+
+static uint64_t tick_us(void)
+{
+    return config_us(bench.config.tick_ms);
+}
+
+static void report(uint32_t conn, uint64_t queued, bool progressed)
+{
+    struct input in = {
+        .kind = IN_DRAINED,
+        .mono_us = bench.now_us,
+        .drained = {
+            .conn = conn, .queued = queued, .blocked = queued > 0, .progressed = progressed}};
+
+    zab_leader_on_drained(&bench.leader, &bench.fx, &in);
+    bench_take(&bench);
+}
+
+static void pass_half_tick(void)
+{
+    bench.now_us += tick_us() / 2;
+    zab_leader_on_time(&bench.leader, &bench.fx, bench.now_us);
+    bench_take(&bench);
+}
+
+static bool is_connected(uint32_t conn)
+{
+    return !bench.closed[conn % BENCH_CONNS];
+}
+
+/* The proposal 1:1 and its commit are held for the slow follower. */
+static void open_lagging(void)
+{
+    bench_open(&bench, 3, 3, 0);
+    bench_establish(&bench);
+    bench_say_packet(&bench, SLOW, PACKET_ACK, zxid_make(1, 0));
+    report(SLOW, 1000000, false);
+    ck_assert_int_eq(
+        zab_leader_propose(&bench.leader, &bench.fx, bench_txn(&bench, zxid_make(1, 1))), ERR_OK);
+    bench_say_packet(&bench, FAST, PACKET_ACK, zxid_make(1, 1));
+    bench_sync(&bench);
+    ck_assert_int_eq(bench.leader.committed, zxid_make(1, 1));
+}
+
+static void expect_held_packets(void)
+{
+    bench_expect(&bench, SLOW, PACKET_PROPOSAL, zxid_make(1, 1));
+    bench_expect(&bench, SLOW, PACKET_COMMIT, zxid_make(1, 1));
+}
+
+static void answer_ping(uint32_t conn)
+{
+    struct bytes out;
+
+    bytes_init(&out, &bench.heap.mem);
+    wire_packet_put(&out, PACKET_PING, 0, span_make("", 0));
+    bench_say(&bench, conn, &out, NULL);
+    bytes_drop(&out);
+}
+
+START_TEST(test_refusals_confirmations_and_pings_go_ahead)
+{
+    open_lagging();
+
+    zab_leader_refuse_sessions(&bench.leader, &bench.fx, SLOW, span_make("", 0));
+    zab_leader_confirm(&bench.leader, &bench.fx, SLOW, false);
+    zab_leader_release_confirms(&bench.leader, &bench.fx);
+    pass_half_tick();
+    report(SLOW, 0, true);
+
+    bench_expect(&bench, SLOW, PACKET_CONFIRM, WIRE_CONFIRM_REFUSALS);
+    bench_expect(&bench, SLOW, PACKET_CONFIRM, -1);
+    bench_expect(&bench, SLOW, PACKET_PING, zxid_make(1, 1));
+    expect_held_packets();
+    bench_close(&bench);
+}
+END_TEST
+
+/* Release 0.3 learns of an expiry only from its commit, also through an observer master. */
+START_TEST(test_a_confirmation_without_refusals_keeps_its_place)
+{
+    bool relayed = _i == 1;
+
+    open_lagging();
+    bench.leader.confirms_in_order = relayed;
+
+    zab_leader_confirm(&bench.leader, &bench.fx, SLOW, !relayed);
+    zab_leader_release_confirms(&bench.leader, &bench.fx);
+    report(SLOW, 0, true);
+
+    expect_held_packets();
+    bench_expect(&bench, SLOW, PACKET_CONFIRM, -1);
+    bench_close(&bench);
+}
+END_TEST
+
+START_TEST(test_a_leader_that_stops_sends_what_it_holds)
+{
+    open_lagging();
+
+    zab_leader_stop(&bench.leader, &bench.fx);
+    bench_take(&bench);
+
+    expect_held_packets();
+    bench_close(&bench);
+}
+END_TEST
+
+START_TEST(test_a_long_transfer_lasts_until_it_stalls)
+{
+    open_lagging();
+
+    for (int64_t i = 0; i < 10 * bench.config.sync_ticks; i++) {
+        pass_half_tick();
+        answer_ping(FAST);
+        report(SLOW, 1000000, true);
+    }
+    ck_assert(is_connected(SLOW));
+    for (int64_t i = 0; i < 2 * bench.config.sync_ticks; i++) {
+        pass_half_tick();
+        answer_ping(FAST);
+        report(SLOW, 1000000, false);
+    }
+    ck_assert(!is_connected(SLOW) && is_connected(FAST));
+    bench_close(&bench);
+}
+END_TEST
+
+START_TEST(test_progress_does_not_excuse_a_stalled_disk)
+{
+    open_lagging();
+
+    for (int64_t i = 0; i < 2 * bench.config.sync_ticks + 2; i++) {
+        pass_half_tick();
+        answer_ping(FAST);
+        answer_ping(SLOW);
+        report(SLOW, 1000000, true);
+    }
+
+    ck_assert_int_eq(bench.refused, REASON_ACK_TIMEOUT);
+    bench_close(&bench);
+}
+END_TEST
+
+START_TEST(test_a_trickling_learner_does_not_hold_up_a_new_leader)
+{
+    bench_open(&bench, 3, 3, 2);
+    zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
+    bench_accept(&bench, SLOW);
+    bench_say_info(&bench, SLOW, 1, 0);
+    bench_say_ackepoch(&bench, SLOW, 0, 0);
+
+    for (int64_t i = 0; i < 2 * bench.config.init_ticks; i++) {
+        report(SLOW, 1000000, true);
+        pass_half_tick();
+    }
+
+    ck_assert_int_eq(bench.leader.retired_why, REASON_SYNC_TIMEOUT);
+    bench_close(&bench);
+}
+END_TEST
+
+/* A long request grows by 5,000 bytes in each half tick, or only by the size of a ping. */
+START_TEST(test_an_incomplete_packet_counts_only_while_it_grows)
+{
+    bool grows = _i == 1;
+    struct bytes request;
+    size_t mark;
+
+    bench_open(&bench, 3, 3, 0);
+    bench_establish(&bench);
+    bytes_init(&request, &bench.heap.mem);
+    mark = wire_packet_begin(&request, PACKET_REQUEST, -1);
+    bytes_fill(&request, 0, 1000000);
+    wire_packet_end(&request, mark);
+
+    for (size_t i = 1; i <= 6 * (size_t)bench.config.init_ticks; i++) {
+        pass_half_tick();
+        answer_ping(FAST);
+        request.len = i * (grows ? 5000 : 20);
+        bench_say(&bench, SLOW, &request, NULL);
+    }
+
+    ck_assert(is_connected(SLOW) == grows);
+    bytes_drop(&request);
+    bench_close(&bench);
+}
+END_TEST
+
+Suite *suite_zab_link(void);
+Suite *suite_zab_link(void)
+{
+    Suite *suite = suite_create("zab_link");
+    TCase *tcase = tcase_create("zab_link");
+
+    tcase_add_test(tcase, test_refusals_confirmations_and_pings_go_ahead);
+    tcase_add_loop_test(tcase, test_a_confirmation_without_refusals_keeps_its_place, 0, 2);
+    tcase_add_test(tcase, test_a_leader_that_stops_sends_what_it_holds);
+    tcase_add_test(tcase, test_a_long_transfer_lasts_until_it_stalls);
+    tcase_add_test(tcase, test_progress_does_not_excuse_a_stalled_disk);
+    tcase_add_test(tcase, test_a_trickling_learner_does_not_hold_up_a_new_leader);
+    tcase_add_loop_test(tcase, test_an_incomplete_packet_counts_only_while_it_grows, 0, 2);
+    suite_add_tcase(suite, tcase);
+    return suite;
+}
