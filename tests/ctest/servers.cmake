@@ -38,14 +38,20 @@ server_test(live.slices servers 4 slices.py ${program})
 # --- flow control ---
 set(flow_load ${python} tests/live/flow_load.py)
 # Its clients need a core of their own, or it gives up as too busy.
-terrarium_test(live.flow_load servers 35 ALONE COMMAND ${flow_load} ${program} --mix slow-link event-burst --random 2 --slack 60)
+terrarium_test(live.flow_load servers 45 ALONE COMMAND ${flow_load} ${program} --mix slow-link dead-holders event-burst --random 2 --slack 60)
 terrarium_test(timing.flow_load timing 200 ALONE COMMAND ${flow_load} ${program} --random 10)
 terrarium_test(long.flow_load long 1900 ALONE COMMAND ${flow_load} ${program} --minutes 30)
 foreach(preset sanitize tsan)
   terrarium_test(flow_load.${preset} memory 250 ALONE NEEDS build.${preset}
                  COMMAND ${flow_load} build-${preset}/terrarium --random 8 --slack 10 --any-memory)
 endforeach()
-server_test(live.flow_planted apache 15 flow_planted.py)
+set(narrow_links ${python} tests/live/narrow_links.py ${program})
+terrarium_test(timing.narrow_links timing 170 ALONE COMMAND ${narrow_links} --random 6)
+terrarium_test(timing.large_tree timing 130 ALONE COMMAND ${narrow_links} --large-tree --alone)
+terrarium_test(long.narrow_links long 1700 ALONE COMMAND ${narrow_links} --random 60)
+terrarium_test(timing.backup timing 20 ALONE NEEDS fetch.apache.3.9
+               COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/live/backup_speed.py ${program})
+server_test(live.flow_planted apache 120 flow_planted.py)
 server_test(live.slow_link apache 35 slow_link.py ${program})
 
 # --- security and the shell ---

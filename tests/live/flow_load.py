@@ -1,8 +1,9 @@
 """Tests the contract of flow control (docs/internals/pipeline.md) on real sockets, with a memory budget of 64 MiB.
 
 Each mix has groups of fast, slow, bursting, deaf (pinging, but not reading) and frozen clients. A client that reads must
-never be disconnected or time out, and must get every reply and event. A frozen one must lose its session in time. No mix
-needs a hard limit, except the one that is named after it. The other mixes share their servers, whose peak memory is checked.
+never be disconnected or time out, and must get every reply and event. One that is frozen, killed, reset or half-closed
+must lose its session in time. No mix needs a hard limit, except the one that is named after it.
+The other mixes share their servers, whose peak memory is checked.
 """
 import argparse
 import contextlib
@@ -27,6 +28,7 @@ KB, MB, MIB = 1000, 1000000, 1 << 20
 TICK_S, TIMEOUT_S = 1, 6
 RESIDENT_MIB, LAST_RESORT_MIB = 200, 256  # the budget is the default in a container of 256 MiB
 SIZES = {5 * KB: 4, 50 * KB: 4, 250 * KB: 4, 900 * KB: 30}  # of the znodes, and their number
+ENDS = 'kill', 'reset', 'half-close'
 SHORT, LONG = b'/w/' + b's' * 75, b'/w/' + b'l' * 9997  # their events have 110 bytes and 10 kB
 
 
@@ -40,11 +42,13 @@ class Group:
     watches: bool = False
     owns: bool = False
     tls: bool = False
+    end: str = ''  # one of ENDS
+    end_s: float = 0  # after the start
 
     def __str__(self):
         load = f'{len(self.load)} requests ({self.load[:4]}) of {self.size} bytes' if self.load else ''
         words = [f'{self.count} {self.pace}', self.rate and f'{self.rate} B/s', load, self.watches and 'watching',
-                 self.owns and 'owners', self.tls and 'TLS']
+                 self.owns and 'owners', self.tls and 'TLS', self.end and f'{self.end} after {self.end_s:.1f} s']
         return ', '.join(filter(None, words))
 
 
@@ -65,6 +69,8 @@ FIXED = {
                       Group(1, 'slow', 600 * KB, watches=True, owns=True, tls=True),
                       Group(1, 'slow', 10 * KB, 'r' * 1500, 5 * KB, owns=True)], events=1600),
     'frozen-holder': Mix([Group(2, 'deaf', watches=True), Group(1, 'frozen', watches=True, owns=True)], events=2000),
+    'dead-holders': Mix([Group(1, 'slow', 800 * KB, 'r' * 3000, 250 * KB, owns=True, tls=tls, end=end, end_s=1)
+                         for end in ENDS for tls in (False, True)]),
     'event-burst': Mix([Group(400, watches=True)], path=SHORT, events=1000),
     'frozen-owner': Mix([Group(1, 'frozen', watches=True, owns=True)], events=7000, delay_s=TIMEOUT_S * 0.8),
     'steady-readers': Mix([Group(60, 'slow', 800 * KB, 'r' * 8, 900 * KB)]),
@@ -89,6 +95,14 @@ def random_group(chance):
                  watches=chance.random() < 0.4, owns=chance.random() < 0.5, tls=chance.random() < 0.3)
 
 
+def random_ending_group(chance):
+    """Its clients never read all replies, so they can send more requests than the server's queue holds."""
+    group = random_group(chance)
+    load = group.load if 'W' in group.load else chance.choice(['r', 'r', 'wr', 'w']) * chance.randint(0, 4000)
+    return dataclasses.replace(group, count=min(group.count, 3), load=load, watches=False, end=chance.choice(ENDS),
+                               end_s=chance.uniform(0, 3))
+
+
 def random_mix(chance):
     """Events cannot wait, so their number leaves room below the last resort for one large value of each client."""
     while True:
@@ -99,7 +113,9 @@ def random_mix(chance):
     watchers = max(1, sum(group.count for group in groups if group.watches))
     path = chance.choice([SHORT, LONG] if watchers * 30 * len(LONG) < room / 2 else [SHORT])
     most = min(4000, room // 2 // watchers // (len(path) + 32), 300000 // watchers)
-    return Mix(groups, path, chance.randint(0, most), chance.choice([0, 0, 2, 5]), chance.random() < 0.4, chance.random() < 0.4)
+    mix = Mix(groups, path, chance.randint(0, most), chance.choice([0, 0, 2, 5]), chance.random() < 0.4, chance.random() < 0.4)
+    mix.groups += [random_ending_group(chance) for _ in range(chance.randint(0, 3))]
+    return mix
 
 
 def node(size, number):
@@ -203,15 +219,27 @@ class Run:
             client.rest_s = 1.5 if group.pace == 'bursting' else 0
             if group.pace == 'frozen':
                 client.frozen = True
-                # Its requests are heartbeats until its socket is full, and may first wait for memory.
-                self.frozen[client] = now() + TIMEOUT_S * (1 + group.owns / 2 + bool(group.load) / 3) + 2 * TICK_S + self.slack_s
+                self.await_expiry(group, client)
+        self.ending = [(group, client) for group, client in self.members if group.end]
         self.began_at = now()
+
+    def await_expiry(self, group, client):
+        """Its requests are heartbeats until its socket is full, and may first wait for memory."""
+        self.frozen[client] = now() + TIMEOUT_S * (1 + group.owns / 2 + bool(group.load) / 3) + 2 * TICK_S + self.slack_s
+
+    def end_clients(self):
+        for group, client in list(self.ending):
+            if now() - self.began_at >= group.end_s:
+                self.ending.remove((group, client))
+                self.crowd.end(client, group.end)
+                self.await_expiry(group, client)
 
     def fire(self, count):
         self.writer.ask(raw.MULTI, raw.multi(raw.SET_DATA, [put(self.mix.path)] * count))
         self.events += count
 
     def each_tick(self):
+        self.end_clients()
         left = self.mix.events - self.events
         while left > 0 and now() - self.began_at >= self.mix.delay_s and len(self.writer.pending) < 8:
             self.fire(min(left, 1000, 800 * KB // len(self.mix.path)))
@@ -236,7 +264,7 @@ class Run:
     def finish(self):
         """All that are not frozen read the rest at once."""
         for group, client in self.members:
-            client.frozen = client.frozen or (self.mix.last_resort and group.pace == 'deaf')
+            client.frozen = client.frozen or bool(group.end) or (self.mix.last_resort and group.pace == 'deaf')
             client.rate, client.rest_s, client.heard_at = None, 0, now()
         watchers = {client for group, client in self.members if group.watches}
         self.settle(lambda client: not client.pending and client.events == self.events * (client in watchers))
@@ -263,7 +291,7 @@ class Run:
 
     def run(self):
         resorts = self.servers.last_resorts()
-        slow = sum(group.count for group in self.mix.groups if group.pace != 'fast')
+        slow = sum(group.count for group in self.mix.groups if group.pace != 'fast' or group.end)
         try:
             self.prepare()
             self.begin()

@@ -1,4 +1,4 @@
-"""The load test must find a bug in the driver, which random worlds do not run. usage: flow_planted.py"""
+"""The load tests on real sockets must find planted bugs, also in the driver, which random worlds do not run."""
 import subprocess
 import sys
 from pathlib import Path
@@ -9,13 +9,22 @@ sys.path.insert(0, ROOT + '/tools')
 import mutation  # noqa: E402
 
 HERE = Path(ROOT, 'tests/live')
+# A patch, the test, and its failure.
+PLANTED = [
+    (HERE / 'planted/reads_before_refusing.patch', 'flow_load.py --mix write-burst', 'write-burst: .* was disconnected'),
+    (HERE / 'planted/dead_connection_unnoticed.patch', 'flow_load.py --mix --random 20', 'seed .* after .* still has its session'),
+    (Path(ROOT, 'mutants/flow/whole_transfer_limited.patch'), 'narrow_links.py --alone --random 10', 'seed .*failed_joins=[1-9]'),
+    (Path(ROOT, 'mutants/flow/confirmation_behind_proposals.patch'), 'narrow_links.py --alone --random 10', 'seed .*lost_clients=[1-9]'),
+]
 
 
 def main(_, directory):
-    mutant = mutation.build(HERE / 'planted/reads_before_refusing.patch', Path(directory))
-    done = subprocess.run([sys.executable, '-B', HERE / 'flow_load.py', mutant, '--mix', 'write-burst'], capture_output=True,
-                          text=True, check=False)
-    expect_text('the load test', done.stdout + done.stderr, 'FAILED: write-burst: .* was disconnected')
+    for patch, test, failure in PLANTED:
+        script, *options = test.split()
+        mutant = mutation.build(patch, Path(directory, patch.stem))
+        done = subprocess.run([sys.executable, '-B', HERE / script, mutant, *options], capture_output=True, text=True, check=False)
+        expect_text(patch.stem, done.stdout + done.stderr, 'FAILED: ' + failure)
+        print(patch.stem, done.stdout.splitlines()[-1], flush=True)
 
 
 run(main)

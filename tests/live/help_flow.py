@@ -1,10 +1,12 @@
 """Many clients in one thread, each of which reads at its own pace and reports a breach of the flow control contract."""
 import collections
+import fcntl
 import selectors
 import socket
 import ssl
 import struct
 import sys
+import termios
 import time
 from pathlib import Path
 
@@ -42,6 +44,7 @@ class Client:
         self.session, self.xid, self.events, self.closed = None, 0, 0, None
         self.pending = collections.deque()
         self.slowest_s, self.wrong, self.may_close = 0, None, False
+        self.half_closed = False
         self.sent_at = self.heard_at = now()
         self.plain.append(raw.sized(struct.pack('>iqi', 0, 0, int(timeout_s * 1000)) + raw.NEW_SESSION + b'\0'))
         self.decrypt(b'')
@@ -78,6 +81,8 @@ class Client:
         self.wire = memoryview(self.sealed_out.read() if self.tls else data)
 
     def write(self):
+        if self.half_closed:
+            return
         if self.session and not self.plain and not self.wire and now() - self.sent_at > self.timeout_s / 3:
             self.plain.append(struct.pack('>iii', 8, PING_XID, raw.PING))
         try:
@@ -186,6 +191,23 @@ class Crowd:
     def add(self, client):
         self.clients.append(client)
         return client
+
+    def end(self, client, how):
+        """`kill` closes the socket as the kernel does for a dead process. After `half-close`, the client still reads."""
+        client.may_close = True
+        if how == 'half-close':
+            # Behind requests that the server has no room for, the FIN cannot arrive, and a reader is alive.
+            client.frozen = any(fcntl.ioctl(client.socket, termios.TIOCOUTQ, bytes(4)))
+            client.half_closed = True
+            client.socket.shutdown(socket.SHUT_WR)
+            return
+        if client in self.watched:
+            self.watched.remove(client)
+            self.selector.unregister(client.socket)
+        if how == 'reset':
+            client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', 1, 0))
+        client.frozen = True
+        client.socket.close()
 
     def close(self):
         for client in self.clients:
