@@ -728,7 +728,7 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
         return 0;
     }
     ENSURE(used <= input.len);
-    zab_link_on_packet(&peer->wire);
+    zab_link_on_packet(&peer->wire, now_us);
     peer->deadline_us = now_us + zab_peer_patience_us(leader, peer);
     peer->heard_us = now_us;
     peer->figures.received += 1;

@@ -756,7 +756,7 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
         return 0;
     }
     ENSURE(used <= input.len);
-    zab_link_on_packet(&learner->wire);
+    zab_link_on_packet(&learner->wire, now_us);
     if (learner->phase == LEARNER_REGISTER) {
         learner_on_leaderinfo(learner, fx, &packet);
     } else if (learner->phase == LEARNER_SYNC_START) {

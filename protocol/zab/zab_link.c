@@ -5,6 +5,9 @@
 #define HELD_SPARE_BYTES 4096u /* so that small packets share an allocation */
 /* After a corrupt length, the peer's pings look like parts of a long packet. They are far less. */
 #define PARTIAL_STEP_BYTES 4096u
+#define SPEED_PERIOD_US    100000u /* the shortest measurement of the link's speed */
+#define EXTRA_US           10000u  /* the driver may also have what the link carries in this time */
+#define EXTRA_TIMES        15u /* but only so many times its usual share, in case the link slows down */
 
 struct zab_held {
     struct zab_held *next;
@@ -12,7 +15,7 @@ struct zab_held {
     uint8_t at[];
 };
 
-static uint64_t link_queue_max(const struct zab_link *link)
+static uint64_t link_share(const struct zab_link *link)
 {
     return (uint64_t)link->config->peer_queue_bytes;
 }
@@ -30,8 +33,8 @@ static bool link_hold(struct zab_link *link, struct span packets)
     struct zab_held *held = link->last;
 
     if (held == NULL || held->room - held->len < packets.len) {
-        size_t spare = link_queue_max(link) < HELD_SPARE_BYTES ? (size_t)link_queue_max(link)
-                                                               : HELD_SPARE_BYTES;
+        size_t spare =
+            link_share(link) < HELD_SPARE_BYTES ? (size_t)link_share(link) : HELD_SPARE_BYTES;
 
         held = mem_get(link->mem, sizeof(*held) + packets.len + spare);
         if (held == NULL) {
@@ -87,9 +90,28 @@ void zab_link_flush(struct zab_link *link, struct fx *fx)
 
 /* ---- sending ---- */
 
+static void link_measure_speed(struct zab_link *link, uint64_t now_us)
+{
+    uint64_t period_us = now_us - link->carried_since_us;
+
+    if (period_us >= SPEED_PERIOD_US) {
+        uint64_t extra = link->carried_bytes * EXTRA_US / period_us;
+        uint64_t most = link_share(link) * EXTRA_TIMES;
+
+        link->extra_bytes = extra < most ? extra : most;
+        link->carried_bytes = 0;
+        link->carried_since_us = now_us;
+    }
+}
+
+static bool link_driver_has_room(const struct zab_link *link)
+{
+    return link->queued_bytes < link_share(link) + link->extra_bytes;
+}
+
 bool zab_link_is_full(const struct zab_link *link)
 {
-    return link->queued_bytes >= link_queue_max(link);
+    return link->first != NULL || !link_driver_has_room(link);
 }
 
 uint64_t zab_link_unsent(const struct zab_link *link)
@@ -100,7 +122,7 @@ uint64_t zab_link_unsent(const struct zab_link *link)
 /* It asks early, so that a peer that keeps up seldom makes a packet wait. */
 static void link_request_drain(struct zab_link *link, struct fx *fx)
 {
-    if (!link->draining && link->queued_bytes >= link_queue_max(link) / 2) {
+    if (!link->draining && link->queued_bytes >= link_share(link) / 2) {
         link->draining = true;
         fx_tell_drained(fx, link->conn);
     }
@@ -153,8 +175,12 @@ void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct inpu
 {
     link->draining = false;
     link->blocked = in->drained.blocked;
+    if (link->queued_bytes > in->drained.queued) {
+        link->carried_bytes += link->queued_bytes - in->drained.queued;
+    }
+    link_measure_speed(link, in->mono_us);
     link->queued_bytes = in->drained.queued;
-    while (link->first != NULL && !zab_link_is_full(link)) {
+    while (link->first != NULL && link_driver_has_room(link)) {
         link_release_first(link, fx);
     }
     link_request_drain(link, fx);
@@ -176,4 +202,10 @@ bool zab_link_on_partial(struct zab_link *link, size_t len)
     }
     link->partial_bytes = len;
     return true;
+}
+
+void zab_link_on_packet(struct zab_link *link, uint64_t now_us)
+{
+    link->partial_bytes = 0;
+    link_measure_speed(link, now_us); /* so that an idle link forgets its speed */
 }

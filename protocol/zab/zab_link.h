@@ -6,6 +6,8 @@
  *     zab_link_send ---> [ held ] ---> [ driver ] ---> socket
  *     zab_link_send_ahead ------------^
  *
+ * A fast link gets more at a time, because holding costs a copy and more system calls.
+ *
  * When memory runs out, the functions set fx->failed. */
 #ifndef PROTOCOL_ZAB_ZAB_LINK_H
 #define PROTOCOL_ZAB_ZAB_LINK_H
@@ -21,9 +23,11 @@ struct zab_link {
     uint64_t held_bytes;
     uint64_t fence_bytes;  /* the first of those, which nothing may overtake */
     uint64_t queued_bytes; /* in the driver at the last IN_DRAINED, or given to it since */
-    bool draining;         /* an IN_DRAINED is requested */
-    bool blocked;          /* as the last one reported it */
-    size_t partial_bytes;  /* of an incomplete packet from the peer, when it last made progress */
+    uint64_t extra_bytes;  /* what the driver may have beyond terrarium.peerQueueBytes */
+    uint64_t carried_bytes, carried_since_us; /* the socket has taken so much since then */
+    bool draining;                            /* an IN_DRAINED is requested */
+    bool blocked;                             /* as the last one reported it */
+    size_t partial_bytes; /* of an incomplete packet from the peer, when it last made progress */
 };
 
 void zab_link_init(struct zab_link *link, struct mem *mem, const struct config *config,
@@ -53,9 +57,6 @@ void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct inpu
 /* The peer's next packet is incomplete, and `len` bytes of it have arrived. Returns true if that is
  * progress. Call zab_link_on_packet when it is complete. */
 bool zab_link_on_partial(struct zab_link *link, size_t len);
-static inline void zab_link_on_packet(struct zab_link *link)
-{
-    link->partial_bytes = 0;
-}
+void zab_link_on_packet(struct zab_link *link, uint64_t now_us);
 
 #endif

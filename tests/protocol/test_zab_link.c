@@ -115,6 +115,29 @@ START_TEST(test_a_leader_that_stops_sends_what_it_holds)
 }
 END_TEST
 
+START_TEST(test_a_link_gets_more_at_a_time_only_while_it_is_fast)
+{
+    bool idles = _i == 1;
+
+    bench_open(&bench, 3, 3, 0);
+    bench_establish(&bench);
+    report(SLOW, 100000000, false);
+    bench.now_us += 1000000;
+    report(SLOW, 500000, true);
+    if (idles) {
+        bench.now_us += 1000000;
+        answer_ping(SLOW);
+    }
+
+    ck_assert_int_eq(
+        zab_leader_propose(&bench.leader, &bench.fx, bench_txn(&bench, zxid_make(1, 1))), ERR_OK);
+    bench_take(&bench);
+
+    ck_assert(bench_hear(&bench, SLOW, &(struct wire_packet){0}) == !idles);
+    bench_close(&bench);
+}
+END_TEST
+
 START_TEST(test_a_long_transfer_lasts_until_it_stalls)
 {
     open_lagging();
@@ -209,6 +232,7 @@ Suite *suite_zab_link(void)
     tcase_add_test(tcase, test_progress_does_not_excuse_a_stalled_disk);
     tcase_add_test(tcase, test_a_trickling_learner_does_not_hold_up_a_new_leader);
     tcase_add_loop_test(tcase, test_an_incomplete_packet_counts_only_while_it_grows, 0, 2);
+    tcase_add_loop_test(tcase, test_a_link_gets_more_at_a_time_only_while_it_is_fast, 0, 2);
     suite_add_tcase(suite, tcase);
     return suite;
 }
