@@ -509,6 +509,10 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
         uint64_t due_us = session_tracker_due_us(&server->locals);
         fx_wake(fx, due_us > server->expire_at_us ? due_us : server->expire_at_us);
     }
+    if (server->timers_us != 0 && server->tracker.count > 0) {
+        /* Otherwise server_check_freeze would take idle time for a slow step. */
+        fx_wake(fx, server->timers_us + config_us(server->config.tick_ms) / 16);
+    }
     server_maintenance_set_wake(server, fx);
     fx_wake(fx, server->reload_at_us);
     fx_wake(fx, server->read_only_at_us);
