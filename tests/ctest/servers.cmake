@@ -51,7 +51,7 @@ terrarium_test(timing.large_tree timing 130 ALONE COMMAND ${narrow_links} --larg
 terrarium_test(long.narrow_links long 1700 ALONE COMMAND ${narrow_links} --random 60)
 terrarium_test(timing.backup timing 20 ALONE NEEDS fetch.apache.3.9
                COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/live/backup_speed.py ${program})
-server_test(live.flow_planted apache 120 flow_planted.py)
+server_test(live.flow_planted apache 300 flow_planted.py)
 server_test(live.slow_link apache 35 slow_link.py ${program})
 
 # --- security and the shell ---

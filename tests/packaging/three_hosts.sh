@@ -79,7 +79,7 @@ wait_for() { # HOST PATTERN, in what the server says
 
 for host in 1 2 3; do
     begin_host $host
-    sed -n '/^tickTime=/,/^```/{/^```/!p}' page.md >space/$host/tree/etc/terrarium/zoo.cfg
+    sed -n '/^tickTime=/,${/^```/q;p}' page.md >space/$host/tree/etc/terrarium/zoo.cfg
     on $host sh -c "echo $host > /var/lib/terrarium/myid"
     printed $host "su terrarium -s /bin/sh -c 'terrarium server --check /etc/terrarium/zoo.cfg'" || complain "zk$host: $(cat space/$host/last)"
     grep -q "server.$host is this server, and zk$host is a loopback address here" space/$host/last || complain '--check does not say what 127.0.1.1 does'
