@@ -25,6 +25,7 @@ static void *server_make(struct mem *mem, struct span config)
     server->trace_mask = ADMIN_TRACE_MASK;
     metrics_reset(&server->metrics);
     ring_init(&server->digests, mem, (uint32_t)sizeof(struct admin_digest));
+    ring_init(&server->unsure_closes, mem, (uint32_t)sizeof(uint32_t));
     ring_init(&server->syncs, mem, (uint32_t)sizeof(int64_t));
     server_turns_init(server);
     map_init(&server->reports, server->mem, 0);
@@ -599,6 +600,7 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
     connections_on_time(server->connections, in, fx);
     server_set_wake(server, fx, in);
     server->wake_us = fx->wake_us;
+    server_note_unsure_closes(server, fx);
     server_ensure_role(server);
 }
 

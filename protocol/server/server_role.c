@@ -504,11 +504,38 @@ void server_leave(struct server *server, struct fx *fx, const struct input *in, 
     }
 }
 
+void server_note_unsure_closes(struct server *server, struct fx *fx)
+{
+    bool after_barrier = false;
+
+    ring_clear(&server->unsure_closes);
+    for (uint32_t i = 0; i < fx->count; i++) {
+        const struct effect *effect = &fx->list[i];
+
+        if (effect->kind == FX_REPLACE && effect->no_barrier == 0) {
+            after_barrier = true;
+        } else if (after_barrier && effect->kind == FX_CLOSE && effect->conn >= CONN_ACCEPTED) {
+            uint32_t *conn = ring_push(&server->unsure_closes);
+
+            if (conn == NULL) {
+                fx->failed = true;
+                return;
+            }
+            *conn = effect->conn;
+        }
+    }
+}
+
 void server_on_broken(struct server *server, struct fx *fx, const struct input *in, enum reason why)
 {
     server->learner.tree_broken = false; /* everything is reloaded below anyway */
     server->learner.unlogged = false;
     connections_discard_held(server->connections, fx);
+    zab_leader_discard_held(&server->leader);
+    zab_leader_discard_held(&server->observer_master.leader);
+    for (uint64_t i = 0; i < ring_count(&server->unsure_closes); i++) {
+        fx_close(fx, *(const uint32_t *)ring_at(&server->unsure_closes, i), true);
+    }
     if (server->role != ROLE_LOADING) {
         server_leave(server, fx, in, why);
     } else {

@@ -124,6 +124,7 @@ struct server {
     int64_t expire_after_zxid; /* no more sessions expire until this zxid is applied; 0: none */
     struct map reports;        /* of IN_ASK that are answered in pieces, by their number */
     uint64_t timers_us;        /* when the last step restarted all session timers; 0: it did not */
+    struct ring unsure_closes; /* uint32_t: see server_note_unsure_closes */
     uint64_t purge_at_us;      /* with autopurge.purgeInterval */
 
     struct metrics metrics;
@@ -192,6 +193,9 @@ void server_on_truncated(struct server *server, struct fx *fx);
 void server_on_loaded(struct server *server, struct fx *fx, const struct input *in);
 /* Give up the role: stop serving clients and wait for pending log writes. */
 void server_leave(struct server *server, struct fx *fx, const struct input *in, enum reason why);
+/* A barrier that fails discards the later effects of its step. Call this at the end of a step, so
+ * that server_on_broken can close the connections on which clients would otherwise keep waiting. */
+void server_note_unsure_closes(struct server *server, struct fx *fx);
 void server_on_broken(struct server *server, struct fx *fx, const struct input *in,
                       enum reason why);
 /* Restart the present election. */

@@ -101,6 +101,16 @@ static void leader_forget(struct zab_leader *leader, struct zab_peer *peer)
     mem_put(leader->deps.mem, peer, sizeof *peer);
 }
 
+void zab_leader_discard_held(struct zab_leader *leader)
+{
+    if (leader->phase == LEADER_IDLE) {
+        return;
+    }
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        zab_link_drop(&LIST_ITEM(link, struct zab_peer, link)->wire);
+    }
+}
+
 void zab_leader_stop(struct zab_leader *leader, struct fx *fx)
 {
     if (leader->phase == LEADER_IDLE) {

@@ -174,6 +174,8 @@ void zab_leader_init(struct zab_leader *leader, const struct zab_deps *deps);
  * wait for followers. The store must have nothing in flight, and everything in the history must be
  * committed. */
 void zab_leader_start(struct zab_leader *leader, struct fx *fx, uint64_t now_us, uint32_t listener);
+/* Effects may have been discarded. Packets that are held back must not be sent after that gap. */
+void zab_leader_discard_held(struct zab_leader *leader);
 /* Close every connection and the port, forget all learners. Harmless when idle. */
 void zab_leader_stop(struct zab_leader *leader, struct fx *fx);
 

@@ -128,9 +128,6 @@ void zab_learner_stop(struct zab_learner *learner, struct fx *fx)
     if (learner->phase == LEARNER_IDLE) {
         return;
     }
-    if (learner->connected) {
-        zab_link_flush(&learner->wire, fx);
-    }
     zab_link_drop(&learner->wire);
     if (learner->connected || learner->dialing) {
         fx_close(fx, learner->conn, false);
