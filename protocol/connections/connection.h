@@ -261,6 +261,7 @@ struct connections_flow {
     uint32_t frame_bytes;        /* size of the current frame */
     uint32_t large_frame_bytes;  /* length of the current frame if it is large, else 0 */
     uint64_t round_us;           /* the next round over the connections that wait; 0: none is due */
+    uint64_t answered_us; /* when `stalled` was last searched for connections without requests */
     uint64_t throttled, throttled_ops, large_refused; /* see struct connections_counts */
 };
 

@@ -6,6 +6,7 @@
 #include "protocol/connections/connections_internal.h"
 
 #define FLOW_COPIED_BYTES (UINT64_C(4) << 20) /* of the requests that wait in one queue */
+#define FLOW_ANSWERED_US  50000u              /* see connections_resume_answered */
 
 void connections_flow_init(struct connections *connections)
 {
@@ -249,6 +250,36 @@ bool conn_overloads(struct connections *connections, struct connection *connecti
     return true;
 }
 
+/* A connection whose requests have all been answered is below its limit again. It first waits a
+ * moment for a regular turn, in which it could send more than one request. */
+static void connections_resume_answered(struct connections *connections, struct fx *fx)
+{
+    struct connections_flow *flow = &connections->flow;
+    uint64_t bytes = connections->queues.load.request_bytes;
+    struct list *link = flow->stalled.next;
+
+    if (connections->options.throttle_max != 0 ||
+        connections->now_us - flow->answered_us < FLOW_ANSWERED_US) {
+        return;
+    }
+    flow->answered_us = connections->now_us;
+    while (link != &flow->stalled) {
+        struct connection *connection = LIST_ITEM(link, struct connection, flow.link);
+
+        link = link->next;
+        if (connections->now_us - connection->flow.stalled_us < FLOW_ANSWERED_US ||
+            conn_queue_count(connection) > 0) {
+            continue;
+        }
+        bytes += connection->flow.next_frame_bytes;
+        if (bytes > 2u * connections->options.request_bytes_max) {
+            return;
+        }
+        list_take(&connection->flow.link);
+        conn_resume(connection, STALL_LOAD, fx);
+    }
+}
+
 /* Resume waiting connections in order while there is capacity. Each may submit its pending input,
  * and then queues behind the others. */
 void connections_resume_load(struct connections *connections, struct fx *fx)
@@ -256,8 +287,11 @@ void connections_resume_load(struct connections *connections, struct fx *fx)
     uint64_t bytes = connections->queues.load.request_bytes;
     uint64_t turns = UINT64_MAX;
 
-    if (list_empty(&connections->flow.stalled) ||
-        connections->queues.load.requests > connections->options.outstanding_max ||
+    if (list_empty(&connections->flow.stalled)) {
+        return;
+    }
+    connections_resume_answered(connections, fx);
+    if (connections->queues.load.requests > connections->options.outstanding_max ||
         connections_are_throttled(connections)) {
         return;
     }
