@@ -362,6 +362,13 @@ uint64_t sim_read_us(const struct sim *sim, uint32_t process)
     return arrive_is_slow(sim->processes[process]) ? sim->processes[process]->read_us : 0;
 }
 
+uint64_t sim_idle_us(const struct sim *sim, uint32_t process)
+{
+    const struct sim_process *p = sim->processes[process];
+
+    return p->read_us > p->reading_us ? p->read_us - p->reading_us : 0;
+}
+
 uint64_t sim_reading_us(const struct sim *sim, uint32_t process)
 {
     const struct sim_process *p = sim->processes[process];

@@ -56,6 +56,8 @@ void sim_set_reader(struct sim *sim, uint32_t process, struct sim_reader reader)
 uint64_t sim_reading_us(const struct sim *sim, uint32_t process);
 /* When such a process last read; 0 for others. */
 uint64_t sim_read_us(const struct sim *sim, uint32_t process);
+/* For how long in total it had nothing to read before then. */
+uint64_t sim_idle_us(const struct sim *sim, uint32_t process);
 
 /* ---- stragglers: datagrams that arrive long after they were sent, alone or as a second copy ----
  *

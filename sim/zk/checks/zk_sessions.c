@@ -60,6 +60,19 @@ void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
     session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
 }
 
+/* When a slow client last took what its server must assume to be a response; 0 for other clients.
+ * The server learns that a response has left the socket only when the client has caught up. */
+static uint64_t response_read_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    const struct sim *sim = zk->run->sim;
+    uint64_t read_us = sim_read_us(sim, client->process);
+    uint64_t idle_then_us = client->waits_us - client->reading_us;
+    bool caught_up = sim_idle_us(sim, client->process) > idle_then_us + zk_flow_round_us(zk);
+
+    return client->waits == 0 && caught_up && client->waits_us < read_us ? client->waits_us
+                                                                         : read_us;
+}
+
 /* A session must not outlive its client's last packet by more than its timeout, the extension of a
  * lease, and the ticks to which the leader and a follower round it. A slow client also shows life
  * when it takes a response, which its server sees a round later. */
@@ -68,12 +81,12 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
     const struct zk_client *client = &zk->clients[session->client];
     uint64_t now_us = sim_now(zk->run->sim);
     uint64_t since_us = session->sent_us;
-    uint64_t read_us = sim_read_us(zk->run->sim, client->process);
+    uint64_t read_us = response_read_us(zk, client);
     uint64_t most_us = config_us(client->timeout_ms) + zk_leases_extension_us(zk, session) +
                        2u * config_us(zk->config.tick_ms) +
                        zk_service_slowness_us(zk, client->process, leader);
 
-    if (client->session == session->id && client->waits > 0 && read_us > since_us) {
+    if (client->session == session->id && read_us > since_us) {
         since_us = read_us + zk_flow_round_us(zk);
     }
     most_us += most_us / 8u; /* clocks may be 10 % off */

@@ -190,7 +190,10 @@ void zk_txns_adopt_unreported(struct zk_run *zk, uint32_t process)
     }
     for (uint64_t i = history_after(view.history, view.commit_zxid);
          (txn = history_at(view.history, i)) != NULL; i++) {
-        if (zk_ledger_find(&zk->ledger, txn->zxid) == NULL) {
+        const struct zk_epoch *epoch = zk_ledger_epoch(&zk->ledger, zxid_epoch(txn->zxid));
+
+        /* An epoch that could not be stored leaves nothing behind, and may begin again. */
+        if (epoch != NULL && epoch->established && zk_ledger_find(&zk->ledger, txn->zxid) == NULL) {
             zk_txns_adopt(zk, process, txn->zxid, txn->hash);
         }
     }
