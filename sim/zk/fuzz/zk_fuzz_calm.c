@@ -262,6 +262,7 @@ static const struct {
 } themes[] = {
     {write_chains, 1, 5, 1, false},
     {fuzz_write_burst, 1, 5, 3, false},
+    {fuzz_write_narrow_link, 3, 5, 3, false},
     {fuzz_write_crowd, 1, 5, 1, false},
     {fuzz_write_slices, 1, 3, 3, false},
     {write_maintenance, 1, 5, 2, false},
@@ -297,7 +298,6 @@ static const struct {
     {fuzz_write_overtaken, 3, 3, 1, false},
     {fuzz_write_demoted, 3, 3, 1, false},
     {fuzz_write_readers, 1, 3, 3, false},
-    {fuzz_write_narrow_link, 3, 5, 3, false},
     {fuzz_write_lasting_fault, 3, 5, 3, false},
 };
 
