@@ -44,8 +44,13 @@ void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
     fuzz_put_sasl_login(fuzz, 91);
     fuzz_put(fuzz, "\nat +0s    restart c91\nwithin 60s expect connected c91\n");
     if (core != NULL || fuzz->short_epochs || fuzz->joiners > 0 || fuzz->own_members) {
-        fuzz_put(fuzz, "at +0s    c91 set / \"last\" as First\nwithin 60s expect First is over\n"
-                       "within 60s expect connected c91\n");
+        fuzz_put(fuzz, "at +0s    c91 set / \"last\" as First\nwithin 60s expect First is over\n");
+        if (core != NULL) { /* a leader with a stuck disk still commits until syncLimit */
+            fuzz_print(fuzz, "at +#ms\nwithin 90s expect available {", 7 * fuzz->tick_ms);
+            fuzz_put(fuzz, core);
+            fuzz_put(fuzz, "}\n");
+        }
+        fuzz_put(fuzz, "within 60s expect connected c91\n");
     }
     fuzz_put(fuzz, "at +0s    c91 set / \"last\" as Last\n");
     fuzz_put(fuzz, fuzz->short_epochs ? "within 60s expect value / \"last\" at leader"
