@@ -182,7 +182,7 @@ def findings():
     for command in commands:
         replay = execute(PROGRAM, *shlex.split(command, comments=True), code=1)
         expect_text(command, replay, 'again')
-        check('may differ' not in replay, replay)
+        check(not re.search('may differ(?!.*RDRAND)', replay), replay)  # not every processor can hide it
     saved = min(Path('found').glob('*.scn'), key=lambda path: path.stat().st_size)
     seed = re.search(r'seed (\d+)', output)[1]
     Path('1.json').write_text(sim(*words, '--seeds', f'{seed}..{seed}', '--json', '--plain', code=1))
