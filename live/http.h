@@ -16,7 +16,7 @@ struct http; /* all endpoints of a driver */
 /* For each endpoint. Between these two, the limit depends on that of open files. */
 #define HTTP_CONNECTIONS_LEAST 64u
 #define HTTP_CONNECTIONS_MAX   512u
-#define HTTP_SPARE             16u /* with fewer free connections, each new one evicts an idle one */
+#define HTTP_SPARE             16u    /* with fewer free, each new connection evicts an idle one */
 #define HTTP_MEMORY_MAX        32768u /* per connection: the request line and headers */
 
 enum http_service {

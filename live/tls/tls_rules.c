@@ -118,8 +118,9 @@ static void rules_warn_of_defaults(struct tls_context *context)
     }
 }
 
-/* Remove the default suites that have no forward secrecy, or that use SHA-1 or MD5. Those of TLS 1.3
- * are in a list of their own. Source: Jetty SslContextFactory, which Apache's HTTP ports use. */
+/* Remove the default suites that have no forward secrecy, or that use SHA-1 or MD5. Those of
+ * TLS 1.3 are in a list of their own.
+ * Source: Jetty SslContextFactory, which Apache's HTTP ports use. */
 static void rules_use_strong_suites(struct tls_context *context, struct rules_versions *versions)
 {
     const STACK_OF(SSL_CIPHER) *suites = SSL_CTX_get_ciphers(context->ssl);

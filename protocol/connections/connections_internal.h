@@ -89,7 +89,7 @@ void conn_stats_replied(struct connections *connections, struct connection *conn
                         const struct conn_item *item, uint64_t frame_len);
 /* The write that was answered last had been refused. */
 void conn_stats_write_refused(struct connection *connection);
-/* Count an executed request in op_count_*. As in Apache, a write that was refused does not count. */
+/* Count an executed request in op_count_*. As in Apache, a refused write does not count. */
 void connections_count_operation(struct connections *connections, int32_t type);
 /* Count the event `frame`, which is sent to all of connections->hits. */
 void connections_count_event(struct connections *connections, enum zk_event event,

@@ -7,7 +7,7 @@
 #define PARTIAL_STEP_BYTES 4096u
 #define SPEED_PERIOD_US    100000u /* the shortest measurement of the link's speed */
 #define EXTRA_US           10000u  /* the driver may also have what the link carries in this time */
-#define EXTRA_TIMES        15u /* but only so many times its usual share, in case the link slows down */
+#define EXTRA_TIMES        15u     /* but at most so many usual shares: the link may slow down */
 
 struct zab_held {
     struct zab_held *next;

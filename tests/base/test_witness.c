@@ -33,7 +33,7 @@ static const struct input inputs[] = {
     {.kind = IN_LISTENING, .listening = {7, ERR_REFUSED}},
     {.kind = IN_OPENED,
      .opened = {8, 9, {(const uint8_t *)"a:1", 3}, {(const uint8_t *)"b", 1}, {0}}},
-    {.kind = IN_DRAINED, .drained = {10, 1ull << 33, 1ull << 34, true, true}},
+    {.kind = IN_DRAINED, .drained = {10, 1ull << 33, 1ull << 34, true, true, true}},
     {.kind = IN_BYTES, .bytes = {11, {(const uint8_t *)"data", 4}}},
     {.kind = IN_CLOSED, .closed = {12, ERR_IO}},
     {.kind = IN_POST, .post = {13, {(const uint8_t *)"post", 4}}},

@@ -44,7 +44,7 @@ static void put_long_sync(struct fuzz *fuzz, uint64_t kib)
     fuzz_print(fuzz, "within #ms expect follows <focus> leader\n", lasts_ms + 1500);
 }
 
-/* The sockets hold less than half a second of the link. s1 starts late, so that it does not lead. */
+/* The sockets hold less than half a second of the link. s1 starts late, so it does not lead. */
 void fuzz_write_narrow_link(struct fuzz *fuzz)
 {
     bool observes = fuzz_one_in(fuzz, 3);
