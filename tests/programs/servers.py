@@ -41,6 +41,9 @@ def read_back():
     expect('servers that were read', sim('run', 'test.scn', *BINARY).count('was read back: all 2 znodes'), 3)
     output = sim('run', 'test.scn', '--program', f's1=binary:{plant("wrong_stat")}', code=1)
     expect_text('a wrong tree', output, 'read-back.*s1 has another stat for /a')
+    Path('test.scn').write_text('cluster zookeeper voters=1\nclient c1 timeout=4s\nat 1s c1 create /a -e\n'
+                                'at 2s crash c1\nrun 10s\n')
+    expect_text('an expiry after the last reply', sim('run', 'test.scn', *BINARY), 'was read back: all 1 znodes')
     Path('test.scn').write_text('cluster zookeeper voters=3 config="leaderServes=no"\nrun 2s\n')
     expect_text('a leader without clients', sim('run', '--strict', 'test.scn', *BINARY), 'it does not serve clients')
 

@@ -276,7 +276,9 @@ static void on_logged(struct zk_run *zk, uint32_t process, int64_t zxid)
     zk_maintenance_logged(zk, process, zxid);
     server->durable_before = server->durable;
     server->durable = zxid;
-    if (server->role == ROLE_LEADING || server->role == ROLE_STANDALONE) {
+    /* A program's files do not show whether it has counted its own vote; see zk_shadow_move. */
+    if ((server->role == ROLE_LEADING || server->role == ROLE_STANDALONE) &&
+        !sim_is_program(zk->run->sim, process)) {
         server->promised = zxid; /* the leader counts itself in the quorum from now on */
     }
 }

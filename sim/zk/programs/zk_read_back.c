@@ -16,6 +16,7 @@ struct zk_read_back {
     uint64_t until_us;
     bool open, greeted;
     int64_t changed;        /* the last zxid that had changed a znode when this attempt began */
+    int64_t applied;        /* the zxid of the expected tree when the session was created */
     struct bytes in, paths; /* each path is a ustring */
     size_t asked, answered; /* offsets in `paths` */
     uint32_t count, pending;
@@ -110,6 +111,20 @@ static const char *reply_differs(const struct node *node, struct span frame)
                : NULL;
 }
 
+static void take_greeting(struct zk_run *zk, struct zk_read_back *read)
+{
+    const struct zk_observed *server = zk_observed(zk, read->process);
+
+    if (zk->standalone) { /* no packet has shown what it committed after its last reply */
+        zk_shadow_move(zk, read->process, server->durable, true);
+    }
+    read->greeted = server->tree != NULL;
+    read->applied = server->applied;
+    if (read->greeted) {
+        list_paths(read, server->tree);
+    }
+}
+
 static void take_frame(struct zk_run *zk, struct zk_read_back *read, struct span frame)
 {
     const struct tree *tree = zk_observed(zk, read->process)->tree;
@@ -118,8 +133,7 @@ static void take_frame(struct zk_run *zk, struct zk_read_back *read, struct span
     struct text why;
 
     if (!read->greeted) {
-        read->greeted = true;
-        list_paths(read, tree);
+        take_greeting(zk, read);
         return;
     }
     if (read->pending == 0) {
@@ -246,7 +260,9 @@ bool zk_read_back_step(struct guest_run *run)
     } else if (!read->open) {
         begin_attempt(zk, read);
     } else if (read_more(zk, read)) {
-        if (read->changed == last_change(zk)) {
+        /* A local session does not wait for the proposals in flight. */
+        if (read->changed == last_change(zk) &&
+            read->applied == zk_observed(zk, read->process)->applied) {
             conclude(zk, read, NULL);
         } else {
             begin_attempt(zk, read);

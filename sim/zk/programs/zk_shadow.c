@@ -60,6 +60,9 @@ void zk_shadow_move(struct zk_run *zk, uint32_t process, int64_t zxid, bool serv
         const struct zk_txn *txn = zk_ledger_find(&zk->ledger, next);
         int64_t hash = txn == NULL ? 0 : (int64_t)txn->hash;
 
+        if (commits && zk_ledger_contains(&zk->ledger, server->durable, next)) {
+            zk->servers[process].promised = next; /* its own copy counts towards the quorum */
+        }
         if (commits) {
             zk_note(zk, process, TRACE_COMMIT, next, hash, 0);
         }
