@@ -55,6 +55,9 @@ bool json_number(const struct json_value *value, int64_t *number);
  * invalid escape. */
 bool json_unescape(struct span text, struct bytes *out);
 
+/* A member of a map; an empty string if there is none. */
+struct json_value json_member(const struct json_value *object, const char *name);
+bool json_is_true(const struct json_value *object, const char *name);
 /* Find the member `key` of a whole object. `value` is its text without quotes, or empty if the key
  * is missing. False: `object` is malformed, or the member is a list or a map. */
 bool json_find(struct span object, const char *key, struct span *value);

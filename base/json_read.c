@@ -404,6 +404,26 @@ bool json_unescape(struct span text, struct bytes *out)
     return true;
 }
 
+struct json_value json_member(const struct json_value *object, const char *name)
+{
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+
+    json_open(&in, object);
+    while (object->text.len > 0 && json_next_member(&in, &key, &value)) {
+        if (span_is(key, name)) {
+            return value;
+        }
+    }
+    return (struct json_value){.text = span_text("")};
+}
+
+bool json_is_true(const struct json_value *object, const char *name)
+{
+    return span_is(json_member(object, name).text, "true");
+}
+
 bool json_find(struct span object, const char *key, struct span *value)
 {
     struct json_reader in;

@@ -1,0 +1,188 @@
+#include "sim/programs/symptoms.h"
+
+#include "base/array.h"
+#include "base/json.h"
+
+#define EXAMINED_BYTES 400u /* of a line */
+
+static bool is_digit(uint8_t byte)
+{
+    return byte >= '0' && byte <= '9';
+}
+
+static bool is_word_byte(uint8_t byte)
+{
+    return is_digit(byte) || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
+}
+
+/* In a pattern, # stands for a digit. */
+static bool has_at(struct span line, size_t at, const char *pattern)
+{
+    for (; *pattern != 0; pattern++, at++) {
+        if (at == line.len ||
+            (*pattern == '#' ? !is_digit(line.at[at]) : line.at[at] != (uint8_t)*pattern)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A leading ^ stands for the start of the line. */
+static bool has(struct span line, const char *pattern)
+{
+    if (pattern[0] == '^') {
+        return has_at(line, 0, pattern + 1);
+    }
+    for (size_t at = 0; at < line.len && at < EXAMINED_BYTES; at++) {
+        if (has_at(line, at, pattern)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum symptom symptom_of(struct span line)
+{
+    static const struct {
+        const char *first, *second;
+        enum symptom symptom;
+    } rows[] = {
+        {"^SIGQUIT: quit", "", SYMPTOM_DUMP},
+        {"^panic: ", "", SYMPTOM_GO_PANIC},
+        {"^thread '", " panicked at ", SYMPTOM_RUST_PANIC},
+        {"^fatal error: concurrent map", "", SYMPTOM_MEMORY},
+        {"^double free or corruption", "", SYMPTOM_MEMORY}, /* from here on: glibc */
+        {"^free(): ", "", SYMPTOM_MEMORY},
+        {"^malloc(): ", "", SYMPTOM_MEMORY},
+        {"^realloc(): ", "", SYMPTOM_MEMORY},
+        {"^munmap_chunk(): ", "", SYMPTOM_MEMORY},
+        {"^corrupted size vs. prev_size", "", SYMPTOM_MEMORY},
+        {"^corrupted double-linked list", "", SYMPTOM_MEMORY},
+        {"^*** ", " detected ***", SYMPTOM_MEMORY},
+        {"^WARNING: DATA RACE", "", SYMPTOM_GO_RACE},
+        {"^SUMMARY: ", "Sanitizer: ", SYMPTOM_SANITIZER},
+    };
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        if (has(line, rows[i].first) && has(line, rows[i].second)) {
+            return rows[i].symptom;
+        }
+    }
+    return SYMPTOM_NONE;
+}
+
+/* ---- the line that explains an end ---- */
+
+bool symptom_is_heading(struct span line)
+{
+    return has(line, "^Traceback (most recent call last)") ||
+           (symptom_of(line) == SYMPTOM_RUST_PANIC && line.at[line.len - 1] == ':');
+}
+
+/* "#3 0x55", "3. main" or "3: main" */
+static bool is_numbered(struct span line)
+{
+    size_t len = 0;
+
+    while (len < line.len && is_digit(line.at[len])) {
+        len++;
+    }
+    return len == 0 ? line.at[0] == '#' && has_at(line, 1, "#")
+                    : len <= 3 && (has_at(line, len, ". ") || has_at(line, len, ": "));
+}
+
+/* A shell prints these after one of its commands has crashed. */
+static bool is_of_shell(struct span line)
+{
+    return has(line, "^Segmentation fault") || has(line, "^Aborted") ||
+           has(line, "# Segmentation fault  ") || has(line, "# Aborted  ");
+}
+
+enum symptom_rank symptom_rank(struct span line, struct span next)
+{
+    static const struct {
+        enum symptom_rank rank;
+        const char *patterns[14];
+    } rows[] = {
+        {RANK_FRAME, {"^ ", "^\t", "^goroutine #", "^Caused by: ", "^terrarium: "}},
+        {RANK_UNCAUGHT,
+         {"^fatal error: ", "^Exception in thread ", ": Assertion `", "^Unhandled exception",
+          "^Traceback (most recent call last)"}},
+        {RANK_FATAL,
+         {"fatal", "Fatal", "FATAL", "panic", "PANIC", "CRIT", "[FTL]", "^BUG", " BUG", "assert",
+          "Assert", "ASSERT"}},
+        {RANK_ERROR,
+         {"error", "Error", "ERR", "Exception", "exception", "failed", "Failed", "FAILED",
+          "cannot ", "Cannot ", "can't ", "nable to "}},
+    };
+
+    if (symptom_of(line) > SYMPTOM_DUMP || has(line, "^  what():  ")) {
+        return RANK_UNCAUGHT;
+    }
+    /* Go indents only the file of a frame, and not its function. */
+    if (line.len == 0 || is_numbered(line) || is_of_shell(line) ||
+        (has(next, "^\t") && has(next, ".go:#"))) {
+        return RANK_FRAME;
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        for (const char *const *pattern = rows[i].patterns; *pattern != NULL; pattern++) {
+            if (has(line, *pattern)) {
+                return rows[i].rank;
+            }
+        }
+    }
+    return RANK_PLAIN;
+}
+
+/* ---- its words ---- */
+
+void symptom_put_message(struct span line, struct text *text)
+{
+    const size_t start = text->len;
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+
+    json_open_line(&in, line);
+    while (json_next_member(&in, &key, &value)) {
+        if (span_is(key, "msg") || span_is(key, "message") || span_is(key, "error")) {
+            text_str(text, text->len == start ? "" : ": ");
+            text_span(text, value.text);
+        }
+    }
+    if (text->len == start) {
+        text_span(text, text_trim(line));
+    }
+}
+
+void symptom_put_without_numbers(struct span words, struct text *text)
+{
+    bool begun = false;
+    bool after_number = false;
+
+    for (size_t at = 0; at < words.len;) {
+        const size_t gap_at = at;
+        bool number = false;
+        size_t word_at;
+
+        while (at < words.len && !is_word_byte(words.at[at]) && words.at[at] < 0x80) {
+            at++;
+        }
+        for (word_at = at; at < words.len && (is_word_byte(words.at[at]) || words.at[at] >= 0x80);
+             at++) {
+            number = number || is_digit(words.at[at]);
+        }
+        if (number && (after_number || !begun)) {
+            continue;
+        }
+        for (size_t i = gap_at; begun && i < word_at; i++) {
+            /* Columns vary in width, and # would begin a comment in a list of known findings. */
+            if (words.at[i] != '#' && (words.at[i] != ' ' || words.at[i - 1] != ' ')) {
+                text_char(text, (char)words.at[i]);
+            }
+        }
+        text_span(text, number ? span_text("N") : span_make(words.at + word_at, at - word_at));
+        begun = true;
+        after_number = number;
+    }
+}

@@ -1,0 +1,39 @@
+/* symptoms.h - recognises what runtimes and sanitizers print when a program fails. */
+#ifndef SIM_PROGRAMS_SYMPTOMS_H
+#define SIM_PROGRAMS_SYMPTOMS_H
+
+#include "base/text.h"
+
+enum symptom {
+    SYMPTOM_NONE,
+    SYMPTOM_DUMP, /* Go answers SIGQUIT with its stacks, and then aborts */
+    SYMPTOM_GO_PANIC,
+    SYMPTOM_RUST_PANIC,
+    SYMPTOM_MEMORY,   /* a runtime has noticed a memory error, and will abort */
+    SYMPTOM_GO_RACE,  /* the first line of a report, which ends with SYMPTOM_GO_RACE_END */
+    SYMPTOM_SANITIZER /* the last line of a report; the program may go on */
+};
+#define SYMPTOM_GO_RACE_END "=================="
+
+enum symptom symptom_of(struct span line);
+
+/* How well a line can explain the end of a program, in ascending order. */
+enum symptom_rank {
+    RANK_FRAME, /* an empty line, or a part of a stack trace */
+    RANK_PLAIN,
+    RANK_ERROR,
+    RANK_FATAL,
+    RANK_UNCAUGHT /* the runtime's own message */
+};
+/* `next` is the following line of the same program, or empty. */
+enum symptom_rank symptom_rank(struct span line, struct span next);
+/* Is the actual message on the next line that is not indented? */
+bool symptom_is_heading(struct span line);
+
+/* Append the line. Of a JSON log entry, append only its message and its error. */
+void symptom_put_message(struct span line, struct text *text);
+/* Append the text with N in the place of each word that has a digit. Such words at its start, which
+ * are mostly a timestamp, are left out. */
+void symptom_put_without_numbers(struct span words, struct text *text);
+
+#endif
