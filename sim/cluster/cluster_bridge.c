@@ -6,10 +6,12 @@
  * The bridge reads the effects of each step. Its reaction can be another step of the program. */
 #include "sim/cluster/cluster_in.h"
 
+#include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_wire.h"
 
 #define LINE_SHOWN_BYTES 60u
+#define FORMED_POLL_US   100000u
 
 struct bridge {
     struct sim_program program; /* first */
@@ -25,6 +27,8 @@ struct bridge {
     struct bytes held; /* the lines that have arrived until then */
     /* A client. Its program gets one request at a time, and a newer one replaces `next`. */
     void *client;
+    bool waits;    /* its program has not been started */
+    uint64_t seed; /* for that start */
     struct attempt {
         struct service_request request;
         uint32_t server;
@@ -196,6 +200,7 @@ static void client_step(struct bridge *bridge, const struct input *in)
     if (bridge->next.used && !bridge->open.used && cluster_is_formed(bridge->run, NULL)) {
         bridge->open = bridge->next;
         bridge->next.used = false;
+        service_program_is_asked(bridge->run, bridge->process, bridge->open.server);
         message_put_request(bridge->run, &bridge->open.request,
                             cluster_run(bridge->run)->groups.at[0].first + bridge->open.server,
                             cluster_run(bridge->run)->timeout_us, &bridge->lines);
@@ -221,6 +226,7 @@ static enum message_verdict client_take(struct bridge *bridge, const struct mess
         in.post.from = bridge->open.server;
         in.post.span = bridge->fx->list[--bridge->fx->count].bytes;
         bridge->open.used = false;
+        service_program_is_asked(bridge->run, bridge->process, SIM_NONE);
         /* A resent read has the same id, and this reply may end it. */
         bridge->next.used &= bridge->next.request.id != (uint64_t)id;
         client_step(bridge, &in);
@@ -238,6 +244,9 @@ static bool client_input(struct bridge *bridge, const struct input *in)
         bridge->client = service_client_ops.make(bridge->run->mem, (struct span){0});
         bridge->open.used = false;
         bridge->next.used = false;
+        bridge->waits = true;
+        bridge->seed = in->boot.seed;
+        service_program_is_asked(bridge->run, bridge->process, SIM_NONE);
     }
     if (bridge->client == NULL) {
         bridge->fx->failed = true;
@@ -245,6 +254,18 @@ static bool client_input(struct bridge *bridge, const struct input *in)
     }
     client_step(bridge, order ? in : &wake);
     return !order;
+}
+
+/* Many client libraries fail or hang if they start before the cluster is formed. A line of the
+ * scenario that addresses the program starts it at once. */
+static bool client_may_start(const struct bridge *bridge, const struct input *in)
+{
+    struct program_rules rules;
+
+    guest_get_program_rules(bridge->run, &rules);
+    return rules.before_06 || cluster_is_formed(bridge->run, NULL) ||
+           guest_set_has(&cluster_run(bridge->run)->forming, bridge->process) ||
+           (in->kind == IN_ASK && in->ask.tag >= PROGRAM_ASK_INPUT);
 }
 
 /* ---- steps ---- */
@@ -300,12 +321,25 @@ static void bridge_step(struct sim_program *program, const struct input *in, str
 {
     struct bridge *bridge = (struct bridge *)program;
     struct input other;
+    bool passes;
 
     bridge->in = in;
     bridge->fx = fx;
     other = input_like(bridge, IN_WAKE);
     bytes_clear(&bridge->lines);
-    if ((is_client(bridge) ? client_input : node_input)(bridge, in)) {
+    passes = (is_client(bridge) ? client_input : node_input)(bridge, in);
+    if (bridge->waits && !client_may_start(bridge, in)) {
+        fx_wake(fx, in->mono_us + FORMED_POLL_US);
+        return;
+    }
+    if (bridge->waits && in->kind != IN_BOOT) {
+        struct input boot = input_like(bridge, IN_BOOT);
+
+        boot.boot.seed = bridge->seed;
+        bridge->inner->step(bridge->inner, &boot, fx);
+    }
+    bridge->waits = false;
+    if (passes) {
         bridge->inner->step(bridge->inner, in, fx);
     } else if (bridge->lines.len == 0) {
         bridge->inner->step(bridge->inner, &other, fx);

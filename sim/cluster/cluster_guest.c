@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/support/shared_codec.h"
@@ -227,6 +228,7 @@ static enum err build(struct guest_run *run, struct text *why)
                                             (uint64_t)options[CLUSTER_RECOVERY].number, why)) {
         return ERR_RANGE;
     }
+    guest_watch_servers(run, (uint64_t)options[CLUSTER_RECOVERY].number);
     /* With a Byzantine process, ZooKeeper's checks would excuse too much. */
     guest_set_twins(run, cluster_has_zookeeper(run->guest) ? NULL : cluster_add_twin);
     return add_servers(run, why);
@@ -316,14 +318,16 @@ static const struct guest_role holder_role = OUTPUT_ROLE;
 static const struct guest_role leader_role = {
     "leader", false, "the server that was the last to print the text of leader=", resolve_leader};
 /* clang-format off */
-#define FORMED_CONDITION \
-    {"formed", NULL, 0, "the steps init and form have succeeded once", cluster_ask_formed}
+#define CLUSTER_CONDITIONS \
+    {"formed", NULL, 0, "the steps init and form have succeeded once", cluster_ask_formed}, \
+    {"recovered", NULL, 0, "every honest server runs, and listens on its usual ports", \
+     guest_ask_recovered}
 /* clang-format on */
-static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS, FORMED_CONDITION};
+static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS, CLUSTER_CONDITIONS};
 /* `stable-latency` must be last: only a set has it. */
 static const struct guest_condition maelstrom_conditions[] = {
     OUTPUT_CONDITIONS,
-    FORMED_CONDITION,
+    CLUSTER_CONDITIONS,
     {"messages-per-op", traffic_messages_params, 2,
      "the number of messages between nodes and services, for each operation, is {COMPARISON} "
      "{BOUND}",
@@ -337,11 +341,13 @@ static const struct guest_check checks[] = {
     {OUTPUT_EXIT_CHECK, OUTPUT_EXIT_HELP},
     {CLUSTER_MESSAGE_CHECK, "each line on the standard output of a Maelstrom node or a client "
                             "program is a valid message"},
+    {OUTPUT_ASSERTION_CHECK, OUTPUT_ASSERTION_HELP},
+    {OUTPUT_HANG_CHECK, OUTPUT_HANG_HELP},
 };
 
 /* ---- the guests ---- */
 
-#define FIRST_LINES  "run [5s..20s]", "finally   expect all are up"
+#define FIRST_LINES  "run [5s..20s]", SERVICE_RECOVERED_LINE
 #define COMMON_LINES FIRST_LINES, "also fail-fsync"
 static const char *const programs_worlds[] = {COMMON_LINES, "except starve dup reorder", NULL};
 /* ZooKeeper's checks allow no power loss after a failed fsync. Apache does not fsync its snapshots
@@ -402,7 +408,6 @@ struct variant {
     struct guest inner;
     struct guest_role roles[4 + CLUSTER_GROUPS_MAX];
     struct service service;
-    const char *worlds[ARRAY_COUNT(programs_worlds)];
     const struct guest *whole;
     struct variant *next;
 };
@@ -446,13 +451,8 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     *guest = *base;
     guest->worlds = variant->choice.durable ? durable_worlds : base->worlds;
     variant_add_words(variant);
-    for (uint32_t i = 0; guest->worlds[i] != NULL; i++) {
-        variant->worlds[i] = guest->worlds[i];
-    }
-    guest->worlds = variant->worlds;
     if (variant->choice.claims) {
         guest->byzantine = &claim;
-        variant->worlds[1] = "finally   expect honest are up";
     }
     if (is_maelstrom(base) && workload->promise != SERVICE_EVENTUAL) {
         guest->condition_count--;

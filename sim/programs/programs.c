@@ -1,5 +1,6 @@
 #include "sim/programs/programs.h"
 
+#include "base/array.h"
 #include "sim/world/twin.h"
 
 struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
@@ -22,6 +23,19 @@ const struct program_command *programs_find(struct span name)
         }
     }
     return NULL;
+}
+
+void programs_put_end(uint64_t code, struct text *text)
+{
+    static const char *const names[] = {"",     "HUP",  "INT",  "QUIT", "ILL",  "TRAP",
+                                        "ABRT", "BUS",  "FPE",  "KILL", "USR1", "SEGV",
+                                        "USR2", "PIPE", "ALRM", "TERM"};
+    const unsigned number = (unsigned)(code % PROGRAM_SIGNALLED);
+
+    text_format(text, "%s %u", code < PROGRAM_SIGNALLED ? "exit code" : "signal", number);
+    if (code > PROGRAM_SIGNALLED && number < ARRAY_COUNT(names)) {
+        text_format(text, " (SIG%s)", names[number]);
+    }
 }
 
 /* The length of `text` before the brace that closes it. */

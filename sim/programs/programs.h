@@ -33,6 +33,10 @@ struct program_file {
     const char *path;
     struct span bytes;
 };
+/* What the scenario chooses for all its programs. */
+struct program_rules {
+    bool before_06; /* a seed must mean what it meant up to release 0.5 */
+};
 struct program_setup {
     const char *path;
     char *const *words, *const *environment;
@@ -82,5 +86,22 @@ uint32_t programs_add(struct guest_run *run, const char *name,
 #define PROGRAM_ASK_PROBE  0x7072000000000004u /* bytes, both ways; empty: the probe is closed */
 /* The code of FX_HALT is the exit code, or this plus the number of a fatal signal. */
 #define PROGRAM_SIGNALLED 256u
+/* "exit code 1", or "signal 6 (SIGABRT)" */
+void programs_put_end(uint64_t code, struct text *text);
+
+/* FX_TRACE: a process has crashed. Its bytes are the line that has shown that, if there is one. */
+#define PROGRAM_TRACE_CRASH 0x63727368u
+#define CRASH_KIND          a
+#define CRASH_CODE          b /* as in FX_HALT; 0 if the process goes on */
+#define CRASH_ENDS_PROGRAM  c /* FX_HALT follows */
+enum program_crash {
+    CRASH_NONE,
+    CRASH_ABORT, /* or a panic; either may be deliberate */
+    CRASH_MEMORY /* or anything else that no program does on purpose */
+};
+/* FX_TRACE: its bytes are a line that the program has written to its file for assertions. */
+#define PROGRAM_TRACE_ASSERTION     0x61737274u
+#define PROGRAM_ASSERTIONS_VARIABLE "ANTITHESIS_SDK_LOCAL_OUTPUT="
+#define PROGRAM_ASSERTIONS_NAME     "/sdk.jsonl"
 
 #endif

@@ -71,12 +71,16 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
 
 /* ---- unmodified programs: their words, for the tables of a guest (docs/simulate/programs.md) ----
  *
- * Such a guest also declares the check OUTPUT_EXIT_CHECK, and its `trace` function receives their
+ * Such a guest also declares the two checks below, and its `trace` function receives their
  * lines as SIM_TRACE_OUTPUT. */
 #define OUTPUT_EXIT_CHECK "program-exit"
-#define OUTPUT_EXIT_HELP                                                                     \
-    "an unmodified program is not killed by a signal, and exits with an error only after a " \
-    "fault"
+#define OUTPUT_EXIT_HELP \
+    "no process of an unmodified program crashes, and the program exits only for a reason"
+#define OUTPUT_ASSERTION_CHECK "program-assertion"
+#define OUTPUT_ASSERTION_HELP  "no assertion of an Antithesis SDK fails in an unmodified program"
+
+struct program_rules;
+void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
 
 extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
     output_increasing_params[3], output_finished_params[3], output_pattern_params[2],

@@ -21,6 +21,9 @@
     X(CRASHES, "crashes")           /* by a fault */                                            \
     X(EXITS, "exits")               /* by themselves */                                         \
     X(STOPPED, "stopped")           /* down or paused at the end of the run */                  \
+    X(WATCHED, "watched")           /* runs with faults and a watchdog that passed */           \
+    X(PORTS_KNOWN, "ports_known")   /* of those, with ports that had to open again */           \
+    X(ANSWERED, "answered")         /* of those, in which each server had to answer again */    \
     X(OPERATIONS, "operations")     /* begun */                                                 \
     X(ACKNOWLEDGED, "acknowledged") /* operations */                                            \
     X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */ \
@@ -38,7 +41,15 @@ struct evidence_count {
     uint64_t late; /* of these, after the last fault of their run had begun or ended */
 };
 
+/* The operations of a service that have one verb. */
+#define EVIDENCE_VERBS 4u
+struct evidence_verb {
+    char name[32]; /* empty: unused */
+    uint64_t begun, acknowledged;
+};
+
 struct evidence {
+    struct evidence_verb verbs[EVIDENCE_VERBS];
     struct evidence_count counts[EVIDENCE_KINDS];
     uint64_t faults[EVIDENCE_FAULTS]; /* the number of times that each kind has hit a process */
     uint64_t traced;                  /* bit i: guest->trace_events[i] has occurred */
@@ -53,6 +64,8 @@ static inline uint64_t evidence_all(const struct evidence *evidence, enum eviden
     return evidence->counts[kind].all;
 }
 
+void evidence_add_verb(struct evidence *sum, const char *name, uint64_t begun,
+                       uint64_t acknowledged);
 void evidence_join(struct evidence *sum, const struct evidence *more);
 const char *evidence_kind_name(enum evidence_kind kind);
 const char *evidence_fault_name(uint32_t fault);

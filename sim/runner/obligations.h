@@ -86,6 +86,7 @@ uint32_t run_origin(const struct run *run, const struct scn_line *line);
 /* ---- runner_warmup.c ---- */
 struct run_warmup {
     bool waiting;       /* the timed lines have not begun */
+    bool held;          /* see guest_hold_warmup */
     bool up;            /* the service has come up */
     uint64_t up_us;     /* when it did */
     uint64_t origin_us; /* the times of the lines count from here */

@@ -120,13 +120,25 @@ uint64_t guest_end_us(const struct guest_run *run)
 {
     const struct run *whole = (const void *)((const char *)run - offsetof(struct run, face));
     uint64_t length = run_length_us(whole) == 0 ? RUN_LIMIT_US : run_length_us(whole);
-    uint64_t end_us = run_time_us(whole, length);
+    uint64_t end_us = whole->overtime_us != 0 ? whole->overtime_us : run_time_us(whole, length);
     uint64_t limit_us = whole->options.limit_us;
 
     return limit_us != 0 && limit_us < end_us ? limit_us : end_us;
 }
 
 static bool any_failed(const struct run *run, bool of_progress);
+
+/* Only a `run` line may cut a deadline short. */
+static void play_overtime(struct run *run)
+{
+    while (run->scenario->run == NULL && !run->interrupted && !run->ended_by_line && !run->over &&
+           sim_now(run->sim) >= guest_end_us(&run->face) &&
+           sim_now(run->sim) != run->options.limit_us &&
+           run_open_deadline_us(run) > sim_now(run->sim)) {
+        run->overtime_us = run_open_deadline_us(run);
+        sim_run(run->sim, guest_end_us(&run->face));
+    }
+}
 
 static void play(struct run *run)
 {
@@ -135,6 +147,7 @@ static void play(struct run *run)
     run->playing = run->sim;
     if (!run->interrupted && !run->ended_by_line) {
         sim_run(run->sim, guest_end_us(&run->face));
+        play_overtime(run);
     }
     run->playing = NULL;
     if (!run->interrupted && run->options.outside != NULL) {
@@ -308,6 +321,7 @@ static void report_lists(struct run *run, struct run_report *report)
     report->ops = (const struct guest_op *const *)run->ops;
     report->op_count = run->op_count;
     report->record = run->options.record ? &run->record : NULL;
+    report->assertions = run->output.assertions;
     report->reached = run->face.reached;
     run_evidence_report(run, report);
 }
@@ -343,7 +357,7 @@ void run_finish(struct run *run, struct run_report *report)
     }
     if (report->result == RUN_GOOD && !report->inverted && !report->interrupted) {
         run_review(run);
-        run_output_warn_died(run);
+        run_warn_died(run);
     }
     report->sim_us = run->end_us;
     report->fingerprint = sim_fingerprint(run->sim);

@@ -9,6 +9,7 @@
 #define SIM_RUNNER_RUNNER_H
 
 #include "sim/guest.h"
+#include "sim/runner/assertions.h"
 #include "sim/runner/evidence.h"
 #include "sim/runner/story.h"
 #include "sim/runner/workload.h"
@@ -18,6 +19,7 @@
 #define RUN_SETTLE_US 1000000ull   /* real processes: time for messages in flight */
 #define RUN_NOOPS_MAX 64u
 #define RUN_CHECKER   "checker" /* the name of a finding of run_checker (inspect.h) */
+#define RUN_EXITED    "exited"  /* the code of a warning about a process that has ended */
 #define RUN_STATES    32768u    /* abstract states are hashed to so many numbers */
 
 /* The codes of the runner's own timeline lines; see docs/reference/formats/run-recording.md. */
@@ -127,6 +129,10 @@ enum run_mark {
     RUN_SEEN,    /* `sometimes`: came true in this run */
     RUN_UNSEEN,
 };
+/* The printed lines on which a finding rests, by their numbers in the log; 0: none. */
+struct run_cited {
+    uint32_t lines[2];
+};
 struct run_verdict {
     const struct scn_line *line;
     enum run_mark mark;
@@ -135,6 +141,7 @@ struct run_verdict {
     bool evaluated;   /* `always`, `never`: at least once */
     bool had_subject; /* the same, while a process had each of its roles */
     struct evidence_count evaluations;
+    struct run_cited cited;  /* RUN_FAILED */
     uint64_t from_us, to_us; /* RUN_FAILED: the period that shows why; a `within` line: its wait */
 };
 /* A warning of a run. `sim run --strict` fails if there is one. */
@@ -249,8 +256,9 @@ struct run_report {
     uint32_t violation_count;
     struct run_ending ending;
     struct evidence evidence;
-    const struct run_story *story; /* NULL unless it has failed */
-    uint64_t calm_us;              /* for how long there had been no fault at the end */
+    const struct assertions *assertions; /* NULL if no program has written any */
+    const struct run_story *story;       /* NULL unless it has failed */
+    uint64_t calm_us;                    /* for how long there had been no fault at the end */
 };
 /* False if the guest has no checks, or if they saw only Byzantine processes. */
 bool run_checks_had_input(const struct guest *guest, const struct run_report *report);

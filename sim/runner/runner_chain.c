@@ -120,6 +120,7 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
     } else {
         text_span(&text, why);
     }
+    verdict->cited = run_output_cited(run, &verdict->line->condition);
     tell_verdict(run, verdict, false);
     run_inspect_failure(run);
     if (run->options.stop_at_failure) {
@@ -392,6 +393,9 @@ static void chain_go(struct run *run, uint32_t chain_index)
         }
     }
     run_wait_update(run, chain_index);
+    if (run->overtime_us != 0 && run_open_deadline_us(run) == 0) {
+        sim_stop(run->sim);
+    }
 }
 
 static void watch_begin(struct sim *sim, void *context, uint64_t argument)

@@ -102,11 +102,25 @@ struct run_output {
     bool (*epilogue)(struct guest_run *run);
     bool in_epilogue;
     bool has_program;
-    struct span *died; /* by process: see run_note_death */
-    uint32_t exited;   /* the process that has violated the check for exits */
+    struct assertions *assertions; /* NULL until a program writes one */
+    /* Of the violated check, for the story: */
+    struct run_cited cited;
+    char cause[RUN_STORY_CAUSE_BYTES], details[RUN_STORY_TEXT_BYTES];
+    bool has_culprit; /* the process of the finding comes from guest_fail_by */
     /* What may have made a program exit or hang; NULL if nothing has. */
     const struct sim_unsupported *suspect;
     uint32_t suspect_process;
+};
+
+/* How programs have ended: exits/. */
+struct run_exits {
+    struct run_life *lives; /* by process; NULL without programs */
+    struct span *died;      /* by process: see run_note_death */
+    bool watches_servers;   /* see guest_watch_servers */
+    bool crashed;           /* the finding is about a crash */
+    const char *advice;     /* for a finding about an exit */
+    uint64_t recovery_us;
+    uint64_t restarted_us; /* when a server that had exited was last started again */
 };
 
 struct act_end;
@@ -222,12 +236,14 @@ struct run {
     uint64_t *deaf_us;         /* the same for `deaf`, which does not stop a process from sending */
     uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_output output;
+    struct run_exits exits;
     struct run_fault *faults; /* for the story */
     uint32_t fault_count, fault_room;
     struct bytes history; /* only if run_is_inspected */
     bool (*put_znodes)(struct guest_run *run, struct bytes *out);
-    bool looked;     /* the keeper has */
-    uint64_t end_us; /* of the scenario, without an epilogue */
+    bool looked;          /* the keeper has */
+    uint64_t end_us;      /* of the scenario, without an epilogue */
+    uint64_t overtime_us; /* if not 0, it goes on until then because a deadline is open */
     struct run_record record;
     uint32_t bar_room, arrow_room, tick_room, cut_room;
     char why[256];
@@ -360,6 +376,8 @@ void run_hit(struct run *run, uint32_t process, const char *fault);
 void run_disturb(struct run *run);
 void run_touch(struct run *run, uint32_t process, uint64_t until_us);
 void run_touch_link(struct run *run, uint32_t from, uint32_t to);
+/* Like guest_calm_us, but a server that has exited by itself is no fault. */
+uint64_t run_faultless_us(const struct run *run);
 /* Save the original links, once; false: no memory. */
 bool run_link_remember(struct run *run);
 /* Is every link as it was at the start? */
@@ -389,6 +407,8 @@ void run_warn_instant(struct run *run, const struct run_verdict *verdict);
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 /* The line at which a chain still waits; 0 for none. A `within` has its own verdict. */
 uint32_t run_stuck_line(const struct run *run);
+/* The latest deadline of a `within` line that is waiting; 0 if there is none. */
+uint64_t run_open_deadline_us(const struct run *run);
 /* Keep running until all `finally` lines hold, for at most a second. */
 void run_settle(struct run *run);
 void run_finish_verdicts(struct run *run);
@@ -512,29 +532,45 @@ void run_count_fault(struct run *run, const char *word);
 void run_count_trace(struct run *run, uint32_t kind);
 /* A server has exited by itself. Warns if nothing explains that. */
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt);
-/* Could a fault have made the process give up? */
-bool run_has_excuse(const struct run *run, uint32_t process);
-/* True if the file waits for a process to exit, or expects one to be down. */
-bool run_waits_for_exit(const struct scenario *scenario);
-/* The same for one process. */
+/* True if the file waits for the process to exit, or expects it to be down. */
 bool run_expects_exit(struct run *run, uint32_t process);
+/* The index of a check of the guest; SCN_NONE if it has no such check. */
+uint32_t run_find_check(const struct run *run, const char *name);
 /* Has this check compared anything, so that it could have failed? */
 bool run_check_has_judged(const struct run *run, uint32_t check);
 /* The report must have its result and its claim. */
 void run_evidence_report(const struct run *run, struct run_report *report);
 
-/* ---- unmodified programs: runner_output.c, runner_exit.c ---- */
+/* ---- unmodified programs: output/ ---- */
 /* A program has printed a line, ended, paused or resumed. */
 void run_output_add(struct run *run, const struct sim_event *event);
-void run_output_exit(struct run *run, uint32_t process, const struct effect *halt);
+void run_take_assertion(struct run *run, uint32_t process, struct span line);
+/* The lines on which the result of this condition, which has just been evaluated, rests. */
+struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition);
 /* Is it a `finished` condition that has just been evaluated without any id? */
 bool run_output_nothing_begun(const struct run *run, const struct scn_condition *condition);
 /* A line about the output does not hold if no program has printed its text. */
 void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
 void run_output_epilogue(struct run *run);
-/* The process has exited, and must be started again; run_output_warn_died warns otherwise. */
-void run_note_death(struct run *run, uint32_t process, const struct effect *halt);
-void run_output_warn_died(struct run *run);
+
+/* ---- the ends of programs: exits/ ---- */
+/* Call this before the start, if the world has a program. */
+void run_watchdog_begin(struct run *run);
+/* A program has started, ended, paused or resumed. */
+void run_take_life_event(struct run *run, const struct sim_event *event);
+void run_take_crash(struct run *run, uint32_t process, const struct effect *trace);
+/* The process has exited, and must be started again; run_warn_died warns otherwise. */
+void run_note_death(struct run *run, uint32_t process, struct span how);
+void run_warn_died(struct run *run);
+void run_note_sent(struct run *run, uint32_t from, uint32_t to);
+/* A server has shown that its start is complete. */
+void run_note_served(struct run *run, uint32_t process);
+/* The first fault follows: learn on which ports the servers must listen afterwards. */
+void run_note_ports(struct run *run);
+/* A fault has changed the file with this number, or may have removed any. */
+#define RUN_WHOLE_DISK UINT64_MAX
+void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power);
+void run_note_power_loss(struct run *run, uint32_t process);
 
 /* ---- runner_story.c ---- */
 /* A fault of a line, or one of the `fuzz` line with this word, begins now. */

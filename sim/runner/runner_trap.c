@@ -1,7 +1,7 @@
 #include "sim/runner/runner_in.h"
 
+#include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
-
 #include "sim/world/program.h"
 
 /* ---- matching events against patterns ---- */
@@ -432,7 +432,8 @@ static void process_event(struct run *run, const struct sim_event *event)
         return;
     }
     run_touch(run, p, event->now_us);
-    if (event->at == SIM_AT_HALT && event->effect != NULL && run->face.telling) {
+    if (event->at == SIM_AT_HALT && event->effect != NULL && run->face.telling &&
+        !sim_is_program(run->sim, p)) {
         text_init(&text, room, sizeof(room));
         text_str(&text, "halts: ");
         text_span(&text, event->effect->bytes);
@@ -444,10 +445,30 @@ static void process_event(struct run *run, const struct sim_event *event)
     }
     if (sim_is_program(run->sim, p)) {
         run_output_add(run, event);
-        if (event->at == SIM_AT_HALT && !guest_hides(&run->face, p)) {
-            run_output_exit(run, p, event->effect);
-        }
+        run_take_life_event(run, event);
     }
+}
+
+/* Returns true if the event is only for the runner. */
+static bool program_event(struct run *run, const struct sim_event *event)
+{
+    const bool own = event->at == SIM_AT_TRACE && sim_is_program(run->sim, event->process);
+
+    if (own && event->effect->id == PROGRAM_TRACE_CRASH) {
+        run_take_crash(run, event->process, event->effect);
+        return true;
+    }
+    if (own && event->effect->id == PROGRAM_TRACE_ASSERTION) {
+        run_take_assertion(run, event->process, event->effect->bytes);
+        return true;
+    }
+    if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
+        run_find_names(run, event);
+    }
+    if (event->at == SIM_AT_SEND) {
+        run_note_sent(run, event->process, event->peer);
+    }
+    return false;
 }
 
 /* Only the guest sees what happens after the verdicts. */
@@ -480,8 +501,8 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (run->later_count > 0 && event->effect != NULL) {
         run_later_do(run, false);
     }
-    if (run->output.has_program && (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE)) {
-        run_find_names(run, event);
+    if (run->output.has_program && program_event(run, event)) {
+        return SIM_GO;
     }
     shown = run_twins_mask(run, event, &room);
     shown = run_shows(run, event) ? shown : NULL;
@@ -544,7 +565,7 @@ void run_taps_add(struct run *run)
             mask |= 1u << SIM_AT_STEPPED;
         }
     }
-    if (run->options.record) {
+    if (run->options.record || run->output.has_program) {
         mask |= 1u << SIM_AT_SEND;
     }
     sim_add_tap(run->sim, mask, tap, run);

@@ -64,7 +64,7 @@ static bool has_hung(const struct run_report *report)
 /* An exit with an error after a fault is no violation by itself. */
 static bool has_given_up(const struct run *run, const struct run_report *report, uint32_t process)
 {
-    return run->output.died != NULL && run->output.died[process].len > 0 &&
+    return run->exits.died != NULL && run->exits.died[process].len > 0 &&
            evidence_faults(&run->evidence) > 0 && !report->found &&
            report->harm <= RUN_HARM_LIVENESS;
 }
@@ -73,7 +73,7 @@ void run_unsupported_report(struct run *run, const struct run_report *report)
 {
     for (uint32_t p = 0; p < run->process_count; p++) {
         const struct sim_program *program = sim_get_program(run->sim, p);
-        const bool exited = has_exited(report) && run->output.exited == p;
+        const bool exited = has_exited(report) && report->finding.process == p;
 
         if (program == NULL) {
             continue;
@@ -147,7 +147,7 @@ void run_unsupported_blame(struct run *run, const struct run_options *options,
     text_str(&why, ". After that, ");
     if (gave_up) {
         text_str(&why, "it has ended with ");
-        text_span(&why, run->output.died[process]);
+        text_span(&why, run->exits.died[process]);
     } else {
         text_str(&why, exited ? exit.why : "the run has made no progress");
     }

@@ -50,6 +50,22 @@ bool run_wait_any(const struct run *run)
     return false;
 }
 
+uint64_t run_open_deadline_us(const struct run *run)
+{
+    uint64_t latest_us = 0;
+
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        const struct run_verdict *verdict = &run->verdicts[i];
+        const uint64_t deadline_us = verdict->from_us + verdict->line->time_us;
+
+        if (verdict->line->kind == SCN_WITHIN && verdict->mark == RUN_OPEN &&
+            deadline_us > latest_us) {
+            latest_us = deadline_us;
+        }
+    }
+    return latest_us;
+}
+
 /* ---- `fuzz triggers=optional`: faults whose trigger never occurs ----
  *
  * A random world aims faults at events and conditions that many runs never reach. Such a run has

@@ -3,6 +3,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
 
@@ -61,7 +62,8 @@ void run_warmup_begin(struct run *run)
         sim_guard(run->sim, start_lines, run);
         return;
     }
-    run->warmup = (struct run_warmup){.waiting = true, .origin_us = line->time_us};
+    run->warmup.waiting = true;
+    run->warmup.origin_us = line->time_us;
     sim_schedule(run->sim, line->time_us, end_warmup, run, 0);
     run_dirty(run);
 }
@@ -87,9 +89,17 @@ static bool is_pending(const struct run *run, bool by_condition)
 
 void run_warmup_progress(struct run *run)
 {
-    if (is_pending(run, false)) {
+    if (is_pending(run, false) && !run->warmup.held) {
         come_up(run);
     }
+}
+
+void guest_hold_warmup(struct guest_run *run, bool held)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    whole->warmup.held = held;
+    run_warmup_progress(whole);
 }
 
 bool run_warmup_asks(const struct run *run)

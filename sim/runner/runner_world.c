@@ -417,6 +417,12 @@ bool run_set_up(struct run *run)
     run_fuzz_set_up(run);
     run_byz_set_up(run);
     run_chains_make(run);
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        run->output.has_program = run->output.has_program || sim_is_program(run->sim, p);
+    }
+    if (run->output.has_program) {
+        run_watchdog_begin(run);
+    }
     if (run->failed) {
         return run_defect(run, "out of memory", "");
     }

@@ -2,24 +2,37 @@
 #ifndef SIM_RUNNER_STORY_H
 #define SIM_RUNNER_STORY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-#define RUN_STORY_LINES 8u
+#define RUN_STORY_LINES       8u
+#define RUN_STORY_TEXT_BYTES  400u
+#define RUN_STORY_CAUSE_BYTES 160u
+#define RUN_STORY_QUOTE       ", after the line: " /* in `what`, before a line that is also cited */
 
 struct run_story_line {
     uint64_t at_us;
     char process[32]; /* empty for a fault that names its own processes */
-    char text[240];
+    char text[RUN_STORY_TEXT_BYTES];
+    bool cited; /* the finding rests on this printed line */
 };
 /* It has no pointers, so that a worker process can return it. */
 struct run_story {
     char what[480]; /* the check or expectation, and what it has found; empty if the run passed */
+    /* What tells it from other findings of the same check, such as an error message without its
+     * numbers; may be empty. */
+    char cause[RUN_STORY_CAUSE_BYTES];
+    char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
     uint64_t at_us;
     char blame[12];   /* "servers", "clients" or "scenario"; empty if that is unknown */
     char advice[240]; /* what would excuse the failure; may be empty */
     uint32_t earlier_faults, fault_count, line_count;
     struct run_story_line faults[RUN_STORY_LINES]; /* the last ones that had an effect */
-    struct run_story_line lines[RUN_STORY_LINES];  /* the last output of the programs involved */
+    struct run_story_line
+        lines[RUN_STORY_LINES]; /* those around the cited ones, or the last ones */
 };
+
+/* Turn an error message into the `cause` of a story. */
+void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES]);
 
 #endif

@@ -19,6 +19,14 @@ const struct guest_param scn_cluster_params[] = {
                             .flags = GUEST_KEYED,
                             .standard = "16",
                             .help = "memory limit of each process, in MiB"},
+    [SCN_CLUSTER_SUPERVISOR] =
+        KEY("supervisor", GUEST_TIME, "restart the program of a server this long after it exits"),
+    [SCN_CLUSTER_WATCHDOG] = {.name = "watchdog",
+                              .kind = GUEST_CHOICE,
+                              .flags = GUEST_KEYED,
+                              .words = "off|on|strict",
+                              .help = "restart programs and look for hangs, as random worlds do; "
+                                      "with `strict`, an unexplained exit is a violation"},
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =

@@ -13,7 +13,14 @@
 enum scn_cluster_param {
     SCN_CLUSTER_START,
     SCN_CLUSTER_MEMORY,
+    SCN_CLUSTER_SUPERVISOR,
+    SCN_CLUSTER_WATCHDOG,
     SCN_CLUSTER_PARAMS
+};
+enum scn_watchdog {
+    SCN_WATCHDOG_OFF,
+    SCN_WATCHDOG_ON,
+    SCN_WATCHDOG_STRICT
 };
 extern const struct guest_param scn_cluster_params[];
 enum scn_client_param {

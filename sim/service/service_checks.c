@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/program.h"
 
@@ -290,7 +291,8 @@ void service_checks_invoked(struct guest_run *run, struct service_task *task)
                                       .time_us = sim_now(run->sim)};
 
     service_run(run)->checks.begun[task->verb]++;
-    service_run(run)->checks.operations += task->origin != FROM_VERIFY;
+    service_run(run)->checks.operations +=
+        task->origin != FROM_VERIFY && task->origin != FROM_PROBE;
     if (service_whole(run)->form.custom != NULL) {
         service_custom_invoked(run, task);
         return;
@@ -381,6 +383,26 @@ uint64_t service_calm_us(struct guest_run *run)
     return is_reliable(run) ? recovered_for_us(run) : 0;
 }
 
+bool service_report_stuck(struct guest_run *run, const struct service_client *client)
+{
+    const struct service_run *state = service_run(run);
+    char room[300];
+    struct text why;
+
+    if (!client->program_is_busy ||
+        sim_now(run->sim) < client->program_asked_us + state->recovery_us / 2 + state->timeout_us) {
+        return false;
+    }
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "the client program of %s hangs: it got a request for %s at ",
+                sim_name(run->sim, client->process),
+                service_server_name(run, client->program_server));
+    scenario_print_time(&why, (int64_t)(client->program_asked_us / 1000 * 1000));
+    text_str(&why, " and has not replied, so no later request has reached a server");
+    guest_fail_by(run, "responsive", client->process, "a client program hangs", span_text(room));
+    return true;
+}
+
 static void report_unresponsive(struct guest_run *run, const struct service_task *task,
                                 const struct service_streak *streak, struct span problem)
 {
@@ -426,7 +448,8 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
     waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
     streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
     streak->count++;
-    if (streak->waited_us >= service->recovery_us && calm_us >= service->recovery_us) {
+    if (streak->waited_us >= service->recovery_us && calm_us >= service->recovery_us &&
+        !service_report_stuck(run, client)) {
         report_unresponsive(run, task, streak, problem);
     }
 }

@@ -44,6 +44,7 @@ static void begin(struct guest_run *run)
         inner->begin(run);
     }
     service_checks_begin(run);
+    service_probes_begin(run);
     service_workload_begin(run);
 }
 

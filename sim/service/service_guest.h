@@ -35,6 +35,11 @@ struct service_form {
 const struct guest *service_guest_as(const struct guest *guest, const struct service_form *form,
                                      struct text *why);
 
+/* In the random worlds of a form with `add_client`. The checks fail before this deadline. */
+#define SERVICE_RECOVERED_LINE "within 5m expect recovered"
+/* The program of a client has been given a request for this server, or with SIM_NONE has replied. */
+void service_program_is_asked(struct guest_run *run, uint32_t process, uint32_t server);
+
 /* Call this from `build` to give one run other times than those of the guest's service. */
 bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t recovery_us,
                        struct text *why);

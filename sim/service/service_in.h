@@ -49,7 +49,8 @@ enum service_route {
 enum service_origin {
     FROM_VERB,
     FROM_WORKLOAD,
-    FROM_VERIFY
+    FROM_VERIFY,
+    FROM_PROBE
 };
 
 /* An operation that a client runs, or will run next. */
@@ -90,6 +91,11 @@ struct service_client {
     struct service_task *current, *first, *last; /* the running task, and the queue */
     struct bytes delivered;                      /* a bit for each id of a write that has arrived */
 
+    /* The request that its program has not replied to. */
+    bool program_is_busy;
+    uint32_t program_server;
+    uint64_t program_asked_us;
+
     uint64_t maybe_held;  /* a bit for each lock of the workload */
     uint32_t verify_step; /* the number of its final operations that have succeeded */
     bool verify_waits;    /* one of them is under way */
@@ -113,6 +119,18 @@ struct service_verify {
     bool awaited;                      /* a line has tested `verified` */
     char (*keys)[SERVICE_KEY_MAX + 1]; /* those that were used or queued before it began */
     uint32_t key_count;
+};
+
+struct service_probes {
+    enum service_probes_phase {
+        PROBES_OFF, /* or finished */
+        PROBES_DUE, /* after the first success */
+        PROBES_BEFORE,
+        PROBES_BETWEEN,
+        PROBES_AFTER
+    } phase;
+    uint32_t server, attempts; /* the one that is being asked */
+    uint64_t since_us;
 };
 
 struct service_checks {
@@ -164,6 +182,7 @@ struct service_run {
     struct history_ops history;
     struct service_workload workload;
     struct service_verify verify;
+    struct service_probes probes;
     struct service_checks checks;
     struct service_eventual eventual;
     struct custom custom;
@@ -264,6 +283,15 @@ const struct service_client *service_verify_unfinished(const struct guest_run *r
 void service_workload_ended(struct guest_run *run, struct service_client *client,
                             const struct service_task *task, const struct history_reply *reply);
 
+/* ---- a request for each server: service_probes.c ---- */
+
+void service_probes_begin(struct guest_run *run);
+/* Another task has succeeded. */
+void service_probes_served(struct guest_run *run);
+void service_probes_ended(struct guest_run *run, enum history_outcome outcome, struct span problem);
+/* The first client has ended. */
+void service_probes_cancel(struct guest_run *run);
+
 /* ---- the history and the checks: service_checks.c ---- */
 
 enum service_check {
@@ -281,6 +309,8 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
 /* A persistent task has ended. `problem` is empty if it succeeded. */
 void service_checks_waited(struct guest_run *run, struct service_client *client,
                            const struct service_task *task, struct span problem);
+/* If the client's program has hung for a long time, report that and return true. */
+bool service_report_stuck(struct guest_run *run, const struct service_client *client);
 /* The check of the results has compared something, and could have failed. */
 void service_checks_judged(struct guest_run *run);
 void service_checks_finish(struct guest_run *run);

@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 #include "sim/service/service_wire.h"
 #include "sim/world/misuse.h"
 
@@ -115,6 +116,8 @@ static void choose_times(const struct guest_run *run, const struct service_clien
         uint32_t rounds = client->streaks[writes].count / order->server_count;
 
         order->timeout_us <<= rounds < DOUBLINGS_MAX ? rounds : DOUBLINGS_MAX;
+    } else if (task->origin == FROM_PROBE) { /* its program may still have an earlier request */
+        order->timeout_us *= 2;
     } else if (client->timeout_us != 0) {
         order->timeout_us = client->timeout_us;
     } else if (task->origin == FROM_WORKLOAD && !writes && (task->draw & 4) != 0) {
@@ -189,6 +192,9 @@ void service_submit(struct guest_run *run, struct service_client *client,
     if (copy->op == NULL && (copy->op = begin_op(run, client, task)) == NULL) {
         return;
     }
+    if (task->origin == FROM_PROBE) {
+        copy->op->routine = false; /* bounds on the workload must not measure it */
+    }
     if (client->first == NULL) {
         client->first = copy;
     } else {
@@ -230,8 +236,16 @@ static void end_task(struct guest_run *run, struct service_client *client,
     if (task->persistent) {
         service_checks_waited(run, client, task, served ? (struct span){0} : problem);
     }
-    if (task->origin != FROM_VERB) {
+    if (task->origin == FROM_PROBE) {
+        service_probes_ended(run, reply->outcome, problem);
+    } else if (task->origin != FROM_VERB) {
         service_workload_ended(run, client, task, reply);
+    }
+    if (served) {
+        service_probes_served(run);
+    } else if (task->origin == FROM_VERIFY && guest_has_watchdog(run) &&
+               service_calm_us(run) >= service_run(run)->recovery_us) {
+        (void)service_report_stuck(run, client);
     }
     start_next(run, client);
 }
@@ -281,6 +295,10 @@ static void take_failure(struct guest_run *run, struct service_client *client,
                 : report->news == CLIENT_TIMED_OUT ? "no reply from %s"
                                                    : "%s replied that the outcome is unknown",
                 service_server_name(run, report->server));
+    if (client->program_is_busy && client->program_asked_us < client->current->began_us) {
+        text_init(&problem, room, sizeof(room));
+        text_str(&problem, "the client program is still busy with an earlier request");
+    }
     end_task(run, client, &outcome, span_make(problem.at, problem.len), false);
 }
 
@@ -351,12 +369,26 @@ const struct service_request *service_open_request(const struct guest_run *run, 
     return task != NULL && id >= task->op->a && id <= task->op->b ? &task->request : NULL;
 }
 
+void service_program_is_asked(struct guest_run *run, uint32_t process, uint32_t server)
+{
+    struct service_client *client = service_client(run, process);
+
+    ENSURE(client != NULL);
+    client->program_is_busy = server != SIM_NONE;
+    client->program_server = server;
+    client->program_asked_us = sim_now(run->sim);
+}
+
 void service_client_crashed(struct guest_run *run, struct service_client *client)
 {
     const struct history_reply lost = {.outcome = HISTORY_UNKNOWN, .time_us = sim_now(run->sim)};
     const struct service_task *queued = client->first;
 
     client->first = NULL;
+    client->program_is_busy = false;
+    if (client->process == service_run(run)->first_client) {
+        service_probes_cancel(run);
+    }
     if (client->current != NULL) {
         client->current->persistent = false; /* the servers are not to blame */
         end_task(run, client, &lost, span_text("the client crashed"), false);

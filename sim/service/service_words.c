@@ -233,6 +233,15 @@ static enum guest_truth ask_verified(struct guest_run *run, const struct guest_v
     if (unfinished != NULL) {
         text_format(answer->why, "the final operations of %s have not all succeeded",
                     sim_name(run->sim, unfinished->process));
+        if (unfinished->program_is_busy &&
+            sim_now(run->sim) > unfinished->program_asked_us + 2 * state->timeout_us) {
+            text_str(answer->why, ", because its client program does not reply");
+        }
+        return GUEST_NOT_YET;
+    }
+    if (state->probes.phase == PROBES_AFTER) {
+        text_format(answer->why, "%s has not answered",
+                    service_server_name(run, state->probes.server));
         return GUEST_NOT_YET;
     }
     for (uint32_t i = 0; i < state->client_count; i++) {

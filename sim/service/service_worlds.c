@@ -5,7 +5,7 @@
 
 /* service_worlds.c - completes the template of a guest's random worlds. */
 
-#define LINES_ADDED 4u
+#define LINES_ADDED 5u
 /* `responsive` gives the better message, so it gets time to fail before the last line does. */
 #define VERIFY_MARGIN_US 30000000u
 
@@ -90,5 +90,8 @@ const char *const *service_worlds(struct service_whole *whole)
                         (int64_t)(whole->service.recovery_us + VERIFY_MARGIN_US + back_off_us));
     text_str(&line, " expect verified");
     lines[count++] = take_line(whole, &line);
+    if (whole->form.add_client != NULL) { /* a program may have exited in the meantime */
+        lines[count++] = SERVICE_RECOVERED_LINE;
+    }
     return whole->tables.mem.refused > 0 ? NULL : lines;
 }

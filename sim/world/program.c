@@ -67,3 +67,10 @@ bool sim_is_listening(const struct sim *sim, uint32_t process, uint32_t port)
     }
     return false;
 }
+
+uint32_t sim_program_port(const struct sim *sim, uint32_t process, uint32_t nth)
+{
+    const struct sim_process *p = sim->processes[process];
+
+    return p->program != NULL && nth < p->listener_count ? p->listeners[nth].port : 0;
+}

@@ -57,6 +57,8 @@ static inline bool sim_is_output(const struct sim *sim, const struct sim_event *
 void sim_note_for(struct sim *sim, uint32_t process, const struct effect *trace);
 bool sim_is_connected(struct sim *sim, uint32_t process, uint32_t conn);
 bool sim_is_listening(const struct sim *sim, uint32_t process, uint32_t port);
+/* The n-th port on which it listens; 0 after the last, and for a process that is no program. */
+uint32_t sim_program_port(const struct sim *sim, uint32_t process, uint32_t nth);
 
 /* ---- its disk ---- */
 #define SIM_ROOT      "./" /* the name of the folder of an enum file_dir itself */

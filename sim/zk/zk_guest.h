@@ -231,7 +231,8 @@ enum zk_lane {
     X(FLOW_CONTROL, "flow-control",                                                                \
       "a server notices the heartbeats of clients that wait, makes no client wait for a single "   \
       "other one, and closes a connection for memory only if its client is frozen or at a hard "   \
-      "limit")
+      "limit")                                                                                     \
+    X(PROGRAM_ASSERTION, OUTPUT_ASSERTION_CHECK, OUTPUT_ASSERTION_HELP)
 
 enum zk_check {
 #define X(name, text, help) ZK_CHECK_##name,

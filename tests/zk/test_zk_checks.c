@@ -361,8 +361,9 @@ END_TEST
 START_TEST(test_every_check_has_a_violation)
 {
     const char *check = zookeeper_guest.checks[_i].name;
-    /* The first two need real programs; tests/programs/words.py and servers.py violate them. */
-    bool found = _i == ZK_CHECK_PROGRAM_EXIT || _i == ZK_CHECK_READ_BACK ||
+    /* The first three need real programs, so the tests in tests/programs/ violate them. */
+    bool found = _i == ZK_CHECK_PROGRAM_EXIT || _i == ZK_CHECK_PROGRAM_ASSERTION ||
+                 _i == ZK_CHECK_READ_BACK ||
                  forge_has_case(forged_cases, forged_case_count, check) ||
                  forge_has_case(model_cases, model_case_count, check);
 

@@ -75,6 +75,7 @@ void object_release(struct kernel *kernel, struct object *object)
     } else if (object->kind == OBJECT_OUTPUT) {
         output_flush(kernel, object);
     } else if (object->kind == OBJECT_FILE) {
+        output_flush(kernel, object); /* it may have assertions */
         volume_release(kernel, object->node);
     }
     object_free(kernel, object);

@@ -2,8 +2,6 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
-#include "sim/world/impact.h"
-
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -154,8 +152,7 @@ static int64_t file_write(struct thread *thread, struct object *file,
         const size_t fitting = file_fitting_bytes(kernel, node, offset, len);
 
         if (fitting > 0 && fitting < len) {
-            sim_report_impact(kernel->run->sim, SIM_IMPACT_NO_SPACE, kernel->number,
-                              kernel->number);
+            volume_note_error(kernel, SIM_IMPACT_NO_SPACE);
         }
         len = fitting;
     }
@@ -175,6 +172,7 @@ static int64_t file_read(struct thread *thread, struct object *file,
     if (result != 0) {
         return result;
     }
+    volume_note_read(thread->kernel, file->node);
     if ((file->flags & O_DIRECT) == 0) {
         return CALL_PASSES;
     }

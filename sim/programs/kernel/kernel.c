@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/pipe/processor.h"
+#include "sim/runner/builtin.h"
 #include "sim/world/misuse.h"
 
 #include <fcntl.h>
@@ -90,6 +91,15 @@ static void list_files(struct kernel *kernel, struct bytes *files, struct bytes 
 
         bytes_raw(files, &file, sizeof(file));
     }
+    if (!kernel->rules.before_06) { /* the program may change its user */
+        const struct tracer_file folder = {.path = KERNEL_ASSERTIONS_FOLDER "/",
+                                           .has_status = true,
+                                           .mode = 0777,
+                                           .user = SIM_OWN_ID,
+                                           .group = SIM_OWN_ID};
+
+        bytes_raw(files, &folder, sizeof(folder));
+    }
     volume_boot(kernel, files);
 }
 
@@ -97,20 +107,23 @@ static struct tracee *launch(struct kernel *kernel, struct text *why)
 {
     struct tracer_launch launch = {.path = kernel->setup->path,
                                    .words = kernel->setup->words,
-                                   .environment = kernel->setup->environment,
                                    .memory_mib = programs.memory_mib,
                                    .seed = rand_next(&kernel->entropy)};
     struct tracee *first = NULL;
     struct bytes files;
     struct bytes texts;
     struct bytes hosts;
+    struct bytes variables;
 
+    bytes_init(&variables, &kernel->heap.mem);
     bytes_init(&files, &kernel->heap.mem);
     bytes_init(&texts, &kernel->heap.mem);
     bytes_init(&hosts, &kernel->heap.mem);
     list_files(kernel, &files, &texts);
     network_hosts(kernel, &hosts);
-    ENSURE(!files.failed && !texts.failed && !hosts.failed);
+    variables_list(kernel, &variables);
+    ENSURE(!files.failed && !texts.failed && !hosts.failed && !variables.failed);
+    launch.environment = (void *)variables.at;
     launch.files = (const void *)files.at;
     launch.file_count = (uint32_t)(files.len / sizeof(*launch.files));
     launch.hosts = bytes_span(&hosts);
@@ -118,6 +131,7 @@ static struct tracee *launch(struct kernel *kernel, struct text *why)
     bytes_drop(&files);
     bytes_drop(&texts);
     bytes_drop(&hosts);
+    bytes_drop(&variables);
     return first;
 }
 
@@ -255,6 +269,7 @@ struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
         .run = run,
         .number = process,
         .setup = setup};
+    guest_get_program_rules(run, &kernel->rules);
     return &kernel->program;
 }
 

@@ -10,6 +10,7 @@
 #include "base/rand.h"
 #include "sim/programs/kernel/kernel.h"
 #include "sim/programs/kernel/socket.h"
+#include "sim/programs/symptoms.h"
 #include "sim/programs/tracer/tracer.h"
 
 #include <errno.h>
@@ -25,6 +26,8 @@
 #define EVENT_FULL      (UINT64_MAX - 1) /* the highest count of an eventfd */
 #define SIGNALS_MAX     64
 #define POLL_READ_ENDED 0x2000u /* POLLRDHUP */
+
+#define KERNEL_ASSERTIONS_FOLDER "/tmp/simulated-assertions"
 
 #define CALL_PASSES   (-5000) /* Linux executes the call */
 #define CALL_WAITS    (-5001)
@@ -79,6 +82,7 @@ struct object {
     struct timer timer;          /* TIMER */
     const struct kernel *kernel; /* SIGNALS */
     struct node *node;           /* FILE */
+    bool has_assertions;         /* FILE: see output_is_for_assertions */
     uint64_t failures_seen;      /* FILE: of fsyncs */
     int copy, reader;            /* FILE: descriptors of the simulator, or -1 */
 };
@@ -92,6 +96,14 @@ struct alarm {
     struct thread *target; /* NULL: the whole process */
     uint64_t value, overruns;
     struct timer timer;
+};
+/* What may show that a process has crashed. */
+struct process_errors {
+    uint8_t line[240]; /* the start of the line that it is writing */
+    size_t len;
+    enum symptom symptom; /* the worst one so far */
+    char symptom_line[240];
+    uint64_t fault_ns; /* when it has last caught SIGSEGV or SIGBUS; 0: never */
 };
 struct process {
     struct list link;
@@ -110,6 +122,7 @@ struct process {
     int job_signal; /* that has stopped or continued it, until its parent has seen that */
     const struct thread *creator; /* whose exit sends `death_signal`; may be NULL */
     int death_signal;
+    struct process_errors errors;
     /* As a parent: */
     uint64_t child_changes; /* exits, stops and continuations */
     uint64_t child_flags;   /* the SA_* flags of its action for SIGCHLD */
@@ -174,6 +187,7 @@ struct kernel {
     struct guest_run *run;
     uint32_t number; /* of its process in the world */
     const struct program_setup *setup;
+    struct program_rules rules;
     /* The rest belongs to one incarnation. */
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
@@ -205,7 +219,6 @@ struct kernel {
     bool changed;  /* an object may have become ready */
     bool executed; /* the first execve has succeeded */
     bool over;     /* it has exited or failed, but the world has not ended it yet */
-    char last_line[100];
 };
 
 /* ---- kernel.c ---- */
@@ -293,6 +306,18 @@ int64_t process_end(struct kernel *kernel, struct process *process);
 /* End it as SIGKILL does, before the next thread runs. */
 void process_doom(struct kernel *kernel, struct process *process);
 void processes_end_doomed(struct kernel *kernel);
+
+/* ---- crashes.c ---- */
+/* The thread writes this to its standard error, or prints it. */
+void crashes_read(struct thread *thread, struct span bytes);
+/* A process has ended with this wait status. Report a crash, and return the code for FX_HALT. */
+uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int status);
+
+/* ---- variables.c ---- */
+/* The value that the user has given to the variable in `entry`, such as "HOME="; else NULL. */
+const char *variables_find(const struct kernel *kernel, const char *entry);
+/* Append the pointers of the program's environment, and a NULL. */
+void variables_list(const struct kernel *kernel, struct bytes *list);
 
 /* ---- children.c ---- */
 /* Does `id`, as kill and wait4 take it, name the process? */
@@ -401,7 +426,11 @@ int64_t pipe_send(struct thread *thread, struct object *object, const struct tra
 void pipe_close(struct kernel *kernel, struct object *object);
 /* fcntl with F_GETPIPE_SZ or F_SETPIPE_SZ. */
 int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
-void output_write(struct kernel *kernel, struct object *object, struct span bytes);
+void output_write(struct thread *thread, struct object *object, struct span bytes);
+/* Call this before any other write, which may have errors or assertions. `object` may be NULL. */
+void output_overhear(struct thread *thread, struct object *object, const struct transfer *transfer);
+/* Do the Antithesis SDKs write to the file with this absolute path? */
+bool output_is_for_assertions(const struct kernel *kernel, const char *path);
 void output_flush(struct kernel *kernel, struct object *object);
 
 /* ---- sockets.c; socket.h has the rest ---- */

@@ -1,42 +1,28 @@
-/* output.c - turns the standard output and the standard error of a program into lines. */
+/* output.c - turns what a program prints, and the assertions that it writes, into lines. */
 #include "sim/programs/kernel/kernel_in.h"
+
+#include <unistd.h>
 
 #define LINE_BYTES       (4u << 20)   /* the rest of a longer line is dropped */
 #define OUTPUT_BYTES_MAX (1ull << 30) /* since the start of the program */
 #define BUSY_WRITES_MAX  150000u
 #define LESS_OUTPUT      "lower its log level, or send its output to /dev/null"
 
-/* The lines of a stack trace say less than the message before them. Go does not indent them. */
-static void output_remember(struct kernel *kernel, struct span line)
-{
-    struct text last;
-
-    if (line.len > 0 && line.at[0] != ' ' && line.at[0] != '\t' &&
-        strncmp(kernel->last_line, "panic: ", 7) != 0) {
-        text_init(&last, kernel->last_line, sizeof(kernel->last_line));
-        text_span(&last, line);
-    }
-}
-
 static void output_end_line(struct kernel *kernel, struct object *object)
 {
     struct span line = bytes_span(&object->in);
 
     line.len -= line.len > 0 && line.at[line.len - 1] == '\r' ? 1 : 0;
-    output_remember(kernel, line);
-    fx_trace(kernel->fx, SIM_TRACE_OUTPUT, object->count, 0, 0, line);
+    fx_trace(kernel->fx, object->has_assertions ? PROGRAM_TRACE_ASSERTION : SIM_TRACE_OUTPUT,
+             object->count, 0, 0, line);
     bytes_clear(&object->in);
 }
 
-void output_write(struct kernel *kernel, struct object *object, struct span bytes)
+static void output_split(struct kernel *kernel, struct object *object, struct span bytes)
 {
     kernel->output_bytes += bytes.len;
     if (kernel->output_bytes > OUTPUT_BYTES_MAX) {
         (void)kernel_fail(kernel, "has printed more than 1 GiB; " LESS_OUTPUT);
-        return;
-    }
-    if (++kernel->busy_writes > BUSY_WRITES_MAX) {
-        (void)kernel_fail(kernel, "has printed 150,000 times without ever waiting; " LESS_OUTPUT);
         return;
     }
     while (bytes.len > 0) {
@@ -53,6 +39,47 @@ void output_write(struct kernel *kernel, struct object *object, struct span byte
         /* Each further line takes as long as a call, so that one step has few of them. */
         kernel->now_ns += bytes.len == 0 || kernel->frozen ? 0 : TRACER_READ_NS;
     }
+}
+
+/* After a panic, Go prints each word of each stack with a call of its own. */
+void output_write(struct thread *thread, struct object *object, struct span bytes)
+{
+    struct kernel *kernel = thread->kernel;
+
+    if (thread->process->errors.symptom == SYMPTOM_NONE &&
+        ++kernel->busy_writes > BUSY_WRITES_MAX) {
+        (void)kernel_fail(kernel, "has printed 150,000 times without ever waiting; " LESS_OUTPUT);
+        return;
+    }
+    output_split(kernel, object, bytes);
+    crashes_read(thread, bytes);
+}
+
+void output_overhear(struct thread *thread, struct object *object, const struct transfer *transfer)
+{
+    const bool asserts = object != NULL && object->has_assertions;
+    const size_t len = transfer->len < LINE_BYTES ? transfer->len : LINE_BYTES;
+    const uint8_t *bytes;
+
+    if (!transfer->writes || thread->now.again || len == 0 ||
+        (!asserts && arg_int(thread, 0) != STDERR_FILENO) ||
+        (object != NULL && object->kind == OBJECT_OUTPUT)) {
+        return;
+    }
+    bytes = transfer_gather(thread, transfer, len);
+    if (bytes != NULL && asserts) {
+        output_split(thread->kernel, object, span_make(bytes, len));
+    } else if (bytes != NULL) {
+        crashes_read(thread, span_make(bytes, len));
+    }
+}
+
+bool output_is_for_assertions(const struct kernel *kernel, const char *path)
+{
+    const char *own = variables_find(kernel, PROGRAM_ASSERTIONS_VARIABLE);
+
+    return !kernel->rules.before_06 && (strcmp(strrchr(path, '/'), PROGRAM_ASSERTIONS_NAME) == 0 ||
+                                        (own != NULL && strcmp(path, own) == 0));
 }
 
 void output_flush(struct kernel *kernel, struct object *object)

@@ -89,7 +89,7 @@ static bool is_probed(const char *path)
         "ipv6_route",  "limits",       "mountinfo",
         "mounts",      "netstat",      "oom_score_adj",
         "smaps",       "smaps_rollup", "stat",
-        "statm",       "status",
+        "maps",        "statm",        "status",
     };
     const char *name = strrchr(path, '/') + 1;
 
@@ -180,6 +180,10 @@ static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, i
                        flags & (O_ACCMODE | O_APPEND | O_SYNC | O_DIRECT | O_PATH));
     file->node = node;
     file->failures_seen = node->failures;
+    file->has_assertions = output_is_for_assertions(kernel, place->path);
+    if ((flags & O_ACCMODE) != O_WRONLY) { /* it may map the file, or look only at its length */
+        volume_note_read(kernel, node);
+    }
     node->users++;
     descriptor_set(kernel, thread->process, (int)result, file);
     return result;

@@ -185,26 +185,17 @@ static void process_close_all(struct kernel *kernel, struct process *process)
 
 static void program_end(struct kernel *kernel, int status)
 {
-    char room[160];
+    char room[60];
     struct text why;
+    uint64_t code;
 
     for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
         process_close_all(kernel, LIST_ITEM(at, struct process, link));
     }
     text_init(&why, room, sizeof(room));
-    if (WIFEXITED(status)) {
-        text_format(&why, "exit code %d", WEXITSTATUS(status));
-    } else {
-        text_format(&why, "signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
-    }
-    if (status != 0 && kernel->last_line[0] != 0) {
-        text_str(&why, ", after the line: ");
-        text_quoted(&why, span_text(kernel->last_line));
-    }
-    fx_halt(kernel->fx,
-            WIFEXITED(status) ? (uint64_t)WEXITSTATUS(status)
-                              : PROGRAM_SIGNALLED + (uint64_t)WTERMSIG(status),
-            span_make(room, why.len));
+    code = crashes_judge(kernel, LIST_ITEM(kernel->processes.next, struct process, link), status);
+    programs_put_end(code, &why);
+    fx_halt(kernel->fx, code, span_make(room, why.len));
     kernel->over = true;
 }
 
@@ -277,6 +268,7 @@ int64_t process_end(struct kernel *kernel, struct process *process)
     }
     process_detach(process);
     process_close_all(kernel, process);
+    (void)crashes_judge(kernel, process, status);
     list_take(&process->link);
     process_leave_children(kernel, process);
     locks_notice(kernel);

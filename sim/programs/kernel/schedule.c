@@ -315,6 +315,9 @@ static void thread_run(struct thread *thread)
     kernel->now_ns += kernel->frozen ? 0 : TRACER_READ_NS;
     thread_spend(thread, kernel->now_ns - start_ns);
     thread->has_call = stop == TRACEE_CALLS;
+    if (tracee_has_faulted(thread->tracee)) {
+        thread->process->errors.fault_ns = kernel->now_ns;
+    }
     if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {
         (void)unsupported_probe(thread, EINTR, "a switch of threads during a long computation",
                                 "threads switch only at system calls, as on an infinitely fast "

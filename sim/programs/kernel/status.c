@@ -150,6 +150,9 @@ static int64_t statfs_into(struct thread *thread, const struct node *node, uint6
                                   .f_flags = STATFS_HAS_FLAGS | ST_NOATIME};
     int64_t result = tracee_execute(thread->tracee);
 
+    if (full) {
+        volume_note_error(thread->kernel, SIM_IMPACT_NO_SPACE);
+    }
     if (result != 0) {
         return result;
     }

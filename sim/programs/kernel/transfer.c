@@ -238,7 +238,7 @@ static int64_t transfer_try(struct thread *thread, struct object *object, struct
     case OBJECT_OUTPUT:
         bytes = transfer_gather(thread, transfer, piece);
         if (bytes != NULL) {
-            output_write(thread->kernel, object, span_make(bytes, piece));
+            output_write(thread, object, span_make(bytes, piece));
         }
         return bytes == NULL ? -EFAULT : (int64_t)piece;
     case OBJECT_EPOLL:
@@ -333,6 +333,10 @@ HANDLER(transfer)
     int64_t result;
 
     if (object == NULL) {
+        if (arg_int(thread, 0) == STDERR_FILENO && transfer_decode(thread, &transfer) == 0) {
+            transfer_skip(&transfer, 0);
+            output_overhear(thread, NULL, &transfer);
+        }
         return CALL_PASSES;
     }
     if (object->socket == NULL && (call == SYS_sendto || call == SYS_recvfrom ||
@@ -347,6 +351,7 @@ HANDLER(transfer)
     if ((object->flags & O_ACCMODE) == (transfer.writes ? O_RDONLY : O_WRONLY)) {
         return -EBADF;
     }
+    output_overhear(thread, object, &transfer);
     if (object->kind == OBJECT_FILE) {
         return files_transfer(thread, object, &transfer);
     }

@@ -6,8 +6,8 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/runner/exits.h"
 #include "sim/world/cached.h"
-#include "sim/world/impact.h"
 
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -209,6 +209,19 @@ void volume_free(struct kernel *kernel)
 
 /* ---- the disk ---- */
 
+void volume_note_read(const struct kernel *kernel, const struct node *node)
+{
+    if (node->on_disk) {
+        guest_file_is_read(kernel->run, kernel->number, node->status.number);
+    }
+}
+
+void volume_note_error(const struct kernel *kernel, enum sim_impact impact)
+{
+    sim_report_impact(kernel->run->sim, impact, kernel->number, kernel->number);
+    guest_disk_has_failed(kernel->run, kernel->number);
+}
+
 int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space)
 {
     struct kernel *kernel = thread->kernel;
@@ -223,10 +236,10 @@ int64_t volume_check(struct thread *thread, const struct node *node, bool needs_
         if (!needs_space) {
             return 0;
         }
-        sim_report_impact(kernel->run->sim, SIM_IMPACT_NO_SPACE, kernel->number, kernel->number);
+        volume_note_error(kernel, SIM_IMPACT_NO_SPACE);
         return -ENOSPC;
     case SIM_DISK_FAILS:
-        sim_report_impact(kernel->run->sim, SIM_IMPACT_IO_FAILED, kernel->number, kernel->number);
+        volume_note_error(kernel, SIM_IMPACT_IO_FAILED);
         return -EIO;
     case SIM_DISK_STALLS:
         sim_report_impact(kernel->run->sim, SIM_IMPACT_STALLED, kernel->number, kernel->number);
@@ -593,6 +606,7 @@ static void sync_answer(struct thread *thread, const struct sync *sync, bool fai
         file->failures_seen = sync->node->failures;
     }
     if (failed && call != SYS_sync) {
+        guest_disk_has_failed(thread->kernel->run, thread->kernel->number);
         thread->now.result = -EIO;
     }
     if (sync_find(thread->kernel->volume, sync->call_tag) == NULL) {

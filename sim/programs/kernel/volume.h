@@ -6,6 +6,7 @@
 #define SIM_PROGRAMS_KERNEL_VOLUME_H
 
 #include "sim/programs/kernel/kernel_in.h"
+#include "sim/world/impact.h"
 
 #include <sys/stat.h>
 
@@ -86,6 +87,9 @@ struct span volume_path(const struct kernel *kernel, const struct node *node,
                         char path[PATH_BYTES]);
 /* 0 if the disk accepts a request about the node now. Otherwise the result for the handler. */
 int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space);
+/* The program learns the content of the node, or learns of a fault of the disk. */
+void volume_note_read(const struct kernel *kernel, const struct node *node);
+void volume_note_error(const struct kernel *kernel, enum sim_impact impact);
 bool volume_is_full(const struct kernel *kernel, const struct node *node);
 /* The leading bytes of the file that have their space on the disk. */
 uint64_t volume_space(const struct node *node);

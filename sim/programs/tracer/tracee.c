@@ -95,6 +95,7 @@ static enum tracee_stop tracee_take_signal(struct tracee *tracee, int number)
     if (number == SIGSEGV && image_emulate(tracee)) {
         return TRACEE_YIELDS;
     }
+    tracee->faulted = tracee->faulted || number == SIGSEGV || number == SIGBUS;
     signals = tracee_get_signals(tracee);
     if (tracee_signal_matters(&signals, number)) {
         tracee->signal = number;
@@ -111,6 +112,7 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
     const struct user_regs_struct *r = &tracee->registers;
 
     tracee->ran_long = false;
+    tracee->faulted = false;
     for (uint32_t traps = 0; traps < TRAPS_MAX; traps++) {
         int status = tracee_step(tracee, PTRACE_CONT);
         enum tracee_stop stop;
@@ -144,6 +146,11 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
 bool tracee_has_run_long(const struct tracee *tracee)
 {
     return tracee->ran_long;
+}
+
+bool tracee_has_faulted(const struct tracee *tracee)
+{
+    return tracee->faulted;
 }
 
 /* ---- answering calls ---- */

@@ -77,6 +77,8 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call);
 /* Has its last run used half a second of CPU time? That depends on the machine, so it must change
  * neither the world nor the verdict. */
 bool tracee_has_run_long(const struct tracee *tracee);
+/* Has it received SIGSEGV or SIGBUS in its last run? */
+bool tracee_has_faulted(const struct tracee *tracee);
 
 /* ---- answering the pending call; results are -errno on failure ---- */
 /* Set the result. The call is skipped unless it has been executed. */

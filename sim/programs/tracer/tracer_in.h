@@ -31,6 +31,7 @@ struct tracee {
     bool changed;          /* `registers` must be written before it runs */
     bool at_entry;         /* its call has not been executed */
     bool gone;             /* it has been reaped */
+    bool faulted;          /* see tracee_has_faulted */
     bool ran_long;         /* see tracee_has_run_long */
     uint64_t unchecked_ns; /* real time for which it has run since its memory was measured */
     uint64_t memory_kib, check_ns; /* the result of that measurement, and its CPU time */

@@ -2,6 +2,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 
 /* ---- sums ---- */
 
@@ -11,8 +12,31 @@ static void count_join(struct evidence_count *sum, struct evidence_count more)
     sum->late += more.late;
 }
 
+void evidence_add_verb(struct evidence *sum, const char *name, uint64_t begun,
+                       uint64_t acknowledged)
+{
+    for (uint32_t i = 0; i < EVIDENCE_VERBS; i++) {
+        struct evidence_verb *verb = &sum->verbs[i];
+        struct text text;
+
+        if (verb->name[0] == 0) {
+            text_init(&text, verb->name, sizeof(verb->name));
+            text_str(&text, name);
+        }
+        if (strcmp(verb->name, name) == 0) {
+            verb->begun += begun;
+            verb->acknowledged += acknowledged;
+            return;
+        }
+    }
+}
+
 void evidence_join(struct evidence *sum, const struct evidence *more)
 {
+    for (uint32_t i = 0; i < EVIDENCE_VERBS; i++) {
+        evidence_add_verb(sum, more->verbs[i].name, more->verbs[i].begun,
+                          more->verbs[i].acknowledged);
+    }
     for (uint32_t i = 0; i < EVIDENCE_KINDS; i++) {
         count_join(&sum->counts[i], more->counts[i]);
     }
@@ -90,6 +114,18 @@ void guest_check_meets(struct guest_run *run, uint32_t check, bool judged)
     }
 }
 
+uint32_t run_find_check(const struct run *run, const char *name)
+{
+    const struct guest *guest = run->scenario->guest;
+
+    for (uint32_t i = 0; i < guest->check_count; i++) {
+        if (strcmp(guest->checks[i].name, name) == 0) {
+            return i;
+        }
+    }
+    return SCN_NONE;
+}
+
 void guest_check_counts(struct guest_run *run, uint32_t check)
 {
     ((struct run *)(void *)run)->counted_checks |= check < EVIDENCE_CHECKS ? 1ull << check : 0;
@@ -118,6 +154,9 @@ void run_count_fault(struct run *run, const char *word)
         const struct scn_verb *verb = scn_verb_find(span_text(word));
 
         fault = verb == NULL ? SCN_END : verb->fault;
+    }
+    if (run->output.has_program && evidence_faults(&run->evidence) == 0) {
+        run_note_ports(run);
     }
     run_count_change(run);
     run->evidence.faults[fault] +=
@@ -153,7 +192,7 @@ static bool is_about_exit(const struct scenario *scenario, const struct scn_line
              strcmp(scenario->guest->conditions[condition->index].name, "halted") == 0));
 }
 
-bool run_waits_for_exit(const struct scenario *scenario)
+static bool waits_for_exit(const struct scenario *scenario)
 {
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         if (is_about_exit(scenario, &scenario->lines[i])) {
@@ -200,7 +239,7 @@ static bool is_damaged(const struct run *run, uint32_t process)
            guest_set_count(&run->face.liars) > 0;
 }
 
-bool run_has_excuse(const struct run *run, uint32_t process)
+static bool has_excuse(const struct run *run, uint32_t process)
 {
     return is_damaged(run, process) ||
            (evidence_faults(&run->evidence) > 0 &&
@@ -209,18 +248,17 @@ bool run_has_excuse(const struct run *run, uint32_t process)
 
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
-    bool serves = run->scenario->guest->service != NULL || sim_is_program(run->sim, process);
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     run_count(run, EVIDENCE_EXITS);
-    if (halt == NULL || run->exit_warned || run_waits_for_exit(run->scenario) ||
-        is_damaged(run, process) || guest_set_has(&run->output.signalled, process)) {
+    if (halt == NULL || run->exit_warned || sim_is_program(run->sim, process) ||
+        waits_for_exit(run->scenario) || is_damaged(run, process)) {
         return;
     }
-    if (halt->code == 0 || run_has_excuse(run, process)) {
-        if (serves) {
-            run_note_death(run, process, halt);
+    if (halt->code == 0 || has_excuse(run, process)) {
+        if (run->scenario->guest->service != NULL) {
+            run_note_death(run, process, halt->bytes);
         }
         return;
     }
@@ -231,7 +269,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
                 "is down`): ",
                 run_process_name(run, process), run_process_name(run, process));
     text_quoted(&why, halt->bytes);
-    guest_warn(&run->face, "exited", span_make(why.at, why.len));
+    guest_warn(&run->face, RUN_EXITED, span_make(why.at, why.len));
 }
 
 /* ---- the end ---- */
@@ -305,6 +343,29 @@ static bool is_left_to_others(const struct run *run, const struct scn_line *line
     return false;
 }
 
+static void count_verbs(const struct run *run, struct evidence *evidence)
+{
+    const struct guest *guest = run->scenario->guest;
+
+    for (uint32_t i = 0; guest->service != NULL && i < run->op_count; i++) {
+        const struct guest_op *op = run->ops[i];
+
+        if (run_process_is_client(run, op->process) && op->verb < guest->verb_count) {
+            evidence_add_verb(evidence, guest->verbs[op->verb].name, 1, op->fate == GUEST_OP_OK);
+        }
+    }
+}
+
+static void count_watched(const struct run *run, bool passed, struct evidence_count *counts)
+{
+    const bool watched = passed && run->exits.watches_servers && guest_has_watchdog(&run->face) &&
+                         evidence_faults(&run->evidence) > 0;
+
+    counts[EVIDENCE_WATCHED].all = watched;
+    counts[EVIDENCE_PORTS_KNOWN].all &= watched;
+    counts[EVIDENCE_ANSWERED].all &= watched;
+}
+
 void run_evidence_report(const struct run *run, struct run_report *report)
 {
     struct evidence_count *counts = report->evidence.counts;
@@ -314,6 +375,8 @@ void run_evidence_report(const struct run *run, struct run_report *report)
 
     report->evidence = run->evidence;
     count_whole_run(run, &report->evidence);
+    count_verbs(run, &report->evidence);
+    count_watched(run, passed, counts);
     checked = !passed || run_checks_had_input(run->scenario->guest, report);
     for (uint32_t i = 0; i < run->verdict_count; i++) {
         enum run_mark mark = run->verdicts[i].mark;

@@ -331,9 +331,6 @@ void run_obligations_begin(struct run *run)
             }
         }
     }
-    for (uint32_t p = 0; p < run->process_count; p++) {
-        run->output.has_program = run->output.has_program || sim_is_program(run->sim, p);
-    }
     want_impacts(run);
 }
 

@@ -245,11 +245,13 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     const struct guest *guest = run->scenario->guest;
     bool serves = guest->service != NULL && evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0;
     bool has_builtin = false;
+    bool has_program = false;
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t p = 0; p < run->process_count; p++) {
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
+        has_program = has_program || (p < run->server_count && sim_is_program(run->sim, p));
         /* The clients of a service may happen to use only its other servers. */
         if (p < run->server_count && !guest_hides(&run->face, p) &&
             (!serves || guest_set_has(&run->exited, p) ||
@@ -264,6 +266,12 @@ static void review_cluster(struct run *run, const struct scn_line *line)
             text_format(&why, "no server printed the text of %s=" MARK, guest->options[i].name);
             report(run, line, i + 2, "ignored-option", &why);
         }
+    }
+    if ((run->scenario->common_args[SCN_CLUSTER_SUPERVISOR].given && !has_program) ||
+        (run->scenario->common_args[SCN_CLUSTER_WATCHDOG].given && !run->output.has_program)) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "supervisor= and watchdog= apply only to unmodified programs");
+        report(run, line, 1, "ignored-option", &why);
     }
     if (has_option(line, "memory") && !has_builtin) {
         text_init(&why, room, sizeof(room));

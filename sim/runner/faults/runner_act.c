@@ -156,6 +156,9 @@ void run_crash_prepare(struct run *run, const struct scn_action *action, uint32_
         return;
     }
     *kind = how->given && how->number == 1 ? SIM_POWER : SIM_KILL;
+    if (*kind == SIM_POWER || disk->given) {
+        run_note_power_loss(run, process);
+    }
     if (!disk->given) {
         return;
     }

@@ -79,20 +79,32 @@ static bool works(const struct run *run, uint32_t process)
     return runs(run, process) && !sim_is_deaf(run->sim, process);
 }
 
-uint64_t guest_calm_us(struct guest_run *run)
+/* `since_us` is the end of another disturbance. */
+static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_count)
 {
-    const struct run *whole = run_of(run);
-    uint64_t now_us = sim_now(whole->sim);
-    uint64_t since_us = later(whole->disturbed_us, whole->slow_until_us);
+    uint64_t now_us = sim_now(run->sim);
 
-    for (uint32_t p = 0; p < whole->process_count; p++) {
-        if (!works(whole, p) || guest_disk_fails(run, p) || guest_disk_is_slow(run, p) ||
-            (whole->down[p] && !whole->process_client[p])) {
+    since_us = later(since_us, later(run->disturbed_us, run->slow_until_us));
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        bool down = run->down[p] && (exits_count || !guest_set_has(&run->exited, p));
+
+        if (!works(run, p) || guest_disk_fails(&run->face, p) ||
+            guest_disk_is_slow(&run->face, p) || (down && !run->process_client[p])) {
             return 0;
         }
-        since_us = later(since_us, sim_glitch_us(whole->sim, p));
+        since_us = later(since_us, sim_glitch_us(run->sim, p));
     }
-    return run_link_is_well(whole) && now_us > since_us ? now_us - since_us : 0;
+    return run_link_is_well(run) && now_us > since_us ? now_us - since_us : 0;
+}
+
+uint64_t guest_calm_us(struct guest_run *run)
+{
+    return calm_us(run_of(run), run_of(run)->exits.restarted_us, true);
+}
+
+uint64_t run_faultless_us(const struct run *run)
+{
+    return calm_us(run, sim_tcp_recovered_us(run->sim), false);
 }
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process)

@@ -86,6 +86,7 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         disk.lie = on || base->lie;
         if (on) {
             run_await_sequel(run, IMPACT(POWERED_OFF), process);
+            run_note_corruption(run, process, RUN_WHOLE_DISK, true);
         }
         break;
     case SCN_FAIL_FSYNC:
@@ -242,6 +243,7 @@ static void damage(struct run *run, const struct scn_line *line, const struct sc
 {
     const struct scn_arg *nth = &action->args[action->fault->param_count - 1];
     struct span pattern = action->args[0].text;
+    uint64_t number = RUN_WHOLE_DISK;
     struct file_view file;
     enum err err;
 
@@ -250,8 +252,13 @@ static void damage(struct run *run, const struct scn_line *line, const struct sc
         run_noop(run, line, RUN_NOOP_NO_FILE);
         return;
     }
+    if (sim_is_program(run->sim, process) && action->fault->fault != SCN_LOSE) {
+        number = sim_file_get_status(run->sim, process, file.dir, file.name).number;
+    }
     err = damage_file(run, action, process, &file);
-    if (err != ERR_OK) {
+    if (err == ERR_OK) {
+        run_note_corruption(run, process, number, false);
+    } else {
         run_noop(run, line, err == ERR_MISSING ? RUN_NOOP_NO_RECORD : RUN_NOOP_SHORT_FILE);
     }
 }
@@ -325,6 +332,7 @@ static void restore(struct run *run, const struct scn_line *line, uint32_t proce
         run_noop(run, line, RUN_NOOP_NO_BACKUP);
     } else {
         load_files(run, run->backups[process], process);
+        run_note_corruption(run, process, RUN_WHOLE_DISK, false);
     }
 }
 
@@ -364,6 +372,7 @@ static void change_files(struct run *run, const struct scn_line *line,
 
     if (action->fault->fault == SCN_WIPE) {
         sim_disk_wipe(run->sim, process, false);
+        run_note_corruption(run, process, RUN_WHOLE_DISK, false);
     } else if (action->fault->fault == SCN_RESTORE) {
         restore(run, line, process);
     } else {

@@ -28,16 +28,18 @@ struct output_reader {
     struct guest_set others; /* the programs whose lines do not count */
     uint32_t cursor;
     uint32_t compared; /* the numbers that `increasing` has read, or the repeated keys of `agree` */
-    struct span partly; /* a line of which `increasing` has read only a part of the number */
-    bool seen;          /* a line has contained `begin` */
-    char why[200];      /* of the first violation; empty if there is none */
+    struct span partly;     /* a line of which `increasing` has read only a part of the number */
+    bool seen;              /* a line has contained `begin` */
+    char why[200];          /* of the first violation; empty if there is none */
+    struct run_cited cited; /* by the violation, or by the last answer */
     struct output_number highest;
-    uint32_t highest_by;
+    uint32_t highest_by, highest_line;
     struct map ids;                    /* of struct output_id, by the hash of the id or key */
     struct output_id *oldest, *newest; /* the list of begun ids, from the first unfinished one on */
     uint32_t unfinished;
     struct {
-        bool matched; /* it has printed `begin`; for `exclusive`, and no `end` since */
+        bool matched;  /* it has printed `begin`; for `exclusive`, and no `end` since */
+        uint32_t line; /* the number of that entry, from 1 */
         uint64_t matched_us, counts_us;
     } processes[];
 };
@@ -59,6 +61,21 @@ uint64_t output_reached_us(const struct run *run);
 /* The decimal or hexadecimal number at the start of `rest`, after blanks, = and :. */
 bool output_read_number(struct span rest, struct output_number *number);
 int output_compare_numbers(const struct output_number *one, const struct output_number *other);
+
+/* ---- runner_error.c ---- */
+struct output_error {
+    struct run_cited cited;
+    char words[RUN_STORY_TEXT_BYTES]; /* empty if the program has given no reason */
+};
+/* Why does a process of the program end now? `symptom` is that of its crash, or empty. */
+void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
+                       struct output_error *error);
+
+/* ---- runner_quote.c ---- */
+/* Set the lines of the story: the cited ones with their neighbours, or else the last ones of `who`.
+ * If `id` is not empty, they end soon after its last mention. */
+void output_quote(const struct run *run, struct run_cited cited, const struct guest_set *who,
+                  struct span id, struct run_story *story);
 
 /* ---- runner_ids.c ---- */
 /* Does the line match a pattern of `finished`, `once`, `agree` or `advanced`? */

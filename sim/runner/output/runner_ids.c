@@ -14,7 +14,7 @@
 struct output_id {
     struct output_id *next;
     struct span id, value;
-    uint32_t process;
+    uint32_t process, line;
     uint64_t at_us;
     bool finished;
 };
@@ -177,8 +177,11 @@ static struct output_id *id_of(struct run *run, struct output_reader *reader,
         run->failed = true;
         return NULL;
     }
-    *id = (struct output_id){
-        .id = match.key, .value = match.value, .process = entry->process, .at_us = entry->at_us};
+    *id = (struct output_id){.id = match.key,
+                             .value = match.value,
+                             .process = entry->process,
+                             .line = reader->cursor + 1,
+                             .at_us = entry->at_us};
     return id;
 }
 
@@ -246,6 +249,7 @@ enum guest_truth output_ask_finished(struct guest_run *run, const struct guest_v
         reader->oldest = reader->oldest->next;
     }
     answer->process = reader->oldest->process;
+    reader->cited.lines[0] = reader->oldest->line;
     text_format(answer->why, "%u unfinished; the oldest is ", reader->unfinished);
     put_word(reader->oldest->id, answer->why);
     text_str(answer->why, ", begun");
@@ -269,6 +273,7 @@ static void take_once(struct run *run, struct output_reader *reader,
 
     reader->seen = reader->seen || id != NULL;
     if (id != NULL && known && reader->why[0] == 0) {
+        reader->cited = (struct run_cited){{id->line, reader->cursor + 1}};
         text_init(&why, reader->why, sizeof(reader->why));
         text_str(&why, "it was printed twice for ");
         put_word(id->id, &why);
@@ -307,6 +312,7 @@ static void take_agree(struct run *run, struct output_reader *reader,
     reader->compared++;
     (void)match_line(entry->text, reader->begin, &match);
     if (!span_equal(match.value, first->value) && reader->why[0] == 0) {
+        reader->cited = (struct run_cited){{first->line, reader->cursor + 1}};
         text_init(&why, reader->why, sizeof(reader->why));
         text_str(&why, "there are two values for ");
         put_word(first->id, &why);

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
+#include "sim/support/release.h"
 #include "sim/world/misuse.h"
 
 #include <ctype.h>
@@ -143,6 +144,27 @@ static bool is_checked(const struct scenario *scenario, struct span printed)
     return false;
 }
 
+/* Without clients, only such a line can show that a server serves. */
+static void note_checked(struct run *run, const struct output_entry *entry)
+{
+    const bool alone = run->client_count == 0;
+
+    if ((alone || !guest_set_has(&run->obligations.programs, entry->process)) &&
+        is_checked(run->scenario, entry->text)) {
+        run_program_works(run, entry->process);
+        if (alone) {
+            run_note_served(run, entry->process);
+        }
+    }
+}
+
+void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules)
+{
+    const struct scenario *scenario = ((const struct run *)(const void *)run)->scenario;
+
+    rules->before_06 = release_index(scenario->release) < release_index("0.6");
+}
+
 void run_output_add(struct run *run, const struct sim_event *event)
 {
     struct run_output *output = &run->output;
@@ -160,15 +182,15 @@ void run_output_add(struct run *run, const struct sim_event *event)
         entry.text = bump_copy(&run->bump, event->effect->bytes);
         entry.message = event->effect->b != 0;
         run_count(run, EVIDENCE_OBSERVED);
-        if (!guest_set_has(&run->obligations.programs, entry.process) &&
-            is_checked(run->scenario, entry.text)) {
-            run_program_works(run, entry.process);
-        }
+        note_checked(run, &entry);
         if (run->face.telling) {
             tell_line(run, event->process, entry.text, entry.message);
         }
     }
     output->entries[output->count++] = entry;
+    if (run_line_contains(entry.text, span_text("^{\"antithesis_assert\""), &(struct span){0})) {
+        run_take_assertion(run, entry.process, entry.text);
+    }
 }
 
 static void reader_update(struct run *run, struct output_reader *reader)
@@ -215,6 +237,13 @@ struct output_reader *output_reader_find(struct run *run, const struct output_re
     return reader;
 }
 
+struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition)
+{
+    return run_reads_output(run->scenario, condition) && run->output.asked != NULL
+               ? run->output.asked->cited
+               : (struct run_cited){0};
+}
+
 static bool has_text(const struct output_entry *entry, struct span text, struct span *rest)
 {
     return entry->at == SIM_AT_TRACE && run_line_contains(entry->text, text, rest);
@@ -248,6 +277,7 @@ static void take_printed(struct run *run, struct output_reader *reader,
         reader->seen = true;
         reader->processes[entry->process].matched = true;
         reader->processes[entry->process].matched_us = entry->at_us;
+        reader->processes[entry->process].line = reader->cursor + 1;
     }
 }
 
@@ -269,7 +299,7 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
                                     struct guest_answer *answer)
 {
     struct run *whole = (struct run *)(void *)run;
-    const struct output_reader *reader = output_reader_find(
+    struct output_reader *reader = output_reader_find(
         whole, &(struct output_reader){.take = take_printed, .begin = values[1].text}, NULL);
     const struct guest_set *who = &values[0].set;
     uint64_t from_us = values[2].given ? output_reached_us(whole) + 1 : 0;
@@ -280,6 +310,10 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
             from_us = reader->processes[p].matched_us;
             answer->process = p;
         }
+    }
+    if (reader != NULL) {
+        reader->cited.lines[0] =
+            answer->process == SIM_NONE ? 0 : reader->processes[answer->process].line;
     }
     whole->output.printed_us = from_us;
     text_format(answer->why, "%s has printed it",
@@ -310,6 +344,8 @@ static void check_overlap(struct run *run, struct output_reader *reader, uint64_
             continue;
         }
         if (first != SIM_NONE) {
+            reader->cited =
+                (struct run_cited){{reader->processes[first].line, reader->processes[p].line}};
             text_init(&why, reader->why, sizeof(reader->why));
             text_format(&why, "there are two holders: %s since ", run_process_name(run, first));
             scenario_print_time(&why, (int64_t)(reader->processes[first].matched_us / 1000 * 1000));
@@ -341,6 +377,7 @@ static void take_exclusive(struct run *run, struct output_reader *reader,
         *holds = true;
         reader->seen = true;
         reader->processes[entry->process].matched_us = entry->at_us;
+        reader->processes[entry->process].line = reader->cursor + 1;
     }
     check_overlap(run, reader, entry->at_us);
 }
@@ -474,6 +511,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
         return;
     }
     text_init(&why, reader->why, sizeof(reader->why));
+    reader->cited = (struct run_cited){{reader->highest_line, reader->cursor + 1}};
     if (!output_read_number(rest, &number)) {
         text_format(&why, "%s has printed the text without a number after it: ", name);
         text_quoted(&why, entry->text);
@@ -485,6 +523,7 @@ static void take_increasing(struct run *run, struct output_reader *reader,
     } else {
         reader->highest = number;
         reader->highest_by = entry->process;
+        reader->highest_line = reader->cursor + 1;
         reader->compared++;
         reader->partly = number_goes_on(&number, entry->text) ? entry->text : reader->partly;
     }

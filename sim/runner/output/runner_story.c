@@ -1,12 +1,13 @@
 /* runner_story.c - collects the faults and the output that led to a failure, and blames a party. */
 #include "sim/runner/output/output.h"
 
+#include "sim/programs/symptoms.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 
 #define FAULTS_KEPT    4096u
 #define INVOLVED_MAX   4u
 #define ID_BYTES_LEAST 4u /* longer than the usual name of a process */
-#define LINES_AFTER_ID 2u
 #define SERVERS        "servers"
 #define CLIENTS        "clients"
 #define SCENARIO       "scenario"
@@ -104,10 +105,14 @@ static bool names(const char *words, const char *name)
 /* Those that the failure names. The checks of a service name its clients, but judge its servers. */
 static struct guest_set involved(const struct run *run, const struct run_found *found)
 {
-    bool of_servers = run->scenario->guest->service != NULL && found->process != run->output.exited;
+    bool of_servers = run->scenario->guest->service != NULL;
     struct guest_set named = {0};
     struct guest_set all = {0};
 
+    if (run->output.has_culprit) {
+        guest_set_add(&named, found->process);
+        return named;
+    }
     for (uint32_t p = 0; p < run->process_count; p++) {
         if (!sim_is_program(run->sim, p) || (of_servers && run->process_client[p])) {
             continue;
@@ -134,52 +139,6 @@ static struct span find_id(const char *why)
         }
     }
     return (struct span){0};
-}
-
-/* A lost job is noticed long after it was last seen, so the story shows the lines around that. */
-static uint32_t find_output_end(const struct run *run, const struct guest_set *who, const char *why)
-{
-    const struct span id = find_id(why);
-    uint32_t end = run->output.count;
-    uint32_t later = 0;
-
-    while (id.len > 0 && end > 0 &&
-           !run_line_contains(run->output.entries[end - 1].text, id, &(struct span){0})) {
-        end--;
-    }
-    for (; end > 0 && end < run->output.count && later < LINES_AFTER_ID; end++) {
-        later += guest_set_has(who, run->output.entries[end].process) ? 1 : 0;
-    }
-    return end == 0 ? run->output.count : end;
-}
-
-static void tell_output(const struct run *run, const struct guest_set *who, uint32_t end,
-                        struct run_story *story)
-{
-    const struct output_entry *last[RUN_STORY_LINES];
-    uint8_t taken[GUEST_PROCESS_MAX] = {0};
-    uint32_t count = 0;
-
-    for (uint32_t i = end; guest_set_count(who) > 0 && i-- > 0;) {
-        const struct output_entry *entry = &run->output.entries[i];
-
-        if (entry->at == SIM_AT_TRACE && entry->at_us <= story->at_us && !entry->message &&
-            entry->text.len > 0 && guest_set_has(who, entry->process) &&
-            taken[entry->process] < RUN_STORY_LINES / guest_set_count(who)) {
-            taken[entry->process]++;
-            last[count++] = entry;
-        }
-    }
-    while (count-- > 0) {
-        struct run_story_line *line = &story->lines[story->line_count++];
-        struct text text;
-
-        line->at_us = last[count]->at_us;
-        text_init(&text, line->process, sizeof(line->process));
-        text_str(&text, run_process_name(run, last[count]->process));
-        text_init(&text, line->text, sizeof(line->text));
-        run_put_printable(last[count]->text, &text);
-    }
 }
 
 /* ---- blame ---- */
@@ -223,6 +182,14 @@ static const char *party_of(const struct run *run, const struct guest_set *who)
     return clients == 0 ? SERVERS : clients == guest_set_count(who) ? CLIENTS : "";
 }
 
+/* A client may only be reporting the bug of a server, unless ZooKeeper's checks vouch for those. */
+static const char *witness_of(const struct run *run, const struct guest_set *who)
+{
+    const char *party = guest_set_count(who) == 0 ? "" : party_of(run, who);
+
+    return strcmp(party, CLIENTS) == 0 && run->scenario->guest->maker == NULL ? "" : party;
+}
+
 /* Two holders are nobody's bug if one of them could not run. */
 static bool was_paused(const struct run *run, const struct guest_set *who, uint64_t at_us)
 {
@@ -258,7 +225,14 @@ static const char *blame_line(struct run *run, const struct scn_line *line,
                          "`exclusive` excuses that, and `increasing` checks a fencing token");
         return SCENARIO;
     }
-    return party_of(run, who);
+    return witness_of(run, who);
+}
+
+static const char *blame_exit(const struct run *run, const struct guest_set *who,
+                              struct text *advice)
+{
+    text_str(advice, run->exits.advice);
+    return run->exits.crashed || evidence_faults(&run->evidence) > 0 ? party_of(run, who) : "";
 }
 
 static const char *blame_check(struct run *run, const struct run_found *found,
@@ -268,15 +242,16 @@ static const char *blame_check(struct run *run, const struct run_found *found,
     const struct scenario *scenario = run->scenario;
     const struct run_fault *loss = last_fault(run, story, SCN_END);
 
-    if (strcmp(found->check, RUN_CHECKER) == 0) {
-        return guest_set_count(who) > 0 ? party_of(run, who) : "";
+    if (strcmp(found->check, RUN_CHECKER) == 0 ||
+        strcmp(found->check, OUTPUT_ASSERTION_CHECK) == 0) {
+        return witness_of(run, who);
     }
     if (strcmp(found->check, OUTPUT_EXIT_CHECK) == 0) {
-        text_str(advice, story->fault_count > 0
-                             ? ""
-                             : "it ended before any fault, so check its command; "
-                               "if it is meant to, expect that it is down");
-        return party_of(run, who);
+        return blame_exit(run, who, advice);
+    }
+    if (run->output.has_culprit && run->process_client[found->process]) {
+        text_str(advice, "a client program must reply within timeout_ms, if only with an error");
+        return CLIENTS;
     }
     if (loss != NULL && scenario->guest->maker != NULL && !run->options.generated &&
         !has_verb(scenario, "forgive") && !has_verb(scenario, "expendable")) {
@@ -286,7 +261,7 @@ static const char *blame_check(struct run *run, const struct run_found *found,
                     loss->line->number);
         return SCENARIO;
     }
-    if (strcmp(found->check, "responsive") == 0) {
+    if (strcmp(found->check, "responsive") == 0 || strcmp(found->check, OUTPUT_HANG_CHECK) == 0) {
         text_str(advice, "the option recovery= of the `cluster` line allows a slower recovery");
     } else if (loss != NULL && scenario->guest->maker == NULL) {
         text_format(advice,
@@ -309,6 +284,48 @@ static bool follows_ids(const struct run *run, const struct run_found *found)
                                   run->scenario, &run->scenario->lines[found->line - 1].condition);
 }
 
+static struct run_cited cited_by(const struct run *run, const struct run_found *found)
+{
+    if (run->output.has_culprit) {
+        return run->output.cited;
+    }
+    return found->line == 0 || run->verdict_of[found->line - 1] == SCN_NONE
+               ? (struct run_cited){0}
+               : run->verdicts[run->verdict_of[found->line - 1]].cited;
+}
+
+/* Of the conditions, only `printed` matches lines that may say different things. */
+static void tell_cause(const struct run *run, const struct run_found *found,
+                       struct run_story *story)
+{
+    const struct scenario *scenario = run->scenario;
+    const uint32_t number = cited_by(run, found).lines[0];
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text message;
+
+    if (run->output.has_culprit) {
+        memcpy(story->cause, run->output.cause, sizeof(story->cause));
+        memcpy(story->details, run->output.details, sizeof(story->details));
+    } else if (number != 0 &&
+               scenario->guest->conditions[scenario->lines[found->line - 1].condition.index].ask ==
+                   output_ask_printed) {
+        text_init(&message, room, sizeof(room));
+        symptom_put_message(run->output.entries[number - 1].text, &message);
+        run_put_cause(room, story->cause);
+    }
+}
+
+void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES])
+{
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    symptom_put_without_numbers(span_text(words), &text);
+    text_init(&text, cause, RUN_STORY_CAUSE_BYTES);
+    run_put_printable(span_text(room), &text);
+}
+
 const struct run_story *run_tell_story(struct run *run, const struct run_report *report)
 {
     struct run_story *story;
@@ -328,10 +345,9 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 found.why);
     who = involved(run, &found);
     tell_faults(run, story);
-    tell_output(run, &who,
-                follows_ids(run, &found) ? find_output_end(run, &who, found.why)
-                                         : run->output.count,
-                story);
+    tell_cause(run, &found, story);
+    output_quote(run, cited_by(run, &found), &who,
+                 follows_ids(run, &found) ? find_id(found.why) : (struct span){0}, story);
     text_init(&advice, story->advice, sizeof(story->advice));
     blame = found.line == 0
                 ? blame_check(run, &found, &who, story, &advice)

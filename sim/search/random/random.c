@@ -22,6 +22,17 @@ static bool is_late(const char *line)
     return strncmp(line, "within ", 7) == 0 || strncmp(line, "at +", 4) == 0;
 }
 
+/* The option for the `cluster` line; NULL if the world needs none, or if the user has chosen. */
+static const char *watchdog_word(const struct random_ask *ask)
+{
+    if ((!programs_have(PROGRAM_APPLICATION) && !programs_have(PROGRAM_TERRARIUM) &&
+         !programs_have(PROGRAM_APACHE)) ||
+        (ask->base != NULL && ask->base->common_args[SCN_CLUSTER_WATCHDOG].given)) {
+        return NULL;
+    }
+    return ask->strict ? "watchdog=strict" : "watchdog=on";
+}
+
 void random_put_base(const struct scenario *base, bool late, struct bytes *out)
 {
     for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
@@ -365,6 +376,9 @@ void random_write(const struct random_ask *ask, struct bytes *out)
     ENSURE(maker != NULL);
     bytes_clear(out);
     maker->write(ask, out);
+    if (watchdog_word(ask) != NULL) {
+        (void)random_add_words("cluster", watchdog_word(ask), out);
+    }
     random_take_words(ask, out);
     text_init(&words, room, sizeof(room));
     text_str(&words, "triggers=optional");

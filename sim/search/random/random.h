@@ -32,6 +32,7 @@ struct random_ask {
      * 1 to twins_count (twins_space.h). Only for random_any. */
     uint32_t first_round, rounds;
     const struct draws_script *script; /* changes the world's random choices; or NULL */
+    bool strict;                       /* a program that exits without a reason is a finding */
     bool seeded;                       /* write the seed into the world's `fuzz` line */
     const struct scenario *base;       /* lines for every world with programs; or NULL */
 };

@@ -158,18 +158,38 @@ static bool has_key(struct span words, struct span key)
 }
 
 /* Print the line without the words that `with` replaces, followed by `with`. */
+/* The length of the word at the start of the line, in which quotes may enclose any text. */
+static size_t word_length(struct span line)
+{
+    bool quoted = false;
+    size_t len = 0;
+
+    for (; len < line.len && (quoted || (line.at[len] > ' ' && line.at[len] != '#')); len++) {
+        quoted = quoted != (line.at[len] == '"');
+        len += quoted && line.at[len] == '\\' && len + 1 < line.len ? 1 : 0;
+    }
+    return len;
+}
+
+/* The line may come from the user. It loses its comment, and `optional` stays its last word. */
 static void put_with(struct span line, const char *with, struct bytes *out)
 {
-    while (line.len > 0) {
-        size_t end = find(line, ' ');
+    bool optional = false;
 
-        if (!has_key(span_text(with), key_of(before(line, end)))) {
-            bytes_raw(out, line.at, end);
+    while (line.len > 0 && line.at[0] != '#') {
+        const struct span word = before(line, word_length(line));
+
+        if (span_is(word, "optional")) {
+            optional = true;
+        } else if (!has_key(span_text(with), key_of(word))) {
+            bytes_raw(out, word.at, word.len);
             bytes_u8(out, ' ');
         }
-        line = behind(line, end);
+        line.len = word.len < line.len && line.at[word.len] == '#' ? word.len : line.len;
+        line = behind(line, word.len);
     }
     draws_put(out, with);
+    draws_put(out, optional ? " optional" : "");
 }
 
 bool random_add_words(const char *head, const char *with, struct bytes *world)
@@ -183,8 +203,8 @@ bool random_add_words(const char *head, const char *with, struct bytes *world)
         struct span rest = bytes_tail(world, at);
         struct span line = before(rest, find_end(rest));
 
-        if (span_is(before(line, find(line, ' ')), head)) {
-            put_with(before(line, find(line, '#')), with, &changed);
+        if (span_is(before(line, word_length(line)), head)) {
+            put_with(line, with, &changed);
             found = true;
         } else {
             bytes_raw(&changed, line.at, line.len);

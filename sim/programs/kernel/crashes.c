@@ -1,0 +1,91 @@
+/* crashes.c - notices that any process of a program has crashed. The runner judges that.
+ *
+ * A start script may hide the status of a process, and redirect its output. So this file reads
+ * what each process writes to its standard error, wherever that leads. */
+#include "sim/programs/kernel/kernel_in.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define GO_PANIC_CODE   2
+#define RUST_PANIC_CODE 101
+/* A runtime that aborts so soon after an invalid access does so because of it. */
+#define FAULT_TO_ABORT_NS NS_PER_SECOND
+
+static void crash_report(struct kernel *kernel, const struct process *process,
+                         enum program_crash crash, uint64_t code)
+{
+    const bool last = code != 0 && &process->link == kernel->processes.next;
+
+    fx_trace(kernel->fx, PROGRAM_TRACE_CRASH, crash, code, last,
+             span_text(process->errors.symptom_line));
+}
+
+static void errors_end_line(struct kernel *kernel, struct process *process)
+{
+    struct process_errors *errors = &process->errors;
+    const struct span line = span_make(errors->line, errors->len);
+    const enum symptom symptom = symptom_of(line);
+    struct text text;
+
+    errors->len = 0;
+    if (symptom > errors->symptom || (symptom == errors->symptom && symptom != SYMPTOM_NONE)) {
+        errors->symptom = symptom;
+        text_init(&text, errors->symptom_line, sizeof(errors->symptom_line));
+        text_span(&text, line);
+    }
+    if (symptom == SYMPTOM_SANITIZER ||
+        (errors->symptom == SYMPTOM_GO_RACE && span_is(line, SYMPTOM_GO_RACE_END))) {
+        crash_report(kernel, process, CRASH_MEMORY, 0);
+    }
+}
+
+void crashes_read(struct thread *thread, struct span bytes)
+{
+    struct process_errors *errors = &thread->process->errors;
+
+    for (size_t i = 0; i < bytes.len; i++) {
+        if (bytes.at[i] == '\n') {
+            errors_end_line(thread->kernel, thread->process);
+        } else if (errors->len < sizeof(errors->line)) {
+            errors->line[errors->len++] = bytes.at[i];
+        }
+    }
+}
+
+static enum program_crash crash_of(const struct kernel *kernel, const struct process *process,
+                                   int status)
+{
+    const struct process_errors *errors = &process->errors;
+    const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+    const bool panics = errors->symptom == SYMPTOM_RUST_PANIC
+                            ? code == RUST_PANIC_CODE
+                            : errors->symptom >= SYMPTOM_GO_PANIC && code == GO_PANIC_CODE;
+
+    if (number == SIGSEGV || number == SIGBUS || number == SIGFPE) {
+        return CRASH_MEMORY;
+    }
+    /* Compilers turn __builtin_trap into SIGILL, and assertions of some libraries into SIGTRAP. */
+    if ((!panics && number != SIGABRT && number != SIGILL && number != SIGTRAP) ||
+        errors->symptom == SYMPTOM_DUMP) {
+        return CRASH_NONE;
+    }
+    if (errors->symptom >= SYMPTOM_MEMORY ||
+        (errors->fault_ns != 0 && kernel->now_ns < errors->fault_ns + FAULT_TO_ABORT_NS)) {
+        return CRASH_MEMORY;
+    }
+    return CRASH_ABORT;
+}
+
+uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int status)
+{
+    const enum program_crash crash = crash_of(kernel, process, status);
+    const uint64_t code = WIFEXITED(status) ? (uint64_t)WEXITSTATUS(status)
+                                            : PROGRAM_SIGNALLED + (uint64_t)WTERMSIG(status);
+
+    if (crash != CRASH_NONE) {
+        crash_report(kernel, process, crash, code);
+    }
+    return code;
+}

@@ -1,0 +1,31 @@
+/* assertions.h - which assertions of the Antithesis SDKs the programs have declared and reached, in
+ * one run or in all runs of a search (docs/simulate/findings.md). */
+#ifndef SIM_RUNNER_ASSERTIONS_H
+#define SIM_RUNNER_ASSERTIONS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define ASSERTIONS_MAX        2048u
+#define ASSERTIONS_TEXT_BYTES 32768u
+
+struct assertion {
+    uint64_t id;      /* a hash */
+    uint32_t text_at; /* in `texts`: its message and location; 0 if they are not kept */
+    bool hit;
+    bool awaited; /* a `sometimes` or `reachable` that has not held */
+};
+/* It has no pointers, so that a worker process can return it. */
+struct assertions {
+    uint32_t count;
+    uint32_t text_len;
+    bool full; /* further assertions were checked, but not counted */
+    struct assertion at[ASSERTIONS_MAX];
+    char texts[ASSERTIONS_TEXT_BYTES];
+};
+
+/* Only an awaited assertion keeps its text. */
+void assertions_add(struct assertions *all, struct assertion one, const char *text);
+void assertions_join(struct assertions *sum, const struct assertions *more);
+
+#endif

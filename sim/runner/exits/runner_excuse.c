@@ -1,0 +1,100 @@
+/* runner_excuse.c - follows the disk errors and the corruption that a program has really met, since
+ * only those can explain its end. */
+#include "sim/runner/exits/exits_in.h"
+
+#define SOON_US 10000000u
+
+struct corruption {
+    struct corruption *next;
+    uint64_t file;        /* or RUN_WHOLE_DISK */
+    uint64_t incarnation; /* it lasts in the page cache, so only later ones can see the change */
+    bool awaits_power;    /* an fsync has lied, which shows only after a power loss */
+};
+
+static void hurt(struct run *run, uint32_t process, bool corrupt)
+{
+    struct run_life *life = &run->exits.lives[process];
+
+    life->now.hurt = true;
+    life->now.corrupt = life->now.corrupt || corrupt;
+    life->now.hurt_us = sim_now(run->sim);
+}
+
+void guest_disk_has_failed(struct guest_run *run, uint32_t process)
+{
+    hurt((struct run *)(void *)run, process, false);
+}
+
+void guest_file_is_read(struct guest_run *run, uint32_t process, uint64_t file)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    for (const struct corruption *it = whole->exits.lives[process].corruptions; it != NULL;
+         it = it->next) {
+        if (it->file == file && !it->awaits_power &&
+            it->incarnation < sim_incarnation(run->sim, process)) {
+            hurt(whole, process, true);
+        }
+    }
+}
+
+void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power)
+{
+    struct corruption *corruption =
+        sim_is_program(run->sim, process) ? run_get(run, sizeof(*corruption)) : NULL;
+
+    if (corruption != NULL) {
+        struct run_life *life = &run->exits.lives[process];
+
+        *corruption = (struct corruption){life->corruptions, file,
+                                          sim_incarnation(run->sim, process), awaits_power};
+        life->corruptions = corruption;
+    }
+}
+
+void run_note_power_loss(struct run *run, uint32_t process)
+{
+    if (sim_is_program(run->sim, process)) {
+        for (struct corruption *it = run->exits.lives[process].corruptions; it != NULL;
+             it = it->next) {
+            it->awaits_power = false;
+        }
+    }
+}
+
+bool run_disk_explains(const struct run *run, uint32_t process)
+{
+    const struct run_life *life = &run->exits.lives[process];
+
+    return life->now.hurt && sim_now(run->sim) <= life->now.hurt_us + SOON_US;
+}
+
+/* Missing files cannot be read. They count at each start, until the program has got over them. */
+static void forget_missing_files(struct run *run, uint32_t process)
+{
+    struct corruption **at = &run->exits.lives[process].corruptions;
+
+    while (*at != NULL) {
+        if ((*at)->file == RUN_WHOLE_DISK && !(*at)->awaits_power &&
+            (*at)->incarnation < sim_incarnation(run->sim, process)) {
+            *at = (*at)->next;
+        } else {
+            at = &(*at)->next;
+        }
+    }
+}
+
+void run_excuse_event(struct run *run, const struct sim_event *event)
+{
+    struct run_life *life = &run->exits.lives[event->process];
+
+    if (event->at == SIM_AT_START) {
+        guest_file_is_read(&run->face, event->process, RUN_WHOLE_DISK);
+    } else if (event->at == SIM_AT_PAUSE) {
+        life->now.paused_us = event->now_us;
+    } else if (event->at == SIM_AT_RESUME) {
+        life->now.hurt_us += event->now_us - life->now.paused_us;
+    } else if (life->now.corrupt && !run_disk_explains(run, event->process)) {
+        forget_missing_files(run, event->process);
+    }
+}

@@ -1,0 +1,314 @@
+/* runner_exit.c - the one rule for the end of an unmodified program, or of one of its processes.
+ * docs/simulate/exits.md has the same table. */
+#include "sim/runner/exits/exits_in.h"
+
+/* A supervised program may fail for so long after the last fault without a warning. */
+#define SUPERVISED_GRACE_US 10000000u
+
+struct end {
+    uint32_t process;
+    uint64_t code; /* as in FX_HALT; 0 for the report of a sanitizer */
+    enum program_crash crash;
+    bool whole;   /* the program has ended, and not only one of its processes */
+    char how[60]; /* "exit code 1" */
+    struct output_error error;
+};
+
+/* ---- words ---- */
+
+/* "exit code 1, after the line: ..." */
+static void put_how(const struct end *end, struct text *text)
+{
+    text_str(text, end->how);
+    if (end->error.words[0] != 0) {
+        text_str(text, RUN_STORY_QUOTE);
+        run_put_printable(span_text(end->error.words), text);
+    }
+}
+
+static void fail(struct run *run, const struct end *end, const char *verb, const char *advice)
+{
+    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s%s %s with ", end->whole ? "" : "a process of ",
+                run_process_name(run, end->process), verb);
+    put_how(end, &why);
+    if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        run->output.cited = end->error.cited;
+        run->exits.advice = advice;
+        run->exits.crashed = end->crash != CRASH_NONE;
+    }
+    guest_fail_by(&run->face, OUTPUT_EXIT_CHECK, end->process,
+                  end->error.words[0] != 0 ? end->error.words : end->how, span_text(room));
+}
+
+static void warn(struct run *run, const struct end *end, const char *what)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s %s ", run_process_name(run, end->process), what);
+    put_how(end, &why);
+    guest_warn(&run->face, RUN_EXITED, span_text(room));
+}
+
+void run_note_death(struct run *run, uint32_t process, struct span how)
+{
+    if (run->exits.died == NULL) {
+        run->exits.died = run_get(run, run->process_count * sizeof(*run->exits.died));
+    }
+    if (run->exits.died != NULL) {
+        run->exits.died[process] =
+            how.len == 0 ? span_text("no message") : bump_copy(&run->bump, how);
+    }
+}
+
+static void note_death(struct run *run, const struct end *end)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text how;
+
+    text_init(&how, room, sizeof(room));
+    put_how(end, &how);
+    run_note_death(run, end->process, span_text(room));
+}
+
+/* ---- the rows ---- */
+
+static bool is_application(const struct run *run, uint32_t process)
+{
+    return run->process_client[process] && run->scenario->guest->service == NULL;
+}
+
+static bool was_told_to_stop(const struct run *run, const struct end *end)
+{
+    return guest_set_has(&run->output.signalled, end->process) && end->crash == CRASH_NONE;
+}
+
+static bool is_intended(struct run *run, const struct end *end)
+{
+    return was_told_to_stop(run, end) || run_expects_exit(run, end->process) ||
+           guest_hides(&run->face, end->process) ||
+           (end->whole && end->code == 0 && is_application(run, end->process));
+}
+
+static void accept_end(struct run *run, const struct end *end)
+{
+    if (guest_hides(&run->face, end->process)) {
+        return;
+    }
+    if (was_told_to_stop(run, end) || run_expects_exit(run, end->process)) {
+        run_program_works(run, end->process);
+    }
+    if (was_told_to_stop(run, end) || (end->whole && end->code == 0)) {
+        return;
+    }
+    if (end->whole && (end->crash != CRASH_NONE || evidence_faults(&run->evidence) == 0)) {
+        guest_check_is_off(&run->face, run_find_check(run, OUTPUT_EXIT_CHECK),
+                           "a program failed while the file waited for its exit");
+    }
+    if (end->crash != CRASH_NONE) {
+        warn(run, end, end->whole ? "has crashed with" : "has a process that has failed with");
+    }
+    if (end->whole && run_supervisor_us(run, end->process) >= 0) {
+        (void)run_restart(run, end->process, false);
+    }
+}
+
+static bool fails_before_faults(struct run *run, const struct end *end)
+{
+    return end->code != 0 && end->crash == CRASH_NONE && evidence_faults(&run->evidence) == 0;
+}
+
+static void report_error(struct run *run, const struct end *end)
+{
+    fail(run, end, "has ended",
+         "it ended before any fault, so check its command; if it is meant to, expect that it is "
+         "down");
+}
+
+static bool follows_disk_fault(struct run *run, const struct end *end)
+{
+    return end->crash != CRASH_MEMORY && run_disk_explains(run, end->process);
+}
+
+/* Unlike a disk error, corruption does not end. So a program may refuse its files for good. */
+static void excuse(struct run *run, const struct end *end)
+{
+    struct run_life *life = &run->exits.lives[end->process];
+
+    if (end->whole) {
+        life->abandoned = !run_restart(run, end->process, life->now.corrupt);
+    }
+}
+
+static bool has_crashed(struct run *run, const struct end *end)
+{
+    (void)run;
+    return end->crash != CRASH_NONE;
+}
+
+static void report_crash(struct run *run, const struct end *end)
+{
+    fail(run, end, end->code == 0 ? "has failed" : "has crashed", "");
+}
+
+static bool is_failed_restart(struct run *run, const struct end *end)
+{
+    return !run->process_client[end->process] && sim_incarnation(run->sim, end->process) > 1 &&
+           !run_has_served(run, end->process);
+}
+
+static void try_again(struct run *run, const struct end *end)
+{
+    if (!run_restart(run, end->process, true)) {
+        fail(run, end, "is not back within the recovery time; its last start has ended", "");
+    } else if (run_supervisor_us(run, end->process) < 0) {
+        note_death(run, end);
+    }
+}
+
+static bool is_any_other(struct run *run, const struct end *end)
+{
+    (void)run;
+    (void)end;
+    return true;
+}
+
+/* Without the watchdog, a later line may start the program again, and so expect this exit. */
+static void question(struct run *run, const struct end *end)
+{
+    const uint32_t process = end->process;
+
+    if (run_supervisor_us(run, process) >= 0) {
+        if (run->started_us[process] > run->disturbed_us &&
+            run_faultless_us(run) > SUPERVISED_GRACE_US) {
+            warn(run, end, "keeps failing although all faults have ended, now with");
+        }
+        (void)run_restart(run, process, false);
+        return;
+    }
+    note_death(run, end);
+    if (run_watchdog(run) == SCN_WATCHDOG_STRICT) {
+        fail(run, end, "has ended",
+             "no disk fault explains this exit; if it is by design, add supervisor=1s to the "
+             "`cluster` line, or for a client to its `client` line");
+    } else if (run_watchdog(run) == SCN_WATCHDOG_ON) {
+        warn(run, end, "has exited, which needs supervisor=1s if it is by design; it ended with");
+        if (!is_application(run, process)) {
+            (void)run_restart(run, process, false);
+        }
+    }
+}
+
+/* The first row that fits decides. */
+static const struct {
+    bool (*fits)(struct run *run, const struct end *end);
+    void (*result)(struct run *run, const struct end *end);
+} rule[] = {
+    {.fits = is_intended, .result = accept_end},
+    {.fits = fails_before_faults, .result = report_error},
+    {.fits = follows_disk_fault, .result = excuse},
+    {.fits = has_crashed, .result = report_crash},
+    {.fits = is_failed_restart, .result = try_again},
+    {.fits = is_any_other, .result = question},
+};
+
+/* ---- events ---- */
+
+static void judge(struct run *run, struct end *end, struct span symptom)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text text;
+    uint32_t row = 0;
+
+    text_init(&text, end->how, sizeof(end->how));
+    if (end->whole || end->code != 0) {
+        programs_put_end(end->code, &text);
+    } else {
+        text_str(&text, "the report of a sanitizer");
+    }
+    if (end->code != 0 || !end->whole) {
+        output_find_error(run, end->process, symptom, end->crash != CRASH_NONE, &end->error);
+    }
+    text_init(&text, room, sizeof(room));
+    text_str(&text, end->whole ? "halts: " : "one of its processes fails: ");
+    put_how(end, &text);
+    run_tell_fault(run, end->process, end->whole ? RUN_CODE_HALT : RUN_CODE_OUTPUT, NULL,
+                   span_text(room));
+    while (!rule[row].fits(run, end)) {
+        row++;
+    }
+    rule[row].result(run, end);
+}
+
+void run_take_crash(struct run *run, uint32_t process, const struct effect *trace)
+{
+    struct run_life *life = &run->exits.lives[process];
+    struct end end = {.process = process,
+                      .code = trace->CRASH_CODE,
+                      .crash = (enum program_crash)trace->CRASH_KIND};
+
+    if (trace->CRASH_ENDS_PROGRAM != 0) {
+        life->now.crash = end.crash;
+        life->now.symptom = bump_copy(&run->bump, trace->bytes);
+    } else {
+        judge(run, &end, trace->bytes);
+    }
+}
+
+void run_take_life_event(struct run *run, const struct sim_event *event)
+{
+    const uint32_t process = event->process;
+    struct run_life *life = &run->exits.lives[process];
+
+    if (event->at == SIM_AT_START) {
+        memset(&life->now, 0, sizeof(life->now));
+        life->abandoned = false;
+        run->output.signalled.bits[process / 64] &= ~(1ull << process % 64);
+        if (run->exits.died != NULL && !guest_has_watchdog(&run->face)) {
+            run->exits.died[process].len = 0;
+        }
+    }
+    run_excuse_event(run, event);
+    if (event->at == SIM_AT_HALT) {
+        struct end end = {.process = process,
+                          .code = event->effect->code,
+                          .crash = life->now.crash,
+                          .whole = true};
+
+        judge(run, &end, life->now.symptom);
+    }
+}
+
+void run_warn_died(struct run *run)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t p = 0; run->exits.died != NULL && p < run->process_count; p++) {
+        const char *name = run_process_name(run, p);
+
+        if (run->exits.died[p].len == 0 || !run->down[p] || !guest_set_has(&run->exited, p) ||
+            (guest_has_watchdog(&run->face) && sim_is_program(run->sim, p))) {
+            continue;
+        }
+        text_init(&why, room, sizeof(room));
+        if (run->process_client[p]) {
+            text_format(&why,
+                        "%s gave up; if a supervisor restarts it, add supervisor=1s to its "
+                        "`client` line; it ended with ",
+                        name);
+        } else {
+            text_format(&why,
+                        "%s has exited, and stayed down; start it again, or expect `%s is down`; "
+                        "it ended with ",
+                        name, name);
+        }
+        text_span(&why, run->exits.died[p]);
+        guest_warn(&run->face, RUN_EXITED, span_make(room, why.len));
+    }
+}

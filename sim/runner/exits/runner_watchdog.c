@@ -1,0 +1,321 @@
+/* runner_watchdog.c - starts programs again after they have exited, and checks that each server is
+ * back after the faults. */
+#include "sim/runner/exits/exits_in.h"
+
+#define RECOVERY_USUAL_US  30000000u
+#define BACK_OFF_US        250000u
+#define BACK_OFF_DOUBLINGS 4u
+#define ROUND_US           500000u /* between two looks at the servers */
+#define SETTLED_US         1000000u
+#define EPHEMERAL_PORTS    32768u /* from here on, a port may differ at each start */
+
+enum scn_watchdog run_watchdog(const struct run *run)
+{
+    return (enum scn_watchdog)run->scenario->common_args[SCN_CLUSTER_WATCHDOG].number;
+}
+
+bool guest_has_watchdog(const struct guest_run *run)
+{
+    return run_watchdog((const struct run *)(const void *)run) != SCN_WATCHDOG_OFF;
+}
+
+int64_t run_supervisor_us(const struct run *run, uint32_t process)
+{
+    const struct scenario *scenario = run->scenario;
+    const struct scn_arg *arg = &scenario->common_args[SCN_CLUSTER_SUPERVISOR];
+
+    if (!run->process_client[process]) {
+        return arg->given ? arg->number : -1;
+    }
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        if (line->kind == SCN_CLIENT &&
+            run->client_process[scenario->names[line->name].index] == process) {
+            arg = &line->args[scenario->guest->client_option_count + SCN_CLIENT_SUPERVISOR];
+            return arg->given ? arg->number : -1;
+        }
+    }
+    return -1;
+}
+
+/* ---- signs of life ---- */
+
+static uint64_t uptime_us(const struct run *run, uint32_t process)
+{
+    return sim_now(run->sim) - run->started_us[process];
+}
+
+/* 0 if the server listens on all its ports. */
+static uint32_t missing_port(const struct run *run, uint32_t process)
+{
+    const struct run_life *life = &run->exits.lives[process];
+
+    for (uint32_t i = 0; i < life->port_count; i++) {
+        if (!sim_is_listening(run->sim, process, life->ports[i])) {
+            return life->ports[i];
+        }
+    }
+    return 0;
+}
+
+void run_note_served(struct run *run, uint32_t process)
+{
+    run->exits.lives[process].now.has_served = true;
+    run->exits.lives[process].failed_starts = 0;
+}
+
+bool run_has_served(const struct run *run, uint32_t process)
+{
+    return run->exits.lives[process].now.has_served;
+}
+
+void run_note_sent(struct run *run, uint32_t from, uint32_t to)
+{
+    struct run_life *life = &run->exits.lives[from];
+
+    if (to >= run->process_count) {
+        return;
+    }
+    if (run->process_client[from] != run->process_client[to]) {
+        life->sent_us[to] = sim_now(run->sim);
+        run_note_served(run, from);
+    }
+}
+
+uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to)
+{
+    return ((const struct run *)(const void *)run)->exits.lives[from].sent_us[to];
+}
+
+/* The names of a group differ only in their numbers. */
+static bool is_same_group(const struct run *run, uint32_t one, uint32_t other)
+{
+    const char *name = run_process_name(run, one);
+    const size_t len = strcspn(name, "0123456789");
+
+    return strcspn(run_process_name(run, other), "0123456789") == len &&
+           strncmp(name, run_process_name(run, other), len) == 0;
+}
+
+/* A port on which only some servers listen may belong to a role, such as that of the leader. */
+static bool whole_group_listens(const struct run *run, uint32_t process, uint32_t port)
+{
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        if (is_same_group(run, process, p) && !sim_is_listening(run->sim, p, port)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void count_judged(struct run *run, enum evidence_kind kind)
+{
+    run->evidence.counts[kind].all = 1;
+    guest_check_meets(&run->face, run_find_check(run, OUTPUT_HANG_CHECK),
+                      guest_has_watchdog(&run->face));
+}
+
+/* During its first start, a server may listen on ports that it needs only once. */
+void run_note_ports(struct run *run)
+{
+    if (!run->exits.watches_servers || (run->scenario->warmup != NULL && !run->warmup.up)) {
+        return;
+    }
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        struct run_life *life = &run->exits.lives[p];
+        uint32_t port;
+
+        life->port_count = 0;
+        for (uint32_t i = 0; (port = sim_program_port(run->sim, p, i)) != 0; i++) {
+            if (port < EPHEMERAL_PORTS && life->port_count < LIFE_PORTS_MAX &&
+                whole_group_listens(run, p, port)) {
+                life->ports[life->port_count++] = (uint16_t)port;
+                count_judged(run, EVIDENCE_PORTS_KNOWN);
+            }
+        }
+    }
+}
+
+/* ---- restarts ---- */
+
+static void restart(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+    const uint32_t process = (uint32_t)(argument % GUEST_PROCESS_MAX);
+    const bool supervised = run_supervisor_us(run, process) >= 0;
+
+    if (run->over || sim_is_up(sim, process) || run->stopped[process] ||
+        sim_incarnation(sim, process) != argument / GUEST_PROCESS_MAX) {
+        return;
+    }
+    if (!supervised && guest_disk_fails(&run->face, process)) {
+        sim_schedule(sim, sim_now(sim) + BACK_OFF_US, restart, run, argument);
+        return;
+    }
+    run_tell_fault(run, process, RUN_CODE_FAULT, "kind=start",
+                   span_text(supervised ? "start by its supervisor" : "start by the watchdog"));
+    if (!run->process_client[process]) {
+        run->exits.restarted_us = sim_now(sim);
+    }
+    run_twins_prepare(run, process);
+    sim_start(sim, process);
+}
+
+/* Did this attempt begin after the whole recovery time without faults? */
+static bool is_overdue(const struct run *run, uint32_t process)
+{
+    const uint64_t recovery_us = run->exits.recovery_us;
+
+    return run->started_us[process] >= run->exits.lives[process].failing_us + recovery_us &&
+           run_faultless_us(run) >= recovery_us + uptime_us(run, process);
+}
+
+bool run_restart(struct run *run, uint32_t process, bool failed_start)
+{
+    struct run_life *life = &run->exits.lives[process];
+    int64_t delay_us = run_supervisor_us(run, process);
+
+    if (failed_start && life->failed_starts == 0) {
+        life->failing_us = run->started_us[process];
+        life->longest_failure_us = 0;
+    }
+    life->failed_starts = failed_start ? life->failed_starts + 1 : 0;
+    if (failed_start && uptime_us(run, process) > life->longest_failure_us) {
+        life->longest_failure_us = uptime_us(run, process);
+    }
+    if (delay_us < 0 && run_watchdog(run) == SCN_WATCHDOG_OFF) {
+        return true;
+    }
+    if (failed_start && is_overdue(run, process)) {
+        return false;
+    }
+    if (delay_us < 0) {
+        delay_us = (int64_t)BACK_OFF_US
+                   << (life->failed_starts < BACK_OFF_DOUBLINGS ? life->failed_starts
+                                                                : BACK_OFF_DOUBLINGS);
+    }
+    sim_schedule(run->sim, sim_now(run->sim) + (uint64_t)delay_us, restart, run,
+                 (uint64_t)sim_incarnation(run->sim, process) * GUEST_PROCESS_MAX + process);
+    return true;
+}
+
+/* ---- servers that hang ---- */
+
+bool guest_must_recover(const struct guest_run *run, uint32_t process)
+{
+    return !guest_hides(run, process) &&
+           !((const struct run *)(const void *)run)->exits.lives[process].abandoned;
+}
+
+enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer)
+{
+    const struct run *whole = (const struct run *)(const void *)run;
+
+    (void)values;
+    for (uint32_t p = 0; p < whole->server_count; p++) {
+        const struct run_life *life = &whole->exits.lives[p];
+        const char *name = run_process_name(whole, p);
+
+        if (!guest_must_recover(run, p)) {
+            continue;
+        }
+        if (whole->down[p] || whole->paused[p]) {
+            text_format(answer->why, "%s is %s%s", name, whole->down[p] ? "down" : "paused",
+                        whole->down[p] && guest_set_has(&whole->exited, p) ? " after it has exited"
+                                                                           : "");
+        } else if (missing_port(whole, p) != 0) {
+            text_format(answer->why, "%s does not listen on port %u", name, missing_port(whole, p));
+        } else if (life->failed_starts > 0 &&
+                   uptime_us(whole, p) < 2 * life->longest_failure_us + SETTLED_US) {
+            text_format(answer->why, "%s has only just been started again", name);
+        } else {
+            continue;
+        }
+        answer->process = p;
+        return GUEST_NOT_YET;
+    }
+    return GUEST_HOLDS;
+}
+
+static void report_closed_port(struct run *run, uint32_t process)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s runs, but does not listen on port %u again after ",
+                run_process_name(run, process), missing_port(run, process));
+    scenario_print_time(&why, (int64_t)run->exits.recovery_us);
+    text_str(&why, " without faults");
+    guest_fail_by(&run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
+                  span_text(room));
+}
+
+/* No client may ever ask a server, so one that has run for the recovery time has served too. */
+static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+    const uint64_t recovery_us = run->exits.recovery_us;
+
+    if (run->over) {
+        return;
+    }
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        if (run->down[p] || uptime_us(run, p) < recovery_us || guest_hides(&run->face, p)) {
+            continue;
+        }
+        if (missing_port(run, p) == 0) {
+            run_note_served(run, p);
+        } else if (guest_has_watchdog(&run->face) && run_faultless_us(run) >= recovery_us &&
+                   guest_calm_us(&run->face) >= recovery_us) {
+            report_closed_port(run, p);
+        }
+    }
+    run_dirty(run); /* no event tells `recovered` that a port is open */
+    sim_schedule(sim, sim_now(sim) + ROUND_US, look_at_servers, run, argument);
+}
+
+void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    whole->exits.watches_servers = true;
+    whole->exits.recovery_us = recovery_us;
+}
+
+void guest_count_answers(struct guest_run *run)
+{
+    count_judged((struct run *)(void *)run, EVIDENCE_ANSWERED);
+}
+
+static bool asks_recovered(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_condition *condition = &scenario->lines[i].condition;
+
+        if (condition->words.len > 0 && condition->kind == SCN_IF_GUEST &&
+            scenario->guest->conditions[condition->index].ask == guest_ask_recovered) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void run_watchdog_begin(struct run *run)
+{
+    struct run_exits *exits = &run->exits;
+
+    guest_check_counts(&run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK));
+    guest_check_counts(&run->face, run_find_check(run, OUTPUT_HANG_CHECK));
+    exits->recovery_us = exits->watches_servers ? exits->recovery_us : RECOVERY_USUAL_US;
+    exits->lives = run_get(run, run->process_count * sizeof(*exits->lives));
+    for (uint32_t p = 0; exits->lives != NULL && p < run->process_count; p++) {
+        exits->lives[p].sent_us = run_get(run, run->process_count * sizeof(uint64_t));
+    }
+    if (guest_has_watchdog(&run->face) || run_supervisor_us(run, 0) >= 0 ||
+        asks_recovered(run->scenario)) {
+        sim_schedule(run->sim, ROUND_US, look_at_servers, run, 0);
+    }
+}

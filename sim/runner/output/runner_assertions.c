@@ -1,0 +1,160 @@
+/* runner_assertions.c - reads the JSON lines that the Antithesis SDKs write for their assertions. */
+#include "sim/runner/output/output.h"
+
+#include "base/hash.h"
+#include "base/json.h"
+#include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
+
+#define MESSAGE_BYTES 120u
+
+void assertions_add(struct assertions *all, struct assertion one, const char *text)
+{
+    const uint32_t size = (uint32_t)strlen(text) + 1;
+
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (all->at[i].id == one.id) {
+            all->at[i].hit = all->at[i].hit || one.hit;
+            all->at[i].awaited = all->at[i].awaited && one.awaited;
+            return;
+        }
+    }
+    if (all->count == ASSERTIONS_MAX) {
+        all->full = true;
+        return;
+    }
+    one.text_at = 0;
+    if (one.awaited && all->text_len + size < ASSERTIONS_TEXT_BYTES) {
+        one.text_at = all->text_len + 1;
+        memcpy(all->texts + one.text_at, text, size);
+        all->text_len += size;
+    }
+    all->at[all->count++] = one;
+}
+
+void assertions_join(struct assertions *sum, const struct assertions *more)
+{
+    sum->full = sum->full || more->full;
+    for (uint32_t i = 0; i < more->count; i++) {
+        assertions_add(sum, more->at[i], more->texts + more->at[i].text_at);
+    }
+}
+
+/* ---- one line ---- */
+
+static void put_string(const struct json_value *object, const char *name, struct text *text)
+{
+    char room[MESSAGE_BYTES];
+    struct text shown;
+    struct mem_heap heap;
+    struct bytes plain;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&plain, &heap.mem);
+    text_init(&shown, room, sizeof(room));
+    (void)json_unescape(json_member(object, name).text, &plain);
+    run_put_printable(bytes_span(&plain), &shown);
+    text_str(text, room);
+    bytes_drop(&plain);
+}
+
+/* Always "the log is ordered" */
+static void put_name(const struct json_value *assertion, struct text *text)
+{
+    put_string(assertion, "display_type", text);
+    text_str(text, " \"");
+    put_string(assertion, "message", text);
+    text_char(text, '"');
+}
+
+static void put_location(const struct json_value *assertion, struct text *text)
+{
+    const struct json_value location = json_member(assertion, "location");
+
+    if (json_member(&location, "file").text.len > 0) {
+        text_str(text, " at ");
+        put_string(&location, "file", text);
+        text_char(text, ':');
+        put_string(&location, "begin_line", text);
+    }
+}
+
+static void report(struct run *run, uint32_t process, const struct json_value *assertion)
+{
+    const struct json_value details = json_member(assertion, "details");
+    const bool first = !sim_get_finding(run->sim, &(struct sim_finding){0});
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text text;
+
+    if (first && details.kind == JSON_MAP && text_trim(details.text).len > 0) {
+        text_init(&text, run->output.details, sizeof(run->output.details));
+        text_char(&text, '{');
+        run_put_printable(details.text, &text);
+        text_char(&text, '}');
+    }
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "%s has violated ", run_process_name(run, process));
+    put_name(assertion, &text);
+    put_location(assertion, &text);
+    guest_fail_by(&run->face, OUTPUT_ASSERTION_CHECK, process, "", span_text(room));
+    if (first) { /* the message is a constant, so its numbers are a part of its identity */
+        text_init(&text, run->output.cause, sizeof(run->output.cause));
+        put_name(assertion, &text);
+    }
+}
+
+static void take_assertion(struct run *run, uint32_t process, const struct json_value *assertion)
+{
+    const struct span type = json_member(assertion, "assert_type").text;
+    const bool hit = json_is_true(assertion, "hit");
+    const bool holds = json_is_true(assertion, "condition");
+    const bool of_place = span_is(type, "reachability");
+    const bool wanted = json_is_true(assertion, "must_hit");
+    const struct assertion one = {
+        .id = hash_bytes(json_member(assertion, "id").text,
+                         hash_bytes(json_member(assertion, "message").text, 0)),
+        .hit = hit,
+        .awaited = of_place ? wanted && !hit : span_is(type, "sometimes") && !(hit && holds)};
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text text;
+
+    if (run->output.assertions == NULL &&
+        (run->output.assertions = run_get(run, sizeof(*run->output.assertions))) == NULL) {
+        return;
+    }
+    text_init(&text, room, sizeof(room));
+    put_name(assertion, &text);
+    put_location(assertion, &text);
+    assertions_add(run->output.assertions, one, room);
+    if (!hit) {
+        return;
+    }
+    run_count(run, EVIDENCE_OBSERVED);
+    guest_check_meets(&run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK), true);
+    run_program_works(run, process);
+    if (of_place ? !wanted : span_is(type, "always") && !holds) {
+        report(run, process, assertion);
+    }
+}
+
+void run_take_assertion(struct run *run, uint32_t process, struct span line)
+{
+    struct json_reader in;
+    struct json_value value;
+    struct span key;
+
+    if (text_trim(line).len == 0 || guest_hides(&run->face, process)) {
+        return;
+    }
+    json_open_line(&in, line);
+    while (json_next_member(&in, &key, &value)) {
+        if (span_is(key, "antithesis_assert") && value.kind == JSON_MAP) {
+            take_assertion(run, process, &value);
+        }
+    }
+    if (in.wrong != NULL) {
+        guest_warn(&run->face, "assertion-unread",
+                   span_text("a line in the file for assertions is not a JSON object, so a failed "
+                             "assertion may have been missed"));
+    }
+}

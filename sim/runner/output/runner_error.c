@@ -1,0 +1,106 @@
+/* runner_error.c - finds the line in which a program says why it ends. */
+#include "sim/runner/output/output.h"
+
+#include "sim/programs/symptoms.h"
+
+/* How long before the end such a line may be, by its rank. A program may shut down in good order
+ * after a fatal error, but not after a crash. */
+#define PLAIN_US    10000u
+#define ERROR_US    200000u
+#define SHUTDOWN_US 10000000u
+
+static bool is_log_line(const struct output_entry *entry, uint32_t process)
+{
+    return entry->process == process && entry->at == SIM_AT_TRACE && !entry->message;
+}
+
+/* The number, from 1, of the last line with the highest rank, if that is at least `least`. */
+static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_rank least,
+                          uint64_t within_us)
+{
+    struct span next = {0};
+    uint32_t best = 0;
+
+    for (uint32_t i = run->output.count; i-- > 0;) {
+        const struct output_entry *entry = &run->output.entries[i];
+        enum symptom_rank rank;
+
+        if (entry->at_us + within_us < sim_now(run->sim) ||
+            (entry->process == process && entry->at == SIM_AT_START)) {
+            break;
+        }
+        if (!is_log_line(entry, process)) {
+            continue;
+        }
+        rank = symptom_rank(entry->text, next);
+        next = entry->text;
+        if (best == 0 ? rank >= least : rank > least) {
+            best = i + 1;
+            least = rank;
+        }
+    }
+    return best;
+}
+
+/* 0 if the program has redirected that line. */
+static uint32_t find_symptom(const struct run *run, uint32_t process, struct span symptom)
+{
+    for (uint32_t i = run->output.count;
+         i-- > 0 && run->output.entries[i].at_us >= run->started_us[process];) {
+        const struct output_entry *entry = &run->output.entries[i];
+
+        if (is_log_line(entry, process) && entry->text.len >= symptom.len &&
+            memcmp(entry->text.at, symptom.at, symptom.len) == 0) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+static uint32_t find_line(const struct run *run, uint32_t process, bool crashed)
+{
+    uint32_t number = find_best(run, process, RANK_ERROR, ERROR_US);
+
+    if (number == 0 && !crashed) {
+        number = find_best(run, process, RANK_FATAL, SHUTDOWN_US);
+    }
+    return number != 0 ? number : find_best(run, process, RANK_PLAIN, PLAIN_US);
+}
+
+/* The first later line of the same program that is indented, or that is not. */
+static uint32_t find_below(const struct run *run, uint32_t number, bool indented)
+{
+    for (uint32_t i = number; i < run->output.count; i++) {
+        const struct output_entry *entry = &run->output.entries[i];
+
+        if (is_log_line(entry, run->output.entries[number - 1].process) && entry->text.len > 0 &&
+            (entry->text.at[0] == ' ') == indented) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
+                       struct output_error *error)
+{
+    const uint32_t first =
+        symptom.len > 0 ? find_symptom(run, process, symptom) : find_line(run, process, crashed);
+    const struct span line = first == 0 ? symptom : run->output.entries[first - 1].text;
+    const bool race = symptom_of(line) == SYMPTOM_GO_RACE; /* only its function tells it apart */
+    const uint32_t second =
+        first != 0 && (race || symptom_is_heading(line)) ? find_below(run, first, race) : 0;
+    struct text words;
+
+    text_init(&words, error->words, sizeof(error->words));
+    error->cited = (struct run_cited){{first, second}};
+    if (second != 0 && symptom_of(line) == SYMPTOM_NONE) { /* Python's heading says nothing */
+        error->cited.lines[0] = 0;
+    } else if (line.len > 0) {
+        symptom_put_message(line, &words);
+        text_str(&words, second == 0 ? "" : " ");
+    }
+    if (second != 0) {
+        symptom_put_message(run->output.entries[second - 1].text, &words);
+    }
+}
