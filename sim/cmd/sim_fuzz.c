@@ -58,6 +58,7 @@ static bool play(void *context, uint64_t task, void *room)
     }
     ask = fuzz_only(&ask, outcome->only);
     return !fuzz_is_finding(outcome) || settings->plain ||
+           known_find(&settings->known, outcome) < settings->known.count ||
            fuzz_needs(&ask, &campaign->text, outcome) || stop_asked();
 }
 
@@ -133,6 +134,7 @@ static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
     const struct fuzz_settings *settings = campaign->settings;
     bool violates = run_is_failure(kind->result) && kind->result != RUN_INVALID;
     char world[FUZZ_AGAIN_BYTES];
+    char title[FUZZ_TITLE_BYTES];
 
     kind->told = !settings->json && !settings->quiet;
     fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
@@ -141,7 +143,7 @@ static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
                violates                      ? " violates"
                : kind->result == RUN_INVALID ? " has no verdict:"
                                              : ":",
-               kind->name);
+               fuzz_put_title(kind->name, &kind->story, title));
         fflush(stdout);
     }
     fuzz_options_again(campaign->report.world, kind->only, world);
@@ -159,7 +161,8 @@ static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
 static void finding(struct campaign *campaign, const struct fuzz_outcome *outcome)
 {
     const struct fuzz_settings *settings = campaign->settings;
-    struct fuzz_kind *kind = fuzz_report_kind(&campaign->report, outcome->name);
+    struct fuzz_kind *kind = fuzz_report_kind(&campaign->report, outcome->name, &outcome->story);
+    char title[FUZZ_TITLE_BYTES];
     unsigned long long seed = outcome->seed;
     bool undecided = outcome->result == RUN_UNDECIDED;
 
@@ -167,7 +170,8 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
     if (kind == NULL || kind->count++ > 0) {
         if (kind != NULL && !outcome->lost && outcome->result != RUN_INVALID && !undecided &&
             kind->count <= SEEDS_NAMED && !settings->json && !settings->quiet) {
-            printf("seed %llu violates %s, too\n", seed, outcome->name);
+            printf("seed %llu violates %s, too\n", seed,
+                   fuzz_put_title(outcome->name, &outcome->story, title));
             fflush(stdout);
         }
         return;
@@ -178,7 +182,6 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
     kind->view = settings->view;
     kind->only = outcome->only;
     kind->died = outcome->died;
-    kind->story = outcome->story;
     if (settings->findings != 0 && campaign->report.found >= settings->findings) {
         campaign->last = kind; /* the workers must not run further worlds while it is shrunk */
     } else {
@@ -186,7 +189,7 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
     }
 }
 
-static void print_outcome(const struct fuzz_outcome *outcome, bool evidence)
+static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool evidence)
 {
     struct json json = json_begin_file(stdout);
 
@@ -198,6 +201,7 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool evidence)
     json_put_seconds(&json, "sim_seconds", outcome->sim_us);
     json_put_seconds(&json, "wall_seconds", outcome->wall_us);
     json_put_seconds(&json, "cpu_seconds", outcome->cpu_us);
+    json_put_flag(&json, "known", known);
     json_put_flag(&json, "cut_short", fuzz_was(outcome, EVIDENCE_CUT_SHORT));
     json_put_flag(&json, "untriggered", fuzz_was(outcome, EVIDENCE_UNTRIGGERED));
     if (outcome->result != RUN_GOOD && outcome->needs != FUZZ_NEEDS_UNKNOWN) {
@@ -230,6 +234,7 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     struct fuzz_report *report = &campaign->report;
     struct slot *slot = room;
     const struct fuzz_outcome *outcome = &slot->outcome;
+    uint32_t known;
 
     if (death != NULL) {
         fuzz_died(settings->first + task, death, &slot->outcome);
@@ -242,8 +247,9 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
         report->probes[i] += slot->probes[i];
     }
     fuzz_report_take(report, outcome, "seed", outcome->seed, campaign->show);
+    known = known_find(&settings->known, outcome);
     if (settings->json && !settings->quiet) {
-        print_outcome(outcome, settings->probes);
+        print_outcome(outcome, known < settings->known.count, settings->probes);
     }
     if (outcome->lost && !settings->byzantine && !report->warned) {
         report->warned = true;
@@ -251,7 +257,9 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
                   "a world has more Byzantine servers than the protocol tolerates, so "
                   "its violation is no finding; use --profile byzantine for such worlds");
     }
-    if (outcome->result != RUN_GOOD) {
+    if (known < settings->known.count) {
+        (void)known_add(&report->known, settings->known.at[known].text, 1, outcome->seed);
+    } else if (outcome->result != RUN_GOOD) {
         finding(campaign, outcome);
     }
     progress(campaign, false);
@@ -323,6 +331,7 @@ int fuzz_campaign(const struct fuzz_settings *settings)
         .report = {.first = settings->whole_first,
                    .last = settings->whole_last,
                    .shard = settings->shard,
+                   .known = settings->known,
                    .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(fuzz_probes)),
                    .byzantine.wanted = settings->byzantine},
         .start_us = cli_wall_us(),

@@ -30,6 +30,7 @@ enum fuzz_option {
     FUZZ_SEEDS,
     FUZZ_SHARD,
     FUZZ_FINDINGS,
+    FUZZ_KNOWN,
     FUZZ_PLAIN,
     FUZZ_BUDGET,
     FUZZ_JOBS,
@@ -72,6 +73,9 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_SHARD] = {"shard", 0, "I/N",
                     "split the seed range into N equal parts and run part I, counted from 0"},
     [FUZZ_FINDINGS] = {"findings", 0, "N", "stop after N findings"},
+    [FUZZ_KNOWN] = {"known", 0, "FILE",
+                    "only count the findings whose titles contain a line of FILE, and search\n"
+                    "for others (docs/simulate/findings.md)"},
     [FUZZ_PLAIN] = {"plain", 0, NULL,
                     "skip the extra runs that determine which faults a finding needs"},
     [FUZZ_BUDGET] = {"budget", 0, "TIME",
@@ -96,7 +100,9 @@ static const struct cli_option fuzz_options[] = {
                      "and response, and how much each check judged"},
     [FUZZ_JSON] = {"json", 0, NULL, "print one JSON object per world, then a JSON summary"},
     [FUZZ_QUIET] = {"quiet", 'q', NULL, "print only the summary"},
-    [FUZZ_STRICT] = {"strict", 0, NULL, "exit with 2 after a warning, or if a world was cut short"},
+    [FUZZ_STRICT] = {"strict", 0, NULL,
+                     "exit with 2 after a warning, or if a world was cut short; a program that\n"
+                     "exits without a reason is then a finding (docs/simulate/exits.md)"},
     [FUZZ_MERGE] = {"merge", 0, NULL,
                     "combine the --json summaries of shards in FILE...; run nothing\n"
                     "(with --guided: merge and minimise the corpus directories DIR...)"},
@@ -146,6 +152,8 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
         return fuzz_shard_parse(value, &settings->shard);
     case FUZZ_FINDINGS:
         return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
+    case FUZZ_KNOWN:
+        return known_read(value, &settings->known);
     case FUZZ_BUDGET:
         return cli_time("budget", value, &settings->budget_us);
     case FUZZ_JOBS:
@@ -186,6 +194,7 @@ static void flags_set(struct fuzz_settings *settings, uint64_t given)
     settings->json = (given & OPTION(JSON)) != 0;
     settings->quiet = (given & OPTION(QUIET)) != 0;
     settings->strict = (given & OPTION(STRICT)) != 0;
+    settings->ask.strict = settings->strict && programs.count > 0;
     settings->merge = (given & OPTION(MERGE)) != 0;
     settings->guided = (given & OPTION(GUIDED)) != 0;
     if ((given & OPTION(TABLE)) == 0) {
@@ -249,7 +258,8 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
 /* False if --guided and --corpus do not fit the other options. */
 static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
 {
-    const uint64_t refused = OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT) | OPTION(TIMELINE);
+    const uint64_t refused =
+        OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT) | OPTION(TIMELINE) | OPTION(KNOWN);
 
     if (settings->corpus != NULL && !settings->guided) {
         cli_error("--corpus", "this option requires --guided");
@@ -292,7 +302,7 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
     if (settings->print) {
         warn_ignored(given & (OPTION(FINDINGS) | OPTION(PLAIN) | OPTION(BUDGET) | OPTION(JOBS) |
                               OPTION(SAVE) | OPTION(VIEW) | OPTION(TABLE) | OPTION(REPORT) |
-                              OPTION(PROBES) | OPTION(JSON) | OPTION(JUNIT)),
+                              OPTION(PROBES) | OPTION(JSON) | OPTION(JUNIT) | OPTION(KNOWN)),
                      settings->timeline
                          ? "this option has no effect with --timeline"
                          : "this option has no effect with --print, which runs nothing");

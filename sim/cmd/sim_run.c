@@ -4,6 +4,7 @@
 #include "sim/load/options.h"
 #include "sim/load/release.h"
 #include "sim/load/scenarios.h"
+#include "sim/report/assertions.h"
 #include "sim/report/earlier.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
@@ -196,6 +197,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     }
     if (!settings->json && !settings->quiet) {
         print_workload(settings, scenario, &report);
+        cli_assertions_print(stdout, report.assertions);
     }
     if (!settings->json) {
         cli_print_checks_off(stdout, scenario->guest, &report.evidence);

@@ -72,19 +72,18 @@ static void write_file(struct folder *folder, const char *prefix, struct span na
 }
 
 /* The lines of one program, or with SIM_NONE those of all, each after its time and program. */
-static void write_output(struct folder *folder, const char *name, uint32_t process, bool honest)
+static void print_output(struct run *run, FILE *file, uint32_t process, bool honest)
 {
-    FILE *file = create(folder, process == SIM_NONE ? "" : "output/", span_text(name));
     struct run_printed line;
 
-    for (uint32_t cursor = 0; file != NULL && run_next_printed(folder->run, &cursor, &line);) {
-        if (honest && guest_lies(run_face(folder->run), line.process)) {
+    for (uint32_t cursor = 0; file != NULL && run_next_printed(run, &cursor, &line);) {
+        if (honest && guest_lies(run_face(run), line.process)) {
             continue;
         }
         if (process == SIM_NONE) {
             fprintf(file, "%llu.%06llu %s ", (unsigned long long)(line.at_us / 1000000),
                     (unsigned long long)(line.at_us % 1000000),
-                    run_process_name(folder->run, line.process));
+                    run_process_name(run, line.process));
         } else if (process != line.process) {
             continue;
         }
@@ -93,6 +92,18 @@ static void write_output(struct folder *folder, const char *name, uint32_t proce
         }
         fputc('\n', file);
     }
+}
+
+void folder_print_log(struct run *run, FILE *file)
+{
+    print_output(run, file, SIM_NONE, false);
+}
+
+static void write_output(struct folder *folder, const char *name, uint32_t process, bool honest)
+{
+    FILE *file = create(folder, process == SIM_NONE ? "" : "output/", span_text(name));
+
+    print_output(folder->run, file, process, honest);
     finish(folder, file);
 }
 

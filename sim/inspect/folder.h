@@ -4,8 +4,12 @@
 
 #include "sim/runner/inspect.h"
 
+#include <stdio.h>
+
 /* `folder` exists and is empty; docs/simulate/findings.md lists its files. On failure, returns
  * false and sets `why`. */
 bool folder_write(struct run *run, const char *folder, struct text *why);
+/* Write only the lines of its output.log. */
+void folder_print_log(struct run *run, FILE *file);
 
 #endif

@@ -120,6 +120,15 @@ void cli_evidence_json(struct json *json, const struct guest *guest,
         }
         json_map_end(json);
     }
+    json_put_list(json, "verbs");
+    for (uint32_t i = 0; i < EVIDENCE_VERBS && evidence->verbs[i].name[0] != 0; i++) {
+        json_put_map(json, NULL);
+        json_put_str(json, "name", evidence->verbs[i].name);
+        json_put_u64(json, "begun", evidence->verbs[i].begun);
+        json_put_u64(json, "acknowledged", evidence->verbs[i].acknowledged);
+        json_map_end(json);
+    }
+    json_list_end(json);
     json_put_hex(json, "traced", evidence->traced, 1);
     json_put_map(json, "faults");
     for (uint32_t i = 0; i < EVIDENCE_FAULTS; i++) {
@@ -140,24 +149,9 @@ void cli_evidence_json(struct json *json, const struct guest *guest,
     json_map_end(json);
 }
 
-struct json_value cli_json_member(const struct json_value *object, const char *name)
-{
-    struct json_reader in;
-    struct json_value value;
-    struct span key;
-
-    json_open(&in, object);
-    while (object->text.len > 0 && json_next_member(&in, &key, &value)) {
-        if (span_is(key, name)) {
-            return value;
-        }
-    }
-    return (struct json_value){.text = span_text("")};
-}
-
 uint64_t cli_json_count(const struct json_value *object, const char *name)
 {
-    const struct json_value value = cli_json_member(object, name);
+    const struct json_value value = json_member(object, name);
     int64_t number = 0;
 
     return json_number(&value, &number) && number > 0 ? (uint64_t)number : 0;
@@ -191,20 +185,46 @@ void cli_json_text(const struct json_value *value, char *room, size_t size)
     bytes_drop(&text);
 }
 
+/* A summary may come from anywhere, so its control characters do not reach the terminal. */
+void cli_json_line(const struct json_value *object, const char *key, char *room, size_t size)
+{
+    const struct json_value value = json_member(object, key);
+
+    cli_json_text(&value, room, size);
+    for (char *at = room; *at != 0; at++) {
+        *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
+    }
+}
+
 static struct evidence_count count_of(const struct json_value *object)
 {
     return (struct evidence_count){cli_json_count(object, "all"), cli_json_count(object, "late")};
 }
 
+static void read_verbs(const struct json_value *object, struct evidence *evidence)
+{
+    const struct json_value verbs = json_member(object, "verbs");
+    char name[sizeof(evidence->verbs[0].name)];
+    struct json_reader in;
+    struct json_value item;
+
+    json_open(&in, &verbs);
+    while (json_next_item(&in, &item)) {
+        cli_json_line(&item, "name", name, sizeof(name));
+        evidence_add_verb(evidence, name, cli_json_count(&item, "begun"),
+                          cli_json_count(&item, "acknowledged"));
+    }
+}
+
 void cli_evidence_read(const struct json_value *object, const struct guest *guest,
                        struct evidence *evidence)
 {
-    const struct json_value faults = cli_json_member(object, "faults");
-    const struct json_value judged = cli_json_member(object, "judged");
-    const struct json_value off = cli_json_member(object, "off");
+    const struct json_value faults = json_member(object, "faults");
+    const struct json_value judged = json_member(object, "judged");
+    const struct json_value off = json_member(object, "off");
 
     for (uint32_t i = EVIDENCE_STARTS; i < EVIDENCE_KINDS; i++) {
-        const struct json_value count = cli_json_member(object, evidence_kind_name(i));
+        const struct json_value count = json_member(object, evidence_kind_name(i));
 
         evidence->counts[i] = count_of(&count);
     }
@@ -212,11 +232,12 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
         evidence->faults[i] = cli_json_count(&faults, evidence_fault_name(i));
     }
     for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
-        const struct json_value check = cli_json_member(&judged, guest->checks[i].name);
+        const struct json_value check = json_member(&judged, guest->checks[i].name);
 
         evidence->judged[i] = count_of(&check);
         evidence->excused[i] = cli_json_count(&check, "excused");
         evidence->off[i] = cli_json_count(&off, guest->checks[i].name);
     }
-    (void)text_parse_hex(cli_json_member(object, "traced").text, &evidence->traced);
+    read_verbs(object, evidence);
+    (void)text_parse_hex(json_member(object, "traced").text, &evidence->traced);
 }

@@ -19,11 +19,12 @@ void cli_evidence_json(struct json *json, const struct guest *guest,
                        const struct evidence *evidence);
 void cli_evidence_read(const struct json_value *object, const struct guest *guest,
                        struct evidence *evidence);
-/* A member of a JSON object: empty, or 0, if there is none. */
-struct json_value cli_json_member(const struct json_value *object, const char *name);
+/* A member of a JSON object; 0 if there is none. */
 uint64_t cli_json_count(const struct json_value *object, const char *name);
 /* Seconds with six decimals, as microseconds. */
 uint64_t cli_json_seconds(const struct json_value *value);
 void cli_json_text(const struct json_value *value, char *room, size_t size);
+/* The text of a member, to be printed as a part of one line. */
+void cli_json_line(const struct json_value *object, const char *key, char *room, size_t size);
 
 #endif

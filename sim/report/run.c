@@ -2,6 +2,7 @@
 #include "base/ensure.h"
 #include "command/command.h"
 #include "command/json.h"
+#include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
 #include "sim/report/story.h"
 #include "sim/report/warnings.h"
@@ -435,6 +436,7 @@ void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_r
     json_list_end(&json);
     json_claim(&json, report);
     cli_json_workload(&json, &report->workload);
+    cli_assertions_json(&json, report->assertions);
     cli_evidence_json(&json, scenario->guest, &report->evidence);
     json_end_line(&json);
 }

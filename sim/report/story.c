@@ -14,10 +14,20 @@ static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t 
         width = (int)strlen(lines[i].process) > width ? (int)strlen(lines[i].process) : width;
     }
     for (uint32_t i = 0; i < count; i++) {
-        fprintf(out, "  %4llu.%06llu  %-*s  %s\n", (llu)(lines[i].at_us / 1000000),
-                (llu)(lines[i].at_us % 1000000), width,
+        fprintf(out, " %c%4llu.%06llu  %-*s  %s\n", lines[i].cited ? '>' : ' ',
+                (llu)(lines[i].at_us / 1000000), (llu)(lines[i].at_us % 1000000), width,
                 lines[i].process[0] == 0 ? "--" : lines[i].process, lines[i].text);
     }
+}
+
+static bool cites_line(const struct run_story *story)
+{
+    for (uint32_t i = 0; i < story->line_count; i++) {
+        if (story->lines[i].cited) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
@@ -26,8 +36,14 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         return;
     }
     if ((parts & CLI_STORY_WHAT) != 0) {
-        fprintf(out, "  at %llu.%06llu: %s\n", (llu)(story->at_us / 1000000),
-                (llu)(story->at_us % 1000000), story->what);
+        const char *quote = cites_line(story) ? strstr(story->what, RUN_STORY_QUOTE) : NULL;
+
+        fprintf(out, "  at %llu.%06llu: %.*s\n", (llu)(story->at_us / 1000000),
+                (llu)(story->at_us % 1000000),
+                quote == NULL ? (int)strlen(story->what) : (int)(quote - story->what), story->what);
+    }
+    if (story->details[0] != 0) {
+        fprintf(out, "  details: %s\n", story->details);
     }
     if ((parts & CLI_STORY_FAULTS) != 0) {
         fprintf(out, "  faults before it:%s", story->fault_count == 0 ? " none" : "");
@@ -38,7 +54,8 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         print_lines(out, story->faults, story->fault_count);
     }
     if (story->line_count > 0) {
-        fputs("  last output:\n", out);
+        fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
+              out);
         print_lines(out, story->lines, story->line_count);
     }
     if (story->blame[0] != 0) {
@@ -59,6 +76,7 @@ static void json_lines(struct json *json, const char *key, const struct run_stor
         json_put_seconds(json, "at", lines[i].at_us);
         json_put_str(json, "process", lines[i].process);
         json_put_str(json, "text", lines[i].text);
+        json_put_flag(json, "cited", lines[i].cited);
         json_map_end(json);
     }
     json_list_end(json);
@@ -71,6 +89,8 @@ void cli_story_json(struct json *json, const struct run_story *story)
     }
     json_put_map(json, "story");
     json_put_str(json, "what", story->what);
+    json_put_str(json, "cause", story->cause);
+    json_put_str(json, "details", story->details);
     json_put_seconds(json, "at", story->at_us);
     json_put_str(json, "blame", story->blame);
     json_put_str(json, "note", story->advice);
@@ -80,20 +100,9 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_map_end(json);
 }
 
-/* A summary may come from anywhere, so its control characters do not reach the terminal. */
-static void read_text(const struct json_value *object, const char *key, char *room, size_t size)
-{
-    const struct json_value value = cli_json_member(object, key);
-
-    cli_json_text(&value, room, size);
-    for (char *at = room; *at != 0; at++) {
-        *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
-    }
-}
-
 static uint64_t read_time(const struct json_value *object)
 {
-    const struct json_value value = cli_json_member(object, "at");
+    const struct json_value value = json_member(object, "at");
 
     return cli_json_seconds(&value);
 }
@@ -101,7 +110,7 @@ static uint64_t read_time(const struct json_value *object)
 static uint32_t read_lines(const struct json_value *object, const char *key,
                            struct run_story_line *lines)
 {
-    const struct json_value list = cli_json_member(object, key);
+    const struct json_value list = json_member(object, key);
     struct json_reader in;
     struct json_value item;
     uint32_t count = 0;
@@ -109,18 +118,21 @@ static uint32_t read_lines(const struct json_value *object, const char *key,
     json_open(&in, &list);
     for (; count < RUN_STORY_LINES && list.text.len > 0 && json_next_item(&in, &item); count++) {
         lines[count].at_us = read_time(&item);
-        read_text(&item, "process", lines[count].process, sizeof(lines[count].process));
-        read_text(&item, "text", lines[count].text, sizeof(lines[count].text));
+        lines[count].cited = json_is_true(&item, "cited");
+        cli_json_line(&item, "process", lines[count].process, sizeof(lines[count].process));
+        cli_json_line(&item, "text", lines[count].text, sizeof(lines[count].text));
     }
     return count;
 }
 
 void cli_story_read(const struct json_value *object, struct run_story *story)
 {
-    read_text(object, "what", story->what, sizeof(story->what));
+    cli_json_line(object, "what", story->what, sizeof(story->what));
+    cli_json_line(object, "cause", story->cause, sizeof(story->cause));
+    cli_json_line(object, "details", story->details, sizeof(story->details));
     story->at_us = read_time(object);
-    read_text(object, "blame", story->blame, sizeof(story->blame));
-    read_text(object, "note", story->advice, sizeof(story->advice));
+    cli_json_line(object, "blame", story->blame, sizeof(story->blame));
+    cli_json_line(object, "note", story->advice, sizeof(story->advice));
     story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");
     story->fault_count = read_lines(object, "faults", story->faults);
     story->line_count = read_lines(object, "output", story->lines);

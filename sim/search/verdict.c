@@ -5,7 +5,8 @@
 #include "command/command.h"
 
 /* A few worlds may lack something by chance. */
-#define WORLDS_ENOUGH 20u
+#define WORLDS_ENOUGH     20u
+#define OPERATIONS_ENOUGH 5u
 
 /* Why runs without a failure prove nothing, or NULL. */
 static const char *untested(const struct verdict_facts *facts)
@@ -39,6 +40,21 @@ static void warn_if(struct verdict *verdict, bool condition, const char *code, c
     }
 }
 
+static void warn_unserved_verb(const struct evidence *evidence, struct verdict *verdict)
+{
+    for (uint32_t i = 0; i < EVIDENCE_VERBS; i++) {
+        const struct evidence_verb *verb = &evidence->verbs[i];
+
+        if (verb->begun >= OPERATIONS_ENOUGH && verb->acknowledged == 0) {
+            snprintf(verdict->words, sizeof(verdict->words),
+                     "none of the %llu operations `%s` has succeeded in any world; look for a bug, "
+                     "or run more worlds",
+                     (unsigned long long)verb->begun, verb->name);
+        }
+    }
+    warn_if(verdict, verdict->words[0] != 0, "never-succeeded", verdict->words);
+}
+
 /* What only all runs together can show, since faults may keep a single run from doing anything. */
 static void find_warnings(const struct verdict_facts *facts, struct verdict *verdict)
 {
@@ -64,6 +80,9 @@ static void find_warnings(const struct verdict_facts *facts, struct verdict *ver
             "no-recovery",
             "nothing was checked after the last fault of any world, so no recovery was tested; add "
             "a line such as `within 10s expect CONDITION` to the `worlds` template");
+    if (facts->generated && counts[EVIDENCE_ACKNOWLEDGED].all > 0) {
+        warn_unserved_verb(evidence, verdict);
+    }
     warn_if(verdict, facts->shortened != NULL, "shortened", facts->shortened);
 }
 

@@ -33,6 +33,7 @@ struct verdict {
         const char *code, *why;
     } warnings[VERDICT_WARNINGS_MAX];
     uint32_t warning_count;
+    char words[200]; /* of a warning */
 };
 
 void verdict_decide(const struct verdict_facts *facts, struct verdict *verdict);

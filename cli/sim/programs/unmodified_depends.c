@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "command/command.h"
 #include "command/files.h"
+#include "sim/inspect/folder.h"
 #include "sim/load/file_hash.h"
 #include "sim/runner/runner.h"
 
@@ -56,12 +57,12 @@ static struct {
     size_t count;
 } opened;
 
-static bool path_of(const struct scenario *scenario, char path[PATH_MAX])
+static bool path_of(const struct scenario *scenario, const char *ending, char path[PATH_MAX])
 {
     size_t len = strlen(scenario->file);
 
     return len > 4 && strcmp(scenario->file + len - 4, ".scn") == 0 &&
-           snprintf(path, PATH_MAX, "%.*s.depends", (int)len - 4, scenario->file) < PATH_MAX;
+           snprintf(path, PATH_MAX, "%.*s%s", (int)len - 4, scenario->file, ending) < PATH_MAX;
 }
 
 static void processor_name(char value[FACT_BYTES])
@@ -226,6 +227,22 @@ static void print_files(FILE *out)
     }
 }
 
+static void save_log(struct run *run)
+{
+    char path[PATH_MAX];
+    char *text = NULL;
+    size_t len = 0;
+    FILE *out = path_of(run_scenario(run), ".log", path) ? open_memstream(&text, &len) : NULL;
+
+    if (out != NULL) {
+        folder_print_log(run, out);
+        if (fclose(out) == 0) {
+            (void)cli_write(path, span_make(text, len));
+        }
+    }
+    free(text);
+}
+
 void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
 {
     struct run *run = programs.count == 0 ? NULL : run_make(scenario);
@@ -234,7 +251,8 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
     char path[PATH_MAX];
     char *text = NULL;
     size_t len = 0;
-    FILE *out = run == NULL || !path_of(scenario, path) ? NULL : open_memstream(&text, &len);
+    FILE *out =
+        run == NULL || !path_of(scenario, ".depends", path) ? NULL : open_memstream(&text, &len);
 
     if (out != NULL) {
         fprintf(out, "# An exact replay depends on these. `terrarium sim run` reports changes.\n");
@@ -249,6 +267,7 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
             fprintf(out, "%s %s\n", facts[fact].key, value + strspn(value, " "));
         }
         print_files(out);
+        save_log(run);
         if (fclose(out) == 0) {
             (void)cli_write(path, span_make(text, len));
         }
@@ -302,7 +321,8 @@ static void compare_line(char *line, struct text *why)
 static bool read_depends(const struct scenario *scenario, char path[PATH_MAX],
                          struct cli_text *file)
 {
-    return path_of(scenario, path) && access(path, R_OK) == 0 && cli_read_text(path, file);
+    return path_of(scenario, ".depends", path) && access(path, R_OK) == 0 &&
+           cli_read_text(path, file);
 }
 
 bool unmodified_was_saved_with(const struct scenario *scenario, const char *name)

@@ -149,7 +149,8 @@ static void save_another(const struct guided_report *report, const struct guided
 static void finding(struct guided_report *report, const struct guided_slot *slot, uint64_t hash)
 {
     const struct fuzz_settings *settings = report->settings;
-    struct fuzz_kind *kind = fuzz_report_kind(&report->sum, slot->outcome.name);
+    struct fuzz_kind *kind =
+        fuzz_report_kind(&report->sum, slot->outcome.name, &slot->outcome.story);
 
     report->sum.found += slot->outcome.result == RUN_UNDECIDED ? 0 : 1;
     if (kind == NULL || ++kind->count > SAVED_MAX) {

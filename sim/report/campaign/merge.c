@@ -3,6 +3,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
+#include "sim/report/assertions.h"
 #include "sim/report/campaign/summary.h"
 #include "sim/report/evidence.h"
 #include "sim/report/story.h"
@@ -110,10 +111,23 @@ static void take_findings(const struct json_value *list, struct fuzz_report *rep
 
         take_finding(&value, &kind);
         report->found += run_is_failure(kind.result) ? kind.count : 0;
-        known = fuzz_report_kind(report, kind.name);
+        known = fuzz_report_kind(report, kind.name, &kind.story);
         if (known != NULL) {
             *known = kind;
         }
+    }
+}
+
+static void take_known(const struct json_value *list, struct known_findings *known)
+{
+    struct json_reader in;
+    struct json_value item;
+    char text[FUZZ_TITLE_BYTES];
+
+    json_open(&in, list);
+    while (json_next_item(&in, &item)) {
+        cli_json_line(&item, "text", text, sizeof(text));
+        (void)known_add(known, text, cli_json_count(&item, "count"), cli_json_count(&item, "seed"));
     }
 }
 
@@ -140,7 +154,7 @@ static void take_probes(const struct json_value *list, fuzz_probes *probes)
 
 static bool member_is(const struct json_value *object, const char *name, const char *word)
 {
-    const struct json_value value = cli_json_member(object, name);
+    const struct json_value value = json_member(object, name);
     char room[FUZZ_WORLD_BYTES];
 
     cli_json_text(&value, room, sizeof(room));
@@ -196,13 +210,13 @@ static void take_byzantine(const struct json_value *object, struct fuzz_byzantin
         void (*take)(const struct json_value *item, struct fuzz_byzantine *sum);
     } lists[] = {{"groups", take_group}, {"violations", take_violation}, {"table", take_cell}};
 
-    sum->wanted = span_is(cli_json_member(object, "wanted").text, "true");
+    sum->wanted = span_is(json_member(object, "wanted").text, "true");
     sum->misbehaved = cli_json_count(object, "misbehaved");
     sum->without_safety = cli_json_count(object, "without_safety");
     sum->without_liveness = cli_json_count(object, "without_liveness");
     sum->tried = cli_json_count(object, "table_worlds");
     for (uint32_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-        const struct json_value list = cli_json_member(object, lists[i].name);
+        const struct json_value list = json_member(object, lists[i].name);
         struct json_reader in;
         struct json_value item;
 
@@ -220,7 +234,7 @@ static void take_sometimes(const struct json_value *list, struct fuzz_report *re
 
     json_open(&in, list);
     while (json_next_item(&in, &item)) {
-        const struct json_value condition = cli_json_member(&item, "condition");
+        const struct json_value condition = json_member(&item, "condition");
         uint64_t bit = cli_json_count(&item, "bit") % 64;
 
         report->seen |= cli_json_count(&item, "seen") > 0 ? 1ull << bit : 0;
@@ -230,8 +244,8 @@ static void take_sometimes(const struct json_value *list, struct fuzz_report *re
 
 static void take_obligations(const struct json_value *object, struct fuzz_report *report)
 {
-    const struct json_value file = cli_json_member(object, "file");
-    const struct json_value list = cli_json_member(object, "open");
+    const struct json_value file = json_member(object, "file");
+    const struct json_value list = json_member(object, "open");
     struct json_reader in;
     struct json_value item;
 
@@ -239,8 +253,8 @@ static void take_obligations(const struct json_value *object, struct fuzz_report
     report->obligations.seed = cli_json_count(object, "seed");
     json_open(&in, &list);
     while (json_next_item(&in, &item)) {
-        const struct json_value code = cli_json_member(&item, "code");
-        const struct json_value why = cli_json_member(&item, "why");
+        const struct json_value code = json_member(&item, "code");
+        const struct json_value why = json_member(&item, "why");
         struct obligation open = {.line = (uint32_t)cli_json_count(&item, "line"),
                                   .part = (uint32_t)cli_json_count(&item, "part")};
 
@@ -299,6 +313,10 @@ static void take_member(struct span key, const struct json_value *value, struct 
         cli_json_text(value, report->world, sizeof(report->world));
     } else if (span_is(key, "findings")) {
         take_findings(value, report);
+    } else if (span_is(key, "known")) {
+        take_known(value, &report->known);
+    } else if (span_is(key, "assertions")) {
+        cli_assertions_read(value, &report->assertions);
     } else if (span_is(key, "probes")) {
         take_probes(value, report->probes);
     } else if (span_is(key, "byzantine")) {
@@ -318,6 +336,12 @@ static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
     sum->found += report->found;
     evidence_join(&sum->evidence, &report->evidence);
     obligations_join(&sum->obligations, &report->obligations);
+    assertions_join(&sum->assertions, &report->assertions);
+    for (uint32_t i = 0; i < report->known.count; i++) {
+        const struct known_finding *known = &report->known.at[i];
+
+        (void)known_add(&sum->known, known->text, known->worlds, known->first_seed);
+    }
     memcpy(sum->file, report->file, sizeof(sum->file));
     sum->warned = sum->warned || report->warned;
     sum->missing = sum->missing || report->failed;
@@ -335,7 +359,7 @@ static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
     sum->broken = sum->broken || report->broken;
     for (uint32_t i = 0; i < report->kind_count; i++) {
         const struct fuzz_kind *kind = &report->kinds[i];
-        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name);
+        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name, &kind->story);
         uint64_t count = known == NULL ? 0 : known->count;
 
         if (known != NULL && (count == 0 || kind->first_seed < known->first_seed)) {
@@ -355,7 +379,7 @@ static void merge_add_new(struct fuzz_report *sum, const struct fuzz_report *rep
 {
     for (uint32_t i = 0; i < report->kind_count; i++) {
         const struct fuzz_kind *kind = &report->kinds[i];
-        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name);
+        struct fuzz_kind *known = fuzz_report_kind(sum, kind->name, &kind->story);
 
         if (known != NULL && known->count == 0) {
             *known = *kind;

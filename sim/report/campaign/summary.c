@@ -7,6 +7,7 @@
 #include "sim/load/options.h"
 #include "sim/load/release.h"
 #include "sim/programs/programs.h"
+#include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
 #include "sim/report/story.h"
@@ -18,6 +19,8 @@
 
 /* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
 #define WORLDS_ENOUGH 10000u
+
+#define EXIT_WARNINGS_MAX 20u
 
 #define COMMAND_BYTES (CLI_TESTED_BYTES + FUZZ_AGAIN_BYTES + 400)
 
@@ -76,6 +79,12 @@ void fuzz_options_again(const char *world, uint32_t only, char *room)
              fuzz_only_name(only));
 }
 
+/* Their commands are long, so a report gives only one. */
+static bool tests_programs(void)
+{
+    return strstr(cli_tested()->options, " --program") != NULL;
+}
+
 /* Empty if there is no such command. */
 static void put_timeline(const struct fuzz_report *report, const struct fuzz_kind *kind,
                          struct text *command)
@@ -117,12 +126,14 @@ void fuzz_kind_print(FILE *out, const struct fuzz_report *report, const struct f
     }
 }
 
-struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
+struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name,
+                                   const struct run_story *story)
 {
     struct fuzz_kind *kind;
 
     for (uint32_t i = 0; i < report->kind_count; i++) {
-        if (strcmp(report->kinds[i].name, name) == 0) {
+        if (strcmp(report->kinds[i].name, name) == 0 &&
+            strcmp(report->kinds[i].story.cause, story->cause) == 0) {
             return &report->kinds[i];
         }
     }
@@ -130,7 +141,7 @@ struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name)
         return NULL;
     }
     kind = &report->kinds[report->kind_count++];
-    *kind = (struct fuzz_kind){.only = FUZZ_ROW_SEVERAL};
+    *kind = (struct fuzz_kind){.only = FUZZ_ROW_SEVERAL, .story = *story};
     snprintf(kind->name, sizeof(kind->name), "%s", name);
     return kind;
 }
@@ -165,6 +176,7 @@ static bool warn_unseen(const struct fuzz_report *report)
 static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind *kind)
 {
     FILE *out = junit_details();
+    char title[FUZZ_TITLE_BYTES];
     char world[FUZZ_AGAIN_BYTES];
 
     if (out == NULL || kind->result == RUN_GOOD) {
@@ -173,12 +185,12 @@ static void junit_kind(const struct fuzz_report *report, const struct fuzz_kind 
     fuzz_options_again(report->world, kind->only, world);
     fprintf(out, "%llu of %llu world%s\n", (unsigned long long)kind->count,
             (unsigned long long)report->worlds, cli_plural(report->worlds));
-    if (!report->guided) {
+    if (!report->guided && !tests_programs()) {
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
     }
     fuzz_kind_print(out, report, kind);
-    junit_case(kind->name, (int)kind->result,
+    junit_case(fuzz_put_title(kind->name, &kind->story, title), (int)kind->result,
                kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
 
@@ -194,7 +206,10 @@ int fuzz_report_conclude(const struct fuzz_report *report, bool strict, int erro
         .interrupted = report->interrupted && stop_asked(),
         .broken = report->broken ? "the worker processes failed" : NULL,
         .incomplete = report->missing ? "a shard is missing, or did not finish" : NULL,
-        .untested = fuzz_byzantine_untested(report),
+        .untested =
+            report->worlds > 0 && known_worlds(&report->known) == report->worlds
+                ? "every world has ended at a known finding; leave out its faults with --omit"
+                : fuzz_byzantine_untested(report),
         .shortened = strict && report->timed_out
                          ? "the time limit was reached before all seeds had run"
                          : NULL};
@@ -230,10 +245,15 @@ static void warn(const char *noun, uint64_t number, bool show, const char *why)
 void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,
                       const char *noun, uint64_t number, bool show)
 {
-    if (outcome->note[0] != 0 && !report->warned) {
-        report->warned = true;
+    if (outcome->note[0] != 0 && !report->noted) {
+        report->noted = true;
         warn(noun, number, show, outcome->note);
     }
+    if (outcome->exit[0] != 0 && report->exit_warnings++ < EXIT_WARNINGS_MAX) {
+        warn(noun, number, show, outcome->exit);
+    }
+    report->warned = report->warned || report->noted || report->exit_warnings > 0;
+    assertions_join(&report->assertions, &outcome->assertions);
     if (fuzz_was(outcome, EVIDENCE_CUT_SHORT) && COUNT(report, CUT_SHORT) == 0) {
         warn(noun, number, show,
              "this world was cut short: at least one of its expectations was not evaluated");
@@ -287,23 +307,55 @@ static void print_probes(const struct fuzz_report *report, bool probes)
 /* Either the expected losses, or the other kinds. */
 static void print_kinds(const struct fuzz_report *report, bool losses)
 {
+    char title[FUZZ_TITLE_BYTES];
     char world[FUZZ_AGAIN_BYTES];
 
     for (uint32_t i = 0; i < report->kind_count; i++) {
         const struct fuzz_kind *kind = &report->kinds[i];
         unsigned long long seed = kind->first_seed;
+        const bool has_story = !losses && kind->story.what[0] != 0;
 
         if ((kind->result == RUN_GOOD) != losses) {
             continue;
         }
         fuzz_options_again(report->world, kind->only, world);
-        printf("%8llu  %s (first: seed %llu)\n          %s %s --seeds %llu..%llu %s\n",
-               (unsigned long long)kind->count, kind->name, seed, cli_again("fuzz"), world, seed,
-               seed, kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
-        if (!kind->told && !losses && kind->story.what[0] != 0) {
+        printf("%8llu  %s (first: seed %llu)\n", (unsigned long long)kind->count,
+               fuzz_put_title(kind->name, &kind->story, title), seed);
+        if (!has_story || !tests_programs()) {
+            printf("          %s %s --seeds %llu..%llu %s\n", cli_again("fuzz"), world, seed, seed,
+                   kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
+        }
+        if (!kind->told && has_story) {
             fuzz_kind_print(stdout, report, kind);
         }
     }
+}
+
+static void print_known(const struct known_findings *known)
+{
+    for (uint32_t i = 0; i < known->count; i++) {
+        printf("%8llu  known: %s", (unsigned long long)known->at[i].worlds, known->at[i].text);
+        if (known->at[i].worlds > 0) {
+            printf(" (first: seed %llu)", (unsigned long long)known->at[i].first_seed);
+        }
+        putchar('\n');
+    }
+}
+
+static void print_unjudged_hangs(const struct fuzz_report *report)
+{
+    const unsigned long long worlds = COUNT(report, WATCHED);
+
+    if (COUNT(report, ANSWERED) == worlds) {
+        return;
+    }
+    printf("hangs: in %llu of %llu passed world%s with faults, it could not be judged whether each "
+           "server answers again",
+           worlds - COUNT(report, ANSWERED), worlds, cli_plural(worlds));
+    if (COUNT(report, PORTS_KNOWN) < worlds) {
+        printf(", and in %llu whether it listens again", worlds - COUNT(report, PORTS_KNOWN));
+    }
+    printf(" (docs/simulate/exits.md#hangs)\n");
 }
 
 void fuzz_report_print(const struct fuzz_report *report, bool probes)
@@ -313,12 +365,16 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
     uint64_t undecided = fuzz_report_undecided(report);
 
     print_kinds(report, true);
+    print_known(&report->known);
     print_kinds(report, false);
     printf(
         "fuzz %s: %llu world%s, %llu finding%s, %llu cut short, %llu with an untriggered fault, ",
         report->world, (unsigned long long)report->worlds, cli_plural(report->worlds),
         (unsigned long long)report->found, cli_plural(report->found), COUNT(report, CUT_SHORT),
         COUNT(report, UNTRIGGERED));
+    if (report->known.count > 0) {
+        printf("%llu known, ", (unsigned long long)known_worlds(&report->known));
+    }
     if (undecided > 0) {
         printf("%llu undecided, ", (unsigned long long)undecided);
     }
@@ -340,6 +396,8 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
                (unsigned long long)report->next, (unsigned long long)last);
     }
     cli_print_checks_off(stdout, fuzz_guest(), &report->evidence);
+    print_unjudged_hangs(report);
+    cli_assertions_print(stdout, &report->assertions);
     print_probes(report, probes);
     if (probes) {
         cli_evidence_print(stdout, fuzz_guest(), &report->evidence);
@@ -417,6 +475,19 @@ static void json_obligations(struct json *json, const struct fuzz_report *report
     json_map_end(json);
 }
 
+static void json_known(struct json *json, const struct known_findings *known)
+{
+    json_put_list(json, "known");
+    for (uint32_t i = 0; i < known->count; i++) {
+        json_put_map(json, NULL);
+        json_put_str(json, "text", known->at[i].text);
+        json_put_u64(json, "count", known->at[i].worlds);
+        json_put_u64(json, "seed", known->at[i].first_seed);
+        json_map_end(json);
+    }
+    json_list_end(json);
+}
+
 void fuzz_report_json(const struct fuzz_report *report)
 {
     struct json json = json_begin_file(stdout);
@@ -454,6 +525,8 @@ void fuzz_report_json(const struct fuzz_report *report)
         json_failure(&json, report, &report->kinds[i]);
     }
     json_list_end(&json);
+    json_known(&json, &report->known);
+    cli_assertions_json(&json, &report->assertions);
     fuzz_probes_json(&json, report->probes);
     json_warnings(&json, report);
     json_obligations(&json, report);

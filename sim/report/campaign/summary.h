@@ -35,16 +35,20 @@ struct fuzz_report {
     char file[FUZZ_FILE_BYTES]; /* of the user, to which their lines refer; or "" */
     struct fuzz_kind kinds[FUZZ_KINDS_MAX];
     uint32_t kind_count;
-    fuzz_probes *probes; /* borrowed */
-    bool broken;         /* the worker processes failed: seeds are missing */
-    bool failed;         /* an error ended the campaign, or kept it from saving a file */
+    struct known_findings known;
+    struct assertions assertions;
+    uint64_t exit_warnings; /* the worlds that have one */
+    fuzz_probes *probes;    /* borrowed */
+    bool broken;            /* the worker processes failed: seeds are missing */
+    bool failed;            /* an error ended the campaign, or kept it from saving a file */
     bool guided;
     bool missing;     /* a shard has no summary */
     bool interrupted; /* by a signal: seeds from `next` on are missing */
     bool timed_out;   /* the time limit ended a range of seeds before `next` */
     uint64_t next;    /* the lowest seed that was not run */
     struct fuzz_byzantine byzantine;
-    bool warned;   /* only the first warning is printed, since most worlds would repeat it */
+    bool warned;
+    bool noted;    /* only the first note is printed, since most worlds would repeat it */
     uint64_t seen; /* see struct fuzz_outcome */
     char unseen[64][FUZZ_NAME_BYTES]; /* by bit */
 };
@@ -75,8 +79,10 @@ void fuzz_options_again(const char *world, uint32_t only, char *room);
 /* Print the story of the first world of a kind, and the command that shows its timeline. */
 void fuzz_kind_print(FILE *out, const struct fuzz_report *report, const struct fuzz_kind *kind);
 
-/* The kind with that name, a new one with count 0 if necessary; NULL when there are too many. */
-struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name);
+/* The kind with that name and the cause of that story, or else a new one with the count 0. NULL when
+ * there are too many. */
+struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name,
+                                   const struct run_story *story);
 /* Count a world, and warn about what it did not test. The warning calls it `noun` and `number`,
  * such as "seed 7". `show`: a progress line must be cleared first. */
 void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *outcome,

@@ -215,6 +215,13 @@ static void choose_part(struct plot *plot)
         plot->from_us = found->from_us > before_us ? found->from_us - before_us : 0;
         plot->to_us = found->to_us + after_us < plot->to_us ? found->to_us + after_us : plot->to_us;
     }
+    for (uint32_t i = 0; story != NULL && i < story->line_count; i++) {
+        uint64_t at_us = story->lines[i].at_us;
+
+        if (story->lines[i].cited && at_us < plot->from_us) {
+            plot->from_us = at_us > plot->to_us / 20 ? at_us - plot->to_us / 20 : 0;
+        }
+    }
     /* An expectation can fail long after its cause. */
     for (uint32_t i = story == NULL ? 0 : story->fault_count; i-- > 0;) {
         uint64_t at_us = story->faults[i].at_us;

@@ -1,5 +1,10 @@
 #include "sim/report/plot/plot_in.h"
 
+#include "sim/runner/builtin.h"
+
+#define CITED_BYTES  90u
+#define CITED_COLOUR "#542788"
+
 static void put_label(struct plot *plot, uint64_t us, int64_t milli, struct span words,
                       const char *colour)
 {
@@ -206,6 +211,36 @@ static void put_op_labels(struct plot *plot)
     }
 }
 
+/* The printed lines on which the finding rests. A second one of a process goes onto its lane. */
+static void put_cited(struct plot *plot)
+{
+    const struct run_story *story = plot->report->story;
+    uint32_t previous = SIM_NONE;
+
+    for (uint32_t i = 0; story != NULL && i < story->line_count; i++) {
+        const struct run_story_line *line = &story->lines[i];
+        char room[CITED_BYTES];
+        struct text words;
+        uint32_t p = 0;
+        int64_t y;
+
+        while (p < plot->lanes && strcmp(run_process_name(plot->run, p), line->process) != 0) {
+            p++;
+        }
+        if (!line->cited || p == plot->lanes || !plot_shows(plot, line->at_us)) {
+            continue;
+        }
+        y = plot_lane(plot, p) + (p == previous ? 0 : 300);
+        previous = p;
+        text_init(&words, room, sizeof(room));
+        text_str(&words, "prints: ");
+        run_put_printable(span_text(line->text), &words);
+        put_line(plot, line->at_us, plot_lane(plot, p) - 150, y + 150,
+                 "lc rgb '" CITED_COLOUR "' lw 2 front");
+        put_label(plot, line->at_us, y, span_text(room), CITED_COLOUR);
+    }
+}
+
 void plot_marks(struct plot *plot)
 {
     put_cut_spans(plot);
@@ -213,4 +248,5 @@ void plot_marks(struct plot *plot)
     put_lane_ticks(plot);
     put_op_labels(plot);
     put_found(plot);
+    put_cited(plot);
 }

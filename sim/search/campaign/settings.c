@@ -36,6 +36,9 @@ void fuzz_options_print(const struct fuzz_settings *settings, char *text, size_t
         cli_shell_word(&word, settings->ask.with);
         fprintf(out, " --with %s", with);
     }
+    if (settings->ask.strict) {
+        fprintf(out, " --strict");
+    }
     if (settings->ask.base != NULL) {
         char file[FUZZ_WORLD_BYTES];
         struct text word;

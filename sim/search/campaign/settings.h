@@ -2,6 +2,7 @@
 #ifndef SIM_SEARCH_CAMPAIGN_SETTINGS_H
 #define SIM_SEARCH_CAMPAIGN_SETTINGS_H
 
+#include "sim/search/campaign/known.h"
 #include "sim/search/campaign/world.h"
 
 #define FUZZ_WORLD_BYTES (4 * FUZZ_WITH_BYTES + 600u) /* a quote takes four bytes in a shell word */
@@ -14,6 +15,7 @@ struct fuzz_shard {
 struct fuzz_settings {
     struct random_ask ask;
     const char *profile, *save, *report, *corpus, *junit;
+    struct known_findings known;
     uint64_t omit;  /* ask.omit without the kinds that `only` adds */
     uint32_t only;  /* see FUZZ_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */

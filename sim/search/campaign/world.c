@@ -99,7 +99,7 @@ struct scenario *fuzz_parse(const struct random_ask *ask, struct bytes *text, ch
         scenario_drop(scenario);
         return NULL;
     }
-    scenario->release = cli_release();
+    scenario->release = cli_release() != NULL ? cli_release() : scenario->release;
     return scenario;
 }
 
@@ -196,6 +196,20 @@ static bool is_about_idleness(const struct run_noop *noop)
            (strcmp(noop->code, "check-off") == 0 || strcmp(noop->code, "one-sided") == 0);
 }
 
+static void take_warnings(const struct scenario *scenario, const struct run_report *report,
+                          struct fuzz_outcome *outcome)
+{
+    for (uint32_t i = report->noop_count; i-- > 0;) {
+        const struct run_noop *noop = &report->noops[i];
+
+        if (programs.count > 0 && strcmp(noop->code, RUN_EXITED) == 0) {
+            memcpy(outcome->exit, noop->why, sizeof(outcome->exit));
+        } else if (noop->warning && !is_about_idleness(noop)) {
+            note_line(outcome->note, scenario->text, noop->line, noop->why);
+        }
+    }
+}
+
 static void take_report(const struct scenario *scenario, const struct run_report *report,
                         struct fuzz_outcome *outcome)
 {
@@ -211,10 +225,9 @@ static void take_report(const struct scenario *scenario, const struct run_report
     take_sometimes(report, outcome);
     take_properties(report, outcome);
     take_byzantine(report, outcome);
-    for (uint32_t i = 0; i < report->noop_count && outcome->note[0] == 0; i++) {
-        if (report->noops[i].warning && !is_about_idleness(&report->noops[i])) {
-            note_line(outcome->note, scenario->text, report->noops[i].line, report->noops[i].why);
-        }
+    take_warnings(scenario, report, outcome);
+    if (report->assertions != NULL) {
+        outcome->assertions = *report->assertions;
     }
     if (report->result == RUN_GOOD && !report->inverted && report->claim.made &&
         report->claim.faulty > 0 && report->claim.honest_stopped > 0 && outcome->note[0] == 0) {
@@ -283,6 +296,14 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
             obligations_add(obligations, &open);
         }
     }
+}
+
+const char *fuzz_put_title(const char *name, const struct run_story *story,
+                           char title[FUZZ_TITLE_BYTES])
+{
+    snprintf(title, FUZZ_TITLE_BYTES, "%s%s%s", name, story->cause[0] == 0 ? "" : ": ",
+             story->cause);
+    return title;
 }
 
 void fuzz_died(uint64_t seed, const char *death, struct fuzz_outcome *outcome)
@@ -388,7 +409,8 @@ bool fuzz_needs(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
         if (stop_asked() || !fuzz_watch(&less, text, &without, NULL)) {
             return false;
         }
-        if (without.invalid || strcmp(without.name, outcome->name) != 0) {
+        if (without.invalid || strcmp(without.name, outcome->name) != 0 ||
+            strcmp(without.story.cause, outcome->story.cause) != 0) {
             less.omit &= ~(1ull << kind);
         }
     }
@@ -425,7 +447,7 @@ bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_o
         outcome->result = RUN_DEFECT;
         outcome->lost = false;
         outcome->harm = RUN_HARM_NONE;
-        outcome->story.what[0] = 0;
+        outcome->story = (struct run_story){0};
         outcome->evidence.counts[EVIDENCE_CUT_SHORT].all = 0;
         snprintf(outcome->name, sizeof(outcome->name), NOT_THE_SAME);
     }

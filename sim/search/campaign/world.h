@@ -8,6 +8,7 @@
 #include "sim/search/random/random.h"
 
 #define FUZZ_NAME_BYTES    200u
+#define FUZZ_TITLE_BYTES   (FUZZ_NAME_BYTES + RUN_STORY_CAUSE_BYTES + 2)
 #define FUZZ_WITH_BYTES    1000u
 #define FUZZ_NOTE_BYTES    480u
 #define FUZZ_NEEDS_UNKNOWN UINT64_MAX /* in place of a set of kinds: it was not determined */
@@ -49,7 +50,8 @@ struct fuzz_outcome {
     uint32_t unseen_bit;
     char unseen[FUZZ_NAME_BYTES]; /* the first one that did not, or "" */
     char name[FUZZ_NAME_BYTES];
-    char note[FUZZ_NOTE_BYTES]; /* otherwise its first warning, or "" */
+    char note[FUZZ_NOTE_BYTES];  /* otherwise its first warning, or "" */
+    char exit[RUN_NOOP_WHY_MAX]; /* its first warning about a program that has exited, or "" */
     struct run_claim claim;
     bool safety;       /* the checks had input, or an expectation other than a deadline held */
     bool liveness;     /* a deadline or a bound held, or the protocol has checks of liveness */
@@ -59,6 +61,7 @@ struct fuzz_outcome {
     uint8_t effects[FUZZ_ROWS]; /* enum fuzz_effect */
     struct evidence evidence;
     struct run_story story;
+    struct assertions assertions;
     struct obligations obligations; /* of a world that has passed */
 };
 static inline bool fuzz_was(const struct fuzz_outcome *outcome, enum evidence_kind kind)
@@ -71,6 +74,10 @@ static inline bool fuzz_is_finding(const struct fuzz_outcome *outcome)
 {
     return run_is_failure(outcome->result) && !outcome->lost && !outcome->invalid;
 }
+
+/* The name of a failure and its cause, which together identify a group of findings. */
+const char *fuzz_put_title(const char *name, const struct run_story *story,
+                           char title[FUZZ_TITLE_BYTES]);
 
 /* The value of "verdict" in JSON. */
 static inline const char *fuzz_verdict_word(const struct fuzz_outcome *outcome)

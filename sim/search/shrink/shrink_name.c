@@ -97,6 +97,7 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
     text_init(&text, signature->words, sizeof(signature->words));
     shrink_name(scenario, report, &text);
     text_init(&text, signature->why, sizeof(signature->why));
+    text_str(&text, report->story == NULL ? "" : report->story->cause);
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
             const struct run_verdict *verdict = &report->verdicts[i];
