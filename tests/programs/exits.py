@@ -1,0 +1,209 @@
+#!/usr/bin/python3
+"""Tests each row of the table in docs/simulate/exits.md. usage: exits.py PROGRAM [CHECK...]"""
+from pathlib import Path
+
+from harness import HERE, JAVA, PYTHON, execute, main, objects, sim
+from support.checks import check, expect, expect_text
+
+# The name of the process, and the lines that define it with options for the cluster and for itself.
+ROLES = {'server': ('n1', 'cluster programs nodes=2 {} {}'),
+         'application': ('c1', 'cluster programs nodes=2 {}\nclient c1 {}'),
+         'client program': ('c1', 'cluster programs nodes=2 service=kv {}\nclient c1 {}')}
+FAULT = 'at 1s pause n2 for 1ms'
+DISK_ERROR = 'at 1s eio WHO for 2s'
+WRITE = 'sleep 2; touch $1/file; '
+ONCE = '[ -e $1/began ] && exec sleep 999; touch $1/began; '
+
+
+def shell(text):
+    Path('program.sh').write_text(text + '\n')
+    return 'sh program.sh {data}'
+
+
+def run(role, lines, command, cluster='', own='', length='4s'):
+    """Returns `passes`, `warning` or `finding`, the words of the command, and the findings."""
+    who, header = ROLES[role]
+    Path('test.scn').write_text(f'{header.format(cluster, own)}\n{lines.replace("WHO", who)}\nrun {length}\n')
+    words = ('run', 'test.scn', '--program', 'node=sleep 999', '--program', f'{who}={command}')
+    output = sim(*words, '--json', code=(0, 1))
+    findings = objects(output)[0].get('findings')
+    check(not findings or findings[0]['check'] == 'program-exit', output)
+    return 'finding' if findings else 'warning' if '"exited"' in output else 'passes', words, findings
+
+
+def ends(result, lines, command, roles=ROLES, text=None, cause=None, **options):
+    for role in roles:
+        found, words, findings = run(role, lines, command, **options)
+        what = f'the {role} `{command}` with {options}:\n{Path("test.scn").read_text()}'
+        check(found == result, f'{what}gives "{found}" instead of "{result}":\n{sim(*words, code=(0, 1))}'
+              if found != result else '')
+        if text:
+            expect_text(what, sim(*words, code=(0, 1)), text)
+        if cause:
+            expect_text(what, findings[0]['story']['cause'], cause)
+
+
+def intended():
+    ends('passes', 'at 1s signal WHO', shell('trap "exit 3" TERM; sleep 9 & wait'))
+    ends('finding', 'at 1s signal WHO', shell('trap "kill -SEGV $$" TERM; sleep 9 & wait'))
+    ends('passes', 'within 3s expect WHO is down', shell('sleep 1; exit 3'))
+    ends('finding', 'at 1s crash n2\nwithin 1s expect n2 is down', shell('sleep 2; kill -SEGV $$'))
+    ends('passes', FAULT, 'sleep 2', ['application'], cluster='watchdog=strict')
+    ends('warning', FAULT, 'sleep 2', ['server', 'client program'])
+    ends('passes', 'twin n1', shell('sleep 2; kill -SEGV $$'), ['server'], cluster='tolerates=1')
+
+
+def early():
+    ends('finding', '', 'false')
+    ends('finding', '', 'false', own='supervisor=1s')
+    expect('the blame', run('server', '', 'false')[2][0]['story']['blame'], '')
+
+
+def disk_faults():
+    strict = {'cluster': 'watchdog=strict'}
+    for end in 'exit 1', 'kill -ABRT $$':
+        ends('passes', DISK_ERROR, shell(ONCE + WRITE + end), text=r' 3\.\d+ .*start by the watchdog', **strict)
+    ends('passes', 'at 1s full WHO', shell(WRITE + 'exit 1'), **strict)
+    ends('passes', 'at 1s fail-fsync WHO', shell(WRITE + 'sync $1/file; exit 1'), **strict)
+    ends('finding', DISK_ERROR, shell(WRITE + 'kill -SEGV $$'))
+    abort = 'kill -ABRT $$'
+    ends('finding', DISK_ERROR, shell('sleep 2; ' + abort))  # it has not met the fault
+    ends('finding', 'at 1s eio n2', shell(WRITE + abort))
+    ends('finding', DISK_ERROR, shell(WRITE + 'sleep 15; ' + abort), length='20s')
+    ends('passes', DISK_ERROR + '\nat 2500ms pause WHO for 15s', shell(WRITE + 'sleep 1; ' + abort), length='20s')
+    ends('finding', DISK_ERROR + '\nat 3500ms restart WHO', shell(WRITE + 'sleep 2; ' + abort), length='9s')
+    again = shell('[ -e $1/a ] && cat $1/a >/dev/null && ' + abort + '; echo abc | tee $1/a >$1/b; sync; sleep 99')
+    for fault, result in ('rot WHO a', 'passes'), ('rot WHO b', 'finding'), ('lose WHO b', 'passes'):
+        ends(result, f'at 1s crash WHO for 1s\n {fault}', again)
+    ends('finding', 'at 1s crash WHO disk=tear for 1s', again)
+    ends('passes', 'at 1s crash n1 for 1s\n rot n1 a\nwithin 50s expect recovered', again, ['server'], length='60s',
+         **strict)
+
+
+def crashes():
+    for signal in 'ILL', 'TRAP', 'ABRT', 'BUS', 'FPE', 'SEGV':
+        ends('finding', FAULT, shell(f'sleep 2; kill -{signal} $$'), own='supervisor=1s')
+    ends('finding', FAULT, shell("sleep 2; sh -c 'kill -SEGV $$'; sleep 99"), cause='SIGSEGV')
+    ends('passes', FAULT, shell("sleep 2; sh -c 'kill -KILL $$'; sh -c 'exit 2'; sleep 99"))
+
+
+def failed_restarts():
+    lines = 'at 1s crash n1 for 1s'
+    late = ('[ -e $1/began ] && [ $(date +%s) -lt $(($(cat $1/began) + {})) ] && echo "error: too early" && exit 1\n'
+            'date +%s >$1/began; sleep 999')
+    options = {'roles': ['server'], 'length': '100s'}
+    ends('passes', lines + '\nfinally expect recovered', shell(late.format(30)), cluster='watchdog=strict', **options)
+    ends('finding', lines, shell(late.format(45)), cluster='watchdog=on', cause='too early', **options)
+    ends('finding', lines, shell(late.format(45)), own='supervisor=1s', **options)
+    ends('passes', lines, shell(late.format(45)), cluster='watchdog=on recovery=50s', **options)
+    ends('passes', lines + '\nat 1s isolate n1 for 20s', shell(late.format(45)), cluster='watchdog=on', **options)
+    ends('warning', lines, shell(late.format(30)), **options)
+    # A server that has served is past its start.
+    ends('finding', lines + '\nsometimes expect printed n1 "ready"', shell('echo ready; sleep 2; exit 1'),
+         cluster='watchdog=strict', text='no disk fault explains', **options)
+
+
+def other_exits():
+    command = shell(ONCE + 'sleep 2; exit 1')
+    ends('warning', FAULT, command)
+    ends('warning', FAULT + '\nat 3s start WHO', command, cluster='watchdog=on')
+    ends('finding', FAULT, command, cluster='watchdog=strict')
+    ends('passes', FAULT + '\nfinally expect WHO is up', command, cluster='watchdog=strict', own='supervisor=1s')
+    Path('base.scn').write_text(f'cluster\tprograms nodes=2 leader="a #1"  # two\r\n{FAULT}\nwarmup 0s\nrun 3s\n')
+    programs = ('--program', 'node=sleep 999', '--program', 'n1=' + command)
+    words = ('fuzz', 'base.scn', '--profile', 'quiet', '--seeds', '1..2', *programs)
+    expect_text('a search', sim(*words), '(?s)seed 1: warning: n1 has exited.*seed 2: warning: n1 has exited')
+    sim(*words, '--strict', '--save', 'found', code=1)
+    sim('run', *Path('found').glob('*.scn'), *programs, code=1)
+
+
+def error_lines():
+    frames = 'for n in $(seq 30); do echo "$n. on_fatal_error() [0x55]"; done'
+    for text, cause in (
+            (f'echo "12:01:02 FATAL: page 17 of  n3 is bad"; {frames}', '^FATAL: page N of N is bad$'),
+            ('echo "FATAL: no quorum"; sleep 1; echo "shut down"', 'no quorum'),
+            ('echo "error: an old one"; sleep 1; echo "the lease is over"', 'lease'),
+            ('echo "an old line"; sleep 1', '^exit code N$'),
+            ("""echo '{"level":"fatal","ts":1,"msg":"no WAL","error":"EOF"}'; echo bye""", '^no WAL: EOF$'),
+            (r"printf 'error: \033[2J\n'", r'^error: \\x1b')):
+        ends('finding', '', shell(text + '; exit 1'), ['server'], cause=cause)
+
+
+def variables():
+    for own, value in ('', 'crash'), ('GOTRACEBACK=all ', 'all'):
+        ends('passes', f'finally expect printed c1 "^{value}"', own + 'printenv GOTRACEBACK', ['application'])
+
+
+# ---- languages ----
+
+def language(program, panics=True):
+    """Each end, also below a script that hides the status and the output."""
+    def forms(how):
+        return f'{program} {how} {{data}}', shell(f'{program} {how} $1 >/dev/null 2>&1 || exit 1')
+
+    def first(how):
+        return forms(how)[0].replace(program, f"""sh -c 'exec "$@" >&2' sh {program}""")
+
+    ends('passes', FAULT, forms('none')[0], ['application'])
+    for command in first('memory'), forms('memory')[1]:
+        ends('finding', DISK_ERROR, command, own='supervisor=1s')
+    for command in forms('error'):
+        ends('warning', FAULT, command)
+    ends('finding', FAULT, first('error'), cluster='watchdog=strict', cause='the reason')
+    ends('passes', DISK_ERROR, first('error'), cluster='watchdog=strict')
+    if panics:
+        ends('finding', FAULT, first('panic'), cause='the reason')
+        for command in forms('panic'):
+            ends('finding', FAULT, command, own='supervisor=1s')
+            ends('passes', DISK_ERROR, command)
+
+
+def in_c():
+    execute('cc', '-pthread', '-o', 'die', HERE / 'dying/die.c')
+    language('./die')
+    ends('finding', DISK_ERROR, './die free {data}', cause='double free')
+
+
+def in_python():
+    language(f'{PYTHON} -IS {HERE}/dying/die.py', panics=False)
+
+
+def in_java():
+    execute('javac', '-d', '.', HERE / 'dying/Die.java')
+    language(f'{JAVA} -cp . Die', panics=False)
+
+
+def in_rust():
+    execute('rustc', '-o', 'die', HERE / 'dying/die.rs')
+    language('./die')
+
+
+def in_go():
+    execute('go', 'build', '-o', 'die', HERE / 'dying/die.go')
+    language('./die')
+    language('env GOTRACEBACK=none ./die')
+    ends('passes', 'at 1s signal WHO QUIT', './die none {data}', text='halts', length='20s')
+
+
+def passes_strict(command):
+    Path('test.scn').write_text('cluster programs nodes=1\nwithin 9s expect printed n1 "^status 0"\n')
+    sim('run', 'test.scn', '--strict', '--program', 'node=' + shell(command + ' $1; echo status $?; sleep 99'))
+
+
+def sanitizers():
+    for name, bug, own in ('address', 'free', 'ASAN'), ('thread', 'race', 'TSAN'):
+        execute('cc', '-pthread', '-g', f'-fsanitize={name}', '-o', 'die', HERE / 'dying/die.c')
+        passes_strict('./die none')
+        for options in '', f'{own}_OPTIONS=exitcode=0 ':
+            ends('passes', '', options + './die none {data}', ['application'])
+            ends('finding', DISK_ERROR, f'{options}./die {bug} {{data}}', ['server'], cause='Sanitizer')
+
+
+def go_races():
+    execute('go', 'build', '-race', '-o', 'die', HERE / 'dying/die.go')
+    passes_strict('./die none')
+    ends('finding', DISK_ERROR, './die race {data}', cause='DATA RACE main.main')
+
+
+main([intended, early, disk_faults, crashes, failed_restarts, other_exits, error_lines, variables, in_c, in_python,
+      in_java, in_rust, in_go, sanitizers, go_races])
