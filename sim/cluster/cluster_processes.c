@@ -189,6 +189,8 @@ static struct sim_program *prepare(struct guest_run *run, const struct parts_own
                    span_text("a command or its file has {hosts}, which stays as it is; add "
                              "zookeeper=3 to the line `cluster programs`, or use {peers}"));
     }
+    setup.prints_messages = cluster_run(run)->maelstrom || (cluster_run(run)->workload->kind != 0 &&
+                                                            strcmp(owner->group, "client") == 0);
     setup.files = parts_have_step(owner, PART_FORM) ? formed_file : NULL;
     return fill(run, own, command, &setup);
 }

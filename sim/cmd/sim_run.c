@@ -3,6 +3,7 @@
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
+#include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/assertions.h"
 #include "sim/report/earlier.h"
@@ -144,6 +145,19 @@ static void print_workload(const struct sim_run *settings, const struct scenario
     }
 }
 
+/* Only the file's own seed replays a saved finding. */
+static void compare_saved(const struct scenario *scenario, struct saved_replay replay)
+{
+    uint64_t first = 0;
+    uint64_t last = 0;
+
+    (void)cli_seeds_of(scenario, &first, &last);
+    if (replay.seed == first && first == last && !stop_asked()) {
+        fflush(stdout);
+        saved_compare(scenario, &replay);
+    }
+}
+
 /* Run one seed and print the result. `sum` is NULL if the run repeats one of a range of seeds. */
 static int play_one(const struct sim_run *settings, struct run *run, uint64_t seed,
                     struct cli_json_sum *sum)
@@ -208,6 +222,9 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     }
     if (!settings->json) {
         cli_report_closing(stdout, scenario->file, &report, wall_us);
+    }
+    if (sum != NULL) {
+        compare_saved(scenario, (struct saved_replay){seed, report.fingerprint, result == CLI_OK});
     }
     result = cli_worse(conclude_one(settings, scenario, &report), keep.failed ? CLI_USAGE : CLI_OK);
     if (view != NULL && !cli_view(&settings->view, view, run, &report)) {
@@ -335,6 +352,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     const struct cli_seeds seeds = {.first = first,
                                     .last = last,
                                     .sabotage = settings->sabotage,
+                                    .whole = first == last && saved_is_compared(scenario),
                                     .progress = !settings->json,
                                     .must_fail = scenario->must != NULL && !scenario->must->lost,
                                     .jobs = (uint32_t)settings->jobs,
@@ -359,6 +377,10 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     if (!settings->json && result.broken == NULL) {
         cli_print_checks_off(stdout, scenario->guest, &result.evidence);
         print_seeds(stdout, &seeds, &result);
+    }
+    if (first == last && result.broken == NULL && result.death[0] == 0) {
+        compare_saved(scenario,
+                      (struct saved_replay){first, result.last_fingerprint, result.failed == 0});
     }
     if (junit_details() != NULL && result.broken == NULL) {
         print_seeds(junit_details(), &seeds, &result);

@@ -4,6 +4,7 @@
 #include "sim/cmd/commands.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
+#include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
 #include "sim/programs/programs.h"
 #include "sim/report/page.h"
@@ -188,6 +189,14 @@ static void print_summary(const struct settings *settings, const struct shrink_r
             : report->stopped ? " (time limit reached; the result may not be minimal)"
                               : "",
             report->what);
+    if (programs.count > 0 && settings->out != NULL) {
+        char room[2 * CLI_TESTED_BYTES];
+        struct text command;
+
+        text_init(&command, room, sizeof(room));
+        saved_put_command(settings->out, &command);
+        fprintf(stderr, "replay: %s\n", room);
+    }
 }
 
 static int shrink_file(struct settings *settings, const struct scenario *scenario)

@@ -28,8 +28,10 @@ struct cli_programs {
     bool (*runs)(const struct scenario *scenario, uint32_t index);
     /* Can the lines of the file work? Also report what differs from when it was saved. */
     bool (*can_play)(const struct scenario *scenario);
-    /* Record, next to a saved finding, what its replay depends on. */
+    /* Record, next to a saved finding, its commands, its log and what its replay depends on. */
     void (*save_depends)(const struct scenario *scenario, uint64_t seed);
+    /* Are the present commands next to that file? */
+    bool (*has_saved_commands)(const char *file);
     /* For `sim run --core`: from `cores_begin` on, a process that crashes is written into the
      * folder, and `cores_write` writes all. `cores_end` returns their number, or -1 after an
      * error. */

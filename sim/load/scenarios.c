@@ -5,6 +5,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
+#include "sim/load/saved.h"
 #include "sim/load/shipped.h"
 #include "sim/runner/runner.h"
 
@@ -204,10 +205,15 @@ struct scenario *cli_base_scenario(const char *typed)
 
 bool cli_can_be_built(const struct scenario *scenario)
 {
-    struct run *run = run_make(scenario);
     struct scn_problem problem;
-    bool good = run == NULL || run_builds(run, &problem);
+    struct run *run;
+    bool good;
 
+    if (!saved_needs_are_met(scenario)) {
+        return false;
+    }
+    run = run_make(scenario);
+    good = run == NULL || run_builds(run, &problem);
     run_drop(run);
     if (!good) {
         fprintf(cli_message(), "%s:%u:%u: %s\n", scenario->file, problem.line, problem.column,

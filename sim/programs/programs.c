@@ -15,6 +15,12 @@ bool programs_have(enum program_kind kind)
     return false;
 }
 
+bool programs_are_real(void)
+{
+    return programs_have(PROGRAM_APPLICATION) || programs_have(PROGRAM_TERRARIUM) ||
+           programs_have(PROGRAM_APACHE);
+}
+
 const struct program_command *programs_find(struct span name)
 {
     for (uint32_t i = programs.count; i-- > 0;) {

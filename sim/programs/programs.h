@@ -36,10 +36,17 @@ struct program_file {
 /* What the scenario chooses for all its programs. */
 struct program_rules {
     bool before_06; /* a seed must mean what it meant up to release 0.5 */
+    bool lock_switches;
+};
+/* The fault `stall-threads`. */
+struct program_stalls {
+    uint64_t rate_ppm; /* 0: it is off */
+    uint64_t least_us, most_us;
 };
 struct program_setup {
     const char *path;
     char *const *words, *const *environment;
+    bool prints_messages; /* its standard output is not a log */
     /* The folder of each enum file_dir, with a slash at the end; NULL if the program has none. */
     const char *folders[DIR_CONF + 1];
     /* Set the files that exist at each start unless the disk has them, and return their number. The
@@ -60,6 +67,8 @@ struct programs {
 extern struct programs programs;
 
 bool programs_have(enum program_kind kind);
+/* False if all commands name the built-in server. */
+bool programs_are_real(void);
 /* NULL if there is no such command. Of several, the last one counts. */
 const struct program_command *programs_find(struct span name);
 struct program_placeholder {
@@ -69,8 +78,8 @@ struct program_placeholder {
      * these tables, and the results are joined with commas. Ended by NULL. */
     const struct program_placeholder *const *each;
 };
-/* The program for the process that is added next. Only `folders` and `files` of `setup` are read.
- * Returns NULL when out of memory. */
+/* The program for the process that is added next. The command replaces the first three members of
+ * `setup`. Returns NULL when out of memory. */
 struct sim_program *programs_prepare(struct guest_run *run, const struct program_command *command,
                                      const struct program_setup *setup,
                                      const struct program_placeholder *placeholders);
@@ -84,6 +93,7 @@ uint32_t programs_add(struct guest_run *run, const char *name,
 #define PROGRAM_ASK_SIGNAL 0x7072000000000002u /* one byte: the number of the signal */
 #define PROGRAM_ASK_DIAL   0x7072000000000003u /* a port, as text: open the probe */
 #define PROGRAM_ASK_PROBE  0x7072000000000004u /* bytes, both ways; empty: the probe is closed */
+#define PROGRAM_ASK_WAKE   0x7072000000000005u /* nothing: a fault has ended */
 /* The code of FX_HALT is the exit code, or this plus the number of a fatal signal. */
 #define PROGRAM_SIGNALLED 256u
 /* "exit code 1", or "signal 6 (SIGABRT)" */

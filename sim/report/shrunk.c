@@ -4,6 +4,7 @@
 #include "command/files.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
+#include "sim/load/saved.h"
 #include "sim/programs/programs.h"
 #include "sim/report/page.h"
 #include "sim/search/shrink/shrink.h"
@@ -20,13 +21,35 @@ static void put_comment_words(FILE *out, const char *words)
     }
 }
 
-static void save_depends(const char *path, struct span text, uint64_t seed)
+/* NULL if it has errors. */
+static struct scenario *parse(const char *path, struct span text)
 {
     uint32_t count;
     const struct guest *const *guests = cli_guests(&count);
     struct scenario *scenario = NULL;
 
-    if (programs.count > 0 && scenario_parse(path, text, guests, count, &scenario) == ERR_OK) {
+    if (scenario_parse(path, text, guests, count, &scenario) != ERR_OK) {
+        scenario_drop(scenario);
+        return NULL;
+    }
+    return scenario;
+}
+
+static void put_needs(FILE *out, struct span text)
+{
+    struct scenario *scenario = parse("finding", text);
+
+    if (scenario != NULL) {
+        saved_put_needs(out, scenario);
+    }
+    scenario_drop(scenario);
+}
+
+static void save_depends(const char *path, struct span text, uint64_t seed)
+{
+    struct scenario *scenario = programs.count > 0 ? parse(path, text) : NULL;
+
+    if (scenario != NULL) {
         cli_host.programs->save_depends(scenario, seed);
     }
     scenario_drop(scenario);
@@ -51,7 +74,7 @@ bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_repor
     if (shrunk->seed != 0) {
         fprintf(memory, ", seed %llu", (unsigned long long)shrunk->seed);
     }
-    fprintf(memory, ".\n# Violates %s\n# Fingerprint when it was written: %016llx.\n", report->what,
+    fprintf(memory, ".\n# Violates %s\n" SAVED_FINGERPRINT "%016llx.\n", report->what,
             (unsigned long long)report->fingerprint);
     if (report->claim.made && report->claim.faulty > 0) {
         char room[120];
@@ -73,6 +96,8 @@ bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_repor
                 "and losses.\n",
                 (unsigned long long)report->seed);
     }
+    saved_put_rate(memory, report->other_failures, report->other_seeds);
+    put_needs(memory, text);
     fwrite(text.at, 1, text.len, memory);
     good = fclose(memory) == 0;
     if (!good) {

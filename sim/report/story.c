@@ -53,6 +53,10 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         fputc('\n', out);
         print_lines(out, story->faults, story->fault_count);
     }
+    if (story->stall_count > 0) {
+        fputs("  last stalled threads:\n", out);
+        print_lines(out, story->stalls, story->stall_count);
+    }
     if (story->line_count > 0) {
         fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
               out);
@@ -96,6 +100,7 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_str(json, "note", story->advice);
     json_put_u64(json, "earlier_faults", story->earlier_faults);
     json_lines(json, "faults", story->faults, story->fault_count);
+    json_lines(json, "stalls", story->stalls, story->stall_count);
     json_lines(json, "output", story->lines, story->line_count);
     json_map_end(json);
 }
@@ -108,7 +113,7 @@ static uint64_t read_time(const struct json_value *object)
 }
 
 static uint32_t read_lines(const struct json_value *object, const char *key,
-                           struct run_story_line *lines)
+                           struct run_story_line *lines, uint32_t room)
 {
     const struct json_value list = json_member(object, key);
     struct json_reader in;
@@ -116,7 +121,7 @@ static uint32_t read_lines(const struct json_value *object, const char *key,
     uint32_t count = 0;
 
     json_open(&in, &list);
-    for (; count < RUN_STORY_LINES && list.text.len > 0 && json_next_item(&in, &item); count++) {
+    for (; count < room && list.text.len > 0 && json_next_item(&in, &item); count++) {
         lines[count].at_us = read_time(&item);
         lines[count].cited = json_is_true(&item, "cited");
         cli_json_line(&item, "process", lines[count].process, sizeof(lines[count].process));
@@ -134,6 +139,7 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "blame", story->blame, sizeof(story->blame));
     cli_json_line(object, "note", story->advice, sizeof(story->advice));
     story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");
-    story->fault_count = read_lines(object, "faults", story->faults);
-    story->line_count = read_lines(object, "output", story->lines);
+    story->fault_count = read_lines(object, "faults", story->faults, RUN_STORY_LINES);
+    story->stall_count = read_lines(object, "stalls", story->stalls, RUN_STORY_STALLS);
+    story->line_count = read_lines(object, "output", story->lines, RUN_STORY_LINES);
 }

@@ -33,6 +33,9 @@ void guest_check_meets(struct guest_run *run, uint32_t check, bool judged);
  * `code` must outlive the run. */
 void guest_no_effect(struct guest_run *run, const char *code, const char *why);
 
+/* Does the `workload` line end with `optional`? Call it from `finish`. */
+bool guest_workload_is_optional(const struct guest_run *run);
+
 /* An option with PARAM_MATCHED, an index into the guest's `options`, has had its effect. */
 void guest_option_matches(struct guest_run *run, uint32_t option);
 /* The running verb has an effect only when this process starts the next time. */
@@ -81,6 +84,13 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
 
 struct program_rules;
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
+/* Would this printed line fire a trigger? */
+bool guest_awaits_line(const struct guest_run *run, struct span line);
+struct program_stalls;
+void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls);
+/* `words` name the thread and its call. */
+void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
+                         uint64_t time_us);
 
 extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
     output_increasing_params[3], output_finished_params[3], output_pattern_params[2],

@@ -9,6 +9,9 @@
 #define OUTPUT_HANG_HELP \
     "with watchdog=, each server listens and answers again within the recovery time"
 
+/* Why an operation has never reached its server. */
+#define OUTPUT_CLIENT_IS_BUSY "the client program is still busy with an earlier request"
+
 /* A call of the program has met an injected disk error. */
 void guest_disk_has_failed(struct guest_run *run, uint32_t process);
 /* The program opens or reads the file with this number (struct sim_file_status). */

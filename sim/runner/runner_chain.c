@@ -108,6 +108,7 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
     if (verdict->mark == RUN_FAILED) {
         return;
     }
+    run->has_failed_line = true;
     verdict->mark = RUN_FAILED;
     verdict->at_us = sim_now(run->sim);
     text_init(&text, verdict->why, sizeof(verdict->why));

@@ -237,6 +237,8 @@ struct run {
     uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_output output;
     struct run_exits exits;
+    struct run_stalls *stalls; /* by process; NULL until a line stalls threads */
+    bool has_failed_line;
     struct run_fault *faults; /* for the story */
     uint32_t fault_count, fault_room;
     struct bytes history; /* only if run_is_inspected */
@@ -293,6 +295,12 @@ enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *
                                       uint32_t process, bool before);
 /* A process has crashed: do what was deferred until then. */
 void run_crash_happened(struct run *run, uint32_t process);
+/* Stalled threads: runner_stall.c. */
+void run_stall_begin(struct run *run, const struct scn_arg *args, uint32_t process);
+void run_stall_end(struct run *run, uint32_t process);
+bool run_is_stalling(const struct run *run, uint32_t process);
+/* Add the last stalls of these processes to the story, or else those of any. */
+void run_tell_stalls(const struct run *run, const struct guest_set *who, struct run_story *story);
 /* Faults of disks: runner_disk.c. */
 void run_disk_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
                     uint32_t process);
@@ -316,6 +324,7 @@ void run_link_heal_all(struct run *run);
     X(DOWN, "down", "the process is down")                                                        \
     X(UP, "already-up", "the process is already running")                                         \
     X(NOT_PAUSED, "not-paused", "the process is not paused")                                      \
+    X(NO_THREADS, "no-threads", "only an unmodified program has threads")                         \
     X(NOT_DOWN, "not-down", "this disk fault requires the process to be down")                    \
     X(SERVER_ONLY, "server-only", "only a server can perform this action")                        \
     X(CLIENT_ONLY, "client-only", "only a client can perform this action")                        \

@@ -357,6 +357,21 @@ void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain)
     };
 }
 
+bool guest_awaits_line(const struct guest_run *run, struct span line)
+{
+    const struct run *whole = (const struct run *)(const void *)run;
+
+    for (uint32_t i = 0; i < whole->trap_count; i++) {
+        const struct scn_pattern *pattern = whole->traps[i].line->pattern;
+
+        if (whole->traps[i].armed && pattern->prints &&
+            run_line_contains(line, pattern->printed, &(struct span){0})) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum sim_verdict traps_ask(struct run *run, const struct sim_event *event)
 {
     enum sim_verdict verdict = SIM_GO;

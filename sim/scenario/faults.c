@@ -22,6 +22,18 @@ static const struct guest_param verb_rate_maybe[] = {
 static const struct guest_param verb_times[] = {
     {.name = "TIME", .kind = GUEST_TIMES, .help = "such as 20ms or 20ms..80ms"},
 };
+static const struct guest_param verb_stall[] = {
+    [SCN_STALL_TIME] = {.name = "TIME",
+                        .kind = GUEST_TIMES,
+                        .flags = GUEST_OPTIONAL,
+                        .standard = "1ms..50ms",
+                        .help = "the length of a stall"},
+    [SCN_STALL_RATE] = {.name = "rate",
+                        .kind = GUEST_RATE,
+                        .flags = GUEST_KEYED,
+                        .standard = "5%",
+                        .help = "share of system calls"},
+};
 static const struct guest_param verb_offset[] = {
     {.name = "OFFSET", .kind = GUEST_OFFSET, .help = "such as +200ms or -3s"},
 };
@@ -590,6 +602,17 @@ const struct scn_verb scn_verbs[] = {
      .kind = "old-disk",
      .not_live = LIVE_FILES,
      .help = "restore the last backup of {1}, which must be down"},
+    {.name = "stall-threads",
+     .fault = SCN_STALL_THREADS,
+     .area = SCN_AREA_PROCESS,
+     .scope = SCN_SCOPE_ROLES,
+     .can_end = true,
+     PARAMS(verb_stall),
+     .impacts = IMPACT(THREAD_HELD),
+     .kind = "stall-threads",
+     .not_live = "only the simulator schedules the threads of a program",
+     .help = "hold single threads of {1} back for {TIME}, at {rate} of their system calls and at "
+             "locks"},
     {.name = "end",
      .fault = SCN_END,
      .area = SCN_AREA_RUN,

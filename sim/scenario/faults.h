@@ -55,6 +55,7 @@ enum scn_fault {
     SCN_LOSE,
     SCN_BACKUP,
     SCN_RESTORE,
+    SCN_STALL_THREADS,
     SCN_END,
 };
 
@@ -147,6 +148,10 @@ enum scn_misdirect_param {
     SCN_MISDIRECT_FILE,
     SCN_MISDIRECT_BYTE,
     SCN_MISDIRECT_TO
+};
+enum scn_stall_param {
+    SCN_STALL_TIME,
+    SCN_STALL_RATE
 };
 enum scn_starve_param {
     SCN_STARVE_NTH,

@@ -112,6 +112,9 @@ static void check_fault(struct scn_parse *parse, const struct scn_action *action
         check_latency(parse, &args[SCN_LOOKUP_TIME]);
         check_count(parse, &args[SCN_LOOKUP_DEAD], 0);
         return;
+    case SCN_STALL_THREADS:
+        check_latency(parse, &args[SCN_STALL_TIME]);
+        return;
     case SCN_NARROW:
         check_count(parse, &args[0], 1);
         return;

@@ -27,6 +27,12 @@ const struct guest_param scn_cluster_params[] = {
                               .words = "off|on|strict",
                               .help = "restart programs and look for hangs, as random worlds do; "
                                       "with `strict`, an unexplained exit is a violation"},
+    [SCN_CLUSTER_LOCK_SWITCHES] = {.name = "lock-switches",
+                                   .kind = GUEST_CHOICE,
+                                   .flags = GUEST_KEYED,
+                                   .words = "off|on",
+                                   .help = "with `off`, no library is preloaded into programs, so "
+                                           "their threads do not switch at locks"},
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =

@@ -43,7 +43,7 @@ struct sometimes {
 
 struct slot {
     enum run_result result;
-    uint64_t sim_us, fingerprint;
+    uint64_t sim_us, seed, fingerprint;
     struct sim_counts counts;
     struct sometimes sometimes;
     bool warned;
@@ -67,7 +67,7 @@ static bool play_seed(void *context, uint64_t task, void *room)
 {
     const struct loop *loop = context;
     const struct run_options options = {.seed = loop->seeds->first + task,
-                                        .stop_at_failure = true,
+                                        .stop_at_failure = !loop->seeds->whole,
                                         .elsewhere = loop->seeds->elsewhere,
                                         .fill = loop->seeds->fill,
                                         .sabotage = loop->seeds->sabotage};
@@ -81,7 +81,8 @@ static bool play_seed(void *context, uint64_t task, void *room)
     }
     *slot = (struct slot){.result = report.result,
                           .sim_us = report.sim_us,
-                          .fingerprint = hash_u64(report.fingerprint, options.seed),
+                          .seed = options.seed,
+                          .fingerprint = report.fingerprint,
                           .counts = report.counts,
                           .evidence = report.evidence,
                           .workload = report.workload};
@@ -109,7 +110,8 @@ static void add_slot(struct loop *loop, const struct slot *slot)
     struct sometimes *sometimes = &loop->sometimes;
 
     result->sim_us += slot->sim_us;
-    result->fingerprint += slot->fingerprint;
+    result->fingerprint += hash_u64(slot->fingerprint, slot->seed);
+    result->last_fingerprint = slot->fingerprint;
     result->counts.events += slot->counts.events;
     result->counts.inputs += slot->counts.inputs;
     result->counts.messages += slot->counts.messages;

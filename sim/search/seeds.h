@@ -13,6 +13,7 @@ struct cli_seeds {
     const char *sabotage;
     bool progress;    /* show a progress line on a terminal */
     bool keep_going;  /* do not stop at the first failure */
+    bool whole;       /* a run continues after a failed expectation */
     bool must_fail;   /* the scenario has a `must fail` line */
     uint32_t jobs;    /* processes that share the seeds; 0: one */
     const char *name; /* shown in the progress line */
@@ -24,6 +25,7 @@ struct cli_seeds_result {
     struct sim_counts counts; /* totals */
     uint64_t sim_us, wall_us;
     uint64_t fingerprint; /* combines the fingerprints of all runs */
+    uint64_t last_fingerprint;
     bool interrupted;     /* by a signal, after `completed` seeds */
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */

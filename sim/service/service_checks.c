@@ -509,7 +509,8 @@ static void warn_linearizable(struct guest_run *run)
                         "no cas succeeded; look for a bug, lengthen the workload, "
                         "or add `optional`");
     }
-    if (state->workload.given && (!checks->observed || begun[1] == 0)) {
+    if (state->workload.given && !guest_workload_is_optional(run) &&
+        (!checks->observed || begun[1] == 0)) {
         guest_warn(run, "one-sided",
                    span_text("the workload only read or only wrote, so it cannot show a lost "
                              "write; change reads=, lengthen the run, or add `verify`"));
@@ -594,7 +595,7 @@ void service_checks_finish(struct guest_run *run)
     } else if (unjudged[promise] != NULL && service_custom_finish(run)) {
         warn_unjudged(run);
     }
-    if (!state->checks.violated) {
+    if (!state->checks.violated && !guest_workload_is_optional(run)) {
         warn_cut_short(run);
     }
     warn_responsive(run);

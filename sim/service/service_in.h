@@ -96,9 +96,10 @@ struct service_client {
     uint32_t program_server;
     uint64_t program_asked_us;
 
-    uint64_t maybe_held;  /* a bit for each lock of the workload */
-    uint32_t verify_step; /* the number of its final operations that have succeeded */
-    bool verify_waits;    /* one of them is under way */
+    uint64_t maybe_held;     /* a bit for each lock of the workload */
+    uint32_t verify_step;    /* the number of its final operations that have succeeded */
+    bool verify_waits;       /* one of them is under way */
+    char verify_problem[80]; /* of a client program: why the last one has failed */
     /* These two are for a custom workload. */
     uint32_t verify_turns; /* how often a final operation has turned to the next server */
     uint32_t unknowns;     /* its operations with an unknown outcome */

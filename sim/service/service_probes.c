@@ -8,7 +8,9 @@
 #include "sim/runner/exits.h"
 #include "sim/scenario/scenario.h"
 
-#define FIRST_ATTEMPTS 4u /* for one server; it may still be joining the cluster */
+/* Before the faults, a server may still be starting, or joining the cluster. */
+#define START_US          15000000u
+#define VAGUE_REPLIES_MAX 4u
 
 static void finish_round(struct guest_run *run, bool complete)
 {
@@ -118,7 +120,9 @@ void service_probes_ended(struct guest_run *run, enum history_outcome outcome, s
     if (heard && outcome != HISTORY_UNKNOWN) {
         turn_to(run, probes->phase, probes->server + 1);
     } else if ((outcome == HISTORY_OK && !asked) ||
-               (probes->phase == PROBES_BEFORE && ++probes->attempts == FIRST_ATTEMPTS)) {
+               (probes->phase == PROBES_BEFORE &&
+                (heard ? ++probes->attempts == VAGUE_REPLIES_MAX
+                       : sim_now(run->sim) > probes->since_us + START_US))) {
         finish_round(run, false);
     } else if (probes->phase == PROBES_AFTER && service_calm_us(run) >= state->recovery_us &&
                sim_now(run->sim) >= probes->since_us + state->recovery_us) {

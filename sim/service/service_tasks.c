@@ -206,6 +206,19 @@ void service_submit(struct guest_run *run, struct service_client *client,
 
 /* ---- ending a task ---- */
 
+/* The check `responsive` does not judge a final operation that must use one server. */
+static void note_final_problem(struct guest_run *run, struct service_client *client,
+                               struct span problem)
+{
+    struct text text;
+
+    text_init(&text, client->verify_problem, sizeof(client->verify_problem));
+    text_span(&text, problem);
+    if (guest_has_watchdog(run) && service_calm_us(run) >= service_run(run)->recovery_us) {
+        (void)service_report_stuck(run, client);
+    }
+}
+
 /* `problem` says why the task did not succeed. It may have been `served` nevertheless. */
 static void end_task(struct guest_run *run, struct service_client *client,
                      const struct history_reply *reply, struct span problem, bool served)
@@ -243,9 +256,9 @@ static void end_task(struct guest_run *run, struct service_client *client,
     }
     if (served) {
         service_probes_served(run);
-    } else if (task->origin == FROM_VERIFY && guest_has_watchdog(run) &&
-               service_calm_us(run) >= service_run(run)->recovery_us) {
-        (void)service_report_stuck(run, client);
+    }
+    if (task->origin == FROM_VERIFY && service_whole(run)->form.add_client != NULL) {
+        note_final_problem(run, client, problem);
     }
     start_next(run, client);
 }
@@ -297,7 +310,7 @@ static void take_failure(struct guest_run *run, struct service_client *client,
                 service_server_name(run, report->server));
     if (client->program_is_busy && client->program_asked_us < client->current->began_us) {
         text_init(&problem, room, sizeof(room));
-        text_str(&problem, "the client program is still busy with an earlier request");
+        text_str(&problem, OUTPUT_CLIENT_IS_BUSY);
     }
     end_task(run, client, &outcome, span_make(problem.at, problem.len), false);
 }

@@ -233,9 +233,8 @@ static enum guest_truth ask_verified(struct guest_run *run, const struct guest_v
     if (unfinished != NULL) {
         text_format(answer->why, "the final operations of %s have not all succeeded",
                     sim_name(run->sim, unfinished->process));
-        if (unfinished->program_is_busy &&
-            sim_now(run->sim) > unfinished->program_asked_us + 2 * state->timeout_us) {
-            text_str(answer->why, ", because its client program does not reply");
+        if (unfinished->verify_problem[0] != 0) {
+            text_format(answer->why, " (%s)", unfinished->verify_problem);
         }
         return GUEST_NOT_YET;
     }

@@ -29,6 +29,7 @@
     X(STARTED, "no process was started")                                           \
     X(PAUSED, "no running process was paused")                                     \
     X(RESUMED, "no process was resumed")                                           \
+    X(THREAD_HELD, "no thread of an unmodified program was stalled")               \
     X(UNREAD, "no data arrived on the connections of the deaf process")            \
     X(CLOCK, "no running process had a different clock")                           \
     X(STARVED, "no allocation failed")                                             \
@@ -56,7 +57,7 @@ enum sim_impact {
 #define IMPACTS_DISK    (IMPACT(REPAIRED) - IMPACT(SYNC_IGNORED))
 #define IMPACTS_FAULTS                                                                  \
     (IMPACTS_NETWORK | IMPACTS_CRASH | IMPACTS_DISK | IMPACT(PAUSED) | IMPACT(UNREAD) | \
-     IMPACT(CLOCK) | IMPACT(STARVED) | IMPACT(DAMAGED))
+     IMPACT(THREAD_HELD) | IMPACT(CLOCK) | IMPACT(STARVED) | IMPACT(DAMAGED))
 
 /* `from` and `to` are the direction of a link; for an impact at one process they are equal. */
 typedef void sim_impact_call(void *context, enum sim_impact impact, uint32_t from, uint32_t to);

@@ -538,6 +538,9 @@ void sim_resume(struct sim *sim, uint32_t process)
         return;
     }
     p->paused = false;
+    if (p->program != NULL) {
+        p->program->resumed_us = sim->now_us;
+    }
     if (sim->options.outside != NULL) {
         sim->options.outside->pause(sim->options.outside->context, process, false);
         sim_outside_resumed(sim, p);

@@ -47,6 +47,11 @@ void sim_note_for(struct sim *sim, uint32_t process, const struct effect *trace)
     (void)sim_allow(sim, p, SIM_AT_TRACE, trace);
 }
 
+bool sim_has_just_resumed(const struct sim *sim, uint32_t process)
+{
+    return sim->now_us > 0 && sim->processes[process]->program->resumed_us == sim->now_us;
+}
+
 bool sim_is_connected(struct sim *sim, uint32_t process, uint32_t conn)
 {
     struct sim_conn *found;

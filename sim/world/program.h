@@ -33,6 +33,7 @@ struct sim_program {
     void (*step)(struct sim_program *program, const struct input *in, struct fx *fx);
     /* The process has ended, or the world is being closed. May be called twice. */
     void (*end)(struct sim_program *program);
+    uint64_t resumed_us; /* the world sets it; 0: never */
     /* Of all its incarnations, in the order of their first use. */
     struct sim_unsupported unsupported[SIM_UNSUPPORTED_MAX];
     uint32_t unsupported_count;
@@ -55,6 +56,8 @@ static inline bool sim_is_output(const struct sim *sim, const struct sim_event *
 /* ---- observing a program ---- */
 /* Show a trace event to the taps as if the process had emitted it. Taps may call this. */
 void sim_note_for(struct sim *sim, uint32_t process, const struct effect *trace);
+/* Has a pause of the program ended in this microsecond? */
+bool sim_has_just_resumed(const struct sim *sim, uint32_t process);
 bool sim_is_connected(struct sim *sim, uint32_t process, uint32_t conn);
 bool sim_is_listening(const struct sim *sim, uint32_t process, uint32_t port);
 /* The n-th port on which it listens; 0 after the last, and for a process that is no program. */

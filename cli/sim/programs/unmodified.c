@@ -4,10 +4,12 @@
 #include "base/array.h"
 #include "command/command.h"
 #include "sim/cluster/cluster.h"
+#include "sim/load/saved.h"
 #include "sim/scenario/verbs.h"
 #include "sim/zk/programs/zk_programs.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #ifdef __x86_64__
 #include "sim/programs/kernel/kernel.h"
@@ -19,8 +21,7 @@
 
 static struct program_command commands[UNMODIFIED_MAX];
 static struct program_part parts[UNMODIFIED_MAX];
-/* The file that each of those comes from; NULL for the command line. */
-static const char *command_files[UNMODIFIED_MAX], *part_files[UNMODIFIED_MAX];
+static struct unmodified_binding command_bindings[UNMODIFIED_MAX], part_bindings[UNMODIFIED_MAX];
 static const char *files[FILES_MAX + 1];
 static char given[4096];
 
@@ -54,6 +55,25 @@ static bool overrides(const struct unmodified_source *source, const char *earlie
     return source->file == NULL || earlier != NULL;
 }
 
+static void keep_binding(const struct unmodified_source *source, const char *text,
+                         struct unmodified_binding *binding)
+{
+    free(binding->text);
+    free(binding->here);
+    *binding =
+        (struct unmodified_binding){.file = source->file,
+                                    .text = strdup(text),
+                                    .here = source->here == NULL ? NULL : strdup(source->here)};
+}
+
+const struct unmodified_binding *unmodified_binding(uint32_t nth)
+{
+    if (nth < programs.count) {
+        return &command_bindings[nth];
+    }
+    return nth - programs.count < program_parts.count ? &part_bindings[nth - programs.count] : NULL;
+}
+
 static bool take_command(const struct unmodified_source *source, const char *binding)
 {
     struct program_command command;
@@ -65,10 +85,10 @@ static bool take_command(const struct unmodified_source *source, const char *bin
     while (at < programs.count && strcmp(commands[at].name, command.name) != 0) {
         at++;
     }
-    if (at == programs.count || overrides(source, command_files[at])) {
+    if (at == programs.count || overrides(source, command_bindings[at].file)) {
         programs.count += at == programs.count ? 1 : 0;
         commands[at] = command;
-        command_files[at] = source->file;
+        keep_binding(source, binding, &command_bindings[at]);
     }
     return true;
 }
@@ -90,10 +110,10 @@ static bool take_part(const struct unmodified_source *source, const char *bindin
     while (at < program_parts.count && !is_same_part(&parts[at], &part)) {
         at++;
     }
-    if (at == program_parts.count || overrides(source, part_files[at])) {
+    if (at == program_parts.count || overrides(source, part_bindings[at].file)) {
         program_parts.count += at == program_parts.count ? 1 : 0;
         parts[at] = part;
-        part_files[at] = source->file;
+        keep_binding(source, binding, &part_bindings[at]);
     }
     return true;
 }
@@ -279,6 +299,7 @@ static bool runs(const struct scenario *scenario, uint32_t index)
 static bool may_be_idle(const struct scenario *scenario, const char *name, const char *file)
 {
     return (file != NULL && cluster_is_guest(scenario->guest) && strcmp(name, "client") == 0) ||
+           (file != NULL && saved_has_needs(scenario)) ||
            unmodified_was_saved_with(scenario, file != NULL ? NULL : name);
 }
 
@@ -309,7 +330,8 @@ static bool parts_fit(const struct scenario *scenario)
         if (parts[i].kind == PART_FORM && !cluster_is_guest(scenario->guest)) {
             why = "the step form needs `cluster programs`; add zookeeper=3 to that line for an "
                   "ensemble";
-        } else if (!has_owner(scenario, &parts[i]) && !may_be_idle(scenario, name, part_files[i])) {
+        } else if (!has_owner(scenario, &parts[i]) &&
+                   !may_be_idle(scenario, name, part_bindings[i].file)) {
             why = "no process or group has this name";
         }
         if (why != NULL) {
@@ -336,7 +358,8 @@ static bool can_play(const struct scenario *scenario)
         if (is_used(scenario, command) && is_overridden(scenario, command)) {
             cli_option_warn("program", "one command never runs, because each process has its own");
         }
-        if (is_used(scenario, command) || may_be_idle(scenario, command->name, command_files[i])) {
+        if (is_used(scenario, command) ||
+            may_be_idle(scenario, command->name, command_bindings[i].file)) {
             continue;
         }
         can = false;
@@ -380,6 +403,8 @@ const struct cli_programs unmodified_programs = {.take = take,
                                                  .runs = runs,
                                                  .can_play = can_play,
                                                  .save_depends = unmodified_save_depends,
+                                                 .has_saved_commands =
+                                                     unmodified_has_saved_commands,
                                                  .cores_begin = unmodified_cores_begin,
                                                  .cores_write = unmodified_cores_write,
                                                  .cores_end = unmodified_cores_end,

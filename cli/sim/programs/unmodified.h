@@ -23,7 +23,21 @@ bool unmodified_take(const struct unmodified_source *source, const char *binding
 /* The nth file of --programs, or NULL. */
 const char *unmodified_file(uint32_t nth);
 
+/* How a command or a part was given. */
+struct unmodified_binding {
+    const char *file;  /* NULL for the command line */
+    char *text, *here; /* NAME=VALUE, or NULL when out of memory; the folder of that file */
+};
+/* Those that apply; NULL after the last one. */
+const struct unmodified_binding *unmodified_binding(uint32_t nth);
+
+/* ---- unmodified_save.c ---- */
+void unmodified_save_commands(const char *file);
+bool unmodified_has_saved_commands(const char *file);
+
 /* ---- unmodified_file.c ---- */
+/* The absolute folder of a file, in PATH_MAX bytes. */
+bool unmodified_find_folder(const char *path, char *here);
 /* `path` must stay valid. Prints an error on failure. */
 bool unmodified_read_file(const char *path);
 

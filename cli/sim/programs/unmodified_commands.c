@@ -275,8 +275,17 @@ static char *with_here(const char *text, const char *here)
     if (out == NULL) {
         return NULL;
     }
-    for (const char *at; here != NULL && (at = strstr(text, "{here}")) != NULL; text = at + 6) {
-        fprintf(out, "%.*s%s", (int)(at - text), text, here);
+    for (const char *at; here != NULL && (at = strstr(text, "{here}")) != NULL;) {
+        size_t len = strlen(here);
+
+        fprintf(out, "%.*s", (int)(at - text), text);
+        /* The saved copy of a file must give a program the same words. `here` has no links. */
+        for (text = at + 6; strncmp(text, "/..", 3) == 0 && strchr("/ \n:;,'\"", text[3]) != NULL;
+             text += 3) {
+            while (len > 0 && here[--len] != '/') {
+            }
+        }
+        fprintf(out, "%.*s", len == 0 && *text != '/' ? 1 : (int)len, here);
     }
     fputs(text, out);
     return fclose(out) == 0 ? filled : NULL;

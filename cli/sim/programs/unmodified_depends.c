@@ -8,6 +8,7 @@
 #include "command/files.h"
 #include "sim/inspect/folder.h"
 #include "sim/load/file_hash.h"
+#include "sim/load/saved.h"
 #include "sim/runner/runner.h"
 
 #include <dirent.h>
@@ -59,10 +60,7 @@ static struct {
 
 static bool path_of(const struct scenario *scenario, const char *ending, char path[PATH_MAX])
 {
-    size_t len = strlen(scenario->file);
-
-    return len > 4 && strcmp(scenario->file + len - 4, ".scn") == 0 &&
-           snprintf(path, PATH_MAX, "%.*s%s", (int)len - 4, scenario->file, ending) < PATH_MAX;
+    return saved_path(scenario->file, ending, path, PATH_MAX);
 }
 
 static void processor_name(char value[FACT_BYTES])
@@ -136,6 +134,33 @@ uint64_t unmodified_hash(void)
         sum = file_hash(unmodified_file(i), &hash) ? hash_u64(hash, sum) : sum;
     }
     return sum;
+}
+
+static uint64_t hash_words(const struct program_command *command)
+{
+    uint64_t hash = hash_bytes(span_text(command->name), 0);
+
+    for (const char *const *word = command->words; word != NULL && *word != NULL; word++) {
+        hash = hash_bytes(span_text(*word), hash);
+    }
+    for (const char *const *word = command->environment; word != NULL && *word != NULL; word++) {
+        hash = hash_bytes(span_text(*word), hash);
+    }
+    return hash;
+}
+
+/* Other options may give the same commands, as the saved NAME.programs does. */
+static void commands_line(char line[FACT_BYTES])
+{
+    unsigned long long sum = programs.memory_mib;
+
+    for (uint32_t i = 0; i < programs.count; i++) {
+        sum += hash_words(&programs.commands[i]);
+    }
+    for (uint32_t i = 0; i < program_parts.count; i++) {
+        sum += hash_words(&program_parts.at[i].command);
+    }
+    snprintf(line, FACT_BYTES, "commands %016llx", sum);
 }
 
 /* Of the names in a folder, in the order in which a program gets them. */
@@ -262,12 +287,15 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
         kernel_reads = NULL;
         fputs(tracer_traps_cpuid() ? "" : RDRAND_LINE "\n", out);
 #endif
+        commands_line(value);
+        fprintf(out, "%s\n", value);
         for (uint32_t fact = 0; fact < FACTS; fact++) {
             fact_get(fact, value);
             fprintf(out, "%s %s\n", facts[fact].key, value + strspn(value, " "));
         }
         print_files(out);
         save_log(run);
+        unmodified_save_commands(scenario->file);
         if (fclose(out) == 0) {
             (void)cli_write(path, span_make(text, len));
         }
@@ -349,11 +377,14 @@ void unmodified_compare_depends(const struct scenario *scenario)
 {
     struct cli_text file;
     char path[PATH_MAX];
+    char commands[FACT_BYTES];
+    bool same_commands = false;
     uint32_t count = 0;
 
     if (!read_depends(scenario, path, &file)) {
         return;
     }
+    commands_line(commands);
     for (size_t at = 0, end; at < file.len; at = end + 1) {
         char line[FACT_BYTES + 40];
         char room[600];
@@ -364,7 +395,10 @@ void unmodified_compare_depends(const struct scenario *scenario)
         text_init(&why, line, sizeof(line));
         text_span(&why, text_trim(span_make(file.at + at, end - at)));
         text_init(&why, room, sizeof(room));
-        compare_line(line, &why);
+        same_commands = same_commands || strcmp(line, commands) == 0;
+        if (!same_commands || strncmp(line, "options ", 8) != 0) {
+            compare_line(line, &why);
+        }
         if (why.len > 0 && count++ < SHOWN_MAX) {
             fprintf(cli_message(), "%s: warning: the replay may differ: %s\n", scenario->file,
                     room);

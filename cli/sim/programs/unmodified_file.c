@@ -154,7 +154,7 @@ static bool take_entries(struct reading *reading)
 }
 
 /* The folder as the user has named it, so a link to the file keeps its own neighbours. */
-static bool find_folder(const char *path, char here[PATH_MAX])
+bool unmodified_find_folder(const char *path, char *here)
 {
     const char *slash = strrchr(path, '/');
     char folder[PATH_MAX];
@@ -177,7 +177,7 @@ bool unmodified_read_file(const char *path)
     if (file.len > FILE_BYTES || (file.len > 0 && memchr(file.at, 0, file.len) != NULL)) {
         cli_error(path, "expected a text file of at most 1 MB with lines NAME = COMMAND; to run "
                         "a program, use --program NAME=COMMAND");
-    } else if (!find_folder(path, here) ||
+    } else if (!unmodified_find_folder(path, here) ||
                (text = strndup(file.len == 0 ? "" : file.at, file.len)) == NULL) {
         cli_error(path, "cannot find the folder of this file");
     }

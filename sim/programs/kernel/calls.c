@@ -41,6 +41,12 @@ static const struct call calls[] = {
 #include "sim/programs/kernel/calls.h"
 };
 
+const char *calls_name(uint64_t number)
+{
+    return number < ARRAY_COUNT(calls) && calls[number].name != NULL ? calls[number].name
+                                                                     : "an unknown call";
+}
+
 int64_t calls_handle(struct thread *thread)
 {
     const uint64_t number = thread->call.number;

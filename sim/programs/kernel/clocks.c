@@ -11,6 +11,7 @@
 #define WALL_STEP_NS 2000000u /* inputs have the wall clock only in milliseconds */
 #define NAP_NS       1000000u /* a shorter sleep is a way to poll */
 #define NAP_STEP_NS  250000u
+#define FREE_READS   1000u /* in one turn; a thread that needs more is waiting for the clock */
 #define SECONDS_MAX  4000000000u
 
 /* Source: Linux include/linux/posix-timers_types.h. A negative clock is ~id << 3 | these bits. */
@@ -60,6 +61,63 @@ void clocks_set(struct kernel *kernel, const struct input *in)
     kernel->limit_ns = kernel->frozen ? 0 : mono_ns + AHEAD_NS;
 }
 
+/* ---- the time that a thread takes ----
+ *
+ * A read of the clock shows one nanosecond more than the one before, so that no duration is zero.
+ * The next call absorbs that lead, and so a timestamp in a log line does not move the schedule. */
+
+static bool pays_for_reads(const struct thread *thread)
+{
+    return thread->kernel->rules.before_06 || thread->kernel->frozen || thread->clock_stops > 0 ||
+           thread->spins;
+}
+
+void clocks_lend(const struct thread *thread, struct tracer_shared *shared)
+{
+    const struct kernel *kernel = thread->kernel;
+    const bool pays = pays_for_reads(thread);
+
+    shared->now_ns = kernel->now_ns + kernel->lead_ns;
+    shared->limit_ns = pays ? kernel->limit_ns : kernel->now_ns + FREE_READS;
+    shared->wall_ns = kernel->wall_ns;
+    shared->read_ns = pays ? CALL_NS : 1;
+}
+
+/* The program can write anything to the page. */
+void clocks_take_back(const struct thread *thread, const struct tracer_shared *shared)
+{
+    struct kernel *kernel = thread->kernel;
+    const uint64_t seen_ns = shared->now_ns;
+
+    if (seen_ns <= kernel->now_ns + kernel->lead_ns) {
+        return;
+    }
+    if (!pays_for_reads(thread) && seen_ns <= kernel->now_ns + FREE_READS) {
+        kernel->lead_ns = seen_ns - kernel->now_ns;
+    } else if (seen_ns <= kernel->limit_ns + CALL_NS) {
+        kernel->now_ns = seen_ns;
+        kernel->lead_ns = 0;
+    }
+}
+
+bool clocks_read_is_free(struct thread *thread, int id)
+{
+    struct clock clock;
+
+    if (pays_for_reads(thread) || thread->kernel->lead_ns >= FREE_READS ||
+        !clocks_find(thread, id, &clock) || clock.cpu_ns != NULL) {
+        return false;
+    }
+    thread->kernel->lead_ns++;
+    return true;
+}
+
+void clocks_charge(struct kernel *kernel)
+{
+    kernel->now_ns += kernel->frozen ? kernel->lead_ns : (kernel->lead_ns / CALL_NS + 1) * CALL_NS;
+    kernel->lead_ns = 0;
+}
+
 /* ---- conversions ---- */
 
 int64_t clocks_read(const struct thread *thread, uint64_t at, uint64_t unit_ns, uint64_t *time_ns)
@@ -94,7 +152,7 @@ uint64_t clocks_now(const struct kernel *kernel, struct clock clock)
     if (clock.cpu_ns != NULL) {
         return *clock.cpu_ns;
     }
-    return kernel->now_ns + (clock.wall ? (uint64_t)kernel->wall_ns : 0);
+    return kernel->now_ns + kernel->lead_ns + (clock.wall ? (uint64_t)kernel->wall_ns : 0);
 }
 
 uint64_t clocks_until(const struct kernel *kernel, uint64_t point_ns, bool wall)

@@ -76,6 +76,7 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
     rand_init(&kernel->entropy, seed);
     rand_init(&kernel->schedule, ~seed);
     kernel->switch_one_in = switch_odds[rand_below(&kernel->schedule, ARRAY_COUNT(switch_odds))];
+    stalls_reset(kernel, seed);
 }
 
 /* The fixed files come first, so that those of the disk replace them. */
@@ -91,15 +92,7 @@ static void list_files(struct kernel *kernel, struct bytes *files, struct bytes 
 
         bytes_raw(files, &file, sizeof(file));
     }
-    if (!kernel->rules.before_06) { /* the program may change its user */
-        const struct tracer_file folder = {.path = KERNEL_ASSERTIONS_FOLDER "/",
-                                           .has_status = true,
-                                           .mode = 0777,
-                                           .user = SIM_OWN_ID,
-                                           .group = SIM_OWN_ID};
-
-        bytes_raw(files, &folder, sizeof(folder));
-    }
+    variables_list_files(kernel, files);
     volume_boot(kernel, files);
 }
 
@@ -186,7 +179,7 @@ static void kernel_asked(struct kernel *kernel, const struct input *in)
         object_touch(kernel, kernel->input);
     } else if (in->ask.tag == PROGRAM_ASK_SIGNAL && span.len == 1) {
         signals_send(kernel, LIST_ITEM(kernel->processes.next, struct process, link), span.at[0]);
-    } else {
+    } else if (in->ask.tag != PROGRAM_ASK_WAKE) {
         network_probe(kernel, in);
     }
 }
@@ -202,7 +195,10 @@ static void kernel_step(struct sim_program *program, const struct input *in, str
         return;
     }
     kernel->fx = fx;
+    kernel->idle_lines = 0;
+    kernel->triggered = false;
     clocks_set(kernel, in);
+    stalls_update(kernel);
     if (in->kind == IN_BOOT) {
         kernel_boot(kernel);
     } else if (in->kind == IN_ASK) {
@@ -212,7 +208,13 @@ static void kernel_step(struct sim_program *program, const struct input *in, str
     } else {
         network_input(kernel, in);
     }
-    schedule_run(kernel);
+    /* The input from the time of a pause comes in several steps, but at one instant. */
+    if (sim_has_just_resumed(kernel->run->sim, kernel->number) && !kernel->rules.before_06 &&
+        !kernel->frozen) {
+        fx_wake(fx, in->mono_us + 1);
+    } else {
+        schedule_run(kernel);
+    }
 }
 
 /* ---- the end ---- */

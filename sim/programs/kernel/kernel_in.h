@@ -18,6 +18,7 @@
 
 #define NEVER           UINT64_MAX
 #define NS_PER_SECOND   1000000000u
+#define CALL_NS         200u /* a system call takes so long, unless it is incidental */
 #define NS_PER_TICK     10000000u
 #define DESCRIPTORS_MAX 4096
 #define PATH_BYTES      4096u
@@ -26,8 +27,6 @@
 #define EVENT_FULL      (UINT64_MAX - 1) /* the highest count of an eventfd */
 #define SIGNALS_MAX     64
 #define POLL_READ_ENDED 0x2000u /* POLLRDHUP */
-
-#define KERNEL_ASSERTIONS_FOLDER "/tmp/simulated-assertions"
 
 #define CALL_PASSES   (-5000) /* Linux executes the call */
 #define CALL_WAITS    (-5001)
@@ -136,6 +135,7 @@ enum thread_state {
     THREAD_POLLS, /* waits for one of `waited` */
     THREAD_FUTEX,
     THREAD_DISK,
+    THREAD_STALLED,
     THREAD_CHILD, /* waits for a change of a child */
     THREAD_LOCK,  /* waits for a lock on a file */
     THREAD_LENDS, /* is in vfork */
@@ -160,11 +160,15 @@ struct thread {
     bool retries; /* see thread_retry */
     struct tracee_call retried;
     uint64_t retried_changes;
-    uint32_t clock_stops;  /* for reads of the clock, since its last call of another kind */
-    uint64_t clock_cpu_ns; /* its cpu_ns before those */
-    uint32_t fruitless;    /* calls in a row that only poll */
-    uint32_t naps;         /* short sleeps since its last other wait */
-    bool signalled;        /* a signal may be pending for it */
+    uint32_t clock_stops;      /* for reads of the clock, since its last call of another kind */
+    uint64_t clock_cpu_ns;     /* its cpu_ns before those */
+    uint32_t fruitless;        /* calls in a row that only poll */
+    uint32_t naps;             /* short sleeps since its last other wait */
+    uint32_t incidental_count; /* such calls and lines in a row */
+    bool continues;            /* its last stop was for an incidental call */
+    bool spins;                /* its last stop was for no call */
+    bool stalls_at_lock;       /* in this turn */
+    bool signalled;            /* a signal may be pending for it */
     struct waited *waited;
     uint32_t waited_count, waited_room;
     struct {               /* cleared for each call */
@@ -203,16 +207,20 @@ struct kernel {
     uint32_t socket_names;   /* how many it has chosen for Unix and netlink sockets */
     bool dials_again;        /* a local connect may be waiting for a full backlog */
     struct bytes scratch;
-    struct rand entropy, schedule;
-    uint64_t switch_one_in;
+    struct rand entropy, schedule, stalling;
+    uint64_t switch_one_in, lock_switch_one_in;
+    struct program_stalls stalls;
     uint64_t now_ns, limit_ns; /* monotonic */
+    uint64_t lead_ns;          /* the program has seen a clock that is so far ahead of now_ns */
     uint64_t step_us;          /* the world's monotonic time, which lags behind now_ns */
     int64_t wall_ns;           /* the wall clock minus now_ns */
     uint64_t serial;           /* the last number for a connection, port, tag or futex wait */
     uint64_t busy_stops;
     uint64_t busy_writes; /* of output, since it last waited */
     uint64_t output_bytes;
-    uint64_t unlocks; /* calls that may have released a lock on a file */
+    uint32_t idle_lines; /* the effects of this step that are lines which no trigger awaits */
+    bool triggered;      /* this step has a line that a trigger awaits */
+    uint64_t unlocks;    /* calls that may have released a lock on a file */
     bool has_locks;
     bool has_doomed;
     bool frozen;   /* its clocks stand still */
@@ -256,6 +264,8 @@ pid_t thread_id(struct thread *thread);
 /* NULL if there is no such thread. */
 struct thread *thread_find(const struct kernel *kernel, pid_t id);
 void thread_wake(struct thread *thread);
+/* Could another thread run instead? */
+bool thread_has_rival(const struct thread *thread);
 /* Wake the threads in this state; those of all processes if `process` is NULL. */
 void threads_wake(struct kernel *kernel, const struct process *process, enum thread_state state);
 struct wait {
@@ -290,7 +300,23 @@ static inline int64_t thread_put(const struct thread *thread, uint64_t at, const
     return at == 0 || tracee_write(thread->tracee, at, from, len) ? 0 : -EFAULT;
 }
 
+/* ---- incidental.c ---- */
+/* The thread has just stopped at a call. Is that free? */
+bool incidental_call(struct thread *thread);
+/* Is one more such step free, for example a further line in one write? */
+bool incidental_spend(struct thread *thread);
+
+/* ---- stalls.c ---- */
+void stalls_reset(struct kernel *kernel, uint64_t seed);
+/* Call this at each step. */
+void stalls_update(struct kernel *kernel);
+/* The thread has a new call, or has just got its result. It may stall now. */
+void stalls_offer(struct thread *thread);
+/* The value of tracer_shared.locks_left for a new turn, or for one that continues with `left`. */
+uint64_t stalls_allow_locks(struct thread *thread, bool continues, uint64_t left);
+
 /* ---- calls.c ---- */
+const char *calls_name(uint64_t number);
 int64_t calls_handle(struct thread *thread);
 /* Define a handler that calls.h names. */
 #define HANDLER(name)                           \
@@ -316,8 +342,11 @@ uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int
 /* ---- variables.c ---- */
 /* The value that the user has given to the variable in `entry`, such as "HOME="; else NULL. */
 const char *variables_find(const struct kernel *kernel, const char *entry);
-/* Append the pointers of the program's environment, and a NULL. */
-void variables_list(const struct kernel *kernel, struct bytes *list);
+/* Append the pointers of the program's environment, and a NULL. They may point into the scratch
+ * buffer. */
+void variables_list(struct kernel *kernel, struct bytes *list);
+/* Append a struct tracer_file for each file that those variables name. */
+void variables_list_files(const struct kernel *kernel, struct bytes *files);
 
 /* ---- children.c ---- */
 /* Does `id`, as kill and wait4 take it, name the process? */
@@ -355,6 +384,13 @@ bool signals_are_readable(const struct object *object);
 
 /* ---- clocks.c ---- */
 void clocks_set(struct kernel *kernel, const struct input *in);
+/* Before and after a thread runs: let it read the clock, and learn how often it has. */
+void clocks_lend(const struct thread *thread, struct tracer_shared *shared);
+void clocks_take_back(const struct thread *thread, const struct tracer_shared *shared);
+/* Does a call that reads this clock count as incidental? If so, it is counted. */
+bool clocks_read_is_free(struct thread *thread, int id);
+/* A thread has stopped for another reason than an incidental call. */
+void clocks_charge(struct kernel *kernel);
 /* The deadline for the same time of day, after a jump of the wall clock. */
 uint64_t clocks_shift(uint64_t due_ns, int64_t jump_ns);
 /* False if the program has no clock with this number. */

@@ -1,6 +1,8 @@
 /* output.c - turns what a program prints, and the assertions that it writes, into lines. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "sim/runner/builtin.h"
+
 #include <unistd.h>
 
 #define LINE_BYTES       (4u << 20)   /* the rest of a longer line is dropped */
@@ -15,11 +17,18 @@ static void output_end_line(struct kernel *kernel, struct object *object)
     line.len -= line.len > 0 && line.at[line.len - 1] == '\r' ? 1 : 0;
     fx_trace(kernel->fx, object->has_assertions ? PROGRAM_TRACE_ASSERTION : SIM_TRACE_OUTPUT,
              object->count, 0, 0, line);
+    if (!kernel->rules.before_06) {
+        kernel->triggered = kernel->triggered || guest_awaits_line(kernel->run, line);
+        kernel->idle_lines +=
+            object->count == STDOUT_FILENO && kernel->setup->prints_messages ? 0 : 1;
+    }
     bytes_clear(&object->in);
 }
 
-static void output_split(struct kernel *kernel, struct object *object, struct span bytes)
+static void output_split(struct thread *thread, struct object *object, struct span bytes)
 {
+    struct kernel *kernel = thread->kernel;
+
     kernel->output_bytes += bytes.len;
     if (kernel->output_bytes > OUTPUT_BYTES_MAX) {
         (void)kernel_fail(kernel, "has printed more than 1 GiB; " LESS_OUTPUT);
@@ -36,8 +45,9 @@ static void output_split(struct kernel *kernel, struct object *object, struct sp
         }
         output_end_line(kernel, object);
         bytes = span_make(end + 1, bytes.len - len - 1);
-        /* Each further line takes as long as a call, so that one step has few of them. */
-        kernel->now_ns += bytes.len == 0 || kernel->frozen ? 0 : TRACER_READ_NS;
+        /* Each further line counts like a call, so that one step has few of them. */
+        kernel->now_ns +=
+            bytes.len == 0 || kernel->frozen || incidental_spend(thread) ? 0 : CALL_NS;
     }
 }
 
@@ -51,7 +61,7 @@ void output_write(struct thread *thread, struct object *object, struct span byte
         (void)kernel_fail(kernel, "has printed 150,000 times without ever waiting; " LESS_OUTPUT);
         return;
     }
-    output_split(kernel, object, bytes);
+    output_split(thread, object, bytes);
     crashes_read(thread, bytes);
 }
 
@@ -68,7 +78,7 @@ void output_overhear(struct thread *thread, struct object *object, const struct 
     }
     bytes = transfer_gather(thread, transfer, len);
     if (bytes != NULL && asserts) {
-        output_split(thread->kernel, object, span_make(bytes, len));
+        output_split(thread, object, span_make(bytes, len));
     } else if (bytes != NULL) {
         crashes_read(thread, span_make(bytes, len));
     }

@@ -39,7 +39,7 @@ static void process_describe(struct thread *thread, const char *name, struct tex
     if (strcmp(name, "statm") == 0) {
         text_str(text, "262144 16384 0 0 0 16384 0\n");
     } else if (strcmp(name, "cmdline") == 0) {
-        text->len = tracee_command_line(thread->tracee, text->at, text->room - 1);
+        text->len = tracee_read_proc(thread->tracee, "cmdline", text->at, text->room - 1);
     } else if (strcmp(name, "stat") == 0) {
         const struct tracee_ids ids = tracee_get_ids(thread->tracee);
         const char state = thread->state == THREAD_READY ? 'R' : 'S';

@@ -2,7 +2,7 @@
  *
  * Threads switch only at system calls, and the seed chooses among those that are ready. Computation
  * takes no simulated time, but each call takes a little, so that a loop that polls the clock
- * ends. */
+ * ends. Incidental calls are the exception to both (incidental.c). */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
@@ -19,7 +19,7 @@
 #define POLL_DOUBLINGS_MAX 10u
 /* A thread that only reads the clock counts as polling after a million reads, or after so many
  * stops for those that the vDSO does not answer. */
-#define CLOCK_FREE_NS    (1000000ull * TRACER_READ_NS)
+#define CLOCK_FREE_NS    (1000000ull * CALL_NS)
 #define CLOCK_FREE_STOPS 20000u
 
 struct thread *thread_make(struct process *process, struct kernel *kernel, struct tracee *tracee)
@@ -78,6 +78,18 @@ static bool thread_can_run(const struct thread *thread)
     return thread->state == THREAD_READY && !thread->process->stopped && !thread->process->doomed;
 }
 
+bool thread_has_rival(const struct thread *thread)
+{
+    const struct list *all = &thread->kernel->threads;
+
+    for (struct list *at = all->next; at != all; at = at->next) {
+        if (at != &thread->link && thread_can_run(LIST_ITEM(at, struct thread, link))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void thread_spend(struct thread *thread, uint64_t cpu_ns)
 {
     thread->cpu_ns += cpu_ns;
@@ -132,6 +144,10 @@ int64_t thread_wait(struct thread *thread, struct wait wait)
     if (!thread->now.timed) {
         uint64_t slack_ns = rand_below(&kernel->schedule, TIMER_SLACK_NS);
 
+        /* A timeout that was computed from the clock includes a few nanoseconds of its lead. */
+        if (!kernel->rules.before_06 && wait.timeout_ns != NEVER) {
+            wait.timeout_ns = ((wait.timeout_ns + CALL_NS / 2) / CALL_NS + 1) * CALL_NS;
+        }
         thread->now.timed = true;
         thread->deadline_ns =
             wait.timeout_ns == NEVER ? NEVER : kernel->now_ns + wait.timeout_ns + slack_ns;
@@ -273,6 +289,9 @@ static bool thread_answer(struct thread *thread)
     bool polled;
 
     thread_unwatch(thread);
+    if (!thread->now.again) { /* it may have stalled */
+        thread->deadline_ns = NEVER;
+    }
     kernel->caller = thread;
     result = thread->now.disk_tag != 0 ? thread->now.result : calls_handle(thread);
     kernel->caller = NULL;
@@ -291,30 +310,39 @@ static bool thread_answer(struct thread *thread)
     thread_unwatch(thread);
     thread->has_call = false;
     thread->deadline_ns = NEVER;
-    if (!thread_reads_for_free(thread, polled)) {
+    if (!thread->continues && !thread_reads_for_free(thread, polled)) {
         thread_count_poll(thread, polled);
+    }
+    /* With the other two results, Linux has yet to complete the call. */
+    if (!thread->continues && thread_can_run(thread) && result != CALL_PASSES &&
+        result != CALL_ANSWERED) {
+        stalls_offer(thread);
     }
     memset(&thread->now, 0, sizeof(thread->now));
     return thread_can_run(thread);
 }
 
-static void thread_run(struct thread *thread)
+/* Returns true if the thread has stopped at an incidental call. Otherwise it may be gone. */
+static bool thread_run(struct thread *thread)
 {
     struct kernel *kernel = thread->kernel;
-    struct tracer_clock *clock = tracer_clock(kernel->tracer);
+    struct tracer_shared *shared = tracer_shared(kernel->tracer);
     const uint64_t start_ns = kernel->now_ns;
     enum tracee_stop stop;
 
-    *clock = (struct tracer_clock){kernel->now_ns, kernel->limit_ns, kernel->wall_ns};
+    clocks_lend(thread, shared);
+    shared->locks_left = stalls_allow_locks(thread, thread->continues, shared->locks_left);
     thread->deadline_ns = NEVER;
     thread->signalled = false; /* it takes its pending signals now */
     stop = tracee_run(thread->tracee, &thread->call);
-    if (clock->now_ns > kernel->now_ns && clock->now_ns <= kernel->limit_ns + TRACER_READ_NS) {
-        kernel->now_ns = clock->now_ns;
-    }
-    kernel->now_ns += kernel->frozen ? 0 : TRACER_READ_NS;
-    thread_spend(thread, kernel->now_ns - start_ns);
+    clocks_take_back(thread, shared);
     thread->has_call = stop == TRACEE_CALLS;
+    thread->spins = stop == TRACEE_YIELDS;
+    thread->continues = thread->has_call && incidental_call(thread);
+    if (!thread->continues) {
+        clocks_charge(kernel);
+    }
+    thread_spend(thread, kernel->now_ns - start_ns);
     if (tracee_has_faulted(thread->tracee)) {
         thread->process->errors.fault_ns = kernel->now_ns;
     }
@@ -329,7 +357,10 @@ static void thread_run(struct thread *thread)
         process_stop(kernel, thread->process, (int)thread->call.number);
     } else if (stop == TRACEE_DIES) {
         (void)process_end(kernel, thread->process);
+    } else if (stop == TRACEE_CALLS && !thread->continues) {
+        stalls_offer(thread);
     }
+    return stop == TRACEE_CALLS && thread->continues;
 }
 
 static void schedule_check(struct kernel *kernel)
@@ -345,7 +376,27 @@ static void schedule_check(struct kernel *kernel)
 /* A tap can crash the program at any effect. Its mapped files must then hold no later writes. */
 static bool schedule_awaits_effects(const struct kernel *kernel)
 {
-    return kernel->fx->count > 0 && mappings_exist(kernel);
+    return kernel->triggered || (kernel->fx->count > kernel->idle_lines && mappings_exist(kernel));
+}
+
+/* Answer its call, and run it until its next call that is not incidental. */
+static void thread_take_turn(struct thread *thread)
+{
+    struct kernel *kernel = thread->kernel;
+    bool continues = true;
+
+    while (continues && !kernel->over) {
+        continues = !thread->has_call || thread_answer(thread);
+        if (continues && schedule_awaits_effects(kernel)) {
+            kernel->urgent = thread;
+            continues = false;
+        }
+        continues = continues && thread_run(thread) && !kernel->has_doomed;
+        processes_end_doomed(kernel);
+        if (!kernel->over) {
+            schedule_check(kernel);
+        }
+    }
 }
 
 void schedule_run(struct kernel *kernel)
@@ -356,7 +407,8 @@ void schedule_run(struct kernel *kernel)
         struct thread *thread;
 
         if (schedule_awaits_effects(kernel)) {
-            fx_wake(kernel->fx, kernel->step_us);
+            /* The actions of a trigger run in an event of their own, at this instant. */
+            fx_wake(kernel->fx, kernel->step_us + (kernel->triggered && !kernel->frozen ? 1 : 0));
             return;
         }
         ready = schedule_wake(kernel, &next_ns);
@@ -373,16 +425,6 @@ void schedule_run(struct kernel *kernel)
         }
         thread = schedule_choose(kernel, ready);
         kernel->current = thread;
-        if (!thread->has_call || thread_answer(thread)) {
-            if (schedule_awaits_effects(kernel)) {
-                kernel->urgent = thread;
-            } else {
-                thread_run(thread);
-            }
-        }
-        processes_end_doomed(kernel);
-        if (!kernel->over) {
-            schedule_check(kernel);
-        }
+        thread_take_turn(thread);
     }
 }

@@ -15,7 +15,8 @@ static void signals_notice_thread(struct thread *thread)
         LIST_ITEM(at, struct object, member)->changes++;
     }
     thread->signalled = true;
-    if (thread->has_call && thread->state != THREAD_DISK && thread->state != THREAD_EXITED) {
+    if (thread->has_call && thread->state != THREAD_DISK && thread->state != THREAD_STALLED &&
+        thread->state != THREAD_EXITED) {
         thread_wake(thread);
     }
 }

@@ -64,15 +64,22 @@ void tracee_executable(const struct tracee *tracee, char *to, size_t room)
     to[len < 0 ? 0 : len] = 0;
 }
 
-size_t tracee_command_line(const struct tracee *tracee, char *to, size_t room)
+size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t room)
 {
-    const int file = open_proc(tracee, "cmdline");
+    const int file = open_proc(tracee, name);
     const ssize_t len = file < 0 ? 0 : read(file, to, room);
 
     if (file >= 0) {
         close(file);
     }
     return len < 0 ? 0 : (size_t)len;
+}
+
+void tracee_name(const struct tracee *tracee, char name[TRACEE_NAME_BYTES])
+{
+    const size_t len = tracee_read_proc(tracee, "comm", name, TRACEE_NAME_BYTES);
+
+    name[len == 0 ? 0 : len - 1] = 0; /* in the place of its line break */
 }
 
 /* ---- notes ---- */

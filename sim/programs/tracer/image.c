@@ -164,7 +164,7 @@ static const struct cpuid *cpuid_of(uint32_t leaf, uint32_t subleaf)
 bool image_emulate(struct tracee *tracee)
 {
     struct user_regs_struct *r = &tracee->registers;
-    struct tracer_clock *clock = tracer_clock(tracee->tracer);
+    struct tracer_shared *clock = tracer_shared(tracee->tracer);
     uint8_t code[3] = {0};
     bool rdtscp;
 
@@ -181,7 +181,7 @@ bool image_emulate(struct tracee *tracee)
         r->rcx = result->c;
         r->rdx = result->d;
     } else if (code[1] == 0x31 || rdtscp) {
-        clock->now_ns += clock->now_ns < clock->limit_ns ? TRACER_READ_NS : 0;
+        clock->now_ns += clock->now_ns < clock->limit_ns ? clock->read_ns : 0;
         r->rax = clock->now_ns * CYCLES_PER_NS & UINT32_MAX;
         r->rdx = clock->now_ns * CYCLES_PER_NS >> 32;
         r->rcx = rdtscp ? 0 : r->rcx;

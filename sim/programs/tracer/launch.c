@@ -321,9 +321,9 @@ uint64_t tracer_cpu_us(void)
     return ended_cpu_us;
 }
 
-struct tracer_clock *tracer_clock(const struct tracer *tracer)
+struct tracer_shared *tracer_shared(const struct tracer *tracer)
 {
-    return (struct tracer_clock *)(void *)(tracer->shared + TRACER_PAGE);
+    return (struct tracer_shared *)(void *)(tracer->shared + TRACER_PAGE);
 }
 
 bool tracer_owns_device(const struct tracer *tracer, dev_t device)

@@ -9,13 +9,13 @@
 
 #include "base/span.h"
 #include "base/text.h"
+#include "sim/programs/tracer/shared.h"
 
 #include <sys/stat.h>
 #include <sys/types.h>
 #include <sys/uio.h>
 
 #define TRACER_WHY_MAX 240u
-#define TRACER_READ_NS 200u /* each read of the clock advances it by this much */
 
 struct tracer; /* a program with all its processes */
 struct tracee; /* one thread */
@@ -53,12 +53,7 @@ uint64_t tracer_cpu_us(void);
 /* Can this machine hide the instructions that return random numbers? Known after a start. */
 bool tracer_traps_cpuid(void);
 
-/* The clock that the program reads without stopping, as long as now_ns < limit_ns. */
-struct tracer_clock {
-    uint64_t now_ns, limit_ns;
-    int64_t wall_ns; /* the wall clock minus now_ns */
-};
-struct tracer_clock *tracer_clock(const struct tracer *tracer);
+struct tracer_shared *tracer_shared(const struct tracer *tracer);
 
 /* ---- running a thread ---- */
 struct tracee_call {
@@ -108,8 +103,10 @@ struct tracee_ids {
     bool orphan; /* init is its parent */
 };
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
-/* Copy its arguments, each with its terminator, and return their length. */
-size_t tracee_command_line(const struct tracee *tracee, char *to, size_t room);
+/* Copy the start of one of its real files in /proc, and return that length. */
+size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t room);
+#define TRACEE_NAME_BYTES 17u
+void tracee_name(const struct tracee *tracee, char name[TRACEE_NAME_BYTES]);
 /* The number of its process for the simulator. */
 pid_t tracee_host_pid(const struct tracee *tracee);
 

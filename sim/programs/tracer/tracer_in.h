@@ -80,7 +80,7 @@ void image_prepare(struct tracee *tracee);
 bool image_emulate(struct tracee *tracee);
 
 /* ---- vdso.c ---- */
-/* Fill two pages: an ELF image that defines clock_gettime, and its struct tracer_clock. */
+/* Fill two pages: an ELF image that defines clock_gettime, and its struct tracer_shared. */
 void vdso_build(uint8_t *pages);
 
 #endif

@@ -19,7 +19,7 @@
 /* The code is only copied, so its addresses are relative: the clock is 2048 bytes after its start.
  * 0xf3 selects the wall and monotonic clocks, and 0x21 the wall clocks among them.
  * gettimeofday and time call the code of clock_gettime, with a struct timespec on the stack. */
-_Static_assert(TRACER_PAGE - CODE_START == 2048 && TRACER_READ_NS == 200, "see the code");
+_Static_assert(TRACER_PAGE - CODE_START == 2048 && SHARED_OFFSET == TRACER_PAGE, "see the code");
 __asm__(".pushsection .rodata\n"
         ".globl vdso_code, vdso_code_end\n"
         ".hidden vdso_code, vdso_code_end\n"
@@ -33,7 +33,7 @@ __asm__(".pushsection .rodata\n"
         "    mov (%r8), %rax\n"
         "    cmp 8(%r8), %rax\n"
         "    jae 2f\n"
-        "    add $200, %rax\n"
+        "    add 24(%r8), %rax\n"
         "    mov %rax, (%r8)\n"
         "    mov $0x21, %ecx\n"
         "    bt %edi, %ecx\n"

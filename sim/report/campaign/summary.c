@@ -6,6 +6,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
+#include "sim/load/saved.h"
 #include "sim/programs/programs.h"
 #include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
@@ -94,8 +95,7 @@ static void put_timeline(const struct fuzz_report *report, const struct fuzz_kin
 
     fuzz_options_again(report->world, kind->only, world);
     if (kind->file[0] != 0) {
-        text_format(command, "%s ", cli_again("run"));
-        cli_shell_word(command, kind->file);
+        saved_put_command(kind->file, command);
     } else if (!report->guided) {
         text_format(command, "%s %s --seeds %llu..%llu --timeline", cli_again("fuzz"), world, seed,
                     seed);

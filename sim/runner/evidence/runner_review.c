@@ -268,9 +268,12 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         }
     }
     if ((run->scenario->common_args[SCN_CLUSTER_SUPERVISOR].given && !has_program) ||
-        (run->scenario->common_args[SCN_CLUSTER_WATCHDOG].given && !run->output.has_program)) {
+        ((run->scenario->common_args[SCN_CLUSTER_WATCHDOG].given ||
+          run->scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES].given) &&
+         !run->output.has_program)) {
         text_init(&why, room, sizeof(room));
-        text_str(&why, "supervisor= and watchdog= apply only to unmodified programs");
+        text_str(&why,
+                 "supervisor=, watchdog= and lock-switches= apply only to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
     if (has_option(line, "memory") && !has_builtin) {

@@ -149,20 +149,35 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
 }
 
 /* Outside a line's action, a service reports on its `workload` line. */
-void guest_no_effect(struct guest_run *run, const char *code, const char *why)
+static uint32_t reporting_line(const struct run *run)
 {
-    struct run *whole = (struct run *)(void *)run;
-    uint32_t number = whole->acting;
+    uint32_t number = run->acting;
 
     for (uint32_t i = 0;
-         number == 0 && run->guest->service != NULL && i < whole->scenario->line_count; i++) {
-        const struct scn_line *line = &whole->scenario->lines[i];
+         number == 0 && run->face.guest->service != NULL && i < run->scenario->line_count; i++) {
+        const struct scn_line *line = &run->scenario->lines[i];
 
         number = line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0
                      ? line->number
                      : 0;
     }
-    run_noop_text(whole, &(struct scn_line){.kind = SCN_ACTION, .number = number}, code, why);
+    return number;
+}
+
+bool guest_workload_is_optional(const struct guest_run *run)
+{
+    const struct run *whole = (const struct run *)(const void *)run;
+    const struct scn_line *line = line_at(whole, reporting_line(whole));
+
+    return line != NULL && line->waived;
+}
+
+void guest_no_effect(struct guest_run *run, const char *code, const char *why)
+{
+    struct run *whole = (struct run *)(void *)run;
+
+    run_noop_text(whole, &(struct scn_line){.kind = SCN_ACTION, .number = reporting_line(whole)},
+                  code, why);
 }
 
 void run_noop(struct run *run, const struct scn_line *line, enum run_noop_reason reason)

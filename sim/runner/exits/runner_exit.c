@@ -197,7 +197,7 @@ static void question(struct run *run, const struct end *end)
              "no disk fault explains this exit; if it is by design, add supervisor=1s to the "
              "`cluster` line, or for a client to its `client` line");
     } else if (run_watchdog(run) == SCN_WATCHDOG_ON) {
-        warn(run, end, "has exited, which needs supervisor=1s if it is by design; it ended with");
+        warn(run, end, "has exited, and has no supervisor=; it ended with");
         if (!is_application(run, process)) {
             (void)run_restart(run, process, false);
         }

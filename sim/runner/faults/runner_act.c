@@ -217,6 +217,9 @@ static void process_end(struct run *run, const struct scn_action *action, uint32
     case SCN_PAUSE:
         sim_resume(run->sim, process);
         return;
+    case SCN_STALL_THREADS:
+        run_stall_end(run, process);
+        return;
     case SCN_DEAF:
         sim_deafen(run->sim, process, false);
         return;
@@ -322,6 +325,10 @@ static void process_act(struct run *run, const struct scn_line *line,
     case SCN_RESUME:
         sim_resume(run->sim, process);
         sim_deafen(run->sim, process, false);
+        run_stall_end(run, process);
+        return;
+    case SCN_STALL_THREADS:
+        run_stall_begin(run, action->args, process);
         return;
     case SCN_DEAF:
         sim_deafen(run->sim, process, true);
@@ -368,8 +375,12 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
     if (fault == SCN_START && up) {
         return RUN_NOOP_UP;
     }
-    if (fault == SCN_RESUME && !run->paused[process] && !sim_is_deaf(run->sim, process)) {
+    if (fault == SCN_RESUME && !run->paused[process] && !sim_is_deaf(run->sim, process) &&
+        !run_is_stalling(run, process)) {
         return RUN_NOOP_NOT_PAUSED;
+    }
+    if (fault == SCN_STALL_THREADS && !sim_is_program(run->sim, process)) {
+        return RUN_NOOP_NO_THREADS;
     }
     return RUN_NOOP_NONE;
 }

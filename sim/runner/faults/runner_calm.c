@@ -71,7 +71,8 @@ bool guest_disk_fails(const struct guest_run *run, uint32_t process)
 
 static bool runs(const struct run *run, uint32_t process)
 {
-    return !run->paused[process] && !run->clocks[process].frozen && !disk_stalls(run, process);
+    return !run->paused[process] && !run->clocks[process].frozen && !disk_stalls(run, process) &&
+           !run_is_stalling(run, process);
 }
 
 static bool works(const struct run *run, uint32_t process)

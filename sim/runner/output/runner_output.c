@@ -161,8 +161,10 @@ static void note_checked(struct run *run, const struct output_entry *entry)
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules)
 {
     const struct scenario *scenario = ((const struct run *)(const void *)run)->scenario;
+    const struct scn_arg *locks = &scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES];
 
     rules->before_06 = release_index(scenario->release) < release_index("0.6");
+    rules->lock_switches = locks->given ? locks->number != 0 : !rules->before_06;
 }
 
 void run_output_add(struct run *run, const struct sim_event *event)

@@ -216,6 +216,9 @@ static const char *blame_line(struct run *run, const struct scn_line *line,
     if (condition->words.len == 0 || line->kind == SCN_WHEN) {
         return "";
     }
+    if (strstr(story->what, OUTPUT_CLIENT_IS_BUSY) != NULL) {
+        return CLIENTS;
+    }
     if (!run_reads_output(run->scenario, condition)) {
         return run->client_count > 0 && run->scenario->guest->service == NULL ? "" : SERVERS;
     }
@@ -345,6 +348,7 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 found.why);
     who = involved(run, &found);
     tell_faults(run, story);
+    run_tell_stalls(run, &who, story);
     tell_cause(run, &found, story);
     output_quote(run, cited_by(run, &found), &who,
                  follows_ids(run, &found) ? find_id(found.why) : (struct span){0}, story);

@@ -25,8 +25,7 @@ static bool is_late(const char *line)
 /* The option for the `cluster` line; NULL if the world needs none, or if the user has chosen. */
 static const char *watchdog_word(const struct random_ask *ask)
 {
-    if ((!programs_have(PROGRAM_APPLICATION) && !programs_have(PROGRAM_TERRARIUM) &&
-         !programs_have(PROGRAM_APACHE)) ||
+    if (!programs_are_real() ||
         (ask->base != NULL && ask->base->common_args[SCN_CLUSTER_WATCHDOG].given)) {
         return NULL;
     }
@@ -191,6 +190,27 @@ static void write_buggify(struct world *world, const struct scenario *scenario)
     }
 }
 
+/* The client programs of a service are not under test. */
+static void write_stalls(struct world *world)
+{
+    if (!random_has(world, BIT(STALL))) {
+        return;
+    }
+    random_put_stalls(&world->draws, "all", world->calm_ms, world->out);
+    if (world->processes > world->servers && world->guest->service == NULL) {
+        random_put_stalls(&world->draws, "clients", world->calm_ms, world->out);
+    }
+}
+
+/* Real servers may refuse to work while their clocks disagree. All clocks move forward, because a
+ * step back would delay the timers of a program past the recovery time. */
+static void write_clock_repair(struct world *world)
+{
+    if (programs_are_real() && random_has(world, BIT(CLOCK_JUMP))) {
+        draws_put(world->out, "          skew everyone +1h\n");
+    }
+}
+
 static struct world begin(const struct random_ask *ask, struct bytes *out)
 {
     struct world world = {.ask = ask,
@@ -318,10 +338,12 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
         random_write_events(&world);
         random_write_damage(&world);
         random_write_byz(&world);
+        write_stalls(&world);
     }
     scenario_drop(scenario);
     random_put_at(&world, world.calm_ms);
     draws_put(out, "heal\n          repair all\n          start all\n          resume all\n");
+    write_clock_repair(&world);
     random_put_at(&world, world.calm_ms + settle_ms(&world));
     draws_put(out, "start all\n");
     if (world.processes > world.servers) { /* a fault at `any sends` can hit a client */

@@ -101,6 +101,11 @@ uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
 void random_put_base(const struct scenario *base, bool late, struct bytes *out);
 /* Append the `warmup` line of a world with programs; `until` is its condition, or NULL. */
 void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out);
+/* Does this world have stalled threads, if its profile allows them? */
+struct draws;
+bool random_chooses_stalls(const struct draws *draws);
+/* Append a `stall-threads` line for the role `all` or `clients`. It ends at `calm_ms`. */
+void random_put_stalls(struct draws *draws, const char *role, uint64_t calm_ms, struct bytes *out);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have
  * optional triggers (`fuzz triggers=optional`). */
 void random_write(const struct random_ask *ask, struct bytes *out);

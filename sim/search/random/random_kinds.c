@@ -1,5 +1,6 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
 #include "base/array.h"
+#include "sim/programs/programs.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/kind_words.h"
@@ -18,7 +19,7 @@ static const uint64_t profile_kinds[PROFILES] = {
     [PROFILE_NETWORK] = KINDS_LINK | KINDS_POST | KINDS_STRAGGLE,
     [PROFILE_CRASH] = KINDS_CRASH | BIT(BURST) | BIT(PAUSE) | BIT(MEMORY) | BIT(SUCCESSION),
     [PROFILE_DISK] = KINDS_DISK | KINDS_CRASH | BIT(BURST),
-    [PROFILE_CLOCK] = KINDS_CLOCK | BIT(PAUSE),
+    [PROFILE_CLOCK] = KINDS_CLOCK | BIT(PAUSE) | BIT(STALL),
     [PROFILE_ALL] = ((1ull << KIND_COUNT) - 1) & ~KINDS_LIES & ~BIT(ROUND_CUT) & ~KINDS_DAMAGE,
     [PROFILE_BYZANTINE] =
         KINDS_LIES | BIT(ROUND_CUT) | KINDS_LINK | KINDS_POST | KINDS_CRASH | BIT(PAUSE),
@@ -207,6 +208,7 @@ static uint64_t possible(const struct random_ask *ask)
         kinds |= BIT(BUGGIFY);
     }
     kinds &= ~random_byz_impossible(guest);
+    kinds &= programs_are_real() ? UINT64_MAX : ~BIT(STALL);
     kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
     kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
     kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
@@ -228,7 +230,7 @@ static uint64_t choose_later_kinds(struct world *world, uint64_t all)
     uint64_t kinds = 0;
 
     draws_stream(&world->draws, 6);
-    for (uint32_t kind = KIND_BUGGIFY; kind < KIND_COUNT; kind++) {
+    for (uint32_t kind = KIND_BUGGIFY; kind < KIND_STALL; kind++) {
         bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && !damage;
 
         kinds |=
@@ -319,6 +321,9 @@ void random_choose_kinds(struct world *world)
     if ((kinds & BIT(SYNC_FAILS) & ~listed(world->guest, "also", KINDS_ALSO, &(struct span){0})) !=
         0) {
         kinds &= ~(BIT(POWER) | BIT(TEAR));
+    }
+    if ((all & BIT(STALL)) != 0 && random_chooses_stalls(&world->draws)) {
+        kinds |= BIT(STALL);
     }
     world->drawn = kinds;
     world->kinds = kinds & ~world->ask->omit;

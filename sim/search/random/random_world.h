@@ -57,7 +57,8 @@
     X(TWIN, "twin")                                                          \
     X(ROUND_CUT, "round-cut")   /* a partition of one round */               \
     X(SUCCESSION, "succession") /* this and the next: random_leaders.c */    \
-    X(MEMBERSHIP, "membership")
+    X(MEMBERSHIP, "membership")                                              \
+    X(STALL, "stall-threads")
 
 enum kind {
 #define X(name, text) KIND_##name,

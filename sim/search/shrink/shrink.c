@@ -50,8 +50,7 @@ bool shrink_may_run(struct shrink *shrink)
     return true;
 }
 
-/* The one seed that a file names; 0: none. */
-static uint64_t seed_of(const struct scenario *scenario)
+uint64_t shrink_seed_of(const struct scenario *scenario)
 {
     const struct scn_arg *seeds =
         scenario->fuzz == NULL ? NULL : &scenario->fuzz->args[SCN_FUZZ_SEEDS];
@@ -99,7 +98,7 @@ static void measure(const struct scenario *scenario, const struct run_report *re
 static void measure_whole(struct shrink *shrink, const struct scenario *scenario,
                           struct measured *measured)
 {
-    struct run_options options = {.seed = seed_of(scenario)};
+    struct run_options options = {.seed = shrink_seed_of(scenario)};
     struct run *run = measured->by_check ? NULL : run_make(scenario);
     struct run_report report;
 
@@ -159,7 +158,7 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
                  struct shrink_signature *signature, struct measured *into, uint64_t limit_us)
 {
     struct run_options options = {
-        .seed = seed_of(scenario), .stop_at_failure = true, .limit_us = limit_us};
+        .seed = shrink_seed_of(scenario), .stop_at_failure = true, .limit_us = limit_us};
     struct run *run = run_make(scenario);
     struct run_report report;
 
@@ -363,14 +362,20 @@ bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text)
     return try_text(shrink, text, true);
 }
 
-bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line)
+void shrink_replace_line(struct shrink *shrink, uint32_t at, struct span line)
 {
     struct shrink_text *spare = &shrink->spare;
 
     memcpy(spare->lines, shrink->text.lines, shrink->text.count * sizeof(spare->lines[0]));
     spare->count = shrink->text.count;
     spare->lines[at] = bump_copy(&shrink->bump, line);
-    return spare->lines[at].at != NULL && shrink_try(shrink, spare);
+    shrink->memory_failed = shrink->memory_failed || spare->lines[at].at == NULL;
+}
+
+bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line)
+{
+    shrink_replace_line(shrink, at, line);
+    return shrink_try(shrink, &shrink->spare);
 }
 
 /* ---- the initial text ---- */
@@ -738,8 +743,11 @@ static bool finish(struct shrink *shrink, struct bytes *out)
     play(shrink, last, &signature, &measured, 0);
     measure_whole(shrink, last, &measured);
     shrink->report->fingerprint = measured.fingerprint;
-    shrink->report->seed = seed_of(last);
+    shrink->report->seed = shrink_seed_of(last);
     shrink->report->needs_seed = shrink->report->seed != 0;
+    if (is_costly() && shrink_same(&signature, &shrink->signature)) {
+        shrink_measure_rate(shrink, last);
+    }
     scenario_drop(last);
     return shrink_same(&signature, &shrink->signature);
 }
@@ -772,6 +780,9 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
         shrink_all(&shrink, &bare);
     }
     report->stopped = shrink.stop;
+    if (report->fails && is_costly()) {
+        shrink_waive_idle(&shrink);
+    }
     if (report->fails && !finish(&shrink, out)) {
         /* The result must fail in the same way when it is run as a file. If it does not, return the
          * original file. */

@@ -51,6 +51,8 @@ struct shrink_report {
     uint64_t runs;
     uint32_t lines_before, lines; /* without blank lines and comments, with the line for the seed */
     uint64_t seed;                /* seed to run the result with; 0: none */
+    uint32_t other_seeds,
+        other_failures; /* with programs: those tried, and those that fail alike */
     enum run_result result;
     char what[256]; /* in words: the check and what it found */
     uint64_t fingerprint;

@@ -108,6 +108,16 @@ bool shrink_may_run(struct shrink *shrink);
 /* Like shrink_try, for a candidate from which only lines without effect were removed: its run must
  * be identical. */
 bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text);
+/* shrink_batch.c. The first function is like shrink_options.first. The second one adopts the first
+ * of the candidates that fails, and returns its index, or else `count`. */
+typedef void shrink_writer(void *context, uint32_t task); /* sets shrink->spare */
+uint32_t shrink_first(const struct shrink *shrink, const struct shrink_tasks *tasks, void *slot);
+uint32_t shrink_try_first(struct shrink *shrink, uint32_t count, shrink_writer *write,
+                          void *context);
+/* The one seed that a file names; 0: none. */
+uint64_t shrink_seed_of(const struct scenario *scenario);
+/* Set shrink->spare to the text with `line` in place of line `at`. */
+void shrink_replace_line(struct shrink *shrink, uint32_t at, struct span line);
 /* Try the text with `line` in place of line `at`. */
 bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line);
 
@@ -127,6 +137,11 @@ bool shrink_numbers(struct shrink *shrink);
 bool shrink_gaps(struct shrink *shrink);
 /* shrink_slow.c: the only pass for worlds with programs. */
 void shrink_slow(struct shrink *shrink);
+void shrink_stalls(struct shrink *shrink);
+/* shrink_regression.c: mark the lines that tested nothing as `optional`, so that a fixed program
+ * passes --strict; and count the other seeds with which the result fails. */
+void shrink_waive_idle(struct shrink *shrink);
+void shrink_measure_rate(struct shrink *shrink, const struct scenario *scenario);
 /* "run 500ms": a round time after the failure. */
 struct span shrink_run_line(struct shrink *shrink);
 /* Replace lines that only prolong the run with a single `run` line. */

@@ -201,8 +201,10 @@ static struct span without_end(struct shrink *shrink, uint32_t at)
     return text;
 }
 
-static void write_cut(const struct step *step, uint64_t cut)
+static void write_cut(void *context, uint32_t task)
 {
+    const struct step *step = context;
+    const uint64_t cut = step->cuts[task];
     struct shrink *shrink = step->shrink;
 
     shrink->spare.count = 0;
@@ -219,38 +221,12 @@ static void write_cut(const struct step *step, uint64_t cut)
     }
 }
 
-static bool judge_cut(void *context, uint32_t task, void *slot)
-{
-    const struct step *step = context;
-
-    write_cut(step, step->cuts[task]);
-    return shrink_judge(step->shrink, &step->shrink->spare, false, slot);
-}
-
 /* Take the first cut after which the text still fails, and return its index; else cut_count. */
 static uint32_t try_cuts(struct step *step)
 {
-    struct shrink *shrink = step->shrink;
-    const struct shrink_options *options = shrink->options;
-    const struct shrink_tasks tasks = {step->cut_count, sizeof(struct shrink_trial), step,
-                                       judge_cut};
-    struct shrink_trial trial;
-    uint32_t first = 0;
+    const uint32_t first = shrink_try_first(step->shrink, step->cut_count, write_cut, step);
 
-    if (step->cut_count == 0 || !shrink_may_run(shrink)) {
-        return step->cut_count;
-    }
-    if (options->first != NULL) {
-        first = options->first(options->context, &tasks, &trial);
-    } else {
-        while (first < tasks.count && !judge_cut(step, first, &trial)) {
-            first++;
-        }
-    }
-    shrink->report->runs += first < tasks.count ? first : first - 1;
-    if (first < tasks.count) {
-        write_cut(step, step->cuts[first]);
-        shrink_adopt(shrink, &shrink->spare, &trial);
+    if (first < step->cut_count) {
         list_units(step);
     }
     return first;
@@ -353,5 +329,6 @@ void shrink_slow(struct shrink *shrink)
         remove_groups(&step, size);
     }
     remove_groups(&step, 1);
+    shrink_stalls(shrink);
     remove_idle(shrink);
 }

@@ -30,11 +30,11 @@ static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
                          1ull << KIND_EVENT | KINDS_POWER,
     [ZK_FUZZ_DAMAGE] = 1ull << KIND_DECAY | 1ull << KIND_CRASH | 1ull << KIND_SITE |
                        1ull << KIND_EVENT | 1ull << KIND_PAUSE | 1ull << KIND_CUT,
-    [ZK_FUZZ_ALL] = ((1ull << KIND_COUNT) - 1) & ~KINDS_LIES,
+    [ZK_FUZZ_ALL] = ((1ull << KIND_STALL) - 1) & ~KINDS_LIES,
     [ZK_FUZZ_BYZANTINE] = KINDS_LIES | 1ull << KIND_CRASH | 1ull << KIND_EVENT |
                           1ull << KIND_PAUSE | 1ull << KIND_CUT | 1ull << KIND_BREAK |
                           1ull << KIND_RECONFIG,
-    [ZK_FUZZ_SASL] = ((1ull << KIND_COUNT) - 1) & ~(KINDS_LIES | 1ull << KIND_CALM),
+    [ZK_FUZZ_SASL] = ((1ull << KIND_STALL) - 1) & ~(KINDS_LIES | 1ull << KIND_CALM),
 };
 
 /* ---- random numbers ---- */
@@ -386,6 +386,10 @@ static void choose_kinds(struct fuzz *fuzz)
     if (programs_have(PROGRAM_APPLICATION) && fuzz->ask->profile == ZK_FUZZ_DAMAGE) {
         fuzz->kinds |= 1ull << KIND_WIPE;
     }
+    if (programs_are_real() && fuzz->ask->profile == ZK_FUZZ_ALL &&
+        random_chooses_stalls(&fuzz->draws)) {
+        fuzz->kinds |= 1ull << KIND_STALL;
+    }
     if (fuzz->ask->servers > 5) { /* no calm theme has so many */
         fuzz->kinds &= ~(1ull << KIND_CALM);
     }
@@ -454,6 +458,9 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_joiners(&fuzz);
     fuzz_write_planned(&fuzz);
     fuzz_write_faults(&fuzz);
+    if (fuzz_has(&fuzz, 1ull << KIND_STALL)) {
+        random_put_stalls(&fuzz.draws, "all", fuzz.faults_ms, out);
+    }
     fuzz_write_cut_holder(&fuzz);
     fuzz_write_pressure(&fuzz);
     fuzz_write_byz(&fuzz);

@@ -512,7 +512,7 @@ void fuzz_write_faults(struct fuzz *fuzz)
 {
     const uint64_t few = 1ull << KIND_SITE | 1ull << KIND_MEMORY | KINDS_LOSS;
 
-    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+    for (uint32_t kind = 0; kind < KIND_STALL; kind++) {
         uint64_t count;
 
         fuzz_stream(fuzz, 100 + kind);

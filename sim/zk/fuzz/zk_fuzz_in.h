@@ -65,7 +65,8 @@
     X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */           \
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
     X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
-    X(PRESSURE, "pressure") /* not a fault: tiny buffers, and clients that read slowly */
+    X(PRESSURE, "pressure")   /* not a fault: tiny buffers, and clients that read slowly */   \
+    X(STALL, "stall-threads") /* only with programs */
 
 enum kind {
 #define X(name, text) KIND_##name,

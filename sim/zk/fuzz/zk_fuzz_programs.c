@@ -212,6 +212,9 @@ void fuzz_write_applications(struct fuzz *fuzz)
         put_fault(fuzz, &base);
     }
     put_ensemble_faults(fuzz);
+    if (fuzz_has(fuzz, 1ull << KIND_STALL)) {
+        random_put_stalls(&fuzz->draws, "clients", fuzz->faults_ms, fuzz->out);
+    }
     for (uint64_t i = 0; i < LOST_MESSAGES_MOST; i++) {
         fuzz_stream(fuzz, 310 + i);
         if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_BREAK)) {

@@ -1,0 +1,103 @@
+/* runner_stall.c - the fault `stall-threads`. The model of Linux chooses the single stalls. */
+#include "sim/runner/runner_in.h"
+
+#include "sim/programs/programs.h"
+#include "sim/runner/builtin.h"
+
+struct run_stalls {
+    struct program_stalls now;
+    uint32_t count;
+    struct run_story_line last[RUN_STORY_STALLS];
+};
+
+bool run_is_stalling(const struct run *run, uint32_t process)
+{
+    return run->stalls != NULL && run->stalls[process].now.rate_ppm > 0;
+}
+
+void run_stall_begin(struct run *run, const struct scn_arg *args, uint32_t process)
+{
+    if (run->stalls == NULL) {
+        run->stalls = run_get(run, run->process_count * sizeof(*run->stalls));
+    }
+    if (run->stalls != NULL) {
+        run->stalls[process].now =
+            (struct program_stalls){.rate_ppm = (uint64_t)args[SCN_STALL_RATE].number,
+                                    .least_us = (uint64_t)args[SCN_STALL_TIME].number,
+                                    .most_us = (uint64_t)args[SCN_STALL_TIME].number_high};
+    }
+}
+
+void run_stall_end(struct run *run, uint32_t process)
+{
+    if (run_is_stalling(run, process)) {
+        run->stalls[process].now.rate_ppm = 0;
+        sim_report_impact(run->sim, SIM_IMPACT_RESUMED, process, process);
+        sim_ask(run->sim, process, PROGRAM_ASK_WAKE, (struct span){0});
+    }
+}
+
+void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls)
+{
+    const struct run *whole = (const struct run *)(const void *)run;
+
+    *stalls = run_is_stalling(whole, process) && !whole->over ? whole->stalls[process].now
+                                                              : (struct program_stalls){0};
+}
+
+void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
+                         uint64_t time_us)
+{
+    struct run *whole = (struct run *)(void *)run;
+    struct run_stalls *stalls = &whole->stalls[process];
+    struct run_story_line line = {.at_us = sim_now(run->sim)};
+    struct text text;
+
+    sim_report_impact(run->sim, SIM_IMPACT_THREAD_HELD, process, process);
+    text_init(&text, line.process, sizeof(line.process));
+    text_str(&text, run_process_name(whole, process));
+    text_init(&text, line.text, sizeof(line.text));
+    text_format(&text, "%s for ", words);
+    scenario_print_time(&text, (int64_t)(time_us < 10000 ? time_us : time_us / 1000 * 1000));
+    guest_say(run, GUEST_SAY_DETAIL, process, span_text(line.text));
+    if (!whole->has_failed_line) {
+        stalls->last[stalls->count++ % RUN_STORY_STALLS] = line;
+    }
+}
+
+static void keep_if_late(const struct run_story_line *line, struct run_story *story)
+{
+    uint32_t at;
+
+    if (story->stall_count == RUN_STORY_STALLS) {
+        if (line->at_us < story->stalls[0].at_us) {
+            return;
+        }
+        memmove(story->stalls, story->stalls + 1, --story->stall_count * sizeof(*line));
+    }
+    for (at = story->stall_count++; at > 0 && story->stalls[at - 1].at_us > line->at_us; at--) {
+        story->stalls[at] = story->stalls[at - 1];
+    }
+    story->stalls[at] = *line;
+}
+
+static void tell_of(const struct run *run, const struct guest_set *who, struct run_story *story)
+{
+    for (uint32_t p = 0; run->stalls != NULL && p < run->process_count; p++) {
+        const struct run_stalls *stalls = &run->stalls[p];
+
+        for (uint32_t i = 0; i < stalls->count && i < RUN_STORY_STALLS; i++) {
+            if ((who == NULL || guest_set_has(who, p)) && stalls->last[i].at_us <= story->at_us) {
+                keep_if_late(&stalls->last[i], story);
+            }
+        }
+    }
+}
+
+void run_tell_stalls(const struct run *run, const struct guest_set *who, struct run_story *story)
+{
+    tell_of(run, who, story);
+    if (story->stall_count == 0) {
+        tell_of(run, NULL, story);
+    }
+}

@@ -1,0 +1,39 @@
+/* random_stalls.c - stalled threads, for all worlds with programs. */
+#include "base/array.h"
+#include "sim/search/random/random_in.h"
+
+#define STALLS_STREAM 0x7374u
+
+bool random_chooses_stalls(const struct draws *draws)
+{
+    struct draws own = *draws;
+
+    draws_stream(&own, STALLS_STREAM);
+    return draws_below(&own, 5) < 2;
+}
+
+void random_put_stalls(struct draws *draws, const char *role, uint64_t calm_ms, struct bytes *out)
+{
+    /* Longer stalls are rarer, so that the programs still get work done. Go and Python take the
+     * processor from a thread only after 5 to 20 ms. A lease of an application cannot survive the
+     * last two rows. */
+    static const char *const rows[] = {
+        " 10us..5ms rate=[20|40|60]%", " 100us..30ms rate=[10|20|30]%",
+        " 1ms..50ms rate=[5|10|20]%",  " 10ms..50ms rate=[3|10|20]%",
+        " 20ms..500ms rate=[1|2|3]%",  " 200ms..3s rate=[300|1000|3000]ppm"};
+    const bool clients = strcmp(role, "clients") == 0;
+    uint64_t from_ms;
+
+    draws_stream(draws, STALLS_STREAM + 1 + clients);
+    from_ms = draws_one_in(draws, 4) ? draws_below(draws, calm_ms) : 0;
+    draws_put(out, "at ");
+    draws_put_u64(out, from_ms);
+    draws_put(out, "ms stall-threads ");
+    draws_put(out, role);
+    (void)random_line(draws, rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], 0,
+                      out);
+    out->len -= out->len > 0 ? 1 : 0; /* its line break */
+    draws_put(out, " for ");
+    draws_put_u64(out, calm_ms - from_ms);
+    draws_put(out, "ms\n");
+}
