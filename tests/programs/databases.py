@@ -77,7 +77,7 @@ def example(name, worlds, loss='still lacks'):
     expect_text('the unsafe set-up', output, loss)
     check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
     print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
-    print(sim(*safe, '--plain', '--seeds', f'1..{worlds}'))
+    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}'))
     os.chdir('..')
 
 
