@@ -5,7 +5,7 @@ find_package(Git QUIET)
 file(GLOB sources CONFIGURE_DEPENDS *.c */*.c */*/*.c)
 # The tracer knows the registers and the system calls of one architecture.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$" AND CMAKE_SIZEOF_VOID_P EQUAL 8)
-  file(GLOB tracer CONFIGURE_DEPENDS ../sim/programs/kernel/*.c ../sim/programs/tracer/*.c)
+  file(GLOB tracer CONFIGURE_DEPENDS ../sim/programs/kernel/*.c ../sim/programs/kernel/proc/*.c ../sim/programs/tracer/*.c)
   include(preload)
   list(APPEND sources ${tracer} ${preload_header})
 endif()

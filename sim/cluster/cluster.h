@@ -5,6 +5,8 @@
 
 #include "sim/guest.h"
 
+#define CLUSTER_TOPOLOGIES    "grid|line|tree|tree2|tree3|tree4|total"
+#define CLUSTER_DISTRIBUTIONS "constant|uniform|exponential"
 #define CLUSTER_WORKLOADS \
     "echo|broadcast|g-set|lin-kv|unique-ids|g-counter|pn-counter|kafka|txn-rw-register"
 

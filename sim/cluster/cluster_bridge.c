@@ -372,10 +372,11 @@ struct sim_program *cluster_bridge(struct guest_run *run, uint32_t process,
     if (bridge == NULL) {
         return NULL;
     }
-    *bridge = (struct bridge){.program = {.step = bridge_step, .end = bridge_end},
-                              .inner = inner,
-                              .run = run,
-                              .process = process};
+    *bridge = (struct bridge){
+        .program = {.step = bridge_step, .end = bridge_end, .refusals = inner->refusals},
+        .inner = inner,
+        .run = run,
+        .process = process};
     bytes_init(&bridge->effects, run->mem);
     bytes_init(&bridge->lines, run->mem);
     bytes_init(&bridge->scratch, run->mem);

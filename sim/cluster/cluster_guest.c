@@ -9,6 +9,7 @@
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/support/shared_codec.h"
+#include "sim/world/faults.h"
 
 #include <stdlib.h>
 
@@ -73,7 +74,7 @@ static const struct guest_param maelstrom_options[] = {
     COMMON_OPTIONS,
     [CLUSTER_WORKLOAD] = {"workload", GUEST_CHOICE, GUEST_KEYED, CLUSTER_WORKLOADS, NULL,
                           "the workload of Maelstrom"},
-    [CLUSTER_TOPOLOGY] = {"topology", GUEST_CHOICE, GUEST_KEYED, "grid|line|tree|total", "grid",
+    [CLUSTER_TOPOLOGY] = {"topology", GUEST_CHOICE, GUEST_KEYED, CLUSTER_TOPOLOGIES, "grid",
                           "the neighbours that broadcast suggests"},
     [CLUSTER_DURABLE] = {"durable", GUEST_CHOICE, GUEST_KEYED, "no|yes", "no",
                          "the nodes keep their state in {data}, so random worlds may crash them"},
@@ -84,6 +85,15 @@ static const struct guest_param maelstrom_options[] = {
                            "for txn-rw-register: read-uncommitted, or read-committed (default)"},
     [CLUSTER_FLOOD] = {"flood", GUEST_NUMBER, LIMITED, "1..1000000000", NULL,
                        "the most messages that the nodes may exchange in one second"},
+    [CLUSTER_LATENCY_DIST] = {"latency-dist", GUEST_CHOICE, GUEST_KEYED, CLUSTER_DISTRIBUTIONS,
+                              "constant",
+                              "how the delays between nodes vary around that of their link"},
+    [CLUSTER_TXN_LENGTH] =
+        {"txn-length", GUEST_NUMBER, LIMITED, "1..4", NULL,
+         "for txn-rw-register: the most operations in a transaction (default: 4)"},
+    [CLUSTER_KEY_WRITES] =
+        {"key-writes", GUEST_NUMBER, LIMITED, "1..1000000", NULL,
+         "for txn-rw-register and kafka: the writes after which a key is replaced (default: 16)"},
 };
 
 static bool is_maelstrom(const struct guest *guest)
@@ -144,6 +154,26 @@ static bool take_isolation(struct guest_run *run, struct text *why)
         text_str(why, "the isolation level must be read-uncommitted or read-committed; for a "
                       "stronger one, add --history OUT.edn and check that file with Elle");
         return false;
+    }
+    return true;
+}
+
+static bool take_sizes(struct guest_run *run, struct text *why)
+{
+    const struct custom_workload *workload = cluster_run(run)->workload->custom;
+    const struct guest_value *length = &run->options[CLUSTER_TXN_LENGTH];
+    const struct guest_value *writes = &run->options[CLUSTER_KEY_WRITES];
+
+    if ((length->given && workload != &custom_txn) ||
+        (writes->given && (workload == NULL || !workload->keyed))) {
+        text_str(why, "txn-length= applies only to txn-rw-register, and key-writes= also to kafka");
+        return false;
+    }
+    if (length->given) {
+        service_custom(run)->txn_length = (uint32_t)length->number;
+    }
+    if (writes->given) {
+        service_custom(run)->key_writes = (uint32_t)writes->number;
     }
     return true;
 }
@@ -210,17 +240,19 @@ static enum err build(struct guest_run *run, struct text *why)
     cluster->workload =
         (cluster->maelstrom ? workloads : services) + (chosen->given ? chosen->number + 1 : 0);
     cluster->first = cluster->maelstrom ? first_node(options) : 1;
-    history_ops_init(&cluster->store.texts, run->mem, HISTORY_KV);
+    custom_texts_init(&cluster->store.texts, run->mem);
     map_init(&cluster->store.entries, run->mem, 0);
     if (cluster->maelstrom && !chosen->given) {
         text_str(why, "add workload=" CLUSTER_WORKLOADS " to the cluster line");
         return ERR_RANGE;
     }
-    if (cluster->maelstrom && !take_isolation(run, why)) {
+    if (cluster->maelstrom && (!take_isolation(run, why) || !take_sizes(run, why))) {
         return ERR_RANGE;
     }
     if (cluster->maelstrom) {
         cluster->topology = (enum cluster_topology)options[CLUSTER_TOPOLOGY].number;
+        sim_spread_delays(run->sim, cluster->node_count,
+                          (enum sim_spread)options[CLUSTER_LATENCY_DIST].number);
         sim_set_codec(run->sim, 0, &message_codec);
     }
     sim_set_codec(run->sim, SIM_PORT_OTHER, &write_codec);
@@ -284,7 +316,7 @@ static void trace(struct guest_run *run, const struct sim_event *event)
 static void finish(struct guest_run *run)
 {
     uint32_t node = guest_set_next(&cluster_run(run)->starting, 0);
-    char room[160];
+    char room[240];
     struct text why;
 
     if (cluster_run(run)->maelstrom) {
@@ -296,7 +328,9 @@ static void finish(struct guest_run *run)
         guest_warn(run, "not-formed", span_make(room, why.len));
     } else if (node != SIM_NONE && sim_is_up(run->sim, node) &&
                guest_calm_us(run) > TIMEOUT_USUAL_US) {
-        text_format(&why, "%s has not answered `init` or `topology`, so it got no other message",
+        text_format(&why,
+                    "%s has not answered `init` or `topology`, so it got no other message; "
+                    "a node must flush its standard output after each line, because that is a pipe",
                     sim_name(run->sim, node));
         guest_warn(run, "not-initialised", span_make(room, why.len));
     }
@@ -319,7 +353,7 @@ static const struct guest_role leader_role = {
     "leader", false, "the server that was the last to print the text of leader=", resolve_leader};
 /* clang-format off */
 #define CLUSTER_CONDITIONS \
-    {"formed", NULL, 0, "the steps init and form have succeeded once", cluster_ask_formed}, \
+    {"formed", NULL, 0, "the steps prepare, init and form have succeeded once", cluster_ask_formed}, \
     {"recovered", NULL, 0, "every honest server runs, and listens on its usual ports", \
      guest_ask_recovered}
 /* clang-format on */

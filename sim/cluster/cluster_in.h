@@ -32,6 +32,9 @@ enum cluster_option {
     CLUSTER_FIRST,
     CLUSTER_ISOLATION,
     CLUSTER_FLOOD,
+    CLUSTER_LATENCY_DIST,
+    CLUSTER_TXN_LENGTH,
+    CLUSTER_KEY_WRITES,
     CLUSTER_TWINS = CLUSTER_TOPOLOGY, /* from here on: only programs_guest */
     CLUSTER_GROUPS,
     CLUSTER_ZOOKEEPER
@@ -40,6 +43,9 @@ enum cluster_topology {
     TOPOLOGY_GRID,
     TOPOLOGY_LINE,
     TOPOLOGY_TREE,
+    TOPOLOGY_TREE2,
+    TOPOLOGY_TREE3,
+    TOPOLOGY_TREE4,
     TOPOLOGY_TOTAL
 };
 
@@ -54,7 +60,7 @@ struct cluster_workload {
 };
 
 struct cluster_store {
-    struct history_ops texts; /* the keys and values: see custom_intern */
+    struct custom_texts texts; /* the keys and values */
     struct map entries;
     uint64_t requests, timestamp;
     uint64_t version, seen[CLUSTER_NODES_MAX]; /* seq-kv: its changes, and those a node has seen */
@@ -82,9 +88,10 @@ struct cluster_run {
     struct span leader_text;
     uint32_t running_state, leading_state;
     struct cluster_groups groups;
-    struct cluster_list *lists;             /* the placeholders of each group */
-    struct guest_set initialising, forming; /* the processes whose step has never succeeded */
-    struct guest_set starting;              /* Maelstrom nodes that have never answered `init` */
+    struct cluster_list *lists;                        /* the placeholders of each group */
+    struct guest_set preparing, initialising, forming; /* their step has never succeeded */
+    struct guest_set prepared;
+    struct guest_set starting; /* Maelstrom nodes that have never answered `init` */
     struct cluster_store store;
     uint64_t messages;                   /* between nodes, and to and from services */
     uint64_t second_us, second_messages; /* the start of a second, and `messages` at that time */

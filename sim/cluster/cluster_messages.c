@@ -118,6 +118,10 @@ static bool are_neighbours(const struct cluster_run *cluster, uint32_t one, uint
         return high - low == 1;
     case TOPOLOGY_TREE:
         return high > 0 && low == (high - 1) / 2;
+    case TOPOLOGY_TREE2:
+    case TOPOLOGY_TREE3:
+    case TOPOLOGY_TREE4:
+        return high > 0 && low == (high - 1) / (2 + cluster->topology - TOPOLOGY_TREE2);
     case TOPOLOGY_TOTAL:
         break;
     }

@@ -108,13 +108,41 @@ static struct sim_program *fill(struct guest_run *run, const struct identity *ow
 
 /* ---- steps ---- */
 
-/* The world remembers that the cluster was formed, since a disk may forget it. */
-static uint32_t formed_file(struct guest_run *run, uint32_t process, struct bytes *scratch,
-                            struct program_file files[PROGRAM_FILES_MAX])
+/* The first process of its group; SIM_NONE for a client. */
+static uint32_t first_of_group(const struct guest_run *run, uint32_t process)
 {
+    const struct cluster_groups *groups = &cluster_run(run)->groups;
+    const uint32_t group = groups_find(groups, sim_original(run->sim, process));
+
+    return group == SIM_NONE ? SIM_NONE : groups->at[group].first;
+}
+
+/* The world remembers that these steps have succeeded, since a disk may forget it. */
+static uint32_t step_files(struct guest_run *run, uint32_t process, struct bytes *scratch,
+                           struct program_file files[PROGRAM_FILES_MAX])
+{
+    const uint32_t first = first_of_group(run, process);
+    uint32_t count = 0;
+
     (void)scratch;
-    files[0] = (struct program_file){PARTS_FORMED_FILE, span_text("")};
-    return guest_set_has(&cluster_run(run)->forming, process) ? 0 : 1;
+    if (!guest_set_has(&cluster_run(run)->forming, process)) {
+        files[count++] = (struct program_file){PARTS_FORMED_FILE, span_text("")};
+    }
+    if (first != SIM_NONE && guest_set_has(&cluster_run(run)->prepared, first)) {
+        files[count++] = (struct program_file){PARTS_PREPARED_FILE, span_text("")};
+    }
+    return count;
+}
+
+static void release_group(struct guest_run *run, uint32_t first)
+{
+    cluster_run(run)->preparing.bits[first / 64] &= ~(1ull << first % 64);
+    guest_set_add(&cluster_run(run)->prepared, first);
+    for (uint32_t p = first + 1; p < sim_count_with_twins(run->sim); p++) {
+        if (first_of_group(run, p) == first && sim_is_up(run->sim, p)) {
+            sim_ask(run->sim, p, PROGRAM_ASK_INPUT, span_text(PARTS_PREPARE_DONE));
+        }
+    }
 }
 
 void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line)
@@ -123,6 +151,10 @@ void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span
     const uint64_t bit = 1ull << process % 64;
     struct span rest;
 
+    if (guest_set_has(&cluster->preparing, process) &&
+        run_line_contains(line, span_text(PARTS_PREPARE_DONE), &rest)) {
+        release_group(run, process);
+    }
     if (guest_set_has(&cluster->initialising, process) &&
         run_line_contains(line, span_text(PARTS_INIT_DONE), &rest)) {
         cluster->initialising.bits[process / 64] &= ~bit;
@@ -134,17 +166,25 @@ void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span
     }
 }
 
-bool cluster_is_formed(const struct guest_run *run, struct text *why)
+static bool has_succeeded(const struct guest_run *run, enum part_kind step,
+                          const struct guest_set *open, struct text *why)
 {
-    uint32_t initialising = guest_set_next(&cluster_run(run)->initialising, 0);
-    uint32_t process =
-        initialising != SIM_NONE ? initialising : guest_set_next(&cluster_run(run)->forming, 0);
+    const uint32_t process = guest_set_next(open, 0);
 
     if (process != SIM_NONE && why != NULL) {
-        text_format(why, "the step %s of %s has not succeeded",
-                    initialising != SIM_NONE ? "init" : "form", sim_name(run->sim, process));
+        text_format(why, "the step %s of %s has not succeeded", part_words[step],
+                    sim_name(run->sim, process));
     }
     return process == SIM_NONE;
+}
+
+bool cluster_is_formed(const struct guest_run *run, struct text *why)
+{
+    const struct cluster_run *cluster = cluster_run(run);
+
+    return has_succeeded(run, PART_PREPARE, &cluster->preparing, why) &&
+           has_succeeded(run, PART_INIT, &cluster->initialising, why) &&
+           has_succeeded(run, PART_FORM, &cluster->forming, why);
 }
 
 enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
@@ -180,6 +220,13 @@ static struct sim_program *prepare(struct guest_run *run, const struct parts_own
             owner->process, owner->group);
         return NULL;
     }
+    if (parts_have_step(&(struct parts_owner){owner->process, "", false}, PART_PREPARE) ||
+        (parts_have_step(owner, PART_PREPARE) &&
+         (cluster_run(run)->maelstrom || strcmp(owner->group, "client") == 0))) {
+        text_str(why, "the step prepare belongs to a group of servers in `cluster programs`, as in "
+                      "node.prepare");
+        return NULL;
+    }
     command = parts_wrap(run->mem, command, owner);
     if (command == NULL) {
         return NULL;
@@ -191,7 +238,10 @@ static struct sim_program *prepare(struct guest_run *run, const struct parts_own
     }
     setup.prints_messages = cluster_run(run)->maelstrom || (cluster_run(run)->workload->kind != 0 &&
                                                             strcmp(owner->group, "client") == 0);
-    setup.files = parts_have_step(owner, PART_FORM) ? formed_file : NULL;
+    setup.files = parts_have_step(owner, PART_FORM) || parts_have_step(owner, PART_PREPARE)
+                      ? step_files
+                      : NULL;
+    setup.has_pipes = cluster_run(run)->maelstrom;
     return fill(run, own, command, &setup);
 }
 
@@ -208,6 +258,9 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     }
     if (program == NULL || ensemble_adopt(run) != ERR_OK) {
         return why->len > 0 ? ERR_UNKNOWN : ERR_MEMORY;
+    }
+    if (owner->first && parts_have_step(owner, PART_PREPARE)) {
+        guest_set_add(&cluster->preparing, process);
     }
     if (server && parts_have_step(owner, PART_INIT)) {
         guest_set_add(&cluster->initialising, process);

@@ -1,7 +1,7 @@
 /* cluster_store.c - Maelstrom's services, which no fault affects: the timestamp oracle lin-tso, and
  * the stores lin-kv (linearizable), seq-kv (sequentially consistent) and lww-kv (last write wins).
  *
- * Keys and values are JSON. Two are equal if their texts are, apart from white space.
+ * Keys and values are JSON values, and a missing one is null.
  *
  * Source: doc/services.md of Maelstrom; maelstrom.service. */
 #include "sim/cluster/cluster_in.h"
@@ -42,14 +42,16 @@ struct outcome {
     const struct value *found;
 };
 
-/* Equal members get equal numbers, and a missing one HISTORY_NONE. */
+/* Equal members get equal numbers; HISTORY_NONE when out of memory. */
 static uint32_t member_of(struct cluster_store *store, const struct message *message,
                           const char *name)
 {
     struct json_value value;
 
-    return message_member(message, name, &value) ? custom_intern(&store->texts, &value)
-                                                 : HISTORY_NONE;
+    if (!message_member(message, name, &value)) {
+        value = (struct json_value){.kind = JSON_WORD, .text = span_text("null")};
+    }
+    return custom_intern(&store->texts, &value);
 }
 
 /* The outcome of the request if the key has this value. */
@@ -142,7 +144,7 @@ static struct outcome serve(struct guest_run *run, const struct message *message
         .reads = span_is(message->type, "read"),
         .cas = cas,
         .creates = message_member(message, "create_if_not_exists", &flag) &&
-                   flag.kind == JSON_WORD && span_is(flag.text, "true"),
+                   (flag.kind != JSON_WORD || span_is(flag.text, "true")),
         .value = member_of(store, message, cas ? "to" : "value"),
         .from = member_of(store, message, "from"),
         .entry = custom_record(&store->entries, key * STORE_STAMPS + kind, sizeof(struct entry))};
@@ -152,7 +154,7 @@ static struct outcome serve(struct guest_run *run, const struct message *message
     }
     if (request.entry == NULL || key == HISTORY_NONE ||
         (!request.reads && request.value == HISTORY_NONE)) {
-        return (struct outcome){"error", "the request lacks its key or its value", .code = 12};
+        return (struct outcome){"error", "the service is out of memory", .code = 11};
     }
     return kind == STORE_SEQUENTIAL ? apply_sequential(run, &request, node, draw)
            : kind == STORE_EVENTUAL ? apply_eventual(run, &request, draw)
@@ -167,7 +169,7 @@ bool store_serve(struct guest_run *run, const struct message *request, uint32_t 
     uint32_t kind = nearest_index(STORE_NAMES, request->dest);
     bool stamps = kind == STORE_STAMPS && span_is(request->type, "ts");
     struct json json;
-    int64_t id;
+    struct json_value id;
 
     if (kind == NEAREST_NONE) {
         return false;
@@ -177,8 +179,8 @@ bool store_serve(struct guest_run *run, const struct message *request, uint32_t 
     }
     json = message_begin(out, request->dest, span_text(sim_name(run->sim, node)),
                          stamps ? "ts_ok" : outcome.type);
-    if (message_number(request, "msg_id", &id)) {
-        json_put_i64(&json, "in_reply_to", id);
+    if (message_member(request, "msg_id", &id)) {
+        json_put_raw(&json, "in_reply_to", custom_json_text(&id));
     }
     if (stamps) {
         json_put_u64(&json, "ts", store->timestamp++);
@@ -186,7 +188,7 @@ bool store_serve(struct guest_run *run, const struct message *request, uint32_t 
         json_put_i64(&json, "code", outcome.code);
         json_put_str(&json, "text", outcome.text);
     } else if (outcome.found != NULL) {
-        json_put_raw(&json, "value", history_name(&store->texts, outcome.found->text));
+        json_put_raw(&json, "value", history_name(&store->texts.names, outcome.found->text));
     }
     message_end(&json);
     return true;

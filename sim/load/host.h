@@ -21,6 +21,7 @@ struct cli_programs {
     bool (*take)(const char *binding); /* NAME=COMMAND */
     bool (*take_file)(const char *path);
     bool (*take_memory)(const char *mib);
+    bool (*take_accepted)(const char *feature);
     const char *(*options)(void); /* those that were given, quoted for a shell */
     uint64_t (*hash)(void);       /* of the files that their commands name */
     uint64_t (*cpu_us)(void);     /* of the programs that have ended */

@@ -7,7 +7,18 @@
 #include "sim/load/release.h"
 #include "sim/support/release.h"
 
-static const struct cli_option options[] = {
+enum {
+    PROGRAM,
+    PROGRAMS,
+    MEMORY,
+    ACCEPT,
+    CHECK,
+    RELEASE,
+    GUEST,
+    PIPE,
+    OPTIONS
+};
+static const struct cli_option options[OPTIONS] = {
     {"program", 0, "NAME=COMMAND",
      "run an unmodified program (docs/simulate/programs.md): app=\"java -jar app.jar {hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
@@ -17,6 +28,9 @@ static const struct cli_option options[] = {
      "(docs/simulate/systems.md); --program overrides its entries; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
+    {"accept-unsupported", 0, "NAME",
+     "let such a program pass --strict although it tries a feature that the simulator\n"
+     "lacks, such as inotify_init1; the warning has the name; may be repeated"},
     {"check", 0, "COMMAND",
      "judge each world that passes with this command, which gets a folder with its\n"
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
@@ -37,21 +51,24 @@ static bool take(const struct cli_option *option, const char *value)
     const struct cli_programs *host = cli_host.programs;
     char name[32];
 
-    if (option == &options[3]) {
+    if (option == &options[CHECK]) {
         return checker_set(value);
     }
-    if (option > &options[3]) {
-        return option != &options[4] || cli_release_set(value);
+    if (option > &options[CHECK]) {
+        return option != &options[RELEASE] || cli_release_set(value);
     }
     if (host == NULL) {
         snprintf(name, sizeof(name), "--%s", option->name);
         cli_error(name, "this option is available only in the terrarium program");
         return false;
     }
-    if (option == &options[0]) {
+    if (option == &options[PROGRAM]) {
         return host->take(value);
     }
-    return option == &options[1] ? host->take_file(value) : host->take_memory(value);
+    if (option == &options[ACCEPT]) {
+        return host->take_accepted(value);
+    }
+    return option == &options[PROGRAMS] ? host->take_file(value) : host->take_memory(value);
 }
 
 /* Only ZooKeeper has a maker. */
@@ -63,9 +80,11 @@ static bool is_for_guest(void)
     return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
 }
 
-const struct cli_shared cli_release_options = {options + 4, 1, NULL, take, NULL, 1};
-const struct cli_shared cli_guest_options = {options + 5, 2, guests_take, take, is_for_guest, 0};
-const struct cli_shared cli_scenario_options = {options, 7, guests_take, take, is_for_guest, 5};
+const struct cli_shared cli_release_options = {options + RELEASE, 1, NULL, take, NULL, 1};
+const struct cli_shared cli_guest_options = {options + GUEST, 2, guests_take, take,
+                                             is_for_guest,    0};
+const struct cli_shared cli_scenario_options = {options, OPTIONS,      guests_take,
+                                                take,    is_for_guest, GUEST};
 
 static struct cli_tested tested;
 static bool tested_is_known;

@@ -141,6 +141,10 @@ void saved_put_command(const char *file, struct text *command)
     if (programs.memory_mib != PROGRAM_MEMORY_MIB) {
         text_format(command, " --program-memory %llu", (unsigned long long)programs.memory_mib);
     }
+    for (uint32_t i = 0; i < programs.accepted_count; i++) {
+        text_str(command, " --accept-unsupported ");
+        cli_shell_word(command, programs.accepted[i]);
+    }
     if (checker_command() != NULL) {
         text_str(command, " --check ");
         cli_shell_word(command, checker_command());

@@ -3,6 +3,7 @@
 #define INIT_MARK PARTS_DATA "/.initialised"
 
 struct program_parts program_parts;
+const char *const part_words[PART_KINDS] = {"file", "file", "init", "form", "prepare"};
 
 bool parts_have_steps(void)
 {
@@ -115,6 +116,17 @@ static void put_step(struct script *script, const struct program_command *step)
     put(script, ") </dev/null >&2");
 }
 
+static void put_prepare(struct script *script, const struct parts_owner *owner)
+{
+    put(script, "[ -e " PARTS_PREPARED_FILE " ] || { until ");
+    if (owner->first) {
+        put_step(script, first_part(owner, PART_PREPARE));
+        put(script, "; do /bin/sleep 1; done; echo '" PARTS_PREPARE_DONE "' >&2; }\n");
+    } else {
+        put(script, "read -r line; [ \"$line\" = '" PARTS_PREPARE_DONE "' ]; do :; done; }\n");
+    }
+}
+
 /* The mark is on the disk, so the step runs again after a wipe or an interruption. */
 static void put_init(struct script *script, const struct parts_owner *owner)
 {
@@ -148,7 +160,7 @@ const struct program_command *parts_wrap(struct mem *mem, const struct program_c
     const char **words;
 
     if (form == NULL && first_part(owner, PART_FILE) == NULL &&
-        !parts_have_step(owner, PART_INIT)) {
+        !parts_have_step(owner, PART_INIT) && !parts_have_step(owner, PART_PREPARE)) {
         return command;
     }
     bytes_init(&script.text, mem);
@@ -158,6 +170,9 @@ const struct program_command *parts_wrap(struct mem *mem, const struct program_c
                  "put() { /bin/mkdir -p \"${1%/*}\" && printf %s \"$2\" >\"$1\" || "
                  "fail \"cannot write $1\"; }\n");
     put_files(&script, owner, PART_FILE);
+    if (parts_have_step(owner, PART_PREPARE)) {
+        put_prepare(&script, owner);
+    }
     if (parts_have_step(owner, PART_INIT)) {
         put_init(&script, owner);
     }

@@ -12,16 +12,23 @@
 #define PARTS_CONFIG "/tmp/simulated-config" /* {config} */
 /* The step `form` is left out if this file exists at the start. */
 #define PARTS_FORMED_FILE "/tmp/simulated-cluster-formed"
+/* The same for `prepare`. Without it, the rest of the group waits to read PARTS_PREPARE_DONE. */
+#define PARTS_PREPARED_FILE "/tmp/simulated-cluster-prepared"
 /* The script prints these lines. The first one comes at each start. */
-#define PARTS_INIT_DONE "terrarium: the step init is complete"
-#define PARTS_FORM_DONE "terrarium: the step form is complete"
+#define PARTS_INIT_DONE    "terrarium: the step init is complete"
+#define PARTS_FORM_DONE    "terrarium: the step form is complete"
+#define PARTS_PREPARE_DONE "terrarium: the step prepare is complete"
 
 enum part_kind {
     PART_FILE, /* in {config}, at each start */
     PART_DATA, /* a file in {data}, before the first start */
     PART_INIT,
-    PART_FORM
+    PART_FORM,
+    PART_PREPARE,
+    PART_KINDS
 };
+/* The word after the dot in the name of an entry. */
+extern const char *const part_words[PART_KINDS];
 struct program_part {
     enum part_kind kind;
     /* Its name is that of the owner. The two words of a file are its path and its text. */
@@ -37,11 +44,11 @@ extern struct program_parts program_parts;
 /* A process has its own parts, and those of its group that it does not replace. */
 struct parts_owner {
     const char *process, *group;
-    bool first; /* of its group, so it runs the group's step `form` */
+    bool first; /* of its group, so it runs the group's steps `prepare` and `form` */
 };
 /* Does any command have a step, or a file in {data}? */
 bool parts_have_steps(void);
-/* Will the process print the line of this step? `kind` is PART_INIT or PART_FORM. */
+/* Does the process run this step, or for PART_PREPARE run it or wait for it? */
 bool parts_have_step(const struct parts_owner *owner, enum part_kind kind);
 /* The command that runs the parts and then `command`, which is returned if there are none. Its
  * placeholders are not filled in yet. NULL when out of memory. */

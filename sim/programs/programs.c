@@ -3,6 +3,8 @@
 #include "base/array.h"
 #include "sim/world/twin.h"
 
+#include <strings.h>
+
 struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
 
 bool programs_have(enum program_kind kind)
@@ -153,4 +155,34 @@ uint32_t programs_add(struct guest_run *run, const char *name,
     struct sim_program *program = programs_prepare(run, command, setup, placeholders);
 
     return program == NULL ? SIM_NONE : sim_add_program(run->sim, name, program, config);
+}
+
+const char *programs_feature_name(const char *what)
+{
+    static const char *const starts[] = {SIM_REFUSED_FILE, SIM_REFUSED_WRITE, SIM_REFUSED_CALL,
+                                         SIM_REFUSED_OPTION, NULL};
+
+    for (const char *const *start = starts; *start != NULL; start++) {
+        if (strncmp(what, *start, strlen(*start)) == 0) {
+            return what + strlen(*start);
+        }
+    }
+    return what;
+}
+
+static bool is_spelled(struct span given, const char *name)
+{
+    return given.len == strlen(name) && strncasecmp((const char *)given.at, name, given.len) == 0;
+}
+
+bool programs_accept(const char *what)
+{
+    for (uint32_t i = 0; i < programs.accepted_count; i++) {
+        const struct span given = text_trim(span_text(programs.accepted[i]));
+
+        if (is_spelled(given, what) || is_spelled(given, programs_feature_name(what))) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -10,9 +10,10 @@
 #include "sim/world/program.h"
 
 /* The folder of a program that contains its simulated disk. */
-#define PROGRAM_DISK       "/tmp/simulated-disk"
-#define PROGRAM_FILES_MAX  4u
-#define PROGRAM_MEMORY_MIB 4096u
+#define PROGRAM_DISK         "/tmp/simulated-disk"
+#define PROGRAM_FILES_MAX    4u
+#define PROGRAM_MEMORY_MIB   4096u
+#define PROGRAM_ACCEPTED_MAX 32u
 
 enum program_kind {
     PROGRAM_APPLICATION, /* `name` is for program= in client lines */
@@ -47,6 +48,7 @@ struct program_setup {
     const char *path;
     char *const *words, *const *environment;
     bool prints_messages; /* its standard output is not a log */
+    bool has_pipes;       /* its outputs are pipes instead of terminals */
     /* The folder of each enum file_dir, with a slash at the end; NULL if the program has none. */
     const char *folders[DIR_CONF + 1];
     /* Set the files that exist at each start unless the disk has them, and return their number. The
@@ -59,7 +61,9 @@ struct program_setup {
 struct programs {
     const struct program_command *commands;
     uint32_t count;
-    uint64_t memory_mib; /* the limit for each process of a program */
+    uint64_t memory_mib;                        /* the limit for each process of a program */
+    const char *accepted[PROGRAM_ACCEPTED_MAX]; /* the values of --accept-unsupported */
+    uint32_t accepted_count;
     /* Returns NULL when out of memory. `setup` and the result are in run->mem. */
     struct sim_program *(*make)(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
@@ -71,6 +75,10 @@ bool programs_have(enum program_kind kind);
 bool programs_are_real(void);
 /* NULL if there is no such command. Of several, the last one counts. */
 const struct program_command *programs_find(struct span name);
+/* The path or name in the `what` of a struct sim_unsupported, or else all of it. */
+const char *programs_feature_name(const char *what);
+/* Has the user accepted that the model lacks it? */
+bool programs_accept(const char *what);
 struct program_placeholder {
     const char *name; /* "{hosts}"; NULL ends a table */
     struct span value;

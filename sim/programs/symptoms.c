@@ -3,6 +3,9 @@
 #include "base/array.h"
 #include "base/json.h"
 
+#include <errno.h>
+#include <strings.h>
+
 #define EXAMINED_BYTES 400u /* of a line */
 
 static bool is_digit(uint8_t byte)
@@ -132,6 +135,99 @@ enum symptom_rank symptom_rank(struct span line, struct span next)
         }
     }
     return RANK_PLAIN;
+}
+
+/* ---- what it names ---- */
+
+static const struct {
+    int error;
+    const char *name, *message;
+} errors[] = {
+    {EAFNOSUPPORT, "EAFNOSUPPORT", "address family not supported"},
+    {EFBIG, "EFBIG", "file too large"},
+    {EINVAL, "EINVAL", "invalid argument"},
+    {ENAMETOOLONG, "ENAMETOOLONG", "name too long"},
+    {ENETUNREACH, "ENETUNREACH", "network is unreachable"},
+    {ENODEV, "ENODEV", "no such device"},
+    {ENOENT, "ENOENT", "no such file or directory"},
+    {ENOPROTOOPT, "ENOPROTOOPT", "protocol not available"},
+    {ENOSYS, "ENOSYS", "function not implemented"},
+    {ENOTTY, "ENOTTY", "inappropriate ioctl"},
+    {EOPNOTSUPP, "EOPNOTSUPP", "operation not supported"},
+    {EPERM, "EPERM", "operation not permitted"},
+    {EPROTONOSUPPORT, "EPROTONOSUPPORT", "protocol not supported"},
+    {EROFS, "EROFS", "read-only file system"},
+    {EADDRINUSE, "EADDRINUSE", "address already in use"},
+};
+
+static bool continues_name(struct span line, size_t at)
+{
+    return at < line.len && (is_word_byte(line.at[at]) || line.at[at] == '/' || line.at[at] == '_');
+}
+
+bool symptom_has_word(struct span line, const char *word)
+{
+    const size_t len = strlen(word);
+
+    for (size_t at = 0; at + len <= line.len; at++) {
+        if ((at == 0 || !continues_name(line, at - 1)) && !continues_name(line, at + len) &&
+            strncasecmp((const char *)line.at + at, word, len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool symptom_is_warning(struct span line)
+{
+    return symptom_has_word(line, "warning") || symptom_has_word(line, "warn");
+}
+
+/* The error is about that file, and not about an earlier probe. */
+static bool has_path(struct span line)
+{
+    return has(line, "^/") || has(line, " /") || has(line, "'/") || has(line, "\"/") ||
+           has(line, "directory: ");
+}
+
+static bool has_number_of(struct span line, int error)
+{
+    static const char *const starts[] = {"errno ", "errno=", "errno: ", "errno = ", "os error "};
+    char room[24];
+    struct text text;
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(starts); i++) {
+        text_init(&text, room, sizeof(room));
+        text_format(&text, "%s%d", starts[i], error);
+        if (symptom_has_word(line, room)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool symptom_names_error(struct span line, int error)
+{
+    if (error == ENOENT && has_path(line)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(errors); i++) {
+        if (errors[i].error == error &&
+            (symptom_has_word(line, errors[i].name) || symptom_has_word(line, errors[i].message))) {
+            return true;
+        }
+    }
+    return has_number_of(line, error);
+}
+
+const char *symptom_error_name(int error)
+{
+    for (uint32_t i = 0; i < ARRAY_COUNT(errors); i++) {
+        if (errors[i].error == error) {
+            return errors[i].name;
+        }
+    }
+    return "not modelled";
 }
 
 /* ---- its words ---- */

@@ -30,6 +30,14 @@ enum symptom_rank symptom_rank(struct span line, struct span next);
 /* Is the actual message on the next line that is not indented? */
 bool symptom_is_heading(struct span line);
 
+bool symptom_is_warning(struct span line);
+/* Is this name or path in the line, and not only as a part of a longer one? */
+bool symptom_has_word(struct span line, const char *word);
+/* Does the line have the name or the message of this errno? For ENOENT, it must have no path. */
+bool symptom_names_error(struct span line, int error);
+/* Such as "ENOSYS", for the errors with which the model refuses a call. */
+const char *symptom_error_name(int error);
+
 /* Append the line. Of a JSON log entry, append only its message and its error. */
 void symptom_put_message(struct span line, struct text *text);
 /* Append the text with N in the place of each word that has a digit. Such words at its start, which

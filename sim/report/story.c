@@ -57,6 +57,11 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         fputs("  last stalled threads:\n", out);
         print_lines(out, story->stalls, story->stall_count);
     }
+    if (story->refusal_count > 0) {
+        fputs("  last paths and calls that the simulator refused (most are harmless probes):\n",
+              out);
+        print_lines(out, story->refusals, story->refusal_count);
+    }
     if (story->line_count > 0) {
         fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
               out);
@@ -101,6 +106,7 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_u64(json, "earlier_faults", story->earlier_faults);
     json_lines(json, "faults", story->faults, story->fault_count);
     json_lines(json, "stalls", story->stalls, story->stall_count);
+    json_lines(json, "refused", story->refusals, story->refusal_count);
     json_lines(json, "output", story->lines, story->line_count);
     json_map_end(json);
 }
@@ -141,5 +147,6 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");
     story->fault_count = read_lines(object, "faults", story->faults, RUN_STORY_LINES);
     story->stall_count = read_lines(object, "stalls", story->stalls, RUN_STORY_STALLS);
+    story->refusal_count = read_lines(object, "refused", story->refusals, RUN_STORY_REFUSALS);
     story->line_count = read_lines(object, "output", story->lines, RUN_STORY_LINES);
 }

@@ -146,7 +146,7 @@ struct run_verdict {
     uint64_t from_us, to_us; /* RUN_FAILED: the period that shows why; a `within` line: its wait */
 };
 /* A warning of a run. `sim run --strict` fails if there is one. */
-#define RUN_NOOP_WHY_MAX 240u
+#define RUN_NOOP_WHY_MAX 280u
 struct run_noop {
     uint32_t line;    /* 0: the warning concerns the whole run */
     bool warning;     /* from guest_warn; otherwise the line had no effect */

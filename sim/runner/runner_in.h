@@ -599,6 +599,9 @@ void run_inspect_end(struct run *run, bool passed);
 /* ---- runner_unsupported.c ---- */
 /* After the verdict, while the world is open: list what the programs have missed. */
 void run_unsupported_report(struct run *run, const struct run_report *report);
+/* For an exit or a hang before any fault. Returns true if the model may be the cause. */
+bool run_tell_refusals(const struct run *run, const struct run_report *report,
+                       const struct guest_set *who, struct run_story *story);
 /* After run_close: withdraw the verdict if a missing feature has caused it. */
 void run_unsupported_blame(struct run *run, const struct run_options *options,
                            struct run_report *report);

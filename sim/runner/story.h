@@ -7,6 +7,7 @@
 
 #define RUN_STORY_LINES       8u
 #define RUN_STORY_STALLS      4u
+#define RUN_STORY_REFUSALS    6u
 #define RUN_STORY_TEXT_BYTES  400u
 #define RUN_STORY_CAUSE_BYTES 160u
 #define RUN_STORY_QUOTE       ", after the line: " /* in `what`, before a line that is also cited */
@@ -27,9 +28,10 @@ struct run_story {
     uint64_t at_us;
     char blame[12];   /* "servers", "clients" or "scenario"; empty if that is unknown */
     char advice[240]; /* what would excuse the failure; may be empty */
-    uint32_t earlier_faults, fault_count, stall_count, line_count;
-    struct run_story_line stalls[RUN_STORY_STALLS]; /* the last ones of threads */
-    struct run_story_line faults[RUN_STORY_LINES];  /* the last ones that had an effect */
+    uint32_t earlier_faults, fault_count, stall_count, refusal_count, line_count;
+    struct run_story_line refusals[RUN_STORY_REFUSALS]; /* the last ones of the model of Linux */
+    struct run_story_line stalls[RUN_STORY_STALLS];     /* the last ones of threads */
+    struct run_story_line faults[RUN_STORY_LINES];      /* the last ones that had an effect */
     struct run_story_line
         lines[RUN_STORY_LINES]; /* those around the cited ones, or the last ones */
 };

@@ -6,9 +6,13 @@
 
 void custom_init(struct custom *custom, const struct custom_workload *workload, struct mem *mem)
 {
-    *custom =
-        (struct custom){.workload = workload, .mem = mem, .key_count = 1, .reads_ppm = 500000};
-    history_ops_init(&custom->texts, mem, HISTORY_KV);
+    *custom = (struct custom){.workload = workload,
+                              .mem = mem,
+                              .key_count = 1,
+                              .reads_ppm = 500000,
+                              .txn_length = CUSTOM_PARTS_MAX,
+                              .key_writes = CUSTOM_WRITES_PER_KEY};
+    custom_texts_init(&custom->texts, mem);
     map_init(&custom->values, mem, 0);
     map_init(&custom->logs, mem, 0);
     map_init(&custom->messages, mem, 0);
@@ -53,7 +57,7 @@ bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, ui
     struct custom_slot *it = &custom->slots[slot % custom->key_count];
     int64_t value = FIRST_VALUE + custom->written++;
 
-    if (it->writes == CUSTOM_WRITES_PER_KEY) {
+    if (it->writes == custom->key_writes) {
         *it = (struct custom_slot){.key = custom->key_count + custom->retired++};
     }
     it->writes++;
@@ -81,23 +85,4 @@ void custom_put_op(struct text *text, const char *before, const struct custom_op
                 (unsigned long long)(op->began_us / 1000000));
     text_padded(text, (int64_t)(op->began_us / 1000 % 1000), 3);
     text_str(text, "s)");
-}
-
-uint32_t custom_intern(struct history_ops *texts, const struct json_value *value)
-{
-    struct span text = value->kind == JSON_NUMBER || value->kind == JSON_WORD
-                           ? value->text
-                           : span_make(value->text.at - 1, value->text.len + 2);
-    bool quoted = false;
-    struct bytes out;
-
-    bytes_init(&out, texts->mem);
-    for (size_t at = 0; at < text.len; at++) {
-        size_t len = quoted && text.at[at] == '\\' ? 2 : 1;
-
-        quoted = quoted != (text.at[at] == '"');
-        bytes_raw(&out, text.at + at, quoted || text.at[at] > ' ' ? len : 0);
-        at += len - 1;
-    }
-    return out.failed ? HISTORY_NONE : history_intern(texts, bytes_span(&out));
 }

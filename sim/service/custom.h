@@ -56,10 +56,17 @@ struct custom_op {
     enum custom_colour colour;
 };
 
+/* Numbered JSON values. `names` has the first spelling of each. */
+struct custom_texts {
+    struct history_ops names;
+    struct map by_hash;
+    struct bytes scratch;
+};
+
 struct custom {
     const struct custom_workload *workload;
     struct mem *mem;
-    uint32_t key_count, reads_ppm, server_count;
+    uint32_t key_count, reads_ppm, server_count, txn_length, key_writes;
     bool uncommitted; /* transactions may read uncommitted writes */
     struct custom_op **ops;
     uint32_t op_count, op_room;
@@ -68,7 +75,7 @@ struct custom {
     } slots[CUSTOM_KEYS_MAX]; /* the keys in use */
     uint32_t retired;         /* the number of keys that were replaced */
     int64_t written;
-    struct history_ops texts;                   /* only for custom_intern */
+    struct custom_texts texts;
     struct map values;                          /* the part that writes each value */
     struct map messages, logs, consumers;       /* for kafka: by value, by key and by client */
     struct kafka_message *unpolled, *last_sent; /* `verify` continues until this list is empty */
@@ -118,7 +125,10 @@ uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound);
 
 /* Append `before`, and then "c1's poll at n0 (1.204s)". */
 void custom_put_op(struct text *text, const char *before, const struct custom_op *op);
-/* Like history_intern, for the text of a value without its white space. */
-uint32_t custom_intern(struct history_ops *texts, const struct json_value *value);
+/* Like history_intern. Equal values get the same number, however they are written. */
+uint32_t custom_intern(struct custom_texts *texts, const struct json_value *value);
+void custom_texts_init(struct custom_texts *texts, struct mem *mem);
+/* With its quotes or brackets. */
+struct span custom_json_text(const struct json_value *value);
 
 #endif

@@ -17,7 +17,7 @@ static bool take_reply(const struct custom_op *op, struct json_value value, stru
 /* `byz` can forge a reply with any index. */
 static void put_value(const struct custom_op *op, struct text *text)
 {
-    const struct history_ops *texts = &op->custom->texts;
+    const struct history_ops *texts = &op->custom->texts.names;
     bool known = op->outcome == HISTORY_OK && (uint64_t)op->results[0] < texts->name_count;
 
     text_span(text, known ? history_name(texts, (uint32_t)op->results[0]) : span_text("nil"));

@@ -10,7 +10,7 @@
 
 static bool fill(struct custom *custom, struct custom_op *op, uint64_t draw)
 {
-    op->part_count = 1 + (uint32_t)custom_choose(draw, 0, CUSTOM_PARTS_MAX);
+    op->part_count = 1 + (uint32_t)custom_choose(draw, 0, custom->txn_length);
     for (uint32_t i = 0; i < op->part_count; i++) {
         uint64_t slot = custom_choose(draw, 2 * i + 1, custom->key_count);
 

@@ -37,7 +37,7 @@ const struct guest *service_guest_as(const struct guest *guest, const struct ser
 
 /* In the random worlds of a form with `add_client`. The checks fail before this deadline. */
 #define SERVICE_RECOVERED_LINE "within 5m expect recovered"
-/* The program of a client has been given a request for this server, or with SIM_NONE has replied. */
+/* The program of a client has got a request for this server, or with SIM_NONE has replied. */
 void service_program_is_asked(struct guest_run *run, uint32_t process, uint32_t server);
 
 /* Call this from `build` to give one run other times than those of the guest's service. */

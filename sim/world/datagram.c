@@ -1,5 +1,6 @@
 /* datagram.c - datagrams, which may be lost, duplicated or reordered, but never split or merged. */
 #include "base/ensure.h"
+#include "base/rand.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/world.h"
 
@@ -143,6 +144,46 @@ static bool post_tell(struct sim *sim, struct sim_process *p, struct sim_event *
     return verdict != SIM_CRASH_BEFORE && verdict != SIM_DROP;
 }
 
+void sim_spread_delays(struct sim *sim, uint32_t count, enum sim_spread spread)
+{
+    sim->spread = spread;
+    sim->spread_count = spread == SIM_SPREAD_NONE ? 0 : count;
+}
+
+/* Von Neumann's method needs no floating point: a descending run of odd length accepts its first
+ * number as the fraction, and each rejection adds one. */
+static uint64_t draw_exponential(uint64_t draw, uint64_t mean_us)
+{
+    struct rand source;
+
+    rand_init(&source, draw);
+    for (uint64_t whole = 0;; whole++) {
+        const uint64_t first = rand_next(&source);
+        bool odd = true;
+
+        for (uint64_t last = first, next; (next = rand_next(&source)) < last; last = next) {
+            odd = !odd;
+        }
+        if (odd) {
+            return whole * mean_us + rand_scale(first, mean_us + 1);
+        }
+    }
+}
+
+/* False if the datagram keeps its delay. */
+static bool post_spread(struct sim *sim, uint32_t from, uint32_t to, struct sim_fate *fate)
+{
+    uint64_t draw;
+
+    if (from >= sim->spread_count || to >= sim->spread_count || from == to) {
+        return false;
+    }
+    draw = rand_keyed(sim->options.seed, DRAW_POST, sim->spread_draws++, 0);
+    fate->delay_us = sim->spread == SIM_SPREAD_UNIFORM ? rand_scale(draw, 2 * fate->delay_us + 1)
+                                                       : draw_exponential(draw, fate->delay_us);
+    return true;
+}
+
 static void post_to(struct sim *sim, struct sim_process *p, uint32_t to, struct span bytes)
 {
     struct sim_record record = {.name = "?", .essential = true};
@@ -156,14 +197,16 @@ static void post_to(struct sim *sim, struct sim_process *p, uint32_t to, struct 
     const struct sim_pair *pair = sim_pair_at(sim, p->index, to);
     struct sim_fate fate;
     uint64_t due_us;
+    bool overtakes;
 
     if (sim->port_count > 0 &&
         (told || sim_link_draws(sim, &pair->link) || post_may_straggle(pair))) {
         (void)post_cut(sim, bytes, &record);
     }
     sim_fate_post(sim, p->index, to, record.key, &fate);
+    overtakes = post_spread(sim, p->index, to, &fate) || fate.reordered;
     due_us = sim->now_us + fate.delay_us + sim_link_busy(sim, p->index, to, bytes.len);
-    if (!fate.reordered && due_us < pair->post_due_us) {
+    if (!overtakes && due_us < pair->post_due_us) {
         due_us = pair->post_due_us;
     }
     send.arrival_us = pair->link.cut || fate.lost ? UINT64_MAX : due_us;

@@ -79,4 +79,13 @@ struct sim_stragglers {
 struct sim_stragglers *sim_stragglers_at(struct sim *sim, uint32_t from, uint32_t to,
                                          enum sim_straggler_kind kind);
 
+/* The datagrams among the first `count` processes get independent delays, whose mean is the delay
+ * of their link. So they can overtake each other. */
+enum sim_spread {
+    SIM_SPREAD_NONE,
+    SIM_SPREAD_UNIFORM,
+    SIM_SPREAD_EXPONENTIAL
+};
+void sim_spread_delays(struct sim *sim, uint32_t count, enum sim_spread spread);
+
 #endif

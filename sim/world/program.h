@@ -24,20 +24,32 @@
 /* Something that a program has used, and that its kernel lacks. */
 #define SIM_UNSUPPORTED_MAX 48u
 struct sim_unsupported {
-    char what[120];
-    const char *note; /* advice, or why it is harmless */
-    bool harmless;    /* a probe for a feature that many real machines lack */
+    char what[160];
+    const char *advice;
+    const char *harmless; /* why many real machines lack it too; NULL if they do not */
+    int error;            /* with which the call has failed */
+    bool superseded;      /* a later call has had that error for an ordinary reason */
+    uint64_t at_us, lines_before;
+};
+/* In `what`, a path or a name follows these words. */
+#define SIM_REFUSED_FILE   "the file "
+#define SIM_REFUSED_WRITE  "write access to "
+#define SIM_REFUSED_CALL   "the system call "
+#define SIM_REFUSED_OPTION "the socket option "
+/* Of all incarnations of a program. */
+struct sim_refusals {
+    struct sim_unsupported all[SIM_UNSUPPORTED_MAX];    /* in the order of their first use */
+    struct sim_unsupported recent[SIM_UNSUPPORTED_MAX]; /* in the order of their last use */
+    uint32_t count, recent_count;
+    uint64_t lines; /* that the program has printed */
 };
 
 struct sim_program {
     void (*step)(struct sim_program *program, const struct input *in, struct fx *fx);
     /* The process has ended, or the world is being closed. May be called twice. */
     void (*end)(struct sim_program *program);
-    uint64_t resumed_us; /* the world sets it; 0: never */
-    /* Of all its incarnations, in the order of their first use. */
-    struct sim_unsupported unsupported[SIM_UNSUPPORTED_MAX];
-    uint32_t unsupported_count;
-    const struct sim_unsupported *unsupported_last; /* used, except probes; may be NULL */
+    uint64_t resumed_us;                 /* the world sets it; 0: never */
+    const struct sim_refusals *refusals; /* may be NULL */
     /* How many more connections from that port of another host fit into the listener's backlog. */
     int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };

@@ -450,6 +450,9 @@ struct sim {
     struct sim_pair *pairs;       /* from * pair_room + to */
     uint32_t pair_room;
     struct sim_link link_default, link_self; /* for processes that will be added */
+    enum sim_spread spread;
+    uint32_t spread_count;
+    uint64_t spread_draws;
     struct sim_conn **conns;
     uint32_t conn_count, conn_room, conn_free;
     uint64_t retry_us;     /* tcp.c: no lost segment is due later */

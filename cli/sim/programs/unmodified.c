@@ -192,6 +192,19 @@ static bool take_memory(const char *mib)
     return true;
 }
 
+static bool take_accepted(const char *feature)
+{
+    if (feature == NULL || text_trim(span_text(feature)).len == 0 ||
+        programs.accepted_count == PROGRAM_ACCEPTED_MAX) {
+        cli_error("--accept-unsupported",
+                  "expected a name from a warning, such as inotify_init1, at most 32 times");
+        return false;
+    }
+    programs.accepted[programs.accepted_count++] = feature;
+    note_option("--accept-unsupported", feature);
+    return true;
+}
+
 static const char *options(void)
 {
     return given;
@@ -327,8 +340,8 @@ static bool parts_fit(const struct scenario *scenario)
         const char *name = parts[i].command.name;
         const char *why = NULL;
 
-        if (parts[i].kind == PART_FORM && !cluster_is_guest(scenario->guest)) {
-            why = "the step form needs `cluster programs`; add zookeeper=3 to that line for an "
+        if (parts[i].kind >= PART_FORM && !cluster_is_guest(scenario->guest)) {
+            why = "this step needs `cluster programs`; add zookeeper=3 to that line for an "
                   "ensemble";
         } else if (!has_owner(scenario, &parts[i]) &&
                    !may_be_idle(scenario, name, part_bindings[i].file)) {
@@ -336,10 +349,7 @@ static bool parts_fit(const struct scenario *scenario)
         }
         if (why != NULL) {
             fprintf(cli_message(), "%s: %s.%s has no effect, because %s\n", scenario->file, name,
-                    parts[i].kind < PART_INIT    ? "file"
-                    : parts[i].kind == PART_INIT ? "init"
-                                                 : "form",
-                    why);
+                    part_words[parts[i].kind], why);
             return false;
         }
     }
@@ -397,6 +407,7 @@ static bool can_play(const struct scenario *scenario)
 const struct cli_programs unmodified_programs = {.take = take,
                                                  .take_file = take_file,
                                                  .take_memory = take_memory,
+                                                 .take_accepted = take_accepted,
                                                  .options = options,
                                                  .hash = unmodified_hash,
                                                  .cpu_us = cpu_us,

@@ -381,26 +381,30 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
     struct command_room *room = room_make(source);
     const size_t owner_len = strspn(binding, NAME_LETTERS "-");
     const char *word = binding + owner_len;
+    const size_t word_len = strcspn(word, "="); /* with its dot */
+    uint32_t kind = word[0] == '.' && word[word_len] == '=' ? PART_FILE : PART_KINDS;
     bool good;
 
     if (room == NULL) {
         return false;
     }
-    part->kind = strncmp(word, ".form=", 6) == 0 ? PART_FORM : PART_INIT;
-    if (owner_len == 0 || owner_len > COMMAND_BYTES ||
-        (part->kind != PART_FORM && strncmp(word, ".init=", 6) != 0 &&
-         strncmp(word, ".file=", 6) != 0)) {
-        return refuse(room, "expected NAME, NAME.file, NAME.init or NAME.form before the = "
-                            "(docs/simulate/systems.md)");
+    while (kind < PART_KINDS && !span_is(span_make(word + 1, word_len - 1), part_words[kind])) {
+        kind++;
+    }
+    part->kind = (enum part_kind)kind;
+    if (owner_len == 0 || owner_len > COMMAND_BYTES || kind == PART_KINDS) {
+        return refuse(room,
+                      "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
+                      "(docs/simulate/systems.md)");
     }
     memcpy(room->text, binding, owner_len);
     if (is_server_name(room->text)) {
         return refuse(room, "a ZooKeeper server has no files or steps; use config= in the cluster "
                             "line");
     }
-    good = strncmp(word, ".file=", 6) == 0
-               ? parse_file(room, source->here, word + 6, part)
-               : parse_command(room, source->here, binding, owner_len + 5, &part->command);
+    good = kind == PART_FILE
+               ? parse_file(room, source->here, word + word_len + 1, part)
+               : parse_command(room, source->here, binding, owner_len + word_len, &part->command);
     room->text[owner_len] = 0;
     return good;
 }

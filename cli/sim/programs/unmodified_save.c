@@ -1,4 +1,4 @@
-/* unmodified_save.c - writes the commands of this process as NAME.programs, next to a saved finding.
+/* unmodified_save.c - writes the commands of this process as NAME.programs, beside a saved finding.
  * unmodified_file.c reads that format. */
 #include "cli/sim/programs/unmodified.h"
 

@@ -47,6 +47,31 @@ const char *calls_name(uint64_t number)
                                                                      : "an unknown call";
 }
 
+static int64_t call_handler(struct thread *thread, const struct call *call)
+{
+    struct kernel *kernel = thread->kernel;
+    int64_t result;
+
+    kernel->has_refused = false;
+    result = call->handler(thread);
+    if (result < 0 && result > CALL_PASSES && result != -EAGAIN && !kernel->has_refused) {
+        unsupported_supersede(kernel, (int)-result);
+    }
+    return result;
+}
+
+/* The C library tries rseq and clone3 in every program, and keeps their errors to itself. */
+static int64_t call_probe(struct thread *thread, const struct call *call, const char *what)
+{
+    return unsupported_record(
+        thread->kernel, what,
+        (struct sim_unsupported){.error = call->error,
+                                 .advice = NO_ADVICE,
+                                 .harmless = call->note,
+                                 .superseded = thread->call.number == SYS_rseq ||
+                                               thread->call.number == SYS_clone3});
+}
+
 int64_t calls_handle(struct thread *thread)
 {
     const uint64_t number = thread->call.number;
@@ -60,16 +85,16 @@ int64_t calls_handle(struct thread *thread)
         text_format(&what, "system call number %u of x86-64", (unsigned)number);
         return unsupported(thread, ENOSYS, room, NO_ADVICE);
     case SUPPORT_MODELLED:
-        return call.handler(thread);
+        return call_handler(thread, &call);
     case SUPPORT_PASSED:
         return CALL_PASSES;
     case SUPPORT_IGNORED:
         return 0;
     case SUPPORT_PROBED:
     case SUPPORT_MISSING:
-        text_format(&what, "the system call %s", call.name);
-        return (call.support == SUPPORT_PROBED ? unsupported_probe
-                                               : unsupported)(thread, call.error, room, call.note);
+        text_format(&what, SIM_REFUSED_CALL "%s", call.name);
+        return call.support == SUPPORT_PROBED ? call_probe(thread, &call, room)
+                                              : unsupported(thread, call.error, room, call.note);
     }
     UNREACHABLE();
 }

@@ -22,6 +22,7 @@ struct object *object_make(struct kernel *kernel, enum object_kind kind, int fla
 
     object->kind = kind;
     object->flags = flags;
+    object->inode = kind <= OBJECT_PIPE || kind == OBJECT_OUTPUT ? ++kernel->last_inode : 0;
     object->changes = 1;
     object->copy = -1;
     object->reader = -1;
@@ -247,8 +248,8 @@ HANDLER(ioctl)
     uint32_t request = (uint32_t)arg(thread, 1);
     int number = 0;
 
-    if (object == NULL || object->kind == OBJECT_FILE || request == FIOCLEX ||
-        request == FIONCLEX) {
+    if (object == NULL || object->kind == OBJECT_FILE || object->kind == OBJECT_PROC ||
+        request == FIOCLEX || request == FIONCLEX) {
         return CALL_PASSES;
     }
     if (request == FIOASYNC) {
@@ -261,7 +262,7 @@ HANDLER(ioctl)
         set_nonblocking(object, number != 0);
         return 0;
     }
-    if (object->kind == OBJECT_OUTPUT) {
+    if (object->kind == OBJECT_OUTPUT && !object->piped) {
         return ioctl_terminal(thread, request);
     }
     if (object->socket != NULL) {

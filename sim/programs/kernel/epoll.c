@@ -164,7 +164,7 @@ HANDLER(epoll_ctl)
     if (result == -EBADF || !descriptor_is_open(thread, descriptor)) {
         return -EBADF;
     }
-    if (object == NULL || object->kind == OBJECT_FILE) {
+    if (object == NULL || object->kind == OBJECT_FILE || object->kind == OBJECT_PROC) {
         return -EPERM; /* a file is always ready */
     }
     if (result != 0 || object == epoll || !exclusive_is_valid(operation, wanted.events, object)) {

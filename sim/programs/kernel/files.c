@@ -18,11 +18,8 @@ struct object *file_find(const struct thread *thread, int descriptor)
     return object != NULL && object->kind == OBJECT_FILE ? object : NULL;
 }
 
-/* Get file->copy. Returns 0 or CALL_GONE. */
-static int64_t file_borrow(struct thread *thread, struct object *file)
+int64_t file_borrow(struct thread *thread, struct object *file, int descriptor)
 {
-    const int descriptor = arg_int(thread, 0);
-
     if (file->copy < 0) {
         file->copy = tracee_borrow(thread->tracee, descriptor);
     }
@@ -104,6 +101,7 @@ static bool is_zeros(const uint8_t *bytes, size_t len)
 static int64_t file_write_at(struct thread *thread, struct object *file,
                              const struct transfer *transfer, uint64_t offset, size_t len)
 {
+    const int flags = file->flags | transfer->file_flags;
     struct node *node = file->node;
     const uint8_t *bytes = transfer_gather(thread, transfer, len);
     ssize_t written;
@@ -125,8 +123,8 @@ static int64_t file_write_at(struct thread *thread, struct object *file,
     }
     len = (size_t)written;
     volume_write(thread->kernel, node, offset, span_make(bytes, len), same < len ? same : len);
-    if ((file->flags & O_DSYNC) != 0) { /* O_SYNC has that bit too */
-        volume_sync(thread, node, (file->flags & O_SYNC) != O_SYNC);
+    if ((flags & O_DSYNC) != 0) { /* O_SYNC has that bit too */
+        volume_sync(thread, node, (flags & O_SYNC) != O_SYNC);
     }
     return volume_await(thread, written);
 }
@@ -137,7 +135,7 @@ static int64_t file_write(struct thread *thread, struct object *file,
     const struct kernel *kernel = thread->kernel;
     const struct node *node = file->node;
     size_t len = transfer->len < WRITE_BYTES_MAX ? transfer->len : WRITE_BYTES_MAX;
-    int64_t result = file_borrow(thread, file);
+    int64_t result = file_borrow(thread, file, transfer->descriptor);
     uint64_t offset;
 
     if (result != 0) {
@@ -176,7 +174,7 @@ static int64_t file_read(struct thread *thread, struct object *file,
     if ((file->flags & O_DIRECT) == 0) {
         return CALL_PASSES;
     }
-    result = file_borrow(thread, file);
+    result = file_borrow(thread, file, transfer->descriptor);
     if (result != 0) {
         return result;
     }
@@ -194,6 +192,18 @@ int64_t files_check_read(struct thread *thread, int descriptor)
     return file == NULL ? 0 : volume_check(thread, file->node, false);
 }
 
+int64_t files_take_flags(struct thread *thread, int flags, struct transfer *transfer)
+{
+    if ((flags & ~(RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT)) != 0) {
+        return unsupported_probe(thread, EOPNOTSUPP, "RWF_APPEND or a newer flag for one write",
+                                 "older kernels lack them too");
+    }
+    transfer->file_flags = ((flags & RWF_DSYNC) != 0 ? O_DSYNC : 0) |
+                           ((flags & RWF_SYNC) != 0 ? O_SYNC : 0) |
+                           ((flags & RWF_NOWAIT) != 0 ? O_NONBLOCK : 0);
+    return 0;
+}
+
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer)
 {
@@ -205,6 +215,11 @@ int64_t files_transfer(struct thread *thread, struct object *object,
             volume_touch(thread->kernel, object->node);
         }
         return CALL_PASSES;
+    }
+    if ((transfer->file_flags & O_NONBLOCK) != 0 &&
+        sim_disk_state(thread->kernel->run->sim, thread->kernel->number, object->node->dir) ==
+            SIM_DISK_STALLS) {
+        return -EAGAIN;
     }
     if (transfer->writes) {
         return file_write(thread, object, transfer);
@@ -224,9 +239,18 @@ int64_t files_set_flags(struct thread *thread, struct object *file, int flags)
 
 /* ---- syncs ---- */
 
-static int64_t file_sync(struct thread *thread, bool data_only)
+/* Since Linux 4.13, each open file reports a failure once (errseq_t), even if another one has
+ * caused it. A file that is opened after the report never does. */
+bool file_learns_of_failure(struct object *file)
 {
-    const int descriptor = arg_int(thread, 0);
+    const bool failed = file->failures_seen != file->node->failures;
+
+    file->failures_seen = file->node->failures;
+    return failed;
+}
+
+int64_t file_sync(struct thread *thread, int descriptor, bool data_only)
+{
     const struct object *file = file_find(thread, descriptor);
 
     if (file != NULL && (file->flags & O_PATH) != 0) {
@@ -247,12 +271,12 @@ static int64_t file_sync(struct thread *thread, bool data_only)
 
 HANDLER(fsync)
 {
-    return file_sync(thread, false);
+    return file_sync(thread, arg_int(thread, 0), false);
 }
 
 HANDLER(fdatasync)
 {
-    return file_sync(thread, true);
+    return file_sync(thread, arg_int(thread, 0), true);
 }
 
 /* With a node, only the files of its file system are synced. */
@@ -325,7 +349,7 @@ HANDLER(ftruncate)
 
 static int64_t file_zero(struct thread *thread, struct object *file, uint64_t offset, uint64_t end)
 {
-    int64_t result = file_borrow(thread, file);
+    int64_t result = file_borrow(thread, file, arg_int(thread, 0));
 
     end = end < file->node->stored ? end : file->node->stored;
     if (result != 0 || offset >= end) {

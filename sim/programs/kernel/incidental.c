@@ -12,7 +12,7 @@
 /* A thread that makes more of them in a row is probably polling. */
 #define INCIDENTAL_MAX 20000u
 
-static bool is_off_disk(const struct thread *thread, int folder, uint64_t at)
+static bool is_off_disk(struct thread *thread, int folder, uint64_t at)
 {
     char path[PATH_BYTES];
 
@@ -24,7 +24,7 @@ static bool is_outside(const struct thread *thread, int descriptor)
 {
     const struct object *object = descriptor_find(thread, descriptor);
 
-    return object == NULL || object->has_assertions ||
+    return object == NULL || object->kind == OBJECT_PROC || object->has_assertions ||
            (object->kind == OBJECT_OUTPUT &&
             !(object->count == STDOUT_FILENO && thread->kernel->setup->prints_messages));
 }
@@ -58,6 +58,7 @@ static bool is_of_incidental_kind(struct thread *thread)
     case SYS_unlinkat:
         return is_off_disk(thread, arg_int(thread, 0), arg(thread, 1));
     case SYS_open:
+    case SYS_access:
     case SYS_stat:
     case SYS_lstat:
     case SYS_statfs:

@@ -180,7 +180,7 @@ int64_t netlink_send(struct thread *thread, struct object *object, const struct 
                                    NLM_F_MULTI, header.nlmsg_seq, object->socket->name.netlink[1]};
         header.nlmsg_type = i < count ? header.nlmsg_type : NLMSG_DONE;
         memcpy(out->at, &header, sizeof(header));
-        (void)packet_put(thread->kernel, object, bytes_span(out), &from);
+        (void)packet_put(thread->kernel, object, bytes_span(out), &(struct arrival){.from = from});
     }
     return (int64_t)transfer->len;
 }
@@ -222,6 +222,10 @@ int64_t socket_ioctl(struct thread *thread, struct object *object)
     }
     if (question >= SIOCGIFNAME && question <= SIOCGIFINDEX) {
         return interfaces_ask(thread, question, at);
+    }
+    if (question == SIOCETHTOOL) {
+        return unsupported_probe(thread, EOPNOTSUPP, "the settings of a network card",
+                                 "many virtual ones have none");
     }
     if (_IOC_TYPE(question) == SOCK_IOC_TYPE) {
         return interfaces_lack(thread, question);

@@ -1,5 +1,5 @@
 /* kernel.c - the life of a program: its start, the inputs of the world, and its end. */
-#include "sim/programs/kernel/kernel_in.h"
+#include "sim/programs/kernel/proc.h"
 
 #include "base/array.h"
 #include "base/ensure.h"
@@ -63,8 +63,9 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
 {
     static const uint64_t switch_odds[] = {1, 4, 16, 64};
     const size_t kept = offsetof(struct kernel, tracer);
-    struct list *lists[] = {&kernel->processes, &kernel->threads, &kernel->objects,
-                            &kernel->epolls,    &kernel->timers,  &kernel->signalfds};
+    struct list *lists[] = {&kernel->processes,   &kernel->threads, &kernel->objects,
+                            &kernel->epolls,      &kernel->timers,  &kernel->signalfds,
+                            &kernel->aio_contexts};
 
     memset((uint8_t *)kernel + kept, 0, sizeof(*kernel) - kept);
     mem_heap_init(&kernel->heap, UINT64_MAX);
@@ -73,6 +74,7 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
     }
     map_init(&kernel->connections, &kernel->heap.mem, 0);
     bytes_init(&kernel->scratch, &kernel->heap.mem);
+    kernel->seed = seed;
     rand_init(&kernel->entropy, seed);
     rand_init(&kernel->schedule, ~seed);
     kernel->switch_one_in = switch_odds[rand_below(&kernel->schedule, ARRAY_COUNT(switch_odds))];
@@ -92,6 +94,9 @@ static void list_files(struct kernel *kernel, struct bytes *files, struct bytes 
 
         bytes_raw(files, &file, sizeof(file));
     }
+    if (!kernel->rules.before_06) {
+        proc_list_sys(files);
+    }
     variables_list_files(kernel, files);
     volume_boot(kernel, files);
 }
@@ -100,6 +105,7 @@ static struct tracee *launch(struct kernel *kernel, struct text *why)
 {
     struct tracer_launch launch = {.path = kernel->setup->path,
                                    .words = kernel->setup->words,
+                                   .before_06 = kernel->rules.before_06,
                                    .memory_mib = programs.memory_mib,
                                    .seed = rand_next(&kernel->entropy)};
     struct tracee *first = NULL;
@@ -163,6 +169,7 @@ static void kernel_boot(struct kernel *kernel)
         struct object *output = object_make(kernel, OBJECT_OUTPUT, O_WRONLY);
 
         output->count = (uint64_t)descriptor;
+        output->piped = kernel->setup->has_pipes && !kernel->rules.before_06;
         descriptor_set(kernel, process, descriptor, output);
     }
 }
@@ -236,6 +243,7 @@ static void kernel_free(struct kernel *kernel)
         list_take(&process->link);
         kernel_put(kernel, process, sizeof(*process));
     }
+    aio_forget(kernel, NULL);
     volume_free(kernel);
     map_drop(&kernel->connections);
     bytes_drop(&kernel->scratch);
@@ -266,11 +274,13 @@ struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
     if (kernel == NULL) {
         return NULL;
     }
-    *kernel = (struct kernel){
-        .program = {.step = kernel_step, .end = kernel_end, .backlog_room = network_backlog_room},
-        .run = run,
-        .number = process,
-        .setup = setup};
+    *kernel = (struct kernel){.program = {.step = kernel_step,
+                                          .end = kernel_end,
+                                          .refusals = &kernel->refusals,
+                                          .backlog_room = network_backlog_room},
+                              .run = run,
+                              .number = process,
+                              .setup = setup};
     guest_get_program_rules(run, &kernel->rules);
     return &kernel->program;
 }

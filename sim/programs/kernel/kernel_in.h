@@ -57,7 +57,8 @@ enum object_kind {
     OBJECT_EPOLL,
     OBJECT_RANDOM,
     OBJECT_OUTPUT,
-    OBJECT_FILE /* on the simulated disk or in the private /tmp */
+    OBJECT_PROC, /* a file or folder of /proc or /sys; `in` has its path */
+    OBJECT_FILE  /* on the simulated disk or in the private /tmp */
 };
 
 struct object {
@@ -65,6 +66,7 @@ struct object {
     struct list member; /* in a backlog, or in kernel->epolls, timers or signalfds */
     enum object_kind kind;
     uint32_t users;   /* descriptors, waiting threads, a backlog */
+    uint32_t inode;   /* of a socket or pipe */
     uint64_t changes; /* for edge-triggered epoll */
     int flags;        /* the access mode and O_NONBLOCK */
     struct bytes in;  /* unread from `in_from` on; for output, the unfinished line */
@@ -77,9 +79,10 @@ struct object {
     struct list items;           /* EPOLL */
     uint64_t count;              /* EVENT, TIMER; SIGNALS: the mask; OUTPUT: its first descriptor */
     bool semaphore;              /* EVENT */
-    uint64_t reads;              /* EVENT: how many of its changes were reads */
+    uint64_t reads;              /* EVENT: how many of its changes were reads; PROC */
     struct timer timer;          /* TIMER */
     const struct kernel *kernel; /* SIGNALS */
+    bool piped;                  /* OUTPUT: it looks like a pipe instead of a terminal */
     struct node *node;           /* FILE */
     bool has_assertions;         /* FILE: see output_is_for_assertions */
     uint64_t failures_seen;      /* FILE: of fsyncs */
@@ -135,6 +138,7 @@ enum thread_state {
     THREAD_POLLS, /* waits for one of `waited` */
     THREAD_FUTEX,
     THREAD_DISK,
+    THREAD_AIO,
     THREAD_STALLED,
     THREAD_CHILD, /* waits for a change of a child */
     THREAD_LOCK,  /* waits for a lock on a file */
@@ -181,8 +185,11 @@ struct thread {
         uint64_t futex_at, order;
         uint64_t mask_at; /* of the signal mask during the wait; 0: the usual one */
         uint64_t disk_tag;
-        int64_t result; /* after the disk has responded */
-        size_t moved;   /* bytes that a blocking call has transferred */
+        int64_t result;    /* after the disk has responded */
+        size_t moved;      /* bytes that a blocking call has transferred */
+        uint32_t done;     /* the messages or requests of a batch that are complete */
+        uint64_t since_ns; /* from which the timeout of a batch counts */
+        bool got_rights;   /* Linux has executed a call that installs descriptors */
     } now;
 };
 
@@ -192,11 +199,14 @@ struct kernel {
     uint32_t number; /* of its process in the world */
     const struct program_setup *setup;
     struct program_rules rules;
+    struct sim_refusals refusals;
     /* The rest belongs to one incarnation. */
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
     struct mem_heap heap;
-    struct list processes, threads, objects, epolls, timers, signalfds;
+    struct list processes, threads, objects, epolls, timers, signalfds, aio_contexts;
+    uint64_t seed;
+    uint32_t last_inode;
     struct volume *volume;  /* volume.h */
     struct thread *current; /* the last thread that has run; may be NULL */
     struct thread *caller;  /* whose call is being handled; may be NULL */
@@ -221,6 +231,7 @@ struct kernel {
     uint32_t idle_lines; /* the effects of this step that are lines which no trigger awaits */
     bool triggered;      /* this step has a line that a trigger awaits */
     uint64_t unlocks;    /* calls that may have released a lock on a file */
+    bool has_refused;    /* the call that is being handled */
     bool has_locks;
     bool has_doomed;
     bool frozen;   /* its clocks stand still */
@@ -250,10 +261,13 @@ int64_t kernel_refuse(struct kernel *kernel, const char *what, const char *remed
 int64_t unsupported(struct thread *thread, int error, const char *what, const char *advice);
 #define NO_ADVICE "look for an option of the program that turns this off"
 /* The same for a feature that many real machines lack, such as IPv6, so that programs probe for it.
- * It is never blamed for an exit, and passes --strict. `reason` says why it is harmless. */
+ * It passes --strict, and is blamed only if the program's error names it. `reason` says why it is
+ * harmless. `error` is 0 if no call fails. */
 int64_t unsupported_probe(struct thread *thread, int error, const char *what, const char *reason);
-/* Like `unsupported`, if no call can fail for it. */
-void unsupported_note(struct kernel *kernel, const char *what, const char *advice);
+/* The general form of both. */
+int64_t unsupported_record(struct kernel *kernel, const char *what, struct sim_unsupported use);
+/* A call fails with this error for an ordinary reason. */
+void unsupported_supersede(struct kernel *kernel, int error);
 
 /* ---- schedule.c ---- */
 void schedule_run(struct kernel *kernel);
@@ -284,6 +298,13 @@ void thread_watch(struct thread *thread, struct object *object, uint32_t events)
 void thread_retry(struct thread *thread, uint64_t changes);
 bool thread_retry_is_early(struct thread *thread, uint64_t changes);
 int64_t thread_retry_wait(struct thread *thread, enum thread_state state);
+
+/* A batch reports an error only if it has completed nothing. */
+static inline int64_t thread_batch_result(const struct thread *thread, int64_t last)
+{
+    return last == CALL_GONE || last == CALL_WAITS || thread->now.done == 0 ? last
+                                                                            : thread->now.done;
+}
 
 static inline int arg_int(const struct thread *thread, uint32_t nth)
 {
@@ -416,9 +437,11 @@ void timers_forget(const struct thread *thread);
 /* ---- machine.c ---- */
 const uint8_t *machine_noise(struct kernel *kernel, size_t len);
 
-/* ---- procfs.c ---- */
-/* Answer open or openat. -ENOENT if the model has no such file. */
-int64_t procfs_open(struct thread *thread, const char *path, int flags);
+/* ---- aio.c ---- */
+/* The fsync with this tag has ended. */
+void aio_synced(struct kernel *kernel, uint64_t tag);
+/* The process ends or calls execve. NULL frees everything, without any effect. */
+void aio_forget(struct kernel *kernel, const struct process *process);
 
 /* ---- descriptors.c ---- */
 struct object *object_make(struct kernel *kernel, enum object_kind kind, int flags);
@@ -430,6 +453,10 @@ void object_touch(struct kernel *kernel, struct object *object);
 static inline size_t object_unread(const struct object *object)
 {
     return object->in.len - object->in_from;
+}
+static inline bool object_is_pipe(const struct object *object)
+{
+    return object->kind == OBJECT_PIPE || object->piped;
 }
 /* NULL if Linux handles the descriptor, or if it is not open. */
 struct object *descriptor_find(const struct thread *thread, int descriptor);
@@ -444,16 +471,25 @@ int64_t descriptor_open(struct thread *thread, struct object *object, int flags)
 struct transfer {
     struct iovec parts[PARTS_MAX];
     size_t count, len;
+    int descriptor;
     int flags;      /* MSG_* */
     int64_t offset; /* in a file; -1: its position */
     bool writes;
-    bool own; /* the only buffer is in the simulator's memory */
+    bool own;       /* the only buffer is in the simulator's memory */
+    int file_flags; /* O_* flags for this call alone */
     /* Of a socket: the arguments as sendmsg and recvmsg have them, and what a read has found. */
     struct msghdr message;
     struct address address; /* the destination or the sender */
     size_t control_len;
     int found_flags;
 };
+/* The handler of all calls that read or write. */
+int64_t transfer_answer(struct thread *thread);
+/* Read a list of buffers. Returns 0 or -errno. */
+int64_t transfer_parts(const struct thread *thread, struct transfer *transfer, uint64_t at,
+                       uint64_t count);
+/* Leave out the first `skipped` bytes, and set `len`. */
+void transfer_skip(struct transfer *transfer, size_t skipped);
 /* The next `len` bytes of the call in the scratch buffer; NULL for EFAULT. */
 const uint8_t *transfer_gather(struct thread *thread, const struct transfer *transfer, size_t len);
 uint32_t pipe_ready(const struct object *object);
@@ -497,12 +533,14 @@ bool mappings_exist(const struct kernel *kernel);
  * `next_ns` if earlier. */
 uint64_t mappings_write_back(struct kernel *kernel, uint64_t next_ns);
 /* The absolute form of a path in the program's memory, with its links. Returns 0 or -errno. */
-int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
+int64_t paths_resolve(struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES]);
 /* Create the file of a Unix socket, or find out which one a path names. Both return 0 or the result
  * for the handler. */
 int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, struct stat *status);
 int64_t files_transfer(struct thread *thread, struct object *object,
                        const struct transfer *transfer);
+/* Apply the RWF_* flags of one call. Returns 0 or -errno. */
+int64_t files_take_flags(struct thread *thread, int flags, struct transfer *transfer);
 /* Begin a read from the descriptor, which may be of the host. Returns 0 if the disk allows it. */
 int64_t files_check_read(struct thread *thread, int descriptor);
 /* fcntl with F_SETFL. */

@@ -106,7 +106,7 @@ int64_t local_bind(struct thread *thread, struct object *object, const struct ad
 
 /* ---- connections ---- */
 
-static struct credentials local_credentials(struct thread *thread)
+struct credentials local_credentials(struct thread *thread)
 {
     const struct tracee_ids ids = tracee_get_ids(thread->tracee);
 

@@ -9,6 +9,7 @@
 
 #include <limits.h>
 #include <netinet/tcp.h>
+#include <netinet/udp.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -30,7 +31,14 @@ static const struct option modelled[] = {
     {SOL_SOCKET, SO_REUSEADDR, AT(reuse_address)},
     {SOL_SOCKET, SO_REUSEPORT, AT(reuse_port)},
     {SOL_SOCKET, SO_KEEPALIVE, AT(keepalive)},
+    {SOL_SOCKET, SO_PASSCRED, AT(pass_credentials)},
+    {SOL_SOCKET, SO_TIMESTAMP, AT(timestamp)},
+    {SOL_SOCKET, SO_TIMESTAMPNS, AT(timestamp_ns)},
+    {SOL_IP, IP_FREEBIND, AT(free_bind)},
     {SOL_IP, IP_PKTINFO, AT(packet_info)},
+    {SOL_IP, IP_RECVTOS, AT(receive_tos)},
+    {SOL_IP, IP_RECVTTL, AT(receive_ttl)},
+    {SOL_IP, IP_TOS, 0, INT_MIN, INT_MAX, AT(tos)},
     {SOL_TCP, TCP_KEEPIDLE, 7200, 1, 32767, AT(keep_idle_s)},
     {SOL_TCP, TCP_KEEPINTVL, 75, 1, 32767, AT(keep_interval_s)},
     {SOL_TCP, TCP_KEEPCNT, 9, 1, 127, AT(keep_count)},
@@ -62,6 +70,7 @@ static const struct option harmless[] = {
     NUMBER(SOL_TCP, TCP_NOTSENT_LOWAT, 0, INT_MIN, INT_MAX),
     NUMBER(SOL_TCP, TCP_FASTOPEN, 0, 0, INT_MAX),
     NUMBER(SOL_TCP, TCP_FASTOPEN_CONNECT, 0, 0, 1),
+    FLAG(SOL_UDP, UDP_GRO, 0),
     NUMBER(SOL_SOCKET, SO_BUSY_POLL, 0, 0, INT_MAX),
     NUMBER(SOL_SOCKET, SO_INCOMING_CPU, -1, INT_MIN, INT_MAX),
     /* They save ports, of which the model has enough. */
@@ -72,13 +81,14 @@ static const struct option harmless[] = {
     FLAG(SOL_SOCKET, SO_DONTROUTE, 0),
     NUMBER(SOL_SOCKET, SO_PRIORITY, 0, INT_MIN, INT_MAX),
     NUMBER(SOL_SOCKET, SO_MARK, 0, INT_MIN, INT_MAX),
-    NUMBER(SOL_IP, IP_TOS, 0, INT_MIN, INT_MAX),
+    FLAG(SOL_SOCKET, SO_NO_CHECK, 0),
     NUMBER(SOL_IP, IP_TTL, 64, -1, 255),
     FLAG(SOL_IP, IP_RECVERR, 0),
     /* They concern multicast and urgent data, whose sending is reported as unsupported. */
     FLAG(SOL_SOCKET, SO_BROADCAST, 0),
     FLAG(SOL_SOCKET, SO_OOBINLINE, 0),
     FLAG(SOL_IP, IP_MULTICAST_LOOP, 1),
+    FLAG(SOL_IP, IP_MULTICAST_ALL, 1),
     NUMBER(SOL_IP, IP_MULTICAST_TTL, 1, -1, 255),
 };
 #undef FLAG
@@ -94,17 +104,9 @@ static const struct {
     int level, name;
     const char *text;
 } lacking[] = {
-    X(SOL_SOCKET, SO_BINDTODEVICE),
-    X(SOL_SOCKET, SO_PASSCRED),
-    X(SOL_SOCKET, SO_TIMESTAMP),
-    X(SOL_SOCKET, SO_ZEROCOPY),
-    X(SOL_SOCKET, SO_ATTACH_FILTER),
-    X(SOL_IP, IP_ADD_MEMBERSHIP),
-    X(SOL_IP, IP_MULTICAST_IF),
-    X(SOL_IP, IP_FREEBIND),
-    X(SOL_IP, IP_TRANSPARENT),
-    X(SOL_TCP, TCP_MD5SIG),
-    X(SOL_TCP, TCP_ULP),
+    X(SOL_SOCKET, SO_BINDTODEVICE), X(SOL_SOCKET, SO_ZEROCOPY), X(SOL_SOCKET, SO_ATTACH_FILTER),
+    X(SOL_IP, IP_ADD_MEMBERSHIP),   X(SOL_IP, IP_MULTICAST_IF), X(SOL_IP, IP_TRANSPARENT),
+    X(SOL_TCP, TCP_MD5SIG),         X(SOL_TCP, TCP_ULP),
 };
 #undef X
 
@@ -160,13 +162,17 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
     struct text what;
 
     if (request->level == SOL_SOCKET && request->name == SO_INCOMING_NAPI_ID) { /* every JVM */
-        return unsupported_probe(thread, ENOPROTOOPT, "the socket option SO_INCOMING_NAPI_ID",
+        return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "SO_INCOMING_NAPI_ID",
                                  "kernels without busy polling lack it too");
+    }
+    if (request->level == SOL_UDP && request->name == UDP_SEGMENT) { /* QUIC libraries */
+        return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "UDP_SEGMENT",
+                                 "kernels before 4.18 lack it too");
     }
     text_init(&what, room, sizeof(room));
     for (uint32_t i = 0; i < ARRAY_COUNT(lacking); i++) {
         if (lacking[i].level == request->level && lacking[i].name == request->name) {
-            text_format(&what, "the socket option %s", lacking[i].text);
+            text_format(&what, SIM_REFUSED_OPTION "%s", lacking[i].text);
         }
     }
     if (what.len == 0) {
@@ -400,7 +406,7 @@ static int64_t option_get_socket(struct thread *thread, struct object *object,
     }
 }
 
-static uint8_t option_tcp_state(const struct socket *socket)
+uint8_t options_tcp_state(const struct socket *socket)
 {
     static const uint8_t states[] = {[SOCKET_CLOSED] = TCP_CLOSE,
                                      [SOCKET_LISTENS] = TCP_LISTEN,
@@ -431,7 +437,7 @@ static int64_t option_get(struct thread *thread, struct object *object, struct r
         return 0;
     }
     if (request->level == SOL_TCP && request->name == TCP_INFO) { /* its statistics stay 0 */
-        request->value.info.tcpi_state = option_tcp_state(socket);
+        request->value.info.tcpi_state = options_tcp_state(socket);
         request->value.info.tcpi_snd_mss = SEGMENT_BYTES;
         request->len = sizeof(request->value.info);
         return 0;

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #define OVERHEAD_BYTES 768u /* about what Linux charges a buffer for each packet */
-#define CONTROL_BYTES  20480u
 
 /* Passed descriptors: the simulator's copies, and their objects or NULL. */
 struct rights {
@@ -18,7 +17,7 @@ struct rights {
 };
 struct packet {
     struct list link;
-    struct address from;
+    struct arrival arrival;
     struct rights *rights; /* may be NULL */
     size_t len, taken;
     uint8_t bytes[];
@@ -56,40 +55,23 @@ static int64_t rights_add(struct thread *thread, struct rights *rights, int desc
     return 0;
 }
 
-/* Source: Linux net/core/scm.c, __scm_send. */
-static int64_t rights_take(struct thread *thread, const struct msghdr *message,
-                           struct rights *rights)
+/* The receiver gets the true credentials of the sender, whatever that claims. */
+static int64_t rights_take(struct thread *thread, const struct cmsghdr *header, struct span value,
+                           void *rights)
 {
-    uint8_t control[CONTROL_BYTES];
-    const size_t len = message->msg_controllen;
-    struct cmsghdr header;
     int64_t result = 0;
+    int descriptor;
 
-    if (len > sizeof(control)) {
-        return -ENOBUFS;
+    if (header->cmsg_level != SOL_SOCKET) {
+        return 0;
     }
-    if (!tracee_read(thread->tracee, (uintptr_t)message->msg_control, control, len)) {
-        return -EFAULT;
+    if (header->cmsg_type != SCM_RIGHTS) {
+        return header->cmsg_type == SCM_CREDENTIALS && value.len == sizeof(struct ucred) ? 0
+                                                                                         : -EINVAL;
     }
-    for (size_t at = 0; result == 0 && at + sizeof(header) <= len;
-         at += CMSG_ALIGN(header.cmsg_len)) {
-        memcpy(&header, control + at, sizeof(header));
-        if (header.cmsg_len < sizeof(header) || header.cmsg_len > len - at) {
-            return -EINVAL;
-        }
-        if (header.cmsg_level != SOL_SOCKET) {
-            continue;
-        }
-        if (header.cmsg_type != SCM_RIGHTS) {
-            return unsupported(thread, EINVAL, "a control message without descriptors", NO_ADVICE);
-        }
-        for (size_t i = sizeof(header); result == 0 && i + sizeof(int) <= header.cmsg_len;
-             i += sizeof(int)) {
-            int descriptor;
-
-            memcpy(&descriptor, control + at + i, sizeof(descriptor));
-            result = rights_add(thread, rights, descriptor);
-        }
+    for (size_t at = 0; result == 0 && at + sizeof(int) <= value.len; at += sizeof(int)) {
+        memcpy(&descriptor, value.at + at, sizeof(descriptor));
+        result = rights_add(thread, rights, descriptor);
     }
     return result;
 }
@@ -100,8 +82,9 @@ static int64_t rights_give(struct thread *thread, const struct rights *rights,
 {
     const uint64_t message_at = arg(thread, 1);
     const uint64_t flags = MSG_DONTWAIT | (arg(thread, 2) & MSG_CMSG_CLOEXEC);
-    struct msghdr message = {.msg_control = transfer->message.msg_control,
-                             .msg_controllen = transfer->message.msg_controllen};
+    struct msghdr message = {
+        .msg_control = (void *)((uintptr_t)transfer->message.msg_control + transfer->control_len),
+        .msg_controllen = transfer->message.msg_controllen - transfer->control_len};
     int numbers[TRACEE_OFFER_MAX];
     size_t count;
 
@@ -118,7 +101,8 @@ static int64_t rights_give(struct thread *thread, const struct rights *rights,
         !tracee_read(thread->tracee, message_at, &message, sizeof(message))) {
         return -EFAULT;
     }
-    transfer->control_len = message.msg_controllen;
+    thread->now.got_rights = true;
+    transfer->control_len += message.msg_controllen;
     transfer->found_flags |= message.msg_flags & MSG_CTRUNC;
     count = 0;
     if (message.msg_controllen > 0) {
@@ -136,11 +120,12 @@ static int64_t rights_give(struct thread *thread, const struct rights *rights,
 /* ---- the queue ---- */
 
 struct packet *packet_put(struct kernel *kernel, struct object *object, struct span bytes,
-                          const struct address *from)
+                          const struct arrival *arrival)
 {
     struct packet *packet = kernel_get(kernel, sizeof(*packet) + bytes.len);
 
-    packet->from = *from;
+    packet->arrival = *arrival;
+    packet->arrival.wall_ns = (int64_t)clocks_now(kernel, (struct clock){.wall = true});
     packet->len = bytes.len;
     memcpy(packet->bytes, bytes.at, bytes.len);
     list_push(&object->socket->packets, &packet->link);
@@ -155,12 +140,13 @@ int64_t packets_send(struct thread *thread, struct object *object, const struct 
                      size_t len, const struct address *from)
 {
     const uint8_t *bytes = transfer_gather(thread, transfer, len);
+    struct arrival arrival = {.from = *from};
     struct rights *rights = NULL;
     int64_t result = bytes == NULL ? -EFAULT : 0;
 
     if (result == 0 && transfer->message.msg_controllen > 0 && thread->now.moved == 0) {
         rights = kernel_get(thread->kernel, sizeof(*rights));
-        result = rights_take(thread, &transfer->message, rights);
+        result = control_read(thread, &transfer->message, rights_take, rights);
     }
     if (result != 0 || (rights != NULL && rights->count == 0)) {
         rights_drop(thread->kernel, rights, true);
@@ -169,7 +155,10 @@ int64_t packets_send(struct thread *thread, struct object *object, const struct 
     if (result != 0) {
         return result;
     }
-    packet_put(thread->kernel, object, span_make(bytes, len), from)->rights = rights;
+    if (object->socket->options.pass_credentials) {
+        arrival.sender = local_credentials(thread);
+    }
+    packet_put(thread->kernel, object, span_make(bytes, len), &arrival)->rights = rights;
     return (int64_t)len;
 }
 
@@ -283,8 +272,9 @@ int64_t packets_receive(struct thread *thread, struct object *object, struct tra
         return -EFAULT;
     }
     result = (int64_t)(!stream && (transfer->flags & MSG_TRUNC) != 0 ? last->len : len);
-    transfer->address = last->from;
+    transfer->address = last->arrival.from;
     transfer->found_flags = !stream && len < last->len ? MSG_TRUNC : 0;
+    control_report(thread, socket, &last->arrival, transfer);
     if (last->rights != NULL) {
         const int64_t given = rights_give(thread, last->rights, transfer);
 

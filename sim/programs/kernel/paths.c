@@ -1,13 +1,12 @@
 /* paths.c - the calls that name files. Linux executes them, and volume.c repeats what succeeds. */
 #define _GNU_SOURCE
-#include "sim/programs/kernel/volume.h"
-
-#include "base/array.h"
+#include "sim/programs/kernel/proc.h"
 
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 /* 0 if the place can get a new name, or if Linux rejects it anyway. `node` is NULL for a new file.
  */
@@ -47,85 +46,10 @@ static int64_t execute_on(struct thread *thread, struct node *node)
 
 /* ---- open ---- */
 
-/* The descriptor that a path such as /dev/stdout names; -1 for other paths. */
-static int descriptor_named(const char *path)
-{
-    static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
-    uint64_t number;
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(standard); i++) {
-        if (strcmp(path, standard[i]) == 0) {
-            return (int)i;
-        }
-    }
-    return (path_begins(path, "/dev/fd/") || path_begins(path, "/proc/self/fd/")) &&
-                   text_parse_u64(span_text(strrchr(path, '/') + 1), &number) == ERR_OK &&
-                   number < DESCRIPTORS_MAX
-               ? (int)number
-               : -1;
-}
-
-/* The rest of /proc and /sys describes the real machine, and changes from run to run. */
-static bool is_hidden(const char *path)
-{
-    static const char *const visible[] = {"/proc/self/exe", "/proc/self/maps", "/proc/self/cmdline",
-                                          "/proc/self/environ", "/proc/self/fd"};
-
-    for (uint32_t i = 0; i < ARRAY_COUNT(visible); i++) {
-        if (strcmp(path, visible[i]) == 0) {
-            return false;
-        }
-    }
-    return path_begins(path, "/proc/") || path_begins(path, "/sys/");
-}
-
-/* Runtimes and libraries read these for their metrics and tuning. */
-static bool is_probed(const char *path)
-{
-    static const char *const names[] = {
-        "auxv",        "cgroup",       "cgroups",
-        "cmdline",     "comm",         "coredump_filter",
-        "filesystems", "if_inet6",     "io",
-        "ipv6_route",  "limits",       "mountinfo",
-        "mounts",      "netstat",      "oom_score_adj",
-        "smaps",       "smaps_rollup", "stat",
-        "maps",        "statm",        "status",
-    };
-    const char *name = strrchr(path, '/') + 1;
-
-    if (strspn(name, "0123456789") == strlen(name)) { /* the JVM looks up its threads */
-        return true;
-    }
-    for (uint32_t i = 0; i < ARRAY_COUNT(names); i++) {
-        if (strcmp(name, names[i]) == 0) {
-            return true;
-        }
-    }
-    return path_begins(path, "/sys/") || path_begins(path, "/proc/sys/");
-}
-
-static int64_t open_hidden(struct thread *thread, const char *path, int flags)
-{
-    const int64_t result = procfs_open(thread, path, flags);
-    char room[80];
-    struct text what;
-
-    if (result != -ENOENT) {
-        return result;
-    }
-    if (is_probed(path)) {
-        return unsupported_probe(thread, ENOENT, "statistics and settings in /proc or /sys",
-                                 "sandboxes often hide them");
-    }
-    text_init(&what, room, sizeof(room));
-    text_str(&what, "the file ");
-    text_quoted(&what, span_text(path));
-    return unsupported(thread, ENOENT, room, NO_ADVICE);
-}
-
 /* The private /dev has only the devices that tracer/mounts.c lists. */
-static int64_t open_device(struct thread *thread, const char *path, int flags)
+static int64_t open_device(struct thread *thread, const struct place *place, int flags)
 {
+    const char *path = place->path;
     struct stat status;
 
     if (strcmp(path, "/dev/ptmx") == 0 || path_begins(path, "/dev/pts/")) {
@@ -138,7 +62,7 @@ static int64_t open_device(struct thread *thread, const char *path, int flags)
         place_stat(thread->kernel, path, &status)) {
         return CALL_PASSES;
     }
-    return unsupported_probe(thread, ENOENT, "a device in /dev", "containers also have only a few");
+    return place_refuse(thread, place, ENOENT);
 }
 
 static int64_t open_check(struct thread *thread, const struct place *place, int flags)
@@ -197,10 +121,7 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     struct stat status;
 
     if (path_begins(place->path, "/dev/")) {
-        return open_device(thread, place->path, flags);
-    }
-    if (path_begins(place->path, "/proc/")) {
-        return CALL_PASSES;
+        return open_device(thread, place, flags);
     }
     if ((flags & O_ACCMODE) != O_RDONLY && place_stat(thread->kernel, place->path, &status) &&
         !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) {
@@ -210,7 +131,13 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     /* The path with its links, since they can change too. */
     if (kernel_reads != NULL && !place->on_disk &&
         paths_resolve(thread, path.folder, path.at, given) == 0) {
-        kernel_reads(path_begins(given, "/proc/") ? place->path : given);
+        kernel_reads(proc_contains(given) || path_begins(given, "/dev/") ? place->path : given);
+    }
+    if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_CREAT) != 0) {
+        return place_execute(thread, place, &thread->call);
+    }
+    if (!place_stat(thread->kernel, place->path, &status)) {
+        unsupported_supersede(thread->kernel, errno);
     }
     return CALL_PASSES;
 }
@@ -218,7 +145,6 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
 static int64_t open_path(struct thread *thread, struct path path, int flags)
 {
     struct place place;
-    struct object *object;
     int64_t result;
 
     if ((flags & O_PATH) != 0) { /* open(2): the other flags are ignored */
@@ -236,12 +162,8 @@ static int64_t open_path(struct thread *thread, struct path path, int flags)
         return descriptor_open(
             thread, object_make(thread->kernel, OBJECT_RANDOM, flags & O_ACCMODE), flags);
     }
-    object = descriptor_find(thread, descriptor_named(place.path));
-    if (object != NULL && object->kind != OBJECT_FILE) {
-        return descriptor_open(thread, object, flags);
-    }
-    if (is_hidden(place.path)) {
-        return open_hidden(thread, place.path, flags);
+    if (proc_contains(place.path)) {
+        return proc_open(thread, &place, flags);
     }
     return open_on_host(thread, path, &place, flags);
 }
@@ -275,13 +197,53 @@ HANDLER(truncate)
         return result;
     }
     if (place.node == NULL) {
-        return CALL_PASSES;
+        return place_execute(thread, &place, &thread->call);
     }
     result = execute_on(thread, place.node);
     if (result == 0) {
         volume_resize(thread->kernel, place.node, length);
     }
     return result;
+}
+
+/* ---- access ---- */
+
+static int64_t access_path(struct thread *thread, struct path path, int mode)
+{
+    struct place place;
+
+    if (thread->kernel->rules.before_06 || (mode & ~(R_OK | W_OK | X_OK)) != 0) {
+        return CALL_PASSES;
+    }
+    if (place_find_in_proc(thread, path, &place)) {
+        return proc_access(thread, &place, mode);
+    }
+    if ((mode & W_OK) != 0 && place_find(thread, path, &place) == 0) {
+        return place_execute(thread, &place, &thread->call);
+    }
+    return tracee_execute(thread->tracee);
+}
+
+HANDLER(access)
+{
+    return access_path(thread, path_plain(thread, 0, true), arg_int(thread, 1));
+}
+
+HANDLER(faccessat)
+{
+    return access_path(thread, path_in_folder(thread, 0, true), arg_int(thread, 2));
+}
+
+HANDLER(chdir)
+{
+    struct place place;
+
+    if (!thread->kernel->rules.before_06 &&
+        place_find_in_proc(thread, path_plain(thread, 0, true), &place) &&
+        proc_access(thread, &place, F_OK) != 0) {
+        return -ENOENT;
+    }
+    return CALL_PASSES;
 }
 
 /* ---- changes of folders ---- */
@@ -304,7 +266,7 @@ static int64_t create_at(struct thread *thread, const struct place *place,
     int64_t result;
 
     if (place->folder == NULL || place->node != NULL) {
-        return tracee_substitute(thread->tracee, call);
+        return place_execute(thread, place, call);
     }
     result = place_check_new(thread, place);
     if (result != 0) {
@@ -371,7 +333,7 @@ static int64_t remove_path(struct thread *thread, struct path path, int flags)
         return result;
     }
     if (place.node == NULL) {
-        return CALL_PASSES;
+        return place_execute(thread, &place, &thread->call);
     }
     if (flags == AT_REMOVEDIR && is_mount_point(&place)) {
         return -EBUSY;
@@ -414,7 +376,7 @@ static int64_t rename_path(struct thread *thread, struct path old, struct path n
         return result;
     }
     if (from.folder == NULL || to.folder == NULL) {
-        return CALL_PASSES;
+        return place_execute(thread, &to, &thread->call);
     }
     if (!is_same_mount(&from, &to)) {
         return -EXDEV;
@@ -475,7 +437,7 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
         return result;
     }
     if (to.folder == NULL || to.node != NULL) {
-        return CALL_PASSES;
+        return place_execute(thread, &to, &thread->call);
     }
     if (!is_same_mount(&from, &to)) {
         return from.folder != NULL && from.node == NULL ? -ENOENT : -EXDEV;

@@ -3,16 +3,18 @@
  * The answer only has to be right if Linux accepts the path. Symbolic links can lead to the
  * simulated disk, and away from it. */
 #define _GNU_SOURCE
-#include "sim/programs/kernel/volume.h"
+#include "sim/programs/kernel/proc.h"
 
 #include <fcntl.h>
+#include <linux/openat2.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define LINKS_MAX 40u /* in one path; see path_resolution(7) */
 
 /* A path that is being resolved. */
 struct walk {
-    const struct thread *thread;
+    struct thread *thread;
     char *path; /* the parts so far; empty for the root */
     size_t len;
     char room[PATH_BYTES];
@@ -54,40 +56,12 @@ static const char *name_on_disk(const struct kernel *kernel, const char *path, e
 
 /* ---- links ---- */
 
-/* In /proc, only the links to the thread's own folders and files are followed. */
-static bool read_own_link(const struct thread *thread, const char *path, char target[PATH_BYTES])
-{
-    const char *name;
-    uint64_t number;
-    int descriptor = AT_FDCWD;
-
-    if (!path_begins(path, "/proc/self/") && !path_begins(path, "/proc/thread-self/")) {
-        return false;
-    }
-    name = strchr(path + strlen("/proc/"), '/') + 1;
-    if (strcmp(name, "root") == 0) {
-        memcpy(target, "/", 2);
-        return true;
-    }
-    if (path_begins(name, "fd/") && text_parse_u64(span_text(name + 3), &number) == ERR_OK &&
-        number < DESCRIPTORS_MAX) {
-        descriptor = (int)number;
-    } else if (strcmp(name, "cwd") != 0) {
-        return false;
-    }
-    return tracee_path_of(thread->tracee, descriptor, target, PATH_BYTES) && target[0] == '/' &&
-           strstr(target, " (deleted)") == NULL;
-}
-
-static bool read_link(const struct thread *thread, const char *path, char target[PATH_BYTES])
+static bool read_link(struct thread *thread, const char *path, char target[PATH_BYTES])
 {
     ssize_t len;
 
-    if (path_begins(path, "/proc/")) {
-        return read_own_link(thread, path, target);
-    }
-    if (path_begins(path, "/sys/")) {
-        return false;
+    if (proc_contains(path)) {
+        return proc_follow(thread, path, target);
     }
     len = readlinkat(thread->kernel->volume->root, path + 1, target, PATH_BYTES - 1);
     target[len < 0 ? 0 : len] = 0;
@@ -155,7 +129,8 @@ static int64_t walk_parts(struct walk *walk, bool follows_inner, bool follows_la
         struct span name = span_make(walk->rest, strcspn(walk->rest, "/"));
 
         walk->rest += name.len;
-        if (span_is(name, "..") && path_begins(walk->path, "/proc/")) {
+        if (span_is(name, "..") && proc_contains(walk->path) && follows_inner &&
+            proc_find(walk->thread, walk->path).kind != PROC_FOLDER) {
             result = -ENOENT; /* it may be a link that is not followed */
         } else if (span_is(name, "..")) {
             walk_up(walk);
@@ -174,7 +149,7 @@ static int64_t walk_parts(struct walk *walk, bool follows_inner, bool follows_la
     return result;
 }
 
-int64_t paths_resolve(const struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES])
+int64_t paths_resolve(struct thread *thread, int folder, uint64_t at, char path[PATH_BYTES])
 {
     struct walk walk;
     int64_t result;
@@ -212,7 +187,7 @@ static void place_look_up(struct kernel *kernel, struct place *place)
     }
 }
 
-int64_t place_find(const struct thread *thread, struct path path, struct place *place)
+int64_t place_find(struct thread *thread, struct path path, struct place *place)
 {
     struct walk walk;
     int64_t result;
@@ -227,12 +202,14 @@ int64_t place_find(const struct thread *thread, struct path path, struct place *
         return CALL_PASSES; /* Linux fails too, and knows which error comes first */
     }
     if (result == -ENAMETOOLONG) { /* Linux limits only the path that the program gives */
-        unsupported_note(thread->kernel, "a file whose absolute path has more than 4,095 bytes",
-                         "configure shorter names");
+        return unsupported(thread, ENAMETOOLONG,
+                           "a file whose absolute path has more than 4,095 bytes",
+                           "configure shorter names");
     }
     if (result != 0) {
         return result;
     }
+    place->given = path;
     place->dir = DIR_DATA;
     place->name = name_on_disk(thread->kernel, place->path, &place->dir);
     place->on_disk = place->name != NULL;
@@ -243,12 +220,70 @@ int64_t place_find(const struct thread *thread, struct path path, struct place *
     return 0;
 }
 
+/* One call of the simulator settles most paths, where a walk needs one for each part. */
+static bool is_surely_outside_proc(struct thread *thread, struct path path)
+{
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+                                 .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_XDEV};
+    char given[PATH_BYTES];
+    int found;
+
+    if (!tracee_read_string(thread->tracee, path.at, given, sizeof(given)) || given[0] == 0) {
+        return true;
+    }
+    if (given[0] != '/') {
+        return false;
+    }
+    found = (int)syscall(SYS_openat2, thread->kernel->volume->root, given, &how, sizeof(how));
+    return found >= 0 ? close(found) == 0 : errno == ENOENT;
+}
+
+bool place_find_in_proc(struct thread *thread, struct path path, struct place *place)
+{
+    struct walk walk;
+
+    walk.thread = thread;
+    walk.path = place->path;
+    place->given = path;
+    return !is_surely_outside_proc(thread, path) && walk_begin(&walk, path) == 0 &&
+           walk_parts(&walk, true, path.follows) != -ELOOP && proc_contains(place->path);
+}
+
 int64_t place_find_changed(struct thread *thread, struct path path, struct place *place)
 {
     int64_t result = place_find(thread, path, place);
 
-    if (result == 0 && path_begins(place->path, "/proc/")) {
-        return unsupported(thread, ENOENT, "a change of a file through /proc", NO_ADVICE);
-    }
-    return result;
+    return result == 0 && proc_contains(place->path) ? place_refuse(thread, place, EROFS) : result;
+}
+
+/* ---- refusals ---- */
+
+/* The report has the path as the program knows it, such as /proc/self/auxv. */
+int64_t place_refuse(struct thread *thread, const struct place *place, int error)
+{
+    const struct sim_unsupported hidden = {
+        .error = ENOENT, .advice = NO_ADVICE, .harmless = "containers also hide many such files"};
+    const struct sim_unsupported guarded = {
+        .error = EROFS,
+        .advice = proc_contains(place->path)
+                      ? NO_ADVICE
+                      : "configure a path below {data}, /tmp or /run instead",
+        .harmless = "the files of the host are read-only"};
+    char given[PATH_BYTES] = "";
+    char room[sizeof(hidden.what)];
+    struct text what;
+
+    (void)paths_resolve(thread, place->given.folder, place->given.at, given);
+    text_init(&what, room, sizeof(room));
+    text_str(&what, error == ENOENT ? SIM_REFUSED_FILE : SIM_REFUSED_WRITE);
+    text_quoted(&what, span_text(given));
+    return unsupported_record(thread->kernel, room, error == ENOENT ? hidden : guarded);
+}
+
+int64_t place_execute(struct thread *thread, const struct place *place,
+                      const struct tracee_call *call)
+{
+    const int64_t result = tracee_substitute(thread->tracee, call);
+
+    return result == -EROFS ? place_refuse(thread, place, EROFS) : result;
 }

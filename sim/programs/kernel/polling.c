@@ -26,6 +26,7 @@ static uint32_t polling_plain_events(const struct object *object)
     case OBJECT_OUTPUT:
         return POLLOUT;
     case OBJECT_RANDOM:
+    case OBJECT_PROC:
     case OBJECT_FILE:
         break;
     }

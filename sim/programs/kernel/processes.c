@@ -158,6 +158,7 @@ HANDLER(execve)
     thread->clear_at = 0;
     process->child_flags = 0;
     timers_exec(process);
+    aio_forget(kernel, process);
     locks_notice(kernel);
     process_detach(process);
     for (int i = 0; i < process->table_end; i++) {
@@ -181,6 +182,7 @@ static void process_close_all(struct kernel *kernel, struct process *process)
     for (int i = 0; i < process->table_end; i++) {
         descriptor_set(kernel, process, i, NULL);
     }
+    aio_forget(kernel, process);
 }
 
 static void program_end(struct kernel *kernel, int status)

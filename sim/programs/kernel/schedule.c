@@ -347,7 +347,7 @@ static bool thread_run(struct thread *thread)
         thread->process->errors.fault_ns = kernel->now_ns;
     }
     if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {
-        (void)unsupported_probe(thread, EINTR, "a switch of threads during a long computation",
+        (void)unsupported_probe(thread, 0, "a switch of threads during a long computation",
                                 "threads switch only at system calls, as on an infinitely fast "
                                 "processor");
     }

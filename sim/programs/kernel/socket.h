@@ -4,6 +4,7 @@
  *     ports.c                 which socket may have a port, and which listener gets a connection
  *     connection.c            the states of a TCP connection
  *     packets.c               the input of other sockets, and the descriptors that it carries
+ *     control.c, batches.c    control messages; sendmmsg and recvmmsg
  *     local.c, udp.c          Unix sockets and UDP; interfaces.c has netlink
  *     network.c               addresses, and the connections that cross the simulated network */
 #ifndef SIM_PROGRAMS_KERNEL_SOCKET_H
@@ -44,7 +45,8 @@ enum socket_wire {
 struct socket_options {
     int reuse_address, reuse_port;
     int keepalive, keep_idle_s, keep_interval_s, keep_count;
-    int user_timeout_ms, syn_retries, packet_info;
+    int user_timeout_ms, syn_retries, free_bind, tos;
+    int packet_info, receive_tos, receive_ttl, timestamp, timestamp_ns, pass_credentials;
     int receive_low_bytes;
     int send_bytes, receive_bytes; /* 0: the kernel sizes the buffer */
     int lingers, linger_s;
@@ -64,6 +66,15 @@ struct address {
 };
 struct credentials {
     uint32_t process, user, group;
+};
+
+/* What the receiver of a packet can learn about it. */
+struct arrival {
+    struct address from;
+    int64_t wall_ns;           /* packet_put sets it */
+    struct credentials sender; /* Unix sockets; zero if the receiver had not asked for it */
+    struct in_addr to;         /* UDP */
+    uint8_t tos;               /* UDP; it includes the two bits of ECN */
 };
 
 struct socket {
@@ -111,7 +122,7 @@ int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t le
 /* ---- packets.c ---- */
 /* Append to the socket's input. */
 struct packet *packet_put(struct kernel *kernel, struct object *object, struct span bytes,
-                          const struct address *from);
+                          const struct arrival *arrival);
 /* The same for the next `len` bytes of a call, with its descriptors. Returns `len` or -errno. */
 int64_t packets_send(struct thread *thread, struct object *object, const struct transfer *transfer,
                      size_t len, const struct address *from);
@@ -122,7 +133,18 @@ size_t packets_unread(const struct socket *socket);
 /* Discard its input. With `closes`, the descriptors in it are closed properly. */
 void packets_clear(struct kernel *kernel, struct socket *socket, bool closes);
 
+/* ---- control.c ---- */
+/* Both return 0 or -errno. */
+typedef int64_t control_reader(struct thread *thread, const struct cmsghdr *header,
+                               struct span value, void *context);
+int64_t control_read(struct thread *thread, const struct msghdr *message, control_reader *take,
+                     void *context);
+/* Give the reader of a packet the control messages for which the socket's options ask. */
+void control_report(const struct thread *thread, const struct socket *socket,
+                    const struct arrival *arrival, struct transfer *transfer);
+
 /* ---- local.c, udp.c ---- */
+struct credentials local_credentials(struct thread *thread);
 int64_t local_bind(struct thread *thread, struct object *object, const struct address *address);
 int64_t local_listen(struct thread *thread, struct object *object);
 int64_t local_connect(struct thread *thread, struct object *object, const struct address *address);
@@ -137,6 +159,8 @@ void udp_input(struct kernel *kernel, struct span bytes);
 
 /* ---- options.c, interfaces.c ---- */
 void options_init(struct socket_options *options);
+/* TCP_ESTABLISHED or a similar constant. */
+uint8_t options_tcp_state(const struct socket *socket);
 int64_t socket_ioctl(struct thread *thread, struct object *object);
 int64_t netlink_bind(struct thread *thread, struct socket *socket);
 int64_t netlink_send(struct thread *thread, struct object *object, const struct transfer *transfer);

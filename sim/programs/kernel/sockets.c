@@ -144,7 +144,11 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
     struct text what;
 
     if (domain == AF_INET6) {
-        return unsupported_probe(thread, EAFNOSUPPORT, "IPv6", "many hosts have only IPv4");
+        return unsupported_record(
+            thread->kernel, "IPv6",
+            (struct sim_unsupported){.error = EAFNOSUPPORT,
+                                     .advice = "configure an IPv4 address, such as 0.0.0.0",
+                                     .harmless = "many hosts have only IPv4"});
     }
     if (domain == AF_NETLINK) {
         return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket that is not for addresses",
@@ -245,7 +249,8 @@ HANDLER(bind)
     if (result != 0) {
         return result;
     }
-    if (network_find(thread->kernel, address.sin_addr) != thread->kernel->number) {
+    if (network_find(thread->kernel, address.sin_addr) != thread->kernel->number &&
+        !socket->options.free_bind) {
         return -EADDRNOTAVAIL;
     }
     if (socket->state != SOCKET_CLOSED || socket->has_port) {

@@ -9,7 +9,7 @@
 
 #include <sys/syscall.h>
 
-/* A loop around a lock yields after so many operations, and is then slowed down like any polling. */
+/* A loop around a lock yields after so many operations, and is then slowed down like polling. */
 #define LOCKS_IN_A_LOOP 20000u
 #define LOCKS_FEW_BITS  6u
 #define PPM             1000000ull

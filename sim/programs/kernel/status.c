@@ -3,7 +3,7 @@
  * Linux keeps the modes and owners in the tmpfs. The model keeps the times, which follow the
  * simulated clock as on a file system that is mounted with noatime. */
 #define _GNU_SOURCE
-#include "sim/programs/kernel/volume.h"
+#include "sim/programs/kernel/proc.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -12,9 +12,9 @@
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #define DISK_BLOCKS        (1u << 24)
-#define PRIVATE_DEVICE     1u   /* each enum file_dir is one of the next devices */
 #define STATFS_HAS_FLAGS   0x20 /* ST_VALID */
 #define TIME_SECONDS_MAX   (INT64_MAX / NS_PER_SECOND - 1)
 #define ENTRY_HEADER_BYTES offsetof(struct dirent64, d_type)
@@ -25,10 +25,9 @@ static int64_t stat_object(const struct thread *thread, const struct object *obj
 {
     struct stat status = {.st_mode = 0600, .st_nlink = 1, .st_blksize = BLOCK_BYTES};
 
-    if (object->socket != NULL) {
-        status.st_mode |= S_IFSOCK;
-    } else if (object->kind == OBJECT_PIPE) {
-        status.st_mode |= S_IFIFO;
+    if (object->socket != NULL || object_is_pipe(object)) {
+        status.st_mode |= object->socket != NULL ? S_IFSOCK : S_IFIFO;
+        status.st_ino = object->inode;
     } else if (object->kind == OBJECT_OUTPUT || object->kind == OBJECT_RANDOM) {
         status.st_mode |= S_IFCHR;
         status.st_rdev = object->kind == OBJECT_RANDOM ? makedev(1, 9) : makedev(136, 0);
@@ -81,6 +80,9 @@ static int64_t stat_into(struct thread *thread, const struct object *object, uin
     struct stat status;
     int64_t result;
 
+    if (object != NULL && object->kind == OBJECT_PROC) {
+        return proc_stat(thread, proc_path(object), at);
+    }
     if (object != NULL && object->kind != OBJECT_FILE) {
         return stat_object(thread, object, at);
     }
@@ -106,11 +108,28 @@ static bool path_is_descriptor(const struct thread *thread, struct path path, in
            (path.at == 0 || (tracee_read(thread->tracee, path.at, &first, 1) && first == 0));
 }
 
+static int64_t stat_path(struct thread *thread, struct path path, uint64_t at)
+{
+    struct proc_node node;
+    struct place place;
+
+    if (thread->kernel->rules.before_06 || !place_find_in_proc(thread, path, &place)) {
+        return stat_into(thread, NULL, at);
+    }
+    node = proc_find(thread, place.path);
+    if (node.kind == PROC_LINK && path.follows) { /* to something without a path */
+        return stat_into(thread, proc_object(&node), at);
+    }
+    return node.kind == PROC_MISSING ? proc_access(thread, &place, F_OK)
+                                     : proc_stat(thread, place.path, at);
+}
+
+/* Also lstat. */
 HANDLER(stat)
 {
     const uint64_t status_at = arg(thread, 1);
 
-    return stat_into(thread, NULL, status_at);
+    return stat_path(thread, path_plain(thread, 0, thread->call.number == SYS_stat), status_at);
 }
 
 HANDLER(fstat)
@@ -123,15 +142,15 @@ HANDLER(fstat)
 
 HANDLER(newfstatat)
 {
-    const struct path path = path_in_folder(thread, 0, true);
     const uint64_t status_at = arg(thread, 2);
     const int flags = arg_int(thread, 3);
+    const struct path path = path_in_folder(thread, 0, (flags & AT_SYMLINK_NOFOLLOW) == 0);
     const struct object *object = descriptor_find(thread, path.folder);
 
     if (object != NULL && object->kind != OBJECT_FILE && path_is_descriptor(thread, path, flags)) {
         return stat_into(thread, object, status_at);
     }
-    return stat_into(thread, NULL, status_at);
+    return stat_path(thread, path, status_at);
 }
 
 /* Every file system looks like the simulated disk, which is half empty unless it is full. */
@@ -182,14 +201,17 @@ HANDLER(fstatfs)
 /* The entries get the numbers that stat reports. Both of their formats begin alike. */
 HANDLER(getdents)
 {
-    const struct object *file = file_find(thread, arg_int(thread, 0));
+    struct object *file = descriptor_find(thread, arg_int(thread, 0));
     const uint64_t entries_at = arg(thread, 1);
     struct kernel *kernel = thread->kernel;
     struct dirent64 entry;
     uint8_t *entries;
     int64_t len;
 
-    if (file == NULL || !file->node->on_disk) {
+    if (file != NULL && file->kind == OBJECT_PROC) {
+        return proc_list(thread, file);
+    }
+    if (file == NULL || file->kind != OBJECT_FILE || !file->node->on_disk) {
         return CALL_PASSES;
     }
     len = tracee_execute(thread->tracee);
@@ -274,7 +296,8 @@ static int64_t change_path(struct thread *thread, struct path path, int flags,
     if (result != 0) {
         return result;
     }
-    return change_node(thread, place.node, times);
+    return place.node == NULL ? place_execute(thread, &place, &thread->call)
+                              : change_node(thread, place.node, times);
 }
 
 /* Also chown. */

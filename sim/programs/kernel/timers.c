@@ -117,8 +117,9 @@ void timers_jump(struct kernel *kernel, int64_t jump_ns)
 
         timer_jump(&object->timer, jump_ns);
         if (object->timer.cancels) {
-            unsupported_note(kernel, "TFD_TIMER_CANCEL_ON_SET while its clock jumps",
-                             "leave out the faults of its clock");
+            (void)unsupported_record(
+                kernel, "TFD_TIMER_CANCEL_ON_SET while its clock jumps",
+                (struct sim_unsupported){.advice = "leave out the faults of its clock"});
         }
     }
     for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {

@@ -1,5 +1,5 @@
 /* transfer.c - the calls that read and write, for every kind of object. */
-#include "sim/programs/kernel/kernel_in.h"
+#include "sim/programs/kernel/proc.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -14,8 +14,8 @@
 
 /* ---- the arguments ---- */
 
-static int64_t transfer_parts(const struct thread *thread, struct transfer *transfer, uint64_t at,
-                              uint64_t count)
+int64_t transfer_parts(const struct thread *thread, struct transfer *transfer, uint64_t at,
+                       uint64_t count)
 {
     if (count > PARTS_MAX) {
         return -EINVAL;
@@ -72,6 +72,7 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
     transfer->writes = call == SYS_write || call == SYS_writev || call == SYS_pwrite64 ||
                        call == SYS_pwritev || call == SYS_sendto || call == SYS_sendmsg;
     transfer->flags = call == SYS_sendto || call == SYS_recvfrom ? arg_int(thread, 3) : 0;
+    transfer->descriptor = arg_int(thread, 0);
     transfer->count = 0;
     memset(&transfer->own, 0, sizeof(*transfer) - offsetof(struct transfer, own));
     transfer->offset = positional ? (int64_t)arg(thread, 3) : -1;
@@ -93,8 +94,8 @@ static int64_t transfer_decode(struct thread *thread, struct transfer *transfer)
     return 0;
 }
 
-/* Leave out the first `skipped` bytes. Like Linux, transfer at most 2 GiB. */
-static void transfer_skip(struct transfer *transfer, size_t skipped)
+/* Like Linux, transfer at most 2 GiB. */
+void transfer_skip(struct transfer *transfer, size_t skipped)
 {
     transfer->len = 0;
     for (size_t i = 0; i < transfer->count; i++) {
@@ -242,6 +243,7 @@ static int64_t transfer_try(struct thread *thread, struct object *object, struct
         }
         return bytes == NULL ? -EFAULT : (int64_t)piece;
     case OBJECT_EPOLL:
+    case OBJECT_PROC:
     case OBJECT_FILE:
         break;
     }
@@ -306,9 +308,8 @@ static int64_t transfer_check_flags(struct thread *thread, const struct object *
     if ((flags & MSG_OOB) != 0) {
         return unsupported(thread, EOPNOTSUPP, "urgent data (MSG_OOB)", NO_ADVICE);
     }
-    if (transfer->writes && transfer->message.msg_controllen > 0 &&
-        object->socket->domain != AF_UNIX) {
-        return unsupported(thread, EINVAL, "a control message for TCP or UDP", NO_ADVICE);
+    if (transfer->writes && transfer->message.msg_controllen > 0 && object->kind == OBJECT_SOCKET) {
+        return unsupported(thread, EINVAL, "a control message for TCP", NO_ADVICE);
     }
     if (transfer->writes && (flags & MSG_FASTOPEN) != 0) {
         return unsupported(thread, EOPNOTSUPP, "MSG_FASTOPEN", "turn off TCP Fast Open");
@@ -325,7 +326,7 @@ static int64_t transfer_check_flags(struct thread *thread, const struct object *
     return 0;
 }
 
-HANDLER(transfer)
+int64_t transfer_answer(struct thread *thread)
 {
     struct object *object = descriptor_find(thread, arg_int(thread, 0));
     uint64_t call = thread->call.number;
@@ -355,6 +356,9 @@ HANDLER(transfer)
     if (object->kind == OBJECT_FILE) {
         return files_transfer(thread, object, &transfer);
     }
+    if (object->kind == OBJECT_PROC) {
+        return proc_transfer(thread, object, &transfer);
+    }
     if (transfer.offset >= 0) {
         return -ESPIPE;
     }
@@ -380,6 +384,11 @@ HANDLER(transfer)
     return result < 0 || transfer.writes ? result : transfer_report(thread, &transfer, result);
 }
 
+HANDLER(transfer)
+{
+    return transfer_answer(thread);
+}
+
 /* ---- sendfile ---- */
 
 /* Read the part of the file that the call may send, and write it like a buffer of the program. */
@@ -388,8 +397,12 @@ static int64_t sendfile_from(struct thread *thread, struct object *out, int in, 
     const size_t count = arg(thread, 3) < SENDFILE_BYTES ? arg(thread, 3) : SENDFILE_BYTES;
     uint8_t *bytes = kernel_scratch(thread->kernel, count);
     const ssize_t len = pread(in, bytes, count, offset);
-    struct transfer transfer = {
-        .parts = {{bytes, (size_t)len}}, .count = 1, .offset = -1, .writes = true, .own = true};
+    struct transfer transfer = {.parts = {{bytes, (size_t)len}},
+                                .count = 1,
+                                .descriptor = arg_int(thread, 0),
+                                .offset = -1,
+                                .writes = true,
+                                .own = true};
 
     if (len < 0) {
         return errno == EISDIR ? -EINVAL : -errno;
@@ -420,7 +433,7 @@ HANDLER(sendfile)
     int64_t offset = 0;
     int copy;
 
-    if (in != NULL && in->kind != OBJECT_FILE) {
+    if (in != NULL && in->kind != OBJECT_FILE && in->kind != OBJECT_PROC) {
         return unsupported(thread, EINVAL, "sendfile from something other than a file", NO_ADVICE);
     }
     if (result != 0 || out == NULL) {

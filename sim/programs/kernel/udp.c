@@ -1,10 +1,12 @@
 /* udp.c - UDP. Between hosts it uses the world's datagrams, which can be lost, duplicated and
  * reordered. */
+#define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "sim/world/twin.h"
 
 #define PAYLOAD_BYTES_MAX 65507u
+#define KIND_TOS          3u /* the byte after "UDP" is the type of service */
 #define PORT_DNS          53u
 
 /* It precedes the payload in the world, and has no padding. */
@@ -58,7 +60,6 @@ static void udp_route(struct kernel *kernel, struct in_addr to, struct span byte
 void udp_input(struct kernel *kernel, struct span bytes)
 {
     struct udp_header header = {0};
-    struct address from = {.len = sizeof(from.inet)};
     struct object *object;
 
     memcpy(&header, bytes.at, bytes.len < sizeof(header) ? 0 : sizeof(header));
@@ -71,7 +72,7 @@ void udp_input(struct kernel *kernel, struct span bytes)
         object->error = ECONNREFUSED;
         object_touch(kernel, object);
     }
-    if (memcmp(header.kind, "UDP", 4) != 0) {
+    if (memcmp(header.kind, "UDP", KIND_TOS) != 0) {
         return;
     }
     if (object == NULL) {
@@ -81,13 +82,46 @@ void udp_input(struct kernel *kernel, struct span bytes)
     } else if ((int)object->socket->packet_bytes <= (object->socket->options.receive_bytes != 0
                                                          ? object->socket->options.receive_bytes
                                                          : SOCKET_BUFFER_BYTES)) {
-        from.inet = (struct sockaddr_in){AF_INET, header.from_port, header.from, {0}};
+        const struct arrival arrival = {
+            .from = {.len = sizeof(struct sockaddr_in),
+                     .inet = {AF_INET, header.from_port, header.from, {0}}},
+            .to = header.to,
+            .tos = (uint8_t)header.kind[KIND_TOS]};
+
         (void)packet_put(kernel, object,
-                         span_make(bytes.at + sizeof(header), bytes.len - sizeof(header)), &from);
-        if (object->socket->options.packet_info) {
-            unsupported_note(kernel, "the control message of IP_PKTINFO", "bind it to one address");
-        }
+                         span_make(bytes.at + sizeof(header), bytes.len - sizeof(header)),
+                         &arrival);
     }
+}
+
+/* Source: Linux net/ipv4/ip_sockglue.c, ip_cmsg_send. */
+static int64_t udp_take_control(struct thread *thread, const struct cmsghdr *control,
+                                struct span value, void *context)
+{
+    struct udp_header *header = context;
+    struct in_pktinfo route;
+    uint32_t number = 0;
+
+    if (control->cmsg_level == IPPROTO_UDP || control->cmsg_level == SOL_SOCKET) {
+        return unsupported(thread, EINVAL, "segmentation offload or pacing for UDP", NO_ADVICE);
+    }
+    if (control->cmsg_level != SOL_IP) {
+        return 0;
+    }
+    if (control->cmsg_type == IP_PKTINFO && value.len == sizeof(route)) {
+        memcpy(&route, value.at, sizeof(route));
+        header->from = route.ipi_spec_dst;
+        return 0;
+    }
+    memcpy(&number, value.at, value.len < sizeof(number) ? value.len : sizeof(number));
+    if (number > UINT8_MAX) {
+        return -EINVAL;
+    }
+    if (control->cmsg_type == IP_TOS && (value.len == 1 || value.len == sizeof(number))) {
+        header->kind[KIND_TOS] = (char)number;
+        return 0;
+    }
+    return control->cmsg_type == IP_TTL && value.len == sizeof(number) && number > 0 ? 0 : -EINVAL;
 }
 
 /* 0 if the model can send there. An address outside the world has no route. */
@@ -101,7 +135,7 @@ static int64_t udp_check_route(struct thread *thread, const struct udp_header *h
         return unsupported(thread, ENETUNREACH, "multicast or broadcast",
                            "give it a list of its peers");
     }
-    if (host == SIM_NONE) {
+    if (host == SIM_NONE || network_find(kernel, header->from) != kernel->number) {
         return -ENETUNREACH;
     }
     if (host == kernel->number) {
@@ -144,6 +178,11 @@ int64_t udp_send(struct thread *thread, struct object *object, const struct tran
     }
     if ((transfer->flags & MSG_MORE) != 0) {
         return unsupported(thread, EOPNOTSUPP, "MSG_MORE with UDP", NO_ADVICE);
+    }
+    header.kind[KIND_TOS] = (char)socket->options.tos;
+    result = control_read(thread, &transfer->message, udp_take_control, &header);
+    if (result != 0) {
+        return result;
     }
     network_route(kernel, &header.from, &header.to);
     header.from_port = socket->local.sin_port;

@@ -591,8 +591,7 @@ static struct sync *sync_find(const struct volume *volume, uint64_t tag)
     return NULL;
 }
 
-/* Since Linux 4.13, each open file reports a failure once (errseq_t), even if another one has
- * caused it. A file that is opened after the report never does. sync has no errors. */
+/* The call sync has no errors. */
 static void sync_answer(struct thread *thread, const struct sync *sync, bool failed)
 {
     const uint64_t call = thread->call.number;
@@ -602,8 +601,7 @@ static void sync_answer(struct thread *thread, const struct sync *sync, bool fai
         file = file_find(thread, arg_int(thread, 0));
     }
     if (file != NULL && file->node == sync->node) {
-        failed = file->failures_seen != sync->node->failures;
-        file->failures_seen = sync->node->failures;
+        failed = file_learns_of_failure(file);
     }
     if (failed && call != SYS_sync) {
         guest_disk_has_failed(thread->kernel->run, thread->kernel->number);
@@ -634,6 +632,7 @@ void volume_done(struct kernel *kernel, const struct input *in)
             sync_answer(thread, sync, failed);
         }
     }
+    aio_synced(kernel, sync->tag);
     volume_release(kernel, sync->node);
     kernel_put(kernel, sync, sizeof(*sync));
 }

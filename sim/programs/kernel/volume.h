@@ -12,6 +12,7 @@
 
 #define NAME_BYTES     256u /* of a path on the simulated disk, below its folder */
 #define BLOCK_BYTES    4096u
+#define PRIVATE_DEVICE 1u /* for stat; each enum file_dir is one of the next devices */
 #define SECTOR_BYTES   512u
 #define HOLE_BYTES_MAX (1ull << 30) /* before data: the simulated disk stores those zeros */
 
@@ -59,6 +60,7 @@ struct path path_in_folder(const struct thread *thread, uint32_t nth, bool follo
 /* Where a path leads, if Linux accepts it. */
 struct place {
     char path[PATH_BYTES]; /* absolute, and without links */
+    struct path given;
     bool on_disk;
     enum file_dir dir;
     const char *name;    /* below the folder of `dir`; "." for that folder */
@@ -67,9 +69,16 @@ struct place {
     bool has_other_names;
 };
 /* Returns 0, or else the result for the handler. */
-int64_t place_find(const struct thread *thread, struct path path, struct place *place);
-/* The same for calls that change something, from which /proc is hidden. */
+int64_t place_find(struct thread *thread, struct path path, struct place *place);
+/* The same for calls that only look at a path. False unless it leads into /proc or /sys. */
+bool place_find_in_proc(struct thread *thread, struct path path, struct place *place);
+/* The same for calls that change something. */
 int64_t place_find_changed(struct thread *thread, struct path path, struct place *place);
+/* Record that the model hides the place (ENOENT) or protects it (EROFS), and return -error. */
+int64_t place_refuse(struct thread *thread, const struct place *place, int error);
+/* Execute a call that changes a place outside the tmpfs, which may be read-only. */
+int64_t place_execute(struct thread *thread, const struct place *place,
+                      const struct tracee_call *call);
 /* `path` is absolute, and has no links before its last part. */
 bool place_stat(const struct kernel *kernel, const char *path, struct stat *status);
 static inline bool path_begins(const char *path, const char *start)
@@ -127,5 +136,10 @@ void mapping_forget(struct node *node);
 /* ---- files.c ---- */
 /* NULL unless the descriptor is open for a file or folder of the tmpfs. */
 struct object *file_find(const struct thread *thread, int descriptor);
+/* Get file->copy. Returns 0 or CALL_GONE. */
+int64_t file_borrow(struct thread *thread, struct object *file, int descriptor);
+int64_t file_sync(struct thread *thread, int descriptor, bool data_only);
+/* After an fsync: must it fail? */
+bool file_learns_of_failure(struct object *file);
 
 #endif

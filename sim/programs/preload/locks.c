@@ -98,6 +98,7 @@ int pthread_spin_unlock(pthread_spinlock_t *lock)
 
 /* GCC's AddressSanitizer wants to be the first library, in case another one defines malloc. This
  * applies even if the user sets ASAN_OPTIONS. */
+// NOLINTNEXTLINE(readability-identifier-naming): the sanitizer has chosen the name
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {

@@ -73,21 +73,27 @@ bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *statu
     return stat(link, status) == 0;
 }
 
-bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room)
+bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t room)
 {
     char link[64];
     struct text text;
     ssize_t len;
 
     text_init(&text, link, sizeof(link));
-    if (descriptor == AT_FDCWD) {
-        text_format(&text, "/proc/%d/cwd", (int)tracee->tid);
-    } else {
-        text_format(&text, "/proc/%d/fd/%d", (int)tracee->tid, descriptor);
-    }
+    text_format(&text, "/proc/%d/%s", (int)tracee->tid, name);
     len = readlink(link, to, room - 1);
     to[len < 0 ? 0 : len] = 0;
     return len > 0;
+}
+
+bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room)
+{
+    char name[16];
+    struct text text;
+
+    text_init(&text, name, sizeof(name));
+    text_format(&text, "fd/%d", descriptor);
+    return tracee_read_link(tracee, descriptor == AT_FDCWD ? "cwd" : name, to, room);
 }
 
 int tracee_borrow(const struct tracee *tracee, int descriptor)

@@ -22,7 +22,7 @@
         RETURN(SECCOMP_RET_TRACE)
 
 /* The calls that need no stop are frequent, never block, and have deterministic results. */
-const char *filter_install(void)
+const char *filter_install(const struct tracer_launch *launch)
 {
     struct sock_filter code[] = {
         LOAD(arch),
@@ -39,7 +39,8 @@ const char *filter_install(void)
         ALLOW(SYS_gettid),
         ALLOW(SYS_getpid),
         ALLOW(SYS_getcwd),
-        ALLOW(SYS_access),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_access, 0, 1),
+        RETURN(launch->before_06 ? SECCOMP_RET_ALLOW : SECCOMP_RET_TRACE),
         ALLOW(SYS_set_robust_list),
         /* The flags for SIGCHLD decide what a parent learns about its children. */
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_rt_sigaction, 0, 4),

@@ -100,7 +100,7 @@ static _Noreturn void run_program(const struct tracer_launch *launch)
     if (personality(ADDR_NO_RANDOMIZE) < 0) {
         give_up("turning off address space randomisation");
     }
-    failed = filter_install();
+    failed = filter_install(launch);
     if (failed != NULL) {
         give_up(failed);
     }
@@ -201,9 +201,9 @@ static const char *inside(const struct tracer *tracer, const char *path, char ro
     return room;
 }
 
-static bool share_clock(struct tracer *tracer)
+static bool share_clock(struct tracer *tracer, const struct tracer_launch *launch)
 {
-    static const char *const mounts[] = {"/tmp", "/dev", "/proc"};
+    const char *const mounts[] = {"/tmp", "/dev", "/proc", launch->before_06 ? "/tmp" : "/run"};
     char path[80];
     int file = open(inside(tracer, TRACER_CLOCK_FILE, path), O_RDWR | O_CLOEXEC);
     void *pages = mmap(NULL, 2ul * TRACER_PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
@@ -247,7 +247,7 @@ static struct tracee *start_with(struct tracer *tracer, const struct tracer_laun
     }
     (void)send(channel[0], "", 1, MSG_NOSIGNAL);
     first = reach_program(tracer);
-    if (first != NULL && share_clock(tracer)) {
+    if (first != NULL && share_clock(tracer, launch)) {
         return first;
     }
     len = recv(channel[0], room, sizeof(room), MSG_DONTWAIT);

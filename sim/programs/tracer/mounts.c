@@ -1,4 +1,4 @@
-/* mounts.c - the files that a program sees: the host read-only, and a private /tmp and /dev. */
+/* mounts.c - the files that a program sees: the host read-only, and a few private folders. */
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
@@ -15,12 +15,17 @@
 
 static const char *const devices[] = {"/dev/null", "/dev/zero", "/dev/full", "/dev/random",
                                       "/dev/urandom"};
+static const char *const links[][2] = {{"/dev/fd", "/proc/self/fd"},
+                                       {"/dev/stdin", "/proc/self/fd/0"},
+                                       {"/dev/stdout", "/proc/self/fd/1"},
+                                       {"/dev/stderr", "/proc/self/fd/2"}};
 
-/* ---- what stays visible in /tmp ---- */
+/* ---- what stays visible in /tmp and /run ---- */
 
 static void plan_keep(struct mounts_plan *plan, const char *path)
 {
-    size_t len = strncmp(path, "/tmp/", 5) == 0 ? 5 + strcspn(path + 5, "/") : 0;
+    const bool covered = strncmp(path, "/tmp/", 5) == 0 || strncmp(path, "/run/", 5) == 0;
+    size_t len = covered ? 5 + strcspn(path + 5, "/") : 0;
     char *entry;
 
     if (len <= 5 || len >= sizeof(plan->kept[0]) || plan->kept_count == MOUNTS_KEPT_MAX) {
@@ -66,6 +71,7 @@ bool mounts_plan(const struct tracer_launch *launch, struct mounts_plan *plan, s
         return false;
     }
     plan_keep(plan, plan->folder);
+    plan_keep(plan, "/run/secrets"); /* of Docker and Kubernetes */
     plan_keep(plan, launch->path);
     plan_word(plan, launch->path);
     for (char *const *word = launch->words; *word != NULL; word++) {
@@ -186,10 +192,40 @@ static bool replace(const char *path, const char *own, struct span bytes)
            mount_at(own, path, NULL, MS_BIND, NULL) == 0;
 }
 
-static const char *make_private(const struct mounts_plan *plan)
+static bool cover_as_planned(const char *folder, const struct mounts_plan *plan)
+{
+    const char *kept[MOUNTS_KEPT_MAX] = {0};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < plan->kept_count; i++) {
+        if (strncmp(plan->kept[i], folder, strlen(folder)) == 0) {
+            kept[count++] = plan->kept[i];
+        }
+    }
+    return cover(folder, kept, count);
+}
+
+static bool make_shared_folder(const char *path)
+{
+    return mkdir(path, 0) == 0 ? chmod(path, 01777) == 0 : errno == EEXIST;
+}
+
+/* In a sticky /dev, Linux would refuse `>/dev/null` unless the simulator runs as root. */
+static bool make_devices(void)
+{
+    const int terminal = (int)syscall(SYS_open_tree, AT_FDCWD, "/dev/tty", OPEN_TREE_CLONE);
+    bool good = cover("/dev", devices, ARRAY_COUNT(devices)) && chmod("/dev", 0755) == 0 &&
+                make_shared_folder("/dev/shm") && (terminal < 0 || attach(terminal, "/dev/tty"));
+
+    for (uint32_t i = 0; good && i < ARRAY_COUNT(links); i++) {
+        good = symlink(links[i][1], links[i][0]) == 0;
+    }
+    return good;
+}
+
+static const char *make_private(const struct tracer_launch *launch, const struct mounts_plan *plan)
 {
     const struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
-    const char *kept[MOUNTS_KEPT_MAX];
 
     if (mount_at(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
         return "making the mounts private";
@@ -198,16 +234,15 @@ static const char *make_private(const struct mounts_plan *plan)
         0) {
         return "making the host's files read-only (this needs Linux 5.12)";
     }
-    for (uint32_t i = 0; i < plan->kept_count; i++) {
-        kept[i] = plan->kept[i];
-    }
-    if (!cover("/tmp", kept, plan->kept_count)) {
+    if (!cover_as_planned("/tmp", plan)) {
         return "mounting a private /tmp";
     }
-    /* In a sticky /dev, Linux would refuse `>/dev/null` unless the simulator runs as root. */
-    if (!cover("/dev", devices, ARRAY_COUNT(devices)) || chmod("/dev", 0755) != 0 ||
-        mkdir("/dev/shm", 0) != 0 || chmod("/dev/shm", 01777) != 0) {
+    if (!make_devices()) {
         return "mounting a private /dev";
+    }
+    if (!launch->before_06 && (!cover_as_planned("/run", plan) ||
+                               !make_shared_folder("/run/lock") || !cover("/sys", NULL, 0))) {
+        return "mounting a private /run and /sys";
     }
     /* Some containers forbid this. The host's /proc then serves the few files that are visible. */
     (void)mount_at("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
@@ -216,7 +251,7 @@ static const char *make_private(const struct mounts_plan *plan)
 
 const char *mounts_make(const struct tracer_launch *launch, const struct mounts_plan *plan)
 {
-    const char *failed = make_private(plan);
+    const char *failed = make_private(launch, plan);
 
     if (failed != NULL) {
         return failed;

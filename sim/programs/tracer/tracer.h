@@ -1,9 +1,9 @@
 /* tracer.h - runs the threads of an unmodified program one at a time, from one system call to the
  * next. This is the only code that uses ptrace, namespaces and x86-64 registers.
  *
- * The program sees the host's files read-only, and has its own /tmp and /dev. A thread stays
- * stopped between the calls below, so nothing happens unless the caller asks for it. The tracer is
- * not a sandbox: it contains mistakes, not attacks. */
+ * The program sees the host's files read-only, and has its own /tmp, /run and /dev. A thread
+ * stays stopped between the calls below, so nothing happens unless the caller asks for it. The
+ * tracer is not a sandbox: it contains mistakes, not attacks. */
 #ifndef SIM_PROGRAMS_TRACER_TRACER_H
 #define SIM_PROGRAMS_TRACER_TRACER_H
 
@@ -36,6 +36,7 @@ struct tracer_launch {
     const struct tracer_file *files; /* of two with the same path, the later one counts */
     uint32_t file_count;
     struct span hosts;   /* /etc/hosts */
+    bool before_06;      /* as up to release 0.5: the host's /run and /sys, and no stop at access */
     uint64_t memory_mib; /* the limit for each process */
     uint64_t seed;       /* of the random bytes that Linux gives to each new process */
 };
@@ -105,6 +106,8 @@ struct tracee_ids {
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
 /* Copy the start of one of its real files in /proc, and return that length. */
 size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t room);
+/* The same for a link. False if there is none. */
+bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t room);
 #define TRACEE_NAME_BYTES 17u
 void tracee_name(const struct tracee *tracee, char name[TRACEE_NAME_BYTES]);
 /* The number of its process for the simulator. */

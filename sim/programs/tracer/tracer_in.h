@@ -16,7 +16,7 @@ struct tracer {
     pid_t init;          /* the first process of the PID namespace, which only reaps orphans */
     struct list tracees; /* in the order of their creation */
     uint8_t *shared;     /* the two pages of vdso.c */
-    dev_t devices[3];
+    dev_t devices[4];
     struct rand entropy;
     uint64_t memory_mib;
     bool has_memfd;           /* a process has called memfd_create */
@@ -64,14 +64,14 @@ uint64_t tracee_memory_kib(const struct tracee *tracee);
 #define MOUNTS_KEPT_MAX 32u
 struct mounts_plan {
     char folder[4096];               /* the working directory */
-    char kept[MOUNTS_KEPT_MAX][264]; /* entries of the host's /tmp that stay visible */
+    char kept[MOUNTS_KEPT_MAX][264]; /* entries of the host's /tmp and /run that stay visible */
     uint32_t kept_count;
 };
 /* Runs in the simulator. */
 bool mounts_plan(const struct tracer_launch *launch, struct mounts_plan *plan, struct text *why);
 /* These return NULL, or what has failed with errno. */
 const char *mounts_make(const struct tracer_launch *launch, const struct mounts_plan *plan);
-const char *filter_install(void);
+const char *filter_install(const struct tracer_launch *launch);
 
 /* ---- image.c ---- */
 /* Remove the sources of nondeterminism from a process that has just called execve. */

@@ -79,7 +79,7 @@ void fuzz_options_again(const char *world, uint32_t only, char *room);
 /* Print the story of the first world of a kind, and the command that shows its timeline. */
 void fuzz_kind_print(FILE *out, const struct fuzz_report *report, const struct fuzz_kind *kind);
 
-/* The kind with that name and the cause of that story, or else a new one with the count 0. NULL when
+/* The kind with that name and the cause of that story, or a new one with the count 0. NULL when
  * there are too many. */
 struct fuzz_kind *fuzz_report_kind(struct fuzz_report *report, const char *name,
                                    const struct run_story *story);

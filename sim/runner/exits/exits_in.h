@@ -20,6 +20,7 @@ struct run_life {
         enum program_crash crash; /* of its first process, which is about to end */
         struct span symptom;      /* the line that has shown that; may be empty */
     } now;
+    uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
     struct corruption *corruptions;
     uint32_t failed_starts;         /* in a row */
     uint64_t failing_us;            /* when the first of those began */

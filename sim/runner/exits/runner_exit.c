@@ -234,6 +234,8 @@ static void judge(struct run *run, struct end *end, struct span symptom)
     if (end->code != 0 || !end->whole) {
         output_find_error(run, end->process, symptom, end->crash != CRASH_NONE, &end->error);
     }
+    run->exits.lives[end->process].error_line =
+        end->crash == CRASH_MEMORY ? 0 : end->error.cited.lines[end->error.cited.lines[0] == 0];
     text_init(&text, room, sizeof(room));
     text_str(&text, end->whole ? "halts: " : "one of its processes fails: ");
     put_how(end, &text);

@@ -70,6 +70,11 @@ struct output_error {
 /* Why does a process of the program end now? `symptom` is that of its crash, or empty. */
 void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
                        struct output_error *error);
+/* The number of the entry with the last error of a program that hangs; 0 if it has none. */
+uint32_t output_last_error(const struct run *run, uint32_t process);
+/* The refusal that the error in that entry names; NULL if it names none. */
+const struct sim_unsupported *output_find_named(const struct run *run, uint32_t number,
+                                                const struct sim_refusals *refusals);
 
 /* ---- runner_quote.c ---- */
 /* Set the lines of the story: the cited ones with their neighbours, or else the last ones of `who`.

@@ -1,4 +1,4 @@
-/* runner_assertions.c - reads the JSON lines that the Antithesis SDKs write for their assertions. */
+/* runner_assertions.c - reads the JSON lines that the Antithesis SDKs write for assertions. */
 #include "sim/runner/output/output.h"
 
 #include "base/hash.h"

@@ -1,13 +1,15 @@
 /* runner_error.c - finds the line in which a program says why it ends. */
 #include "sim/runner/output/output.h"
 
+#include "sim/programs/programs.h"
 #include "sim/programs/symptoms.h"
 
 /* How long before the end such a line may be, by its rank. A program may shut down in good order
  * after a fatal error, but not after a crash. */
-#define PLAIN_US    10000u
-#define ERROR_US    200000u
-#define SHUTDOWN_US 10000000u
+#define PLAIN_US        10000u
+#define ERROR_US        200000u
+#define SHUTDOWN_US     10000000u
+#define ERROR_LINES_MAX 500u /* of an error with its stack trace and its causes */
 
 static bool is_log_line(const struct output_entry *entry, uint32_t process)
 {
@@ -103,4 +105,70 @@ void output_find_error(const struct run *run, uint32_t process, struct span symp
     if (second != 0) {
         symptom_put_message(run->output.entries[second - 1].text, &words);
     }
+}
+
+/* ---- does the error name something that the model has refused? ---- */
+
+uint32_t output_last_error(const struct run *run, uint32_t process)
+{
+    for (uint32_t i = run->output.count; i-- > 0;) {
+        const struct output_entry *entry = &run->output.entries[i];
+
+        if (is_log_line(entry, process) && symptom_rank(entry->text, span_text("")) >= RANK_ERROR) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+static bool names_feature(struct span line, const struct sim_unsupported *use)
+{
+    const char *name = programs_feature_name(use->what);
+
+    /* The names of some calls are ordinary words, and that of clone3 is in many stack traces. */
+    return symptom_has_word(line, name) &&
+           (name[0] == '/' || symptom_names_error(line, use->error));
+}
+
+static bool names_error(struct span line, const struct sim_unsupported *use)
+{
+    return !use->superseded && symptom_names_error(line, use->error);
+}
+
+static bool names_error_of_need(struct span line, const struct sim_unsupported *use)
+{
+    return !use->harmless && names_error(line, use);
+}
+
+typedef bool line_test(struct span line, const struct sim_unsupported *use);
+
+static bool error_passes(const struct run *run, uint32_t number, line_test *test,
+                         const struct sim_unsupported *use)
+{
+    const struct output_entry *first = &run->output.entries[number - 1];
+
+    for (uint32_t i = 0; i < ERROR_LINES_MAX && number + i <= run->output.count &&
+                         first[i].at_us <= first->at_us + PLAIN_US;
+         i++) {
+        if (is_log_line(&first[i], first->process) && !symptom_is_warning(first[i].text) &&
+            test(first[i].text, use)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct sim_unsupported *output_find_named(const struct run *run, uint32_t number,
+                                                const struct sim_refusals *refusals)
+{
+    static line_test *const tests[] = {names_feature, names_error_of_need, names_error, NULL};
+
+    for (line_test *const *test = tests; number != 0 && *test != NULL; test++) {
+        for (uint32_t i = refusals->recent_count; i-- > 0;) {
+            if (error_passes(run, number, *test, &refusals->recent[i])) {
+                return &refusals->recent[i];
+            }
+        }
+    }
+    return NULL;
 }

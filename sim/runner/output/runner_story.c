@@ -357,6 +357,6 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 ? blame_check(run, &found, &who, story, &advice)
                 : blame_line(run, &run->scenario->lines[found.line - 1], &who, story, &advice);
     text_init(&text, story->blame, sizeof(story->blame));
-    text_str(&text, blame);
+    text_str(&text, run_tell_refusals(run, report, &who, story) ? "" : blame);
     return story;
 }

@@ -102,8 +102,10 @@ static void fold(const char *text, char folded[FUZZ_TITLE_BYTES])
     size_t len = 0;
 
     for (; *text != 0; text++) {
-        if (!isblank((unsigned char)*text)) {
-            folded[len++] = (char)tolower((unsigned char)*text);
+        const int letter = tolower((unsigned char)*text);
+
+        if (!isblank(letter)) {
+            folded[len++] = (char)letter;
         } else if (len > 0 && folded[len - 1] != ' ') {
             folded[len++] = ' ';
         }
