@@ -2,6 +2,7 @@
 """Tests `sim maelstrom` and the workloads of Gossip Glomers. usage: maelstrom.py PROGRAM [CHECK...]"""
 import json
 import re
+import statistics
 from pathlib import Path
 
 from harness import HERE, LONG, PYTHON, main, objects, sim
@@ -125,11 +126,14 @@ def traffic():
 def options():
     for words, text in (('txn-list-append', 'expected echo'), ('txn-rw-register', 'expected read-uncommitted'),
                         ('txn-rw-register --consistency-models serializable', 'Elle'),
-                        ('kafka --consistency-models read-committed', 'only to txn-rw-register'),
-                        ('kafka --topology line', 'only to the workload broadcast'),
-                        ('echo --node-count 1 --nemesis partition', 'two nodes'), ('echo --nemesis kill', 'partition'),
+                        ('echo --nemesis clock', 'partition'), ('echo --nodes a,b --username root', 'without SSH'),
+                        ('echo --leave-db-running', '--keep'), ('echo --availability nan', '0 to 1'),
                         ('echo --concurrency 40n', '64 clients'), ('echo --rate 0', '1 to 10000')):
         expect_text(words, test(words, code=2), text)
+    for words, text in (('kafka --consistency-models read-committed', 'only to the workload txn-rw-register'),
+                        ('kafka --topology line', 'only to the workload broadcast'),
+                        ('unique-ids --node-count 1 --nemesis partition', 'two nodes')):
+        expect_text(words, test(words), 'note: it has no effect.*' * ('kafka' in words) + text)
     for lines, text in (('workload=kafka isolation=read-committed', 'only to the workload txn-rw-register'),
                         ('workload=txn-rw-register isolation=serializable', 'Elle'),
                         ('workload=kafka\nclient c1 deadline=1s', 'never retry'),
@@ -137,6 +141,70 @@ def options():
         expect_text(lines, run(f'cluster maelstrom {lines}\nrun 1s\n', NODE, code=2), text)
     operations = objects(test('unique-ids --rate 200 --json'))[0]['workload']['operations']
     check(195 < operations < 210, f'{operations} operations in one second at the rate 200')
+
+
+def talk(action, *words, flush=True, code=0):
+    """Runs a node that answers `init`, `topology` and `echo`. Returns the output, and the values of its `note`."""
+    Path('node.py').write_text(f'''import json, sys, time
+def note(value): print('note', json.dumps(value), file=sys.stderr)
+def send(to, body): print('{{"src":"%s","dest":"%s","body":%s}}' % (name, to, body), flush={flush})
+for line in sys.stdin:
+    message = json.loads(line)
+    name, body, kind = message['dest'], message['body'], message['body']['type']
+    if kind in ('init', 'topology', 'echo'):
+        send(message['src'], json.dumps({{**body, 'type': kind + '_ok', 'in_reply_to': body['msg_id']}}))
+    {action}
+''')
+    for name, usual in ('-w', 'echo'), ('--node-count', 2), ('--time-limit', 2):
+        words += () if name in words else (name, usual)
+    output = sim('maelstrom', '--log-stderr', *words, '--bin', PYTHON, '--', '-IS', 'node.py', code=code)
+    return output, [json.loads(value) for value in re.findall('prints: note (.*)', output)]
+
+
+def pipes():
+    expect_text('no flush', talk('', flush=False, code=3)[0], 'must flush')
+    talk('', '--release', '0.5', flush=False)
+
+
+def json_values():
+    equal = (('{"a":1,"b":[2]}', '{ "b": [2], "\\u0061": 1 }'), ('"</"', '"\\u003c\\/"'), ('1.50', '15E-1'),
+             ('0', '-0'))
+    unequal = (('1', '1.0'), ('1', '"1"'), ('[1,2]', '[2,1]'), ('{"a":1,"b":2}', '{"a":2,"b":1}'), ('10', '1'),
+               ('1', '-1'), ('[]', '{}'), ('0.1', '0.01'))
+    bodies = [body for one, other in equal + unequal
+              for body in (f'{{"type":"write","value":{one}}}', f'{{"type":"cas","key":null,"from":{other},"to":0}}')]
+    _, kinds = talk(f'[send("lin-kv", each) for each in {bodies}] if kind == "init" else "cas_ok error".count(kind) '
+                    'and note(kind)', '--node-count', 1)
+    expect('the replies', kinds, ['cas_ok'] * len(equal) + ['error'] * len(unequal))
+
+
+def latencies():
+    action = ('[send("n1", json.dumps({"type": "ping", "at": time.time()})) for _ in range(1000)] '
+              'if (kind, name) == ("init", "n0") else kind == "ping" and note(time.time() - body["at"])')
+    for name, deviation in ('constant', 0), ('uniform', 0.1 / 3 ** 0.5), ('exponential', 0.1):
+        _, delays = talk(action, '--latency', 100, '--latency-dist', name)
+        found = statistics.mean(delays), statistics.stdev(delays)
+        check(len(delays) == 1000 and abs(found[0] - 0.1) < 0.01 and abs(found[1] - deviation) < 0.012, (name, found))
+    sim('maelstrom', '-w', 'broadcast', '--node-count', 2, '--time-limit', 2, '--latency', 1000, '--bin', BROADCAST)
+
+
+def shapes():
+    for name, children in ('tree2', 2), ('tree3', 3), ('tree4', 4):
+        _, seen = talk('kind == "topology" and note(body[kind]["n0"])', '-w', 'broadcast', '--node-count', 6,
+                       '--topology', name, code=3)
+        expect(name, seen[0], [f'n{i + 1}' for i in range(children)])
+    output = test(f'{COMMITTED} --key-count 2 --max-txn-length 1 --max-writes-per-key 999 --log-net-send')
+    expect('keys', set(re.findall(r'"txn": ?\[\["[rw]", ?(\d+),[^]]*\](.)', output)), {('0', ']'), ('1', ']')})
+    expect_text('names', sim('maelstrom', '--print', '--nodes', 'n1, n2'), 'workload=lin-kv nodes=2 first=1')
+    runs = objects(test('unique-ids --test-count 2 --seed 7 --rate 9.5 --json'))
+    expect('seeds', [each['seed'] for each in runs if 'seed' in each], [7, 8])
+
+
+def nemeses():
+    faults = ('--nemesis', 'kill, pause', '--nemesis-interval', '0.5', '--rate', 50)
+    output, _ = talk('', *faults, '--availability', '0.1')
+    expect('the faults', re.findall(r'(crash|pause) for 375ms', output), ['crash', 'pause'] * 2)
+    test('g-counter --nemesis kill --availability 0.999', code=1)
 
 
 def histories():
@@ -158,4 +226,5 @@ def worlds():
                   f'node={PYTHON} -IS {NODE} {workload}', '--seeds', '1..200' if LONG else '1..3'))
 
 
-main([correct, wrong, names, services, traffic, options, histories, worlds])
+main([correct, wrong, names, services, traffic, options, pipes, json_values, latencies, shapes, nemeses,
+      histories, worlds])
