@@ -42,9 +42,8 @@ def call_lmdb(request):
 def sizes():
     """An example must stay short enough to copy."""
     for folder in EXAMPLES.iterdir():
-        files = [path for path in folder.iterdir() if path.suffix in ('.py', '.programs', '.scn')]
-        client, rest = (sum(len(path.read_text().splitlines()) for path in files if (path.suffix == '.py') == python)
-                        for python in (True, False))
+        client, rest = (sum(len(path.read_text().splitlines()) for path in folder.iterdir() if path.suffix in suffixes)
+                        for suffixes in (('.py', '.java'), ('.programs', '.scn', '.options')))
         check(0 < client <= 60 and 0 < rest <= 40, f'{folder.name} has {client} lines of client and {rest} others')
 
 
@@ -71,12 +70,13 @@ def example(name, worlds, loss='still lacks'):
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
     survives_power_loss(cluster, '--programs', f'{name}.programs')
-    before = cpu_seconds()
-    output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
-    seconds = cpu_seconds() - before
-    expect_text('the unsafe set-up', output, loss)
-    check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
-    print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
+    if unsafe != safe:
+        before = cpu_seconds()
+        output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
+        seconds = cpu_seconds() - before
+        expect_text('the unsafe set-up', output, loss)
+        check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
+        print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
     print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}'))
     os.chdir('..')
 
@@ -112,19 +112,29 @@ def lmdb():
     os.chdir('..')
 
 
-def copy_kafka(name):
-    execute('mvn', '-B', '-q', '-f', f'{ROOT}/tests/products/kafka/pom.xml', '-DincludeScope=runtime',
-            f'-DoutputDirectory={copy("kafka", name)}/libs',
-            'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies')
+def fetch_jars(product, folder):
+    execute('mvn', '-B', '-q', '-f', f'{ROOT}/tests/products/{product}/pom.xml', '-DincludeScope=runtime',
+            f'-DoutputDirectory={folder}', 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies')
+
+
+def bookkeeper():
+    fetch_jars('bookkeeper', copy('bookkeeper') / 'lib')
+    execute('javac', '-Xlint:all,-path,-try,-classfile', '-Werror', '-cp', 'lib/*', 'Client.java', cwd='bookkeeper')
+    example('bookkeeper', 10, loss='still lacks|responsive')
+
+
+def clickhouse():
+    copy('clickhouse')
+    example('clickhouse', 10)
 
 
 def kafka():
-    copy_kafka('kafka')
+    fetch_jars('kafka', copy('kafka') / 'libs')
     example('kafka', 10)
 
 
 def kraft():
-    copy_kafka('kraft')
+    fetch_jars('kafka', copy('kafka', 'kraft') / 'libs')
     os.chdir('kraft')
     Path('kraft.programs').write_text(KRAFT)
     survives_power_loss('cluster programs nodes=3 service=g-set timeout=2s', '--programs', 'kafka.programs',
@@ -138,4 +148,4 @@ def patroni():
     example('patroni', 10)
 
 
-main([sizes, redis, nats, sqlite, lmdb, kafka, kraft, patroni])
+main([sizes, redis, nats, sqlite, lmdb, kafka, kraft, patroni, bookkeeper, clickhouse])
