@@ -98,8 +98,10 @@ programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
               datagrams)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads terminal host_locks
-              memory_calls packet_calls ordinary_user cpu_time)
-programs_test(unsupported simulation 8 unsupported.py fallback probes exits features hangs guards burst)
+              memory_calls packet_calls message_calls aio_calls ordinary_user cpu_time)
+programs_test(unsupported simulation 8 unsupported.py fallback probes exits features named_causes ordinary_bugs accepted
+              hangs guards burst)
+programs_test(machine simulation 8 machine.py)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)
 programs_test(suites programs 250 suites.py cpython.epoll cpython.poll cpython.selectors cpython.threading cpython.mmap cpython.fcntl
@@ -135,10 +137,11 @@ terrarium_test(matrix simulation 30 COMMAND ${matrix})
 terrarium_test(matrix.long programs 150 COMMAND ${long} ${matrix})
 programs_test(servers simulation 25 servers.py failover worlds shutdown read_back planted two_holders checks_on)
 programs_test(services simulation 20 clusters.py workloads mistakes topologies broadcast kinds failed_restart placeholders)
-programs_test(systems simulation 20 systems.py files mistakes steps spared_steps own_random_faults groups findings ensemble
+programs_test(systems simulation 20 systems.py files mistakes steps prepare_step spared_steps own_random_faults groups findings ensemble
               ensemble_worlds)
 programs_test(systems.sizes simulation 1 databases.py sizes)
-programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options histories worlds)
+programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options pipes json_values latencies
+              shapes nemeses histories worlds)
 programs_test(starter install 40 starters.py redirection kazoo)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)
@@ -161,6 +164,8 @@ programs_test(sqlite databases 80 databases.py sqlite)
 programs_test(kafka databases 600 databases.py kafka)
 programs_test(kraft databases 150 databases.py kraft)
 programs_test(patroni databases 900 databases.py patroni)
+programs_test(bookkeeper databases 600 databases.py bookkeeper)
+programs_test(clickhouse databases 400 databases.py clickhouse)
 programs_test(lmdb databases 10 databases.py lmdb)
 programs_test(etcd programs 2500 clusters.py etcd LONG)
 programs_test(hashicorp_raft programs 750 clusters.py hashicorp_raft LONG)

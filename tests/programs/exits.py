@@ -165,7 +165,8 @@ def in_c():
 
 
 def in_python():
-    language(f'{PYTHON} -IS {HERE}/dying/die.py', panics=False)
+    Path('die.py').write_text((HERE / 'dying/die.py').read_text())
+    language(f'{PYTHON} -IS die.py', panics=False)
 
 
 def in_java():

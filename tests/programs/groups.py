@@ -122,7 +122,8 @@ def assertions():
                 '[ $(od -An -N1 -tu1 /dev/urandom) -lt 99 ] && ' + assertion('sometimes', 'rare', True) + 'sleep 999')
     expect_text('the summary', search(text=harmless, code=0),
                 'assertions: 3 hit, of the 6 .*\n.*"missed" at a.go:7\n.*"never" at a.go:7\n(?!.*rare)')
-    expect('shards', merged(text=harmless)['assertions'], objects(search('--json', text=harmless, code=0))[-1]['assertions'])
+    expect('shards', merged(text=harmless)['assertions'],
+           objects(search('--json', text=harmless, code=0))[-1]['assertions'])
     for text in (assertion('always', 'rule 1', False), assertion('reachability', 'rule 1', False, must_hit=False),
                  assertion('always', 'rule 1', False, file='$ANTITHESIS_OUTPUT_DIR/sdk.jsonl'),
                  assertion('always', 'rule 1', False, file='/dev/stderr')):

@@ -10,7 +10,8 @@ CLUSTER = 'cluster programs nodes=3 service=kv\n'
 
 
 def programs(server='', client=''):
-    return '--program', f'node={FRONT} server {{name}} {{data}} {server}', '--program', f'client={FRONT} client {client}'
+    return ('--program', f'node={FRONT} server {{name}} {{data}} {server}',
+            '--program', f'client={FRONT} client {client}')
 
 
 def search(*words, code=0, seeds='1..2', **modes):
@@ -47,7 +48,8 @@ def hung_client():
 
 
 def operation_that_never_succeeds():
-    expect_text('a cas', search('--strict', client='refuses', seeds='1..6', code=2), r'none of the \d+ operations `cas`')
+    expect_text('a cas', search('--strict', client='refuses', seeds='1..6', code=2),
+                r'none of the \d+ operations `cas`')
 
 
 def clients_wait_for_the_cluster():
@@ -58,8 +60,10 @@ def clients_wait_for_the_cluster():
 
 
 def open_deadlines():
-    for lines, code, seconds in (('fuzz seeds=1..1\nat 25s crash s1 for 20s', 0, 45), ('at 110s crash s1 for 20s', 0, 130),
-                                 ('fuzz seeds=1..1\nat 25s crash s1', 1, 85), ('run 30s\nat 25s crash s1 for 20s', 1, 30)):
+    for lines, code, seconds in (('fuzz seeds=1..1\nat 25s crash s1 for 20s', 0, 45),
+                                 ('at 110s crash s1 for 20s', 0, 130),
+                                 ('fuzz seeds=1..1\nat 25s crash s1', 1, 85),
+                                 ('run 30s\nat 25s crash s1 for 20s', 1, 30)):
         Path('test.scn').write_text(lines + '\nwithin 60s expect s1 is up\n')
         expect(lines, objects(sim('run', 'test.scn', '--json', code=code))[0]['sim_seconds'], seconds)
 

@@ -47,6 +47,14 @@ def packet_calls():
     compare('packet_calls')
 
 
+def message_calls():
+    compare('message_calls')
+
+
+def aio_calls():
+    compare('aio_calls')
+
+
 def ordinary_user():
     """A server that refuses to run as root can drop that user, and keeps its files and the fast clock."""
     Path('user.sh').write_text('''cd "$1"
@@ -256,4 +264,5 @@ print("locked")
 
 main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user, cpu_time,
       racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
-      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks])
+      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks,
+      message_calls, aio_calls])

@@ -363,6 +363,11 @@ static void test_other_process(void)
     kill(child, SIGKILL);
     waitpid(child, NULL, 0);
     SHOW(open(path, O_RDONLY));
+    SHOW(RAW(access, path, R_OK));
+    SHOW(RAW(faccessat, AT_FDCWD, "/proc/self/stat", R_OK));
+    SHOW(RAW(faccessat, AT_FDCWD, "/proc/self/stat", X_OK));
+    SHOW(chdir(path));
+    SHOW(chdir("/proc/self/stat"));
 }
 
 int main(int count, char **words)

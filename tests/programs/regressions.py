@@ -63,8 +63,8 @@ def commands():
 def fixed_program():
     client = ('--program', f'client={SERVICE} client')
     for bug in 'forgetful', 'once':
-        file, _ = save('cluster programs nodes=1 service=set\nalways expect linearizable responsive\n', '--profile', 'crash',
-                       '--program', f'node={SERVICE} server {{data}} {bug}', *client)
+        file, _ = save('cluster programs nodes=1 service=set\nalways expect linearizable responsive\n',
+                       '--profile', 'crash', '--program', f'node={SERVICE} server {{data}} {bug}', *client)
         sim('run', file, '--strict', '--program', f'node={SERVICE} server {{data}}', *client)
 
 

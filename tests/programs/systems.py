@@ -124,6 +124,20 @@ node.form = sh -c 'echo form; [ -e /tmp/tried ] || { : >/tmp/tried; exit 1; }'
                 'the step form of n2 has not succeeded')
 
 
+def prepare_step():
+    """It succeeds once, and the whole group waits for that."""
+    Path('format.sh').write_text('echo attempt; [ -e /tmp/tried ] || { : >/tmp/tried; exit 1; }\n')
+    Path('prepare.scn').write_text('cluster programs nodes=4\nat 200ms pause n2 for 2s\n restart n3\n crash n4 for 3s\n'
+                                   'at 4s crash n1 for 10ms\n wipe n1\nwithin 1s expect formed\nrun 5s\n')
+    node = ('run', 'prepare.scn', '--trace', 'messages', '--program', 'node=sh -c "echo started; cat"', '--program')
+    output = sim(*node, 'node.prepare=sh format.sh')
+    expect('the order', sorted(re.findall(r'(\d)\.\d+ +(n\d) +prints: (attempt|started)', output)),
+           [('0', 'n1', 'attempt'), ('1', 'n1', 'attempt'), ('1', 'n1', 'started'), ('1', 'n3', 'started'),
+            ('2', 'n2', 'started'), ('3', 'n4', 'started'), ('4', 'n1', 'started')])
+    expect_text('a failure', sim(*node, 'node.prepare=false', code=1), 'the step prepare of n1 has not succeeded')
+    expect_text('one process', sim(*node, 'n2.prepare=true', code=2), 'belongs to a group')
+
+
 def spared_steps():
     """Neither a request nor a random fault comes before the cluster is formed."""
     programs = f'node = {SERVICE} server {{data}}\nclient = {SERVICE} client\nnode.form = sleep 3\n'
@@ -177,8 +191,9 @@ def findings():
     Path('my system').write_text(text)
     words = ('fuzz', 'base.scn', '--programs', 'my system', '--profile', 'crash', '--omit', 'tear', '--jobs', '1')
     output = sim(*words, '--seeds', '1..20', '--findings', '1', '--save', 'found', code=1)
-    commands = re.findall(r"terrarium (sim (?:run|fuzz) .*--programs 'my system'.*)", output)
-    check(len(commands) >= 2, f'expected commands for the world and for the saved file:\n{output}')
+    output += sim(*words, '--seeds', '1..20', '--findings', '1', code=1)
+    commands = re.findall(r'terrarium (sim (?:run|fuzz) .*--programs .*)', output)
+    check(len(commands) == 2, f'expected commands for the saved file and for the world:\n{output}')
     for command in commands:
         replay = execute(PROGRAM, *shlex.split(command, comments=True), code=1)
         expect_text(command, replay, 'again')
@@ -238,4 +253,5 @@ def ensemble_worlds():
         expect_text('stale reads', str(objects(output)), 'linearizable')
 
 
-main([files, mistakes, steps, spared_steps, own_random_faults, groups, findings, ensemble, ensemble_worlds])
+main([files, mistakes, steps, prepare_step, spared_steps,
+      own_random_faults, groups, findings, ensemble, ensemble_worlds])

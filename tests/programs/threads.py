@@ -26,8 +26,8 @@ def run(lines, command, *words, cluster='nodes=1', **options):
 
 def search(command, worlds, *words, code):
     Path('base.scn').write_text('cluster programs nodes=1\n' + RACE)
-    return objects(sim('fuzz', 'base.scn', '--seeds', f'1..{worlds}', '--plain', '--json', '--program', 'node=' + command,
-                       *words, code=code))
+    return objects(sim('fuzz', 'base.scn', '--seeds', f'1..{worlds}', '--plain', '--json',
+                       '--program', 'node=' + command, *words, code=code))
 
 
 def language(program, racy=('call',)):
@@ -108,12 +108,14 @@ else:
         link.send(b'x')
 time.sleep(99)
 ''')
-    run('at 1s pause n1 for 3s\nwithin 4s expect printed n1 "done [3, 3]"\n', command, '--seeds', '1..5', cluster='nodes=3')
+    run('at 1s pause n1 for 3s\nwithin 4s expect printed n1 "done [3, 3]"\n', command, '--seeds', '1..5',
+        cluster='nodes=3')
 
 
 def incidental_calls():
     def results(how, release=''):
-        return [re.search('prints: (done.*)', run(release + DONE, f'./turns {how}', '--seed', seed, '--trace', 'messages'))[1]
+        return [re.search('prints: (done.*)',
+                          run(release + DONE, f'./turns {how}', '--seed', seed, '--trace', 'messages'))[1]
                 for seed in range(1, 9)]
     build('turns')
     silent = results('silent')

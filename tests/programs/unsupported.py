@@ -6,6 +6,7 @@ usage: unsupported.py PROGRAM [CHECK...]
 import os
 import re
 import resource
+import shlex
 from pathlib import Path
 
 from harness import HERE, LONG, execute, main, objects, play, printed, script, sim
@@ -56,7 +57,7 @@ def probes():
     routes = ('try: socket.socket(socket.AF_NETLINK, socket.SOCK_RAW).send(bytes([17, 0, 0, 0, 26, 0, 1, 3] + [0] * 9))'
               '\nexcept OSError: print("done")')
     expect_text('the routes, for etcd', play(DONE, program(routes), '--strict', '--trace', 'messages'), 'netlink')
-    expect_text('an exit', play('run 1s', program(probe + 'sys.exit(1)'), code=1), r'(?s)clone3.*VIOLATED program-exit')
+    expect_text('an exit', play('run 1s', program(probe + 'sys.exit(1)'), code=1), r'(?s)VIOLATED program-exit.*clone3')
 
 
 def exits():
@@ -86,6 +87,48 @@ def features():
             ('os.makedirs(os.path.join(sys.argv[2], *["folder" * 10] * 5))', 'a path of more than')):
         expect_text(text, play('run 1s', program(text + '\nprint("works")'), code=(0, 2)),
                     f'prints: works|INVALID .*c1 uses .*{name}')
+
+
+def named_causes():
+    """An error that names a harmless probe or a read-only place is the simulator's own."""
+    for text, cause in (
+            ('os.path.exists("/proc/self/cpuset")\nopen("/proc/self/sched")', 'the file /proc/self/sched,'),
+            ('os.access("/sys/power", 0) or sys.exit("fatal: /sys/power is missing")', 'the file /sys/power,'),
+            ('libc.open(b"/dev/kvm", 0); libc.perror(b"start"); os._exit(1)', 'the file /dev/kvm,'),
+            ('open("app.pid", "w")', 'write access to /.*/app.pid.*{data}'),
+            ('os.makedirs("/var/lib/app/a")', 'write access to /var/lib/app,'),
+            ('socket.socket(socket.AF_INET6)', 'IPv6.*0.0.0.0'),
+            ('libc.syscall(425, 0, 0); libc.perror(b"ring"); os.abort()', 'the system call io_uring_setup'),
+            ('try: open("/proc/net/arp")\nexcept OSError as e: print("error:", e); input()', 'the file /proc/net/arp')):
+        expect_text(text, play(DONE, program(text), code=2), 'INVALID .*c1 uses ' + cause)
+    advised = 'for path in sys.argv[2], "/tmp", "/run": os.makedirs(path + "/app/a")\n'
+    play(DONE, program(advised + 'socket.create_server(("0.0.0.0", 80))\nprint("done")'), '--strict')
+
+
+def ordinary_bugs():
+    """They keep exit code 1 after probes, which the report lists."""
+    start = 'libc.inotify_init()\nlibc.mkdir(b"/cache", 0)\nos.path.exists("/proc/self/cpuset")\n'
+    for text in ('1 / 0', 'open("/etc/app.conf")', 'open("app.conf")', 'sys.exit("error in /proc/self/cpusets")',
+                 'libc.open(b"/etc/app.conf", 0); libc.perror(b"start"); os._exit(1)',
+                 'libc.stat(b"app.conf", bytes(200)); libc.perror(b"start"); os._exit(1)',
+                 'print("warning: cannot read /proc/self/cpuset"); os._exit(1)',
+                 'print("cannot read /proc/self/cpuset"); ctypes.string_at(8)'):
+        output = play(DONE, program(start + text), code=1)
+        expect_text(text, output, r'(?s)refused.*inotify_init \(ENOSYS.*/cache \(EROFS.*cpuset \(ENOENT')
+        check('blame:' not in output, output)
+    output = play(DONE, program('os.path.exists("/proc/mdstat")\ninput()'), '--json', code=1)
+    story = objects(output)[0]['findings'][0]['story']
+    expect('a hang', story['refused'][-1]['text'], 'the file /proc/mdstat (ENOENT)')
+
+
+def accepted():
+    command = program(f'{WATCH}\nattempt(libc.syscall(999))\nprint("done")')
+    advice = shlex.split(' '.join(re.findall('^  warning.*or add (.*)', play(DONE, command), re.MULTILINE)))
+    play(DONE, command, '--strict', *advice)
+    output = play(DONE, command, '--strict', '--accept-unsupported', ' INOTIFY_init ', code=2)
+    check('number 999' in output and 'inotify' not in output, output)
+    expect_text('a needed feature', play(DONE, program(f'{WATCH} or os._exit(1)'), *advice, code=2), BLAMED)
+    expect_text('no name', play(DONE, command, '--accept-unsupported', '', code=2), 'expected a name')
 
 
 def hangs():
@@ -140,4 +183,4 @@ def burst():
     check(6 <= max(restarts) <= 60, restarts)
 
 
-main([fallback, probes, exits, features, hangs, guards, burst])
+main([fallback, probes, exits, features, named_causes, ordinary_bugs, accepted, hangs, guards, burst])

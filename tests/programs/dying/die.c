@@ -1,4 +1,4 @@
-/* die HOW FOLDER: after two seconds, writes a file and then ends. The other languages do the same. */
+/* die HOW FOLDER: after two seconds, writes a file and then ends. Other languages do the same. */
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
