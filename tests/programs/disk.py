@@ -252,10 +252,10 @@ if not os.listdir():
     os.symlink(data + '/b', '/tmp/link')
     put('{os.getcwd()}/fixed/a', 'host'), put('/tmp/link', 'tmp'), put('/proc/self/cwd/c', 'proc')
     put('/proc/self/fd/%d' % os.open('d', os.O_CREAT, 0o644), 'fd')
-    mkdir('{os.getcwd()}/fixed/../data/e'), put('f'), remove('{os.getcwd()}/fixed/f'), chmod('/tmp/link', 0o600)
+    mkdir('{os.getcwd()}/fixed/../data/e'), put('h'), put('f'), remove('{os.getcwd()}/fixed/f'), chmod('/tmp/link', 0o600)
     print(attempt(rename, os.path.dirname(data), '/tmp/moved'), attempt(os.link, 'a', '/tmp/hard'),
-          attempt(put, '/proc/%d/cwd/g' % os.getpid()), attempt(remove, '/proc/%d/cwd/a' % os.getpid()))'''
-    expect('links', results(code, KILL)[-2:], ['EBUSY EXDEV ENOENT ENOENT', 'a=host b=tmp:600 c=proc d=fd e/'])
+          attempt(put, '/proc/%d/cwd/g' % os.getpid()), attempt(remove, '/proc/%d/cwd/h' % os.getpid()))'''
+    expect('links', results(code, KILL)[-2:], ['EBUSY EXDEV 0 0', 'a=host b=tmp:600 c=proc d=fd e/ g='])
 
 
 def mappings():
@@ -310,8 +310,8 @@ print(attempt(put, 'a', 'x', 20 << 30),
     expect('a sparse file, and a link to an unnamed one', results('''put('a', '\\0', 20 << 30)
 os.link('/proc/self/fd/%d' % os.open('/tmp', os.O_TMPFILE | os.O_RDWR), '/tmp/b', src_dir_fd=0)
 print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'])
-    expect_text('a missing file of /proc', run('open("/proc/diskstats")', exit_code=2),
-                'uses the file .*/proc/diskstats')
+    expect_text('a missing file of /proc', run('open("/proc/zoneinfo")', exit_code=2),
+                'uses the file .*/proc/zoneinfo')
     check('does not support' not in run('attempt(open, "/proc/self/io")'), 'a usual probe is reported as unsupported')
 
 

@@ -258,26 +258,46 @@ int64_t place_find_changed(struct thread *thread, struct path path, struct place
 
 /* ---- refusals ---- */
 
+static const char *advice_for(const char *path, int error)
+{
+    if (error == ENOENT && path_begins(path, "/run/")) {
+        return "/run is empty at each start, so create that folder first, with mkdir -m 777";
+    }
+    return error == ENOENT || proc_contains(path)
+               ? NO_ADVICE
+               : "configure a path below {data}, /tmp or /run instead";
+}
+
 /* The report has the path as the program knows it, such as /proc/self/auxv. */
 int64_t place_refuse(struct thread *thread, const struct place *place, int error)
 {
-    const struct sim_unsupported hidden = {
-        .error = ENOENT, .advice = NO_ADVICE, .harmless = "containers also hide many such files"};
-    const struct sim_unsupported guarded = {
-        .error = EROFS,
-        .advice = proc_contains(place->path)
-                      ? NO_ADVICE
-                      : "configure a path below {data}, /tmp or /run instead",
-        .harmless = "the files of the host are read-only"};
+    const struct sim_unsupported use = {.error = error,
+                                        .advice = advice_for(place->path, error),
+                                        .harmless = error == ENOENT
+                                                        ? "containers also lack many such files"
+                                                        : "the files of the host are read-only"};
     char given[PATH_BYTES] = "";
-    char room[sizeof(hidden.what)];
+    char room[sizeof(use.what)];
     struct text what;
 
     (void)paths_resolve(thread, place->given.folder, place->given.at, given);
     text_init(&what, room, sizeof(room));
     text_str(&what, error == ENOENT ? SIM_REFUSED_FILE : SIM_REFUSED_WRITE);
     text_quoted(&what, span_text(given));
-    return unsupported_record(thread->kernel, room, error == ENOENT ? hidden : guarded);
+    return unsupported_record(thread->kernel, room, use);
+}
+
+/* On a real machine, the init system creates folders such as /run/postgresql. */
+static bool lacks_run_folder(const struct kernel *kernel, const char *path)
+{
+    const char *slash = path_begins(path, "/run/") ? strchr(path + strlen("/run/"), '/') : NULL;
+    char folder[PATH_BYTES];
+
+    if (slash == NULL) {
+        return false;
+    }
+    snprintf(folder, sizeof(folder), "%.*s", (int)(slash - path), path);
+    return !place_stat(kernel, folder, &(struct stat){0});
 }
 
 int64_t place_execute(struct thread *thread, const struct place *place,
@@ -285,5 +305,8 @@ int64_t place_execute(struct thread *thread, const struct place *place,
 {
     const int64_t result = tracee_substitute(thread->tracee, call);
 
-    return result == -EROFS ? place_refuse(thread, place, EROFS) : result;
+    if (result == -EROFS || (result == -ENOENT && lacks_run_folder(thread->kernel, place->path))) {
+        return place_refuse(thread, place, (int)-result);
+    }
+    return result;
 }

@@ -336,6 +336,7 @@ static bool thread_run(struct thread *thread)
     thread->signalled = false; /* it takes its pending signals now */
     stop = tracee_run(thread->tracee, &thread->call);
     clocks_take_back(thread, shared);
+    kernel->busy_stops++;
     thread->has_call = stop == TRACEE_CALLS;
     thread->spins = stop == TRACEE_YIELDS;
     thread->continues = thread->has_call && incidental_call(thread);
@@ -367,7 +368,7 @@ static void schedule_check(struct kernel *kernel)
 {
     if (tracer_failure(kernel->tracer) != NULL) {
         (void)kernel_fail(kernel, tracer_failure(kernel->tracer));
-    } else if (++kernel->busy_stops >= BUSY_STOPS_MAX) {
+    } else if (kernel->busy_stops >= BUSY_STOPS_MAX) {
         (void)kernel_fail(kernel, "has a busy loop: it made a million system calls without ever "
                                   "waiting, so simulated time hardly advances; sleep in that loop");
     }

@@ -125,9 +125,9 @@ static bool names_feature(struct span line, const struct sim_unsupported *use)
 {
     const char *name = programs_feature_name(use->what);
 
-    /* The names of some calls are ordinary words, and that of clone3 is in many stack traces. */
+    /* The name of a probe proves nothing: that of clone3 is in many stack traces. */
     return symptom_has_word(line, name) &&
-           (name[0] == '/' || symptom_names_error(line, use->error));
+           (name[0] == '/' || !use->harmless || symptom_names_error(line, use->error));
 }
 
 static bool names_error(struct span line, const struct sim_unsupported *use)
@@ -158,6 +158,24 @@ static bool error_passes(const struct run *run, uint32_t number, line_test *test
     return false;
 }
 
+/* Python prints the failed statement above its message. */
+static bool statement_names(const struct run *run, uint32_t number,
+                            const struct sim_unsupported *use)
+{
+    const struct output_entry *message = &run->output.entries[number - 1];
+
+    for (uint32_t back = 1; !use->harmless && back <= 2 && back < number; back++) {
+        const struct output_entry *entry = message - back;
+
+        if (is_log_line(entry, message->process) &&
+            symptom_rank(entry->text, span_text("")) == RANK_FRAME &&
+            names_feature(entry->text, use)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct sim_unsupported *output_find_named(const struct run *run, uint32_t number,
                                                 const struct sim_refusals *refusals)
 {
@@ -165,7 +183,8 @@ const struct sim_unsupported *output_find_named(const struct run *run, uint32_t 
 
     for (line_test *const *test = tests; number != 0 && *test != NULL; test++) {
         for (uint32_t i = refusals->recent_count; i-- > 0;) {
-            if (error_passes(run, number, *test, &refusals->recent[i])) {
+            if (error_passes(run, number, *test, &refusals->recent[i]) ||
+                statement_names(run, number, &refusals->recent[i])) {
                 return &refusals->recent[i];
             }
         }
