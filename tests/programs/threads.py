@@ -93,6 +93,14 @@ def own_preload():
     run(DONE + 'finally expect printed n1 "^own"\n', f'LD_PRELOAD=./own.so {build("turns")} mutex', '--strict')
 
 
+def random_device():
+    Path('draw.cpp').write_text('#include <cstdio>\n#include <random>\n'
+                                'int main() { printf("done %u\\n", std::random_device()()); getchar(); }\n')
+    execute('c++', '-o', 'draw', 'draw.cpp')
+    draws = [re.search(r'done \d+', run(DONE, './draw', '--seed', seed, '--trace', 'messages'))[0] for seed in '112']
+    check(draws[0] == draws[1] != draws[2], draws)
+
+
 def resumed():
     command = script('''import select, socket, sys, threading, time
 if sys.argv[1] == 'n1':
@@ -154,4 +162,4 @@ time.sleep(9)
 
 
 main([in_c, in_go, in_python, in_java, stall_line, shrinking, loops, own_preload, resumed, incidental_calls, clock,
-      print_triggers])
+      print_triggers, random_device])
