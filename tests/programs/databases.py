@@ -55,21 +55,21 @@ def copy(name, to=None):
     return Path(shutil.copytree(EXAMPLES / name, to or name)).resolve()
 
 
-def survives_power_loss(cluster, *programs):
+def survives_crash(cluster, *programs, how='power'):
     failover = 'at 3s crash zookeeper-leader power for 2s\n' if 'zookeeper=' in cluster else ''
-    Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 power for 1s\n'
+    Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 {how} for 1s\n'
                                  f'{failover}at 10s verify\nwithin 2m expect verified\nfinally expect all are up\n'
                                  'at +0s end\nrun 3m\n')
     sim('twice', 'power.scn', *programs)
     print(sim('run', 'power.scn', *programs).splitlines()[-1])
 
 
-def example(name, worlds, loss='still lacks'):
+def example(name, worlds, loss='still lacks', crash='power'):
     """Runs the command in the first line of the scenario, with and without its optional part."""
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
-    survives_power_loss(cluster, '--programs', f'{name}.programs')
+    survives_crash(cluster, '--programs', f'{name}.programs', how=crash)
     if unsafe != safe:
         before = cpu_seconds()
         output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
@@ -108,7 +108,7 @@ def lmdb():
     store = Path('store.py').read_text().replace('call(database, request)', 'call_lmdb(request)')
     check('call_lmdb' in store, 'the SQLite example has changed')
     Path('store.py').write_text(store.replace('def translate', LMDB + 'def translate'))
-    survives_power_loss('cluster programs nodes=1 service=set', '--programs', 'sqlite.programs')
+    survives_crash('cluster programs nodes=1 service=set', '--programs', 'sqlite.programs')
     os.chdir('..')
 
 
@@ -125,7 +125,7 @@ def bookkeeper():
 
 def clickhouse():
     copy('clickhouse')
-    example('clickhouse', 10)
+    example('clickhouse', 10, crash='kill')
 
 
 def kafka():
@@ -137,8 +137,8 @@ def kraft():
     fetch_jars('kafka', copy('kafka', 'kraft') / 'libs')
     os.chdir('kraft')
     Path('kraft.programs').write_text(KRAFT)
-    survives_power_loss('cluster programs nodes=3 service=g-set timeout=2s', '--programs', 'kafka.programs',
-                        '--programs', 'kraft.programs')
+    survives_crash('cluster programs nodes=3 service=g-set timeout=2s', '--programs', 'kafka.programs',
+                   '--programs', 'kraft.programs')
     os.chdir('..')
 
 
