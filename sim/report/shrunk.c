@@ -45,6 +45,21 @@ static void put_needs(FILE *out, struct span text)
     scenario_drop(scenario);
 }
 
+void cli_shrunk_put_needs(struct span text, struct bytes *out)
+{
+    char *comment = NULL;
+    size_t len = 0;
+    FILE *memory = open_memstream(&comment, &len);
+
+    if (memory != NULL) {
+        put_needs(memory, text);
+    }
+    if (memory != NULL && fclose(memory) == 0) {
+        bytes_raw(out, comment, len);
+    }
+    free(comment);
+}
+
 static void save_depends(const char *path, struct span text, uint64_t seed)
 {
     struct scenario *scenario = programs.count > 0 ? parse(path, text) : NULL;

@@ -2,7 +2,7 @@
 #ifndef SIM_REPORT_SHRUNK_H
 #define SIM_REPORT_SHRUNK_H
 
-#include "base/span.h"
+#include "base/bytes.h"
 
 #include <stdbool.h>
 
@@ -18,5 +18,7 @@ struct cli_shrunk {
  * failure. */
 bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,
                       struct span text);
+/* Append the comment that names the programs and the checker of this scenario, if it has any. */
+void cli_shrunk_put_needs(struct span text, struct bytes *out);
 
 #endif

@@ -82,6 +82,7 @@ enum fuzz_written fuzz_write_whole(const struct random_ask *ask, const struct fu
                  ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
                  (unsigned long long)ask->seed);
         bytes_raw(&text, note, strlen(note));
+        cli_shrunk_put_needs(bytes_span(&world), &text);
         bytes_raw(&text, world.at, world.len);
         page_of(file->path, ".html", page);
         good = cli_write(file->path, bytes_span(&text)) &&

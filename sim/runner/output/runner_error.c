@@ -7,7 +7,7 @@
 /* How long before the end such a line may be, by its rank. A program may shut down in good order
  * after a fatal error, but not after a crash. */
 #define PLAIN_US        10000u
-#define ERROR_US        200000u
+#define ERROR_US        500000u /* a JVM waits up to 300 ms for its threads */
 #define SHUTDOWN_US     10000000u
 #define ERROR_LINES_MAX 500u /* of an error with its stack trace and its causes */
 
