@@ -58,7 +58,7 @@ def copy(name, to=None):
 def survives_crash(cluster, *programs, how='power'):
     failover = 'at 3s crash zookeeper-leader power for 2s\n' if 'zookeeper=' in cluster else ''
     Path('power.scn').write_text(f'{cluster}\nworkload clients=1 every=500ms\nwarmup 2m\nat 2s crash n1 {how} for 1s\n'
-                                 f'{failover}at 10s verify\nwithin 2m expect verified\nfinally expect all are up\n'
+                                 f'{failover}at 10s verify\nwithin 2m expect verified\nwithin 1m expect recovered\n'
                                  'at +0s end\nrun 3m\n')
     sim('twice', 'power.scn', *programs)
     print(sim('run', 'power.scn', *programs).splitlines()[-1])
@@ -120,7 +120,7 @@ def fetch_jars(product, folder):
 def bookkeeper():
     fetch_jars('bookkeeper', copy('bookkeeper') / 'lib')
     execute('javac', '-Xlint:all,-path,-try,-classfile', '-Werror', '-cp', 'lib/*', 'Client.java', cwd='bookkeeper')
-    example('bookkeeper', 10, loss='still lacks|responsive')
+    example('bookkeeper', 10, crash='kill')
 
 
 def clickhouse():
