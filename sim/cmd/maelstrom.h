@@ -32,7 +32,6 @@ enum maelstrom_option {
     OPT_RELEASE,
     OPT_SEED, /* from here on, they are options of `sim run` */
     OPT_HISTORY,
-    OPT_ACCEPT,
     OPT_JSON,
     OPT_COUNT
 };

@@ -44,7 +44,6 @@ const struct cli_option maelstrom_options[OPT_COUNT] = {
     {"release", 0, "RELEASE", "behave as that release; with 0.5, a node need not flush its output"},
     {"seed", 0, "N", "random seed for the requests, delays and faults (default: 1)"},
     {"history", 0, "OUT", "record the clients' operations, in Jepsen's format for OUT.edn"},
-    {"accept-unsupported", 0, "NAME", "as for `sim run`; may be repeated"},
     {"json", 0, NULL, "print the result as JSON"},
 };
 

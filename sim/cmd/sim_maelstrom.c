@@ -8,7 +8,6 @@
 #include "sim/cluster/cluster.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/maelstrom.h"
-#include "sim/load/host.h"
 #include "sim/load/release.h"
 #include "sim/load/scenarios.h"
 
@@ -204,9 +203,6 @@ static int sim_maelstrom_main(const struct cli_command *command, int argc, char 
             cli_shell_word(&arguments, value);
         } else if (option < 0) {
             return option == CLI_HELP ? CLI_OK : CLI_USAGE;
-        } else if (option == OPT_ACCEPT && cli_host.programs != NULL &&
-                   !cli_host.programs->take_accepted(value)) {
-            return CLI_USAGE;
         } else {
             test.given[option] = value == NULL ? "" : value;
         }

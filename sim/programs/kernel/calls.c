@@ -60,16 +60,17 @@ static int64_t call_handler(struct thread *thread, const struct call *call)
     return result;
 }
 
-/* The C library tries rseq and clone3 in every program, and keeps their errors to itself. */
+/* The C library keeps the errors of clone3 and rseq to itself. Every process tries rseq, so it is
+ * not even listed after an exit. */
 static int64_t call_probe(struct thread *thread, const struct call *call, const char *what)
 {
-    return unsupported_record(
-        thread->kernel, what,
-        (struct sim_unsupported){.error = call->error,
-                                 .advice = NO_ADVICE,
-                                 .harmless = call->note,
-                                 .superseded = thread->call.number == SYS_rseq ||
-                                               thread->call.number == SYS_clone3});
+    const struct sim_unsupported use = {.error = thread->call.number == SYS_rseq ? 0 : call->error,
+                                        .advice = NO_ADVICE,
+                                        .harmless = call->note,
+                                        .superseded = thread->call.number == SYS_clone3};
+
+    (void)unsupported_record(thread->kernel, what, use);
+    return -call->error;
 }
 
 int64_t calls_handle(struct thread *thread)

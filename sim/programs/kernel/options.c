@@ -169,6 +169,10 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
         return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "UDP_SEGMENT",
                                  "kernels before 4.18 lack it too");
     }
+    if (request->level == SOL_TCP && request->name == TCP_INQ) { /* gRPC */
+        return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "TCP_INQ",
+                                 "kernels before 4.18 lack it too");
+    }
     text_init(&what, room, sizeof(room));
     for (uint32_t i = 0; i < ARRAY_COUNT(lacking); i++) {
         if (lacking[i].level == request->level && lacking[i].name == request->name) {

@@ -184,6 +184,9 @@ HANDLER(statfs)
     struct place place;
     int64_t result = place_find(thread, path_plain(thread, 0, true), &place);
 
+    if (result == 0 && proc_contains(place.path) && !thread->kernel->rules.before_06) {
+        result = proc_access(thread, &place, F_OK);
+    }
     if (result != 0) {
         return result;
     }

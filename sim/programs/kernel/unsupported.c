@@ -60,6 +60,9 @@ int64_t unsupported_record(struct kernel *kernel, const char *what, struct sim_u
     if (!use.harmless && programs_accept(what)) {
         use.harmless = "--accept-unsupported names it";
     }
+    if (!use.harmless && kernel->setup->prints_messages) {
+        use.harmless = "the replies of such a program show whether it works";
+    }
     list_once(&kernel->refusals, &use);
     if (use.error != 0 || !use.harmless) {
         list_as_last(&kernel->refusals, &use);

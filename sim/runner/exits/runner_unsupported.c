@@ -71,16 +71,17 @@ static bool has_exited(const struct run_report *report)
     return has_violated(report, OUTPUT_EXIT_CHECK);
 }
 
-/* A service that has never answered. */
-static bool is_unresponsive(const struct run *run, const struct run_report *report)
-{
-    return has_violated(report, "responsive") &&
-           evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) == 0;
-}
-
 static bool has_hung(const struct run_report *report)
 {
     return !report->found && report->harm == RUN_HARM_LIVENESS;
+}
+
+/* A service that has never answered. */
+static bool is_unresponsive(const struct run *run, const struct run_report *report)
+{
+    return (has_violated(report, "responsive") || has_hung(report)) &&
+           run->scenario->guest->service != NULL &&
+           evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) == 0;
 }
 
 /* An exit with an error after a fault is no violation by itself. */

@@ -20,7 +20,7 @@ def agree(path):
     answers = {'open': succeeds(lambda: os.close(os.open(path, os.O_RDONLY))), 'stat': succeeds(os.stat, path),
                'lstat': succeeds(os.lstat, path), 'readlink': succeeds(os.readlink, path),
                'access': os.access(path, os.R_OK), 'chdir': succeeds(os.chdir, path),
-               'list': os.path.isdir(folder) and name in os.listdir(folder)}
+               'statfs': succeeds(os.statvfs, path), 'list': os.path.isdir(folder) and name in os.listdir(folder)}
     assert len(set(answers.values())) == 1, (path, answers)
 
 
