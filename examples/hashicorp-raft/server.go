@@ -100,12 +100,25 @@ func check(err error) {
 	}
 }
 
+// After a kill, the last writes may be only in the page cache. The server must not build on those.
+func syncIfPresent(path string) {
+	file, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	check(err)
+	check(file.Sync())
+	check(file.Close())
+}
+
 func serve(name, folder string, peers []string, localReads, noSync bool) {
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogLevel = raft.ServerID(name), "INFO"
 	// Frequent snapshots let short runs reach that code.
 	config.SnapshotThreshold, config.TrailingLogs, config.SnapshotInterval = 20, 10, 2*time.Second
-	logs, err := boltdb.New(boltdb.Options{Path: filepath.Join(folder, "raft.db"), NoSync: noSync})
+	path := filepath.Join(folder, "raft.db")
+	syncIfPresent(path)
+	logs, err := boltdb.New(boltdb.Options{Path: path, NoSync: noSync})
 	check(err)
 	snapshots, err := raft.NewFileSnapshotStore(folder, 2, os.Stderr)
 	check(err)
