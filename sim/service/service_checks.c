@@ -456,6 +456,17 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
 
 /* ---- the end of a run ---- */
 
+/* A saved finding of unmodified programs ends soon after its failure, which may be before the first
+ * success. The fixed program must still pass it. */
+static void report_too_few(struct guest_run *run, uint32_t check, const char *why)
+{
+    if (guest_has_watchdog(run) && guest_workload_is_optional(run)) {
+        guest_check_is_idle(run, check, why);
+    } else {
+        guest_check_is_undecided(run, check, span_text(why));
+    }
+}
+
 static void report_no_success(struct guest_run *run)
 {
     const struct service_run *state = service_run(run);
@@ -474,7 +485,7 @@ static void report_no_success(struct guest_run *run)
     } else if (sum_of(state->checks.begun) == 0) {
         why = "the workload began no operation; lengthen the run, or check from= and until=";
     }
-    guest_check_is_undecided(run, check, span_text(why));
+    report_too_few(run, check, why);
 }
 
 /* A history that holds says little if it has only reads, or only writes without a result. */
@@ -495,7 +506,7 @@ static void warn_linearizable(struct guest_run *run)
 
     for (uint32_t i = 0; state->workload.given && i < 2; i++) {
         if (begun[i] > 0 && done[i] == 0) {
-            guest_check_is_undecided(run, check, span_text(none[lock][i]));
+            report_too_few(run, check, none[lock][i]);
             return;
         }
     }

@@ -123,7 +123,7 @@ programs_test(assertions.sdks programs 120 groups.py go_sdk python_sdk rust_sdk)
 programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops own_preload resumed incidental_calls clock
               print_triggers random_device)
 programs_test(threads.languages programs 250 threads.py in_c in_go in_python in_java LONG)
-programs_test(regressions simulation 15 regressions.py needs commands notes)
+programs_test(regressions simulation 15 regressions.py needs commands early_crash notes)
 programs_test(regressions.fixed programs 60 regressions.py fixed_program)
 programs_test(regressions.old programs 30 regressions.py old_release NEEDS build.release.9b56c942)
 programs_test(twins simulation 15 faulty_nodes.py addresses files initialised honest_nodes maelstrom worlds)

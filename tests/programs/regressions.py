@@ -68,6 +68,14 @@ def fixed_program():
         sim('run', file, '--strict', '--program', f'node={SERVICE} server {{data}}', *client)
 
 
+def early_crash():
+    """The saved run ends before the fixed server can answer."""
+    client = ('--program', f'client={SERVICE} client')
+    file, _ = save('cluster programs nodes=1 service=set\nworkload clients=1\nwarmup 0s\n', '--profile', 'quiet',
+                   '--program', 'node=sh -c "sleep 0.5; kill -SEGV $$"', *client)
+    sim('run', file, '--program', f'node=sh -c "sleep 9; exec {SERVICE} server {{data}}"', *client)
+
+
 def notes():
     Path('node.sh').write_text(UNLUCKY)
     file, command = save('cluster programs nodes=2\nnever expect printed n1 "BUG"\nat 1s restart n1\nwarmup 0s\n',
@@ -94,4 +102,4 @@ def old_release():
         expect(command, *(re.findall('fingerprint .*', execute(program, *words)) for program in (PROGRAM, old)))
 
 
-main([needs, commands, fixed_program, notes, old_release])
+main([needs, commands, fixed_program, early_crash, notes, old_release])
