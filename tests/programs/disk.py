@@ -252,7 +252,8 @@ if not os.listdir():
     os.symlink(data + '/b', '/tmp/link')
     put('{os.getcwd()}/fixed/a', 'host'), put('/tmp/link', 'tmp'), put('/proc/self/cwd/c', 'proc')
     put('/proc/self/fd/%d' % os.open('d', os.O_CREAT, 0o644), 'fd')
-    mkdir('{os.getcwd()}/fixed/../data/e'), put('h'), put('f'), remove('{os.getcwd()}/fixed/f'), chmod('/tmp/link', 0o600)
+    mkdir('{os.getcwd()}/fixed/../data/e'), put('h')
+    put('f'), remove('{os.getcwd()}/fixed/f'), chmod('/tmp/link', 0o600)
     print(attempt(rename, os.path.dirname(data), '/tmp/moved'), attempt(os.link, 'a', '/tmp/hard'),
           attempt(put, '/proc/%d/cwd/g' % os.getpid()), attempt(remove, '/proc/%d/cwd/h' % os.getpid()))'''
     expect('links', results(code, KILL)[-2:], ['EBUSY EXDEV 0 0', 'a=host b=tmp:600 c=proc d=fd e/ g='])

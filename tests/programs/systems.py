@@ -80,7 +80,7 @@ def mistakes():
             ('node = sh -c "true\n', 'test.programs:1: a quote is not closed'),
             ('node = no-such-program\n', 'test.programs:1: no-such-program'),
             ('\0', 'text'),
-            (IDLE + 'node.setup = true\n', 'test.programs:2: expected NAME, NAME.file, NAME.init or NAME.form'),
+            (IDLE + 'node.setup = true\n', 'test.programs:2: expected NAME, NAME.file, NAME.prepare, NAME.init'),
             (IDLE + 'node.file = /etc/a.conf\n  a\n', r'test.programs:2: .*\{config\}/NAME or \{data\}/NAME'),
             (IDLE + 'node.file =\n  a\n', 'test.programs:2: expected a path'),
             (IDLE + 'node.file = {config}/a\n  ' + 'a' * 100001, 'more than 100000 bytes'),

@@ -29,7 +29,7 @@ for line in sys.stdin:
     if body['type'] == 'init':
         name, peers = body['node_id'], body['node_ids']
     if MISTAKE == 'chatty':
-        print('starting up')
+        print('starting up', flush=True)
     elif MISTAKE == 'silent' or (MISTAKE == 'one-silent' and name == 'n2' and body['type'] != 'init'):
         pass
     elif body['type'] == 'replicate':
