@@ -88,6 +88,8 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
 bool guest_awaits_line(const struct guest_run *run, struct span line);
 struct program_stalls;
 void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls);
+/* Has a thread of the program been stalled at some moment since then? */
+bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t since_us);
 /* `words` name the thread and its call. */
 void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
                          uint64_t time_us);

@@ -102,7 +102,10 @@ def shut_out():
 
 
 def mixed_worlds():
-    """In world 62, Apache is killed between its log and its currentEpoch, and cannot start (ZOOKEEPER-2354)."""
+    """In world 62, Apache is killed between its log and its currentEpoch, and cannot start (ZOOKEEPER-2354).
+
+    In world 116, a stalled leader sends the proposal for a request only after its client has reconnected.
+    """
     for server, seeds in (('s1', '51..100'), ('s3', '101..150')):
         output = sim('fuzz', '--program', f'{server}={APACHE_39}', '--plain', '--seeds', seeds, code=(0, 1))
         print(output)

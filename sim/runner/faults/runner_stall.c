@@ -6,6 +6,7 @@
 
 struct run_stalls {
     struct program_stalls now;
+    uint64_t until_us; /* the latest end of a stall */
     uint32_t count;
     struct run_story_line last[RUN_STORY_STALLS];
 };
@@ -54,6 +55,9 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
     struct text text;
 
     sim_report_impact(run->sim, SIM_IMPACT_THREAD_HELD, process, process);
+    if (line.at_us + time_us > stalls->until_us) {
+        stalls->until_us = line.at_us + time_us;
+    }
     text_init(&text, line.process, sizeof(line.process));
     text_str(&text, run_process_name(whole, process));
     text_init(&text, line.text, sizeof(line.text));
@@ -63,6 +67,13 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
     if (!whole->has_failed_line) {
         stalls->last[stalls->count++ % RUN_STORY_STALLS] = line;
     }
+}
+
+bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t since_us)
+{
+    const struct run *whole = (const struct run *)(const void *)run;
+
+    return whole->stalls != NULL && whole->stalls[process].until_us > since_us;
 }
 
 static void keep_if_late(const struct run_story_line *line, struct run_story *story)

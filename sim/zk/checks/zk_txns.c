@@ -1,6 +1,8 @@
 /* zk_txns.c - proposals, commits and applies; checks of agreement, order and durability. */
 #include "sim/zk/checks/zk_checks.h"
 
+#include "sim/runner/builtin.h"
+
 /* ---- proposing ---- */
 
 /* Does it change nothing? Errors are transactions, too, and a failed multi is a multi of errors.
@@ -76,8 +78,10 @@ static void txn_describe(struct zk_run *zk, struct zk_txn *txn, uint32_t process
             struct guest_op *shown = guest_op_find(zk->run, tag);
 
             txn->tag = tag;
+            /* A stalled leader may send a proposal long after it has accepted the request. */
             txn->late = client->state == CLIENT_CONNECTED && client->session == txn->session &&
-                        op->sent_us < client->state_us;
+                        op->sent_us < client->state_us &&
+                        !guest_was_stalled(zk->run, process, client->state_us);
             op->zxid = txn->zxid;
             if (shown != NULL) {
                 shown->c = (uint64_t)txn->zxid;
