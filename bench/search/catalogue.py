@@ -1,0 +1,53 @@
+"""The bugs of the benchmark, and the rule that splits them into two halves."""
+import hashlib
+import tomllib
+from dataclasses import dataclass
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+HALVES = ("tuning", "held-out")
+SYSTEMS = ("raft", "terrarium")
+
+
+class BenchmarkError(Exception):
+    """The benchmark cannot continue."""
+
+
+@dataclass(frozen=True)
+class Edit:
+    """Replaces a text that occurs `count` times in a file of the Go example, or in raft/FILE of its library."""
+    file: str
+    old: str
+    new: str
+    count: int = 1
+
+
+@dataclass(frozen=True)
+class Bug:
+    name: str
+    half: str
+    system: str
+    category: str
+    edits: tuple[Edit, ...]  # for the system raft
+    patch: str  # for the system terrarium
+
+    @property
+    def witness(self) -> Path:
+        return HERE / self.half / f"{self.name}.scn"
+
+
+def read_bug(path: Path) -> Bug:
+    entries = tomllib.loads(path.read_text())
+    edits = tuple(Edit(**edit) for edit in entries.get("edit", []))
+    return Bug(path.stem, path.parent.name, entries["system"], entries["category"], edits, entries.get("patch", ""))
+
+
+def all_bugs() -> list[Bug]:
+    return [read_bug(path) for half in HALVES for path in sorted((HERE / half).glob("*.toml"))]
+
+
+def misplaced(bugs: list[Bug]) -> list[Bug]:
+    """The bugs of one system and category must alternate between the halves, in the order of their names' hashes."""
+    ordered = sorted(bugs, key=lambda bug: (bug.system, bug.category, hashlib.sha256(bug.name.encode()).digest()))
+    return [bug for position, bug in enumerate(ordered) if bug.half != HALVES[position % 2]]

@@ -1,0 +1,95 @@
+"""The simulator's commands, and the search for one bug."""
+import json
+import math
+import re
+import subprocess
+import tempfile
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from budget import run_limited
+from catalogue import HERE, BenchmarkError
+
+SEEDS_MAX = 1_000_000  # a range of seeds turns off the wall-clock budget of `sim fuzz`
+SURVIVES = ["--with", "survives=1"]
+HOLDS, VIOLATED, NO_PROGRESS, UNDECIDED = 0, 1, 3, 5
+
+
+@dataclass(frozen=True)
+class World:
+    seed: int
+    exit_code: int
+    check: str
+
+
+@dataclass
+class Search:
+    cpu_seconds: float = 0
+    worlds: int = 0
+    detection: World | None = None
+    uncounted: list[World] = field(default_factory=list)
+
+
+def parse_worlds(output: str) -> list[World]:
+    """Ignores an incomplete last line."""
+    records = [json.loads(line) for line in output.split("\n")[:-1]]
+    return [World(record["seed"], record["exit"], " ".join(record.get("check", record["verdict"]).split()))
+            for record in records if "seed" in record and "verdict" in record]
+
+
+class Simulator:
+    def __init__(self, path: Path, fuzz_arguments: list[str]) -> None:
+        self.path = str(path)
+        knows_survives = self.knows_option(SURVIVES[1])
+        self.fuzz_arguments = (SURVIVES if knows_survives else []) + fuzz_arguments
+        version = subprocess.run([self.path, "--version"], capture_output=True, text=True).stdout
+        commit = re.search(r"\(commit ([^)]+)\)", version)
+        self.commit = commit[1] if commit else "unknown"
+
+    def knows_option(self, option: str) -> bool:
+        with tempfile.NamedTemporaryFile("w", suffix=".scn") as file:
+            print(f"cluster programs nodes=3 service=kv {option}", file=file, flush=True)
+            return subprocess.run([self.path, "sim", "explain", file.name], capture_output=True).returncode == 0
+
+    def fuzz_command(self, programs: Path) -> list[str]:
+        scenario = HERE / f"systems/{programs.stem}.scn"
+        return [self.path, "sim", "fuzz", str(scenario), "--programs", str(programs), *self.fuzz_arguments]
+
+    def fuzz(self, programs: Path, seeds: range, findings: int, limit: float = math.inf) -> tuple[list[World], float]:
+        """Runs worlds for at most `limit` CPU seconds. Returns them, and the CPU seconds used."""
+        options = ["--json", "--plain", "--jobs", "1", "--findings", str(findings),
+                   "--seeds", f"{seeds[0]}..{seeds[-1]}"]
+        outcome = run_limited(self.fuzz_command(programs) + options, limit)
+        worlds = parse_worlds(outcome.output)
+        if outcome.exit_code is not None and not worlds:
+            raise BenchmarkError(f"sim fuzz ran no world, and exited with {outcome.exit_code}:\n{outcome.errors}")
+        return worlds, outcome.cpu_seconds
+
+    def run(self, scenario: Path, programs: Path, *options: str) -> int:
+        command = [self.path, "sim", "run", str(scenario), "--quiet", "--programs", str(programs), *options]
+        return subprocess.run(command, capture_output=True).returncode
+
+    def needs_bug(self, world: World, buggy: Path, unchanged: Path) -> bool:
+        """The world is printed with the buggy servers, because the generator may adapt it to their behaviour."""
+        command = self.fuzz_command(buggy) + ["--print", "--seeds", f"{world.seed}..{world.seed}"]
+        with tempfile.NamedTemporaryFile(suffix=".scn") as file:
+            printed = subprocess.run(command, stdout=file, stderr=subprocess.PIPE, text=True)
+            if printed.returncode != 0:
+                raise BenchmarkError(f"sim fuzz cannot print seed {world.seed}:\n{printed.stderr}")
+            return self.run(Path(file.name), unchanged, "--seed", str(world.seed)) == HOLDS
+
+    def search(self, buggy: Path, unchanged: Path, seed: int, limit: float) -> Search:
+        """Searches from this seed until a finding needs the bug, or `limit` CPU seconds are used."""
+        search = Search()
+        while search.detection is None and search.cpu_seconds < limit:
+            first = seed + search.worlds
+            worlds, used = self.fuzz(buggy, range(first, first + SEEDS_MAX), 1, limit - search.cpu_seconds)
+            search.cpu_seconds += used
+            for world in worlds:
+                search.worlds += 1
+                if world.exit_code in (VIOLATED, NO_PROGRESS) and self.needs_bug(world, buggy, unchanged):
+                    search.detection = world
+                    break
+                if world.exit_code not in (HOLDS, UNDECIDED):
+                    search.uncounted.append(world)
+        return search
