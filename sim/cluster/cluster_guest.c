@@ -56,6 +56,8 @@ static const struct cluster_workload workloads[] = {
                           "the time that the servers may need after a fault"},                     \
     [CLUSTER_TOLERATES] = {"tolerates", GUEST_NUMBER, LIMITED, "0..63", NULL,                      \
                            "the number of Byzantine servers that the system claims to tolerate"},  \
+    [CLUSTER_SURVIVES] = {"survives", GUEST_NUMBER, LIMITED, "0..63", NULL,                        \
+                          "the service must work while so many nodes are down or cut off"},        \
     [CLUSTER_ROUND] = {"round", GUEST_TEXT, GUEST_KEYED | PARAM_MATCHED, NULL, NULL,               \
                        "a text that a server prints in each round, where partitions may change"}
 /* clang-format on */
@@ -158,6 +160,26 @@ static bool take_isolation(struct guest_run *run, struct text *why)
     return true;
 }
 
+static bool take_survives(struct guest_run *run, struct text *why)
+{
+    const uint32_t count = (uint32_t)run->options[CLUSTER_SURVIVES].number;
+
+    if (count == 0) {
+        return true;
+    }
+    if (run->guest->service == NULL) {
+        text_str(why, "survives= needs service=, because it tests the requests of that service");
+        return false;
+    }
+    if (count >= cluster_run(run)->node_count) {
+        text_format(why, "survives= must be less than the number of nodes, which is %u",
+                    cluster_run(run)->node_count);
+        return false;
+    }
+    service_set_survives(run, count);
+    return true;
+}
+
 static bool take_sizes(struct guest_run *run, struct text *why)
 {
     const struct custom_workload *workload = cluster_run(run)->workload->custom;
@@ -247,6 +269,9 @@ static enum err build(struct guest_run *run, struct text *why)
         return ERR_RANGE;
     }
     if (cluster->maelstrom && (!take_isolation(run, why) || !take_sizes(run, why))) {
+        return ERR_RANGE;
+    }
+    if (!take_survives(run, why)) {
         return ERR_RANGE;
     }
     if (cluster->maelstrom) {

@@ -27,6 +27,7 @@ enum cluster_option {
     CLUSTER_RECOVERY,
     CLUSTER_TOLERATES,
     CLUSTER_ROUND,
+    CLUSTER_SURVIVES,
     CLUSTER_TOPOLOGY, /* from here on: only maelstrom_guest */
     CLUSTER_DURABLE,
     CLUSTER_FIRST,

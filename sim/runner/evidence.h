@@ -24,6 +24,7 @@
     X(WATCHED, "watched")           /* runs with faults and a watchdog that passed */           \
     X(PORTS_KNOWN, "ports_known")   /* of those, with ports that had to open again */           \
     X(ANSWERED, "answered")         /* of those, in which each server had to answer again */    \
+    X(SURVIVED, "survived")         /* runs in which survives= was tested */                    \
     X(OPERATIONS, "operations")     /* begun */                                                 \
     X(ACKNOWLEDGED, "acknowledged") /* operations */                                            \
     X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */ \

@@ -169,6 +169,11 @@ static void chain_timer(struct sim *sim, void *context, uint64_t argument)
     }
     if (chain->wait == CHAIN_TIME) {
         chain->wait = CHAIN_READY;
+    } else if (chain->wait == CHAIN_EVENT) { /* `on EVENT within TIME` */
+        run_trap_expire(run, run->steps[chain->next]);
+        chain->base_us = sim_now(run->sim);
+        chain->next++;
+        chain->wait = CHAIN_READY;
     } else if (chain->wait == CHAIN_CONDITION) { /* the deadline of a `within` */
         uint32_t line_index = run->steps[chain->next];
         const struct scn_line *line = &run->scenario->lines[line_index];
@@ -347,7 +352,11 @@ static bool chain_step(struct run *run, uint32_t chain_index)
         return chain_wait(run, chain_index, line_index);
     case SCN_ON:
         chain->wait = CHAIN_EVENT;
+        chain->generation++; /* the deadline of an earlier line must not end this wait */
         run_trap_arm(run, line_index, chain_index);
+        if (line->pattern->within_us > 0) {
+            chain_schedule(run, chain_index, now + line->pattern->within_us);
+        }
         return false;
     case SCN_WHENEVER:
         run_trap_arm(run, line_index, SCN_NONE);

@@ -166,7 +166,7 @@ struct run {
     uint32_t *sometimes; /* `sometimes` lines, as indexes in `verdicts` */
     uint32_t sometimes_count;
     struct run_trap *traps;
-    uint32_t trap_count;
+    uint32_t trap_count, expired_traps;
     struct run_every *everies;
     struct run_twins twins;
     struct run_rounds *rounds; /* NULL without `round` and `twin` lines */
@@ -389,8 +389,8 @@ void run_touch_link(struct run *run, uint32_t from, uint32_t to);
 uint64_t run_faultless_us(const struct run *run);
 /* Save the original links, once; false: no memory. */
 bool run_link_remember(struct run *run);
-/* Is every link as it was at the start? */
-bool run_link_is_well(const struct run *run);
+/* Is every link as it was at the start, except those of the `ignored` processes? */
+bool run_link_is_well(const struct run *run, const struct guest_set *ignored);
 
 /* ---- chains and conditions: runner_chain.c, runner_ask.c ---- */
 void run_chains_make(struct run *run);
@@ -493,7 +493,7 @@ void run_ended_ask(struct run *run);
 void run_earlier_ask(struct run *run);
 
 /* ---- taps: runner_trap.c ---- */
-/* True if the file name matches a pattern from a scenario line; `log.*` matches by prefix. */
+/* True if the file name matches a pattern from a scenario line, in which `*` is any text. */
 bool run_file_fits(struct span pattern, struct span name);
 void run_taps_add(struct run *run);
 /* Does the event match the pattern, apart from its count (`2nd`)? */
@@ -503,6 +503,8 @@ const struct guest_record *run_find_record(const struct run *run, const char *na
 /* The number that stands for a process in records. */
 int64_t run_identity(struct run *run, uint32_t process);
 void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain);
+/* The time of `on EVENT within TIME` is over. */
+void run_trap_expire(struct run *run, uint32_t line_index);
 /* Do the actions that waited for the end of an effect; `scheduled`: no process is inside a step. */
 void run_later_do(struct run *run, bool scheduled);
 
@@ -629,6 +631,8 @@ bool run_leave_undecided(const struct run *run, struct run_verdict *verdict);
 /* ---- random faults: runner_fuzz.c ---- */
 void run_fuzz_set_up(struct run *run);
 void run_fuzz_start(struct run *run);
+/* The time of the lines after which no fault of the `fuzz` line begins. */
+uint64_t run_fuzz_last_us(const struct run *run);
 /* runner_fuzz_heal.c: save links and clocks before the `fuzz` line changes them (false: no memory),
  * and restore them in run->base_links when all links are healed. */
 bool run_fuzz_remember(struct run *run);

@@ -152,10 +152,28 @@ static bool tests_hold(struct run *run, const struct scn_pattern *pattern,
 
 bool run_file_fits(struct span pattern, struct span name)
 {
-    if (pattern.len > 0 && pattern.at[pattern.len - 1] == '*') {
-        return name.len >= pattern.len - 1 && memcmp(name.at, pattern.at, pattern.len - 1) == 0;
+    size_t at = 0;
+    size_t after_star = 0; /* in the pattern; 0 before the first `*` */
+    size_t star_end = 0;   /* in the name: the end of what that `*` matches */
+
+    for (size_t i = 0; i < name.len && pattern.len > 0;) {
+        if (at < pattern.len && pattern.at[at] == '*') {
+            after_star = ++at;
+            star_end = i;
+        } else if (at < pattern.len && pattern.at[at] == name.at[i]) {
+            at++;
+            i++;
+        } else if (after_star > 0) {
+            at = after_star;
+            i = ++star_end;
+        } else {
+            return false;
+        }
     }
-    return pattern.len == 0 || span_equal(pattern, name);
+    while (at < pattern.len && pattern.at[at] == '*') {
+        at++;
+    }
+    return at == pattern.len;
 }
 
 bool run_fits(struct run *run, const struct scn_pattern *pattern, const struct sim_event *event)
@@ -355,6 +373,14 @@ void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain)
         .left = line->pattern->nth,
         .armed = true,
     };
+}
+
+void run_trap_expire(struct run *run, uint32_t line_index)
+{
+    for (uint32_t i = 0; i < run->trap_count; i++) {
+        run->traps[i].armed = run->traps[i].armed && run->traps[i].line_index != line_index;
+    }
+    run->expired_traps++;
 }
 
 bool guest_awaits_line(const struct guest_run *run, struct span line)

@@ -97,7 +97,7 @@ bool run_wait_is_optional(const struct run *run, const struct run_chain *chain)
 
 uint32_t run_untriggered(const struct run *run)
 {
-    uint32_t count = 0;
+    uint32_t count = run->expired_traps;
 
     for (uint32_t i = 0; i < run->chain_count; i++) {
         count += run_wait_is_optional(run, &run->chains[i]) ? 1 : 0;

@@ -157,13 +157,14 @@ struct scn_pattern {
     uint32_t who_as, peer_as;          /* names, or SCN_NONE */
     const struct guest_record *record; /* NULL: any */
     const struct guest_trace_event *trace;
-    struct span file; /* APPEND, SYNC, REPLACE: file name (a prefix, if it ends with *) */
+    struct span file; /* APPEND, SYNC, REPLACE: file name, in which * is any text */
     bool prints;      /* TRACE: a line of a program that contains `printed` */
     struct span printed;
     struct scn_test tests[SCN_TESTS_MAX];
     uint32_t test_count;
-    uint32_t nth;      /* 1: the first */
-    uint64_t until_us; /* later events do not match; 0: no end */
+    uint32_t nth;       /* 1: the first */
+    uint64_t until_us;  /* later events do not match; 0: no end */
+    uint64_t within_us; /* an `on` line waits at most so long; 0: no limit */
 };
 
 /* What a Byzantine node does to the records that match the pattern of its line. */
@@ -246,7 +247,7 @@ struct scn_line {
     uint32_t number; /* from 1 */
     bool indented;
     bool relative;     /* AT: +TIME */
-    bool optional;     /* WHENEVER: the event need not occur; WHEN: `within TIME await` */
+    bool optional;     /* ON, WHENEVER: the event need not occur; WHEN: `within TIME await` */
     bool waived;       /* it ends with `optional`, so it need not have an effect */
     bool ending;       /* AT: `at end by TIME` */
     bool lost;         /* refers to something that no line defines: does nothing */
@@ -343,6 +344,8 @@ void scenario_print_problem(const struct scenario *scenario, const struct scn_pr
 bool scn_read_time(struct span text, bool sign, int64_t *time_us);
 /* The options of the cluster line, as the guest gets them. */
 void scenario_cluster_values(const struct scenario *scenario, struct guest_value *values);
+/* An option of the cluster line; NULL if the guest has no such option. */
+const struct scn_arg *scenario_cluster_option(const struct scenario *scenario, const char *name);
 bool scn_guest_has_role(const struct guest *guest, const char *name);
 /* A time with the largest unit that needs no fraction: 1500ms, 2s. */
 void scenario_print_time(struct text *out, int64_t time_us);

@@ -313,6 +313,22 @@ static bool event_word(struct scn_parse *parse, struct scn_pattern *pattern)
                         &near);
 }
 
+static bool within_parse(struct scn_parse *parse, struct scn_pattern *pattern)
+{
+    if (parse->line->kind != SCN_ON || !scn_take_word(parse, "within")) {
+        return true;
+    }
+    if (!scn_parse_time(parse, &pattern->within_us)) {
+        return false;
+    }
+    if (pattern->within_us == 0) {
+        parse->at--;
+        return scn_expected(parse, "a time above 0", NULL);
+    }
+    parse->line->optional = true;
+    return true;
+}
+
 bool scn_parse_pattern(struct scn_parse *parse, struct scn_pattern *pattern)
 {
     bool good = true;
@@ -355,5 +371,5 @@ bool scn_parse_pattern(struct scn_parse *parse, struct scn_pattern *pattern)
     if (!good || (scn_take_word(parse, "until") && !scn_parse_time(parse, &pattern->until_us))) {
         return false;
     }
-    return scn_parse_nth(parse, pattern) && scn_line_end(parse);
+    return within_parse(parse, pattern) && scn_parse_nth(parse, pattern) && scn_line_end(parse);
 }

@@ -375,6 +375,10 @@ static void put_pattern(struct explain *explain, const struct scn_pattern *patte
         put(explain, " until ");
         put_time(explain, pattern->until_us);
     }
+    if (pattern->within_us > 0) {
+        put(explain, ", if that happens within ");
+        put_time(explain, pattern->within_us);
+    }
     if (pattern->nth > 1) {
         put(explain, " (occurrence ");
         put_u64(explain, pattern->nth);

@@ -116,6 +116,7 @@ const struct guest_param scn_fuzz_params[] = {
     [SCN_FUZZ_DRIFT] = KEY("drift", GUEST_RATE, "maximum clock drift, in either direction"),
     [SCN_FUZZ_FROM] =
         KEY("from", GUEST_TIME, "no crash, cut, pause or break occurs before this time"),
+    [SCN_FUZZ_TO] = KEY("to", GUEST_TIME, "no crash, cut, pause or break begins after this time"),
     [SCN_FUZZ_QUIET] = KEY("quiet", GUEST_TIME,
                            "period at the end of the run without crashes, cuts, pauses and breaks"),
     [SCN_FUZZ_OMIT] = {.name = "omit",
@@ -242,4 +243,14 @@ bool scenario_fuzz_is_timed(const struct scn_line *fuzz)
 {
     return fuzz->args[SCN_FUZZ_CRASH].given || fuzz->args[SCN_FUZZ_CUT].given ||
            fuzz->args[SCN_FUZZ_PAUSE].given || fuzz->args[SCN_FUZZ_BREAK].given;
+}
+
+const struct scn_arg *scenario_cluster_option(const struct scenario *scenario, const char *name)
+{
+    for (uint32_t i = 0; i < scenario->guest->option_count; i++) {
+        if (strcmp(scenario->guest->options[i].name, name) == 0) {
+            return &scenario->cluster_args[i];
+        }
+    }
+    return NULL;
 }

@@ -94,9 +94,11 @@ enum scn_fuzz_param {
     SCN_FUZZ_OMIT,
     SCN_FUZZ_UNTIL,
     SCN_FUZZ_TRIGGERS,
+    SCN_FUZZ_TO,
     SCN_FUZZ_PARAMS
 };
 extern const struct guest_param scn_fuzz_params[];
+#define SCN_FUZZ_LASTS_US 5000000 /* the longest fault without down=, cut-for= or pause-for= */
 
 struct scn_head {
     const char *name;

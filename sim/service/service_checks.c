@@ -3,10 +3,8 @@
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/exits.h"
-#include "sim/scenario/scenario.h"
-#include "sim/world/program.h"
 
-/* service_checks.c - records the history, and runs the checks `linearizable` and `responsive`.
+/* service_checks.c - records the history, and runs the check `linearizable`.
  *
  * To check the whole history after every operation would take quadratic time. Each operation
  * therefore earns credit, and the history is checked whenever the credit covers the cost. A short
@@ -15,8 +13,6 @@
 #define CREDIT_FIRST  20000
 #define CREDIT_PER_OP 100
 #define SCRATCH_BYTES (1ull << 30)
-/* Above this fraction of the bound, the latency of a link or a disk excuses slow service. */
-#define SLOW_DIVISOR 20u
 /* So many requests of one kind cannot all fail by bad luck. */
 #define ATTEMPTS_ENOUGH 20u
 
@@ -311,6 +307,9 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
     enum service_promise promise = service_whole(run)->form.promise;
 
     checks->succeeded[task->verb] += reply->outcome == HISTORY_OK;
+    if (reply->outcome == HISTORY_OK) {
+        service_count_progress(run, task);
+    }
     if (task->custom != NULL) {
         service_custom_completed(run, task, reply);
     }
@@ -335,122 +334,6 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
         checks->credit > (int64_t)checks->cost) {
         checks->scheduled = true;
         sim_schedule(run->sim, sim_now(run->sim), on_check, run, 0);
-    }
-}
-
-/* ---- responsive ---- */
-
-/* guest_calm_us compares with the start of the run, but a world can be lossy from the start. */
-static bool is_reliable(const struct guest_run *run)
-{
-    uint64_t slow_us = service_run(run)->recovery_us / SLOW_DIVISOR;
-    uint32_t count = sim_count(run->sim);
-
-    for (uint32_t from = 0; from < count; from++) {
-        struct sim_disk disk;
-        struct sim_link link;
-
-        sim_get_disk(run->sim, from, &disk);
-        if (disk.sync_max_us > slow_us) {
-            return false;
-        }
-        for (uint32_t to = 0; to < count; to++) {
-            sim_get_link(run->sim, from, to, &link);
-            if (from != to && (link.lose_ppm > 0 || link.reset_ppm > 0 || link.late_ppm > 0 ||
-                               link.kib_s > 0 || link.delay_max_us > slow_us)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-/* A fault lasts until the connections of programs have sent again what it has lost. */
-static uint64_t recovered_for_us(struct guest_run *run)
-{
-    const uint64_t now_us = sim_now(run->sim);
-    const uint64_t since_us = sim_tcp_recovered_us(run->sim);
-    const uint64_t calm_us = guest_calm_us(run);
-
-    if (since_us >= now_us) {
-        return 0;
-    }
-    return calm_us < now_us - since_us ? calm_us : now_us - since_us;
-}
-
-uint64_t service_calm_us(struct guest_run *run)
-{
-    return is_reliable(run) ? recovered_for_us(run) : 0;
-}
-
-bool service_report_stuck(struct guest_run *run, const struct service_client *client)
-{
-    const struct service_run *state = service_run(run);
-    char room[300];
-    struct text why;
-
-    if (!client->program_is_busy ||
-        sim_now(run->sim) < client->program_asked_us + state->recovery_us / 2 + state->timeout_us) {
-        return false;
-    }
-    text_init(&why, room, sizeof(room));
-    text_format(&why, "the client program of %s hangs: it got a request for %s at ",
-                sim_name(run->sim, client->process),
-                service_server_name(run, client->program_server));
-    scenario_print_time(&why, (int64_t)(client->program_asked_us / 1000 * 1000));
-    text_str(&why, " and has not replied, so no later request has reached a server");
-    guest_fail_by(run, "responsive", client->process, "a client program hangs", span_text(room));
-    return true;
-}
-
-static void report_unresponsive(struct guest_run *run, const struct service_task *task,
-                                const struct service_streak *streak, struct span problem)
-{
-    char room[300];
-    struct text why;
-
-    text_init(&why, room, sizeof(room));
-    text_format(&why, "%s has tried to %s for ", sim_name(run->sim, task->request.client),
-                service_writes(task->request.op) ? "write" : "read");
-    scenario_print_time(&why, (int64_t)service_run(run)->recovery_us);
-    text_str(&why, " without success, although there has been no fault since ");
-    scenario_print_time(&why, (int64_t)(streak->calm_from_us / 1000 * 1000));
-    text_str(&why, "; its last operation was ");
-    service_put_request(run, &why, task);
-    text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
-    guest_fail(run, "responsive", span_make(why.at, why.len));
-}
-
-/* Only the time in which the client has really waited counts, so that a few unlucky operations in
- * a long and quiet run are no violation. */
-void service_checks_waited(struct guest_run *run, struct service_client *client,
-                           const struct service_task *task, struct span problem)
-{
-    const struct service_run *service = service_run(run);
-    struct service_checks *checks = &service_run(run)->checks;
-    struct service_streak *streak = &client->streaks[service_writes(task->request.op)];
-    uint64_t waited_us = sim_now(run->sim) - task->began_us;
-    uint64_t calm_us;
-
-    if (problem.len == 0) {
-        *streak = (struct service_streak){0};
-        checks->served_in_calm =
-            checks->served_in_calm || (is_reliable(run) && guest_calm_us(run) > 0);
-        return;
-    }
-    calm_us = recovered_for_us(run);
-    if (streak->calm_from_us != sim_now(run->sim) - calm_us || !is_reliable(run)) {
-        *streak = (struct service_streak){.calm_from_us = sim_now(run->sim) - calm_us};
-    }
-    if (calm_us == 0 || !is_reliable(run)) {
-        return;
-    }
-    waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
-    streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
-    streak->count++;
-    if (streak->waited_us >= service->recovery_us && calm_us >= service->recovery_us &&
-        !service_report_stuck(run, client)) {
-        report_unresponsive(run, task, streak, problem);
     }
 }
 

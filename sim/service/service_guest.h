@@ -46,6 +46,8 @@ bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t reco
 /* Call this from `build` if only these processes serve the clients. Requests and replies then
  * number them from 0, so this needs a form with `add_client`. */
 void service_set_servers(struct guest_run *run, uint32_t first, uint32_t count);
+/* Call this from `build` if `responsive` must hold while so many servers are down or cut off. */
+void service_set_survives(struct guest_run *run, uint32_t count);
 /* The operation of a client that has sent a request with this id; NULL if it has ended. */
 const struct service_request *service_open_request(const struct guest_run *run, uint32_t process,
                                                    uint64_t id);

@@ -17,6 +17,8 @@
 #define SERVICE_WORKLOAD_KEYS_MAX CUSTOM_KEYS_MAX
 #define SERVICE_OPS_MAX           4u /* operations of one kind of service */
 #define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
+/* `responsive` gives the better message, so it gets time to fail before `verified` does. */
+#define VERIFY_MARGIN_US 30000000u
 
 /* ---- the complete guest ---- */
 
@@ -43,7 +45,8 @@ enum service_route {
     ROUTE_LEADER, /* the last one that worked; another after a refusal or a timeout */
     ROUTE_STICKY, /* the same, but it stays after a timeout */
     ROUTE_RANDOM, /* a random one; another after a refusal or a timeout */
-    ROUTE_MIXED   /* of a workload: the three in turn */
+    ROUTE_MIXED,  /* of a workload: the three in turn */
+    ROUTE_AIMED   /* the same, with service_aim.c */
 };
 
 enum service_origin {
@@ -58,6 +61,7 @@ struct service_task {
     struct service_request request;
     enum service_origin origin;
     uint32_t verb;    /* its index among the operations of the service */
+    uint32_t key;     /* of the workload: its index */
     uint32_t via;     /* the only server to use, or SIM_NONE */
     uint32_t replier; /* after it has succeeded */
     uint64_t draw;    /* a random value for its choices */
@@ -98,6 +102,7 @@ struct service_client {
 
     uint64_t maybe_held;     /* a bit for each lock of the workload */
     uint32_t verify_step;    /* the number of its final operations that have succeeded */
+    bool verify_placed;      /* `verify spread` has chosen its server */
     bool verify_waits;       /* one of them is under way */
     char verify_problem[80]; /* of a client program: why the last one has failed */
     /* These two are for a custom workload. */
@@ -110,16 +115,20 @@ struct service_workload {
     uint32_t key_count, reads_ppm;
     enum service_route route;
     uint64_t every_us, from_us, until_us;
-    uint64_t seed;                            /* 0: that of the run */
-    int64_t written;                          /* the number of unique values so far */
+    uint32_t recent[2];   /* the keys of the last acknowledged writes, the newest first */
+    uint32_t load_left;   /* the writes of load= that are not acknowledged yet */
+    uint64_t load_end_us; /* the latest end of the loading; 0 before the first success */
+    uint64_t seed;        /* 0: that of the run */
+    int64_t written;      /* the number of unique values so far */
     int64_t known[SERVICE_WORKLOAD_KEYS_MAX]; /* the last value that a client saw or wrote */
 };
 
 struct service_verify {
-    bool begun;
+    bool begun, spread;
     bool awaited;                      /* a line has tested `verified` */
     char (*keys)[SERVICE_KEY_MAX + 1]; /* those that were used or queued before it began */
     uint32_t key_count;
+    uint64_t advanced_us; /* when it began, or a client has last got further */
 };
 
 struct service_probes {
@@ -144,6 +153,9 @@ struct service_checks {
     bool judged;                                                 /* see service_checks_judged */
     bool observed; /* an operation has returned a result */
     bool scheduled, violated, served_in_calm;
+    /* The acknowledged writes that began after the change of faults at `writes_from_us`. */
+    uint32_t writes;
+    uint64_t writes_from_us;
 };
 
 /* The adds of one value, for the check `eventual`. */
@@ -177,6 +189,7 @@ struct service_eventual {
 struct service_run {
     uint64_t timeout_us, recovery_us;
     uint32_t server_count;
+    uint32_t survives;                   /* see service_set_survives */
     uint32_t first_server, first_client; /* processes; elsewhere, servers count from the first */
     struct service_client *clients;      /* by process, less first_client */
     uint32_t client_count, client_room;
@@ -272,7 +285,10 @@ bool service_is_duplicate(struct service_client *client, struct span bytes);
 void service_workload_begin(struct guest_run *run);
 enum service_route service_workload_route(const struct guest_run *run,
                                           const struct service_client *client);
-void service_verify_begin(struct guest_run *run);
+/* The warm-up lasts until the first probes and the writes of load= are done. */
+void service_update_warmup(struct guest_run *run);
+/* With `spread`, each client begins at another server. */
+void service_verify_begin(struct guest_run *run, bool spread);
 /* Let the client begin or continue its final operations, if they are due. */
 void service_verify_continue(struct guest_run *run, struct service_client *client);
 /* The same as a sim_call, whose context is the run. */
@@ -283,6 +299,14 @@ const struct service_client *service_verify_unfinished(const struct guest_run *r
 /* A task that did not come from a verb has ended. */
 void service_workload_ended(struct guest_run *run, struct service_client *client,
                             const struct service_task *task, const struct history_reply *reply);
+
+/* ---- route=aimed: service_aim.c ---- */
+
+/* This client only reads what was just written, and prefers servers that cannot know of it. */
+bool service_is_inspector(const struct guest_run *run, const struct service_client *client);
+/* The first server for a task of the workload, in place of the `usual` one. */
+uint32_t service_aim(const struct guest_run *run, const struct service_client *client,
+                     const struct service_task *task, uint32_t usual);
 
 /* ---- a request for each server: service_probes.c ---- */
 
@@ -307,14 +331,26 @@ void service_checks_begin(struct guest_run *run);
 void service_checks_invoked(struct guest_run *run, struct service_task *task);
 void service_checks_completed(struct guest_run *run, const struct service_task *task,
                               const struct history_reply *reply);
+/* The check of the results has compared something, and could have failed. */
+void service_checks_judged(struct guest_run *run);
+void service_checks_finish(struct guest_run *run);
+
+/* ---- the check `responsive`: service_progress.c ---- */
+
 /* A persistent task has ended. `problem` is empty if it succeeded. */
 void service_checks_waited(struct guest_run *run, struct service_client *client,
                            const struct service_task *task, struct span problem);
 /* If the client's program has hung for a long time, report that and return true. */
 bool service_report_stuck(struct guest_run *run, const struct service_client *client);
-/* The check of the results has compared something, and could have failed. */
-void service_checks_judged(struct guest_run *run);
-void service_checks_finish(struct guest_run *run);
+/* The process has no link to any other server, in either direction. */
+bool service_is_cut_off(const struct guest_run *run, uint32_t server);
+/* The acknowledged writes that began after the last fault had begun or ended. */
+uint32_t service_writes_since_fault(const struct guest_run *run);
+/* Any task has succeeded. */
+void service_count_progress(struct guest_run *run, const struct service_task *task);
+/* The condition `progressed`. */
+enum guest_truth service_ask_progressed(struct guest_run *run, const struct guest_value *values,
+                                        struct guest_answer *answer);
 /* The time for which there has been no fault, not even one that the world began with. */
 uint64_t service_calm_us(struct guest_run *run);
 

@@ -20,7 +20,7 @@ static void finish_round(struct guest_run *run, bool complete)
         guest_count_answers(run);
     }
     probes->phase = probes->phase == PROBES_BEFORE && complete ? PROBES_BETWEEN : PROBES_OFF;
-    guest_hold_warmup(run, false);
+    service_update_warmup(run);
 }
 
 static void ask(struct sim *sim, void *context, uint64_t argument)
@@ -67,7 +67,7 @@ void service_probes_begin(struct guest_run *run)
     if (form->add_client != NULL && form->custom == NULL && form->promise != SERVICE_ECHOES &&
         guest_has_watchdog(run) && service_run(run)->client_count > 0) {
         service_run(run)->probes.phase = PROBES_DUE;
-        guest_hold_warmup(run, true);
+        service_update_warmup(run);
     }
 }
 

@@ -101,6 +101,10 @@ static void choose_server(const struct guest_run *run, const struct service_clie
     } else {
         task->persistent = route == ROUTE_LEADER && (!own_options || client->timeout_us == 0);
     }
+    if (task->origin == FROM_WORKLOAD && service_run(run)->workload.route == ROUTE_AIMED &&
+        order->moves != CLIENT_MOVES_NEVER && client->preferred == SIM_NONE) {
+        order->server = service_aim(run, client, task, order->server);
+    }
 }
 
 static void choose_times(const struct guest_run *run, const struct service_client *client,
@@ -158,6 +162,11 @@ static void start_next(struct guest_run *run, struct service_client *client)
 
     order.request = task->request;
     order.once = service_writes(task->request.op) && !service_whole(run)->service.deduplicates;
+    if (task->origin == FROM_VERIFY && service_run(run)->verify.spread && !client->verify_placed) {
+        client->server[0] =
+            (client->process - service_run(run)->first_client) % service_run(run)->server_count;
+        client->verify_placed = true;
+    }
     choose_server(run, client, task, &order);
     choose_times(run, client, task, &order);
     bytes_clear(out);

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
 #include "sim/scenario/param_limits.h"
 
 #include <stdlib.h>
@@ -127,18 +128,21 @@ static const struct guest_verb operations[] = {
 
 static enum err run_verify(struct guest_run *run, const struct guest_call *call)
 {
-    (void)call;
     if (service_run(run)->client_count == 0) {
         guest_no_effect(run, "no-role", "there are no clients; add a line such as `client c1`");
         return ERR_OK;
     }
     guest_say(run, GUEST_SAY_CLIENT, SIM_NONE, span_text("the clients begin their final reads"));
-    service_verify_begin(run);
+    service_verify_begin(run, call->values[0].given);
     return ERR_OK;
 }
 
+static const struct guest_param verify_params[] = {
+    {"spread", GUEST_FLAG, GUEST_OPTIONAL, NULL, NULL, "each client begins at another server"},
+};
 static const struct guest_verb verify = {
     .name = "verify",
+    PARAMS(verify_params),
     .subject = GUEST_ON_NONE,
     .help = "end the workload; every client reads everything, writes once and reads again",
     .run = run_verify};
@@ -216,6 +220,16 @@ static enum guest_truth ask_returned(struct guest_run *run, const struct guest_v
     return result_is(state, recorded, values[1].text) ? GUEST_HOLDS : GUEST_VIOLATED;
 }
 
+/* The deadline in a random world allows for the longest back-off of TCP, which few worlds need. */
+static bool is_verify_overdue(struct guest_run *run)
+{
+    const uint64_t limit_us = service_run(run)->recovery_us + VERIFY_MARGIN_US;
+
+    return guest_has_watchdog(run) &&
+           sim_now(run->sim) >= service_run(run)->verify.advanced_us + limit_us &&
+           service_calm_us(run) >= limit_us;
+}
+
 static enum guest_truth ask_verified(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer)
 {
@@ -236,7 +250,7 @@ static enum guest_truth ask_verified(struct guest_run *run, const struct guest_v
         if (unfinished->verify_problem[0] != 0) {
             text_format(answer->why, " (%s)", unfinished->verify_problem);
         }
-        return GUEST_NOT_YET;
+        return is_verify_overdue(run) ? GUEST_VIOLATED : GUEST_NOT_YET;
     }
     if (state->probes.phase == PROBES_AFTER) {
         text_format(answer->why, "%s has not answered",
@@ -254,10 +268,16 @@ static const struct guest_param returned_params[] = {
     {"OP", GUEST_OP, 0, NULL, NULL, NULL},
     {"RESULT", GUEST_TEXT, PARAM_INTEGERS, NULL, NULL, NULL},
 };
+static const struct guest_param progressed_params[] = {
+    {"writes", GUEST_NUMBER, GUEST_KEYED | PARAM_LIMITED, "1..1000000", "1", NULL},
+};
 static const struct guest_condition conditions[] = {
     {"returned", PARAMS(returned_params), "{OP} has succeeded and returned {RESULT}", ask_returned},
     {"verified", NULL, 0, "the final operations of every running client have succeeded",
      ask_verified},
+    {"progressed", PARAMS(progressed_params),
+     "at least {writes} of the writes since the last fault began or ended are acknowledged",
+     service_ask_progressed},
 };
 
 /* ---- set-up lines ---- */
@@ -273,19 +293,21 @@ enum workload_param {
     WORKLOAD_FROM,
     WORKLOAD_UNTIL,
     WORKLOAD_SEED,
-    WORKLOAD_PACE
+    WORKLOAD_PACE,
+    WORKLOAD_LOAD
 };
 static const struct guest_param workload_params[] = {
     [WORKLOAD_CLIENTS] = {"clients", GUEST_NUMBER, LIMITED | PARAM_CLIENTS, "1..64", NULL, NULL},
     [WORKLOAD_EVERY] = {"every", GUEST_TIME, LIMITED, "100us..1h", "100ms", NULL},
     [WORKLOAD_KEYS] = {"keys", GUEST_NUMBER, LIMITED, "1..64", NULL, NULL},
     [WORKLOAD_READS] = {"reads", GUEST_RATE, GUEST_KEYED, NULL, NULL, NULL},
-    [WORKLOAD_ROUTE] = {"route", GUEST_CHOICE, GUEST_KEYED, "leader|sticky|random|mixed", "mixed",
-                        NULL},
+    [WORKLOAD_ROUTE] = {"route", GUEST_CHOICE, GUEST_KEYED, "leader|sticky|random|mixed|aimed",
+                        "mixed", NULL},
     [WORKLOAD_FROM] = {"from", GUEST_TIME, GUEST_KEYED, NULL, NULL, NULL},
     [WORKLOAD_UNTIL] = {"until", GUEST_TIME, GUEST_KEYED, NULL, NULL, NULL},
     [WORKLOAD_SEED] = {"seed", GUEST_NUMBER, LIMITED, "1..999999999999", NULL, NULL},
     [WORKLOAD_PACE] = {"pace", GUEST_CHOICE, GUEST_KEYED, "varied|steady", "varied", NULL},
+    [WORKLOAD_LOAD] = {"load", GUEST_NUMBER, LIMITED, "0..100000", NULL, NULL},
 };
 
 static enum err run_workload(struct guest_run *run, const struct guest_call *call)
@@ -317,6 +339,7 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
         .until_us =
             values[WORKLOAD_UNTIL].given ? (uint64_t)values[WORKLOAD_UNTIL].number : UINT64_MAX,
         .seed = (uint64_t)values[WORKLOAD_SEED].number,
+        .load_left = (uint32_t)values[WORKLOAD_LOAD].number,
     };
     ENSURE(workload->key_count <= SERVICE_WORKLOAD_KEYS_MAX);
     service_custom(run)->key_count = keys->given ? workload->key_count : CUSTOM_KEYS_USUAL;
@@ -339,7 +362,8 @@ static enum err run_checker(struct guest_run *run, const struct guest_call *call
 static const struct guest_verb setups[] = {
     {"workload", GUEST_ON_NONE, PARAMS(workload_params),
      .help = "each client will run a random operation about every "
-             "{every}[, from {from}][, until {until}][; at least {clients} clients take part]",
+             "{every}[, from {from}][, until {until}][; at least {clients} clients take part]"
+             "[; they first make {load} writes without a pause]",
      .run = run_workload},
     {"checker", GUEST_ON_NONE, PARAMS(checker_params),
      .help = "set up the linearizability checker[ with a budget of {budget} steps]",
@@ -457,6 +481,9 @@ void service_words(const struct service_whole *whole, struct guest_verb *verbs, 
                             GUEST_TABLE(setup, setups),
                             GUEST_TABLE(check, service_checks[whole->form.promise]),
                             GUEST_TABLE(client_option, client_params)};
+    if (whole->form.add_client == NULL) { /* such a guest may have its own `progressed` */
+        words->condition_count--;
+    }
     if (custom != NULL) { /* `returned` and `checker` need the history of a kind of service */
         words->conditions++;
         words->condition_count--;

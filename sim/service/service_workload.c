@@ -3,6 +3,8 @@
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
+#include "sim/world/program.h"
 
 /* service_workload.c - the operations that clients choose by themselves: those of a `workload`
  * line, and the final ones of `verify`.
@@ -14,6 +16,7 @@
 #define WORKLOAD_KIND    0x776f726bull /* key for random values */
 #define FIRST_VALUE      1001          /* leaves the small values to hand-written lines */
 #define STICKY_READS_PPM 750000u
+#define LOAD_MAX_US      10000000u /* a slow service must not use up its warm-up */
 
 enum purpose {
     FOR_PACE,
@@ -74,7 +77,7 @@ enum service_route service_workload_route(const struct guest_run *run,
 {
     enum service_route route = service_run(run)->workload.route;
 
-    return route == ROUTE_MIXED ? (enum service_route)(index_of(run, client) % ROUTE_MIXED) : route;
+    return route >= ROUTE_MIXED ? (enum service_route)(index_of(run, client) % ROUTE_MIXED) : route;
 }
 
 /* The indexes are those of service_ops_of. */
@@ -85,7 +88,7 @@ static uint32_t choose_verb(const struct guest_run *run, const struct service_cl
     enum service_kind kind = service_whole(run)->service.kind;
     const enum service_op *ops = service_ops_of(service_whole(run));
     const struct custom_workload *custom = service_whole(run)->form.custom;
-    uint32_t reads_ppm = workload->reads_ppm;
+    uint32_t reads_ppm = workload->load_left > 0 ? 0 : workload->reads_ppm;
 
     if (custom != NULL) {
         return custom->choose == NULL ? 0
@@ -101,7 +104,8 @@ static uint32_t choose_verb(const struct guest_run *run, const struct service_cl
         reads_ppm > 0 && reads_ppm < STICKY_READS_PPM) {
         reads_ppm = STICKY_READS_PPM;
     }
-    if (choose(draw, FOR_READ, 1000000) < reads_ppm || ops[1] == 0) {
+    if (choose(draw, FOR_READ, 1000000) < reads_ppm || ops[1] == 0 ||
+        service_is_inspector(run, client)) {
         return 0;
     }
     return kind == SERVICE_KV && choose(draw, FOR_WRITE, 3) == 0 ? SERVICE_VERB_CAS : 1;
@@ -126,6 +130,10 @@ static void work(struct guest_run *run, struct service_client *client, uint64_t 
         service_run(run)->verify.begun || is_over(run, sim_now(run->sim))) {
         return;
     }
+    if (service_is_inspector(run, client)) {
+        key = workload->recent[choose(draw, FOR_KEY, 4) == 0];
+    }
+    task.key = key;
     service_set_verb(run, &task, choose_verb(run, client, draw, key));
     members = service_op_members(task.request.op);
     if ((members & SERVICE_HAS_KEY) != 0) {
@@ -178,6 +186,38 @@ void service_workload_begin(struct guest_run *run)
     for (uint32_t i = 0; state->workload.given && i < state->client_count; i++) {
         schedule_slot(run, &state->clients[i], 1);
     }
+    if (state->workload.load_left > 0) {
+        service_update_warmup(run);
+    }
+}
+
+void service_update_warmup(struct guest_run *run)
+{
+    const struct service_run *state = service_run(run);
+
+    guest_hold_warmup(run, state->probes.phase == PROBES_DUE ||
+                               state->probes.phase == PROBES_BEFORE ||
+                               state->workload.load_left > 0);
+}
+
+/* A write of load= has succeeded. Linux would take 30 s to write the data back, which would cost
+ * more CPU time than all the faults of a world. */
+static void count_loaded(struct guest_run *run)
+{
+    struct service_workload *workload = &service_run(run)->workload;
+
+    if (workload->load_end_us == 0) {
+        workload->load_end_us = sim_now(run->sim) + LOAD_MAX_US;
+    }
+    workload->load_left = sim_now(run->sim) < workload->load_end_us ? workload->load_left - 1 : 0;
+    if (workload->load_left > 0) {
+        return;
+    }
+    guest_say(run, GUEST_SAY_CLIENT, SIM_NONE, span_text("the initial data is loaded"));
+    for (uint32_t server = 0; server < service_run(run)->first_client; server++) {
+        sim_disk_write_back(run->sim, server);
+    }
+    service_update_warmup(run);
 }
 
 static void learn(struct guest_run *run, struct service_client *client,
@@ -185,7 +225,7 @@ static void learn(struct guest_run *run, struct service_client *client,
 {
     struct service_workload *workload = &service_run(run)->workload;
     const struct service_request *request = &task->request;
-    uint32_t key = (uint32_t)choose(task->draw, FOR_KEY, workload->key_count);
+    uint32_t key = task->key;
     bool ok = reply->outcome == HISTORY_OK;
 
     if (request->op == SERVICE_ACQUIRE &&
@@ -196,6 +236,8 @@ static void learn(struct guest_run *run, struct service_client *client,
     } else if (ok && (request->op == SERVICE_PUT ||
                       (request->op == SERVICE_CAS && reply->result == request->expected))) {
         workload->known[key] = request->value;
+        workload->recent[1] = workload->recent[0];
+        workload->recent[0] = key;
     } else if (ok && (request->op == SERVICE_GET || request->op == SERVICE_CAS)) {
         workload->known[key] = reply->result;
     }
@@ -245,7 +287,7 @@ static void list_keys(struct guest_run *run, bool *listed)
     }
 }
 
-void service_verify_begin(struct guest_run *run)
+void service_verify_begin(struct guest_run *run, bool spread)
 {
     struct service_run *state = service_run(run);
     bool *listed = mem_get_zero(run->mem, state->history.name_count + 1);
@@ -253,7 +295,8 @@ void service_verify_begin(struct guest_run *run)
     if (listed == NULL) {
         return;
     }
-    state->verify = (struct service_verify){.begun = true};
+    state->verify =
+        (struct service_verify){.begun = true, .spread = spread, .advanced_us = sim_now(run->sim)};
     state->history.settled_us = sim_now(run->sim);
     list_keys(run, listed);
     for (uint32_t i = 0; i < state->client_count; i++) {
@@ -261,6 +304,7 @@ void service_verify_begin(struct guest_run *run)
 
         /* The result of a read from an earlier `verify` must not count. */
         client->verify_step = client->verify_waits ? UINT32_MAX : 0;
+        client->verify_placed = false;
         service_verify_continue(run, client);
     }
 }
@@ -343,14 +387,23 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
     bool ok = reply->outcome == HISTORY_OK;
 
     if (task->origin == FROM_WORKLOAD) {
+        const bool loads = ok && service_run(run)->workload.load_left > 0;
+
         learn(run, client, task, reply);
+        if (loads) {
+            count_loaded(run);
+        }
         /* A read right after a write shows a reply that was sent too early. */
-        if (ok && !service_run(run)->workload.steady && choose(task->draw, FOR_FOLLOWER, 4) == 0) {
+        if (loads || (ok && !service_run(run)->workload.steady &&
+                      choose(task->draw, FOR_FOLLOWER, 4) == 0)) {
             work(run, client, rand_keyed(task->draw, FOR_TASK, 0, 0));
         }
         return;
     }
     client->verify_waits = false;
+    if (ok && (!service_run(run)->eventual.lacking || service_custom(run)->advanced)) {
+        service_run(run)->verify.advanced_us = sim_now(run->sim);
+    }
     if (ok && !service_run(run)->eventual.lacking) {
         client->verify_step = client->verify_step == UINT32_MAX ? 0 : client->verify_step + 1;
         service_verify_continue(run, client);

@@ -6,8 +6,6 @@
 /* service_worlds.c - completes the template of a guest's random worlds. */
 
 #define LINES_ADDED 5u
-/* `responsive` gives the better message, so it gets time to fail before the last line does. */
-#define VERIFY_MARGIN_US 30000000u
 
 /* True if a line begins with the word, or does after a share such as "30% ". */
 static bool has_line(const char *const *lines, const char *word)

@@ -12,5 +12,9 @@
  * write long ago, no tap can prevent it, and a program that is being killed may still report it. */
 void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, uint64_t offset,
                            struct span bytes);
+/* Drop this part of the file from the page cache, so that the bytes of failed fsyncs are lost.
+ * Returns the bytes that may have changed, and moves `from` to the first of them. */
+struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, uint64_t *from,
+                           uint64_t end);
 
 #endif

@@ -97,6 +97,8 @@ struct sim_file_status {
 uint64_t sim_disk_mount(struct sim *sim, uint32_t process);
 /* A power loss may leave all that POSIX permits. Other processes than programs ignore this. */
 void sim_disk_allow_posix(struct sim *sim, uint32_t process, bool allowed);
+/* Treat the earlier writes of a program as old enough for write-back. */
+void sim_disk_write_back(struct sim *sim, uint32_t process);
 /* The time that a file gets now. As on Linux, it is coarser than the wall clock. */
 int64_t sim_disk_time_ns(const struct sim *sim, uint32_t process);
 /* The file must exist. The second function changes it durably, like sim_file_put. */

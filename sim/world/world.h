@@ -284,6 +284,7 @@ struct sim_cache {
     uint64_t serial;                 /* the number of changes so far */
     uint64_t pass;                   /* of entries.c over the changes */
     uint64_t last_number;            /* of a file */
+    uint64_t written_back_us;        /* sim_disk_write_back: earlier writes are durable */
 };
 
 /* NULL stays NULL. */

@@ -199,10 +199,14 @@ def order_of_losses():
 def failed_fsyncs():
     start = 'print(tree())'
     fail = ('fail-fsync c1 for 1500ms', "do print(attempt(sync, 'a'))")
+    drop = "os.posix_fadvise(os.open('a', 0), {}, 0, os.POSIX_FADV_DONTNEED)"
     overwrite = ("do save('a', 'old')", "do put('a', 'newer')", *fail)
     for what, lines, last in (
             ('a second fsync', ("do sync('a')", POWER), 'a=old00'),
             ('a kill', (KILL,), 'a=newer'),
+            ('dropping the cache', (f"do {drop.format(0)}; print(tree())",), 'a=old00'),
+            ('dropping the cache, and a kill', (f"do {drop.format(0)}", KILL), 'a=old00'),
+            ('dropping a part of a page', (f"do {drop.format(1)}", KILL), 'a=newer'),
             ('writing a part again', ("do put('a', 'ew', 1); sync('a')", POWER), 'a=oew00'),
             ('writing again after a restart', (KILL, "do save('a', 'newer')", POWER), 'a=newer'),
             ('writing again without an fsync', ("do sync('a'); put('a', 'newer')", POWER), 'a=old00')):

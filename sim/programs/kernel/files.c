@@ -2,14 +2,17 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
+#include "sim/world/cached.h"
+
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define WRITE_BYTES_MAX (256u << 20)
-#define COMPARED_BYTES  4096u /* direct writes repeat the start of their first block */
-#define SETTABLE_FLAGS  (O_APPEND | O_DIRECT)
-#define ZEROS_BYTES     (1u << 20) /* in one write */
+#define WRITE_BYTES_MAX  (256u << 20)
+#define COMPARED_BYTES   4096u /* direct writes repeat the start of their first block */
+#define CACHE_PAGE_BYTES 4096u
+#define SETTABLE_FLAGS   (O_APPEND | O_DIRECT)
+#define ZEROS_BYTES      (1u << 20) /* in one write */
 
 struct object *file_find(const struct thread *thread, int descriptor)
 {
@@ -313,13 +316,62 @@ HANDLER(syncfs)
     return files_sync_all(thread, file->node);
 }
 
+/* The simulated disk gets the changes of a step only at its end. */
+static bool has_pending_changes(const struct kernel *kernel)
+{
+    for (uint32_t i = 0; i < kernel->fx->count; i++) {
+        if (kernel->fx->list[i].kind == FX_APPEND || kernel->fx->list[i].kind == FX_TRUNCATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* POSIX_FADV_DONTNEED. Linux keeps the pages that are mapped, or only partly in the range. */
+static int64_t file_evict(struct kernel *kernel, const struct node *node, uint64_t from,
+                          uint64_t len)
+{
+    const uint64_t end = len == 0 || from + len >= node->status.length
+                             ? UINT64_MAX
+                             : (from + len) / CACHE_PAGE_BYTES * CACHE_PAGE_BYTES;
+    char path[PATH_BYTES];
+    struct span bytes;
+    bool written;
+    int fd;
+
+    if (node->name[0] == 0 || !list_empty(&node->watched) || has_pending_changes(kernel)) {
+        return 0;
+    }
+    from = (from + CACHE_PAGE_BYTES - 1) / CACHE_PAGE_BYTES * CACHE_PAGE_BYTES;
+    bytes = sim_file_evict(kernel->run->sim, kernel->number, node->status.number, &from, end);
+    if (bytes.len == 0) {
+        return 0;
+    }
+    (void)volume_path(kernel, node, path);
+    fd = openat(kernel->volume->root, path + 1, O_WRONLY | O_CLOEXEC);
+    written = fd >= 0 && pwrite(fd, bytes.at, bytes.len, (off_t)from) == (ssize_t)bytes.len;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return written ? 0
+                   : kernel_fail(kernel, "has dropped a file from the page cache that the "
+                                         "simulator cannot open; make it writable");
+}
+
 /* Linux checks the arguments. These calls promise no durability, and must not reach the host. */
 HANDLER(file_advice)
 {
     const int descriptor = arg_int(thread, 0);
+    const struct object *file = file_find(thread, descriptor);
 
     if (descriptor_find(thread, descriptor) == NULL && descriptor_is_open(thread, descriptor)) {
         return 0;
+    }
+    if (file != NULL && thread->call.number == SYS_fadvise64 &&
+        arg_int(thread, 3) == POSIX_FADV_DONTNEED &&
+        (int64_t)(arg(thread, 1) | arg(thread, 2)) >= 0 &&
+        file_evict(thread->kernel, file->node, arg(thread, 1), arg(thread, 2)) != 0) {
+        return CALL_GONE;
     }
     return CALL_PASSES;
 }

@@ -131,6 +131,11 @@ void guest_check_counts(struct guest_run *run, uint32_t check)
     ((struct run *)(void *)run)->counted_checks |= check < EVIDENCE_CHECKS ? 1ull << check : 0;
 }
 
+void guest_count_survival(struct guest_run *run)
+{
+    ((struct run *)(void *)run)->evidence.counts[EVIDENCE_SURVIVED].all = 1;
+}
+
 void run_count_change(struct run *run)
 {
     for (uint32_t i = 0; i < EVIDENCE_KINDS; i++) {
@@ -241,9 +246,9 @@ static bool is_damaged(const struct run *run, uint32_t process)
 
 static bool has_excuse(const struct run *run, uint32_t process)
 {
-    return is_damaged(run, process) ||
-           (evidence_faults(&run->evidence) > 0 &&
-            (run->disturbed_us > run->started_us[process] || !run_link_is_well(run)));
+    return is_damaged(run, process) || (evidence_faults(&run->evidence) > 0 &&
+                                        (run->disturbed_us > run->started_us[process] ||
+                                         !run_link_is_well(run, &(struct guest_set){0})));
 }
 
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)

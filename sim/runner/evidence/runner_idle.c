@@ -296,9 +296,11 @@ static void idle_fuzz(struct run *run, const struct scn_line *line)
         return;
     }
     if (scenario_fuzz_is_timed(line) &&
-        (uint64_t)(args[SCN_FUZZ_FROM].number + args[SCN_FUZZ_QUIET].number) >=
-            run_length_us(run)) {
-        run_warn(run, line, "no-time", "from= and quiet= leave no time for faults; " MORE_TIME);
+        (uint64_t)args[SCN_FUZZ_FROM].number >= run_fuzz_last_us(run)) {
+        run_warn(run, line, "no-time",
+                 args[SCN_FUZZ_TO].given && args[SCN_FUZZ_TO].number <= args[SCN_FUZZ_FROM].number
+                     ? "from= and to= leave no time for faults; to= must be the later time"
+                     : "from= and quiet= leave no time for faults; " MORE_TIME);
     }
     for (size_t i = 0; i < sizeof(needs) / sizeof(needs[0]); i++) {
         if (args[needs[i].detail].given && !args[needs[i].fault].given) {

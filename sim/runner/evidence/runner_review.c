@@ -41,7 +41,19 @@ bool run_is_of_template(const struct run *run, const struct scn_line *line)
     return false;
 }
 
-/* The generator adds words to the `cluster` and `fuzz` lines. */
+/* The generator adds words to these lines. */
+static bool is_extended_line(const struct scenario *base, const struct scn_line *own,
+                             const struct scn_line *line)
+{
+    if (own->kind != line->kind) {
+        return false;
+    }
+    if (line->kind == SCN_SETUP) {
+        return base->guest->service != NULL && own->setup == line->setup;
+    }
+    return line->kind == SCN_CLUSTER || line->kind == SCN_FUZZ || line->kind == SCN_WARMUP;
+}
+
 uint32_t run_origin(const struct run *run, const struct scn_line *line)
 {
     const struct scenario *base = run->options.base;
@@ -49,9 +61,7 @@ uint32_t run_origin(const struct run *run, const struct scn_line *line)
     for (uint32_t i = 0; base != NULL && line->token_count > 0 && i < base->line_count; i++) {
         const struct scn_line *own = &base->lines[i];
 
-        if (is_same_line(own, line) ||
-            (own->kind == line->kind &&
-             (line->kind == SCN_CLUSTER || line->kind == SCN_FUZZ || line->kind == SCN_WARMUP))) {
+        if (is_same_line(own, line) || is_extended_line(base, own, line)) {
             return own->number;
         }
     }
@@ -181,6 +191,14 @@ static void review_action(struct run *run, const struct scn_line *line, struct t
 
 /* ---- set-up lines ---- */
 
+static bool is_generated_param(const struct run *run, const struct scn_line *line, uint32_t param)
+{
+    const struct scenario *base = run->options.base;
+
+    return line->kind == SCN_FUZZ && base != NULL && base->fuzz != NULL &&
+           !base->fuzz->args[param].given;
+}
+
 static void review_param(struct run *run, const struct scn_line *line, uint32_t param)
 {
     const struct guest_param *params = line->kind == SCN_LINK   ? scn_link_params
@@ -190,7 +208,8 @@ static void review_param(struct run *run, const struct scn_line *line, uint32_t 
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    if (impacts == 0 || run_is_met(run, line->number, param + 1)) {
+    if (impacts == 0 || run_is_met(run, line->number, param + 1) ||
+        is_generated_param(run, line, param)) {
         return;
     }
     text_init(&why, room, sizeof(room));

@@ -80,8 +80,9 @@ static bool works(const struct run *run, uint32_t process)
     return runs(run, process) && !sim_is_deaf(run->sim, process);
 }
 
-/* `since_us` is the end of another disturbance. */
-static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_count)
+/* `since_us` is the end of another disturbance. The `failed` servers may be in any state. */
+static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_count,
+                        const struct guest_set *failed)
 {
     uint64_t now_us = sim_now(run->sim);
 
@@ -89,23 +90,49 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
     for (uint32_t p = 0; p < run->process_count; p++) {
         bool down = run->down[p] && (exits_count || !guest_set_has(&run->exited, p));
 
+        if (guest_set_has(failed, p)) {
+            continue;
+        }
         if (!works(run, p) || guest_disk_fails(&run->face, p) ||
             guest_disk_is_slow(&run->face, p) || (down && !run->process_client[p])) {
             return 0;
         }
         since_us = later(since_us, sim_glitch_us(run->sim, p));
     }
-    return run_link_is_well(run) && now_us > since_us ? now_us - since_us : 0;
+    return run_link_is_well(run, failed) && now_us > since_us ? now_us - since_us : 0;
 }
 
 uint64_t guest_calm_us(struct guest_run *run)
 {
-    return calm_us(run_of(run), run_of(run)->exits.restarted_us, true);
+    return calm_us(run_of(run), run_of(run)->exits.restarted_us, true, &(struct guest_set){0});
 }
 
 uint64_t run_faultless_us(const struct run *run)
 {
-    return calm_us(run, sim_tcp_recovered_us(run->sim), false);
+    return calm_us(run, sim_tcp_recovered_us(run->sim), false, &(struct guest_set){0});
+}
+
+uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *failed)
+{
+    const struct run *whole = run_of(run);
+    const struct sim_clock *first = NULL;
+    uint64_t since_us = whole->exits.restarted_us;
+
+    for (uint32_t p = 0; p < whole->server_count; p++) {
+        if (guest_set_has(failed, p)) {
+            since_us = later(since_us, whole->touched_us[p]); /* it may have exited just now */
+        } else if (first == NULL) {
+            first = &whole->clocks[p];
+        } else if (whole->clocks[p].offset_ms != first->offset_ms) {
+            return 0;
+        }
+    }
+    return calm_us(whole, since_us, true, failed);
+}
+
+uint64_t guest_disturbed_us(const struct guest_run *run)
+{
+    return run_of(run)->disturbed_us;
 }
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process)

@@ -303,15 +303,21 @@ static void fuzz_schedule(struct run *run, uint64_t due_us, sim_call *fn, uint64
     sim_schedule(run->sim, due_us, fn, run, nth);
 }
 
+uint64_t run_fuzz_last_us(const struct run *run)
+{
+    const struct scn_arg *to = fuzz_arg(run, SCN_FUZZ_TO);
+    const uint64_t quiet_us = (uint64_t)fuzz_arg(run, SCN_FUZZ_QUIET)->number;
+    const uint64_t last_us = run_length_us(run) > quiet_us ? run_length_us(run) - quiet_us : 0;
+
+    return to->given && (uint64_t)to->number < last_us ? (uint64_t)to->number : last_us;
+}
+
 /* The time of the nth fault of a feature. */
 static uint64_t fuzz_when(const struct run *run, enum scn_fuzz_param feature, uint64_t nth)
 {
-    uint64_t from = (uint64_t)fuzz_arg(run, SCN_FUZZ_FROM)->number;
-    uint64_t end = run_length_us(run);
-    uint64_t quiet = (uint64_t)fuzz_arg(run, SCN_FUZZ_QUIET)->number;
+    uint64_t from = run_time_us(run, (uint64_t)fuzz_arg(run, SCN_FUZZ_FROM)->number);
+    uint64_t end = run_time_us(run, run_fuzz_last_us(run));
 
-    from = run_time_us(run, from);
-    end = run_time_us(run, end > quiet ? end - quiet : 0);
     if ((nth & FUZZ_ANEW) != 0 && from <= run->redrawn_us) {
         from = run->redrawn_us + 1;
     }
@@ -332,7 +338,7 @@ static bool fuzz_cancelled(const struct run *run, enum scn_fuzz_param feature, u
 
 static uint64_t fuzz_duration(const struct run *run, enum scn_fuzz_param feature, uint64_t nth)
 {
-    static const struct scn_arg standard = {.number = 100000, .number_high = 5000000};
+    static const struct scn_arg standard = {.number = 100000, .number_high = SCN_FUZZ_LASTS_US};
     const struct scn_arg *range = fuzz_arg(run, feature);
 
     return draw_between(run, feature, DRAW_LONG, nth, range->given ? range : &standard);

@@ -546,11 +546,12 @@ void run_link_fault(struct run *run, const struct scn_line *line, const struct s
     }
 }
 
-bool run_link_is_well(const struct run *run)
+bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
 {
     for (uint32_t from = 0; run->base_links != NULL && from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            if (from != to && link_is_unwell(run, from, to)) {
+            if (from != to && link_is_unwell(run, from, to) && !guest_set_has(ignored, from) &&
+                !guest_set_has(ignored, to)) {
                 return false;
             }
         }

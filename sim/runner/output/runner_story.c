@@ -125,7 +125,8 @@ static struct guest_set involved(const struct run *run, const struct run_found *
             guest_set_add(&named, p);
         }
     }
-    return guest_set_count(&named) > 0 ? named : all;
+    /* Any server may be the reason why a client waits. */
+    return guest_set_count(&named) > 0 && strcmp(found->check, "responsive") != 0 ? named : all;
 }
 
 /* The first word of the message that looks like an id, such as job-17; empty if there is none. */

@@ -204,7 +204,8 @@ static void cache_write_back(struct sim *sim, const struct sim_store *disk, stru
     const struct sim_write *write;
 
     while (!disk->cache->posix && (write = ring_at(&file->writes, 0)) != NULL &&
-           write->at_us + WRITE_BACK_DATA_US <= sim->now_us) {
+           (write->at_us + WRITE_BACK_DATA_US <= sim->now_us ||
+            write->at_us < disk->cache->written_back_us)) {
         sim_file_settle(sim, file, file->writes.head + 1);
     }
 }
@@ -428,6 +429,16 @@ static void cache_write_back_names(struct sim *sim, struct sim_store *disk)
     }
 }
 
+void sim_disk_write_back(struct sim *sim, uint32_t process)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+
+    if (disk->cache != NULL && !disk->cache->posix && sim->now_us > 0) {
+        disk->cache->written_back_us = sim->now_us;
+        sim_entries_settle(sim, disk, sim->now_us - 1);
+    }
+}
+
 /* A file can also be missing because a fault has removed it behind the page cache. */
 void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
@@ -465,6 +476,24 @@ void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, u
                     &(struct effect){.offset = offset, .length = file->length, .bytes = bytes});
         cache_touch(file, sim_disk_time_ns(sim, process));
     }
+}
+
+struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, uint64_t *from,
+                           uint64_t end)
+{
+    struct sim_file *file = cache_find_number(&sim->processes[process]->disk, number);
+
+    if (file == NULL || file->inode->stale == NULL) {
+        return (struct span){0};
+    }
+    *from = *from > file->inode->stale_from ? *from : file->inode->stale_from;
+    end = end < file->inode->stale_end ? end : file->inode->stale_end;
+    end = end < file->size ? end : file->size;
+    if (*from >= end) {
+        return (struct span){0};
+    }
+    stale_take(sim, file->inode, *from, end - *from, file->at + *from);
+    return span_make(file->at + *from, end - *from);
 }
 
 /* ---- crashes ---- */

@@ -1,0 +1,228 @@
+/* service_progress.c - the check `responsive`, and the condition `progressed`. */
+#include "sim/service/service_in.h"
+
+#include "sim/runner/builtin.h"
+#include "sim/runner/exits.h"
+#include "sim/scenario/scenario.h"
+#include "sim/world/program.h"
+
+/* Above this fraction of the bound, the latency of a link or a disk excuses slow service. */
+#define SLOW_DIVISOR 20u
+
+/* ---- failed servers ---- */
+
+void service_set_survives(struct guest_run *run, uint32_t count)
+{
+    service_run(run)->survives = count;
+}
+
+/* A server that can still reach some others may disturb them, which survives= does not cover. */
+bool service_is_cut_off(const struct guest_run *run, uint32_t server)
+{
+    for (uint32_t other = 0; other < service_run(run)->first_client; other++) {
+        struct sim_link out;
+        struct sim_link in;
+
+        sim_get_link(run->sim, server, other, &out);
+        sim_get_link(run->sim, other, server, &in);
+        if (other != server && !(out.cut && in.cut)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The servers that are down or cut off; none if they are more than the service survives. */
+static struct guest_set survived_failures(const struct guest_run *run)
+{
+    const struct service_run *state = service_run(run);
+    struct guest_set failed = {0};
+
+    for (uint32_t i = 0; state->survives > 0 && i < state->server_count; i++) {
+        const uint32_t server = state->first_server + i;
+
+        if (!sim_is_up(run->sim, server) || service_is_cut_off(run, server)) {
+            guest_set_add(&failed, server);
+        }
+    }
+    /* A Byzantine server may already have used up what the service can spare. */
+    if (guest_set_count(&failed) + guest_set_count(&run->liars) > state->survives) {
+        return (struct guest_set){0};
+    }
+    return failed;
+}
+
+/* "there has been no fault", or "only n2 has been down or cut off" */
+static void put_faults(const struct guest_run *run, const struct guest_set *failed,
+                       struct text *text)
+{
+    const char *before = "only ";
+
+    if (guest_set_count(failed) == 0) {
+        text_str(text, "there has been no fault");
+        return;
+    }
+    for (uint32_t p = guest_set_next(failed, 0); p != SIM_NONE; p = guest_set_next(failed, p + 1)) {
+        text_format(text, "%s%s", before, sim_name(run->sim, p));
+        before = " and ";
+    }
+    text_format(text, " %s been down or cut off (survives=%u)",
+                guest_set_count(failed) == 1 ? "has" : "have", service_run(run)->survives);
+}
+
+/* ---- responsive ---- */
+
+/* guest_calm_us compares with the start of the run, but a world can be lossy from the start. */
+static bool is_reliable(const struct guest_run *run)
+{
+    uint64_t slow_us = service_run(run)->recovery_us / SLOW_DIVISOR;
+    uint32_t count = sim_count(run->sim);
+
+    for (uint32_t from = 0; from < count; from++) {
+        struct sim_disk disk;
+        struct sim_link link;
+
+        sim_get_disk(run->sim, from, &disk);
+        if (disk.sync_max_us > slow_us) {
+            return false;
+        }
+        for (uint32_t to = 0; to < count; to++) {
+            sim_get_link(run->sim, from, to, &link);
+            if (from != to && (link.lose_ppm > 0 || link.reset_ppm > 0 || link.late_ppm > 0 ||
+                               link.kib_s > 0 || link.delay_max_us > slow_us)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* A fault lasts until the connections of programs have sent again what it has lost. */
+static uint64_t recovered_for_us(struct guest_run *run, const struct guest_set *failed)
+{
+    const uint64_t now_us = sim_now(run->sim);
+    const uint64_t since_us = sim_tcp_recovered_us(run->sim);
+    const uint64_t calm_us =
+        guest_set_count(failed) == 0 ? guest_calm_us(run) : guest_calm_without_us(run, failed);
+
+    if (since_us >= now_us) {
+        return 0;
+    }
+    return calm_us < now_us - since_us ? calm_us : now_us - since_us;
+}
+
+uint64_t service_calm_us(struct guest_run *run)
+{
+    return is_reliable(run) ? recovered_for_us(run, &(struct guest_set){0}) : 0;
+}
+
+bool service_report_stuck(struct guest_run *run, const struct service_client *client)
+{
+    const struct service_run *state = service_run(run);
+    char room[300];
+    struct text why;
+
+    if (!client->program_is_busy ||
+        sim_now(run->sim) < client->program_asked_us + state->recovery_us / 2 + state->timeout_us) {
+        return false;
+    }
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "the client program of %s hangs: it got a request for %s at ",
+                sim_name(run->sim, client->process),
+                service_server_name(run, client->program_server));
+    scenario_print_time(&why, (int64_t)(client->program_asked_us / 1000 * 1000));
+    text_str(&why, " and has not replied, so no later request has reached a server");
+    guest_fail_by(run, "responsive", client->process, "a client program hangs", span_text(room));
+    return true;
+}
+
+static void report_unresponsive(struct guest_run *run, const struct service_task *task,
+                                const struct service_streak *streak, struct span problem)
+{
+    const struct guest_set failed = survived_failures(run);
+    char room[300];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s has tried to %s for ", sim_name(run->sim, task->request.client),
+                service_writes(task->request.op) ? "write" : "read");
+    scenario_print_time(&why, (int64_t)service_run(run)->recovery_us);
+    text_str(&why, " without success, although ");
+    put_faults(run, &failed, &why);
+    text_str(&why, " since ");
+    scenario_print_time(&why, (int64_t)(streak->calm_from_us / 1000 * 1000));
+    text_str(&why, "; its last operation was ");
+    service_put_request(run, &why, task);
+    text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
+    guest_fail(run, "responsive", span_text(room));
+}
+
+/* Only the time in which the client has really waited counts, so that a few unlucky operations in
+ * a long and quiet run are no violation. */
+void service_checks_waited(struct guest_run *run, struct service_client *client,
+                           const struct service_task *task, struct span problem)
+{
+    const struct service_run *service = service_run(run);
+    struct service_checks *checks = &service_run(run)->checks;
+    struct service_streak *streak = &client->streaks[service_writes(task->request.op)];
+    uint64_t waited_us = sim_now(run->sim) - task->began_us;
+    struct guest_set failed;
+    uint64_t calm_us;
+
+    if (problem.len == 0) {
+        *streak = (struct service_streak){0};
+        checks->served_in_calm =
+            checks->served_in_calm || (is_reliable(run) && guest_calm_us(run) > 0);
+        return;
+    }
+    failed = survived_failures(run);
+    calm_us = recovered_for_us(run, &failed);
+    if (streak->calm_from_us != sim_now(run->sim) - calm_us || !is_reliable(run)) {
+        *streak = (struct service_streak){.calm_from_us = sim_now(run->sim) - calm_us};
+    }
+    if (calm_us == 0 || !is_reliable(run)) {
+        return;
+    }
+    waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
+    streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
+    streak->count++;
+    if (streak->waited_us >= service->recovery_us && calm_us >= service->recovery_us &&
+        !service_report_stuck(run, client)) {
+        report_unresponsive(run, task, streak, problem);
+    }
+}
+
+/* ---- progressed ---- */
+
+uint32_t service_writes_since_fault(const struct guest_run *run)
+{
+    const struct service_checks *checks = &service_run(run)->checks;
+
+    return checks->writes_from_us == guest_disturbed_us(run) ? checks->writes : 0;
+}
+
+void service_count_progress(struct guest_run *run, const struct service_task *task)
+{
+    struct service_checks *checks = &service_run(run)->checks;
+    struct guest_set failed;
+
+    if (!service_writes(task->request.op) || task->began_us < guest_disturbed_us(run)) {
+        return;
+    }
+    checks->writes = service_writes_since_fault(run) + 1;
+    checks->writes_from_us = guest_disturbed_us(run);
+    failed = survived_failures(run);
+    if (guest_set_count(&failed) > 0 && guest_set_count(&failed) == service_run(run)->survives) {
+        guest_count_survival(run);
+    }
+}
+
+enum guest_truth service_ask_progressed(struct guest_run *run, const struct guest_value *values,
+                                        struct guest_answer *answer)
+{
+    const uint32_t count = service_writes_since_fault(run);
+
+    text_format(answer->why, "%u %s been acknowledged since the last fault began or ended", count,
+                count == 1 ? "write has" : "writes have");
+    return count >= values[0].number ? GUEST_HOLDS : GUEST_NOT_YET;
+}
