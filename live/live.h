@@ -45,6 +45,9 @@ struct live_options {
     /* a file next to the data and log directories that the process sees in both; its name begins
      * with "../"; NULL: none */
     const char *parent_file;
+    /* of the files in the log directory with this prefix and a hexadecimal number, the last is read
+     * from the disk instead of the page cache; NULL: none */
+    const char *log_prefix;
     /* in the configuration directory, the process sees only files with this prefix; NULL: none */
     const char *conf_prefix;
     const char *conf_file;     /* path of one more visible file, in any directory; NULL: none */

@@ -350,6 +350,7 @@ static int server_start(char *text, const struct config *config, struct server_f
     options.directories[DIR_DATA] = data;
     options.directories[DIR_LOG] = logs;
     options.parent_file = STORE_INITIALIZE;
+    options.log_prefix = "log.";
     options.directories_must_exist = !config->create_directories;
     server_use_files(&options, files, config);
     options.config = span_text(text);

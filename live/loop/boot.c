@@ -1,4 +1,5 @@
 /* boot.c - builds the process's first input, IN_BOOT, from the durable files and a seed. */
+#include "base/text.h"
 #include "live/loop/loop.h"
 #include "live/os/owner.h"
 
@@ -132,6 +133,32 @@ static bool live_has_directory(struct live_files *files, const char *path)
            live_complain(files, path);
 }
 
+/* After a failed fsync, Linux keeps the unwritten pages readable and marks them as clean. If the
+ * last process died before it could repair its log, this one must not take them for durable. */
+static void live_evict_last_log(DIR *stream, const char *prefix)
+{
+    const size_t len = strlen(prefix);
+    uint64_t highest = 0;
+    uint64_t number;
+    char last[sizeof(((struct dirent *)NULL)->d_name)] = "";
+    int fd;
+
+    for (const struct dirent *entry; (entry = readdir(stream)) != NULL;) {
+        if (strncmp(entry->d_name, prefix, len) == 0 &&
+            text_parse_hex(span_text(entry->d_name + len), &number) == ERR_OK &&
+            number >= highest) {
+            highest = number;
+            snprintf(last, sizeof last, "%s", entry->d_name);
+        }
+    }
+    rewinddir(stream);
+    fd = last[0] == 0 ? -1 : openat(dirfd(stream), last, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd >= 0) { /* otherwise the listing reports it */
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+        close(fd);
+    }
+}
+
 static bool live_list_directory(struct live_files *files, enum file_dir dir, const char *path)
 {
     DIR *stream;
@@ -151,6 +178,9 @@ static bool live_list_directory(struct live_files *files, enum file_dir dir, con
         (void)live_complain(files, path);
         closedir(stream);
         return false;
+    }
+    if (dir == DIR_LOG && files->live->options->log_prefix != NULL) {
+        live_evict_last_log(stream, files->live->options->log_prefix);
     }
     while (good && (entry = readdir(stream)) != NULL) {
         good = !live_wants(files->live, dir, entry->d_name) ||
