@@ -1,0 +1,62 @@
+/* calibration.h - what a few fixed worlds have shown about a system of unmodified programs. Its
+ * dense worlds are generated from this. See docs/simulate/dense-worlds.md. */
+#ifndef SIM_SEARCH_RANDOM_CALIBRATION_H
+#define SIM_SEARCH_RANDOM_CALIBRATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* The calibration runs are the worlds of these seeds, so that a user can print and replay them. */
+#define CALIBRATION_SEED 1000000000000001ull
+#define CALIBRATION_RUNS 2u
+/* In the time of their lines, they have settled by the first, and have no fault until the
+ * second. */
+#define CALIBRATION_STEADY_MS 2000u
+#define CALIBRATION_OUTAGE_MS 7000u
+
+#define EVENT_KINDS_MAX   768u
+#define EVENT_WORDS_BYTES 160u
+
+enum event_class {
+    EVENT_MESSAGE,
+    EVENT_FILE,
+    EVENT_LINE,
+    EVENT_CLASSES
+};
+
+enum event_phase {
+    PHASE_STEADY,
+    PHASE_FAILOVER, /* a server is down or cut off */
+    PHASE_RESTART,  /* it has been started again */
+    PHASE_REJOIN,   /* it can be reached again */
+    PHASES
+};
+
+/* The subject of a phase is the server that has failed, or in PHASE_STEADY the leader. */
+enum event_actor {
+    ACTOR_SUBJECT,
+    ACTOR_OTHER,
+    ACTORS
+};
+
+struct event_sighting {
+    uint32_t count;    /* in one phase; 0: it was not seen */
+    uint32_t first_ms; /* after the beginning of that phase */
+    uint32_t last_ms;
+};
+
+struct event_kind {
+    char words[EVENT_WORDS_BYTES]; /* as in an `on` line: syncs "log.*" */
+    enum event_class class;
+    bool of_service;  /* not only servers of a ZooKeeper ensemble have it */
+    uint64_t servers; /* those that have it in PHASE_STEADY, as bits */
+    struct event_sighting seen[PHASES][ACTORS];
+};
+
+struct calibration {
+    uint64_t failover_ms; /* 0: it could not be measured */
+    uint32_t kind_count;
+    struct event_kind kinds[EVENT_KINDS_MAX];
+};
+
+#endif
