@@ -27,21 +27,9 @@ static const struct random_row losses[] = {
 
 /* Of a cluster of programs, only the nodes lose data: a minority of all its servers could be a
  * majority of one group. */
-static bool may_lose(const struct world *world, uint32_t server)
-{
-    const struct span name = world->names[server];
-
-    return world->guest->variant == NULL || (name.at[0] == 'n' && name.at[1] <= '9');
-}
-
 static uint32_t minority_of(const struct world *world)
 {
-    uint32_t count = 0;
-
-    for (uint32_t server = 0; server < world->servers; server++) {
-        count += may_lose(world, server) ? 1 : 0;
-    }
-    return count == 0 ? 0 : (count - 1) / 2;
+    return random_node_count(world) == 0 ? 0 : (random_node_count(world) - 1) / 2;
 }
 
 /* Set the focus to a server of the world's minority. */
@@ -56,7 +44,7 @@ static void choose_victim(struct world *world)
     random_choose_servers(world, world->guest->variant == NULL ? minority : world->servers, order);
     world->draws = own;
     for (uint32_t i = 0; i < world->servers; i++) {
-        if (may_lose(world, order[i]) && nth-- == 0) {
+        if (random_is_node(world, order[i]) && nth-- == 0) {
             world->focus = world->names[order[i]];
         }
     }

@@ -1,5 +1,6 @@
 /* random_put.c - prints the words of random faults, and resolves their placeholders. */
 #include "base/array.h"
+#include "base/bits.h"
 #include "base/ensure.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
@@ -10,6 +11,71 @@
 void random_put_name(struct world *world, uint64_t index)
 {
     bytes_raw(world->out, world->names[index].at, world->names[index].len);
+}
+
+bool random_is_node(const struct world *world, uint32_t server)
+{
+    const struct span name = world->names[server];
+
+    return world->guest->variant == NULL || (name.at[0] == 'n' && name.at[1] <= '9');
+}
+
+uint32_t random_node_count(const struct world *world)
+{
+    uint32_t count = 0;
+
+    for (uint32_t server = 0; server < world->servers; server++) {
+        count += random_is_node(world, server) ? 1 : 0;
+    }
+    return count;
+}
+
+struct span random_node(const struct world *world, uint64_t nth)
+{
+    uint32_t first = 0;
+
+    while (!random_is_node(world, first)) {
+        first++;
+    }
+    return world->names[first + nth];
+}
+
+static struct span without_number(struct span name)
+{
+    while (name.len > 0 && name.at[name.len - 1] >= '0' && name.at[name.len - 1] <= '9') {
+        name.len--;
+    }
+    return name;
+}
+
+uint64_t random_group_of(const struct world *world, struct span name)
+{
+    uint64_t group = 0;
+
+    for (uint32_t i = 0; i < world->servers; i++) {
+        group |= span_equal(without_number(world->names[i]), without_number(name)) ? 1ull << i : 0;
+    }
+    return group;
+}
+
+uint64_t random_some_of(struct world *world, uint64_t set, uint32_t count)
+{
+    while (bits_count(set) > count) {
+        uint64_t rest = set;
+
+        for (uint64_t skip = draws_below(&world->draws, bits_count(set)); skip > 0; skip--) {
+            rest &= rest - 1;
+        }
+        set &= ~(rest & -rest);
+    }
+    return set;
+}
+
+static void put_named(void *context)
+{
+    struct world *world = context;
+
+    random_put_name(world, draws_below(&world->draws, world->servers));
 }
 
 /* Print a server, by its name or by a role. */
@@ -84,11 +150,10 @@ static void put_power(void *context)
 
 static void put_words(struct world *world, const char *words, const uint64_t *numbers)
 {
-    static const struct template_placeholder placeholders[] = {{"server", put_server},
-                                                               {"link", put_link},
-                                                               {"focus", put_focus},
-                                                               {"power", put_power},
-                                                               {0}};
+    static const struct template_placeholder placeholders[] = {
+        {"server", put_server}, {"name", put_named},
+
+        {"link", put_link},     {"focus", put_focus}, {"power", put_power}, {0}};
 
     template_put(&(struct template){&world->draws, world->out, placeholders, world}, words,
                  numbers);
@@ -140,13 +205,19 @@ void random_put_moment(struct world *world)
     }
 }
 
-void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
+void random_put_nth(struct world *world, uint64_t nth)
 {
     static const char *const ordinals[] = {"th", "st", "nd", "rd"};
 
     ENSURE(nth >= 1 && nth <= 20);
-    put_words(world, " until #ms, #", NUMBERS(until_ms, nth));
+    put_words(world, ", #", &nth);
     draws_put(world->out, nth < 4 ? ordinals[nth] : "th");
+}
+
+void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
+{
+    put_words(world, " until #ms", &until_ms);
+    random_put_nth(world, nth);
     draws_put(world->out, "\n          ");
 }
 

@@ -115,20 +115,6 @@ void random_put_split(struct world *world, const struct twins_when *when, struct
 
 /* ---- sides ---- */
 
-/* A random subset of `set` with `count` members, or all of them. */
-static uint64_t some_of(struct world *world, uint64_t set, uint32_t count)
-{
-    while (bits_count(set) > count) {
-        uint64_t rest = set;
-
-        for (uint64_t skip = draws_below(&world->draws, bits_count(set)); skip > 0; skip--) {
-            rest &= rest - 1;
-        }
-        set &= ~(rest & -rest);
-    }
-    return set;
-}
-
 static struct twins_side rest_of(const struct plan *plan, struct twins_side side)
 {
     return (struct twins_side){plan->servers.first & ~side.first,
@@ -158,7 +144,7 @@ static struct twins_side side_of(struct plan *plan, uint32_t count)
     uint64_t twins = plan->servers.second;
     uint32_t honest = count > bits_count(twins) ? count - bits_count(twins) : 1;
     struct twins_side side = {
-        some_of(plan->world, plan->servers.first & ~twins & ~plan->lone, honest), 0};
+        random_some_of(plan->world, plan->servers.first & ~twins & ~plan->lone, honest), 0};
     bool second = draws_one_in(&plan->world->draws, 2);
 
     side.first |= second ? 0 : twins;
@@ -191,7 +177,7 @@ static struct twins_side choose_split(struct plan *plan, uint64_t shape)
     }
     other = rest_of(plan, side);
     if (shape == 6) { /* an honest server is on no side, and hears both copies */
-        side.first &= ~some_of(world, side.first & ~plan->servers.second, 1);
+        side.first &= ~random_some_of(world, side.first & ~plan->servers.second, 1);
     }
     plan->last = side;
     return other;
@@ -247,7 +233,7 @@ static void write_lone(struct plan *plan, uint64_t types)
 {
     struct world *world = plan->world;
     uint64_t among = is_empty(plan->last) ? plan->servers.first : plan->last.first;
-    struct twins_side lone = {some_of(world, among & ~plan->servers.second, 1), 0};
+    struct twins_side lone = {random_some_of(world, among & ~plan->servers.second, 1), 0};
     struct twins_when always = {.from_ms = plan->when.from_ms, .until_ms = world->calm_ms};
     uint64_t later = types == 0 ? 0 : UINT64_MAX << (63 - __builtin_clzll(types)) << 1;
 
@@ -265,7 +251,7 @@ static void write_phase(struct plan *plan)
     struct world *world = plan->world;
     uint64_t shape = draws_below(&world->draws, 8);
     uint32_t count = draws_one_in(&world->draws, 4) ? 2 : 1;
-    uint64_t types = some_of(world, types_of(plan, plan->when.numbered), count);
+    uint64_t types = random_some_of(world, types_of(plan, plan->when.numbered), count);
     struct twins_side deaf = side_at_random(plan);
 
     if (shape < 4) {
@@ -273,7 +259,7 @@ static void write_phase(struct plan *plan)
         return;
     }
     if (shape == 4) {
-        deaf = (struct twins_side){some_of(world, plan->servers.first, 1), 0};
+        deaf = (struct twins_side){random_some_of(world, plan->servers.first, 1), 0};
     } else if (shape == 5) {
         deaf = plan->servers;
     }
@@ -352,7 +338,7 @@ static void write_requests(struct world *world, uint64_t twins)
         return;
     }
     clients = ((1ull << count) - 1) << world->servers;
-    some = some_of(world, clients, count / 2);
+    some = random_some_of(world, clients, count / 2);
     put_requests(world, some, (struct twins_side){twins, 0});
     put_requests(world, clients & ~some, (struct twins_side){0, twins});
 }
@@ -433,7 +419,7 @@ static void write_periods(struct plan *plan)
         sides[0] = present(plan, plan->last);
         if (!is_empty(sides[0]) && !is_empty(sides[1]) && random_has(world, BIT(ROUND_CUT))) {
             if (by_rounds && honest != 0) {
-                put_at_round(world, from_ms, some_of(world, honest, 1), nth);
+                put_at_round(world, from_ms, random_some_of(world, honest, 1), nth);
             } else {
                 random_put_at(world, from_ms);
             }

@@ -58,7 +58,8 @@
     X(ROUND_CUT, "round-cut")   /* a partition of one round */               \
     X(SUCCESSION, "succession") /* this and the next: random_leaders.c */    \
     X(MEMBERSHIP, "membership")                                              \
-    X(STALL, "stall-threads")
+    X(STALL, "stall-threads")                                                \
+    X(EPISODE, "episode") /* random_dense.h */
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -97,7 +98,14 @@ enum profile {
 
 #define PROCESSES_MAX 64u /* maximum number that faults are generated for */
 
+enum world_form {
+    FORM_SCATTERED, /* its faults are independent of each other */
+    FORM_DENSE,
+    FORM_CALIBRATION
+};
+
 struct world {
+    enum world_form form;
     const struct random_ask *ask;
     const struct guest *guest;
     struct draws draws;
@@ -115,6 +123,9 @@ struct world {
     uint32_t faulty_count;
     uint32_t tolerated; /* by the guest's claim; 0 without one */
     struct span round;  /* the text that a program prints in each round; may be empty */
+    struct span leader; /* the same, when it becomes the leader */
+    uint32_t survives;
+    uint64_t recovery_ms;
     bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
 };
 
@@ -135,10 +146,26 @@ static inline void random_await(struct world *world, uint64_t arrival_ms)
     world->arrived_ms = world->arrived_ms > arrival_ms ? world->arrived_ms : arrival_ms;
 }
 
+/* ---- random_base.c: the user's file ---- */
+/* Has it a line that begins with `head` and has this option? `base` may be NULL. */
+bool random_base_has(const struct scenario *base, const char *head, const char *key);
+/* Does it have a line of its own in place of this line of the template? */
+bool random_base_replaces(const struct scenario *base, const char *line);
+/* The service may need its timed lines in order to come up. */
+bool random_base_acts_early(const struct scenario *base);
+/* Does its `fuzz` line have faults at random times? */
+bool random_has_own_faults(const struct random_ask *ask);
+/* Add the generator's `fuzz` line to the world, or to the line of the file. */
+void random_write_rates(struct world *world);
+/* Let the faults of its line begin before the calm, and postpone that until they have ended. */
+void random_fit_own_faults(struct world *world);
+/* TCP may take as long again as a cut to send what was lost. The file's deadlines wait for that. */
+void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64_t for_ms);
+
 /* ---- random_kinds.c ---- */
 extern const char *const random_kind_names[];
 extern const char *const random_profile_names[];
-/* Set `kinds`, `drawn`, `triggers` and `sparse`. */
+/* Set `form`, `kinds`, `drawn`, `triggers` and `sparse`. */
 void random_choose_kinds(struct world *world);
 /* True for a template line that lists kinds of faults, and is not copied into the world. */
 bool random_lists_kinds(const struct guest *guest, const char *line);
@@ -148,13 +175,23 @@ bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 /* ---- random_put.c ---- */
 /* Print a template (template.h) with these placeholders:
  *   <server>  by name or role      <link>   two processes and a direction, or both
- *   <focus>   world->focus         <power>  " power", or nothing */
+ *   <focus>   world->focus         <power>  " power", or nothing
+ *   <name>    a server by name */
 void random_put(struct world *world, const char *words);
 /* Like random_put, with each # replaced by the next of `numbers`. Returns false, and prints
  * nothing, if the world lacks one of `kinds`. */
 bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers);
 #define NUMBERS(...) ((const uint64_t[]){__VA_ARGS__})
 void random_put_name(struct world *world, uint64_t index);
+/* The servers n1 to nN of a cluster of programs, or all servers of another guest. */
+bool random_is_node(const struct world *world, uint32_t server);
+uint32_t random_node_count(const struct world *world);
+struct span random_node(const struct world *world, uint64_t nth);
+/* The servers whose names differ from this one only in their number, as bits. */
+uint64_t random_group_of(const struct world *world, struct span name);
+/* A random subset of `set` with `count` members, or all of them. */
+uint64_t random_some_of(struct world *world, uint64_t set, uint32_t count);
+void random_put_nth(struct world *world, uint64_t nth); /* ", 2nd" */
 void random_put_at(struct world *world, uint64_t at_ms);
 /* Print an event without its keyword and subject: a message, a trace event or a write. */
 void random_put_moment(struct world *world);
@@ -200,6 +237,9 @@ void random_choose_faulty(struct world *world, const struct scenario *scenario);
 void random_choose_lock(struct world *world);
 /* random_byz.c: the kinds that would never have an effect on this guest. */
 uint64_t random_byz_impossible(const struct guest *guest);
+
+/* random.c: complete a line with the actions that end all faults. */
+void random_put_repairs(struct world *world);
 
 /* ---- the parts that write faults ---- */
 void random_write_fuzz_line(struct world *world); /* random_faults.c: the `fuzz` line */

@@ -1,0 +1,75 @@
+/* series.h - writes the sequence of lines of a dense world: its waits, its faults, and the episodes
+ * that are made of them. A fault hits world->focus. */
+#ifndef SIM_SEARCH_RANDOM_SERIES_H
+#define SIM_SEARCH_RANDOM_SERIES_H
+
+#include "sim/search/random/calibration.h"
+#include "sim/search/random/random_world.h"
+
+struct series {
+    struct world *world;
+    uint64_t failover_ms;
+    uint64_t write_ms; /* between two writes of the workload; 0: no line may wait for them */
+    /* When the last line completes. That depends on the run, so there are three estimates. */
+    uint64_t least_ms, expected_ms, most_ms;
+    uint64_t long_outage_ms; /* the length of the next outage of a pivot; 0: a usual one */
+    size_t open_at;          /* the end of an `at` line that has no action yet */
+    bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
+    bool at_file;         /* the last event was an operation on a file */
+    uint32_t victims;     /* the names that events have bound */
+    char victim[24];      /* the last of them */
+};
+
+static inline bool series_one_in(struct series *series, uint64_t count)
+{
+    return draws_one_in(&series->world->draws, count);
+}
+
+/* ---- series_waits.c ---- */
+
+/* A time that is short compared to a failover, and one that is about as long or longer. */
+uint64_t series_draw_moment(struct series *series);
+uint64_t series_draw_outage(struct series *series);
+
+void series_wait(struct series *series, uint64_t time_ms);
+/* Wait until the service has acknowledged up to so many writes. If it `must`, the line waits for so
+ * long that the check `responsive` fails first. */
+void series_await_progress(struct series *series, uint64_t writes, bool must);
+
+/* The actions after these are skipped if the event does not occur in time. The first two wait for
+ * an event that concerns the focus. The others make the server of the event the focus. */
+void series_await_own_event(struct series *series, enum event_phase phase);
+void series_await_own_write(struct series *series);
+void series_await_any_event(struct series *series, enum event_phase phase);
+void series_await_election(struct series *series);
+
+/* ---- series_faults.c: these add actions to the last line ---- */
+
+/* The caller prints the action itself. */
+void series_begin_action(struct series *series);
+
+struct outage {
+    uint64_t kinds; /* 0: the world has no outages */
+    uint64_t began_ms;
+};
+/* With `clean`, it is one that survives= covers. */
+struct outage series_begin_outage(struct series *series, bool clean);
+void series_end_outage(struct series *series, struct outage outage, struct span servers);
+
+/* These faults end by themselves. With the first, the server works only in part. */
+void series_impair(struct series *series, uint64_t for_ms);
+/* The server is back before the others have noticed. Returns true if it restarts. */
+bool series_interrupt(struct series *series);
+/* An impairment, an interruption or both, and a wait for their end. Returns true if the server
+ * restarts. */
+bool series_strike(struct series *series);
+/* All servers become slow, which widens the moments between the steps of their protocol. */
+void series_slow_down(struct series *series, uint64_t for_ms);
+
+/* ---- series_episodes.c ---- */
+
+void series_put_episode(struct series *series);
+/* As many nodes fail as the service survives, until it has made progress. */
+void series_put_survival(struct series *series);
+
+#endif

@@ -1,0 +1,317 @@
+/* series_episodes.c - the three kinds of episodes: one server is harmed and the service then
+ * depends on it, one leader after another fails, or all servers fail alike. */
+#include "sim/search/random/series.h"
+
+#include "base/array.h"
+#include "base/bits.h"
+#include "sim/scenario/scenario.h"
+
+/* ---- parts of both ---- */
+
+/* A server that is cut off may still acknowledge writes, so progress alone shows no failover. */
+static void let_outage_last(struct series *series, struct outage outage, uint64_t writes,
+                            bool survivable)
+{
+    const bool clean = (outage.kinds & BIT(PAUSE)) == 0;
+
+    if (series->write_ms > 0 && series_one_in(series, outage.kinds == BIT(CRASH) ? 6 : 2)) {
+        series_wait(series, series_draw_outage(series));
+    }
+    series_await_progress(series, writes, survivable && clean && series->world->survives > 0);
+}
+
+static uint64_t draw_writes(struct series *series)
+{
+    return draws_spread(&series->world->draws, 1, 7);
+}
+
+/* Hit the focus while it recovers, perhaps several times. */
+static void put_relapses(struct series *series, bool restarts)
+{
+    series->may_lose_leader = true;
+    for (uint32_t i = 0; i < 3 && series_one_in(series, 2 + i); i++) {
+        series_await_own_event(series, restarts ? PHASE_RESTART : PHASE_REJOIN);
+        restarts = series_strike(series);
+    }
+    series->may_lose_leader = false;
+}
+
+/* ---- one server, on which the service then depends ---- */
+
+/* The servers of one group: the pivot, and two sides with each of which it forms a majority. */
+struct cast {
+    uint64_t pivot, sides[2];
+    bool survivable; /* survives= applies to them */
+    char role[SCN_ROLES_MAX * 34];
+};
+
+static struct cast choose_cast(struct world *world, bool nodes)
+{
+    const struct span member =
+        nodes ? random_node(world, 0) : world->names[draws_below(&world->draws, world->servers)];
+    const uint64_t group = random_group_of(world, member);
+    struct cast cast = {.pivot = random_some_of(world, group, 1), .survivable = nodes};
+    uint32_t size = nodes && world->survives > 0 ? world->survives : (bits_count(group) - 1) / 2;
+
+    size = size == 0 ? 1 : size < SCN_ROLES_MAX ? size : SCN_ROLES_MAX;
+    cast.sides[0] = random_some_of(world, group & ~cast.pivot, size);
+    cast.sides[1] = random_some_of(world, group & ~cast.pivot & ~cast.sides[0], size);
+    return cast;
+}
+
+/* Returns the new focus. */
+static struct span focus_on(struct series *series, struct cast *cast, uint64_t servers)
+{
+    const bool several = bits_count(servers) > 1;
+    struct text role;
+
+    text_init(&role, cast->role, sizeof(cast->role));
+    for (; servers != 0; servers &= servers - 1) {
+        text_str(&role, role.len > 0 ? ", " : several ? "{" : "");
+        text_span(&role, series->world->names[__builtin_ctzll(servers)]);
+    }
+    text_str(&role, several ? "}" : "");
+    series->world->focus = span_text(cast->role);
+    return series->world->focus;
+}
+
+static void put_strikes(struct series *series, bool at_files)
+{
+    for (uint64_t left = draws_between(&series->world->draws, 1, 3); left > 0; left--) {
+        if (at_files) {
+            series_await_own_write(series);
+        } else {
+            series_await_own_event(series, PHASE_STEADY);
+        }
+        if (series_strike(series) && series_one_in(series, 2)) {
+            put_relapses(series, true);
+        }
+        series_await_progress(series, draws_between(&series->world->draws, 1, 4), false);
+    }
+}
+
+/* The focus misses so much that it may need a snapshot. */
+static void put_absence(struct series *series, bool survivable)
+{
+    struct outage outage;
+
+    if (series->long_outage_ms > 0 || series_one_in(series, 2)) {
+        series_wait(series, 0);
+    } else {
+        series_await_own_event(series, PHASE_STEADY);
+    }
+    outage = series_begin_outage(series, false);
+    if (series->long_outage_ms == 0) {
+        let_outage_last(series, outage, draws_spread(&series->world->draws, 16, 63), survivable);
+    }
+    series_wait(series, series->long_outage_ms);
+    series->long_outage_ms = 0;
+    series_end_outage(series, outage, series->world->focus);
+    put_relapses(series, outage.kinds == BIT(CRASH));
+}
+
+/* An election would repair much of what is wrong between the leader and the pivot. So these two
+ * first have to form the majority. */
+static void put_same_leader(struct series *series, struct cast *cast)
+{
+    struct world *world = series->world;
+
+    if (world->survives != 1 || world->servers != 3 || world->leader.len == 0 ||
+        !random_has(world, BIT(CUT))) {
+        return;
+    }
+    series_wait(series, 0);
+    series_begin_action(series);
+    random_put(world, "partition {leader, <focus>} | rest\n");
+    series_await_progress(series, 1, cast->survivable);
+    series_wait(series, 0);
+    series_end_outage(series, (struct outage){BIT(CUT), series->expected_ms}, span_text("all"));
+}
+
+/* The sides change places, so only the pivot knows what the service has just acknowledged. If
+ * `hasty`, the next fault does not wait until the returning server has caught up. */
+static struct outage put_switch(struct series *series, struct cast *cast, struct outage outage,
+                                bool hasty)
+{
+    const uint64_t returning = cast->sides[0];
+    const bool restarts = outage.kinds == BIT(CRASH);
+
+    series_wait(series, 0);
+    series_end_outage(series, outage, focus_on(series, cast, returning));
+    cast->sides[0] = cast->sides[1];
+    cast->sides[1] = returning;
+    focus_on(series, cast, cast->sides[0]);
+    outage = series_begin_outage(series, false);
+    focus_on(series, cast, cast->pivot);
+    if (!series_one_in(series, 3)) {
+        (void)series_interrupt(series);
+    }
+    if (series_one_in(series, 4)) {
+        series_await_own_event(series, PHASE_FAILOVER);
+        (void)series_strike(series);
+    }
+    if (hasty && bits_count(returning) == 1) {
+        focus_on(series, cast, returning);
+        series_await_own_event(series, restarts ? PHASE_RESTART : PHASE_REJOIN);
+    } else {
+        let_outage_last(series, outage, draw_writes(series), cast->survivable);
+    }
+    return outage;
+}
+
+static void put_switches(struct series *series, struct cast *cast, struct outage outage)
+{
+    for (uint64_t left = draws_spread(&series->world->draws, 1, 3); cast->sides[1] != 0 && left > 0;
+         left--) {
+        const uint64_t pivot = cast->pivot;
+
+        outage = put_switch(series, cast, outage, left > 1 && series_one_in(series, 2));
+        if (bits_count(cast->sides[1]) == 1 && series_one_in(series, 2)) {
+            cast->pivot = cast->sides[1];
+            cast->sides[1] = pivot;
+        }
+    }
+    series_wait(series, 0);
+    series_end_outage(series, outage, focus_on(series, cast, cast->sides[0]));
+}
+
+/* What happens before the service depends on the pivot, or for HARM_IN_MAJORITY while it does. */
+enum harm {
+    HARM_ABSENCE,
+    HARM_STRIKES,
+    HARM_NEW_TERM, /* all restart, and the first side fails about when they have a leader */
+    HARM_IN_MAJORITY,
+};
+
+static void put_harm(struct series *series, struct cast *cast, enum harm harm)
+{
+    focus_on(series, cast, cast->pivot);
+    if (harm == HARM_ABSENCE) {
+        put_absence(series, cast->survivable);
+        put_same_leader(series, cast);
+    } else if (harm == HARM_STRIKES || cast->sides[0] == 0) {
+        put_strikes(series, false);
+        put_same_leader(series, cast);
+    } else if (harm == HARM_NEW_TERM) {
+        series_wait(series, 0);
+        series->world->focus = span_text("all");
+        if (series_interrupt(series)) {
+            series_await_election(series);
+        }
+    }
+}
+
+static void put_pivot_episode(struct series *series)
+{
+    static const enum harm harms[] = {HARM_ABSENCE,  HARM_ABSENCE,     HARM_STRIKES,
+                                      HARM_NEW_TERM, HARM_IN_MAJORITY, HARM_IN_MAJORITY};
+    struct world *world = series->world;
+    struct cast cast =
+        choose_cast(world, !series_one_in(series, 4) || random_node_count(world) == world->servers);
+    const enum harm harm = series->long_outage_ms > 0
+                               ? HARM_ABSENCE
+                               : harms[draws_below(&world->draws, ARRAY_COUNT(harms))];
+    struct outage outage;
+
+    put_harm(series, &cast, harm);
+    if (cast.sides[0] == 0) {
+        return;
+    }
+    series_wait(series, 0);
+    focus_on(series, &cast, cast.sides[0]);
+    outage = series_begin_outage(series, false);
+    let_outage_last(series, outage, harm == HARM_IN_MAJORITY ? 1 : draw_writes(series),
+                    cast.survivable);
+    if (harm == HARM_IN_MAJORITY) {
+        focus_on(series, &cast, cast.pivot);
+        put_strikes(series, true);
+    }
+    put_switches(series, &cast, outage);
+}
+
+void series_put_survival(struct series *series)
+{
+    struct cast cast = choose_cast(series->world, true);
+    struct outage outage;
+
+    if (cast.sides[0] == 0) {
+        return;
+    }
+    series_wait(series, 0);
+    focus_on(series, &cast, cast.sides[0]);
+    outage = series_begin_outage(series, true);
+    series_await_progress(series, 2, true);
+    series_wait(series, 0);
+    series_end_outage(series, outage, series->world->focus);
+}
+
+/* ---- one leader after another ---- */
+
+static struct outage depose(struct series *series)
+{
+    if (series_one_in(series, 3)) {
+        const uint64_t for_ms = series_draw_moment(series);
+
+        series_impair(series, for_ms + 1);
+        series_wait(series, for_ms);
+    }
+    return series_begin_outage(series, false);
+}
+
+/* The predecessor returns as its successor fails, so each leaves work that only some servers
+ * know. */
+static void put_leader_episode(struct series *series)
+{
+    struct outage outage;
+
+    series_await_any_event(series, PHASE_STEADY);
+    outage = depose(series);
+    for (uint32_t i = 0; i < 4 && series_one_in(series, 2); i++) {
+        if (series_one_in(series, 3)) {
+            series_await_any_event(series, PHASE_FAILOVER);
+            (void)series_strike(series);
+        } else {
+            series_await_election(series);
+            series_end_outage(series, outage, span_text("{peer, rest}"));
+            outage.kinds |= depose(series).kinds;
+        }
+    }
+    let_outage_last(series, outage, draws_spread(&series->world->draws, 3, 23), false);
+    series_wait(series, 0);
+    series_end_outage(series, outage, span_text("all"));
+    put_relapses(series, (outage.kinds & BIT(CRASH)) != 0);
+}
+
+/* ---- all servers alike ---- */
+
+static void put_common_episode(struct series *series)
+{
+    series->world->focus = span_text("all");
+    series_await_own_write(series);
+    if (random_has(series->world, KINDS_DISK) && !series_one_in(series, 3)) {
+        series_impair(series, series_draw_moment(series));
+        series_await_progress(series, draws_between(&series->world->draws, 1, 3), false);
+        series_wait(series, 0);
+    }
+    if (series_interrupt(series) && series_one_in(series, 2)) {
+        put_relapses(series, true);
+    }
+}
+
+void series_put_episode(struct series *series)
+{
+    const uint64_t kind = draws_below(&series->world->draws, 5);
+
+    if (series_one_in(series, 4)) {
+        series_wait(series, 0);
+        series_slow_down(series, 2 * series_draw_outage(series));
+    }
+    if (series->world->servers == 1 || series->long_outage_ms > 0 || kind < 2) {
+        put_pivot_episode(series);
+    } else if (kind == 2 && random_has(series->world, BIT(CRASH))) {
+        put_common_episode(series);
+    } else {
+        put_leader_episode(series);
+    }
+    series_await_progress(series, draw_writes(series), false);
+}

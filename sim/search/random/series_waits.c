@@ -1,0 +1,238 @@
+/* series_waits.c - the lines of a dense world that wait for a time, for progress or for an event.
+ * Events are chosen by their kind, so that a rare one is hit as often as a common one. */
+#include "sim/search/random/series.h"
+
+#define NTH_MAX 12u
+/* A client that gets no replies waits only for a part of the time, and `responsive` counts that. */
+#define JUDGED_RECOVERIES 5u
+
+/* ---- times ---- */
+
+uint64_t series_draw_moment(struct series *series)
+{
+    return draws_spread(&series->world->draws, series->failover_ms / 64 + 1,
+                        series->failover_ms / 2 + 1);
+}
+
+uint64_t series_draw_outage(struct series *series)
+{
+    return draws_between(&series->world->draws, 3 * series->failover_ms / 4 + 1,
+                         2 * series->failover_ms);
+}
+
+void series_wait(struct series *series, uint64_t time_ms)
+{
+    if (time_ms == 0 && series->open_at == series->world->out->len) {
+        return;
+    }
+    (void)random_put_if(series->world, 0, "at +#ms\n", &time_ms);
+    series->open_at = series->world->out->len;
+    series->least_ms += time_ms;
+    series->expected_ms += time_ms;
+    series->most_ms += time_ms;
+}
+
+void series_await_progress(struct series *series, uint64_t writes, bool must)
+{
+    uint64_t limit_ms =
+        must ? JUDGED_RECOVERIES * series->world->recovery_ms : 3 * series->failover_ms;
+
+    if (series->write_ms == 0) {
+        series_wait(series, series_draw_outage(series));
+        return;
+    }
+    if (writes > 4 * series->failover_ms / series->write_ms) {
+        writes = 4 * series->failover_ms / series->write_ms + 1;
+    }
+    limit_ms += must ? 0 : 2 * writes * series->write_ms;
+    (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
+                        NUMBERS(limit_ms, writes));
+    series->expected_ms += series->failover_ms / 2 + writes * series->write_ms;
+    series->most_ms += limit_ms;
+}
+
+/* ---- choosing an event ---- */
+
+struct trigger {
+    const struct event_kind *kind; /* NULL: there is none */
+    enum event_actor actor;
+};
+struct wish {
+    enum event_phase phase;
+    uint32_t weights[ACTORS];
+    uint64_t servers; /* in PHASE_STEADY, one of these must have had the event */
+    bool file;        /* it should be an operation on a file */
+};
+
+/* A phase is provoked for the sake of the events that do not occur otherwise. */
+static uint64_t weight_of(const struct trigger *trigger, const struct wish *wish)
+{
+    const struct event_kind *kind = trigger->kind;
+    const uint64_t weight = (uint64_t)wish->weights[trigger->actor] * (kind->of_service ? 8 : 1);
+
+    if (kind->seen[wish->phase][trigger->actor].count == 0) {
+        return 0;
+    }
+    if (wish->phase == PHASE_STEADY) {
+        return (kind->servers & wish->servers) != 0 ? weight : 0;
+    }
+    return kind->servers == 0 ? 4 * weight : weight;
+}
+
+static struct trigger choose_of_class(struct world *world, const struct wish *wish, uint64_t class)
+{
+    const struct calibration *calibration = world->ask->calibration;
+    struct trigger chosen = {0};
+    uint64_t sum = 0;
+
+    for (uint32_t i = 0; i < calibration->kind_count * ACTORS; i++) {
+        const struct trigger trigger = {&calibration->kinds[i / ACTORS], i % ACTORS};
+        const uint64_t weight = trigger.kind->class == class ? weight_of(&trigger, wish) : 0;
+
+        sum += weight;
+        chosen = weight > 0 && draws_below(&world->draws, sum) < weight ? trigger : chosen;
+    }
+    return chosen;
+}
+
+/* The class comes first, so that a verbose log cannot crowd out the files and the messages. */
+static struct trigger choose_trigger(struct world *world, const struct wish *wish)
+{
+    const uint64_t first = wish->file ? EVENT_FILE : draws_below(&world->draws, EVENT_CLASSES);
+    struct trigger trigger = {0};
+
+    if (!world->triggers || world->ask->calibration == NULL) {
+        return trigger;
+    }
+    for (uint64_t i = 0; i < EVENT_CLASSES && trigger.kind == NULL; i++) {
+        trigger = choose_of_class(world, wish, (first + i) % EVENT_CLASSES);
+    }
+    return trigger;
+}
+
+/* ---- waiting for it ---- */
+
+/* End the line of an event that is expected after `delay_ms`. */
+static void put_limit(struct series *series, uint64_t delay_ms, uint64_t nth)
+{
+    const uint64_t limit_ms = 2 * delay_ms + series->failover_ms;
+
+    (void)random_put_if(series->world, 0, " within #ms", &limit_ms);
+    if (nth > 1) {
+        random_put_nth(series->world, nth);
+    }
+    draws_put(series->world->out, "\n");
+    series->expected_ms += delay_ms;
+    series->most_ms += limit_ms;
+}
+
+/* What the server has done matters most once it has told some of the others. */
+static void await_telling(struct series *series)
+{
+    random_put(series->world, "[on|before] <focus> sends any to all");
+    put_limit(series, 0, draws_spread(&series->world->draws, 1, 7));
+}
+
+/* `role` is a template. A later occurrence is chosen only if it does not take much longer. */
+static void put_trigger(struct series *series, const char *role, const struct trigger *trigger,
+                        enum event_phase phase)
+{
+    struct world *world = series->world;
+    const struct event_sighting *seen = &trigger->kind->seen[phase][trigger->actor];
+    const uint64_t period_ms = phase == PHASE_STEADY ? CALIBRATION_OUTAGE_MS - CALIBRATION_STEADY_MS
+                                                     : seen->last_ms - seen->first_ms;
+    const uint64_t gap_ms = period_ms / seen->count;
+    uint64_t most = 1 + series->failover_ms / (4 * gap_ms + 1);
+    uint64_t nth;
+
+    most = most < seen->count ? most : seen->count;
+    nth = draws_spread(&world->draws, 1, most < NTH_MAX ? most : NTH_MAX);
+    random_put(world, trigger->kind->class == EVENT_LINE ? "on " : "[on|before] ");
+    random_put(world, role);
+    draws_put(world->out, trigger->kind->words);
+    series->at_file = trigger->kind->class == EVENT_FILE;
+    put_limit(series, (phase == PHASE_STEADY ? gap_ms / 2 : seen->first_ms) + (nth - 1) * gap_ms,
+              nth);
+    if (world->servers > 1 && series_one_in(series, 6)) {
+        await_telling(series);
+    }
+}
+
+static void name_victim(struct series *series)
+{
+    struct text name;
+
+    text_init(&name, series->victim, sizeof(series->victim));
+    text_format(&name, "Victim%u", ++series->victims);
+    series->world->focus = span_text(series->victim);
+}
+
+/* While a server returns, the rare events of the others mostly concern it. */
+static void await_own(struct series *series, enum event_phase phase, bool file)
+{
+    struct world *world = series->world;
+    const bool returns = phase == PHASE_RESTART || phase == PHASE_REJOIN;
+    const struct wish wish = {phase,
+                              {[ACTOR_SUBJECT] = returns ? 16 : 1, [ACTOR_OTHER] = 4},
+                              span_is(world->focus, "all") ? UINT64_MAX
+                                                           : random_group_of(world, world->focus),
+                              file};
+    const struct trigger trigger = choose_trigger(world, &wish);
+
+    if (trigger.kind == NULL) {
+        series->at_file = file;
+        series_wait(series, series_draw_moment(series));
+    } else {
+        put_trigger(series, returns && trigger.actor == ACTOR_OTHER ? "all " : "<focus> ", &trigger,
+                    phase);
+    }
+}
+
+void series_await_own_event(struct series *series, enum event_phase phase)
+{
+    await_own(series, phase, false);
+}
+
+void series_await_own_write(struct series *series)
+{
+    await_own(series, PHASE_STEADY, true);
+}
+
+void series_await_any_event(struct series *series, enum event_phase phase)
+{
+    struct world *world = series->world;
+    const bool steady = phase == PHASE_STEADY;
+    const struct wish wish = {
+        phase, {[ACTOR_SUBJECT] = steady ? 100 : 0, [ACTOR_OTHER] = 1}, UINT64_MAX, false};
+    const struct trigger trigger = choose_trigger(world, &wish);
+
+    if (trigger.kind == NULL) {
+        world->focus = world->names[draws_below(&world->draws, world->servers)];
+        series_wait(series, steady ? 0 : series_draw_outage(series));
+        return;
+    }
+    name_victim(series);
+    put_trigger(series, trigger.actor == ACTOR_SUBJECT ? "leader as <focus> " : "all as <focus> ",
+                &trigger, phase);
+}
+
+void series_await_election(struct series *series)
+{
+    struct world *world = series->world;
+
+    if (world->leader.len == 0 || !world->triggers) {
+        series_await_any_event(series, PHASE_FAILOVER);
+        return;
+    }
+    name_victim(series);
+    series->at_file = false;
+    random_put(world, "on all as <focus> prints \"");
+    bytes_raw(world->out, world->leader.at, world->leader.len);
+    draws_put(world->out, "\"");
+    put_limit(series, series->failover_ms, 1);
+    if (series_one_in(series, 2)) {
+        await_telling(series);
+    } else if (series_one_in(series, 2)) {
+        series_wait(series, series_draw_moment(series));
+    }
+}
