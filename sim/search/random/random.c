@@ -4,6 +4,7 @@
 #include "sim/programs/parts.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
+#include "sim/search/random/random_dense.h"
 #include "sim/search/random/random_twins.h"
 
 #define WORLD_KIND     0x616e79ull /* key for random values */
@@ -32,54 +33,36 @@ static const char *watchdog_word(const struct random_ask *ask)
     return ask->strict ? "watchdog=strict" : "watchdog=on";
 }
 
-void random_put_base(const struct scenario *base, bool late, struct bytes *out)
-{
-    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
-        const struct scn_line *line = &base->lines[i];
-        const struct scn_line *head = line->kind == SCN_ACTION ? &base->lines[line->parent] : line;
-        const uint8_t *text_end = base->text.at + base->text.len;
-        const uint8_t *from;
-        const uint8_t *end;
-
-        if (line->kind == SCN_RUN || line->kind == SCN_WARMUP || line->token_count == 0 ||
-            (head->kind == SCN_WITHIN) != late) {
-            continue;
-        }
-        from = line->tokens[0].text.at - (line->tokens[0].column - 1);
-        end = memchr(from, '\n', (size_t)(text_end - from));
-        bytes_raw(out, from, (size_t)((end == NULL ? text_end : end) - from));
-        bytes_u8(out, '\n');
-    }
-}
-
-/* The service may need the timed lines of the file in order to come up. */
-static bool acts_early(const struct scenario *base)
-{
-    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
-        const struct scn_action *action = base->lines[i].action;
-
-        if (action != NULL && (action->verb != NULL || action->fault->fault == SCN_START)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A client program gets no request until the cluster is formed, so its first success shows that. */
 static const char *until_formed(const struct random_ask *ask)
 {
     const struct guest *guest = ask->guest;
-    bool shown = guest->service != NULL && guest->streams_only && !acts_early(ask->base);
+    bool shown =
+        guest->service != NULL && guest->streams_only && !random_base_acts_early(ask->base);
 
     return parts_have_steps() && !shown ? "formed" : NULL;
+}
+
+/* Episodes need a running service, so the other worlds make up for their share. */
+static bool chooses_cold_start(const struct random_ask *ask)
+{
+    const uint64_t draw = rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN;
+    struct random_ask next = *ask;
+
+    next.seed++;
+    if (random_is_dense(ask) || ask->seed - CALIBRATION_SEED < CALIBRATION_RUNS) {
+        return false;
+    }
+    return draw < (random_is_dense(&next) ? 3 : 1);
 }
 
 void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out)
 {
     const struct scn_line *own = ask->base == NULL ? NULL : ask->base->warmup;
-    bool spares = parts_have_steps() && (ask->guest->variant != NULL || !acts_early(ask->base));
-    bool cold = !spares && (rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN == 0 ||
-                            (own == NULL && acts_early(ask->base)));
+    bool spares =
+        parts_have_steps() && (ask->guest->variant != NULL || !random_base_acts_early(ask->base));
+    bool cold =
+        !spares && (chooses_cold_start(ask) || (own == NULL && random_base_acts_early(ask->base)));
     struct span condition = own != NULL && (own->condition.words.len > 0 || !spares)
                                 ? own->condition.words
                                 : span_text(until == NULL ? "" : until);
@@ -93,20 +76,6 @@ void random_put_warmup(const struct random_ask *ask, const char *until, struct b
     draws_put(out, condition.len > 0 ? " until " : "");
     bytes_raw(out, condition.at, condition.len);
     draws_put(out, own != NULL && own->waived ? " optional\n" : "\n");
-}
-
-/* The file of the user has its own cluster line, and may have a workload. */
-static bool base_replaces(const struct scenario *base, const char *line)
-{
-    struct span word = span_make(line, strcspn(line, " "));
-
-    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
-        if ((base->lines[i].kind == SCN_CLUSTER || base->lines[i].kind == SCN_SETUP) &&
-            span_equal(base->lines[i].tokens[0].text, word)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* "run 10s": the duration of the faults. */
@@ -145,19 +114,40 @@ static void choose_calm(struct world *world)
     }
 }
 
-static void write_own(struct world *world, bool late)
+static void write_template(struct world *world, bool late)
 {
     const struct guest *guest = world->guest;
 
-    random_put_base(world->ask->base, late, world->out);
     for (uint32_t i = 0; guest->worlds[i] != NULL; i++) {
         const char *line = guest->worlds[i];
 
         draws_stream(&world->draws, 1000 + i);
-        if (is_late(line) == late && strncmp(line, "run ", 4) != 0 &&
-            !random_lists_kinds(guest, line) && !base_replaces(world->ask->base, line)) {
+        if (is_late(line) != late || strncmp(line, "run ", 4) == 0 ||
+            random_lists_kinds(guest, line) || random_base_replaces(world->ask->base, line)) {
+            continue;
+        }
+        if (world->form != FORM_SCATTERED && strncmp(line, "workload ", 9) == 0) {
+            random_write_dense_workload(world, line);
+        } else if (world->form == FORM_DENSE && span_has_suffix(span_text(line), " verify")) {
+            draws_put(world->out, "at +0s    verify spread\n");
+        } else {
             (void)random_line(&world->draws, line, world->calm_ms * 1000, world->out);
         }
+    }
+}
+
+/* The options of the clusters of programs. Their texts stay as they are written. */
+static void learn_options(struct world *world, const struct scenario *scenario)
+{
+    for (uint32_t i = 0; scenario->cluster != NULL && i < scenario->cluster->token_count; i++) {
+        const struct scn_token *token = &scenario->cluster->tokens[i];
+
+        world->round = span_is(token->key, "round") ? token->text : world->round;
+        world->leader = span_is(token->key, "leader") ? token->text : world->leader;
+    }
+    if (world->form != FORM_SCATTERED) {
+        world->survives = (uint32_t)scenario_cluster_option(scenario, "survives")->number;
+        world->recovery_ms = (uint64_t)scenario_cluster_option(scenario, "recovery")->number / 1000;
     }
 }
 
@@ -193,7 +183,7 @@ static void write_buggify(struct world *world, const struct scenario *scenario)
 /* The client programs of a service are not under test. */
 static void write_stalls(struct world *world)
 {
-    if (!random_has(world, BIT(STALL))) {
+    if (!random_has(world, BIT(STALL)) || !random_chooses_stalls(&world->draws)) {
         return;
     }
     random_put_stalls(&world->draws, "all", world->calm_ms, world->out);
@@ -251,11 +241,16 @@ static struct scenario *write_cluster(struct world *world)
     struct scenario *scenario = NULL;
 
     choose_calm(world);
-    write_own(world, false);
+    random_put_base(world->ask->base, false, world->out);
+    write_template(world, false);
+    if (world->form != FORM_SCATTERED) {
+        random_add_load(world);
+    }
     random_take_words(world->ask, world->out); /* they may change the set of processes */
     (void)scenario_parse("world", bytes_span(world->out), &world->ask->guest, 1, &scenario);
     if (scenario != NULL && scenario->error_count == 0) {
         learn_names(world, scenario);
+        learn_options(world, scenario);
     }
     if (world->servers > 0) {
         random_choose_faulty(world, scenario);
@@ -296,66 +291,92 @@ static uint64_t time_allowed_ms(struct span lines)
     return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
 }
 
-/* The file's `fuzz` line would spread its faults over the whole run, mostly after the repairs. */
-static void confine_own_faults(const struct scenario *base, uint64_t limit_ms, struct bytes *out)
+static void write_scattered(struct world *world, const struct scenario *scenario)
 {
-    char room[40];
-    struct text quiet;
-
-    if (base != NULL && base->fuzz != NULL && scenario_fuzz_is_timed(base->fuzz)) {
-        text_init(&quiet, room, sizeof(room));
-        text_str(&quiet, "quiet=");
-        scenario_print_time(&quiet,
-                            (int64_t)limit_ms * 1000 + base->fuzz->args[SCN_FUZZ_QUIET].number);
-        (void)random_add_words("fuzz", room, out);
+    write_buggify(world, scenario);
+    if (!world->locks) {
+        random_write_twins(world);
     }
+    random_write_faults(world);
+    if ((world->drawn & BIT(SUCCESSION)) == 0) {
+        random_write_network(world);
+    }
+    random_write_succession(world);
+    random_write_membership(world);
+    random_write_events(world);
+    random_write_damage(world);
+    random_write_byz(world);
+}
+
+void random_put_repairs(struct world *world)
+{
+    draws_put(world->out,
+              "heal\n          repair all\n          start all\n          resume all\n");
+    write_clock_repair(world);
+}
+
+static void write_repairs(struct world *world)
+{
+    random_put_at(world, world->calm_ms);
+    random_put_repairs(world);
+    random_put_at(world, world->calm_ms + settle_ms(world));
+    draws_put(world->out, "start all\n");
+    if (world->processes > world->servers) { /* a fault at `any sends` can hit a client */
+        draws_put(world->out, "          start clients\n          resume clients\n");
+    }
+}
+
+/* The faults and their repairs. The lines of the ending continue the last sequence. */
+static void write_faults(struct world *world, const struct scenario *scenario)
+{
+    if (world->ask->rounds > 0) {
+        random_write_schedule(world);
+    } else if (world->form == FORM_SCATTERED) {
+        write_scattered(world, scenario);
+    }
+    write_stalls(world);
+    random_fit_own_faults(world);
+    if (world->form == FORM_CALIBRATION) {
+        random_write_calibration(world);
+    } else if (world->form == FORM_DENSE) {
+        random_write_episodes(world);
+    } else {
+        write_repairs(world);
+    }
+}
+
+/* What must hold after the repairs. */
+static void write_ending(struct world *world)
+{
+    const size_t from = world->out->len;
+    const bool dense = world->form == FORM_DENSE && world->servers > 0;
+    uint64_t run_ms = world->calm_ms;
+
+    random_put_base(world->ask->base, true, world->out);
+    if (dense) {
+        random_write_survival(world);
+    }
+    write_template(world, true);
+    if (dense && random_write_restart(world)) {
+        write_template(world, true);
+    }
+    run_ms += time_allowed_ms(bytes_tail(world->out, from));
+    run_ms += programs_are_real() ? settle_ms(world) : 0;
+    (void)random_put_if(world, 0, "at +0s    end\nrun       #ms\n", &run_ms);
 }
 
 static void write_world(const struct random_ask *ask, struct bytes *out)
 {
     struct world world = begin(ask, out);
     struct scenario *scenario = write_cluster(&world);
-    uint64_t limit_ms;
-    size_t late;
 
     random_put_warmup(ask, until_formed(ask), out);
-    if (ask->base == NULL || ask->base->fuzz == NULL) {
-        random_write_fuzz_line(&world);
+    random_write_rates(&world);
+    if (world.servers > 0) { /* otherwise the caller reports the invalid lines */
+        write_faults(&world, scenario);
     }
-    if (world.servers > 0 && ask->rounds > 0) {
-        random_write_schedule(&world);
-    } else if (world.servers > 0) { /* otherwise the caller reports the invalid lines */
-        write_buggify(&world, scenario);
-        if (!world.locks) {
-            random_write_twins(&world);
-        }
-        random_write_faults(&world);
-        if ((world.drawn & BIT(SUCCESSION)) == 0) {
-            random_write_network(&world);
-        }
-        random_write_succession(&world);
-        random_write_membership(&world);
-        random_write_events(&world);
-        random_write_damage(&world);
-        random_write_byz(&world);
-        write_stalls(&world);
-    }
+    write_ending(&world);
     scenario_drop(scenario);
-    random_put_at(&world, world.calm_ms);
-    draws_put(out, "heal\n          repair all\n          start all\n          resume all\n");
-    write_clock_repair(&world);
-    random_put_at(&world, world.calm_ms + settle_ms(&world));
-    draws_put(out, "start all\n");
-    if (world.processes > world.servers) { /* a fault at `any sends` can hit a client */
-        draws_put(out, "          start clients\n          resume clients\n");
-    }
-    late = out->len;
-    write_own(&world, true);
-    limit_ms = time_allowed_ms(bytes_tail(out, late));
-    draws_put(out, "at +0s    end\nrun       ");
-    draws_put_u64(out, world.calm_ms + limit_ms);
-    draws_put(out, "ms\n");
-    confine_own_faults(ask->base, limit_ms, out);
 }
 
 /* The template's lines for the time after the faults, with the choices of seed 1. */

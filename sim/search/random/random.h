@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "sim/world/impact.h"
 
+struct calibration;
 struct draws_script;
 struct guest;
 struct scenario;
@@ -31,10 +32,11 @@ struct random_ask {
     /* If `rounds` is not 0, the seed is the number of a schedule of twins for so many rounds, from
      * 1 to twins_count (twins_space.h). Only for random_any. */
     uint32_t first_round, rounds;
-    const struct draws_script *script; /* changes the world's random choices; or NULL */
-    bool strict;                       /* a program that exits without a reason is a finding */
-    bool seeded;                       /* write the seed into the world's `fuzz` line */
-    const struct scenario *base;       /* lines for every world with programs; or NULL */
+    const struct draws_script *script;     /* changes the world's random choices; or NULL */
+    bool strict;                           /* a program that exits without a reason is a finding */
+    bool seeded;                           /* write the seed into the world's `fuzz` line */
+    const struct scenario *base;           /* lines for every world with programs; or NULL */
+    const struct calibration *calibration; /* for dense worlds; or NULL */
 };
 
 /* A feature that few worlds have. Guided search enables several of them in one world. */
@@ -92,6 +94,8 @@ const struct random_maker *random_maker_of(const struct guest *guest);
 bool random_template_warning(const struct guest *guest, struct text *why);
 /* True if an `except` line of the guest's template excludes the kind of fault with this name. */
 bool random_is_excepted(const struct guest *guest, const char *kind);
+/* Is this world a series of episodes, which needs ask->calibration? */
+bool random_is_dense(const struct random_ask *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
 bool random_wants_twins(const struct random_ask *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */

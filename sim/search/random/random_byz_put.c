@@ -30,11 +30,6 @@ void random_choose_faulty(struct world *world, const struct scenario *scenario)
     uint64_t count = tolerated(world, scenario);
     uint64_t first;
 
-    for (uint32_t i = 0; scenario->cluster != NULL && i < scenario->cluster->token_count; i++) {
-        if (span_is(scenario->cluster->tokens[i].key, "round")) {
-            world->round = scenario->cluster->tokens[i].text;
-        }
-    }
     world->tolerated = (uint32_t)count;
     draws_stream(&world->draws, 3);
     count = count == 0 ? 1 : count;

@@ -125,6 +125,10 @@ static void put_parameter(struct world *world, uint64_t kind, const char *words)
     bool some = draws_one_in(&world->draws, 2);
     size_t len = world->out->len;
 
+    /* Lossy links would keep a dense world from the healthy periods that its episodes need. */
+    if (world->form == FORM_DENSE && (kind & (BIT(LOSE) | BIT(BREAK))) != 0) {
+        return;
+    }
     if (some && (world->drawn & kind) != 0) { /* so that `omit` does not change the other rates */
         random_put(world, words);
         world->out->len = random_has(world, kind) ? world->out->len : len;
@@ -134,6 +138,10 @@ static void put_parameter(struct world *world, uint64_t kind, const char *words)
 void random_write_fuzz_line(struct world *world)
 {
     draws_stream(&world->draws, 2);
+    if (world->form == FORM_CALIBRATION) {
+        draws_put(world->out, "fuzz      delay=200us..2ms sync=200us..4ms\n");
+        return;
+    }
     random_put(world,
                "fuzz      delay=[50us..500us]..[600us..20ms] sync=[50us..500us]..[600us..40ms]");
     put_parameter(world, BIT(LOSE), " lose=[1..20]%");

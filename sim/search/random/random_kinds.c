@@ -4,7 +4,9 @@
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/kind_words.h"
-#include "sim/search/random/random_world.h"
+#include "sim/search/random/random_dense.h"
+
+#define SCATTERED_EVERY 4u /* of the seeds of programs, beginning with the first */
 
 const char *const random_kind_names[] = {
 #define X(name, text) text,
@@ -208,7 +210,10 @@ static uint64_t possible(const struct random_ask *ask)
         kinds |= BIT(BUGGIFY);
     }
     kinds &= ~random_byz_impossible(guest);
-    kinds &= programs_are_real() ? UINT64_MAX : ~BIT(STALL);
+    kinds |= ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL ? BIT(EPISODE) : 0;
+    kinds &= programs_are_real() ? UINT64_MAX : ~(BIT(STALL) | BIT(EPISODE));
+    /* Its repairs would cut the faults of the user's `fuzz` line short. */
+    kinds &= random_has_own_faults(ask) ? ~BIT(SUCCESSION) : UINT64_MAX;
     kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
     kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
     kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
@@ -220,6 +225,22 @@ bool random_wants_twins(const struct random_ask *ask)
 {
     return random_maker_of(ask->guest) == &random_any &&
            (possible(ask) & ~ask->omit & BIT(TWIN)) != 0;
+}
+
+static enum world_form form_of(const struct random_ask *ask)
+{
+    if (ask->rounds > 0 || (possible(ask) & ~ask->omit & BIT(EPISODE)) == 0) {
+        return FORM_SCATTERED;
+    }
+    if (ask->seed - CALIBRATION_SEED < CALIBRATION_RUNS) {
+        return FORM_CALIBRATION;
+    }
+    return ask->seed % SCATTERED_EVERY == 1 ? FORM_SCATTERED : FORM_DENSE;
+}
+
+bool random_is_dense(const struct random_ask *ask)
+{
+    return random_maker_of(ask->guest) == &random_any && form_of(ask) == FORM_DENSE;
 }
 
 /* The kinds from KIND_BUGGIFY on. Lost data is rare in the profile `all`, since a server that has
@@ -284,9 +305,8 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
 }
 
 /* Some worlds have few kinds of faults, others many, and one in sixteen has none. */
-void random_choose_kinds(struct world *world)
+static uint64_t choose_scattered(struct world *world, uint64_t all)
 {
-    uint64_t all = possible(world->ask);
     uint64_t first = all & (BIT(BUGGIFY) - 1);
     uint64_t kinds = 0;
     uint64_t keep;
@@ -316,14 +336,30 @@ void random_choose_kinds(struct world *world)
     } else {
         kinds &= ~BIT(SUCCESSION);
     }
+    if ((all & BIT(STALL)) != 0 && random_chooses_stalls(&world->draws)) {
+        kinds |= BIT(STALL);
+    }
+    return kinds;
+}
+
+void random_choose_kinds(struct world *world)
+{
+    const uint64_t all = possible(world->ask);
+    uint64_t kinds;
+
+    world->form = form_of(world->ask);
+    if (world->form == FORM_SCATTERED) {
+        kinds = choose_scattered(world, all);
+    } else if (world->form == FORM_DENSE) { /* an omitted kind must not leave gaps in an episode */
+        kinds = random_dense_kinds(world, all & ~world->ask->omit);
+    } else {
+        kinds = random_calibration_kinds(world->ask, all & ~world->ask->omit);
+    }
     /* After a failed sync, the restarted process can still read the data, and cannot know that a
      * power loss would remove it. So these faults are combined only if the guest asks for it. */
     if ((kinds & BIT(SYNC_FAILS) & ~listed(world->guest, "also", KINDS_ALSO, &(struct span){0})) !=
         0) {
         kinds &= ~(BIT(POWER) | BIT(TEAR));
-    }
-    if ((all & BIT(STALL)) != 0 && random_chooses_stalls(&world->draws)) {
-        kinds |= BIT(STALL);
     }
     world->drawn = kinds;
     world->kinds = kinds & ~world->ask->omit;

@@ -1,0 +1,196 @@
+/* random_base.c - combines a random world of programs with the lines of the user's file. */
+#include "sim/scenario/scenario.h"
+#include "sim/scenario/verbs.h"
+#include "sim/search/random/random_world.h"
+
+#define BACK_OFF_MAX_MS 120000u /* of TCP in Linux */
+
+void random_put_base(const struct scenario *base, bool late, struct bytes *out)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_line *line = &base->lines[i];
+        const struct scn_line *head = line->kind == SCN_ACTION ? &base->lines[line->parent] : line;
+        const uint8_t *text_end = base->text.at + base->text.len;
+        const uint8_t *from;
+        const uint8_t *end;
+
+        if (line->kind == SCN_RUN || line->kind == SCN_WARMUP || line->token_count == 0 ||
+            (head->kind == SCN_WITHIN) != late) {
+            continue;
+        }
+        from = line->tokens[0].text.at - (line->tokens[0].column - 1);
+        end = memchr(from, '\n', (size_t)(text_end - from));
+        bytes_raw(out, from, (size_t)((end == NULL ? text_end : end) - from));
+        bytes_u8(out, '\n');
+    }
+}
+
+bool random_base_acts_early(const struct scenario *base)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_action *action = base->lines[i].action;
+
+        if (action != NULL && (action->verb != NULL || action->fault->fault == SCN_START)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool random_base_replaces(const struct scenario *base, const char *line)
+{
+    struct span word = span_make(line, strcspn(line, " "));
+
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        if ((base->lines[i].kind == SCN_CLUSTER || base->lines[i].kind == SCN_SETUP) &&
+            span_equal(base->lines[i].tokens[0].text, word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_key(const struct scn_line *line, struct span key)
+{
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        if (span_equal(line->tokens[i].key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool random_base_has(const struct scenario *base, const char *head, const char *key)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_line *line = &base->lines[i];
+
+        if (has_key(line, span_text(key)) && span_is(line->tokens[0].text, head)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The checks of a service allow for it themselves. */
+void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64_t for_ms)
+{
+    const struct scenario *base = world->ask->base;
+
+    for (uint32_t i = 0; base != NULL && world->guest->streams_only && i < base->line_count; i++) {
+        if (base->lines[i].kind == SCN_WITHIN || base->lines[i].kind == SCN_FINALLY) {
+            random_await(world, healed_ms + (for_ms < BACK_OFF_MAX_MS ? for_ms : BACK_OFF_MAX_MS));
+        }
+    }
+}
+
+/* ---- its `fuzz` line ---- */
+
+static const struct scn_line *own_line(const struct random_ask *ask)
+{
+    return ask->base == NULL ? NULL : ask->base->fuzz;
+}
+
+bool random_has_own_faults(const struct random_ask *ask)
+{
+    return own_line(ask) != NULL && scenario_fuzz_is_timed(own_line(ask));
+}
+
+static bool ends_at_heal(struct span key)
+{
+    return !span_is(key, "delay") && !span_is(key, "sync") && !span_is(key, "keep") &&
+           !span_is(key, "tear");
+}
+
+/* The generator's rates must end with the repairs, and those of the file last as long as it
+ * says. */
+static bool has_lasting_rates(const struct scn_line *own)
+{
+    const bool by_choice = has_key(own, span_text("until"));
+    bool rates = own->args[SCN_FUZZ_DRIFT].given;
+
+    for (uint32_t param = SCN_FUZZ_LOSE; param <= SCN_FUZZ_LATE; param++) {
+        rates = rates || own->args[param].given;
+    }
+    return (rates || by_choice) && own->args[SCN_FUZZ_UNTIL].number == 0;
+}
+
+void random_write_rates(struct world *world)
+{
+    const struct scn_line *own = own_line(world->ask);
+    const size_t from = world->out->len;
+    char generated[300];
+    char added[sizeof(generated)];
+    struct text text;
+
+    random_write_fuzz_line(world);
+    if (own == NULL) {
+        return;
+    }
+    text_init(&text, generated, sizeof(generated));
+    text_span(&text, text_trim(bytes_tail(world->out, from)));
+    world->out->len = from;
+    text_init(&text, added, sizeof(added));
+    for (const char *word = strchr(generated, ' '); word != NULL; word = strchr(word, ' ')) {
+        struct span key;
+
+        word += strspn(word, " ");
+        key = span_make(word, strcspn(word, "="));
+        if (!has_key(own, key) && !(ends_at_heal(key) && has_lasting_rates(own))) {
+            text_format(&text, "%.*s ", (int)strcspn(word, " "), word);
+        }
+    }
+    (void)random_add_words("fuzz", added, world->out);
+}
+
+/* The longest duration of one kind of its faults; 0 if it has none of them. */
+static uint64_t longest_ms(const struct scn_arg *count, const struct scn_arg *duration)
+{
+    if (!count->given) {
+        return 0;
+    }
+    return (uint64_t)(duration->given ? duration->number_high : SCN_FUZZ_LASTS_US) / 1000 + 1;
+}
+
+static uint64_t later(uint64_t one, uint64_t other)
+{
+    return one > other ? one : other;
+}
+
+void random_fit_own_faults(struct world *world)
+{
+    const struct scn_line *own = own_line(world->ask);
+    const struct scn_arg *args = own != NULL && scenario_fuzz_is_timed(own) ? own->args : NULL;
+    uint64_t to_ms = world->calm_ms;
+    uint64_t for_ms;
+    char room[64];
+    struct text words;
+
+    if (args == NULL) {
+        return;
+    }
+    if (world->form == FORM_CALIBRATION) {
+        (void)random_add_words("fuzz", "crash=0 cut=0 pause=0 break=0 from=0s quiet=0s",
+                               world->out);
+        return;
+    }
+    if (args[SCN_FUZZ_TO].given) {
+        to_ms = (uint64_t)args[SCN_FUZZ_TO].number / 1000;
+    } else if (to_ms <= (uint64_t)args[SCN_FUZZ_FROM].number / 1000) {
+        to_ms += (uint64_t)args[SCN_FUZZ_FROM].number / 1000;
+    }
+    for_ms = longest_ms(&args[SCN_FUZZ_CUT], &args[SCN_FUZZ_CUT_FOR]);
+    random_await_retransmission(world, to_ms + for_ms, for_ms);
+    for_ms = later(for_ms, longest_ms(&args[SCN_FUZZ_CRASH], &args[SCN_FUZZ_DOWN]));
+    for_ms = later(for_ms, longest_ms(&args[SCN_FUZZ_PAUSE], &args[SCN_FUZZ_PAUSE_FOR]));
+    world->calm_ms =
+        later(world->calm_ms, to_ms + for_ms + (uint64_t)args[SCN_FUZZ_QUIET].number / 1000);
+    text_init(&words, room, sizeof(room));
+    text_format(&words, "to=%llums quiet=0s", (unsigned long long)to_ms);
+    (void)random_add_words("fuzz", room, world->out);
+    if (world->form == FORM_SCATTERED && !random_base_replaces(world->ask->base, "workload")) {
+        text_init(&words, room, sizeof(room));
+        text_format(&words, "until=%llums", (unsigned long long)world->calm_ms);
+        (void)random_add_words("workload", room, world->out);
+    }
+}

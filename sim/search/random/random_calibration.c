@@ -1,0 +1,74 @@
+/* random_calibration.c - the faults of the calibration runs: the leader, or one node after another,
+ * fails until the service works again, and then comes back. */
+#include "sim/scenario/scenario.h"
+#include "sim/search/random/random_dense.h"
+
+#define VICTIMS_MAX   3u
+#define FIXED_MS      3000u /* an outage whose end no service can show */
+#define LAG_MS        6000u /* the most time for the writes that the victim misses */
+#define BACKGROUND_MS 2000u /* for the snapshots and compactions that they cause */
+#define RETURN_MS     4000u
+
+struct fixed_outage {
+    uint64_t kinds;
+    const char *begin, *end;
+};
+/* Each run has the first of its rows that is allowed. A power loss closes no connection, so it
+ * shows the timeouts of the other servers. */
+static const struct fixed_outage outages[CALIBRATION_RUNS][2] = {
+    {{BIT(CRASH) | BIT(POWER), "crash <focus> power", "start all"},
+     {BIT(CRASH), "crash <focus>", "start all"}},
+    {{BIT(CUT), "isolate <focus>", "heal all <-> everyone"},
+     {BIT(PAUSE), "pause <focus>", "resume all"}},
+};
+
+static const struct fixed_outage *outage_of(uint64_t run, uint64_t kinds)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        if ((outages[run][i].kinds & ~kinds) == 0) {
+            return &outages[run][i];
+        }
+    }
+    return NULL;
+}
+
+uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed)
+{
+    const struct fixed_outage *outage = outage_of(ask->seed - CALIBRATION_SEED, allowed);
+
+    return outage == NULL ? 0 : outage->kinds;
+}
+
+static void put_outage(struct world *world, const struct fixed_outage *outage)
+{
+    random_put(world, "at +0s    ");
+    random_put(world, outage->begin);
+    if (world->guest->service != NULL && random_node_count(world) > 1) {
+        (void)random_put_if(world, 0,
+                            "\nwithin #ms await progressed\n"
+                            "within #ms await progressed writes=25\nat +#ms ",
+                            NUMBERS(world->recovery_ms, LAG_MS, BACKGROUND_MS));
+        world->calm_ms += world->recovery_ms + LAG_MS + BACKGROUND_MS;
+    } else {
+        (void)random_put_if(world, 0, "\nat +#ms ", NUMBERS(FIXED_MS + BACKGROUND_MS));
+        world->calm_ms += FIXED_MS + BACKGROUND_MS;
+    }
+    random_put(world, outage->end);
+    (void)random_put_if(world, 0, "\nat +#ms\n", NUMBERS(RETURN_MS));
+    world->calm_ms += RETURN_MS;
+}
+
+void random_write_calibration(struct world *world)
+{
+    const struct fixed_outage *outage =
+        outage_of(world->ask->seed - CALIBRATION_SEED, world->kinds);
+    const bool has_leader = world->leader.len > 0;
+    const uint32_t victims = has_leader ? 1 : random_node_count(world);
+
+    world->calm_ms = CALIBRATION_OUTAGE_MS;
+    (void)random_put_if(world, 0, "at #ms\n", &world->calm_ms);
+    for (uint32_t i = 0; outage != NULL && i < victims && i < VICTIMS_MAX; i++) {
+        world->focus = has_leader ? span_text("leader") : random_node(world, i);
+        put_outage(world, outage);
+    }
+}

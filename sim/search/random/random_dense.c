@@ -1,0 +1,205 @@
+/* random_dense.c - the plan of a dense world: its kinds of faults, its workload, the series of its
+ * episodes, and its ending. */
+#include "sim/search/random/random_dense.h"
+
+#include "base/array.h"
+#include "sim/scenario/scenario.h"
+#include "sim/search/random/series.h"
+
+#define FAILOVER_FIXED_MS 2000u
+#define FAILOVER_LEAST_MS 500u
+#define LONG_OUTAGE_MS    60000u
+#define LONG_OUTAGE_EVERY 8u   /* of the seeds; by chance, a short campaign might get none */
+#define OWN_WRITE_MS      250u /* assumed for the workload of the user's file */
+#define EPISODES_MAX      150u /* their names must fit into a scenario */
+
+enum {
+    STREAM_DENSE_KINDS = 500,
+    STREAM_DENSE_PLAN,
+    STREAM_DENSE_WORKLOAD,
+    STREAM_DENSE_LOAD,
+    STREAM_DENSE_SURVIVAL,
+    STREAM_DENSE_RESTART,
+    STREAM_DENSE_EPISODE, /* and those above it */
+};
+
+#define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
+#define KINDS_DENSE                                                                   \
+    (KINDS_CRASH | BIT(PAUSE) | (KINDS_LINK & ~BIT(LATE)) | KINDS_POST | KINDS_DISK | \
+     KINDS_CLOCK | BIT(STALL))
+
+uint64_t random_dense_kinds(struct world *world, uint64_t all)
+{
+    uint64_t kinds = BIT(EPISODE) | BIT(EVENT);
+
+    draws_stream(&world->draws, STREAM_DENSE_KINDS);
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        const uint64_t eighths = (KINDS_OUTAGE >> kind & 1) != 0 ? 7 : 5;
+
+        kinds |= draws_below(&world->draws, 8) < eighths ? KINDS_DENSE & 1ull << kind : 0;
+    }
+    if ((kinds & all & (BIT(CRASH) | BIT(CUT))) == 0) {
+        kinds |= BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
+    }
+    return kinds & all & ((kinds & all & BIT(POWER)) == 0 ? ~BIT(TEAR) : UINT64_MAX);
+}
+
+/* ---- the plan ---- */
+
+struct plan {
+    uint64_t failover_ms;
+    uint64_t operations;     /* of all clients, in the time of a failover */
+    uint64_t length_ms;      /* in which episodes begin */
+    uint64_t long_outage_ms; /* 0: it has none */
+};
+
+static uint64_t measured_ms(const struct world *world)
+{
+    return world->ask->calibration == NULL ? 0 : world->ask->calibration->failover_ms;
+}
+
+static bool has_run_line(const struct world *world)
+{
+    return world->ask->base != NULL && world->ask->base->run != NULL;
+}
+
+/* A busier world is shorter, so that the worlds cost about the same. */
+static struct plan plan_of(struct world *world)
+{
+    static const uint8_t paces[] = {6, 9, 12, 16, 20, 28, 48, 160};
+    struct plan plan = {.failover_ms =
+                            measured_ms(world) == 0 ? FAILOVER_FIXED_MS : measured_ms(world)};
+
+    draws_stream(&world->draws, STREAM_DENSE_PLAN);
+    plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
+    plan.operations = paces[draws_below(&world->draws, ARRAY_COUNT(paces))];
+    plan.length_ms = plan.failover_ms * 1400 / (plan.operations + 25);
+    if (has_run_line(world)) {
+        plan.length_ms = world->ask->base->run->time_us / 1000;
+        plan.failover_ms =
+            plan.failover_ms < plan.length_ms / 4 ? plan.failover_ms : plan.length_ms / 4 + 1;
+    }
+    if (world->ask->seed % LONG_OUTAGE_EVERY == 0 &&
+        (!has_run_line(world) || plan.length_ms > 2ull * LONG_OUTAGE_MS)) {
+        plan.long_outage_ms = draws_between(&world->draws, LONG_OUTAGE_MS, 3 * LONG_OUTAGE_MS / 2);
+    }
+    if (plan.long_outage_ms > 0 || random_has_own_faults(world->ask)) {
+        plan.operations = 2 + 3 * plan.failover_ms / 1000;
+    }
+    return plan;
+}
+
+/* ---- the workload ---- */
+
+/* With few keys, operations conflict. With many, a lost write is not overwritten before a read. */
+void random_write_dense_workload(struct world *world, const char *line)
+{
+    const struct plan plan = plan_of(world);
+    const bool fixed = world->form == FORM_CALIBRATION;
+    uint64_t clients;
+
+    draws_stream(&world->draws, STREAM_DENSE_WORKLOAD);
+    clients = draws_one_in(&world->draws, 4) ? draws_between(&world->draws, 4, 6) : 3;
+    (void)random_put_if(world, 0, "workload  clients=# every=#ms",
+                        fixed ? NUMBERS(3, 250)
+                              : NUMBERS(clients, plan.failover_ms * clients / plan.operations + 1));
+    if (strstr(line, " keys=") != NULL) {
+        random_put(world, fixed ? " keys=4" : " keys=[1..31]");
+    }
+    if (strstr(line, " reads=") != NULL) {
+        random_put(world, fixed ? " reads=20%" : " reads=[20|35|50]%");
+    }
+    random_put(world, fixed || draws_one_in(&world->draws, 2) ? "" : " route=aimed");
+    random_put(world, " seed=[1000..999999]\n");
+}
+
+/* The bounds and the timing of a user's workload may not allow for further writes. */
+void random_add_load(struct world *world)
+{
+    const struct scenario *base = world->ask->base;
+    char room[24];
+    struct text word;
+
+    draws_stream(&world->draws, STREAM_DENSE_LOAD);
+    if (!world->guest->streams_only || (base != NULL && base->measure_count > 0) ||
+        random_base_has(base, "workload", "load") || random_base_has(base, "workload", "from") ||
+        (world->form == FORM_DENSE &&
+         (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
+        return;
+    }
+    text_init(&word, room, sizeof(room));
+    text_str(&word, "load=");
+    text_u64(&word, world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 127) : 10);
+    (void)random_add_words("workload", room, world->out);
+}
+
+/* ---- the episodes ---- */
+
+static bool has_endless_workload(const struct world *world)
+{
+    return world->guest->service != NULL && !random_base_has(world->ask->base, "workload", "until");
+}
+
+static struct series series_of(struct world *world, const struct plan *plan)
+{
+    const bool own = random_base_replaces(world->ask->base, "workload");
+
+    return (struct series){.world = world,
+                           .failover_ms = plan->failover_ms,
+                           .write_ms =
+                               own ? OWN_WRITE_MS : 2 * plan->failover_ms / plan->operations + 1,
+                           .long_outage_ms = plan->long_outage_ms};
+}
+
+static void wait_until(struct series *series, uint64_t time_ms)
+{
+    series_wait(series, time_ms > series->least_ms ? time_ms - series->least_ms : 0);
+}
+
+/* The episodes follow the faults of the user's `fuzz` line, which their repairs would cut short. */
+void random_write_episodes(struct world *world)
+{
+    const struct plan plan = plan_of(world);
+    const uint64_t from_ms = random_has_own_faults(world->ask) ? world->calm_ms : 0;
+    const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
+    struct series series = series_of(world, &plan);
+
+    series.write_ms = measured_ms(world) > 0 && has_endless_workload(world) ? series.write_ms : 0;
+    series.least_ms = series.most_ms = from_ms;
+    (void)random_put_if(world, 0, "at #ms\n", &from_ms);
+    series.open_at = world->out->len;
+    for (uint32_t i = 0; i < EPISODES_MAX && series.expected_ms < plan.length_ms; i++) {
+        draws_stream(&world->draws, STREAM_DENSE_EPISODE + i);
+        series_put_episode(&series);
+    }
+    wait_until(&series, timed ? world->calm_ms : 0);
+    series_begin_action(&series);
+    random_put_repairs(world);
+    if (world->arrived_ms > series.least_ms) {
+        wait_until(&series, world->arrived_ms);
+    }
+    world->calm_ms = series.most_ms;
+}
+
+/* ---- the ending ---- */
+
+/* During the episodes, stalled threads or other faults may have excused the service. */
+void random_write_survival(struct world *world)
+{
+    const struct plan plan = plan_of(world);
+    struct series series = series_of(world, &plan);
+
+    if (world->survives > 0 && has_endless_workload(world) &&
+        random_has(world, BIT(CRASH) | BIT(CUT))) {
+        draws_stream(&world->draws, STREAM_DENSE_SURVIVAL);
+        series_put_survival(&series);
+    }
+}
+
+/* The first reads may have come from memory. */
+bool random_write_restart(struct world *world)
+{
+    draws_stream(&world->draws, STREAM_DENSE_RESTART);
+    return world->guest->service != NULL && draws_one_in(&world->draws, 2) &&
+           random_put_if(world, BIT(CRASH), "at +0s    crash all<power> for [5ms..200ms]\n", NULL);
+}

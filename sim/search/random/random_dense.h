@@ -1,0 +1,30 @@
+/* random_dense.h - the worlds of unmodified programs that are a series of episodes.
+ *
+ * Such a world costs seconds, so it must make many attempts, with outages that the system notices.
+ * Its faults form one sequence of lines, which waits for the events and the progress of the system.
+ * See docs/simulate/dense-worlds.md. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_DENSE_H
+#define SIM_SEARCH_RANDOM_RANDOM_DENSE_H
+
+#include "sim/search/random/calibration.h"
+#include "sim/search/random/random_world.h"
+
+/* ---- random_dense.c ---- */
+uint64_t random_dense_kinds(struct world *world, uint64_t all);
+/* `line` is the `workload` line of the template, which this one replaces. */
+void random_write_dense_workload(struct world *world, const char *line);
+/* Add load= to the `workload` line. */
+void random_add_load(struct world *world);
+/* The episodes and the repairs. Their sequence then ends at calm_ms at the latest. */
+void random_write_episodes(struct world *world);
+/* The faults after the repairs: those that the service survives, and a restart of all servers. The
+ * second returns false if the world has none. */
+void random_write_survival(struct world *world);
+bool random_write_restart(struct world *world);
+
+/* ---- random_calibration.c ---- */
+uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed);
+/* Its sequence then ends at calm_ms at the latest. */
+void random_write_calibration(struct world *world);
+
+#endif
