@@ -346,6 +346,7 @@ int fuzz_campaign(const struct fuzz_settings *settings)
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&campaign.text, &heap.mem);
     fuzz_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
+    hardness_begin(&campaign.report.hardness, settings);
     run_worlds(&campaign);
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
                                                                      : campaign_report(&campaign);

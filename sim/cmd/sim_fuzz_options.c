@@ -9,6 +9,7 @@
 #include "sim/report/campaign/html.h"
 #include "sim/report/campaign/save.h"
 #include "sim/report/junit.h"
+#include "sim/search/campaign/calibrate.h"
 #include "sim/search/campaign/guided.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
@@ -449,6 +450,27 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     return settings_check(settings, parse.given) ? CLI_OK : CLI_USAGE;
 }
 
+static int run_seeds(struct fuzz_settings *settings)
+{
+    static struct calibration_result calibration;
+
+    if (calibration_is_needed(settings)) {
+        if (!calibration_run(settings, &calibration)) {
+            return CLI_DEFECT;
+        }
+        settings->calibration = &calibration;
+        settings->ask.calibration = &calibration.learned;
+    }
+    if (!settings->print) {
+        return fuzz_campaign(settings);
+    }
+    if (stop_asked()) { /* the calibration is incomplete */
+        return CLI_OK;
+    }
+    return settings->timeline ? fuzz_timeline(settings)
+                              : fuzz_show(&settings->ask, settings->profile, settings->first);
+}
+
 static int sim_fuzz_main(const struct cli_command *command, int argc, char **argv)
 {
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
@@ -476,9 +498,7 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         result = settings.guided  ? guided_campaign(&settings)
                  : settings.merge ? fuzz_merge(settings.files, settings.file_count, settings.json,
                                                settings.probes, settings.strict)
-                 : settings.timeline ? fuzz_timeline(&settings)
-                 : settings.print    ? fuzz_show(&settings.ask, settings.profile, settings.first)
-                                     : fuzz_campaign(&settings);
+                                  : run_seeds(&settings);
     }
     free(settings.files);
     scenario_drop((struct scenario *)(uintptr_t)settings.ask.base);

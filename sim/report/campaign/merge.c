@@ -315,6 +315,8 @@ static void take_member(struct span key, const struct json_value *value, struct 
         take_findings(value, report);
     } else if (span_is(key, "known")) {
         take_known(value, &report->known);
+    } else if (span_is(key, "search")) {
+        hardness_read(value, &report->hardness);
     } else if (span_is(key, "assertions")) {
         cli_assertions_read(value, &report->assertions);
     } else if (span_is(key, "probes")) {
@@ -337,6 +339,11 @@ static void merge_add(struct fuzz_report *sum, const struct fuzz_report *report)
     evidence_join(&sum->evidence, &report->evidence);
     obligations_join(&sum->obligations, &report->obligations);
     assertions_join(&sum->assertions, &report->assertions);
+    if (!hardness_join(&sum->hardness, &report->hardness)) {
+        sum->warned = true;
+        cli_error("warning", "the calibration runs of the shards differ, so a seed gives different "
+                             "worlds on their machines; replay a finding from its saved file");
+    }
     for (uint32_t i = 0; i < report->known.count; i++) {
         const struct known_finding *known = &report->known.at[i];
 

@@ -265,10 +265,26 @@ void fuzz_report_take(struct fuzz_report *report, const struct fuzz_outcome *out
         memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
     }
     fuzz_byzantine_take(&report->byzantine, outcome);
+    hardness_add(&report->hardness, &outcome->hardness);
     report->worlds++;
     report->events += outcome->events;
     report->messages += outcome->messages;
     report->sim_us += outcome->sim_us;
+}
+
+/* It is outside the range of seeds, so it is no finding. It must not go unnoticed either. */
+static void warn_calibration(struct fuzz_report *report,
+                             const struct calibration_result *calibration)
+{
+    const unsigned long long seed = calibration == NULL ? 0 : calibration->failed_seed;
+
+    if (seed != 0 && report->found == 0) {
+        report->warned = true;
+        fprintf(
+            cli_message(),
+            "warning: a calibration run violates %s; to see that finding, use --seeds %llu..%llu\n",
+            calibration->failure, seed, seed);
+    }
 }
 
 void fuzz_report_close(struct fuzz_report *report, const struct fuzz_settings *settings)
@@ -276,6 +292,7 @@ void fuzz_report_close(struct fuzz_report *report, const struct fuzz_settings *s
     const struct scenario *base = settings->ask.base;
     struct cli_tested tested = *cli_tested();
 
+    warn_calibration(report, settings->calibration);
     tested.hash = base == NULL ? tested.hash : hash_bytes(base->text, tested.hash);
     cli_tested_set(&tested);
     snprintf(report->file, sizeof(report->file), "%s", base == NULL ? "" : base->file);
@@ -396,6 +413,7 @@ void fuzz_report_print(const struct fuzz_report *report, bool probes)
                (unsigned long long)report->next, (unsigned long long)last);
     }
     cli_print_checks_off(stdout, fuzz_guest(), &report->evidence);
+    hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
     print_unjudged_hangs(report);
     cli_assertions_print(stdout, &report->assertions);
     print_probes(report, probes);
@@ -526,6 +544,7 @@ void fuzz_report_json(const struct fuzz_report *report)
     }
     json_list_end(&json);
     json_known(&json, &report->known);
+    hardness_json(&json, &report->hardness);
     cli_assertions_json(&json, &report->assertions);
     fuzz_probes_json(&json, report->probes);
     json_warnings(&json, report);

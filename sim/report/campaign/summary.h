@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "sim/report/campaign/byzantine.h"
+#include "sim/report/campaign/hardness.h"
 #include "sim/search/campaign/settings.h"
 
 #define FUZZ_KINDS_MAX   64u /* kinds of findings that are counted separately */
@@ -47,6 +48,7 @@ struct fuzz_report {
     bool timed_out;   /* the time limit ended a range of seeds before `next` */
     uint64_t next;    /* the lowest seed that was not run */
     struct fuzz_byzantine byzantine;
+    struct hardness_report hardness;
     bool warned;
     bool noted;    /* only the first note is printed, since most worlds would repeat it */
     uint64_t seen; /* see struct fuzz_outcome */

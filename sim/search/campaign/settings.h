@@ -14,6 +14,7 @@ struct fuzz_shard {
 
 struct fuzz_settings {
     struct random_ask ask;
+    const struct calibration_result *calibration; /* NULL without dense worlds */
     const char *profile, *save, *report, *corpus, *junit;
     struct known_findings known;
     uint64_t omit;  /* ask.omit without the kinds that `only` adds */

@@ -331,13 +331,17 @@ struct play {
     fuzz_probes *probes;
     struct fuzz_conduct *conduct;
     uint8_t *states;
+    struct calibration *learned;
     bool elsewhere;
 };
 
 static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                     struct play how)
 {
+    const bool observed = ask->calibration != NULL || how.learned != NULL;
+    struct observer observer;
     const struct run_options options = {.seed = ask->seed,
+                                        .viewer = observed ? &observer.viewer : NULL,
                                         .stop_at_failure = true,
                                         .conduct =
                                             how.conduct == NULL ? NULL : how.conduct->digests,
@@ -362,7 +366,10 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
         scenario_drop(scenario);
         return outcome->invalid;
     }
+    observer_init(&observer, ask->calibration, how.learned);
     stop_play(run, &options, &report);
+    observer_finish(&observer, run, report.sim_us);
+    outcome->hardness = observer.hardness;
     take_report(scenario, &report, outcome);
     take_obligations(ask, run, &report, &outcome->obligations);
     for (uint32_t i = 0;
@@ -389,6 +396,12 @@ bool fuzz_watch(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
     return play_at(ask, text, outcome, (struct play){.conduct = conduct});
 }
 
+bool fuzz_learn(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
+                struct calibration *learned)
+{
+    return play_at(ask, text, outcome, (struct play){.learned = learned});
+}
+
 /* Try omitting each kind in turn, and keep it omitted if the world still fails in the same way. */
 bool fuzz_needs(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome)
 {
@@ -398,6 +411,9 @@ bool fuzz_needs(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
 
     if (strcmp(outcome->name, NOT_THE_SAME) == 0) {
         return true; /* a single run does not show this failure */
+    }
+    if (random_is_dense(ask)) {
+        return true; /* without one kind, it is another world */
     }
     for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
         struct fuzz_outcome without;

@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "sim/runner/runner.h"
+#include "sim/search/campaign/observer.h"
 #include "sim/search/obligations.h"
 #include "sim/search/random/random.h"
 
@@ -60,6 +61,7 @@ struct fuzz_outcome {
     uint32_t only;     /* FUZZ_ROW_SEVERAL, unless this is the finding of one of the trials */
     uint8_t effects[FUZZ_ROWS]; /* enum fuzz_effect */
     struct evidence evidence;
+    struct hardness hardness; /* only after a calibration */
     struct run_story story;
     struct assertions assertions;
     struct obligations obligations; /* of a world that has passed */
@@ -113,7 +115,7 @@ typedef uint64_t fuzz_probes;
  * the same result. */
 #define FUZZ_TWICE       20u
 #define FUZZ_WORLD_CPU_S 600 /* no world takes a second, but valgrind and sanitizers are slow */
-/* These six return false if the world could not be run or was interrupted. fuzz_play leaves
+/* These functions return false if the world could not be run or was interrupted. fuzz_play leaves
  * `needs` unknown, and fuzz_needs determines it if it can. `probes` and `conduct` may be NULL. */
 bool fuzz_play(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                fuzz_probes *probes, struct fuzz_conduct *conduct);
@@ -124,6 +126,9 @@ bool fuzz_watch(const struct random_ask *ask, struct bytes *text, struct fuzz_ou
 /* Like fuzz_watch, but report what the world reached; see run_options.states. */
 bool fuzz_reach(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
                 fuzz_probes *probes, uint8_t *states);
+/* Like fuzz_watch, for a calibration run. */
+bool fuzz_learn(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome,
+                struct calibration *learned);
 /* Run the world of `outcome` again, and make it a finding if the result differs. */
 bool fuzz_repeat(const struct random_ask *ask, struct bytes *text, struct fuzz_outcome *outcome);
 /* trials.c: like fuzz_play, with further runs that determine `effects`. */
