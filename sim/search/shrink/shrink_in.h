@@ -138,6 +138,8 @@ bool shrink_gaps(struct shrink *shrink);
 /* shrink_slow.c: the only pass for worlds with programs. */
 void shrink_slow(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
+/* Remove lines from the sequence of `count` lines that begins at `from`. */
+void shrink_steps(struct shrink *shrink, uint32_t from, uint32_t count);
 /* shrink_regression.c: mark the lines that tested nothing as `optional`, so that a fixed program
  * passes --strict; and count the other seeds with which the result fails. */
 void shrink_waive_idle(struct shrink *shrink);

@@ -87,8 +87,8 @@ static void spare_outages(struct shrink *shrink)
     for (uint32_t at = 0; at < shrink->text.count && at < SHRINK_IDLE_LINES; at++) {
         const struct scn_line *line = shrink_line(shrink, at);
 
-        if (line->kind == SCN_AT && line->time_us < shrink->until_us && line->action != NULL &&
-            line->action->fault != NULL && outage_us(line->action) > 0) {
+        if (line->kind == SCN_AT && !line->relative && line->time_us < shrink->until_us &&
+            line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0) {
             shrink->idle[at] = false;
         }
     }
@@ -315,6 +315,23 @@ static void remove_groups(struct step *step, uint32_t size)
     }
 }
 
+/* A world that is mostly one sequence has no units to spare. */
+static void shrink_main_sequence(struct step *step)
+{
+    uint32_t lines = 0;
+
+    for (uint32_t i = 0; i < step->fault_count; i++) {
+        lines += step->units[i].count;
+    }
+    for (uint32_t i = 0; i < step->fault_count; i++) {
+        if (step->units[i].breaks && 2 * step->units[i].count > lines) {
+            shrink_steps(step->shrink, step->units[i].from, step->units[i].count);
+            list_units(step);
+            return;
+        }
+    }
+}
+
 void shrink_slow(struct shrink *shrink)
 {
     struct step step = {.shrink = shrink};
@@ -322,6 +339,7 @@ void shrink_slow(struct shrink *shrink)
     spare_outages(shrink);
     remove_idle(shrink);
     list_units(&step);
+    shrink_main_sequence(&step);
     keep_likely_faults(&step);
     remove_idle(shrink);
     list_units(&step);
