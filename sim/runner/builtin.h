@@ -44,8 +44,8 @@ void guest_await_start(struct guest_run *run, uint32_t process);
 void guest_program_works(struct guest_run *run, uint32_t process);
 /* The time from which the times of lines count: see `warmup`. */
 uint64_t guest_origin_us(const struct guest_run *run);
-/* When a fault has last begun or ended; 0 before the first. */
-uint64_t guest_disturbed_us(const struct guest_run *run);
+/* When a timed line has last injected or repaired a fault; 0 before the first. */
+uint64_t guest_acted_us(const struct guest_run *run);
 /* Like guest_calm_us, for all but the `failed` servers. It is 0 if their wall clocks were set
  * apart. */
 uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *failed);

@@ -231,6 +231,7 @@ struct run {
     uint64_t redrawn;          /* the seed of run_redraw, 0 if none; and its time */
     uint64_t redrawn_us;
     uint64_t disturbed_us;     /* when a fault began or ended last; see guest_calm_us */
+    uint64_t acted_us;         /* see guest_acted_us */
     uint64_t slow_until_us;    /* syncs begun on a slow disk are done by this time */
     uint64_t *touched_us;      /* the later of these two, by process */
     uint64_t *deaf_us;         /* the same for `deaf`, which does not stop a process from sending */

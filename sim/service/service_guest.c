@@ -219,7 +219,7 @@ static void join_tables(struct service_whole *whole, struct text *why)
 {
     static const struct guest_state_kind client_state = {"client", "#d9d9d9"};
     struct guest *guest = &whole->guest;
-    struct guest_verb verbs[SERVICE_OPS_MAX + 1];
+    struct guest_verb verbs[SERVICE_VERBS_MAX];
     struct guest_record records[SERVICE_RECORDS_MAX];
     struct guest added;
 

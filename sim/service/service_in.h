@@ -16,6 +16,7 @@
 
 #define SERVICE_WORKLOAD_KEYS_MAX CUSTOM_KEYS_MAX
 #define SERVICE_OPS_MAX           4u /* operations of one kind of service */
+#define SERVICE_VERBS_MAX         (SERVICE_OPS_MAX + 2u)
 #define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
 /* `responsive` gives the better message, so it gets time to fail before `verified` does. */
 #define VERIFY_MARGIN_US 30000000u
@@ -116,6 +117,7 @@ struct service_workload {
     enum service_route route;
     uint64_t every_us, from_us, until_us;
     uint32_t recent[2];   /* the keys of the last acknowledged writes, the newest first */
+    uint32_t rush_left;   /* the operations of `rush` that have not succeeded yet */
     uint32_t load_left;   /* the writes of load= that are not acknowledged yet */
     uint64_t load_end_us; /* the latest end of the loading; 0 before the first success */
     uint64_t seed;        /* 0: that of the run */
@@ -245,7 +247,7 @@ const enum service_op *service_ops_of(const struct service_whole *whole);
 /* Set the verb of a task, and the operation of its request. */
 void service_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb);
 /* Fill the tables of `words` with the entries to append to those of a guest. `verbs` must have room
- * for SERVICE_OPS_MAX + 1 of them. */
+ * for SERVICE_VERBS_MAX of them. */
 void service_words(const struct service_whole *whole, struct guest_verb *verbs,
                    struct guest *words);
 enum err service_add_client(struct guest_run *run, const char *name,
@@ -285,6 +287,7 @@ bool service_is_duplicate(struct service_client *client, struct span bytes);
 void service_workload_begin(struct guest_run *run);
 enum service_route service_workload_route(const struct guest_run *run,
                                           const struct service_client *client);
+void service_workload_rush(struct guest_run *run, uint32_t writes);
 /* The warm-up lasts until the first probes and the writes of load= are done. */
 void service_update_warmup(struct guest_run *run);
 /* With `spread`, each client begins at another server. */
@@ -344,7 +347,7 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
 bool service_report_stuck(struct guest_run *run, const struct service_client *client);
 /* The process has no link to any other server, in either direction. */
 bool service_is_cut_off(const struct guest_run *run, uint32_t server);
-/* The acknowledged writes that began after the last fault had begun or ended. */
+/* The acknowledged writes that began after the last fault or repair of a line. */
 uint32_t service_writes_since_fault(const struct guest_run *run);
 /* Any task has succeeded. */
 void service_count_progress(struct guest_run *run, const struct service_task *task);

@@ -198,7 +198,7 @@ uint32_t service_writes_since_fault(const struct guest_run *run)
 {
     const struct service_checks *checks = &service_run(run)->checks;
 
-    return checks->writes_from_us == guest_disturbed_us(run) ? checks->writes : 0;
+    return checks->writes_from_us == guest_acted_us(run) ? checks->writes : 0;
 }
 
 void service_count_progress(struct guest_run *run, const struct service_task *task)
@@ -206,11 +206,11 @@ void service_count_progress(struct guest_run *run, const struct service_task *ta
     struct service_checks *checks = &service_run(run)->checks;
     struct guest_set failed;
 
-    if (!service_writes(task->request.op) || task->began_us < guest_disturbed_us(run)) {
+    if (!service_writes(task->request.op) || task->began_us < guest_acted_us(run)) {
         return;
     }
     checks->writes = service_writes_since_fault(run) + 1;
-    checks->writes_from_us = guest_disturbed_us(run);
+    checks->writes_from_us = guest_acted_us(run);
     failed = survived_failures(run);
     if (guest_set_count(&failed) > 0 && guest_set_count(&failed) == service_run(run)->survives) {
         guest_count_survival(run);
@@ -222,7 +222,7 @@ enum guest_truth service_ask_progressed(struct guest_run *run, const struct gues
 {
     const uint32_t count = service_writes_since_fault(run);
 
-    text_format(answer->why, "%u %s been acknowledged since the last fault began or ended", count,
+    text_format(answer->why, "%u %s been acknowledged since the last fault or repair", count,
                 count == 1 ? "write has" : "writes have");
     return count >= values[0].number ? GUEST_HOLDS : GUEST_NOT_YET;
 }

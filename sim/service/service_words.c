@@ -147,6 +147,27 @@ static const struct guest_verb verify = {
     .help = "end the workload; every client reads everything, writes once and reads again",
     .run = run_verify};
 
+static enum err run_rush(struct guest_run *run, const struct guest_call *call)
+{
+    if (!service_run(run)->workload.given || service_run(run)->verify.begun) {
+        guest_no_effect(
+            run, "no-role",
+            "no workload is running; add a `workload` line, or move this one before `verify`");
+    } else {
+        service_workload_rush(run, (uint32_t)call->values[0].number);
+    }
+    return ERR_OK;
+}
+
+static const struct guest_param rush_params[] = {
+    {"WRITES", GUEST_NUMBER, PARAM_LIMITED, "1..100000", NULL, NULL},
+};
+static const struct guest_verb rush = {.name = "rush",
+                                       PARAMS(rush_params),
+                                       .subject = GUEST_ON_NONE,
+                                       .help = "the workload makes {WRITES} writes without a pause",
+                                       .run = run_rush};
+
 /* ---- conditions ---- */
 
 static int compare_values(const void *a, const void *b)
@@ -276,7 +297,7 @@ static const struct guest_condition conditions[] = {
     {"verified", NULL, 0, "the final operations of every running client have succeeded",
      ask_verified},
     {"progressed", PARAMS(progressed_params),
-     "at least {writes} of the writes since the last fault began or ended are acknowledged",
+     "at least {writes} of the writes since the last fault or repair are acknowledged",
      service_ask_progressed},
 };
 
@@ -475,13 +496,15 @@ void service_words(const struct service_whole *whole, struct guest_verb *verbs, 
         verb->run = run_operation;
     }
     verbs[count++] = verify;
+    verbs[count++] = rush;
     *words = (struct guest){.verbs = verbs,
                             .verb_count = count,
                             GUEST_TABLE(condition, conditions),
                             GUEST_TABLE(setup, setups),
                             GUEST_TABLE(check, service_checks[whole->form.promise]),
                             GUEST_TABLE(client_option, client_params)};
-    if (whole->form.add_client == NULL) { /* such a guest may have its own `progressed` */
+    if (whole->form.add_client == NULL) { /* another guest may use these words itself */
+        words->verb_count--;
         words->condition_count--;
     }
     if (custom != NULL) { /* `returned` and `checker` need the history of a kind of service */

@@ -88,7 +88,7 @@ static uint32_t choose_verb(const struct guest_run *run, const struct service_cl
     enum service_kind kind = service_whole(run)->service.kind;
     const enum service_op *ops = service_ops_of(service_whole(run));
     const struct custom_workload *custom = service_whole(run)->form.custom;
-    uint32_t reads_ppm = workload->load_left > 0 ? 0 : workload->reads_ppm;
+    uint32_t reads_ppm = workload->load_left + workload->rush_left > 0 ? 0 : workload->reads_ppm;
 
     if (custom != NULL) {
         return custom->choose == NULL ? 0
@@ -188,6 +188,17 @@ void service_workload_begin(struct guest_run *run)
     }
     if (state->workload.load_left > 0) {
         service_update_warmup(run);
+    }
+}
+
+void service_workload_rush(struct guest_run *run, uint32_t writes)
+{
+    struct service_run *state = service_run(run);
+
+    state->workload.rush_left = writes;
+    for (uint32_t i = 0; i < state->client_count; i++) {
+        work(run, &state->clients[i],
+             draw_for(run, &state->clients[i], UINT64_MAX - state->clients[i].id));
     }
 }
 
@@ -388,14 +399,18 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
 
     if (task->origin == FROM_WORKLOAD) {
         const bool loads = ok && service_run(run)->workload.load_left > 0;
+        const bool rushes =
+            ok && service_run(run)->workload.rush_left > 0 && !service_is_inspector(run, client);
 
         learn(run, client, task, reply);
+        service_run(run)->workload.rush_left -= rushes ? 1 : 0;
         if (loads) {
             count_loaded(run);
         }
         /* A read right after a write shows a reply that was sent too early. */
-        if (loads || (ok && !service_run(run)->workload.steady &&
-                      choose(task->draw, FOR_FOLLOWER, 4) == 0)) {
+        if (loads || rushes ||
+            (ok && !service_run(run)->workload.steady &&
+             choose(task->draw, FOR_FOLLOWER, 4) == 0)) {
             work(run, client, rand_keyed(task->draw, FOR_TASK, 0, 0));
         }
         return;

@@ -32,7 +32,7 @@ def kept(scenario, programs, *words):
 
 
 def world_texts(count, *words):
-    return [sim(*words, '--print', '--seeds', f'{seed}..{seed}') for seed in range(1, count + 1)]
+    return [sim(*words, '--omit', 'episode', '--print', '--seeds', seed) for seed in range(1, count + 1)]
 
 
 def files():

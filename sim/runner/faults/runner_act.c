@@ -448,6 +448,7 @@ enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *
     if (run->acting != 0 && run->acting <= run->scenario->line_count) {
         run_note_fault(run, &run->scenario->lines[run->acting - 1], NULL, process);
     }
+    run->acted_us = sim_now(run->sim);
     run_disturb(run);
     run_await(run, action, process, process);
     if (action->fault->fault != SCN_RESTART) {
@@ -650,6 +651,7 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
         run_note_action(run, line, where);
     }
     if (action->fault != NULL) {
+        run->acted_us = sim_now(run->sim);
         run->last_fault = line;
         run->last_fault_us = sim_now(run->sim);
         fault_act(run, line, action, where);

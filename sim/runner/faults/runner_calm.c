@@ -130,9 +130,9 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
     return calm_us(whole, since_us, true, failed);
 }
 
-uint64_t guest_disturbed_us(const struct guest_run *run)
+uint64_t guest_acted_us(const struct guest_run *run)
 {
-    return run_of(run)->disturbed_us;
+    return run_of(run)->acted_us;
 }
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process)

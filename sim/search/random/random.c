@@ -183,7 +183,8 @@ static void write_buggify(struct world *world, const struct scenario *scenario)
 /* The client programs of a service are not under test. */
 static void write_stalls(struct world *world)
 {
-    if (!random_has(world, BIT(STALL)) || !random_chooses_stalls(&world->draws)) {
+    if (!random_has(world, BIT(STALL)) ||
+        !(random_is_busy(world) || random_chooses_stalls(&world->draws))) {
         return;
     }
     random_put_stalls(&world->draws, "all", world->calm_ms, world->out);

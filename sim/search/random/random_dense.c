@@ -9,7 +9,9 @@
 #define FAILOVER_FIXED_MS 2000u
 #define FAILOVER_LEAST_MS 500u
 #define LONG_OUTAGE_MS    60000u
-#define LONG_OUTAGE_EVERY 8u   /* of the seeds; by chance, a short campaign might get none */
+#define LONG_OUTAGE_EVERY 8u /* of the seeds; by chance, a short campaign might get none */
+#define PACE_BUSY         160u
+#define LINGER_RATE_MAX   10u  /* operations per second */
 #define OWN_WRITE_MS      250u /* assumed for the workload of the user's file */
 #define EPISODES_MAX      150u /* their names must fit into a scenario */
 
@@ -28,9 +30,23 @@ enum {
     (KINDS_CRASH | BIT(PAUSE) | (KINDS_LINK & ~BIT(LATE)) | KINDS_POST | KINDS_DISK | \
      KINDS_CLOCK | BIT(STALL))
 
+/* The operations of all clients in the time of a failover. The seeds take turns, so that a short
+ * campaign has each pace. */
+static uint64_t pace_of(const struct world *world)
+{
+    static const uint8_t paces[] = {32, 12, 18, 9, 24, 6, PACE_BUSY};
+
+    return paces[world->ask->seed % ARRAY_COUNT(paces)];
+}
+
+bool random_is_busy(const struct world *world)
+{
+    return world->form == FORM_DENSE && pace_of(world) == PACE_BUSY;
+}
+
 uint64_t random_dense_kinds(struct world *world, uint64_t all)
 {
-    uint64_t kinds = BIT(EPISODE) | BIT(EVENT);
+    uint64_t kinds = BIT(EPISODE) | BIT(EVENT) | (random_is_busy(world) ? BIT(STALL) : 0);
 
     draws_stream(&world->draws, STREAM_DENSE_KINDS);
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
@@ -66,14 +82,13 @@ static bool has_run_line(const struct world *world)
 /* A busier world is shorter, so that the worlds cost about the same. */
 static struct plan plan_of(struct world *world)
 {
-    static const uint8_t paces[] = {6, 9, 12, 16, 20, 28, 48, 160};
     struct plan plan = {.failover_ms =
                             measured_ms(world) == 0 ? FAILOVER_FIXED_MS : measured_ms(world)};
 
     draws_stream(&world->draws, STREAM_DENSE_PLAN);
     plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
-    plan.operations = paces[draws_below(&world->draws, ARRAY_COUNT(paces))];
-    plan.length_ms = plan.failover_ms * 1400 / (plan.operations + 25);
+    plan.operations = pace_of(world);
+    plan.length_ms = plan.failover_ms * 1200 / (plan.operations + 25);
     if (has_run_line(world)) {
         plan.length_ms = world->ask->base->run->time_us / 1000;
         plan.failover_ms =
@@ -99,7 +114,9 @@ void random_write_dense_workload(struct world *world, const char *line)
     uint64_t clients;
 
     draws_stream(&world->draws, STREAM_DENSE_WORKLOAD);
-    clients = draws_one_in(&world->draws, 4) ? draws_between(&world->draws, 4, 6) : 3;
+    clients = random_is_busy(world) || draws_one_in(&world->draws, 6)
+                  ? draws_between(&world->draws, 4, 6)
+                  : 3;
     (void)random_put_if(world, 0, "workload  clients=# every=#ms",
                         fixed ? NUMBERS(3, 250)
                               : NUMBERS(clients, plan.failover_ms * clients / plan.operations + 1));
@@ -109,27 +126,32 @@ void random_write_dense_workload(struct world *world, const char *line)
     if (strstr(line, " reads=") != NULL) {
         random_put(world, fixed ? " reads=20%" : " reads=[20|35|50]%");
     }
-    random_put(world, fixed || draws_one_in(&world->draws, 2) ? "" : " route=aimed");
+    random_put(world, fixed || draws_one_in(&world->draws, 3) ? "" : " route=aimed");
     random_put(world, " seed=[1000..999999]\n");
 }
 
 /* The bounds and the timing of a user's workload may not allow for further writes. */
-void random_add_load(struct world *world)
+static bool may_add_writes(const struct world *world)
 {
     const struct scenario *base = world->ask->base;
+
+    return world->guest->streams_only && (base == NULL || base->measure_count == 0) &&
+           !random_base_has(base, "workload", "load") && !random_base_has(base, "workload", "from");
+}
+
+void random_add_load(struct world *world)
+{
     char room[24];
     struct text word;
 
     draws_stream(&world->draws, STREAM_DENSE_LOAD);
-    if (!world->guest->streams_only || (base != NULL && base->measure_count > 0) ||
-        random_base_has(base, "workload", "load") || random_base_has(base, "workload", "from") ||
-        (world->form == FORM_DENSE &&
-         (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
+    if (!may_add_writes(world) || (world->form == FORM_DENSE &&
+                                   (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
         return;
     }
     text_init(&word, room, sizeof(room));
     text_str(&word, "load=");
-    text_u64(&word, world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 127) : 10);
+    text_u64(&word, world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 63) : 10);
     (void)random_add_words("workload", room, world->out);
 }
 
@@ -165,6 +187,9 @@ void random_write_episodes(struct world *world)
     struct series series = series_of(world, &plan);
 
     series.write_ms = measured_ms(world) > 0 && has_endless_workload(world) ? series.write_ms : 0;
+    series.may_rush = has_endless_workload(world) && may_add_writes(world);
+    series.may_linger =
+        !has_run_line(world) && plan.operations * 1000 <= LINGER_RATE_MAX * plan.failover_ms;
     series.least_ms = series.most_ms = from_ms;
     (void)random_put_if(world, 0, "at #ms\n", &from_ms);
     series.open_at = world->out->len;

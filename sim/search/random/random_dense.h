@@ -11,6 +11,8 @@
 
 /* ---- random_dense.c ---- */
 uint64_t random_dense_kinds(struct world *world, uint64_t all);
+/* It has many concurrent requests, which races between threads need. */
+bool random_is_busy(const struct world *world);
 /* `line` is the `workload` line of the template, which this one replaces. */
 void random_write_dense_workload(struct world *world, const char *line);
 /* Add load= to the `workload` line. */

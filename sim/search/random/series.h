@@ -15,6 +15,8 @@ struct series {
     uint64_t long_outage_ms; /* the length of the next outage of a pivot; 0: a usual one */
     size_t open_at;          /* the end of an `at` line that has no action yet */
     bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
+    bool may_rush;        /* the workload may be sped up */
+    bool may_linger;      /* it is cheap enough for outages of many seconds */
     bool at_file;         /* the last event was an operation on a file */
     uint32_t victims;     /* the names that events have bound */
     char victim[24];      /* the last of them */
@@ -32,6 +34,8 @@ uint64_t series_draw_moment(struct series *series);
 uint64_t series_draw_outage(struct series *series);
 
 void series_wait(struct series *series, uint64_t time_ms);
+/* So many writes follow without a pause, so that no line waits long for them or their effects. */
+void series_rush(struct series *series, uint64_t writes);
 /* Wait until the service has acknowledged up to so many writes. If it `must`, the line waits for so
  * long that the check `responsive` fails first. */
 void series_await_progress(struct series *series, uint64_t writes, bool must);
@@ -58,6 +62,8 @@ void series_end_outage(struct series *series, struct outage outage, struct span 
 
 /* These faults end by themselves. With the first, the server works only in part. */
 void series_impair(struct series *series, uint64_t for_ms);
+/* What it sends arrives only afterwards. */
+void series_silence(struct series *series, uint64_t for_ms);
 /* The server is back before the others have noticed. Returns true if it restarts. */
 bool series_interrupt(struct series *series);
 /* An impairment, an interruption or both, and a wait for their end. Returns true if the server

@@ -1,5 +1,5 @@
-/* series_episodes.c - the three kinds of episodes: one server is harmed and the service then
- * depends on it, one leader after another fails, or all servers fail alike. */
+/* series_episodes.c - the kinds of episodes: one server is harmed and the service then depends on
+ * it, one leader after another fails, two servers compete, or all servers fail alike. */
 #include "sim/search/random/series.h"
 
 #include "base/array.h"
@@ -14,7 +14,7 @@ static void let_outage_last(struct series *series, struct outage outage, uint64_
 {
     const bool clean = (outage.kinds & BIT(PAUSE)) == 0;
 
-    if (series->write_ms > 0 && series_one_in(series, outage.kinds == BIT(CRASH) ? 6 : 2)) {
+    if (series->write_ms > 0 && series_one_in(series, outage.kinds == BIT(CRASH) ? 8 : 3)) {
         series_wait(series, series_draw_outage(series));
     }
     series_await_progress(series, writes, survivable && clean && series->world->survives > 0);
@@ -22,7 +22,7 @@ static void let_outage_last(struct series *series, struct outage outage, uint64_
 
 static uint64_t draw_writes(struct series *series)
 {
-    return draws_spread(&series->world->draws, 1, 7);
+    return draws_spread(&series->world->draws, 1, 5);
 }
 
 /* Hit the focus while it recovers, perhaps several times. */
@@ -90,6 +90,19 @@ static void put_strikes(struct series *series, bool at_files)
     }
 }
 
+/* Some last until retries have backed off, and sessions and leases have expired. */
+static uint64_t draw_absence(struct series *series)
+{
+    const uint64_t usual_ms = series_draw_outage(series);
+
+    if (series->long_outage_ms > 0) {
+        return series->long_outage_ms;
+    }
+    return series->may_linger && series_one_in(series, 4)
+               ? usual_ms + draws_between(&series->world->draws, 5000, 30000)
+               : usual_ms;
+}
+
 /* The focus misses so much that it may need a snapshot. */
 static void put_absence(struct series *series, bool survivable)
 {
@@ -101,10 +114,10 @@ static void put_absence(struct series *series, bool survivable)
         series_await_own_event(series, PHASE_STEADY);
     }
     outage = series_begin_outage(series, false);
-    if (series->long_outage_ms == 0) {
-        let_outage_last(series, outage, draws_spread(&series->world->draws, 16, 63), survivable);
-    }
-    series_wait(series, series->long_outage_ms);
+    series_await_progress(series, 1,
+                          survivable && outage.kinds != BIT(PAUSE) && series->world->survives > 0);
+    series_rush(series, draws_spread(&series->world->draws, 20, 79));
+    series_wait(series, draw_absence(series));
     series->long_outage_ms = 0;
     series_end_outage(series, outage, series->world->focus);
     put_relapses(series, outage.kinds == BIT(CRASH));
@@ -276,10 +289,44 @@ static void put_leader_episode(struct series *series)
             outage.kinds |= depose(series).kinds;
         }
     }
-    let_outage_last(series, outage, draws_spread(&series->world->draws, 3, 23), false);
+    let_outage_last(series, outage, draws_spread(&series->world->draws, 2, 15), false);
     series_wait(series, 0);
     series_end_outage(series, outage, span_text("all"));
     put_relapses(series, (outage.kinds & BIT(CRASH)) != 0);
+}
+
+/* ---- two sides that compete for the pivot ---- */
+
+/* The sides cannot reach each other, so only the memory of the pivot keeps both from winning. */
+static void put_rivals_episode(struct series *series)
+{
+    struct world *world = series->world;
+    struct cast cast = choose_cast(world, true);
+    const struct outage bridge = {BIT(CUT), series->expected_ms};
+    const uint64_t silent_ms = series_draw_outage(series);
+
+    series_wait(series, 0);
+    series_begin_action(series);
+    focus_on(series, &cast, cast.sides[0]);
+    random_put(world, "cut <focus> <-> ");
+    focus_on(series, &cast, cast.sides[1]);
+    random_put(world, "<focus>\n");
+    world->focus = span_text("all");
+    (void)series_interrupt(series);
+    series_await_election(series);
+    series_silence(series, silent_ms);
+    focus_on(series, &cast, cast.pivot);
+    (void)series_interrupt(series);
+    series_wait(series, silent_ms);
+    series_await_progress(series, 2 * draw_writes(series), false);
+    series_wait(series, 0);
+    series_end_outage(series, bridge, span_text("all"));
+}
+
+static bool can_have_rivals(const struct world *world)
+{
+    return random_has(world, BIT(CUT)) && random_node_count(world) > 2 &&
+           random_node_count(world) > world->survives + 1;
 }
 
 /* ---- all servers alike ---- */
@@ -300,15 +347,17 @@ static void put_common_episode(struct series *series)
 
 void series_put_episode(struct series *series)
 {
-    const uint64_t kind = draws_below(&series->world->draws, 5);
+    const uint64_t kind = draws_below(&series->world->draws, 8);
 
     if (series_one_in(series, 4)) {
         series_wait(series, 0);
         series_slow_down(series, 2 * series_draw_outage(series));
     }
-    if (series->world->servers == 1 || series->long_outage_ms > 0 || kind < 2) {
+    if (series->world->servers == 1 || series->long_outage_ms > 0 || kind < 3) {
         put_pivot_episode(series);
-    } else if (kind == 2 && random_has(series->world, BIT(CRASH))) {
+    } else if (kind == 3 && can_have_rivals(series->world)) {
+        put_rivals_episode(series);
+    } else if (kind >= 6 && random_has(series->world, BIT(CRASH))) {
         put_common_episode(series);
     } else {
         put_leader_episode(series);

@@ -117,6 +117,11 @@ static const struct random_row disk_impairments[] = {
     {BIT(SYNC_FAILS), "fail-fsync <focus> for #ms"},
 };
 
+static const struct random_row silences[] = {
+    {BIT(PAUSE), "pause <focus> for #ms"},
+    {BIT(CUT), "cut <focus> <-> all for #ms"},
+};
+
 static const struct random_row interruptions[] = {
     {BIT(CRASH), "crash <focus> for #ms"},
     {BIT(CRASH) | BIT(POWER), "crash <focus> power for #ms"},
@@ -138,6 +143,11 @@ void series_impair(struct series *series, uint64_t for_ms)
     const struct random_row *row = series->at_file ? CHOOSE(series, disk_impairments) : NULL;
 
     (void)put_row(series, row != NULL ? row : CHOOSE(series, impairments), for_ms);
+}
+
+void series_silence(struct series *series, uint64_t for_ms)
+{
+    (void)put_row(series, CHOOSE(series, silences), for_ms);
 }
 
 void series_slow_down(struct series *series, uint64_t for_ms)

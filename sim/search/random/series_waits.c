@@ -2,7 +2,8 @@
  * Events are chosen by their kind, so that a rare one is hit as often as a common one. */
 #include "sim/search/random/series.h"
 
-#define NTH_MAX 12u
+#define NTH_MAX    12u
+#define RARE_COUNT 10u /* a rarer event of PHASE_STEADY may need many writes, as a snapshot does */
 /* A client that gets no replies waits only for a part of the time, and `responsive` counts that. */
 #define JUDGED_RECOVERIES 5u
 
@@ -17,7 +18,7 @@ uint64_t series_draw_moment(struct series *series)
 uint64_t series_draw_outage(struct series *series)
 {
     return draws_between(&series->world->draws, 3 * series->failover_ms / 4 + 1,
-                         2 * series->failover_ms);
+                         3 * series->failover_ms / 2 + 1);
 }
 
 void series_wait(struct series *series, uint64_t time_ms)
@@ -32,6 +33,15 @@ void series_wait(struct series *series, uint64_t time_ms)
     series->most_ms += time_ms;
 }
 
+void series_rush(struct series *series, uint64_t writes)
+{
+    if (series->may_rush) {
+        series_wait(series, 0);
+        series_begin_action(series);
+        (void)random_put_if(series->world, 0, "rush #\n", &writes);
+    }
+}
+
 void series_await_progress(struct series *series, uint64_t writes, bool must)
 {
     uint64_t limit_ms =
@@ -41,8 +51,8 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
         series_wait(series, series_draw_outage(series));
         return;
     }
-    if (writes > 4 * series->failover_ms / series->write_ms) {
-        writes = 4 * series->failover_ms / series->write_ms + 1;
+    if (writes > series->failover_ms / series->write_ms) {
+        writes = series->failover_ms / series->write_ms + 1;
     }
     limit_ms += must ? 0 : 2 * writes * series->write_ms;
     (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
@@ -115,7 +125,7 @@ static struct trigger choose_trigger(struct world *world, const struct wish *wis
 /* End the line of an event that is expected after `delay_ms`. */
 static void put_limit(struct series *series, uint64_t delay_ms, uint64_t nth)
 {
-    const uint64_t limit_ms = 2 * delay_ms + series->failover_ms;
+    const uint64_t limit_ms = 3 * delay_ms / 2 + series->failover_ms / 2 + 1;
 
     (void)random_put_if(series->world, 0, " within #ms", &limit_ms);
     if (nth > 1) {
@@ -147,12 +157,15 @@ static void put_trigger(struct series *series, const char *role, const struct tr
 
     most = most < seen->count ? most : seen->count;
     nth = draws_spread(&world->draws, 1, most < NTH_MAX ? most : NTH_MAX);
+    if (phase == PHASE_STEADY && (seen->count < RARE_COUNT || series_one_in(series, 3))) {
+        series_rush(series, seen->count < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);
+    }
     random_put(world, trigger->kind->class == EVENT_LINE ? "on " : "[on|before] ");
     random_put(world, role);
     draws_put(world->out, trigger->kind->words);
     series->at_file = trigger->kind->class == EVENT_FILE;
-    put_limit(series, (phase == PHASE_STEADY ? gap_ms / 2 : seen->first_ms) + (nth - 1) * gap_ms,
-              nth);
+    put_limit(series,
+              (phase == PHASE_STEADY ? gap_ms * 2 / 3 : seen->first_ms) + (nth - 1) * gap_ms, nth);
     if (world->servers > 1 && series_one_in(series, 6)) {
         await_telling(series);
     }
