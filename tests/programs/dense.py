@@ -51,6 +51,18 @@ def profiles():
     check(any(int(ms) >= 60000 for ms in re.findall(r'at \+(\d+)ms', world(8))), 'seed 8 has a long outage')
 
 
+def shapes():
+    """The worlds of any cluster are valid. These servers only print, so their worlds are cheap."""
+    chatter = 'sh -c "while echo leads now; do sleep 2; done"'
+    for cluster, seeds in (('nodes=1', 8), ('nodes=2 leader="leads"', 4), ('nodes=5 groups=guard:2', 4)):
+        Path('base.scn').write_bytes(f'\ufeffcluster programs {cluster}\r\nwarmup 1s optional  # idle\r\n'
+                                     'never expect printed all "BUG"\r\n'.encode())
+        groups = ('--program', 'guard=sleep 9999') if 'guard' in cluster else ()
+        output = sim('fuzz', 'base.scn', '--seeds', f'2..{seeds}', '--program', f'node={chatter}', *groups)
+        check('in the line' not in output and ' 0 cut short' in output, output)
+        expect_text(cluster, output, r'outages: [1-9]')
+
+
 def same_worlds():
     def sizes(output):
         return [(line['seed'], line['events']) for line in objects(output) if 'verdict' in line]
@@ -131,6 +143,14 @@ def waits():
     expect_text('no progress', run(lines.format('1s'), code=1), '0 writes have been acknowledged')
 
 
+def aimed_clients():
+    """Only n1 has the data. The second client reads at the server that is cut off, and the others avoid it."""
+    Path('test.scn').write_text('cluster programs service=kv\nworkload clients=3 route=aimed from=1s\n'
+                                'at 500ms cut n2 <-> all\n crash n3\nrun 3s\nnever expect c1 is down\n'
+                                'whenever optional {c1, c3} sends any to n2\n crash c1\non c2 sends any to n2\n')
+    sim('run', 'test.scn', '--program', f'node={FRONT} server {{name}} {{data}}', '--program', f'client={FRONT} client')
+
+
 def loading():
     """The start script writes a file without an fsync."""
     programs = ('--program', f'node=sh -c "cat {{data}}/id; echo kept >{{data}}/id; exec {FRONT} server n1 {{data}}"',
@@ -143,5 +163,5 @@ def loading():
         expect(f'load={load}', (result['exit'] == 1, result['workload']['acknowledged']), (code == 1, least))
 
 
-main([calibration, profiles, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling, waits,
-      loading])
+main([calibration, profiles, shapes, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling,
+      waits, aimed_clients, loading])

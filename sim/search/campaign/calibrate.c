@@ -83,7 +83,9 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     for (uint32_t i = 0; i < slot->learned.kind_count; i++) {
         join_kind(&result->learned, &slot->learned.kinds[i]);
     }
-    if (fuzz_is_finding(&slot->outcome) && known_find(known, &slot->outcome) == known->count) {
+    /* The deadlines and the final checks of the file were written for the length of its worlds. */
+    if (fuzz_is_finding(&slot->outcome) && !slot->outcome.at_end &&
+        known_find(known, &slot->outcome) == known->count) {
         result->failed_seed = job->seeds[task];
         fuzz_put_title(slot->outcome.name, &slot->outcome.story, result->failure);
     }
@@ -93,7 +95,7 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
 bool calibration_run(const struct fuzz_settings *settings, struct calibration_result *result)
 {
     const bool show = !settings->json && isatty(STDERR_FILENO) != 0;
-    struct job job = {settings, result, {CALIBRATION_SEED}};
+    struct job job = {.settings = settings, .result = result};
     struct workers_plan plan = {.jobs = (uint32_t)settings->jobs,
                                 .window = CALIBRATION_RUNS,
                                 .slot_bytes = sizeof(struct slot),
@@ -110,7 +112,6 @@ bool calibration_run(const struct fuzz_settings *settings, struct calibration_re
             job.seeds[plan.count++] = ask.seed;
         }
     }
-    plan.count = plan.count == 0 ? 1 : plan.count; /* without outages, there are still events */
     fputs(show ? CLI_PROGRESS_BEGIN
               "calibrating: measuring a failover, and listing events" CLI_PROGRESS_END
                : "",

@@ -145,6 +145,7 @@ static void take_properties(const struct run_report *report, struct fuzz_outcome
 {
     const struct guest_byzantine *declared = fuzz_guest()->byzantine;
 
+    outcome->at_end = report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
     outcome->safety = run_checks_had_input(fuzz_guest(), report);
     outcome->liveness =
         declared != NULL && declared->liveness != NULL && declared->liveness[0] != NULL;
@@ -152,6 +153,9 @@ static void take_properties(const struct run_report *report, struct fuzz_outcome
         const struct scn_line *line = report->verdicts[i].line;
         bool timed = line->kind == SCN_WITHIN || line->condition.kind == SCN_IF_MEASURE;
 
+        if (report->verdicts[i].mark == RUN_FAILED && !scn_is_lasting(line)) {
+            outcome->at_end = true;
+        }
         if (report->verdicts[i].mark == RUN_HELD && line->condition.kind != SCN_IF_CHECKS) {
             outcome->safety = outcome->safety || !timed;
             outcome->liveness = outcome->liveness || timed;

@@ -45,6 +45,7 @@ struct fuzz_outcome {
     uint32_t result; /* enum run_result */
     uint64_t needs;  /* kinds of faults that are each necessary for the failure */
     bool lost;       /* an expected loss: more servers are faulty than the protocol tolerates */
+    bool at_end;     /* a `within` line, a `finally` line or --check has failed */
     bool died;       /* it has ended its worker process, so nothing else is known */
     bool invalid;    /* the user's template or options are wrong: `note` says why */
     uint64_t seen;   /* the `sometimes` lines that came true, as bits chosen by their words */

@@ -321,6 +321,11 @@ static void write_repairs(struct world *world)
     random_put_at(world, world->calm_ms);
     random_put_repairs(world);
     random_put_at(world, world->calm_ms + settle_ms(world));
+    random_put_restarts(world);
+}
+
+void random_put_restarts(struct world *world)
+{
     draws_put(world->out, "start all\n");
     if (world->processes > world->servers) { /* a fault at `any sends` can hit a client */
         draws_put(world->out, "          start clients\n          resume clients\n");

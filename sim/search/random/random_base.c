@@ -104,7 +104,7 @@ static bool ends_at_heal(struct span key)
 
 /* The generator's rates must end with the repairs, and those of the file last as long as it
  * says. */
-static bool has_lasting_rates(const struct scn_line *own)
+static bool has_lasting_rates(const struct scenario *base, const struct scn_line *own)
 {
     const bool by_choice = has_key(own, span_text("until"));
     bool rates = own->args[SCN_FUZZ_DRIFT].given;
@@ -112,7 +112,26 @@ static bool has_lasting_rates(const struct scn_line *own)
     for (uint32_t param = SCN_FUZZ_LOSE; param <= SCN_FUZZ_LATE; param++) {
         rates = rates || own->args[param].given;
     }
+    for (uint32_t i = 0; i < base->line_count; i++) { /* until=heal would end its faults there */
+        const struct scn_action *action = base->lines[i].action;
+
+        rates =
+            rates || (action != NULL && action->fault != NULL && action->fault->fault == SCN_HEAL);
+    }
     return (rates || by_choice) && own->args[SCN_FUZZ_UNTIL].number == 0;
+}
+
+static bool sets_rate(const struct scenario *base, struct span key)
+{
+    for (uint32_t i = 0; i < base->line_count; i++) {
+        const enum scn_kind kind = base->lines[i].kind;
+
+        if ((kind == SCN_FUZZ || kind == SCN_LINK || kind == SCN_DISK) &&
+            has_key(&base->lines[i], key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void random_write_rates(struct world *world)
@@ -136,7 +155,8 @@ void random_write_rates(struct world *world)
 
         word += strspn(word, " ");
         key = span_make(word, strcspn(word, "="));
-        if (!has_key(own, key) && !(ends_at_heal(key) && has_lasting_rates(own))) {
+        if (!sets_rate(world->ask->base, key) &&
+            !(ends_at_heal(key) && has_lasting_rates(world->ask->base, own))) {
             text_format(&text, "%.*s ", (int)strcspn(word, " "), word);
         }
     }

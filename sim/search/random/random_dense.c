@@ -11,7 +11,8 @@
 #define LONG_OUTAGE_MS    60000u
 #define LONG_OUTAGE_EVERY 8u /* of the seeds; by chance, a short campaign might get none */
 #define PACE_BUSY         160u
-#define LINGER_RATE_MAX   10u  /* operations per second */
+#define LINGER_RATE_MAX   10u /* operations per second */
+#define SETTLE_MS         1000u
 #define OWN_WRITE_MS      250u /* assumed for the workload of the user's file */
 #define EPISODES_MAX      150u /* their names must fit into a scenario */
 
@@ -200,9 +201,10 @@ void random_write_episodes(struct world *world)
     wait_until(&series, timed ? world->calm_ms : 0);
     series_begin_action(&series);
     random_put_repairs(world);
-    if (world->arrived_ms > series.least_ms) {
-        wait_until(&series, world->arrived_ms);
-    }
+    random_await(world, series.least_ms + SETTLE_MS);
+    wait_until(&series, world->arrived_ms);
+    series_begin_action(&series);
+    random_put_restarts(world);
     world->calm_ms = series.most_ms;
 }
 

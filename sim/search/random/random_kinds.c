@@ -229,7 +229,10 @@ bool random_wants_twins(const struct random_ask *ask)
 
 static enum world_form form_of(const struct random_ask *ask)
 {
-    if (ask->rounds > 0 || (possible(ask) & ~ask->omit & BIT(EPISODE)) == 0) {
+    const uint64_t kinds = possible(ask) & ~ask->omit;
+
+    if (ask->rounds > 0 || (kinds & BIT(EPISODE)) == 0 ||
+        (kinds & (BIT(CRASH) | BIT(CUT) | BIT(PAUSE))) == 0) {
         return FORM_SCATTERED;
     }
     if (ask->seed - CALIBRATION_SEED < CALIBRATION_RUNS) {
@@ -364,5 +367,7 @@ void random_choose_kinds(struct world *world)
     world->drawn = kinds;
     world->kinds = kinds & ~world->ask->omit;
     world->kinds &= (world->ask->omit & BIT(POWER)) != 0 ? ~BIT(TEAR) : UINT64_MAX;
-    world->triggers = ((excepted(world->guest) | world->ask->omit) & BIT(EVENT)) == 0;
+    /* A template excludes `event` for its crashes, which an episode does not need. */
+    world->triggers = (world->ask->omit & BIT(EVENT)) == 0 &&
+                      (world->form == FORM_DENSE || (excepted(world->guest) & BIT(EVENT)) == 0);
 }

@@ -238,8 +238,10 @@ void random_choose_lock(struct world *world);
 /* random_byz.c: the kinds that would never have an effect on this guest. */
 uint64_t random_byz_impossible(const struct guest *guest);
 
-/* random.c: complete a line with the actions that end all faults. */
+/* random.c: complete a line with the actions that end all faults, or with those that start the
+ * processes that have exited because of them. */
 void random_put_repairs(struct world *world);
+void random_put_restarts(struct world *world);
 
 /* ---- the parts that write faults ---- */
 void random_write_fuzz_line(struct world *world); /* random_faults.c: the `fuzz` line */

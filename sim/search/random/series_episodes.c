@@ -4,7 +4,8 @@
 
 #include "base/array.h"
 #include "base/bits.h"
-#include "sim/scenario/scenario.h"
+
+#define SIDE_MAX 28u /* two lists of so many servers fit into one line */
 
 /* ---- parts of both ---- */
 
@@ -42,7 +43,7 @@ static void put_relapses(struct series *series, bool restarts)
 struct cast {
     uint64_t pivot, sides[2];
     bool survivable; /* survives= applies to them */
-    char role[SCN_ROLES_MAX * 34];
+    char role[SIDE_MAX * 34];
 };
 
 static struct cast choose_cast(struct world *world, bool nodes)
@@ -53,7 +54,7 @@ static struct cast choose_cast(struct world *world, bool nodes)
     struct cast cast = {.pivot = random_some_of(world, group, 1), .survivable = nodes};
     uint32_t size = nodes && world->survives > 0 ? world->survives : (bits_count(group) - 1) / 2;
 
-    size = size == 0 ? 1 : size < SCN_ROLES_MAX ? size : SCN_ROLES_MAX;
+    size = size == 0 ? 1 : size < SIDE_MAX ? size : SIDE_MAX;
     cast.sides[0] = random_some_of(world, group & ~cast.pivot, size);
     cast.sides[1] = random_some_of(world, group & ~cast.pivot & ~cast.sides[0], size);
     return cast;
