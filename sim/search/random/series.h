@@ -46,11 +46,14 @@ void series_await_own_event(struct series *series, enum event_phase phase);
 void series_await_own_write(struct series *series);
 void series_await_any_event(struct series *series, enum event_phase phase);
 void series_await_election(struct series *series);
+void series_await_new_leader(struct series *series); /* its election, or its first steps */
 
 /* ---- series_faults.c: these add actions to the last line ---- */
 
 /* The caller prints the action itself. */
 void series_begin_action(struct series *series);
+/* `words` is a template, in which # is `number`. */
+void series_put_action(struct series *series, const char *words, uint64_t number);
 
 struct outage {
     uint64_t kinds; /* 0: the world has no outages */
@@ -62,8 +65,6 @@ void series_end_outage(struct series *series, struct outage outage, struct span 
 
 /* These faults end by themselves. With the first, the server works only in part. */
 void series_impair(struct series *series, uint64_t for_ms);
-/* What it sends arrives only afterwards. */
-void series_silence(struct series *series, uint64_t for_ms);
 /* The server is back before the others have noticed. Returns true if it restarts. */
 bool series_interrupt(struct series *series);
 /* An impairment, an interruption or both, and a wait for their end. Returns true if the server

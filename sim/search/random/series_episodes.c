@@ -7,7 +7,7 @@
 
 #define SIDE_MAX 28u /* two lists of so many servers fit into one line */
 
-/* ---- parts of both ---- */
+/* ---- common parts ---- */
 
 /* A server that is cut off may still acknowledge writes, so progress alone shows no failover. */
 static void let_outage_last(struct series *series, struct outage outage, uint64_t writes,
@@ -135,8 +135,7 @@ static void put_same_leader(struct series *series, struct cast *cast)
         return;
     }
     series_wait(series, 0);
-    series_begin_action(series);
-    random_put(world, "partition {leader, <focus>} | rest\n");
+    series_put_action(series, "partition {leader, <focus>} | rest", 0);
     series_await_progress(series, 1, cast->survivable);
     series_wait(series, 0);
     series_end_outage(series, (struct outage){BIT(CUT), series->expected_ms}, span_text("all"));
@@ -210,7 +209,7 @@ static void put_harm(struct series *series, struct cast *cast, enum harm harm)
         series_wait(series, 0);
         series->world->focus = span_text("all");
         if (series_interrupt(series)) {
-            series_await_election(series);
+            series_await_new_leader(series);
         }
     }
 }
@@ -285,7 +284,7 @@ static void put_leader_episode(struct series *series)
             series_await_any_event(series, PHASE_FAILOVER);
             (void)series_strike(series);
         } else {
-            series_await_election(series);
+            series_await_new_leader(series);
             series_end_outage(series, outage, span_text("{peer, rest}"));
             outage.kinds |= depose(series).kinds;
         }
@@ -312,12 +311,14 @@ static void put_rivals_episode(struct series *series)
     random_put(world, "cut <focus> <-> ");
     focus_on(series, &cast, cast.sides[1]);
     random_put(world, "<focus>\n");
-    world->focus = span_text("all");
-    (void)series_interrupt(series);
+    series_put_action(series, "crash all for [2ms..100ms]", 0);
     series_await_election(series);
-    series_silence(series, silent_ms);
+    series_put_action(series,
+                      random_has(world, BIT(PAUSE)) ? "pause <focus> for #ms"
+                                                    : "cut <focus> <-> all for #ms",
+                      silent_ms);
     focus_on(series, &cast, cast.pivot);
-    (void)series_interrupt(series);
+    series_put_action(series, "crash <focus><power> for [2ms..100ms]", 0);
     series_wait(series, silent_ms);
     series_await_progress(series, 2 * draw_writes(series), false);
     series_wait(series, 0);
@@ -326,8 +327,8 @@ static void put_rivals_episode(struct series *series)
 
 static bool can_have_rivals(const struct world *world)
 {
-    return random_has(world, BIT(CUT)) && random_node_count(world) > 2 &&
-           random_node_count(world) > world->survives + 1;
+    return random_has(world, BIT(CUT)) && random_has(world, BIT(CRASH)) &&
+           random_node_count(world) > 2 && random_node_count(world) > world->survives + 1;
 }
 
 /* ---- all servers alike ---- */

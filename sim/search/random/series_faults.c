@@ -16,10 +16,10 @@ void series_begin_action(struct series *series)
     }
 }
 
-static void put_action(struct series *series, const char *words, uint64_t for_ms)
+void series_put_action(struct series *series, const char *words, uint64_t number)
 {
     series_begin_action(series);
-    (void)random_put_if(series->world, 0, words, &for_ms);
+    (void)random_put_if(series->world, 0, words, &number);
     draws_put(series->world->out, "\n");
 }
 
@@ -29,7 +29,7 @@ static uint64_t put_row(struct series *series, const struct random_row *row, uin
     if (row == NULL) {
         return 0;
     }
-    put_action(series, row->words, for_ms);
+    series_put_action(series, row->words, for_ms);
     random_await(series->world, series->least_ms + for_ms);
     if ((row->kinds & (BIT(CUT) | BIT(LOSE))) != 0) {
         random_await_retransmission(series->world, series->least_ms + for_ms, for_ms);
@@ -76,13 +76,13 @@ void series_end_outage(struct series *series, struct outage outage, struct span 
 
     world->focus = servers;
     if ((outage.kinds & BIT(CRASH)) != 0) {
-        put_action(series, "start <focus>", 0);
+        series_put_action(series, "start <focus>", 0);
     }
     if ((outage.kinds & BIT(PAUSE)) != 0) {
-        put_action(series, "resume <focus>", 0);
+        series_put_action(series, "resume <focus>", 0);
     }
     if ((outage.kinds & BIT(CUT)) != 0) {
-        put_action(series, "heal <focus> <-> everyone", 0);
+        series_put_action(series, "heal <focus> <-> everyone", 0);
         random_await_retransmission(world, series->least_ms, series->expected_ms - outage.began_ms);
     }
     world->focus = focus;
@@ -117,11 +117,6 @@ static const struct random_row disk_impairments[] = {
     {BIT(SYNC_FAILS), "fail-fsync <focus> for #ms"},
 };
 
-static const struct random_row silences[] = {
-    {BIT(PAUSE), "pause <focus> for #ms"},
-    {BIT(CUT), "cut <focus> <-> all for #ms"},
-};
-
 static const struct random_row interruptions[] = {
     {BIT(CRASH), "crash <focus> for #ms"},
     {BIT(CRASH) | BIT(POWER), "crash <focus> power for #ms"},
@@ -143,11 +138,6 @@ void series_impair(struct series *series, uint64_t for_ms)
     const struct random_row *row = series->at_file ? CHOOSE(series, disk_impairments) : NULL;
 
     (void)put_row(series, row != NULL ? row : CHOOSE(series, impairments), for_ms);
-}
-
-void series_silence(struct series *series, uint64_t for_ms)
-{
-    (void)put_row(series, CHOOSE(series, silences), for_ms);
 }
 
 void series_slow_down(struct series *series, uint64_t for_ms)

@@ -37,8 +37,7 @@ void series_rush(struct series *series, uint64_t writes)
 {
     if (series->may_rush) {
         series_wait(series, 0);
-        series_begin_action(series);
-        (void)random_put_if(series->world, 0, "rush #\n", &writes);
+        series_put_action(series, "rush #", writes);
     }
 }
 
@@ -243,6 +242,14 @@ void series_await_election(struct series *series)
     bytes_raw(world->out, world->leader.at, world->leader.len);
     draws_put(world->out, "\"");
     put_limit(series, series->failover_ms, 1);
+}
+
+void series_await_new_leader(struct series *series)
+{
+    series_await_election(series);
+    if (series->world->leader.len == 0 || !series->world->triggers) {
+        return;
+    }
     if (series_one_in(series, 2)) {
         await_telling(series);
     } else if (series_one_in(series, 2)) {
