@@ -13,8 +13,9 @@
 #define PACE_BUSY         160u
 #define LINGER_RATE_MAX   10u /* operations per second */
 #define SETTLE_MS         1000u
-#define OWN_WRITE_MS      250u /* assumed for the workload of the user's file */
-#define EPISODES_MAX      150u /* their names must fit into a scenario */
+#define LENGTH_MAX_MS     110000u /* in which episodes begin, even if a failover is slow */
+#define OWN_WRITE_MS      250u    /* assumed for the workload of the user's file */
+#define EPISODES_MAX      150u    /* their names must fit into a scenario */
 
 enum {
     STREAM_DENSE_KINDS = 500,
@@ -90,6 +91,7 @@ static struct plan plan_of(struct world *world)
     plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
     plan.operations = pace_of(world);
     plan.length_ms = plan.failover_ms * 1200 / (plan.operations + 25);
+    plan.length_ms = plan.length_ms < LENGTH_MAX_MS ? plan.length_ms : LENGTH_MAX_MS;
     if (has_run_line(world)) {
         plan.length_ms = world->ask->base->run->time_us / 1000;
         plan.failover_ms =
