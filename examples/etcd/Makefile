@@ -1,7 +1,7 @@
 # Tests Debian's etcd, unmodified: apt-get install etcd-server python3-etcd3.
 # `make stale-reads` and `make lost-writes` weaken it, find a violation, shrink it and draw it in found/.
 TERRARIUM ?= terrarium
-WORLDS ?= 20
+WORLDS ?= 8
 ETCD ?= etcd
 NODE = $(ETCD) --name {name} --data-dir {data}/etcd --initial-cluster {peers:{name}=http://{name}:2380} \
     --initial-advertise-peer-urls http://{name}:2380 --listen-peer-urls http://0.0.0.0:2380 \

@@ -163,7 +163,7 @@ def own_random_faults():
     Path('base.scn').write_text('cluster programs\nfuzz cut=3 cut-for=1s\nwarmup 0s\nrun 5s\n'
                                 'finally expect all are up\n')
     Path('idle').write_text(IDLE)
-    Path('world.scn').write_text(world_texts(1, 'fuzz', 'base.scn', '--programs', 'idle', '--profile', 'quiet')[0])
+    Path('world.scn').write_text(sim('fuzz', 'base.scn', '--programs', 'idle', '--profile', 'quiet', '--print'))
     output = sim('run', 'world.scn', '--programs', 'idle', '--seed', '1')
     expect('the cuts', len(re.findall(r'(?m)^ +[0-4]\.\d+ +\S+ +(?:one-way cut|cut|isolate|partition)', output)), 3)
 
