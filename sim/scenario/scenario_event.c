@@ -247,12 +247,23 @@ static bool printed_parse(struct scn_parse *parse, struct scn_pattern *pattern)
     return true;
 }
 
+/* `within 2s` or `until 2s` follows, and not the name of a file. */
+static bool is_at_limit(const struct scn_parse *parse)
+{
+    const struct scn_token *token = &parse->line->tokens[parse->at];
+
+    return parse->at + 1 < parse->line->token_count && token->kind == SCN_WORD &&
+           (span_is(token->text, "within") || span_is(token->text, "until")) &&
+           scn_read_time(token[1].text, false, &(int64_t){0});
+}
+
 static bool file_parse(struct scn_parse *parse, struct scn_pattern *pattern)
 {
     const struct scn_token *token = scn_peek(parse);
     struct fields fields = {0};
 
-    if (token != NULL && (token->kind == SCN_WORD || token->kind == SCN_QUOTED)) {
+    if (token != NULL && (token->kind == SCN_WORD || token->kind == SCN_QUOTED) &&
+        !is_at_limit(parse)) {
         pattern->file = token->text;
         parse->at++;
     }

@@ -92,6 +92,7 @@ def survives():
         outage(excused, mode='rigid')
     expect_text('too many', outage('crash n1', option='survives=3', code=2), 'less than the number of nodes')
     expect_text('a search', fuzz('--seeds', '2..3', '--strict', more='survives=1'), 'survives: in 2 worlds')
+    expect_text('only pauses', fuzz('--seeds', 2, '--profile', 'clock', more='survives=1'), 'survives: no world has')
     found = objects(fuzz('--seeds', '2..8', '--findings', 1, '--json', more='survives=1', mode='rigid', code=1))
     expect('the check', found[-1]['findings'][0]['check'], 'responsive')
     check(found[-2]['sim_seconds'] < found[-2]['story']['at'] + 1, f'the world has idled: {found[-2]}')
@@ -136,7 +137,7 @@ def waits():
     lines = '\nworkload clients=1\non n1 {} within 3s\n crash n3\nat +0s crash n2\nat +5s\nfinally expect n3 is {}'
     expect_text('no event', run(lines.format('appends "state-*.log"', 'up')), r' 3\.000000 +n2 +crash')
     run(lines.format('appends "st*-*.tmp"', 'down'))
-    run(lines.format('appends state-*', 'up').replace('3s', '1ms'))
+    run(lines.format('appends', 'up').replace('3s', '1ms'))
     expect_text('no time', run('\non n1 crashes within 0s', code=2), 'a time above 0')
     lines = '\nworkload clients=1\nat 1s crash n1\nwithin {} expect progressed writes=3'
     run(lines.format('6s'))

@@ -128,6 +128,9 @@ void hardness_print(const struct hardness_report *report, uint64_t survived, boo
     if (report->lacks_survives) {
         printf("survives: progress during an outage was not checked; if the service must work "
                "without one node, add survives=1 to the cluster line\n");
+    } else if (report->has_survives && survived == 0) {
+        printf("survives: no world has shown progress with that many nodes down or cut off; that "
+               "needs crashes or cuts, and a workload without until=\n");
     } else if (report->has_survives) {
         printf("survives: in %llu world%s, the service made progress with that many nodes down or "
                "cut off\n",

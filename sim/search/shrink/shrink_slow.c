@@ -94,6 +94,13 @@ static void spare_outages(struct shrink *shrink)
     }
 }
 
+/* The failure has moved far ahead of the end of the run. */
+static bool runs_on(const struct shrink *shrink)
+{
+    return shrink->parsed != NULL && shrink->parsed->run != NULL &&
+           shrink->parsed->run->time_us > 3 * shrink->until_us;
+}
+
 /* A failure that needs no more time gets a `run` line that ends soon after it. */
 static void remove_idle(struct shrink *shrink)
 {
@@ -118,7 +125,7 @@ static void remove_idle(struct shrink *shrink)
     if (ends && spare->count < shrink->text.count) {
         spare->lines[spare->count++] = shrink_run_line(shrink);
     }
-    if (spare->count < shrink->text.count) {
+    if (spare->count < shrink->text.count || (ends && runs_on(shrink))) {
         (void)shrink_try(shrink, spare);
     }
 }
