@@ -243,7 +243,8 @@ static enum world_form form_of(const struct random_ask *ask)
 
 bool random_is_dense(const struct random_ask *ask)
 {
-    return random_maker_of(ask->guest) == &random_any && form_of(ask) == FORM_DENSE;
+    return programs_are_real() && random_maker_of(ask->guest) == &random_any &&
+           form_of(ask) == FORM_DENSE;
 }
 
 /* The kinds from KIND_BUGGIFY on. Lost data is rare in the profile `all`, since a server that has
