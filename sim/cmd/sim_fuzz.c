@@ -225,6 +225,7 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool e
         cli_evidence_json(&json, fuzz_guest(), &outcome->evidence);
     }
     json_end_line(&json);
+    fflush(stdout); /* a script may follow a search that takes hours */
 }
 
 static bool take(void *context, uint64_t task, void *room, const char *death)

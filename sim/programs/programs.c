@@ -1,6 +1,7 @@
 #include "sim/programs/programs.h"
 
 #include "base/array.h"
+#include "sim/runner/builtin.h"
 #include "sim/world/twin.h"
 
 #include <strings.h>
@@ -111,7 +112,19 @@ static char *fill_word(struct mem *mem, const char *word,
     return filled.failed ? NULL : (char *)filled.at;
 }
 
-static char **fill_words(struct mem *mem, const char *const *words,
+/* Without features=, the program gets that placeholder as it is. */
+static char *fill_features(struct guest_run *run, char *word)
+{
+    struct program_placeholder table[] = {{.name = "{features}"}, {0}};
+
+    if (word == NULL || strstr(word, table[0].name) == NULL) {
+        return word;
+    }
+    table[0].value = guest_take_features(run);
+    return table[0].value.len == 0 ? word : fill_word(run->mem, word, table);
+}
+
+static char **fill_words(struct guest_run *run, const char *const *words,
                          const struct program_placeholder *placeholders)
 {
     size_t count = 0;
@@ -120,9 +133,9 @@ static char **fill_words(struct mem *mem, const char *const *words,
     while (words[count] != NULL) {
         count++;
     }
-    filled = mem_get_zero(mem, (count + 1) * sizeof(*filled));
+    filled = mem_get_zero(run->mem, (count + 1) * sizeof(*filled));
     for (size_t i = 0; filled != NULL && i < count; i++) {
-        filled[i] = fill_word(mem, words[i], placeholders);
+        filled[i] = fill_features(run, fill_word(run->mem, words[i], placeholders));
         if (filled[i] == NULL) {
             return NULL;
         }
@@ -141,8 +154,8 @@ struct sim_program *programs_prepare(struct guest_run *run, const struct program
     }
     *whole = *setup;
     whole->path = command->path;
-    whole->words = fill_words(run->mem, command->words, placeholders);
-    whole->environment = fill_words(run->mem, command->environment, placeholders);
+    whole->words = fill_words(run, command->words, placeholders);
+    whole->environment = fill_words(run, command->environment, placeholders);
     return whole->words == NULL || whole->environment == NULL
                ? NULL
                : programs.make(run, sim_count_with_twins(run->sim), whole);

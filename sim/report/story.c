@@ -45,6 +45,9 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
     if (story->details[0] != 0) {
         fprintf(out, "  details: %s\n", story->details);
     }
+    if (story->features[0] != 0) {
+        fprintf(out, "  features: %s\n", story->features);
+    }
     if ((parts & CLI_STORY_FAULTS) != 0) {
         fprintf(out, "  faults before it:%s", story->fault_count == 0 ? " none" : "");
         if (story->earlier_faults > 0) {
@@ -100,6 +103,7 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_str(json, "what", story->what);
     json_put_str(json, "cause", story->cause);
     json_put_str(json, "details", story->details);
+    json_put_str(json, "features", story->features);
     json_put_seconds(json, "at", story->at_us);
     json_put_str(json, "blame", story->blame);
     json_put_str(json, "note", story->advice);
@@ -141,6 +145,7 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "what", story->what, sizeof(story->what));
     cli_json_line(object, "cause", story->cause, sizeof(story->cause));
     cli_json_line(object, "details", story->details, sizeof(story->details));
+    cli_json_line(object, "features", story->features, sizeof(story->features));
     story->at_us = read_time(object);
     cli_json_line(object, "blame", story->blame, sizeof(story->blame));
     cli_json_line(object, "note", story->advice, sizeof(story->advice));

@@ -91,6 +91,8 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
 
 struct program_rules;
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
+/* The value of features= in the `cluster` line, for a program; empty without that option. */
+struct span guest_take_features(struct guest_run *face);
 /* Would this printed line fire a trigger? */
 bool guest_awaits_line(const struct guest_run *run, struct span line);
 struct program_stalls;

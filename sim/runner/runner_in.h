@@ -102,6 +102,7 @@ struct run_output {
     bool (*epilogue)(struct guest_run *run);
     bool in_epilogue;
     bool has_program;
+    bool features_taken;           /* a program has got those of the `cluster` line */
     struct assertions *assertions; /* NULL until a program writes one */
     /* Of the violated check, for the story: */
     struct run_cited cited;

@@ -2,6 +2,8 @@
 #ifndef SIM_RUNNER_STORY_H
 #define SIM_RUNNER_STORY_H
 
+#include "sim/scenario/feature_list.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -25,6 +27,7 @@ struct run_story {
      * numbers; may be empty. */
     char cause[RUN_STORY_CAUSE_BYTES];
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
+    char features[FEATURES_BYTES];      /* of the `cluster` line; may be empty */
     uint64_t at_us;
     char blame[12];   /* "servers", "clients" or "scenario"; empty if that is unknown */
     char advice[240]; /* what would excuse the failure; may be empty */

@@ -1,3 +1,4 @@
+#include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario_in.h"
 
 /* Checks the values of faults and set-up lines after parsing. A value that the simulator cannot
@@ -201,6 +202,17 @@ static void check_zero_times(struct scn_parse *parse)
     }
 }
 
+static void check_features(struct scn_parse *parse)
+{
+    const struct scn_arg *features = &parse->scenario->common_args[SCN_CLUSTER_FEATURES];
+    struct feature_list list;
+    const char *wrong = features->given ? feature_list_read(features->text, &list) : NULL;
+
+    if (wrong != NULL) {
+        scn_wrong(parse, column_of(parse->line, features), wrong, features->text);
+    }
+}
+
 void scn_check_ranges(struct scn_parse *parse)
 {
     const struct scn_line *line = parse->line;
@@ -215,6 +227,7 @@ void scn_check_ranges(struct scn_parse *parse)
         refuse_outside(parse, memory, 0, MEMORY_MAX_MIB,
                        "expected a memory limit from 1 to 1000000 MiB, found ");
         warn_if(parse, memory->number == 0, memory, "the default of 16 MiB is used instead of ");
+        check_features(parse);
         return;
     case SCN_LINK:
         check_settings(parse, scn_link_params, SCN_LINK_PARAMS);

@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "sim/scenario/scenario_in.h"
 
 #include "base/ensure.h"
@@ -480,6 +481,13 @@ static uint32_t param_find(const struct scn_parse *parse, const struct scn_param
     return positional;
 }
 
+static bool continues_list(const struct scn_parse *parse)
+{
+    const struct scn_token *last = parse->at == 0 ? NULL : &parse->line->tokens[parse->at - 1];
+
+    return last != NULL && last->kind == SCN_KEYED && span_has_suffix(last->text, ",");
+}
+
 static bool params_expected(struct scn_parse *parse, const struct scn_params *params,
                             const struct nearest *near)
 {
@@ -488,6 +496,9 @@ static bool params_expected(struct scn_parse *parse, const struct scn_params *pa
     uint32_t count = params->first_count + params->second_count;
 
     text_init(&text, what, sizeof(what));
+    if (continues_list(parse)) {
+        return scn_expected(parse, "a list with no spaces after its commas", NULL);
+    }
     if (count == 0) {
         return scn_expected(parse, "the end of the line", near);
     }

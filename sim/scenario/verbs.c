@@ -33,6 +33,9 @@ const struct guest_param scn_cluster_params[] = {
                                    .words = "off|on",
                                    .help = "with `off`, no library is preloaded into programs, so "
                                            "their threads do not switch at locks"},
+    [SCN_CLUSTER_FEATURES] = KEY("features", GUEST_WORD,
+                                 "names that programs get as {features}, as in compact,watch; a "
+                                 "random world has a subset"),
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =

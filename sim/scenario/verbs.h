@@ -16,6 +16,7 @@ enum scn_cluster_param {
     SCN_CLUSTER_SUPERVISOR,
     SCN_CLUSTER_WATCHDOG,
     SCN_CLUSTER_LOCK_SWITCHES,
+    SCN_CLUSTER_FEATURES,
     SCN_CLUSTER_PARAMS
 };
 enum scn_watchdog {

@@ -119,6 +119,7 @@ programs_test(exits simulation 15 exits.py intended early disk_faults crashes fa
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)
 programs_test(hangs simulation 15 hangs.py)
 programs_test(dense simulation 30 dense.py)
+programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
 programs_test(assertions.sdks programs 120 groups.py go_sdk python_sdk rust_sdk)
 programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops own_preload resumed incidental_calls clock

@@ -106,6 +106,20 @@ def failed_calibration():
     fuzz('--seeds', CALIBRATION_SEEDS[0], '--plain', more=lines, code=1)
 
 
+def frequent_bug():
+    """Every run fails in its first seconds. The calibration must still measure, and no world is cut short."""
+    lines = '\nnever expect n1 is up from 1500ms'
+    output = fuzz('--seeds', '1..2', '--plain', '--profile', 'network', more=lines, code=1)
+    expect_text('the calibration', output, r'a failover takes \d')
+    check('warning' not in output, output)
+
+
+def one_fault_of_a_role():
+    lines = '\nworkload clients=1\non all appends\n crash all for 1s\nat +2s\nwithin 1s expect n1 is down'
+    faults = objects(run(lines, '--json', code=1))[0]['findings'][0]['story']['faults']
+    expect('the faults', [fault['text'] for fault in faults], ['crash all for 1s, on all appends'])
+
+
 def rare_event():
     finding = objects(fuzz('--seeds', '2..4', '--profile', 'crash', '--findings', 1, '--save', 'found', '--json',
                            mode='fragile', code=1))[-1]['findings'][0]
@@ -165,4 +179,4 @@ def loading():
 
 
 main([calibration, profiles, shapes, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling,
-      waits, aimed_clients, loading])
+      waits, aimed_clients, loading, frequent_bug, one_fault_of_a_role])

@@ -295,6 +295,11 @@ static void review_cluster(struct run *run, const struct scn_line *line)
                  "supervisor=, watchdog= and lock-switches= apply only to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
+    if (run->scenario->common_args[SCN_CLUSTER_FEATURES].given && !run->output.features_taken) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "features= has no effect, because no command of a program has {features}");
+        report(run, line, GUEST_PARAM_MAX + 2, "ignored-option", &why);
+    }
     if (has_option(line, "memory") && !has_builtin) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "memory= does not apply to unmodified programs");

@@ -167,6 +167,14 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
     rules->lock_switches = locks->given ? locks->number != 0 : !rules->before_06;
 }
 
+struct span guest_take_features(struct guest_run *face)
+{
+    struct run *run = (struct run *)(void *)face;
+
+    run->output.features_taken = true;
+    return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
+}
+
 void run_output_add(struct run *run, const struct sim_event *event)
 {
     struct run_output *output = &run->output;

@@ -24,6 +24,14 @@ struct run_fault {
 void run_note_fault(struct run *run, const struct scn_line *line, const char *word,
                     uint32_t process)
 {
+    struct run_fault *last = run->fault_count == 0 ? NULL : &run->faults[run->fault_count - 1];
+
+    /* The line has hit the process of its event, and now hits the rest of its role. */
+    if (line != NULL && process == SIM_NONE && last != NULL && last->line == line &&
+        last->process != SIM_NONE && last->at_us == sim_now(run->sim)) {
+        last->process = SIM_NONE;
+        return;
+    }
     if (run->fault_count < FAULTS_KEPT &&
         run_reserve(run, &run->faults, &run->fault_room, run->fault_count, sizeof(*run->faults))) {
         run->faults[run->fault_count++] =
@@ -347,6 +355,8 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
     text_init(&text, story->what, sizeof(story->what));
     text_format(&text, "%s%s%s", found.line == 0 ? found.check : "", found.line == 0 ? ": " : "",
                 found.why);
+    text_init(&text, story->features, sizeof(story->features));
+    text_span(&text, run->scenario->common_args[SCN_CLUSTER_FEATURES].text);
     who = involved(run, &found);
     tell_faults(run, story);
     run_tell_stalls(run, &who, story);

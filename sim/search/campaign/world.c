@@ -206,6 +206,9 @@ static void take_warnings(const struct scenario *scenario, const struct run_repo
     for (uint32_t i = report->noop_count; i-- > 0;) {
         const struct run_noop *noop = &report->noops[i];
 
+        if (run_is_failure(report->result) && strcmp(noop->code, "cut-short") == 0) {
+            continue; /* a search ends a world at its failure */
+        }
         if (programs.count > 0 && strcmp(noop->code, RUN_EXITED) == 0) {
             memcpy(outcome->exit, noop->why, sizeof(outcome->exit));
         } else if (noop->warning && !is_about_idleness(noop)) {
@@ -344,9 +347,10 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
 {
     const bool observed = ask->calibration != NULL || how.learned != NULL;
     struct observer observer;
+    /* A frequent bug must not keep a calibration run from its outage. */
     const struct run_options options = {.seed = ask->seed,
                                         .viewer = observed ? &observer.viewer : NULL,
-                                        .stop_at_failure = true,
+                                        .stop_at_failure = how.learned == NULL,
                                         .conduct =
                                             how.conduct == NULL ? NULL : how.conduct->digests,
                                         .states = how.states,

@@ -2,6 +2,7 @@
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "sim/programs/parts.h"
+#include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random_dense.h"
@@ -416,6 +417,23 @@ const struct random_maker *random_maker_of(const struct guest *guest)
     return guest->maker != NULL ? guest->maker : guest->worlds != NULL ? &random_any : NULL;
 }
 
+/* A calibration run keeps all features, so that it sees the events of each. */
+static void choose_features(const struct random_ask *ask, struct bytes *out)
+{
+    char room[FEATURES_BYTES + sizeof("features=")];
+    struct feature_list list;
+    struct text word;
+
+    if (ask->base == NULL || ask->seed - CALIBRATION_SEED < CALIBRATION_RUNS || ask->rounds > 0 ||
+        feature_list_read(ask->base->common_args[SCN_CLUSTER_FEATURES].text, &list) != NULL) {
+        return;
+    }
+    text_init(&word, room, sizeof(room));
+    text_str(&word, "features=");
+    feature_list_put(&list, rand_keyed(ask->seed, WORLD_KIND, 1, UINT64_MAX), &word);
+    (void)random_add_words("cluster", room, out);
+}
+
 void random_write(const struct random_ask *ask, struct bytes *out)
 {
     const struct random_maker *maker = random_maker_of(ask->guest);
@@ -428,6 +446,7 @@ void random_write(const struct random_ask *ask, struct bytes *out)
     if (watchdog_word(ask) != NULL) {
         (void)random_add_words("cluster", watchdog_word(ask), out);
     }
+    choose_features(ask, out);
     random_take_words(ask, out);
     text_init(&words, room, sizeof(room));
     text_str(&words, "triggers=optional");

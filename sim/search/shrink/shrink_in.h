@@ -118,6 +118,9 @@ uint32_t shrink_try_first(struct shrink *shrink, uint32_t count, shrink_writer *
 uint64_t shrink_seed_of(const struct scenario *scenario);
 /* Set shrink->spare to the text with `line` in place of line `at`. */
 void shrink_replace_line(struct shrink *shrink, uint32_t at, struct span line);
+/* Line `at` with another value for its option `key`, if it has that option. */
+struct span shrink_with_option(struct shrink *shrink, uint32_t at, const char *key,
+                               const char *value);
 /* Try the text with `line` in place of line `at`. */
 bool shrink_try_line(struct shrink *shrink, uint32_t at, struct span line);
 
@@ -137,6 +140,7 @@ bool shrink_numbers(struct shrink *shrink);
 bool shrink_gaps(struct shrink *shrink);
 /* shrink_slow.c: the only pass for worlds with programs. */
 void shrink_slow(struct shrink *shrink);
+void shrink_features(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
 /* Remove lines from the sequence of `count` lines that begins at `from`. */
 void shrink_steps(struct shrink *shrink, uint32_t from, uint32_t count);

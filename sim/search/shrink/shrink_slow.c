@@ -347,6 +347,7 @@ void shrink_slow(struct shrink *shrink)
     remove_idle(shrink);
     list_units(&step);
     shrink_main_sequence(&step);
+    shrink_features(shrink);
     keep_likely_faults(&step);
     remove_idle(shrink);
     list_units(&step);

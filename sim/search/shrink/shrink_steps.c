@@ -7,6 +7,7 @@
  * places. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/array.h"
 #include "base/strings.h"
 #include "sim/scenario/verbs.h"
 
@@ -63,26 +64,22 @@ static struct span varied_line(const struct steps *steps, uint32_t at, const str
     const bool rotates = cut->rotates && at >= steps->from && at < steps->to;
     size_t copied = 0;
 
+    if (line->kind == SCN_FUZZ) {
+        return shrink_with_option(shrink, at, "seeds",
+                                  decimal_u64(shrink_seed_of(shrink->parsed) + cut->variant).at);
+    }
     bytes_clear(&shrink->bytes);
-    for (uint32_t i = 0; i < line->token_count; i++) {
+    for (uint32_t i = 0; rotates && i < line->token_count; i++) {
         const struct scn_token *token = &line->tokens[i];
-        size_t digits_at = token->column;
-        size_t end = token->column - 1 + token->text.len;
         struct decimal number;
 
-        if (line->kind == SCN_FUZZ && span_is(token->key, "seeds")) {
-            number = decimal_u64(shrink_seed_of(shrink->parsed) + cut->variant);
-            digits_at += token->key.len;
-            end = digits_at + token->text.len;
-        } else if (rotates && token->kind == SCN_WORD && node_number(token->text) != UINT64_MAX) {
-            number =
-                decimal_u64(rotated_node(shrink->parsed, node_number(token->text), cut->variant));
-        } else {
+        if (token->kind != SCN_WORD || node_number(token->text) == UINT64_MAX) {
             continue;
         }
-        bytes_raw(&shrink->bytes, text.at + copied, digits_at - copied);
+        number = decimal_u64(rotated_node(shrink->parsed, node_number(token->text), cut->variant));
+        bytes_raw(&shrink->bytes, text.at + copied, token->column - copied);
         bytes_raw(&shrink->bytes, number.at, strlen(number.at));
-        copied = end;
+        copied = token->column - 1 + token->text.len;
     }
     bytes_raw(&shrink->bytes, text.at + copied, text.len - copied);
     return copied == 0 ? text : bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
@@ -164,6 +161,26 @@ static void remove_lines(struct steps *steps, uint32_t size, uint32_t variant)
     }
 }
 
+/* ---- the end of the sequence ---- */
+
+/* Without one of these, a short candidate that passes would run for as long as the original. */
+static const char *const endings[] = {"at +3s end", "at +10s end", "at +40s end"};
+
+static void write_ending(void *context, uint32_t task)
+{
+    const struct steps *steps = context;
+    const struct shrink_text *text = &steps->shrink->text;
+    struct shrink_text *spare = &steps->shrink->spare;
+
+    spare->count = 0;
+    for (uint32_t at = 0; at < text->count; at++) {
+        spare->lines[spare->count++] = text->lines[at];
+        if (at + 1 == steps->to) {
+            spare->lines[spare->count++] = span_text(endings[task]);
+        }
+    }
+}
+
 static bool heals_all(const struct scn_line *line)
 {
     return line->action != NULL && line->action->fault != NULL &&
@@ -192,6 +209,9 @@ void shrink_steps(struct shrink *shrink, uint32_t from, uint32_t count)
 
     if (steps.to - from < LINES_LEAST) {
         return;
+    }
+    if (!shrink->control && !shrink->at_end && shrink->text.count < SCN_LINES_MAX) {
+        (void)shrink_try_first(shrink, ARRAY_COUNT(endings), write_ending, &steps);
     }
     keep_last(&steps);
     for (uint32_t round = 0; round < ROUNDS_MAX && idle_rounds < VARIANTS; round++) {

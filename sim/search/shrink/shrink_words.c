@@ -550,3 +550,26 @@ void shrink_order(struct shrink *shrink)
         }
     }
 }
+
+struct span shrink_with_option(struct shrink *shrink, uint32_t at, const char *key,
+                               const char *value)
+{
+    const struct scn_line *line = shrink_line(shrink, at);
+    const struct span text = shrink->text.lines[at];
+
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        const struct scn_token *token = &line->tokens[i];
+
+        if (span_is(token->key, key)) {
+            const size_t from = token->column - 1 + (size_t)(token->text.at - token->key.at);
+            const size_t to = from + token->text.len;
+
+            bytes_clear(&shrink->bytes);
+            bytes_raw(&shrink->bytes, text.at, from);
+            bytes_raw(&shrink->bytes, value, strlen(value));
+            bytes_raw(&shrink->bytes, text.at + to, text.len - to);
+            return bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
+        }
+    }
+    return text;
+}
