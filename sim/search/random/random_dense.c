@@ -189,7 +189,9 @@ void random_write_episodes(struct world *world)
     const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
     struct series series = series_of(world, &plan);
 
-    series.write_ms = measured_ms(world) > 0 && has_endless_workload(world) ? series.write_ms : 0;
+    if (!has_endless_workload(world) || (measured_ms(world) == 0 && world->servers > 1)) {
+        series.write_ms = 0;
+    }
     series.may_rush = has_endless_workload(world) && may_add_writes(world);
     series.may_linger =
         !has_run_line(world) && plan.operations * 1000 <= LINGER_RATE_MAX * plan.failover_ms;

@@ -40,10 +40,11 @@ void series_rush(struct series *series, uint64_t writes);
  * long that the check `responsive` fails first. */
 void series_await_progress(struct series *series, uint64_t writes, bool must);
 
-/* The actions after these are skipped if the event does not occur in time. The first two wait for
+/* The actions after these are skipped if the event does not occur in time. The first three wait for
  * an event that concerns the focus. The others make the server of the event the focus. */
 void series_await_own_event(struct series *series, enum event_phase phase);
 void series_await_own_write(struct series *series);
+void series_await_recovery_step(struct series *series, enum event_phase phase);
 void series_await_any_event(struct series *series, enum event_phase phase);
 void series_await_election(struct series *series);
 void series_await_new_leader(struct series *series); /* its election, or its first steps */

@@ -115,8 +115,10 @@ static void put_absence(struct series *series, bool survivable)
         series_await_own_event(series, PHASE_STEADY);
     }
     outage = series_begin_outage(series, false);
-    series_await_progress(series, 1,
-                          survivable && outage.kinds != BIT(PAUSE) && series->world->survives > 0);
+    if (series->world->servers > 1) {
+        series_await_progress(
+            series, 1, survivable && outage.kinds != BIT(PAUSE) && series->world->survives > 0);
+    }
     series_rush(series, draws_spread(&series->world->draws, 20, 79));
     series_wait(series, draw_absence(series));
     series->long_outage_ms = 0;
@@ -141,45 +143,87 @@ static void put_same_leader(struct series *series, struct cast *cast)
     series_end_outage(series, (struct outage){BIT(CUT), series->expected_ms}, span_text("all"));
 }
 
-/* The sides change places, so only the pivot knows what the service has just acknowledged. If
- * `hasty`, the next fault does not wait until the returning server has caught up. */
-static struct outage put_switch(struct series *series, struct cast *cast, struct outage outage,
-                                bool hasty)
+/* With `gap`, the pivot is alone for a while, and begins work that it cannot finish. */
+static struct outage put_exchange(struct series *series, struct cast *cast, struct outage outage,
+                                  bool gap)
 {
     const uint64_t returning = cast->sides[0];
-    const bool restarts = outage.kinds == BIT(CRASH);
+    struct outage next = {0};
 
-    series_wait(series, 0);
-    series_end_outage(series, outage, focus_on(series, cast, returning));
     cast->sides[0] = cast->sides[1];
     cast->sides[1] = returning;
+    if (gap) {
+        focus_on(series, cast, cast->sides[0]);
+        next = series_begin_outage(series, false);
+        series_wait(series, series_draw_outage(series));
+    }
+    series_end_outage(series, outage, focus_on(series, cast, returning));
     focus_on(series, cast, cast->sides[0]);
-    outage = series_begin_outage(series, false);
+    if (!gap) {
+        return series_begin_outage(series, false);
+    }
+    if (outage.kinds == BIT(CUT) && next.kinds == BIT(CUT)) { /* one link has just been healed */
+        series_put_action(series, "cut <focus> <-> all", 0);
+    }
+    return next;
+}
+
+/* The sides change places, so only the pivot knows what the service has just acknowledged. */
+static struct outage put_switch(struct series *series, struct cast *cast, struct outage outage)
+{
+    const bool gap = series_one_in(series, 2);
+
+    series_wait(series, 0);
+    outage = put_exchange(series, cast, outage, gap);
     focus_on(series, cast, cast->pivot);
-    if (!series_one_in(series, 3)) {
+    if (draws_below(&series->world->draws, 3) < (gap ? 1 : 2)) {
         (void)series_interrupt(series);
-    }
-    if (series_one_in(series, 4)) {
-        series_await_own_event(series, PHASE_FAILOVER);
-        (void)series_strike(series);
-    }
-    if (hasty && bits_count(returning) == 1) {
-        focus_on(series, cast, returning);
-        series_await_own_event(series, restarts ? PHASE_RESTART : PHASE_REJOIN);
-    } else {
-        let_outage_last(series, outage, draw_writes(series), cast->survivable);
     }
     return outage;
 }
 
+/* The pivot is hit first, because a program is past the event by the time of the next line. */
+static struct outage put_switch_at_event(struct series *series, struct cast *cast,
+                                         struct outage outage)
+{
+    focus_on(series, cast, cast->pivot);
+    if (series_one_in(series, 3)) {
+        series_impair(series, series_draw_outage(series) / 2 + 1);
+    } else {
+        (void)series_interrupt(series);
+    }
+    series_wait(series, 0);
+    return put_exchange(series, cast, outage, false);
+}
+
+/* A hasty switch does not wait until the returning server has caught up. The service then mostly
+ * depends on that server, and loses the one from which it was learning. */
 static void put_switches(struct series *series, struct cast *cast, struct outage outage)
 {
-    for (uint64_t left = draws_spread(&series->world->draws, 1, 3); cast->sides[1] != 0 && left > 0;
-         left--) {
+    bool hasty = false;
+
+    for (uint64_t left = draws_between(&series->world->draws, 1, 4);
+         cast->sides[1] != 0 && left > 0; left--) {
+        const enum event_phase phase =
+            (outage.kinds & BIT(CRASH)) != 0 ? PHASE_RESTART : PHASE_REJOIN;
+        const bool single = bits_count(cast->sides[0]) == 1;
         const uint64_t pivot = cast->pivot;
 
-        outage = put_switch(series, cast, outage, left > 1 && series_one_in(series, 2));
-        if (bits_count(cast->sides[1]) == 1 && series_one_in(series, 2)) {
+        outage =
+            hasty ? put_switch_at_event(series, cast, outage) : put_switch(series, cast, outage);
+        hasty = single && left > 1 && draws_below(&series->world->draws, 4) < (hasty ? 1 : 3);
+        if (hasty) {
+            focus_on(series, cast, cast->sides[1]);
+            series_await_recovery_step(series, phase);
+        } else {
+            if (series_one_in(series, 4)) {
+                focus_on(series, cast, pivot);
+                series_await_own_event(series, PHASE_FAILOVER);
+                (void)series_strike(series);
+            }
+            let_outage_last(series, outage, draw_writes(series), cast->survivable);
+        }
+        if (single && !series_one_in(series, hasty ? 6 : 2)) {
             cast->pivot = cast->sides[1];
             cast->sides[1] = pivot;
         }
@@ -347,6 +391,17 @@ static void put_common_episode(struct series *series)
     }
 }
 
+/* A single server has no failover to wait for, so the time goes into many crashes at its writes. */
+static void put_restarts_episode(struct series *series)
+{
+    series->world->focus = series->world->names[0];
+    for (uint64_t left = draws_between(&series->world->draws, 2, 6); left > 0; left--) {
+        series_await_progress(series, draw_writes(series), false);
+        series_await_own_write(series);
+        (void)(series_one_in(series, 4) ? series_strike(series) : series_interrupt(series));
+    }
+}
+
 void series_put_episode(struct series *series)
 {
     const uint64_t kind = draws_below(&series->world->draws, 8);
@@ -355,7 +410,9 @@ void series_put_episode(struct series *series)
         series_wait(series, 0);
         series_slow_down(series, 2 * series_draw_outage(series));
     }
-    if (series->world->servers == 1 || series->long_outage_ms > 0 || kind < 3) {
+    if (series->world->servers == 1 && series->long_outage_ms == 0 && kind > 1) {
+        put_restarts_episode(series);
+    } else if (series->world->servers == 1 || series->long_outage_ms > 0 || kind < 3) {
         put_pivot_episode(series);
     } else if (kind == 3 && can_have_rivals(series->world)) {
         put_rivals_episode(series);

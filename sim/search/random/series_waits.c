@@ -2,6 +2,9 @@
  * Events are chosen by their kind, so that a rare one is hit as often as a common one. */
 #include "sim/search/random/series.h"
 
+#include "base/strings.h"
+
+#define ANY_CLASS  EVENT_CLASSES
 #define NTH_MAX    12u
 #define RARE_COUNT 10u /* a rarer event of PHASE_STEADY may need many writes, as a snapshot does */
 /* A client that gets no replies waits only for a part of the time, and `responsive` counts that. */
@@ -56,7 +59,8 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
     limit_ms += must ? 0 : 2 * writes * series->write_ms;
     (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
                         NUMBERS(limit_ms, writes));
-    series->expected_ms += series->failover_ms / 2 + writes * series->write_ms;
+    series->expected_ms +=
+        (series->world->servers > 1 ? series->failover_ms / 2 : 0) + writes * series->write_ms;
     series->most_ms += limit_ms;
 }
 
@@ -65,19 +69,22 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
 struct trigger {
     const struct event_kind *kind; /* NULL: there is none */
     enum event_actor actor;
+    uint64_t slack_ms; /* it may come so much later than in the calibration */
 };
 struct wish {
     enum event_phase phase;
     uint32_t weights[ACTORS];
-    uint64_t servers; /* in PHASE_STEADY, one of these must have had the event */
-    bool file;        /* it should be an operation on a file */
+    uint64_t servers;       /* in PHASE_STEADY, one of these must have had the event */
+    enum event_class class; /* the preferred one; ANY_CLASS: none */
 };
 
-/* A phase is provoked for the sake of the events that do not occur otherwise. */
+/* A phase is provoked for the sake of the events that do not occur otherwise. A rename commits a
+ * file, so it counts for more than the writes that prepare it. */
 static uint64_t weight_of(const struct trigger *trigger, const struct wish *wish)
 {
     const struct event_kind *kind = trigger->kind;
-    const uint64_t weight = (uint64_t)wish->weights[trigger->actor] * (kind->of_service ? 8 : 1);
+    const uint64_t weight = (uint64_t)wish->weights[trigger->actor] * (kind->of_service ? 8 : 1) *
+                            (span_has_prefix(span_text(kind->words), "replaces") ? 3 : 1);
 
     if (kind->seen[wish->phase][trigger->actor].count == 0) {
         return 0;
@@ -95,7 +102,7 @@ static struct trigger choose_of_class(struct world *world, const struct wish *wi
     uint64_t sum = 0;
 
     for (uint32_t i = 0; i < calibration->kind_count * ACTORS; i++) {
-        const struct trigger trigger = {&calibration->kinds[i / ACTORS], i % ACTORS};
+        const struct trigger trigger = {&calibration->kinds[i / ACTORS], i % ACTORS, 0};
         const uint64_t weight = trigger.kind->class == class ? weight_of(&trigger, wish) : 0;
 
         sum += weight;
@@ -107,7 +114,8 @@ static struct trigger choose_of_class(struct world *world, const struct wish *wi
 /* The class comes first, so that a verbose log cannot crowd out the files and the messages. */
 static struct trigger choose_trigger(struct world *world, const struct wish *wish)
 {
-    const uint64_t first = wish->file ? EVENT_FILE : draws_below(&world->draws, EVENT_CLASSES);
+    const uint64_t first =
+        wish->class != ANY_CLASS ? wish->class : draws_below(&world->draws, EVENT_CLASSES);
     struct trigger trigger = {0};
 
     if (!world->triggers || world->ask->calibration == NULL) {
@@ -164,7 +172,9 @@ static void put_trigger(struct series *series, const char *role, const struct tr
     draws_put(world->out, trigger->kind->words);
     series->at_file = trigger->kind->class == EVENT_FILE;
     put_limit(series,
-              (phase == PHASE_STEADY ? gap_ms * 2 / 3 : seen->first_ms) + (nth - 1) * gap_ms, nth);
+              (phase == PHASE_STEADY ? gap_ms * 2 / 3 : seen->first_ms) + (nth - 1) * gap_ms +
+                  trigger->slack_ms,
+              nth);
     if (world->servers > 1 && series_one_in(series, 6)) {
         await_telling(series);
     }
@@ -180,7 +190,8 @@ static void name_victim(struct series *series)
 }
 
 /* While a server returns, the rare events of the others mostly concern it. */
-static void await_own(struct series *series, enum event_phase phase, bool file)
+static void await_own(struct series *series, enum event_phase phase, enum event_class class,
+                      uint64_t slack_ms)
 {
     struct world *world = series->world;
     const bool returns = phase == PHASE_RESTART || phase == PHASE_REJOIN;
@@ -188,11 +199,12 @@ static void await_own(struct series *series, enum event_phase phase, bool file)
                               {[ACTOR_SUBJECT] = returns ? 16 : 1, [ACTOR_OTHER] = 4},
                               span_is(world->focus, "all") ? UINT64_MAX
                                                            : random_group_of(world, world->focus),
-                              file};
-    const struct trigger trigger = choose_trigger(world, &wish);
+                              class};
+    struct trigger trigger = choose_trigger(world, &wish);
 
+    trigger.slack_ms = slack_ms;
     if (trigger.kind == NULL) {
-        series->at_file = file;
+        series->at_file = class == EVENT_FILE;
         series_wait(series, series_draw_moment(series));
     } else {
         put_trigger(series, returns && trigger.actor == ACTOR_OTHER ? "all " : "<focus> ", &trigger,
@@ -202,12 +214,20 @@ static void await_own(struct series *series, enum event_phase phase, bool file)
 
 void series_await_own_event(struct series *series, enum event_phase phase)
 {
-    await_own(series, phase, false);
+    await_own(series, phase, ANY_CLASS, 0);
 }
 
 void series_await_own_write(struct series *series)
 {
-    await_own(series, PHASE_STEADY, true);
+    await_own(series, PHASE_STEADY, EVENT_FILE, 0);
+}
+
+/* The order of its writes and messages decides what a recovery leaves if it is cut short. Unlike in
+ * the calibration, it may begin with an election. */
+void series_await_recovery_step(struct series *series, enum event_phase phase)
+{
+    await_own(series, phase, series_one_in(series, 3) ? EVENT_MESSAGE : EVENT_FILE,
+              series->failover_ms / 2);
 }
 
 void series_await_any_event(struct series *series, enum event_phase phase)
@@ -215,7 +235,7 @@ void series_await_any_event(struct series *series, enum event_phase phase)
     struct world *world = series->world;
     const bool steady = phase == PHASE_STEADY;
     const struct wish wish = {
-        phase, {[ACTOR_SUBJECT] = steady ? 100 : 0, [ACTOR_OTHER] = 1}, UINT64_MAX, false};
+        phase, {[ACTOR_SUBJECT] = steady ? 100 : 0, [ACTOR_OTHER] = 1}, UINT64_MAX, ANY_CLASS};
     const struct trigger trigger = choose_trigger(world, &wish);
 
     if (trigger.kind == NULL) {
