@@ -4,9 +4,6 @@
 
 #include "sim/scenario/verbs.h"
 
-/* The parser has this many places for the words of a cluster line. */
-#define OPTIONS_MAX (2 * GUEST_PARAM_MAX + SCN_FUZZ_PARAMS - SCN_CLUSTER_PARAMS)
-
 #define SITE_NAME_MAX 64u
 
 /* One entry of a table: the verb "take". */
@@ -215,7 +212,7 @@ bool guest_tables_check(const struct guest *guest, struct text *why)
                                                      : NULL;
 
     return check_entry(&(struct entry){"protocol", guest->name, missing, guest->options,
-                                       guest->option_count, OPTIONS_MAX},
+                                       guest->option_count, SCN_GUEST_OPTIONS_MAX},
                        why) &&
            check_entry(&(struct entry){"client line of", guest->name, NULL, guest->client_options,
                                        guest->client_option_count, GUEST_PARAM_MAX},

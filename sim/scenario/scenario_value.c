@@ -530,7 +530,7 @@ static bool fill_default(struct scn_parse *parse, const struct guest_param *para
 bool scn_parse_params(struct scn_parse *parse, const struct scn_params *params,
                       struct scn_arg *first, struct scn_arg *second)
 {
-    bool given[2 * GUEST_PARAM_MAX + SCN_FUZZ_PARAMS] = {false};
+    bool given[SCN_GUEST_OPTIONS_MAX + SCN_CLUSTER_PARAMS] = {false};
     uint32_t count = params->first_count + params->second_count;
     struct nearest near;
 

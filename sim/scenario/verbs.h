@@ -19,6 +19,8 @@ enum scn_cluster_param {
     SCN_CLUSTER_FEATURES,
     SCN_CLUSTER_PARAMS
 };
+/* The options of a guest for that line. A new common option must not lower this limit. */
+#define SCN_GUEST_OPTIONS_MAX 56u
 enum scn_watchdog {
     SCN_WATCHDOG_OFF,
     SCN_WATCHDOG_ON,

@@ -2,6 +2,7 @@
 #include "base/nearest.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
+#include "sim/scenario/guest_tables.h"
 
 #include <check.h>
 #include <dirent.h>
@@ -212,6 +213,35 @@ START_TEST(test_protocol_is_found_by_its_words)
 }
 END_TEST
 
+/* Release 0.5 allowed 56 options, and any of them could be named `features`. */
+START_TEST(test_common_options_leave_those_of_a_guest_alone)
+{
+    struct guest_param options[56];
+    char names[56][16];
+    struct guest guest = pulse_guest;
+    const struct guest *const only = &guest;
+    struct scenario *scenario = NULL;
+    char room[300];
+    struct text why;
+
+    for (uint32_t i = 0; i < 56; i++) {
+        snprintf(names[i], sizeof(names[i]), "option%u", i);
+        options[i] = (struct guest_param){
+            .name = names[i], .kind = GUEST_WORD, .flags = GUEST_KEYED, .help = "any word"};
+    }
+    memcpy(options, guest.options, guest.option_count * sizeof(*options));
+    options[55].name = "features";
+    guest.options = options;
+    guest.option_count = 56;
+    text_init(&why, room, sizeof(room));
+    ck_assert_msg(guest_tables_check(&guest, &why), "%s", room);
+    ck_assert(scenario_parse("test", span_text("cluster features=a+b\n"), &only, 1, &scenario) ==
+              ERR_OK);
+    ck_assert(span_is(scenario->cluster_args[55].text, "a+b"));
+    scenario_drop(scenario);
+}
+END_TEST
+
 START_TEST(test_limits)
 {
     char *text = calloc(1, 400000);
@@ -323,6 +353,7 @@ Suite *suite_scenario(void)
     tcase_add_test(tcase, test_lost_names_are_warnings);
     tcase_add_test(tcase, test_distance);
     tcase_add_test(tcase, test_protocol_is_found_by_its_words);
+    tcase_add_test(tcase, test_common_options_leave_those_of_a_guest_alone);
     tcase_add_test(tcase, test_limits);
     tcase_add_test(tcase, test_each_line_can_be_deleted);
     tcase_add_test(tcase, test_explain_puts_arguments_in);
