@@ -1,0 +1,32 @@
+# Searches a release of Apache ZooKeeper for lost writes and diverged servers (docs/simulate/track-record.md).
+# It needs Java, Maven and python3-kazoo.
+#   make search RELEASE=3.9.1      BUDGET and FLAGS go to `sim fuzz`
+#   make release RELEASE=3.4.11    only downloads releases/3.4.11/
+RELEASE ?= 3.9.1
+BUDGET ?= 10m
+TERRARIUM ?= ../../build/terrarium
+RELEASES ?= releases
+FOLDER = $(abspath $(RELEASES)/$(RELEASE))
+COPIES = $(addprefix $(FOLDER)/,zookeeper.programs java.options client.py)
+PROGRAMS = --programs $(FOLDER)/zookeeper.programs
+# After a power loss or a disk error, a server often refuses to start, which ends the world before data can be lost.
+OMIT = power,tear,eio,full,fail-fsync,jump,drift,freeze-clock
+
+search: release
+	$(TERRARIUM) sim fuzz zookeeper.scn $(PROGRAMS) --omit $(OMIT) --plain --budget $(BUDGET) $(FLAGS)
+
+release: $(COPIES) $(FOLDER)/classes.jsa
+
+$(COPIES): $(FOLDER)/%: %
+	mkdir -p $(FOLDER) && cp $< $@
+
+# With an archive of its classes, a JVM starts in half the time.
+$(FOLDER)/classes.jsa: pom.xml | $(COPIES)
+	mvn -B -q dependency:copy-dependencies -Drelease=$(RELEASE) -DoutputDirectory=$(FOLDER)/jars \
+	    -DexcludeGroupIds=ch.qos.logback -DexcludeArtifactIds=slf4j-log4j12,netty-tcnative-boringssl-static
+	rm -rf $(FOLDER)/start
+	$(TERRARIUM) sim run --quiet start.scn $(PROGRAMS) --keep $(FOLDER)/start \
+	    --program n3='java -XX:DumpLoadedClassList={data}/classes -cp $(FOLDER)/jars/* @java.options {config}/zoo.cfg'
+	java -Xshare:dump -Xlog:disable -XX:SharedClassListFile=$(FOLDER)/start/files/n3/classes -XX:SharedArchiveFile=$@ -cp '$(FOLDER)/jars/*'
+
+.PHONY: search release
