@@ -3,6 +3,7 @@
 #   make search RELEASE=3.7.5      lists all groups of findings; BUDGET and FLAGS go to `sim fuzz`
 #   make release RELEASE=3.5.12    only builds releases/3.5.12/
 RELEASE ?= 3.5.2
+override RELEASE := $(RELEASE:v%=%)
 BUDGET ?= 10m
 TERRARIUM ?= ../../build/terrarium
 GO ?= $(abspath ../../tools/recent_go)
@@ -14,6 +15,7 @@ BUILD = CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false
 FUZZ = $(TERRARIUM) sim fuzz etcd.scn --programs $(FOLDER)/etcd.programs --omit eio,full,fail-fsync --plain --budget $(BUDGET)
 
 find: release $(filter ../../build/terrarium,$(TERRARIUM))
+	mkdir -p $(FOUND)
 	$(FUZZ) --findings 1 --save $(FOUND) $(FLAGS) || test $$? = 1
 
 search: release $(filter ../../build/terrarium,$(TERRARIUM))
