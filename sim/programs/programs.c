@@ -1,7 +1,6 @@
 #include "sim/programs/programs.h"
 
 #include "base/array.h"
-#include "sim/runner/builtin.h"
 #include "sim/world/twin.h"
 
 #include <strings.h>
@@ -120,7 +119,7 @@ static char *fill_features(struct guest_run *run, char *word)
     if (word == NULL || strstr(word, table[0].name) == NULL) {
         return word;
     }
-    table[0].value = guest_take_features(run);
+    table[0].value = programs.take_features(run);
     return table[0].value.len == 0 ? word : fill_word(run->mem, word, table);
 }
 

@@ -67,6 +67,7 @@ struct programs {
     /* Returns NULL when out of memory. `setup` and the result are in run->mem. */
     struct sim_program *(*make)(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
+    struct span (*take_features)(struct guest_run *run); /* the value of {features}, or empty */
 };
 extern struct programs programs;
 

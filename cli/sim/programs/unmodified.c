@@ -5,6 +5,7 @@
 #include "command/command.h"
 #include "sim/cluster/cluster.h"
 #include "sim/load/saved.h"
+#include "sim/runner/builtin.h"
 #include "sim/scenario/verbs.h"
 #include "sim/zk/programs/zk_programs.h"
 
@@ -36,6 +37,7 @@ bool unmodified_is_possible(const char *option)
 {
 #ifdef __x86_64__
     programs.make = kernel_make;
+    programs.take_features = guest_take_features;
 #endif
     if (programs.make == NULL) {
         cli_error(option, "unmodified programs need an x86-64 processor; on this one, use "
