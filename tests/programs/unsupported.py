@@ -177,7 +177,7 @@ def burst():
     node = ('--program', 'node=./runaway greetings')
     restarts = []
     for seed in range(1, 13):
-        world = sim('fuzz', 'checks.scn', '--profile', 'crash', '--seeds', f'{seed}..{seed}', '--print', *node)
+        world = sim('fuzz', 'checks.scn', '--profile', 'crash', '--omit', 'episode', '--seeds', seed, '--print', *node)
         if 'sends any' in world:
             Path('world.scn').write_text(world)
             restarts.append(sim('run', 'world.scn', '--seed', seed, *node).count('start after crash'))
