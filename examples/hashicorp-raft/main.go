@@ -1,5 +1,5 @@
 // Command raftkv is a key-value store on hashicorp/raft and bolt, and its client. It is an ordinary
-// program, which knows nothing of the simulator (docs/simulate/any-service.md).
+// program, which knows nothing of the simulator (docs/simulate/your-servers.md).
 package main
 
 import (

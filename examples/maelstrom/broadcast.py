@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A node for Maelstrom's broadcast workload (docs/simulate/any-service.md).
+"""A node for Maelstrom's broadcast workload (docs/simulate/maelstrom.md).
 
 usage: broadcast.py [--no-retry]
 """

@@ -216,7 +216,7 @@ static struct sim_program *prepare(struct guest_run *run, const struct parts_own
     command = command == NULL ? programs_find(span_text(owner->group)) : command;
     if (command == NULL || command->kind != PROGRAM_APPLICATION) {
         text_format(
-            why, "%s has no command; add --program %s=\"COMMAND\" (docs/simulate/any-service.md)",
+            why, "%s has no command; add --program %s=\"COMMAND\" (docs/simulate/your-servers.md)",
             owner->process, owner->group);
         return NULL;
     }

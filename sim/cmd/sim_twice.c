@@ -107,7 +107,7 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     if (programs.count > 0) {
         fputs(
             "  The usual causes are the instruction RDRAND, as in C++'s std::random_device, and a "
-            "file of the host that changes (docs/simulate/programs.md).\n",
+            "file of the host that changes (docs/simulate/linux.md).\n",
             out);
     }
     return CLI_NOT_DETERMINISTIC;

@@ -25,7 +25,7 @@ static const struct cli_option options[OPTIONS] = {
      "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
     {"programs", 0, "FILE",
      "read such commands from a file, with their configuration files and steps\n"
-     "(docs/simulate/systems.md); --program overrides its entries; may be repeated"},
+     "(docs/simulate/your-servers.md); --program overrides its entries; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
     {"accept-unsupported", 0, "NAME",

@@ -1,5 +1,5 @@
 /* zk_faulty.h - the state of the checks for runs with Byzantine servers: see
- * docs/simulate/byzantine.md.
+ * docs/simulate/byzantine-zookeeper.md.
  *
  * A Byzantine server's trace events say nothing about what the others received. So in these runs a
  * loss is judged by what honest servers have served, and by what clients were told. */

@@ -395,7 +395,7 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
     if (owner_len == 0 || owner_len > COMMAND_BYTES || kind == PART_KINDS) {
         return refuse(room,
                       "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
-                      "(docs/simulate/systems.md)");
+                      "(docs/simulate/your-servers.md)");
     }
     memcpy(room->text, binding, owner_len);
     if (is_server_name(room->text)) {

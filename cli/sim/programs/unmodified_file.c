@@ -113,7 +113,7 @@ static bool take_entry(struct reading *reading, const char *line)
     snprintf(place, sizeof(place), "%s:%u", reading->source.file, reading->line_number);
     if (len == 0 || *sign != '=') {
         cli_error(place, "expected NAME = COMMAND at the start of the line; indent only the lines "
-                         "that continue a command or a file (docs/simulate/systems.md)");
+                         "that continue a command or a file (docs/simulate/your-servers.md)");
         return false;
     }
     out = open_memstream(&binding, &size);
@@ -148,7 +148,7 @@ static bool take_entries(struct reading *reading)
     }
     if (count == 0) {
         cli_error(reading->source.file,
-                  "the file has no line NAME = COMMAND (docs/simulate/systems.md)");
+                  "the file has no line NAME = COMMAND (docs/simulate/your-servers.md)");
     }
     return count > 0;
 }
