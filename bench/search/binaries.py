@@ -3,6 +3,7 @@ import fcntl
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -13,13 +14,15 @@ from pathlib import Path
 from catalogue import HERE, ROOT, BenchmarkError, Bug, Edit
 
 EXAMPLE = ROOT / "examples/hashicorp-raft"
+COMETBFT = ROOT / "examples/cometbft"
 GO = ROOT / "tools/recent_go"
 
 
-def run_tool(*command: str | Path, folder: Path = ROOT) -> None:
+def run_tool(*command: str | Path, folder: Path = ROOT) -> str:
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, env=os.environ | {"CGO_ENABLED": "0"})
     if done.returncode != 0:
         raise BenchmarkError(f"{command[0]} failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
 
 
 def write_overlay(module: Path, edits: tuple[Edit, ...], folder: Path) -> Path:
@@ -38,6 +41,13 @@ def write_overlay(module: Path, edits: tuple[Edit, ...], folder: Path) -> Path:
     return overlay
 
 
+def build_go(module: Path, package: str, edits: tuple[Edit, ...], output: Path) -> None:
+    """`module` must be a copy, because Go refuses an overlay for files in its module cache."""
+    with tempfile.TemporaryDirectory() as scratch:
+        run_tool(GO, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", output,
+                 "-overlay", write_overlay(module, edits, Path(scratch)), package, folder=module)
+
+
 @dataclass(frozen=True)
 class Binaries:
     build: Path
@@ -46,17 +56,26 @@ class Binaries:
     def programs(self, system: str, bug: Bug | None = None) -> Path:
         """Returns the file for --programs. Without a bug, it starts the unchanged servers."""
         template = HERE / f"systems/{system}.programs"
+        text = template.read_text()
         if system == "raft":
-            files = [template, self.raft_store(bug.edits if bug else ())]
+            files = [self.raft_store(bug.edits if bug else ())]
+        elif system == "cometbft":
+            files = [self.cometbft(bug.edits if bug else ()), COMETBFT / "node.sh"]
+        elif system == "pbft":
+            files = [self.c_program("pbft_server", "pbft_server", "examples/libguest_pbft.a", "libbase.a")]
+            text = text.replace(" none\n", f" {bug.option}\n") if bug else text
         else:
-            files = [template, self.terrarium_server(bug.patch if bug else ""), self.terrarium_client()]
+            libraries = [f"lib{name}.a" for name in ("client", "kerberos", "protocol", "tree", "base")]
+            files = [self.terrarium_server(bug.patch if bug else ""), self.c_program("kv_client", "client", *libraries)]
 
         def assemble(folder: Path) -> None:
-            shutil.copy(template, folder)
-            for binary in files[1:]:
-                (folder / binary.name).hardlink_to(binary)
+            (folder / template.name).write_text(text)
+            for file in files:
+                shutil.copy(file, folder)
+            if system == "cometbft":
+                shutil.copytree(self.cometbft_keys(), folder / "found/keys")
 
-        return self.cached(files, assemble) / template.name
+        return self.cached(files, assemble, text) / template.name
 
     def cached(self, inputs: list[Path], fill: Callable[[Path], None], variant: str = "") -> Path:
         """Returns the folder for these inputs, which `fill` fills once. Its name does not reveal the bug."""
@@ -78,19 +97,37 @@ class Binaries:
     def raft_store(self, edits: tuple[Edit, ...]) -> Path:
         sources = [*sorted(EXAMPLE.glob("*.go")), EXAMPLE / "go.mod", EXAMPLE / "go.sum"]
 
-        # Go refuses an overlay for files in its module cache.
         def vendor(folder: Path) -> None:
             for source in sources:
                 shutil.copy(source, folder)
             run_tool(GO, "mod", "vendor", folder=folder)
 
         def compile_store(folder: Path) -> None:
-            module = self.cached(sources, vendor)
-            with tempfile.TemporaryDirectory() as scratch:
-                run_tool(GO, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", folder / "raftkv",
-                         "-overlay", write_overlay(module, edits, Path(scratch)), folder=module)
+            build_go(self.cached(sources, vendor), ".", edits, folder / "raftkv")
 
         return self.cached(sources, compile_store, repr(edits)) / "raftkv"
+
+    def cometbft(self, edits: tuple[Edit, ...]) -> Path:
+        release = "".join(re.findall(r"(\S+)/cmd/cometbft(@\S+)", (COMETBFT / "Makefile").read_text())[0])
+
+        def download(folder: Path) -> None:
+            source = json.loads(run_tool(GO, "mod", "download", "-json", release))["Dir"]
+            run_tool("cp", "-r", "--no-preserve=mode", f"{source}/.", folder)
+
+        def compile_validator(folder: Path) -> None:
+            build_go(self.cached([], download, release), "./cmd/cometbft", edits, folder / "cometbft")
+
+        return self.cached([], compile_validator, release + repr(edits)) / "cometbft"
+
+    def cometbft_keys(self) -> Path:
+        """The keys are random, and decide the order of the proposers. All builds share them."""
+        validator = self.cometbft(())
+
+        def generate(folder: Path) -> None:
+            (folder / validator.name).symlink_to(validator)
+            run_tool("make", "-f", COMETBFT / "Makefile", "found/keys", folder=folder)
+
+        return self.cached([validator], generate) / "found/keys"
 
     def terrarium_server(self, patch: str) -> Path:
         checkout, unchanged = self.build.parent, self.build / "terrarium"
@@ -107,11 +144,10 @@ class Binaries:
             return self.cached([unchanged, checkout / patch], mutate) / "server"
         return self.cached([unchanged], copy) / "server"
 
-    def terrarium_client(self) -> Path:
-        libraries = [self.build / f"lib{name}.a" for name in ("client", "kerberos", "protocol", "tree", "base")]
-        inputs = [HERE / "systems/kv_client.c", *libraries]
+    def c_program(self, source: str, name: str, *libraries: str) -> Path:
+        inputs = [HERE / f"systems/{source}.c", *(self.build / library for library in libraries)]
 
-        def compile_client(folder: Path) -> None:
-            run_tool("cc", "-O2", "-fno-lto", "-pthread", "-I", self.build.parent, "-o", folder / "client", *inputs)
+        def compile_program(folder: Path) -> None:
+            run_tool("cc", "-O2", "-fno-lto", "-pthread", "-I", self.build.parent, "-o", folder / name, *inputs)
 
-        return self.cached(inputs, compile_client) / "client"
+        return self.cached(inputs, compile_program) / name

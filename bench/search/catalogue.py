@@ -7,7 +7,9 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 HALVES = ("tuning", "held-out")
-SYSTEMS = ("raft", "terrarium")
+BFT = "bft"  # a further set, whose bugs have an argument instead of a witness
+BFT_SYSTEMS = ("cometbft", "pbft")
+SYSTEMS = ("raft", "terrarium", *BFT_SYSTEMS)
 
 
 class BenchmarkError(Exception):
@@ -16,7 +18,7 @@ class BenchmarkError(Exception):
 
 @dataclass(frozen=True)
 class Edit:
-    """Replaces a text that occurs `count` times in a file of the Go example, or in raft/FILE of its library."""
+    """Replaces a text that occurs `count` times in a file of a Go module, or in raft/FILE of that library."""
     file: str
     old: str
     new: str
@@ -29,8 +31,9 @@ class Bug:
     half: str
     system: str
     category: str
-    edits: tuple[Edit, ...]  # for the system raft
+    edits: tuple[Edit, ...]  # for the systems raft and cometbft
     patch: str  # for the system terrarium
+    option: str  # for the system pbft
 
     @property
     def witness(self) -> Path:
@@ -40,14 +43,16 @@ class Bug:
 def read_bug(path: Path) -> Bug:
     entries = tomllib.loads(path.read_text())
     edits = tuple(Edit(**edit) for edit in entries.get("edit", []))
-    return Bug(path.stem, path.parent.name, entries["system"], entries["category"], edits, entries.get("patch", ""))
+    return Bug(path.stem, path.parent.name, entries["system"], entries["category"], edits, entries.get("patch", ""),
+               entries.get("option", ""))
 
 
 def all_bugs() -> list[Bug]:
-    return [read_bug(path) for half in HALVES for path in sorted((HERE / half).glob("*.toml"))]
+    return [read_bug(path) for half in (*HALVES, BFT) for path in sorted((HERE / half).glob("*.toml"))]
 
 
 def misplaced(bugs: list[Bug]) -> list[Bug]:
     """The bugs of one system and category must alternate between the halves, in the order of their names' hashes."""
-    ordered = sorted(bugs, key=lambda bug: (bug.system, bug.category, hashlib.sha256(bug.name.encode()).digest()))
+    split = [bug for bug in bugs if bug.half in HALVES]
+    ordered = sorted(split, key=lambda bug: (bug.system, bug.category, hashlib.sha256(bug.name.encode()).digest()))
     return [bug for position, bug in enumerate(ordered) if bug.half != HALVES[position % 2]]

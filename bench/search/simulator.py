@@ -8,10 +8,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from budget import run_limited
-from catalogue import HERE, BenchmarkError
+from catalogue import BFT_SYSTEMS, HERE, BenchmarkError
 
 SEEDS_MAX = 1_000_000  # a range of seeds turns off the wall-clock budget of `sim fuzz`
 SURVIVES = ["--with", "survives=1"]
+BYZANTINE = ["--profile", "byzantine"]
 HOLDS, VIOLATED, NO_PROGRESS, UNDECIDED = 0, 1, 3, 5
 
 
@@ -40,8 +41,8 @@ def parse_worlds(output: str) -> list[World]:
 class Simulator:
     def __init__(self, path: Path, fuzz_arguments: list[str]) -> None:
         self.path = str(path)
-        knows_survives = self.knows_option(SURVIVES[1])
-        self.fuzz_arguments = (SURVIVES if knows_survives else []) + fuzz_arguments
+        self.survives = SURVIVES if self.knows_option(SURVIVES[1]) else []
+        self.fuzz_arguments = fuzz_arguments
         version = subprocess.run([self.path, "--version"], capture_output=True, text=True).stdout
         commit = re.search(r"\(commit ([^)]+)\)", version)
         self.commit = commit[1] if commit else "unknown"
@@ -53,7 +54,8 @@ class Simulator:
 
     def fuzz_command(self, programs: Path) -> list[str]:
         scenario = HERE / f"systems/{programs.stem}.scn"
-        return [self.path, "sim", "fuzz", str(scenario), "--programs", str(programs), *self.fuzz_arguments]
+        options = BYZANTINE if programs.stem in BFT_SYSTEMS else self.survives
+        return [self.path, "sim", "fuzz", str(scenario), "--programs", str(programs), *options, *self.fuzz_arguments]
 
     def fuzz(self, programs: Path, seeds: range, findings: int, limit: float = math.inf) -> tuple[list[World], float]:
         """Runs worlds for at most `limit` CPU seconds. Returns them, and the CPU seconds used."""
