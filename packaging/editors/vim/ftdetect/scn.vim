@@ -1,0 +1,1 @@
+autocmd BufNewFile,BufRead *.scn setlocal filetype=scn
