@@ -8,7 +8,7 @@ cmake_minimum_required(VERSION 3.22)
 # Sets `result` to where `path` of the repository is installed, relative to share/doc/terrarium; "" if it is not.
 function(installed_path result path)
   set(place "")
-  if(path MATCHES "^(README\\.md|LICENSE|docs|docs/.*|results|results/.*)$")
+  if(path MATCHES "^(README\\.md|CHANGELOG\\.md|LICENSE|docs|docs/.*|results|results/.*)$")
     set(place "${path}")
   elseif(path MATCHES "^scenarios(/[^.]*|/.*\\.scn)?$")
     set(place "../../terrarium/${path}")
