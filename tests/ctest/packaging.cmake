@@ -6,6 +6,11 @@ terrarium_test(sdk.released_guests libraries 60 COMMAND tests/packaging/released
 terrarium_test(install.container install 5 SERVERS COMMAND tests/packaging/container.sh build/terrarium .)
 terrarium_test(install.root_first install 5 SERVERS COMMAND tests/packaging/root_first.sh build/terrarium .)
 
+set(tutorial tests/packaging/tutorial.sh build/terrarium)
+terrarium_test(tutorial.failover install 2 COMMAND ${tutorial} docs/how-to/write-a-failover-scenario.md)
+terrarium_test(tutorial.glomers install 15 COMMAND ${tutorial} docs/how-to/gossip-glomers.md)
+terrarium_test(tutorial.database programs 70 COMMAND ${tutorial} docs/how-to/test-your-database.md)
+
 terrarium_test(shipped.prefix shipped 90 NEEDS build.shipped COMMAND tests/packaging/prefix.sh build-shipped --whole)
 terrarium_test(shipped.library shipped 120 NEEDS build.shipped COMMAND tests/packaging/library.sh build-shipped --whole)
 

@@ -1,0 +1,18 @@
+#!/bin/sh
+# Runs the commands of a tutorial in an empty folder. usage: tutorial.sh PROGRAM PAGE
+set -eu
+source=$(realpath "$(dirname "$0")/../..")
+program=$(realpath "$1")
+page=$(realpath "$2")
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+
+mkdir -p bin share/terrarium empty
+ln -s "$program" bin/terrarium
+ln -s "$source/examples" share/terrarium/examples
+# The package redis-server has the same link, but installing it would start a server.
+ln -s /usr/bin/redis-check-rdb bin/redis-server
+
+cd empty
+PATH=$work/bin:/usr/bin:/bin python3 "$source/tests/packaging/play_page.py" --any-numbers "$page"
