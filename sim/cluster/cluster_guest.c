@@ -380,7 +380,10 @@ static const struct guest_role leader_role = {
 #define CLUSTER_CONDITIONS \
     {"formed", NULL, 0, "the steps prepare, init and form have succeeded once", cluster_ask_formed}, \
     {"recovered", NULL, 0, "every honest server runs, and listens on its usual ports", \
-     guest_ask_recovered}
+     guest_ask_recovered}, \
+    {"decided", output_decided_params, 3, \
+     "[at least {servers} of ]{WHO} decided {keys} or more keys of `agree` that were undecided " \
+     "when this line was reached", output_ask_decided}
 /* clang-format on */
 static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS, CLUSTER_CONDITIONS};
 /* `stable-latency` must be last: only a set has it. */

@@ -221,6 +221,9 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool e
         json_put_u64(&json, "tolerated", outcome->claim.tolerated);
         json_put_bool(&json, "misbehaved", outcome->claim.misdeeds > 0);
     }
+    if (outcome->claim.made && outcome->claim.decided.keys > 0) {
+        json_put_u64(&json, "lone_decisions", outcome->claim.decided.lone);
+    }
     if (evidence) {
         cli_evidence_json(&json, fuzz_guest(), &outcome->evidence);
     }

@@ -379,6 +379,10 @@ static void json_claim(struct json *json, const struct run_report *report)
     }
     json_put_bool(json, "misbehaved", claim->misdeeds > 0);
     json_put_bool(json, "expected_loss", report->lost);
+    if (claim->decided.keys > 0) {
+        json_put_u64(json, "decisions", claim->decided.keys);
+        json_put_u64(json, "lone_decisions", claim->decided.lone);
+    }
     json_put_list(json, "violations");
     for (uint32_t i = 0; i < report->violation_count; i++) {
         json_put_map(json, NULL);

@@ -105,7 +105,7 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
 
 extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
     output_increasing_params[3], output_finished_params[3], output_pattern_params[2],
-    output_input_params[1], output_signal_params[2];
+    output_decided_params[3], output_input_params[1], output_signal_params[2];
 enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);
 enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_value *values,
@@ -120,6 +120,8 @@ enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_valu
                                   struct guest_answer *answer);
 enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer);
+enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_value *values,
+                                    struct guest_answer *answer);
 /* These words belong to the runner, so their roles include twins. */
 bool output_has_params(const struct guest_param *params);
 enum err output_run_input(struct guest_run *run, const struct guest_call *call);

@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
+#include "sim/runner/decisions.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
 #include "sim/world/misuse.h"
@@ -68,6 +69,7 @@ static void start_all(struct run *run)
     const struct scenario *scenario = run->scenario;
     uint32_t client = 0;
 
+    decisions_set_up(run);
     if (scenario->common_args[SCN_CLUSTER_START].number == 0) {
         for (uint32_t p = 0; p < run->server_count; p++) {
             if (scenario->guest->waits == NULL || !scenario->guest->waits(&run->face, p)) {

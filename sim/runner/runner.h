@@ -192,6 +192,12 @@ struct run_record {
     uint32_t bar_count, arrow_count, tick_count, cut_count;
 };
 
+/* The keys of `agree` that honest servers have decided. A decision is lone if another honest server
+ * then had to decide that key without those that had done so. */
+struct run_decided {
+    uint64_t keys, lone;
+};
+
 /* The Byzantine servers of a run, and how many of them the guest tolerates
  * (docs/simulate/bft.md). */
 struct run_claim {
@@ -201,6 +207,7 @@ struct run_claim {
     uint64_t misdeeds;                   /* see guest_misbehaved */
     uint64_t honest_traces;              /* trace events of honest processes */
     struct guest_set processes;          /* all Byzantine ones, including copies and clients */
+    struct run_decided decided;
     bool twins_heard; /* honest servers have received data from both copies of a program */
     bool unhealed;    /* at the end, a `round` line is active or honest processes lose messages */
 };

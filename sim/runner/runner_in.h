@@ -104,6 +104,7 @@ struct run_output {
     bool has_program;
     bool features_taken;           /* a program has got those of the `cluster` line */
     struct assertions *assertions; /* NULL until a program writes one */
+    struct decisions *decisions;   /* NULL without an `agree` condition */
     /* Of the violated check, for the story: */
     struct run_cited cited;
     char cause[RUN_STORY_CAUSE_BYTES], details[RUN_STORY_TEXT_BYTES];

@@ -18,7 +18,8 @@ struct run_story_line {
     uint64_t at_us;
     char process[32]; /* empty for a fault that names its own processes */
     char text[RUN_STORY_TEXT_BYTES];
-    bool cited; /* the finding rests on this printed line */
+    bool cited;        /* the finding rests on this printed line */
+    char decision[64]; /* "KEY: VALUE", if it matches the pattern of `agree`; else empty */
 };
 /* It has no pointers, so that a worker process can return it. */
 struct run_story {

@@ -211,6 +211,17 @@ static void put_op_labels(struct plot *plot)
     }
 }
 
+/* The beginning of a long log line would not show what was decided. */
+static void put_cited_words(const struct run_story_line *line, struct text *words)
+{
+    if (line->decision[0] != 0 && strlen(line->text) >= sizeof(line->decision)) {
+        text_format(words, "decides %s", line->decision);
+    } else {
+        text_str(words, "prints: ");
+        run_put_printable(span_text(line->text), words);
+    }
+}
+
 /* The printed lines on which the finding rests. A second one of a process goes onto its lane. */
 static void put_cited(struct plot *plot)
 {
@@ -233,8 +244,7 @@ static void put_cited(struct plot *plot)
         y = plot_lane(plot, p) + (p == previous ? 0 : 300);
         previous = p;
         text_init(&words, room, sizeof(room));
-        text_str(&words, "prints: ");
-        run_put_printable(span_text(line->text), &words);
+        put_cited_words(line, &words);
         put_line(plot, line->at_us, plot_lane(plot, p) - 150, y + 150,
                  "lc rgb '" CITED_COLOUR "' lw 2 front");
         put_label(plot, line->at_us, y, span_text(room), CITED_COLOUR);

@@ -328,6 +328,19 @@ static bool scope_apply(struct run *run, const struct link_scope *scope, bool se
     return any;
 }
 
+/* With twins, two lists of all servers would not fit into the label of a diagram. */
+static void put_group(const struct run *run, const struct link_scope *scope, uint32_t index,
+                      struct text *text)
+{
+    const struct scn_roles *roles = &scope->action->groups[index];
+
+    if (run->scenario->twin_count > 0 && roles->count == 1 && roles->at[0].kind == SCN_ROLE_ALL) {
+        text_str(text, "all");
+    } else {
+        run_set_text(run, &scope->groups[index], text);
+    }
+}
+
 static void scope_text(const struct run *run, const struct link_scope *scope, struct text *text)
 {
     enum scn_fault fault = scope->action->fault->fault;
@@ -338,7 +351,7 @@ static void scope_text(const struct run *run, const struct link_scope *scope, st
                        : fault == SCN_PARTITION       ? " | "
                        : scope->form == SCN_LINK_BOTH ? " <-> "
                                                       : " -> ");
-        run_set_text(run, &scope->groups[i], text);
+        put_group(run, scope, i, text);
     }
     if (fault == SCN_REROUTE) {
         text_char(text, ' ');

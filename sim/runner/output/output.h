@@ -85,5 +85,9 @@ void output_quote(const struct run *run, struct run_cited cited, const struct gu
 /* ---- runner_ids.c ---- */
 /* Does the line match a pattern of `finished`, `once`, `agree` or `advanced`? */
 bool output_matches(struct span line, struct span pattern);
+struct output_match {
+    struct span key, value; /* `key` is for {id}, too */
+};
+bool output_match(struct span line, struct span pattern, struct output_match *match);
 
 #endif

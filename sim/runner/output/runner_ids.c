@@ -21,10 +21,6 @@ struct output_id {
 
 /* ---- patterns ---- */
 
-struct match {
-    struct span key, value; /* `key` is for {id}, too */
-};
-
 static bool is_blank(uint8_t byte)
 {
     return byte == ' ' || byte == '\t';
@@ -90,7 +86,7 @@ static size_t word_length(struct span line, struct span rest)
     return 0;
 }
 
-static bool match_at(struct span line, struct span pattern, struct match *match)
+static bool match_at(struct span line, struct span pattern, struct output_match *match)
 {
     while (take_text(&line, &pattern)) {
         const struct span name = span_make(pattern.at, placeholder_length(pattern));
@@ -111,7 +107,7 @@ static bool match_at(struct span line, struct span pattern, struct match *match)
     return false;
 }
 
-static bool match_line(struct span line, struct span pattern, struct match *match)
+bool output_match(struct span line, struct span pattern, struct output_match *match)
 {
     bool anchored = pattern.len > 0 && pattern.at[0] == '^';
     bool at_words;
@@ -121,7 +117,7 @@ static bool match_line(struct span line, struct span pattern, struct match *matc
     for (size_t at = 0; at < line.len && (at == 0 || !anchored); at++) {
         bool after_blank = at == 0 || is_blank(line.at[at - 1]);
 
-        *match = (struct match){0};
+        *match = (struct output_match){0};
         if ((after_blank ? at == 0 || !is_blank(line.at[at]) : !at_words) &&
             match_at(skip(line, at), pattern, match)) {
             return true;
@@ -132,7 +128,7 @@ static bool match_line(struct span line, struct span pattern, struct match *matc
 
 bool output_matches(struct span line, struct span pattern)
 {
-    return match_line(line, pattern, &(struct match){0});
+    return output_match(line, pattern, &(struct output_match){0});
 }
 
 /* Ends the run without a verdict if the pattern lacks the placeholder. */
@@ -162,9 +158,9 @@ static struct output_id *id_of(struct run *run, struct output_reader *reader,
                                const struct output_entry *entry, struct span pattern, bool *known)
 {
     struct output_id *id;
-    struct match match;
+    struct output_match match;
 
-    if (entry->at != SIM_AT_TRACE || !match_line(entry->text, pattern, &match)) {
+    if (entry->at != SIM_AT_TRACE || !output_match(entry->text, pattern, &match)) {
         return NULL;
     }
     id = map_find(&reader->ids, hash_bytes(match.key, 0));
@@ -302,7 +298,7 @@ static void take_agree(struct run *run, struct output_reader *reader,
 {
     bool known = false;
     const struct output_id *first = id_of(run, reader, entry, reader->begin, &known);
-    struct match match;
+    struct output_match match;
     struct text why;
 
     reader->seen = reader->seen || first != NULL;
@@ -310,7 +306,7 @@ static void take_agree(struct run *run, struct output_reader *reader,
         return;
     }
     reader->compared++;
-    (void)match_line(entry->text, reader->begin, &match);
+    (void)output_match(entry->text, reader->begin, &match);
     if (!span_equal(match.value, first->value) && reader->why[0] == 0) {
         reader->cited = (struct run_cited){{first->line, reader->cursor + 1}};
         text_init(&why, reader->why, sizeof(reader->why));
@@ -342,10 +338,10 @@ static void take_advanced(struct run *run, struct output_reader *reader,
                           const struct output_entry *entry)
 {
     struct output_number number;
-    struct match match;
+    struct output_match match;
 
     (void)run;
-    if (entry->at != SIM_AT_TRACE || !match_line(entry->text, reader->begin, &match) ||
+    if (entry->at != SIM_AT_TRACE || !output_match(entry->text, reader->begin, &match) ||
         !output_read_number(match.value, &number)) {
         return;
     }

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/decisions.h"
 #include "sim/support/release.h"
 #include "sim/world/misuse.h"
 
@@ -100,7 +101,8 @@ bool output_has_params(const struct guest_param *params)
 {
     return params == output_printed_params || params == output_exclusive_params ||
            params == output_increasing_params || params == output_finished_params ||
-           params == output_pattern_params || params == output_signal_params;
+           params == output_pattern_params || params == output_signal_params ||
+           params == output_decided_params;
 }
 
 bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition)
@@ -193,6 +195,7 @@ void run_output_add(struct run *run, const struct sim_event *event)
         entry.message = event->effect->b != 0;
         run_count(run, EVIDENCE_OBSERVED);
         note_checked(run, &entry);
+        decisions_take_line(run, entry.process, entry.text);
         if (run->face.telling) {
             tell_line(run, event->process, entry.text, entry.message);
         }

@@ -2,6 +2,7 @@
 #include "sim/runner/output/output.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/decisions.h"
 
 #define LINES_AFTER_ID 2u
 #define LINES_AFTER    5u /* a cited line: the top of a stack trace */
@@ -74,6 +75,20 @@ static void choose_neighbours(const struct run *run, struct choice *choice)
     }
 }
 
+static void put_decision(const struct run *run, struct span printed, struct run_story_line *line)
+{
+    const struct span pattern = decisions_pattern(run->scenario);
+    struct output_match match;
+    struct text text;
+
+    text_init(&text, line->decision, sizeof(line->decision));
+    if (pattern.len > 0 && output_match(printed, pattern, &match)) {
+        run_put_printable(match.key, &text);
+        text_str(&text, ": ");
+        run_put_printable(match.value, &text);
+    }
+}
+
 void output_quote(const struct run *run, struct run_cited cited, const struct guest_set *who,
                   struct span id, struct run_story *story)
 {
@@ -107,5 +122,6 @@ void output_quote(const struct run *run, struct run_cited cited, const struct gu
         text_init(&text, line->text, line->cited ? sizeof(line->text) : sizeof(line->text) / 2);
         text_str(&text, tab ? "    " : "");
         run_put_printable(tab ? text_trim(entry->text) : entry->text, &text);
+        put_decision(run, entry->text, line);
     }
 }

@@ -1,0 +1,17 @@
+/* decisions.h - the decisions of unmodified servers: the lines that match the first `agree` pattern
+ * of the scenario. See docs/simulate/bft.md. */
+#ifndef SIM_RUNNER_DECISIONS_H
+#define SIM_RUNNER_DECISIONS_H
+
+#include "sim/runner/runner.h"
+
+/* Empty if the scenario has no `agree` condition. */
+struct span decisions_pattern(const struct scenario *scenario);
+
+/* Call this before the first process starts. */
+void decisions_set_up(struct run *run);
+void decisions_take_line(struct run *run, uint32_t process, struct span line);
+
+struct run_decided decisions_count(const struct run *run);
+
+#endif
