@@ -1,6 +1,7 @@
 #include "sim/search/campaign/observer.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/decisions.h"
 #include "sim/search/campaign/event_words.h"
 
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
@@ -71,6 +72,23 @@ static void follow_phase(struct observer *observer, uint32_t server, bool out)
     observer->failed_over = false;
 }
 
+/* The longest time without a new decision shows how long the servers wait for a proposer. */
+static void follow_decisions(struct observer *observer)
+{
+    const uint64_t keys = decisions_count(observer->whole).keys;
+    const uint64_t now_us = sim_now(observer->run->sim);
+    const uint64_t gap_ms = (now_us - observer->decided_us) / 1000 + 1;
+
+    if (keys == observer->decided_keys) {
+        return;
+    }
+    if (observer->phase == PHASE_FAILOVER && gap_ms > observer->learned->failover_ms) {
+        observer->learned->failover_ms = gap_ms;
+    }
+    observer->decided_keys = keys;
+    observer->decided_us = now_us;
+}
+
 static enum sim_verdict on_event(void *context, struct sim *sim, const struct sim_event *event)
 {
     struct observer *observer = context;
@@ -82,6 +100,9 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
     enum event_class class;
     struct text words;
 
+    if (observer->by_decisions) {
+        follow_decisions(observer);
+    }
     if (event->process >= observer->servers || !has_reached(observer, CALIBRATION_STEADY_MS) ||
         (steady && has_reached(observer, CALIBRATION_OUTAGE_MS))) {
         return SIM_GO;
@@ -204,6 +225,7 @@ static void on_open(void *context, struct run *run)
     struct observer *observer = context;
     const uint32_t servers = run_scenario(run)->server_count;
 
+    observer->whole = run;
     observer->run = run_face(run);
     observer->servers = servers < OBSERVED_MAX ? servers : OBSERVED_MAX;
     if (observer->learned != NULL) {
@@ -214,17 +236,21 @@ static void on_open(void *context, struct run *run)
     }
 }
 
-void observer_init(struct observer *observer, const struct calibration *known,
+void observer_init(struct observer *observer, const struct random_ask *ask,
                    struct calibration *learned)
 {
-    *observer = (struct observer){.viewer = {.context = observer,
-                                             .open = on_open,
-                                             .state = on_state,
-                                             .cut = on_cut,
-                                             .op = learned == NULL ? NULL : on_operation},
-                                  .known = known,
-                                  .learned = learned,
-                                  .leader = SIM_NONE};
+    const bool by_decisions = random_tests_locking(ask);
+
+    *observer =
+        (struct observer){.viewer = {.context = observer,
+                                     .open = on_open,
+                                     .state = on_state,
+                                     .cut = on_cut,
+                                     .op = learned == NULL || by_decisions ? NULL : on_operation},
+                          .known = ask->calibration,
+                          .by_decisions = by_decisions,
+                          .learned = learned,
+                          .leader = SIM_NONE};
 }
 
 /* The generator has copied the words of the kind into the line. */

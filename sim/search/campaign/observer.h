@@ -5,6 +5,7 @@
 
 #include "sim/runner/runner.h"
 #include "sim/search/random/calibration.h"
+#include "sim/search/random/random.h"
 
 #define OBSERVED_MAX 64u /* servers */
 
@@ -20,6 +21,7 @@ struct observer {
     struct calibration *learned;     /* NULL unless this is a calibration run */
     struct hardness hardness;
 
+    const struct run *whole;
     struct guest_run *run;
     uint32_t servers, leader;
     uint64_t stopped, down;        /* servers, as bits: down or paused; down */
@@ -30,11 +32,13 @@ struct observer {
     uint64_t phase_us;
     uint32_t victim;
     bool victim_was_down, failed_over;
+    bool by_decisions; /* a failover ends with a decision instead of a write */
+    uint64_t decided_keys, decided_us;
     struct event_sighting seen[EVENT_KINDS_MAX][ACTORS]; /* in this phase */
 };
 
 /* `learned` must be empty. */
-void observer_init(struct observer *observer, const struct calibration *known,
+void observer_init(struct observer *observer, const struct random_ask *ask,
                    struct calibration *learned);
 /* Call this after the run, which has lasted until `end_us`. */
 void observer_finish(struct observer *observer, const struct run *run, uint64_t end_us);

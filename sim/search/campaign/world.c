@@ -374,7 +374,7 @@ static bool play_at(const struct random_ask *ask, struct bytes *text, struct fuz
         scenario_drop(scenario);
         return outcome->invalid;
     }
-    observer_init(&observer, ask->calibration, how.learned);
+    observer_init(&observer, ask, how.learned);
     stop_play(run, &options, &report);
     observer_finish(&observer, run, report.sim_us);
     outcome->hardness = observer.hardness;

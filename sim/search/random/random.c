@@ -147,6 +147,9 @@ static void learn_options(struct world *world, const struct scenario *scenario)
         world->leader = span_is(token->key, "leader") ? token->text : world->leader;
     }
     if (world->form != FORM_SCATTERED) {
+        const struct scn_arg *twins = scenario_cluster_option(scenario, "twins");
+
+        world->twins_apart = twins != NULL && twins->number != 0;
         world->survives = (uint32_t)scenario_cluster_option(scenario, "survives")->number;
         world->recovery_ms = (uint64_t)scenario_cluster_option(scenario, "recovery")->number / 1000;
     }

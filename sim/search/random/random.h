@@ -96,6 +96,8 @@ bool random_template_warning(const struct guest *guest, struct text *why);
 bool random_is_excepted(const struct guest *guest, const char *kind);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct random_ask *ask);
+/* Its dense worlds are Byzantine, and follow the decisions of the servers. */
+bool random_tests_locking(const struct random_ask *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
 bool random_wants_twins(const struct random_ask *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */

@@ -72,6 +72,19 @@ bool random_base_has(const struct scenario *base, const char *head, const char *
     return false;
 }
 
+bool random_base_has_condition(const struct scenario *base, const char *name)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_condition *condition = &base->lines[i].condition;
+
+        if (condition->words.len > 0 && condition->kind == SCN_IF_GUEST &&
+            strcmp(base->guest->conditions[condition->index].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The checks of a service allow for it themselves. */
 void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64_t for_ms)
 {

@@ -2,8 +2,10 @@
  * fails until the service works again, and then comes back. */
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_dense.h"
+#include "sim/search/random/twins_space.h"
 
 #define VICTIMS_MAX   3u
+#define PROPOSERS     2u    /* a lasting leader is mostly one of the first two nodes */
 #define FIXED_MS      3000u /* an outage whose end no service can show */
 #define LAG_MS        6000u /* the most time for the writes that the victim misses */
 #define BACKGROUND_MS 2000u /* for the snapshots and compactions that they cause */
@@ -36,6 +38,9 @@ uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed
 {
     const struct fixed_outage *outage = outage_of(ask->seed - CALIBRATION_SEED, allowed);
 
+    if (random_tests_locking(ask)) { /* one run is enough, because no episode waits for a restart */
+        return ask->seed == CALIBRATION_SEED ? BIT(ROUND_CUT) : 0;
+    }
     return outage == NULL ? 0 : outage->kinds;
 }
 
@@ -58,6 +63,24 @@ static void put_outage(struct world *world, const struct fixed_outage *outage)
     world->calm_ms += RETURN_MS;
 }
 
+/* Each victim stays away until it has missed its turn as the proposer. It returns before the next
+ * one leaves. Episodes cannot name more servers than twins can, so those get no measurement. */
+static void put_absent_proposers(struct world *world)
+{
+    const uint32_t nodes = random_node_count(world);
+
+    for (uint32_t i = 0; nodes > 2 && world->servers <= TWINS_SERVERS_MAX && i < PROPOSERS; i++) {
+        world->focus = random_node(world, i);
+        (void)random_put_if(world, 0,
+                            "at +0s    isolate <focus>\n"
+                            "within #ms await decided all servers=1 keys=#\n"
+                            "at +0s    heal all <-> everyone\n"
+                            "within #ms await decided all servers=# keys=2\n",
+                            NUMBERS(world->recovery_ms, nodes + 1, world->recovery_ms, nodes));
+        world->calm_ms += 2 * world->recovery_ms;
+    }
+}
+
 void random_write_calibration(struct world *world)
 {
     const struct fixed_outage *outage =
@@ -67,6 +90,9 @@ void random_write_calibration(struct world *world)
 
     world->calm_ms = CALIBRATION_OUTAGE_MS;
     (void)random_put_if(world, 0, "at #ms\n", &world->calm_ms);
+    if (random_has(world, BIT(ROUND_CUT))) {
+        put_absent_proposers(world);
+    }
     for (uint32_t i = 0; outage != NULL && i < victims && i < VICTIMS_MAX; i++) {
         world->focus = has_leader ? span_text("leader") : random_node(world, i);
         put_outage(world, outage);

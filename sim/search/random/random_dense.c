@@ -186,21 +186,30 @@ void random_write_episodes(struct world *world)
 {
     const struct plan plan = plan_of(world);
     const uint64_t from_ms = random_has_own_faults(world->ask) ? world->calm_ms : 0;
+    const bool locking = random_tests_locking(world->ask);
     const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
     struct series series = series_of(world, &plan);
 
     if (!has_endless_workload(world) || (measured_ms(world) == 0 && world->servers > 1)) {
         series.write_ms = 0;
     }
+    series.in_round = locking;
     series.may_rush = has_endless_workload(world) && may_add_writes(world);
     series.may_linger =
         !has_run_line(world) && plan.operations * 1000 <= LINGER_RATE_MAX * plan.failover_ms;
     series.least_ms = series.most_ms = from_ms;
+    if (locking) {
+        series_put_faulty_nodes(world);
+    }
     (void)random_put_if(world, 0, "at #ms\n", &from_ms);
     series.open_at = world->out->len;
     for (uint32_t i = 0; i < EPISODES_MAX && series.expected_ms < plan.length_ms; i++) {
         draws_stream(&world->draws, STREAM_DENSE_EPISODE + i);
-        series_put_episode(&series);
+        if (locking) {
+            series_put_locking_episode(&series);
+        } else {
+            series_put_episode(&series);
+        }
     }
     wait_until(&series, timed ? world->calm_ms : 0);
     series_begin_action(&series);
@@ -220,7 +229,7 @@ void random_write_survival(struct world *world)
     const struct plan plan = plan_of(world);
     struct series series = series_of(world, &plan);
 
-    if (world->survives > 0 && has_endless_workload(world) &&
+    if (world->survives > 0 && !random_tests_locking(world->ask) && has_endless_workload(world) &&
         random_has(world, BIT(CRASH) | BIT(CUT))) {
         draws_stream(&world->draws, STREAM_DENSE_SURVIVAL);
         series_put_survival(&series);

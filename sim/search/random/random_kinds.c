@@ -1,5 +1,6 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
 #include "base/array.h"
+#include "sim/byzantine.h"
 #include "sim/programs/programs.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
@@ -195,6 +196,13 @@ bool random_is_excepted(const struct guest *guest, const char *kind)
     return false;
 }
 
+bool random_tests_locking(const struct random_ask *ask)
+{
+    return programs_are_real() && random_maker_of(ask->guest) == &random_any &&
+           (ask->profile == PROFILE_BYZANTINE || ask->profile == PROFILE_TWINS) &&
+           guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
+}
+
 /* The kinds that can occur in a world of this guest and profile. */
 static uint64_t possible(const struct random_ask *ask)
 {
@@ -211,6 +219,7 @@ static uint64_t possible(const struct random_ask *ask)
     }
     kinds &= ~random_byz_impossible(guest);
     kinds |= ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL ? BIT(EPISODE) : 0;
+    kinds |= random_tests_locking(ask) ? BIT(EPISODE) : 0;
     kinds &= programs_are_real() ? UINT64_MAX : ~(BIT(STALL) | BIT(EPISODE));
     /* Its repairs would cut the faults of the user's `fuzz` line short. */
     kinds &= random_has_own_faults(ask) ? ~BIT(SUCCESSION) : UINT64_MAX;
@@ -230,13 +239,17 @@ bool random_wants_twins(const struct random_ask *ask)
 static enum world_form form_of(const struct random_ask *ask)
 {
     const uint64_t kinds = possible(ask) & ~ask->omit;
+    const bool locking = random_tests_locking(ask);
+    const uint64_t outages = locking ? BIT(ROUND_CUT) : BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
 
-    if (ask->rounds > 0 || (kinds & BIT(EPISODE)) == 0 ||
-        (kinds & (BIT(CRASH) | BIT(CUT) | BIT(PAUSE))) == 0) {
+    if (ask->rounds > 0 || (kinds & BIT(EPISODE)) == 0 || (kinds & outages) == 0) {
         return FORM_SCATTERED;
     }
     if (ask->seed - CALIBRATION_SEED < CALIBRATION_RUNS) {
         return FORM_CALIBRATION;
+    }
+    if (locking && ask->calibration != NULL && ask->calibration->failover_ms == 0) {
+        return FORM_SCATTERED; /* the servers decide only once, or not without one of them */
     }
     return ask->seed % SCATTERED_EVERY == 1 ? FORM_SCATTERED : FORM_DENSE;
 }
@@ -346,6 +359,21 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
     return kinds;
 }
 
+/* Its partitions come with resets and delays in either profile. */
+static uint64_t choose_for_locking(struct world *world, uint64_t all)
+{
+    const uint64_t links = (BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK)) & ~excepted(world->guest);
+    uint64_t kinds = BIT(EPISODE) | BIT(ROUND_CUT) | BIT(CRASH) | BIT(TWIN);
+
+    draws_stream(&world->draws, 1);
+    kinds |= draws_one_in(&world->draws, 2) ? BIT(POWER) : 0;
+    if ((all & BIT(AMNESIA)) != 0 && draws_one_in(&world->draws, 3)) {
+        kinds |= BIT(AMNESIA);
+        kinds &= draws_one_in(&world->draws, 3) ? UINT64_MAX : ~BIT(TWIN);
+    }
+    return (kinds & all) | links;
+}
+
 void random_choose_kinds(struct world *world)
 {
     const uint64_t all = possible(world->ask);
@@ -354,6 +382,8 @@ void random_choose_kinds(struct world *world)
     world->form = form_of(world->ask);
     if (world->form == FORM_SCATTERED) {
         kinds = choose_scattered(world, all);
+    } else if (world->form == FORM_DENSE && random_tests_locking(world->ask)) {
+        kinds = choose_for_locking(world, all);
     } else if (world->form == FORM_DENSE) { /* an omitted kind must not leave gaps in an episode */
         kinds = random_dense_kinds(world, all & ~world->ask->omit);
     } else {

@@ -33,7 +33,7 @@ struct plan {
 
 /* ---- printing ---- */
 
-static void put_side(struct world *world, struct twins_side side)
+void random_put_side(struct world *world, struct twins_side side)
 {
     bool braces = bits_count(side.first) + bits_count(side.second) > 1;
     const char *before = braces ? "{" : "";
@@ -56,7 +56,8 @@ void random_put_twins(struct world *world, uint64_t twins)
             draws_put(world->out, "twin      ");
             random_put_name(world, i);
             draws_stream(&world->draws, STREAM_BIRTH);
-            if (programs.count > 0 && world->ask->rounds == 0 && draws_one_in(&world->draws, 4)) {
+            if (programs.count > 0 && world->ask->rounds == 0 && world->form == FORM_SCATTERED &&
+                draws_one_in(&world->draws, 4)) {
                 (void)random_put_if(world, 0, " from #ms",
                                     NUMBERS(draws_between(&world->draws, 1, world->calm_ms / 2)));
             }
@@ -103,9 +104,9 @@ void random_put_split(struct world *world, const struct twins_when *when, struct
         random_put_at(world, when->from_ms);
     }
     draws_put(world->out, "partition ");
-    put_side(world, one);
+    random_put_side(world, one);
     draws_put(world->out, " | ");
-    put_side(world, other);
+    random_put_side(world, other);
     if (when->numbered) {
         put_period(world, when);
     } else {
@@ -133,7 +134,7 @@ static void put_servers(const struct plan *plan, struct twins_side side)
     if (is_empty(present(plan, rest_of(plan, side)))) {
         draws_put(plan->world->out, "all");
     } else {
-        put_side(plan->world, side);
+        random_put_side(plan->world, side);
     }
 }
 
@@ -301,9 +302,9 @@ static void write_round(struct plan *plan, bool splits)
 static void put_requests(struct world *world, uint64_t clients, struct twins_side copies)
 {
     draws_put(world->out, "round     any cut ");
-    put_side(world, (struct twins_side){clients, 0});
+    random_put_side(world, (struct twins_side){clients, 0});
     draws_put(world->out, " -> ");
-    put_side(world, copies);
+    random_put_side(world, copies);
     draws_put(world->out, "\n");
 }
 
@@ -311,7 +312,7 @@ void random_put_shuffle(struct world *world, uint64_t twins)
 {
     if (world->processes > world->servers && twins != 0 && !world->guest->streams_only) {
         draws_put(world->out, "at 0ms reorder clients -> ");
-        put_side(world, (struct twins_side){twins, twins});
+        random_put_side(world, (struct twins_side){twins, twins});
         draws_put(world->out, " 100%\n");
     }
 }
@@ -333,7 +334,7 @@ static void write_requests(struct world *world, uint64_t twins)
     }
     if (count == 1 || count > TWINS_SERVERS_MAX || draws_one_in(&world->draws, 3)) {
         draws_put(world->out, "at 0ms drop clients -> ");
-        put_side(world, (struct twins_side){0, twins});
+        random_put_side(world, (struct twins_side){0, twins});
         draws_put(world->out, " 50%\n");
         return;
     }
@@ -376,9 +377,9 @@ static void put_pair(struct world *world, const char *verb, const struct twins_s
                      const char *between)
 {
     draws_put(world->out, verb);
-    put_side(world, sides[0]);
+    random_put_side(world, sides[0]);
     draws_put(world->out, between);
-    put_side(world, sides[1]);
+    random_put_side(world, sides[1]);
 }
 
 /* A partition begins when a server on the first side of the one before it prints a later round. */

@@ -17,6 +17,8 @@ void random_write_twins(struct world *world);
 /* Give each copy the requests of clients in another order, so that they propose different values.
  * This treats both copies alike. */
 void random_put_shuffle(struct world *world, uint64_t twins);
+/* Print a name, or a list in braces. */
+void random_put_side(struct world *world, struct twins_side side);
 /* Print a `twin` line for each server in the set. */
 void random_put_twins(struct world *world, uint64_t twins);
 /* Print a line with a partition, unless a side is empty. */

@@ -124,6 +124,7 @@ struct world {
     uint32_t tolerated; /* by the guest's claim; 0 without one */
     struct span round;  /* the text that a program prints in each round; may be empty */
     struct span leader; /* the same, when it becomes the leader */
+    bool twins_apart;   /* the twin of a program has an address of its own */
     uint32_t survives;
     uint64_t recovery_ms;
     bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
@@ -149,6 +150,7 @@ static inline void random_await(struct world *world, uint64_t arrival_ms)
 /* ---- random_base.c: the user's file ---- */
 /* Has it a line that begins with `head` and has this option? `base` may be NULL. */
 bool random_base_has(const struct scenario *base, const char *head, const char *key);
+bool random_base_has_condition(const struct scenario *base, const char *name);
 /* Does it have a line of its own in place of this line of the template? */
 bool random_base_replaces(const struct scenario *base, const char *line);
 /* The service may need its timed lines in order to come up. */

@@ -17,6 +17,7 @@ struct series {
     bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
     bool may_rush;        /* the workload may be sped up */
     bool may_linger;      /* it is cheap enough for outages of many seconds */
+    bool in_round;        /* an event must come soon, before the current round is over */
     bool at_file;         /* the last event was an operation on a file */
     uint32_t victims;     /* the names that events have bound */
     char victim[24];      /* the last of them */
@@ -40,9 +41,10 @@ void series_rush(struct series *series, uint64_t writes);
  * long that the check `responsive` fails first. */
 void series_await_progress(struct series *series, uint64_t writes, bool must);
 
-/* The actions after these are skipped if the event does not occur in time. The first three wait for
+/* The actions after these are skipped if the event does not occur in time. The first four wait for
  * an event that concerns the focus. The others make the server of the event the focus. */
 void series_await_own_event(struct series *series, enum event_phase phase);
+void series_await_own_message(struct series *series);
 void series_await_own_write(struct series *series);
 void series_await_recovery_step(struct series *series, enum event_phase phase);
 void series_await_any_event(struct series *series, enum event_phase phase);
@@ -79,5 +81,11 @@ void series_slow_down(struct series *series, uint64_t for_ms);
 void series_put_episode(struct series *series);
 /* As many nodes fail as the service survives, until it has made progress. */
 void series_put_survival(struct series *series);
+
+/* ---- series_locking.c ---- */
+
+/* The set-up lines that make servers Byzantine. */
+void series_put_faulty_nodes(struct world *world);
+void series_put_locking_episode(struct series *series);
 
 #endif

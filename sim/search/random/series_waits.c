@@ -4,9 +4,10 @@
 
 #include "base/strings.h"
 
-#define ANY_CLASS  EVENT_CLASSES
-#define NTH_MAX    12u
-#define RARE_COUNT 10u /* a rarer event of PHASE_STEADY may need many writes, as a snapshot does */
+#define ANY_CLASS    EVENT_CLASSES
+#define NTH_MAX      12u
+#define NTH_IN_ROUND 3u
+#define RARE_COUNT   10u /* a rarer event of PHASE_STEADY may need many writes, like a snapshot */
 /* A client that gets no replies waits only for a part of the time, and `responsive` counts that. */
 #define JUDGED_RECOVERIES 5u
 
@@ -163,6 +164,7 @@ static void put_trigger(struct series *series, const char *role, const struct tr
     uint64_t nth;
 
     most = most < seen->count ? most : seen->count;
+    most = series->in_round && most > NTH_IN_ROUND ? NTH_IN_ROUND : most;
     nth = draws_spread(&world->draws, 1, most < NTH_MAX ? most : NTH_MAX);
     if (phase == PHASE_STEADY && (seen->count < RARE_COUNT || series_one_in(series, 3))) {
         series_rush(series, seen->count < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);
@@ -215,6 +217,11 @@ static void await_own(struct series *series, enum event_phase phase, enum event_
 void series_await_own_event(struct series *series, enum event_phase phase)
 {
     await_own(series, phase, ANY_CLASS, 0);
+}
+
+void series_await_own_message(struct series *series)
+{
+    await_own(series, PHASE_STEADY, EVENT_MESSAGE, 0);
 }
 
 void series_await_own_write(struct series *series)

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/strings.h"
+#include "sim/scenario/twins.h"
 #include "sim/scenario/verbs.h"
 
 #define LINES_LEAST 4u /* a shorter sequence goes or stays as a whole */
@@ -40,6 +41,12 @@ static uint64_t node_number(struct span word)
                                                                                   : UINT64_MAX;
 }
 
+static struct span without_twin_suffix(struct span word)
+{
+    word.len -= word.len > 0 && word.at[word.len - 1] == SCN_TWIN_SUFFIX ? 1 : 0;
+    return word;
+}
+
 static uint64_t rotated_node(const struct scenario *scenario, uint64_t number, uint32_t by)
 {
     uint64_t first = number;
@@ -61,7 +68,8 @@ static struct span varied_line(const struct steps *steps, uint32_t at, const str
     struct shrink *shrink = steps->shrink;
     const struct scn_line *line = shrink_line(shrink, at);
     const struct span text = shrink->text.lines[at];
-    const bool rotates = cut->rotates && at >= steps->from && at < steps->to;
+    const bool names_faulty = line->kind == SCN_TWIN || line->kind == SCN_BYZ;
+    const bool rotates = cut->rotates && (names_faulty || (at >= steps->from && at < steps->to));
     size_t copied = 0;
 
     if (line->kind == SCN_FUZZ) {
@@ -71,15 +79,16 @@ static struct span varied_line(const struct steps *steps, uint32_t at, const str
     bytes_clear(&shrink->bytes);
     for (uint32_t i = 0; rotates && i < line->token_count; i++) {
         const struct scn_token *token = &line->tokens[i];
+        const struct span node = without_twin_suffix(token->text);
         struct decimal number;
 
-        if (token->kind != SCN_WORD || node_number(token->text) == UINT64_MAX) {
+        if (token->kind != SCN_WORD || node_number(node) == UINT64_MAX) {
             continue;
         }
-        number = decimal_u64(rotated_node(shrink->parsed, node_number(token->text), cut->variant));
+        number = decimal_u64(rotated_node(shrink->parsed, node_number(node), cut->variant));
         bytes_raw(&shrink->bytes, text.at + copied, token->column - copied);
         bytes_raw(&shrink->bytes, number.at, strlen(number.at));
-        copied = token->column - 1 + token->text.len;
+        copied = token->column - 1 + node.len;
     }
     bytes_raw(&shrink->bytes, text.at + copied, text.len - copied);
     return copied == 0 ? text : bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
