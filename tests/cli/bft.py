@@ -154,7 +154,7 @@ def untested():
         ('only beyond the claim', f'{fuzz} --faulty 2 {guest()}', 0, 'claim was NOT TESTED'),
         ('too few servers for the claim', f'{fuzz} --with nodes=3 {guest()}', 3, 'use a larger cluster'),
         ('no claim', f'{fuzz} {guest(byzantine=None)}', 0, 'makes no guarantee'),
-        ('within the claim', f'{fuzz} {guest()}', 0, 'tolerated up to 1 faulty server'),
+        ('within the claim', f'{fuzz} {guest()}', 0, 'Byzantine behaviour of up to 1 server'),
         ('no Byzantine profile', f'fuzz --seeds 1 {guest()}', 0, '--profile byzantine tests the claim'),
         ('--faulty without effect', f'fuzz --seeds 1 --faulty 1 --strict {guest()}', 2, '--faulty'),
         ('--only, unknown', f'{fuzz} --only crash {guest()}', 2, 'withhold'),

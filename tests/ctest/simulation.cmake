@@ -129,6 +129,7 @@ programs_test(regressions simulation 15 regressions.py needs commands early_cras
 programs_test(regressions.fixed programs 60 regressions.py fixed_program)
 programs_test(regressions.old programs 30 regressions.py old_release NEEDS build.release.9b56c942)
 programs_test(twins simulation 15 faulty_nodes.py addresses files initialised honest_nodes maelstrom worlds)
+programs_test(locking simulation 25 locking.py)
 programs_test(cometbft programs 900 faulty_nodes.py cometbft fork)
 programs_test(cometbft.bugs programs 1500 faulty_nodes.py small_quorum ignored_lock)
 programs_test(jobs programs 900 jobs.py)

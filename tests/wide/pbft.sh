@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../cli/help_sim.sh"
 
 # --- the correct protocol ---
-expect 0 '^Verdict: No finding. The protocol tolerated up to 2 faulty servers' \
+expect 0 '^Verdict: No finding. The search covered [0-9]* worlds with Byzantine behaviour of up to 2 servers' \
     fuzz --guest pbft --profile byzantine --seeds 1..1000 --plain --strict
 expect 0 '300 worlds, 0 findings, 0 cut short' fuzz --guest pbft --seeds 1..300 --plain --strict
 expect 0 'expected loss: agreement' fuzz --guest pbft --profile byzantine --with nodes=4 --faulty 2 --seeds 1..200 --plain

@@ -93,6 +93,9 @@ void fuzz_byzantine_take(struct fuzz_byzantine *sum, const struct fuzz_outcome *
         outcome->claim.faulty <= outcome->claim.tolerated) {
         sum->without_safety += outcome->safety ? 0 : 1;
         sum->without_liveness += outcome->liveness ? 0 : 1;
+        sum->decided.keys += outcome->claim.decided.keys;
+        sum->decided.lone += outcome->claim.decided.lone;
+        sum->lone_worlds += outcome->claim.decided.lone > 0 ? 1 : 0;
     }
     sum->misbehaved += misbehaved ? 1 : 0;
     fuzz_group_add(sum, &(struct fuzz_group){.servers = outcome->claim.servers,
@@ -119,9 +122,13 @@ void fuzz_byzantine_take(struct fuzz_byzantine *sum, const struct fuzz_outcome *
 void fuzz_byzantine_add(struct fuzz_byzantine *sum, const struct fuzz_byzantine *more)
 {
     sum->wanted = sum->wanted || more->wanted;
+    sum->shards_claim = sum->shards_claim || more->shards_claim;
     sum->misbehaved += more->misbehaved;
     sum->without_safety += more->without_safety;
     sum->without_liveness += more->without_liveness;
+    sum->decided.keys += more->decided.keys;
+    sum->decided.lone += more->decided.lone;
+    sum->lone_worlds += more->lone_worlds;
     sum->tried += more->tried;
     for (uint32_t i = 0; i < more->group_count; i++) {
         fuzz_group_add(sum, &more->groups[i]);
@@ -137,6 +144,11 @@ void fuzz_byzantine_add(struct fuzz_byzantine *sum, const struct fuzz_byzantine 
 }
 
 /* ---- conclusions ---- */
+
+bool fuzz_has_claim(const struct fuzz_byzantine *sum)
+{
+    return sum->shards_claim || guest_has_claim(fuzz_guest());
+}
 
 /* The sum of all groups, or of those with some faulty servers but no more than are tolerated.
  * `faulty` and `tolerated` are the largest numbers among the tested worlds. */
@@ -165,13 +177,13 @@ static struct fuzz_group total(const struct fuzz_byzantine *sum, bool within_cla
 bool fuzz_byzantine_applies(const struct fuzz_byzantine *sum)
 {
     return sum->wanted ||
-           (guest_has_claim(fuzz_guest()) && (sum->misbehaved > 0 || total(sum, false).losses > 0));
+           (fuzz_has_claim(sum) && (sum->misbehaved > 0 || total(sum, false).losses > 0));
 }
 
 /* Only --faulty asks for worlds beyond the claim. Otherwise they must not pass for a test of it. */
 static const char *claim_untested(const struct fuzz_report *report)
 {
-    if (!guest_has_claim(fuzz_guest()) || total(&report->byzantine, true).tested > 0 ||
+    if (!fuzz_has_claim(&report->byzantine) || total(&report->byzantine, true).tested > 0 ||
         strstr(report->world, " --faulty ") != NULL) {
         return NULL;
     }
@@ -225,6 +237,26 @@ static void put_count(struct text *text, uint64_t count, const char *one, const 
     text_format(text, "%llu %s", (llu)count, count == 1 ? one : many);
 }
 
+static void put_locking(const struct fuzz_byzantine *sum, struct text *text)
+{
+    if (sum->decided.keys == 0) {
+        text_str(text,
+                 " LOCKING was NOT TESTED, because no decision was recognised; that needs a "
+                 "line such as `always expect agree \"height={key} hash={value}\" by=honest`.");
+    } else if (sum->decided.lone == 0) {
+        text_str(text, " LOCKING was NOT TESTED: no honest server had to decide without one that "
+                       "had already decided. Run more worlds, and see the conditions in "
+                       "docs/simulate/bft.md#worlds-that-test-locking.");
+    } else {
+        text_format(text, " At %llu of ", (llu)sum->decided.lone);
+        put_count(text, sum->decided.keys, "height", "heights");
+        text_str(text, ", in ");
+        put_count(text, sum->lone_worlds, "world", "worlds");
+        text_str(text, ", honest servers had to decide without one that had already decided, which "
+                       "tests locking.");
+    }
+}
+
 static void put_claim_verdict(const struct fuzz_byzantine *sum, struct text *text)
 {
     struct fuzz_group within = total(sum, true);
@@ -234,11 +266,13 @@ static void put_claim_verdict(const struct fuzz_byzantine *sum, struct text *tex
                        "in a number that the protocol tolerates.");
         return;
     }
-    text_str(text, "No finding. The protocol tolerated up to ");
-    put_count(text, within.faulty, "faulty server", "faulty servers");
-    text_str(text, " in ");
+    text_str(text, "No finding. The search covered ");
     put_count(text, within.tested, "world", "worlds");
-    text_str(text, " with Byzantine behaviour.");
+    text_str(text, " with Byzantine behaviour of up to ");
+    put_count(text, within.faulty, "server.", "servers.");
+    if (fuzz_guest()->variant != NULL) { /* a cluster of programs */
+        put_locking(sum, text);
+    }
     if (sum->without_safety == within.tested) {
         text_str(text, " No check received an event of an honest node, so SAFETY may not have been "
                        "tested.");
@@ -253,7 +287,7 @@ void fuzz_put_verdict(const struct fuzz_report *report, struct text *text)
 {
     const struct fuzz_byzantine *sum = &report->byzantine;
     struct fuzz_group all = total(sum, false);
-    bool claim = guest_has_claim(fuzz_guest());
+    bool claim = fuzz_has_claim(sum);
 
     if (all.findings > 0) {
         text_str(text, "FAILED. ");

@@ -25,9 +25,13 @@ struct fuzz_group {
 
 struct fuzz_byzantine {
     bool wanted;         /* the options ask for Byzantine nodes */
+    bool shards_claim;   /* a merge cannot read the claim of programs, which is in their file */
     uint64_t misbehaved; /* worlds */
     /* Tested worlds within the claim that checked only one property: see struct fuzz_outcome. */
     uint64_t without_safety, without_liveness;
+    /* In those within the claim, if the servers are unmodified programs: */
+    struct run_decided decided;
+    uint64_t lone_worlds;                      /* with a lone decision */
     struct fuzz_group groups[FUZZ_GROUPS_MAX]; /* sorted */
     uint32_t group_count;
     struct fuzz_cell violations[FUZZ_CHECKS_MAX]; /* the expected losses that violate each check */
@@ -50,6 +54,7 @@ void fuzz_byzantine_take(struct fuzz_byzantine *sum, const struct fuzz_outcome *
 void fuzz_byzantine_add(struct fuzz_byzantine *sum, const struct fuzz_byzantine *more);
 
 struct fuzz_report;
+bool fuzz_has_claim(const struct fuzz_byzantine *sum);
 /* True if Byzantine nodes were asked for, or if they took part and the protocol has a claim. */
 bool fuzz_byzantine_applies(const struct fuzz_byzantine *sum);
 /* Why the campaign proves nothing about Byzantine nodes, or NULL. */
@@ -57,7 +62,7 @@ const char *fuzz_byzantine_untested(const struct fuzz_report *report);
 bool fuzz_shows_row(const struct fuzz_byzantine *sum, uint32_t row);
 bool fuzz_shows_column(const struct fuzz_byzantine *sum, uint32_t effect);
 /* Sentences for both the terminal and the page. */
-#define FUZZ_SENTENCE_BYTES 600u
+#define FUZZ_SENTENCE_BYTES 900u
 void fuzz_put_verdict(const struct fuzz_report *report, struct text *text);
 void fuzz_put_method(const struct fuzz_byzantine *sum, struct text *text);
 

@@ -36,7 +36,7 @@ static void print_groups(const struct fuzz_byzantine *sum)
         const struct fuzz_group *group = &sum->groups[i];
         char tolerated[CELL_BYTES] = "no claim";
 
-        if (guest_has_claim(fuzz_guest())) {
+        if (fuzz_has_claim(sum)) {
             snprintf(tolerated, sizeof(tolerated), "%llu", (llu)group->tolerated);
         }
         printf("%7llu %7llu %10s %9llu %9llu %9llu %16llu\n", (llu)group->servers,
@@ -138,7 +138,7 @@ void fuzz_byzantine_print(const struct fuzz_report *report)
     struct text verdict;
 
     if (!fuzz_byzantine_applies(sum)) {
-        if (guest_has_claim(fuzz_guest())) {
+        if (fuzz_has_claim(sum)) {
             printf("These worlds have no Byzantine nodes; --profile byzantine tests the claim.\n");
         }
         return;
@@ -218,16 +218,19 @@ static void json_cells(struct json *json, const struct fuzz_byzantine *sum)
 
 void fuzz_byzantine_json(struct json *json, const struct fuzz_byzantine *sum)
 {
-    if (!sum->wanted && !guest_has_claim(fuzz_guest())) {
+    if (!sum->wanted && !fuzz_has_claim(sum)) {
         return;
     }
     json_put_map(json, "byzantine");
-    json_put_bool(json, "claim", guest_has_claim(fuzz_guest()));
+    json_put_bool(json, "claim", fuzz_has_claim(sum));
     json_put_bool(json, "wanted", sum->wanted);
     json_put_u64(json, "misbehaved", sum->misbehaved);
     json_groups(json, sum);
     json_put_u64(json, "without_safety", sum->without_safety);
     json_put_u64(json, "without_liveness", sum->without_liveness);
+    json_put_u64(json, "decisions", sum->decided.keys);
+    json_put_u64(json, "lone_decisions", sum->decided.lone);
+    json_put_u64(json, "worlds_with_lone_decisions", sum->lone_worlds);
     json_violations(json, sum);
     json_put_u64(json, "table_worlds", sum->tried);
     json_cells(json, sum);

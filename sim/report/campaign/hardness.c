@@ -80,7 +80,7 @@ static void print_outages(const struct hardness_report *report)
     if (report->failover_ms > 0) {
         printf("a failover takes %s", scenario_time_text((int64_t)report->failover_ms * 1000).at);
     } else {
-        printf("no failover could be measured, so outages have fixed lengths");
+        printf("no failover could be measured, so the worlds assume 2s");
     }
     printf("; %llu run%s, CPU time %llu.%llu s\n", (unsigned long long)report->calibration_runs,
            cli_plural(report->calibration_runs),

@@ -349,7 +349,7 @@ static void put_groups(const struct page *page)
 
         fprintf(page->out, "<tr><td>%llu</td><td>%llu</td><td>", (llu)group->servers,
                 (llu)group->faulty);
-        if (guest_has_claim(fuzz_guest())) {
+        if (fuzz_has_claim(sum)) {
             fprintf(page->out, "%llu", (llu)group->tolerated);
         } else {
             fputs("no claim", page->out);

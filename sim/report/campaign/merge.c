@@ -211,9 +211,13 @@ static void take_byzantine(const struct json_value *object, struct fuzz_byzantin
     } lists[] = {{"groups", take_group}, {"violations", take_violation}, {"table", take_cell}};
 
     sum->wanted = span_is(json_member(object, "wanted").text, "true");
+    sum->shards_claim = json_is_true(object, "claim");
     sum->misbehaved = cli_json_count(object, "misbehaved");
     sum->without_safety = cli_json_count(object, "without_safety");
     sum->without_liveness = cli_json_count(object, "without_liveness");
+    sum->decided.keys = cli_json_count(object, "decisions");
+    sum->decided.lone = cli_json_count(object, "lone_decisions");
+    sum->lone_worlds = cli_json_count(object, "worlds_with_lone_decisions");
     sum->tried = cli_json_count(object, "table_worlds");
     for (uint32_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         const struct json_value list = json_member(object, lists[i].name);
