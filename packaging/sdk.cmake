@@ -51,6 +51,8 @@ install_examples(examples/testing share/terrarium/testing)
 install_examples(examples/lease share/terrarium/new)
 install_examples(examples/broadcast share/terrarium/examples/broadcast)
 install_examples(examples/systems share/terrarium/examples/systems)
+install(FILES examples/cometbft/Makefile examples/cometbft/bft.scn DESTINATION share/terrarium/examples/cometbft)
+install(PROGRAMS examples/cometbft/node.sh DESTINATION share/terrarium/examples/cometbft)
 # Its go.mod finds the SDK at ../../sdk/go, as in the source tree.
 install(DIRECTORY examples/etcd-raft DESTINATION share/terrarium/examples FILES_MATCHING
         REGEX "(\\.go|\\.scn|/go\\.mod|/go\\.sum|/Makefile)$" ${build_output})

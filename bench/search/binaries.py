@@ -108,7 +108,8 @@ class Binaries:
         return self.cached(sources, compile_store, repr(edits)) / "raftkv"
 
     def cometbft(self, edits: tuple[Edit, ...]) -> Path:
-        release = "".join(re.findall(r"(\S+)/cmd/cometbft(@\S+)", (COMETBFT / "Makefile").read_text())[0])
+        makefile = (COMETBFT / "Makefile").read_text()
+        release = "@".join(re.findall(r"^(?:MODULE|VERSION) = (\S+)", makefile, re.MULTILINE))
 
         def download(folder: Path) -> None:
             source = json.loads(run_tool(GO, "mod", "download", "-json", release))["Dir"]

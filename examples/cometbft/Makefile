@@ -1,18 +1,26 @@
 # `make test` runs unmodified CometBFT with one faulty validator of four. `make fork` shows what two can do.
 TERRARIUM ?= terrarium
 NODES ?= 4
+MODULE = github.com/cometbft/cometbft
+VERSION = v0.38.17
+export CGO_ENABLED = 0
 FUZZ = $(TERRARIUM) sim fuzz bft.scn --with nodes=$(NODES) --program node="./node.sh {id} {name} {data}" --save found
 
 test: cometbft found/keys
 	$(FUZZ) --profile twins --strict --seeds 1..60
 fork: cometbft found/keys
-	$(FUZZ) --profile twins --faulty 2 --seeds 1..4
+	$(FUZZ) --profile twins --faulty 2 --omit episode --seeds 1..4
 
 cometbft:
-	GOBIN="$$PWD" go install github.com/cometbft/cometbft/cmd/cometbft@v0.38.17
+	GOBIN="$$PWD" go install -trimpath $(MODULE)/cmd/cometbft@$(VERSION)
+# A copy of its source, in which bugs can be planted.
+source: | cometbft
+	cp -r --no-preserve=mode "$$(go env GOMODCACHE)/$(MODULE)@$(VERSION)" $@
+planted: | source
+	cd source && go build -trimpath -buildvcs=false -o ../$@ ./cmd/cometbft
 # A finding replays only with the same keys, so they are kept beside it.
 found/keys: | cometbft
 	./cometbft testnet --v $(NODES) --o $@ $$(seq -f '--hostname n%g' $(NODES))
 	sed -i 's/"genesis_time": "[^"]*"/"genesis_time": "2020-01-01T00:00:00Z"/' $@/*/config/genesis.json
 
-.PHONY: test fork
+.PHONY: test fork planted

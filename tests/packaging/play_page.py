@@ -30,7 +30,7 @@ def run(command):
         variables = subprocess.run(['bash', '-c', command + ' && env -0'], stdout=subprocess.PIPE, text=True, check=True)
         os.environ.update(variable.split('=', 1) for variable in variables.stdout.split('\0')[:-1])
         return '', 0
-    done = subprocess.run(['bash', '-c', command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
+    done = subprocess.run(['bash', '-c', command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1800, check=False)
     return done.stdout, done.returncode
 
 

@@ -13,6 +13,8 @@ ln -s "$program" bin/terrarium
 ln -s "$source/examples" share/terrarium/examples
 # The package redis-server has the same link, but installing it would start a server.
 ln -s /usr/bin/redis-check-rdb bin/redis-server
+# The tutorial for BFT servers builds CometBFT.
+! go=$(command -v go) || ln -s "$go" bin/go
 
 cd empty
 PATH=$work/bin:/usr/bin:/bin python3 "$source/tests/packaging/play_page.py" --any-numbers "$page"

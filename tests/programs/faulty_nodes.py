@@ -108,22 +108,23 @@ def prepare(nodes, bug=None):
         shutil.copy(f'{ROOT}/examples/cometbft/{name}', '.')
     execute('make', 'cometbft', 'found/keys', f'NODES={nodes}')
     if bug:
-        version = re.search(r'(github.com/cometbft/cometbft)/cmd/cometbft(@\S+)', Path('Makefile').read_text())
         shutil.rmtree('source', ignore_errors=True)
-        modules = execute('go', 'env', 'GOMODCACHE').strip()
-        execute('cp', '-r', '--no-preserve=mode', f'{modules}/{version[1]}{version[2]}', 'source')
+        execute('make', 'source')
         for name in bug[2:]:
             text, count = re.subn(bug[0], bug[1], Path('source', name).read_text())
             check(count > 0, f'the bug does not apply to {name}')
             Path('source', name).write_text(text)
-        execute('go', 'build', '-o', '../cometbft', './cmd/cometbft', cwd='source')
+        execute('make', 'planted')
+        Path('planted').replace('cometbft')
     return ('fuzz', 'bft.scn', '--with', f'nodes={nodes}', *NODE)
 
 
 def cometbft():
     fuzz = prepare(4)
     Path('count.sh').write_text('! grep -qi "conflicting votes" "$1/honest.log" || echo >>conflicts\n')
-    print(sim(*fuzz, '--profile', 'twins', '--strict', '--seeds', '1..60', '--plain', '--check', 'sh count.sh'))
+    output = sim(*fuzz, '--profile', 'byzantine', '--strict', '--seeds', '1..60', '--plain', '--check', 'sh count.sh')
+    print(output)
+    check(int(re.search(r'heights,\sin\s(\d+)', output)[1]) >= 30, 'fewer than half of the worlds have a lone decision')
     print(f'honest validators logged conflicting votes in {len(Path("conflicts").read_text())} worlds')
 
 
@@ -157,8 +158,9 @@ def small_quorum():
 
 
 def ignored_lock():
-    """This bug needs partitions between two phases of one round, so the search may miss it."""
-    search(prepare(4, (r'(prevote that\.\n\tif )cs.LockedBlock != nil', r'\1false', 'consensus/state.go')), 1, (0, 1))
+    fuzz = prepare(4, (r'(prevote that\.\n\tif )cs.LockedBlock != nil', r'\1false', 'consensus/state.go'))
+    for first in 1, 1001, 2001:
+        expect_text('a fork', search(fuzz, first, 1), 'violates agree')
 
 
 if __name__ == '__main__':

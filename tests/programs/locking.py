@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests lone decisions and the worlds that provoke them, with PBFT as a program. usage: locking.py PROGRAM [CHECK...]"""
+"""Tests lone decisions and their random worlds, with PBFT as a program. usage: locking.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path
 
@@ -46,14 +46,15 @@ def condition():
 
 
 def counting():
+    alone = UNTIL_FIRST + '  isolate First\n  cut all <-> all for 1s'
     for what, lines, wanted in (
             ('no fault', '', 0),
             ('a server that catches up', 'at 1500ms isolate n4 for 2s', 0),
             ('one that hears it from others', 'at 1500ms cut n1 -> n4', 0),
             ('votes that were on their way', UNTIL_FIRST + '  isolate First', 0),
-            ('a new view', UNTIL_FIRST + '  isolate First\n  cut all <-> all for 1s', 1),
+            ('a new view', alone, 1),
             ('a crash', UNTIL_FIRST + '  crash First\n  cut all <-> all for 1s', 1),
-            ('a faulty first server', 'twin n1 from 1h\n' + UNTIL_FIRST + '  isolate First\n  cut all <-> all for 1s', 0)):
+            ('a faulty first server', 'twin n1 from 1h\n' + alone, 0)):
         counts = objects(run(lines + '\nrun 7s', '--json'))[0]['byzantine']
         check(counts['decisions'] >= 5, f'{what}: {counts}')
         expect(what, counts['lone_decisions'], wanted)
