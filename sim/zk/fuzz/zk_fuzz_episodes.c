@@ -84,6 +84,20 @@ static void put_episode(struct fuzz *fuzz, bool reconfigures)
     }
 }
 
+/* The client goes from server to server, and leaves a delayed write at each. Who must refuse that
+ * write depends on the roles of both servers, and the episodes try only a few such pairs. */
+static void put_moves(struct fuzz *fuzz)
+{
+    fuzz_put(fuzz, "at +3s\n");
+    for (uint64_t left = 2ull * fuzz_servers(fuzz); left > 0; left--) {
+        fuzz->episode.focus = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
+        fuzz_print(fuzz, "at +[1..40]ms c1 move <focus>\nat +1ms   c1 set /x0 \"new\"\n");
+        fuzz_print(fuzz, fuzz_one_in(fuzz, 4) ? "at +500ms hold c1 -> <focus>"
+                                              : "at +500ms hold <focus> -> all");
+        fuzz_print(fuzz, " for [100..400]ms\n          c1 set /x0 \"old\"\n");
+    }
+}
+
 void fuzz_write_episodes(struct fuzz *fuzz)
 {
     static const char *const settings[] = {
@@ -105,4 +119,5 @@ void fuzz_write_episodes(struct fuzz *fuzz)
     for (uint64_t left = fuzz_between(fuzz, 3, 8); left > 0; left--) {
         put_episode(fuzz, reconfigures);
     }
+    put_moves(fuzz);
 }
