@@ -8,7 +8,9 @@
 
 #define KEYWORD "release"
 
-const char *const release_names[] = {"0.1", "0.2", "0.3", "0.4", "0.5", RELEASE_CURRENT, NULL};
+const char *const release_names[] = {
+    "0.1", "0.2", "0.3", "0.4", "0.5", "0.6", RELEASE_CURRENT, NULL,
+};
 
 const char *release_find(struct span word)
 {

@@ -63,6 +63,7 @@ case $release in
 0.3) check_release a9c89745 ;;
 0.4) check_release e2e69bf3 ;;
 0.5) check_release 9b56c942 ;;
+0.6) check_release d97d4cfa ;;
 *) fail 'unknown release' ;;
 esac
 

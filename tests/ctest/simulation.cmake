@@ -15,7 +15,7 @@ terrarium_test(worlds.libraft_bug simulation 10 COMMAND tests/scenarios/libraft_
 terrarium_test(worlds.coverage coverage 100 COMMAND tools/fuzz_coverage --check)
 
 # --- scenarios and mutants ---
-foreach(release 0.1 0.2 0.3 0.4 0.5)
+foreach(release 0.1 0.2 0.3 0.4 0.5 0.6)
   terrarium_test(scenarios.released.${release} simulation 20 COMMAND tests/cli/released_scenarios.sh build/terrarium ${release})
   terrarium_test(scenarios.released.${release}.long seeds 150 COMMAND ${long} tests/cli/released_scenarios.sh build/terrarium ${release})
 endforeach()
