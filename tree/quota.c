@@ -22,25 +22,42 @@ static bool quota_separator(uint8_t c)
     return c == ',' || c == ';';
 }
 
-/* One "key=value" (or "key="). */
-static enum err quota_parse_part(struct span part, struct quota *quota)
+/* Remove the text up to the first '=' from `rest`, and that sign. False: there is none. */
+static bool quota_take_field(struct span *rest, struct span *field)
 {
-    size_t equals = 0;
+    size_t len = 0;
+
+    while (len < rest->len && rest->at[len] != '=') {
+        len++;
+    }
+    *field = span_make(rest->at, len);
+    if (len == rest->len) {
+        return false;
+    }
+    *rest = span_make(rest->at + len + 1, rest->len - len - 1);
+    return true;
+}
+
+/* One "key=value". A second '=' ends the value, as in "bytes=5=;byteHardLimit=...". Stored quotas
+ * may also have "key=" and "=value", which `strict` refuses. */
+static enum err quota_parse_part(struct span part, bool strict, struct quota *quota)
+{
     struct span key;
     struct span value;
     int64_t number = -1;
 
-    while (equals < part.len && part.at[equals] != '=') {
-        equals++;
-    }
-    if (equals == part.len) {
+    if (!quota_take_field(&part, &key)) {
         return ERR_FORMAT;
     }
-    key = span_make(part.at, equals);
-    value = span_make(part.at + equals + 1, part.len - equals - 1);
-    /* Hard limits are appended as "bytes=5=;byteHardLimit=...", with an extra '='. */
-    if (value.len > 0 && value.at[value.len - 1] == '=') {
-        value.len--;
+    while (part.len > 0 && part.at[part.len - 1] == '=') {
+        part.len--;
+    }
+    if (strict && (key.len == 0 || part.len == 0)) {
+        return ERR_FORMAT;
+    }
+    (void)quota_take_field(&part, &value);
+    if (value.len > 1 && value.at[0] == '+' && value.at[1] != '-') { /* as Java's parseLong */
+        value = span_make(value.at + 1, value.len - 1);
     }
     if (value.len > 0 && text_parse_i64(value, &number) != ERR_OK) {
         return ERR_FORMAT;
@@ -57,11 +74,14 @@ static enum err quota_parse_part(struct span part, struct quota *quota)
     return ERR_OK;
 }
 
-enum err quota_parse(struct span text, struct quota *quota)
+static enum err quota_parse_parts(struct span text, bool strict, struct quota *quota)
 {
     struct quota parsed = {.count = -1, .bytes = -1, .byte_hard_limit = -1, .count_hard_limit = -1};
     size_t at = 0;
 
+    while (text.len > 0 && quota_separator(text.at[text.len - 1])) {
+        text.len--;
+    }
     while (at < text.len) {
         size_t start = at;
         enum err err;
@@ -69,7 +89,7 @@ enum err quota_parse(struct span text, struct quota *quota)
         while (at < text.len && !quota_separator(text.at[at])) {
             at++;
         }
-        err = quota_parse_part(span_make(text.at + start, at - start), &parsed);
+        err = quota_parse_part(span_make(text.at + start, at - start), strict, &parsed);
         if (err != ERR_OK) {
             return err;
         }
@@ -79,6 +99,11 @@ enum err quota_parse(struct span text, struct quota *quota)
     }
     *quota = parsed;
     return ERR_OK;
+}
+
+enum err quota_parse(struct span text, struct quota *quota)
+{
+    return quota_parse_parts(text, false, quota);
 }
 
 static void quota_print(struct text *out, const struct quota *quota)
@@ -109,6 +134,23 @@ void quota_write(struct bytes *out, const struct quota *quota)
     text_init(&text, at, sizeof(at));
     quota_print(&text, quota);
     bytes_raw(out, text.at, text.len);
+}
+
+bool quota_accepts(struct span path, struct txn_data data)
+{
+    static const char top[] = PATH_QUOTA "/";
+    const size_t top_len = sizeof(top) - 1;
+    struct span parent;
+    struct span name;
+    struct quota quota;
+
+    if (path.len <= top_len || memcmp(path.at, top, top_len) != 0 ||
+        !path_split(path, &parent, &name) ||
+        !(span_is(name, QUOTA_LIMITS) || span_is(name, QUOTA_STATS))) {
+        return true;
+    }
+    return !span_is(parent, PATH_QUOTA) && !data.is_null &&
+           quota_parse_parts(data.span, true, &quota) == ERR_OK;
 }
 
 /* -- nodes -- */

@@ -23,6 +23,11 @@ struct quota {
 enum err quota_parse(struct span text, struct quota *quota);
 void quota_write(struct bytes *out, const struct quota *quota);
 
+/* May a client write `data` to `path`? A limits or usage node must belong to a path other than the
+ * root, and each of its entries needs a key, '=' and a value. Any other node takes any data.
+ * Source: Apache 3.9.7 PrepRequestProcessor.validateQuotaData, StatsTrack.isValidStatsData. */
+bool quota_accepts(struct span path, struct txn_data data);
+
 /* The deepest path at or above `path` that has a quota, never the root; false when there is
  * none. */
 bool quota_path(const struct tree *tree, struct span path, struct span *quota_path);

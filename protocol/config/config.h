@@ -140,6 +140,7 @@
     X(skip_acl, "skipACL", false)                                                            \
     X(eager_acl, "enableEagerACLCheck", false)                                               \
     X(enforce_quota, "enforceQuota", false)                                                  \
+    X(validate_quotas, "terrarium.validateQuotas", true)                                     \
     X(extended_types, "extendedTypesEnabled", false)                                         \
     X(emulate_353_ttl, "emulate353TTLNodes", false)                                          \
     X(digest_enabled, "digest.enabled", true)                                                \

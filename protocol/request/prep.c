@@ -10,6 +10,7 @@ struct prep_options prep_options_default(bool ensemble)
 {
     return (struct prep_options){
         .ensemble = ensemble,
+        .check_quotas = true,
         .digest = true,
         .close_paths = true,
         .sessions_max = 1000000,
@@ -31,6 +32,7 @@ struct prep_options prep_options_of(const struct config *config, bool ensemble)
         .extended_types = config->extended_types,
         .emulate_353 = config->emulate_353_ttl,
         .enforce_quota = config->enforce_quota,
+        .check_quotas = config->validate_quotas && config->compat != CONFIG_COMPAT_38,
         .digest = config->digest_enabled,
         .digest_errors = config->compat != CONFIG_COMPAT_38,
         .close_paths = config->close_session_txn,

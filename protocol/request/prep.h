@@ -40,6 +40,7 @@ struct prep_options {
     bool extended_types; /* zookeeper.extendedTypesEnabled: TTL nodes */
     bool emulate_353;    /* zookeeper.emulate353TTLNodes */
     bool enforce_quota;  /* zookeeper.enforceQuota */
+    bool check_quotas;   /* terrarium.validateQuotas; not with terrarium.compat=3.8 */
     bool digest;         /* zookeeper.digest.enabled: a TxnDigest ends each transaction */
     bool digest_errors;  /* also for refused operations; not with terrarium.compat=3.8 */
     bool close_paths;    /* zookeeper.closeSessionTxn.enabled: closeSession lists its ephemerals */

@@ -117,6 +117,12 @@ static int32_t prep_fix_acl(struct prep *prep, struct acl_list list, struct acl_
     return code;
 }
 
+static bool prep_is_malformed_quota(const struct prep *prep, struct span path, struct span data)
+{
+    return prep->options.check_quotas &&
+           !quota_accepts(path, (struct txn_data){.span = data, .is_null = wire_is_null(data)});
+}
+
 /* An exceeded quota is always reported, and the request is refused if the limit is hard and
  * zookeeper.enforceQuota is set. */
 static int32_t prep_check_quota(struct prep *prep, struct span path, struct quota_change change)
@@ -284,6 +290,9 @@ static int32_t prep_create(struct prep *prep, const struct wire_request *op, int
     if (prep_is_ephemeral(prep, parent.stat.ephemeral_owner)) {
         return ZK_NOCHILDRENFOREPHEMERALS;
     }
+    if (prep_is_malformed_quota(prep, path, op->data)) {
+        return ZK_BADARGUMENTS;
+    }
     if (prep->options.nodes_max > 0 &&
         tree_node_count(prep->view.tree) >= prep->options.nodes_max) {
         return ZK_QUOTAEXCEEDED;
@@ -434,6 +443,9 @@ static int32_t prep_set_data(struct prep *prep, const struct wire_request *op, s
     }
     if (!prep_may(prep, &node, PERM_WRITE)) {
         return ZK_NOAUTH;
+    }
+    if (prep_is_malformed_quota(prep, op->path, op->data)) {
+        return ZK_BADARGUMENTS;
     }
     code = prep_check_quota(
         prep, op->path,

@@ -101,10 +101,12 @@ static int64_t limit_of(struct span text, const char *key)
         size_t end = at + len;
 
         if (memcmp(text.at + at, key, len) == 0) {
+            size_t start = end < text.len && text.at[end] == '+' ? ++end : end;
+
             while (end < text.len && text.at[end] >= '0' && text.at[end] <= '9') {
                 end++;
             }
-            (void)text_parse_i64(span_make(text.at + at + len, end - at - len), &limit);
+            (void)text_parse_i64(span_make(text.at + start, end - start), &limit);
         }
     }
     return limit;
