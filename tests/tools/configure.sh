@@ -1,5 +1,6 @@
 #!/bin/sh
-# A newer libraft leaves its example out, and a newer compiler's warnings are not errors. usage: configure.sh SOURCE_DIR
+# A newer libraft leaves its example out, and a newer compiler's warnings are not errors. An old libmicrohttpd is refused.
+# usage: configure.sh SOURCE_DIR
 set -eu
 # shellcheck source=tests/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
@@ -21,3 +22,12 @@ grep -q -e -Werror "$work/commands" || fail "the warnings of CI's compiler are n
 configure 0.22.1 15.1.0
 ! grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.22 is used'
 ! grep -q -e -Werror "$work/commands" || fail 'the warnings of a newer compiler are errors'
+
+with_microhttpd() { # VERSION
+    printf 'Name: libmicrohttpd\nDescription: stand-in\nVersion: %s\n' "$1" >"$work/libmicrohttpd.pc"
+    PKG_CONFIG_PATH=$work cmake -S "$source" --preset release -B "$work/$1" -DTERRARIUM_TESTS=OFF -DTERRARIUM_LEAN=ON >"$work/out" 2>&1
+}
+
+! with_microhttpd 0.9.73 || fail 'libmicrohttpd 0.9.73 is accepted'
+grep -q 'libmicrohttpd.*0\.9\.74' "$work/out" || fail 'the required version of libmicrohttpd is not named'
+with_microhttpd 0.9.74 || fail 'libmicrohttpd 0.9.74 is refused'
