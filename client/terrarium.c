@@ -148,8 +148,11 @@ static const char *open_parts(struct terrarium *client, const struct terrarium_o
         return problem;
     }
     client->protocol = recipes_client(client->process);
-    if (client->wake_fd < 0 || !open_locks(client) || !open_threads(client)) {
-        return "cannot create a file descriptor or a thread; check the limits of the process";
+    if (client->wake_fd < 0) {
+        return "cannot create a file descriptor; check the limits of the process";
+    }
+    if (!open_locks(client) || !open_threads(client)) {
+        return "cannot create a thread; check the limits of the process";
     }
     return NULL;
 }

@@ -119,6 +119,19 @@ bool cli_write(const char *path, struct span bytes)
     return good;
 }
 
+bool cli_write_all(int fd, struct span bytes)
+{
+    for (size_t done = 0; done < bytes.len;) {
+        ssize_t part = write(fd, bytes.at + done, bytes.len - done);
+
+        if (part < 0 && errno != EINTR) {
+            return false;
+        }
+        done += part > 0 ? (size_t)part : 0;
+    }
+    return true;
+}
+
 static bool refuse_output(const char *path, const char *where, const char *why)
 {
     fprintf(cli_message(), "%s: cannot be written: %s%s\n", path, where, why);
@@ -201,7 +214,9 @@ bool cli_can_write(const char *path)
 bool cli_can_fill(const char *directory)
 {
     if (mkdir(directory, 0777) != 0 && errno != EEXIST) {
-        return cli_can_write(directory) && refuse_output(directory, "", strerror(errno));
+        int error = errno;
+
+        return cli_can_write(directory) && refuse_output(directory, "", strerror(error));
     }
     return can_make_in(directory, directory);
 }

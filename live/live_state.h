@@ -29,6 +29,7 @@ struct live_handshakes {
     struct list waiting[3]; /* by priority */
     uint32_t waiting_count[3];
     uint32_t running, workers;
+    uv_work_t first; /* does nothing, but makes libuv start its threads */
 };
 
 struct live {
@@ -110,6 +111,8 @@ void live_log(struct live *live, const char *level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* The driver itself is out of memory: it exits at once, as in a crash. */
 void live_no_memory(struct live *live) __attribute__((noreturn));
+/* Log that the thread for `purpose` cannot be created. `status` is libuv's, a negative errno. */
+void live_tell_no_thread(struct live *live, const char *level, const char *purpose, int status);
 /* Returns `memory`; when that is NULL, live_no_memory. */
 void *live_need(struct live *live, void *memory);
 const char *live_directory(const struct live *live, uint32_t dir);

@@ -8,6 +8,7 @@
 #include "protocol/client/client.h"
 #include "protocol/client/client_login.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -31,6 +32,7 @@ struct blocking_client {
     struct fx fx;
     struct blocking_socket conn;
     struct kerberos *kerberos; /* NULL until the first GSSAPI login */
+    int kerberos_error;        /* the errno of kerberos_open */
     char login_failure[1024];  /* since the last success */
     bool awaits_kdc;           /* if this connection ends now, its server is not the cause */
     enum blocking_client_state state;
@@ -109,6 +111,7 @@ static void link_post(struct blocking_client *link, const struct effect *effect)
 {
     if (link->kerberos == NULL) {
         link->kerberos = kerberos_open();
+        link->kerberos_error = link->kerberos == NULL ? errno : 0;
     }
     if (link->kerberos != NULL) { /* otherwise the login times out */
         kerberos_submit(link->kerberos, effect->bytes);
@@ -175,7 +178,11 @@ static void link_step(struct blocking_client *link, struct input *in)
     in->wall_ms = (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
     fx_clear(&link->fx);
     client_ops.step(link->client, in, &link->fx);
-    if (client_get_login_failure(link->client)[0] != '\0') {
+    if (link->kerberos_error != 0) { /* the client would blame the KDC for the timeout */
+        snprintf(link->login_failure, sizeof link->login_failure,
+                 "cannot start the threads for Kerberos logins: %s",
+                 strerror(link->kerberos_error));
+    } else if (client_get_login_failure(link->client)[0] != '\0') {
         snprintf(link->login_failure, sizeof link->login_failure, "%s",
                  client_get_login_failure(link->client));
     }

@@ -298,8 +298,12 @@ static void files_check_members(struct check *check)
             path);
         return;
     }
-    if (access(path, R_OK) != 0 || !cli_read_text(path, &text)) {
+    if (access(path, R_OK) != 0) {
         check_error(check, line, "dynamicConfigFile: %s cannot be read: %s", path, strerror(errno));
+        return;
+    }
+    if (!cli_read_text(path, &text)) { /* it has printed the cause */
+        check_error(check, line, "dynamicConfigFile: %s cannot be read as text", path);
         return;
     }
     check->members_path = path;

@@ -1,6 +1,7 @@
 #include "cli/store/recover.h"
 
 #include "cli/cli.h"
+#include "command/files.h"
 #include "live/os/owner.h"
 #include "protocol/store/store_aside.h"
 #include "protocol/store/store_log.h"
@@ -205,30 +206,47 @@ static bool files_sync(const struct recover_place *place)
     return true;
 }
 
+/* Append `len` bytes of `in` to `out`. The paths are for messages. */
+static bool files_pass(int in, const char *from, int out, const char *to, uint64_t len)
+{
+    static uint8_t room[1 << 20];
+
+    while (len > 0) {
+        ssize_t got = read(in, room, len < sizeof room ? len : sizeof room);
+
+        if (got == 0) {
+            cli_error(from, "the file ended before its size; check the file system, and that no "
+                            "other process changes the file");
+            return false;
+        }
+        if (got < 0 || !cli_write_all(out, span_make(room, (size_t)got))) {
+            return files_fail(got < 0 ? from : to);
+        }
+        len -= (uint64_t)got;
+    }
+    return true;
+}
+
 /* Copy the first `len` bytes to a file, and append `zeros` zero bytes. The file is durable before
  * it gets its name. */
 static bool files_copy(const char *from, const char *to, uint64_t len, uint64_t zeros)
 {
     const off_t size = (off_t)(len + zeros);
-    static uint8_t room[1 << 20];
     char scratch[RECOVER_PATH_MAX + 2 * RECOVER_NAME_MAX];
     int in = open(from, O_RDONLY | O_CLOEXEC);
     int out;
-    bool good = in >= 0;
+    bool good;
 
+    if (in < 0) {
+        return files_fail(from);
+    }
     snprintf(scratch, sizeof scratch, "%s.tmp", to);
     out = owner_open(scratch, O_WRONLY | O_TRUNC, 0666);
-    good = good && out >= 0;
-    while (good && len > 0) {
-        ssize_t got = read(in, room, len < sizeof room ? len : sizeof room);
-
-        good = got > 0 && write(out, room, (size_t)got) == got;
-        len -= good ? (uint64_t)got : 0;
+    good = out < 0 ? files_fail(to) : files_pass(in, from, out, to, len);
+    if (good && (ftruncate(out, size) != 0 || fsync(out) != 0 || rename(scratch, to) != 0)) {
+        good = files_fail(to);
     }
-    good = good && ftruncate(out, size) == 0 && fsync(out) == 0;
-    good = good && rename(scratch, to) == 0;
     if (!good) {
-        (void)files_fail(to);
         unlink(scratch);
     }
     close(in);

@@ -300,7 +300,7 @@ bool recover_write_empty_snapshot(const struct recover_place *place)
     good = good && cli_write(recover_path(place, &file), bytes_span(&image));
     bytes_drop(&image);
     fd = good ? open(recover_path(place, &file), O_RDONLY | O_CLOEXEC) : -1;
-    if (good && (fsync(fd) != 0 || fsync(place->locks[DIR_DATA]) != 0)) {
+    if (good && (fd < 0 || fsync(fd) != 0 || fsync(place->locks[DIR_DATA]) != 0)) {
         cli_error(recover_path(place, &file), strerror(errno));
         good = false;
     }

@@ -309,9 +309,10 @@ static int run(const struct settings *settings)
     if (cli_spares_input(settings->save, settings->world.scenario) &&
         cli_spares_input(settings->save, settings->world.sasl.jaas) &&
         open_world(testing, settings)) {
+        errno = 0; /* libmicrohttpd can fail without setting it */
         http = testing_http_start(testing, (uint16_t)settings->control);
         if (http == NULL) {
-            cli_error("control", strerror(errno));
+            cli_error("control", errno != 0 ? strerror(errno) : "libmicrohttpd did not start");
         }
     }
     if (http != NULL) {

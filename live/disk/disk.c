@@ -1,12 +1,14 @@
 #include "live/disk.h"
 
 #include "live/live_state.h"
+#include "live/os/log_queue.h"
 #include "live/os/owner.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 void disk_free(struct disk_job *job)
 {
@@ -181,7 +183,12 @@ static void disk_on_finished(uv_async_t *async)
 
 static bool disk_run_lane(struct disk_lane *lane)
 {
-    lane->running = lane->running || uv_thread_create(&lane->thread, disk_main, lane) == 0;
+    int status = lane->running ? 0 : uv_thread_create(&lane->thread, disk_main, lane);
+
+    if (status != 0) {
+        live_tell_no_thread(lane->disk->live, "ERROR", "the disk", status);
+    }
+    lane->running = status == 0;
     return lane->running;
 }
 
@@ -243,7 +250,8 @@ void disk_queue(struct disk *disk, struct disk_job *job)
     struct disk_lane *lane = &disk->lanes[job->dir];
 
     if (!disk_run_lane(lane)) {
-        live_no_memory(disk->live);
+        log_queue_settle();
+        _exit(1); /* as in a crash */
     }
     if (job->kind != FX_APPEND && job->kind != FX_SYNC && job->kind != FX_READ) {
         disk->quick.stale = true;

@@ -440,7 +440,8 @@ static void site_start(struct http_site *site)
         uv_poll_init(&live->loop, &site->poll, info->epoll_fd) != 0) {
         live_log(live, "WARN",
                  "%s: cannot listen on %s port %u: %s; the server runs without this HTTP port",
-                 endpoint->name, endpoint->host, (unsigned int)endpoint->port, strerror(errno));
+                 endpoint->name, endpoint->host, (unsigned int)endpoint->port,
+                 errno != 0 ? strerror(errno) : "libmicrohttpd did not start");
         secure_stop(site);
         if (site->daemon != NULL) {
             MHD_stop_daemon(site->daemon);

@@ -10,6 +10,7 @@
 
 #include "live/kerberos/wallet.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -169,23 +170,24 @@ static void *kerberos_run_fetches(void *argument)
     return NULL;
 }
 
-/* The thread blocks all signals, which are meant for the program's own threads. */
-static bool kerberos_start(struct kerberos *kerberos, void *(*run)(void *))
+/* The thread blocks all signals, which are meant for the program's own threads. Returns an
+ * errno. */
+static int kerberos_start(struct kerberos *kerberos, void *(*run)(void *))
 {
     pthread_t thread;
     sigset_t all;
     sigset_t before;
-    bool started;
+    int error;
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    started = pthread_create(&thread, NULL, run, kerberos) == 0;
+    error = pthread_create(&thread, NULL, run, kerberos);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (started) {
+    if (error == 0) {
         pthread_detach(thread);
         kerberos->users++;
     }
-    return started;
+    return error;
 }
 
 /* ---- the driver's calls, which take the lock themselves ---- */
@@ -193,12 +195,13 @@ static bool kerberos_start(struct kerberos *kerberos, void *(*run)(void *))
 struct kerberos *kerberos_open(void)
 {
     struct kerberos *kerberos = calloc(1, sizeof *kerberos);
-    bool started;
+    int error;
 
     if (kerberos == NULL) {
         return NULL;
     }
     kerberos->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    error = kerberos->fd < 0 ? errno : 0;
     kerberos->users = 1;
     wallet_init(&kerberos->wallet);
     pthread_mutex_init(&kerberos->lock, NULL);
@@ -211,11 +214,12 @@ struct kerberos *kerberos_open(void)
     list_init(&kerberos->fetched);
     list_init(&kerberos->done);
     pthread_mutex_lock(&kerberos->lock);
-    started = kerberos->fd >= 0 && kerberos_start(kerberos, kerberos_run_logins) &&
-              kerberos_start(kerberos, kerberos_run_fetches);
+    error = error != 0 ? error : kerberos_start(kerberos, kerberos_run_logins);
+    error = error != 0 ? error : kerberos_start(kerberos, kerberos_run_fetches);
     pthread_mutex_unlock(&kerberos->lock);
-    if (!started) {
+    if (error != 0) {
         kerberos_close(kerberos);
+        errno = error;
         return NULL;
     }
     return kerberos;

@@ -39,7 +39,7 @@ void kerberos_diagnose(const struct kerberos_identity *identity, bool initiate,
 
 struct kerberos;
 
-/* Start the service. Returns NULL if memory, threads or file descriptors run out. */
+/* Start the service. Returns NULL and sets errno if memory, threads or descriptors run out. */
 struct kerberos *kerberos_open(void);
 /* Stop it. This waits at most 100 ms: a thread that is blocked exits later. NULL is allowed. */
 void kerberos_close(struct kerberos *kerberos);

@@ -37,16 +37,31 @@ static bool live_complain(struct live_files *files, const char *path)
     return false;
 }
 
-/* The bytes of a small file, NULL when it cannot be read. */
-static uint8_t *live_read_file(int fd, size_t size)
+/* The bytes of a small file. Logs why it cannot be read, and returns NULL. */
+static uint8_t *live_read_file(struct live_files *files, const char *path, int fd, size_t size)
 {
-    uint8_t *bytes = malloc(size + 1);
+    uint8_t *bytes = live_need(files->live, malloc(size + 1));
+    size_t done = 0;
+    ssize_t part = 1;
 
-    if (bytes != NULL && pread(fd, bytes, size, 0) != (ssize_t)size) {
-        free(bytes);
-        bytes = NULL;
+    while (done < size && (part > 0 || (part < 0 && errno == EINTR))) {
+        part = pread(fd, bytes + done, size - done, (off_t)done);
+        done += part > 0 ? (size_t)part : 0;
     }
-    return bytes;
+    if (done == size) {
+        return bytes;
+    }
+    if (part < 0) {
+        (void)live_complain(files, path);
+    } else {
+        live_log(
+            files->live, "ERROR",
+            "%s: the file ended after %zu of its %zu bytes; check the file system, and that no "
+            "other process changes the file",
+            path, done, size);
+    }
+    free(bytes);
+    return NULL;
 }
 
 /* A file that exists but cannot be read must not count as missing: a server that started without
@@ -73,12 +88,12 @@ static bool live_add_file(struct live_files *files, enum file_dir dir, const cha
     view.size = (uint64_t)status.st_size;
     view.wall_ms = (int64_t)status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1000000;
     if (view.size <= BOOT_FILE_MAX) {
-        view.bytes = span_make(live_read_file(fd, view.size), view.size);
+        view.bytes = span_make(live_read_file(files, path, fd, view.size), view.size);
         view.whole = true;
     }
     close(fd);
     if (view.whole && view.bytes.at == NULL) {
-        return live_complain(files, path);
+        return false;
     }
     if (files->count == files->room) {
         files->room = files->room == 0 ? 64 : files->room * 2;

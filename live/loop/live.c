@@ -63,6 +63,14 @@ void live_no_memory(struct live *live)
     _exit(1);
 }
 
+void live_tell_no_thread(struct live *live, const char *level, const char *purpose, int status)
+{
+    live_log(live, level,
+             "cannot create a thread for %s: %s; raise the limit of threads (ulimit -u, TasksMax, "
+             "or the container's limit of pids) or of virtual memory (ulimit -v)",
+             purpose, strerror(-status));
+}
+
 void *live_need(struct live *live, void *memory)
 {
     if (memory == NULL) {
@@ -548,6 +556,16 @@ static void live_shut(struct live *live)
     fx_drop(&live->fx);
 }
 
+static void live_report_relay(struct live *live)
+{
+    int status = relay_take_failure(&live->relay);
+
+    if (status != 0) {
+        live_tell_no_thread(live, "WARN", "standby, so a stalled disk can block the server",
+                            status);
+    }
+}
+
 /* Everything that a suspended step still needs is in `live`, so either thread of the relay can
  * continue from the top of this loop. */
 static bool live_loop(void *context)
@@ -560,6 +578,7 @@ static bool live_loop(void *context)
             if (!relay_call(&live->relay, disk_quick_write, &live->disk)) {
                 return false;
             }
+            live_report_relay(live);
         } else if (live->suspended) {
             live->suspended = false;
             (void)live_carry_out(live, UINT32_MAX);
@@ -581,6 +600,7 @@ static bool live_loop(void *context)
 int live_run(const struct live_options *options)
 {
     struct live *live = calloc(1, sizeof *live);
+    int status;
     int code;
 
     if (live == NULL) {
@@ -591,8 +611,11 @@ int live_run(const struct live_options *options)
     live_hide_leaks(true);
     live->self = options->ops->make(&live->memory.mem, options->config);
     live_hide_leaks(false);
-    if (live->self == NULL || disk_start(&live->disk, live) != 0) {
+    if (live->self == NULL) {
         live_log(live, "ERROR", "out of memory");
+        return 1;
+    }
+    if (disk_start(&live->disk, live) != 0) {
         return 1;
     }
     if (options->witness != NULL) {
@@ -612,7 +635,10 @@ int live_run(const struct live_options *options)
             uv_timer_start(&live->beat, live_on_beat, 0, live->options->beat_ms);
         }
     }
-    log_queue_start();
+    status = log_queue_start();
+    if (status != 0) {
+        live_tell_no_thread(live, "WARN", "the log, so a stalled log can block the server", status);
+    }
     relay_run(&live->relay, live_loop, live);
     log_queue_stop();
     code = live->code;

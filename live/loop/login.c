@@ -2,6 +2,9 @@
 #include "live/kerberos/kerberos.h"
 #include "live/loop/loop.h"
 
+#include <errno.h>
+#include <string.h>
+
 static void live_login_respond(void *context, struct input *in)
 {
     live_give(context, in);
@@ -23,29 +26,40 @@ static void live_on_login(uv_poll_t *poll, int status, int events)
     kerberos_collect(live->kerberos, &receiver);
 }
 
-static bool live_login_open(struct live *live)
+/* Returns an errno. */
+static int live_login_open(struct live *live)
 {
+    int status;
+
     live->kerberos = kerberos_open();
-    if (live->kerberos == NULL ||
-        uv_poll_init(&live->loop, &live->logins, kerberos_get_fd(live->kerberos)) != 0) {
+    if (live->kerberos == NULL) {
+        return errno;
+    }
+    status = uv_poll_init(&live->loop, &live->logins, kerberos_get_fd(live->kerberos));
+    if (status != 0) {
         kerberos_close(live->kerberos);
         live->kerberos = NULL;
-        return false;
+        return -status;
     }
     live->logins.data = live;
     uv_poll_start(&live->logins, UV_READABLE, live_on_login);
-    return true;
+    return 0;
 }
 
 void live_login_post(struct live *live, const struct effect *effect)
 {
+    int error;
+
     if (effect->process != KERBEROS_PROCESS) {
         return;
     }
-    if (live->kerberos == NULL && !live_login_open(live)) { /* the login will time out */
-        live_log(live, "ERROR",
-                 "cannot start the threads for Kerberos logins: raise the limits of threads and "
-                 "open files");
+    error = live->kerberos == NULL ? live_login_open(live) : 0;
+    if (error != 0) { /* the login will time out */
+        live_log(
+            live, "ERROR",
+            "cannot start the threads for Kerberos logins: %s; raise the limits of threads and "
+            "open files",
+            strerror(error));
         return;
     }
     kerberos_submit(live->kerberos, effect->bytes);

@@ -20,6 +20,7 @@ struct live_name {
     char host[LIVE_ADDRESS_MAX];
     bool looking; /* a thread is resolving the name */
     bool slow;    /* the previous or current lookup exceeded NAMES_PATIENCE_MS */
+    int status;   /* of the last attempt to create that thread */
     uint64_t began_ms;
     struct addresses known; /* the cached result */
     struct sockaddr_storage good;
@@ -126,7 +127,7 @@ static void *call_run(void *context)
 }
 
 /* Start the thread with all signals blocked, so that the event loop's thread receives them. */
-static bool call_start(struct names_call *call)
+static int call_start(struct names_call *call)
 {
     pthread_attr_t attributes;
     pthread_t thread;
@@ -141,13 +142,14 @@ static bool call_start(struct names_call *call)
     status = pthread_create(&thread, &attributes, call_run, call);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
-    return status == 0;
+    return uv_translate_sys_error(status);
 }
 
 static void names_look_up(struct live *live, struct live_name *name)
 {
     struct names_queue *queue = live->names.queue;
     struct names_call *call = live_need(live, calloc(1, sizeof *call));
+    int status;
 
     call->queue = queue;
     call->name = name;
@@ -155,7 +157,12 @@ static void names_look_up(struct live *live, struct live_name *name)
     uv_mutex_lock(&queue->mutex);
     queue->users += 1;
     uv_mutex_unlock(&queue->mutex);
-    name->looking = call_start(call);
+    status = call_start(call);
+    if (status != 0 && name->status == 0) {
+        live_tell_no_thread(live, "WARN", "a host name lookup", status);
+    }
+    name->status = status;
+    name->looking = status == 0;
     name->began_ms = uv_now(&live->loop);
     if (!name->looking) {
         call_free(call);
@@ -348,7 +355,7 @@ bool names_find(struct live *live, const char *host, struct names_wait *wait)
         names_look_up(live, name);
     }
     if (!name->looking || (name->slow && name->known.count > 0)) {
-        names_fill(name, wait, UV_EAI_AGAIN);
+        names_fill(name, wait, name->status);
         return true;
     }
     list_push(&name->waiting, &wait->link);

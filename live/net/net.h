@@ -142,6 +142,8 @@ bool net_turns_wait(const struct live *live);
 
 /* Set the number of worker threads. Call it before any other thread starts. */
 void net_handshakes_init(struct live *live);
+/* Start the worker threads, which also reload the stores. If that fails, log it and exit. */
+void net_handshakes_start_threads(struct live *live);
 /* Let a worker thread continue the handshake with the bytes that conn->tls has been fed. The
  * connection is not read until net_tls_continue is called for it. */
 void net_handshake_queue(struct live_conn *conn);

@@ -126,6 +126,9 @@ static void net_explain(struct live *live, const struct live_port *port, struct 
                status == UV_EAI_NODATA) {
         why = "the name does not resolve; add it to /etc/hosts or DNS, or";
         advice = port->address_advice;
+    } else if (status == UV_EAGAIN) {
+        why = "no thread can be created to look up the name;";
+        advice = "raise the limit of threads";
     } else if (status == UV_EACCES) {
         why = "ports below 1024 require root or CAP_NET_BIND_SERVICE;";
     }

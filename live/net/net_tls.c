@@ -36,6 +36,7 @@ bool net_tls_load(struct live *live)
         any = true;
     }
     if (any) {
+        net_handshakes_start_threads(live);
         net_tls_tell_dates(live);
     }
     return true;

@@ -9,6 +9,7 @@
 #include "base/ensure.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -47,6 +48,35 @@ void net_handshakes_init(struct live *live)
     for (int i = 0; i < HANDSHAKE_PRIORITIES; i++) {
         list_init(&live->handshakes.waiting[i]);
     }
+}
+
+static struct live *handshakes_starting; /* a signal handler has no argument */
+
+/* Runs inside abort(), on the thread of the loop. */
+static void handshakes_on_abort(int number)
+{
+    (void)number;
+    live_tell_no_thread(handshakes_starting, "ERROR", "TLS", UV_EAGAIN);
+    _exit(1);
+}
+
+static void handshakes_do_nothing(uv_work_t *work)
+{
+    (void)work;
+}
+
+/* libuv creates its threads for the first work. If it cannot, it aborts without a message, and
+ * discards the error; pthread_create reports every lack of resources as EAGAIN. */
+void net_handshakes_start_threads(struct live *live)
+{
+    const struct sigaction action = {.sa_handler = handshakes_on_abort};
+    struct sigaction before;
+
+    handshakes_starting = live;
+    (void)sigaction(SIGABRT, &action, &before);
+    (void)uv_queue_work(&live->loop, &live->handshakes.first, handshakes_do_nothing, NULL);
+    (void)sigaction(SIGABRT, &before, NULL);
+    handshakes_starting = NULL;
 }
 
 static void handshake_leave_queue(struct net_handshake *handshake)

@@ -69,14 +69,18 @@ static void log_queue_main(void *argument)
     uv_mutex_unlock(&queue.mutex);
 }
 
-void log_queue_start(void)
+int log_queue_start(void)
 {
+    int status;
+
     uv_mutex_init(&queue.mutex);
     uv_cond_init(&queue.wanted);
     uv_cond_init(&queue.emptied);
     list_init(&queue.lines);
     queue.stopping = false;
-    queue.running = uv_thread_create(&queue.thread, log_queue_main, NULL) == 0;
+    status = uv_thread_create(&queue.thread, log_queue_main, NULL);
+    queue.running = status == 0;
+    return status;
 }
 
 void log_queue_stop(void)

@@ -13,7 +13,8 @@
 #define LOG_QUEUE_BYTES   (4u << 20) /* of lines that may wait */
 #define LOG_QUEUE_WAIT_MS 50u
 
-void log_queue_start(void);
+/* Returns libuv's status. Without the thread, lines are still written directly. */
+int log_queue_start(void);
 /* Write all queued lines, and end the thread. */
 void log_queue_stop(void);
 

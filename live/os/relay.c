@@ -77,7 +77,8 @@ bool relay_call(struct relay *relay, void (*call)(void *argument), void *argumen
     number = ++relay->calls;
     relay->calling = true;
     if (!relay->started) { /* if this fails, the call blocks the loop, and the next one retries */
-        relay->started = uv_thread_create(&relay->thread, relay_take_turns, relay) == 0;
+        relay->status = uv_thread_create(&relay->thread, relay_take_turns, relay);
+        relay->started = relay->status == 0;
     } else if (relay->asleep) {
         uv_cond_signal(&relay->wanted);
     }
@@ -88,4 +89,13 @@ bool relay_call(struct relay *relay, void (*call)(void *argument), void *argumen
     relay->calling = relay->calling && !leads;
     uv_mutex_unlock(&relay->mutex);
     return leads;
+}
+
+int relay_take_failure(struct relay *relay)
+{
+    if (relay->status == 0 || relay->reported) {
+        return 0;
+    }
+    relay->reported = true;
+    return relay->status;
 }

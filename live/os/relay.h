@@ -27,6 +27,8 @@ struct relay {
     bool asleep;    /* the standby waits without a timeout */
     bool calling;   /* the loop's thread is in relay_call */
     bool ended;     /* the loop has ended */
+    bool reported;  /* relay_take_failure has returned `status` */
+    int status;     /* of the last attempt to create `thread` */
     uint64_t calls; /* number of the last call */
 };
 
@@ -36,5 +38,7 @@ void relay_run(struct relay *relay, relay_loop *loop, void *context);
 /* Make a call that may block. Only `loop` itself may do so, outside of uv_run. False: the other
  * thread has taken over, and the caller must return without touching the loop's state. */
 bool relay_call(struct relay *relay, void (*call)(void *argument), void *argument);
+/* If the standby thread could not be created, libuv's status, but only once. Otherwise 0. */
+int relay_take_failure(struct relay *relay);
 
 #endif

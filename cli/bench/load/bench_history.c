@@ -3,6 +3,7 @@
 #include "base/rand.h"
 #include "cli/link/blocking_client.h"
 #include "command/command.h"
+#include "command/files.h"
 #include "sim/zk/report/zk_lines.h"
 
 #include <errno.h>
@@ -53,8 +54,7 @@ struct history_client {
 /* Write whole lines at once, so that those of several processes do not mix. */
 static void history_put(struct history_client *client)
 {
-    if (!client->line.failed && client->line.len > 0 &&
-        write(client->fd, client->line.at, client->line.len) != (ssize_t)client->line.len) {
+    if (!client->line.failed && !cli_write_all(client->fd, bytes_span(&client->line))) {
         cli_error(client->plan->history, strerror(errno));
         _exit(CLI_USAGE);
     }

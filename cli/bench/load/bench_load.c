@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -411,9 +412,11 @@ static bool load_measure(struct load *load, struct bench_result *result, char *w
     load->end_ns = UINT64_MAX;
     for (; started < load->plan->threads; started++) {
         struct worker *worker = &load->workers[started];
+        int error = pthread_create(&worker->thread, NULL, worker_run, worker);
 
-        if (pthread_create(&worker->thread, NULL, worker_run, worker) != 0) {
-            snprintf(why, BENCH_WHY_BYTES, "cannot start a thread; use fewer --threads");
+        if (error != 0) {
+            snprintf(why, BENCH_WHY_BYTES, "cannot start a thread: %s; use fewer --threads",
+                     strerror(error));
             load->end_ns = load_now_ns();
             break;
         }

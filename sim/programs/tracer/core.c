@@ -173,7 +173,8 @@ static struct region region_of(struct core *core, char *line)
 /* gdb reads the unchanged pages of files from those files. */
 static bool list_regions(struct core *core)
 {
-    FILE *maps = fdopen(open_proc(core->tracee, "smaps"), "r");
+    int file = open_proc(core->tracee, "smaps");
+    FILE *maps = file < 0 ? NULL : fdopen(file, "r");
     struct region region = {0};
     char *line = NULL;
     size_t room = 0;
@@ -189,6 +190,20 @@ static bool list_regions(struct core *core)
     }
     free(line);
     return maps != NULL && fclose(maps) == 0;
+}
+
+/* Continues after a short write, which would leave errno without the cause. */
+static bool write_at(int out, const void *at, size_t len, uint64_t offset)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t part = pwrite(out, (const uint8_t *)at + done, len - done, (off_t)(offset + done));
+
+        if (part < 0) {
+            return false;
+        }
+        done += (size_t)part;
+    }
+    return true;
 }
 
 /* Pages that are untouched or unreadable stay holes in the file. */
@@ -208,8 +223,7 @@ static bool copy_region(const struct region *region, int memory, int map, int ou
         }
         if ((pages[i % PAGES_AT_ONCE] & PAGE_EXISTS) != 0 &&
             pread(memory, page, sizeof(page), (off_t)at) == (ssize_t)sizeof(page) &&
-            pwrite(out, page, sizeof(page), (off_t)(header->p_offset + i * TRACER_PAGE)) !=
-                (ssize_t)sizeof(page)) {
+            !write_at(out, page, sizeof(page), header->p_offset + i * TRACER_PAGE)) {
             return false;
         }
     }
@@ -233,21 +247,25 @@ static bool write_all(struct core *core, int out)
                               .p_offset = sizeof(header) + (count + 1) * sizeof(notes),
                               .p_filesz = core->notes.len};
     uint64_t end = (notes.p_offset + notes.p_filesz) / TRACER_PAGE * TRACER_PAGE + TRACER_PAGE;
-    int memory = open_proc(core->tracee, "mem");
     int map = open_proc(core->tracee, "pagemap");
-    bool good = memory >= 0 && count + 1 < PN_XNUM && write(out, &header, sizeof(header)) > 0 &&
-                write(out, &notes, sizeof(notes)) > 0;
+    int memory = open_proc(core->tracee, "mem");
+    bool good = memory >= 0 && write_at(out, &header, sizeof(header), 0) &&
+                write_at(out, &notes, sizeof(notes), sizeof(header));
+    int error;
 
     for (size_t i = 0; good && i < count; i++) {
         regions[i].header.p_offset = end;
         end += regions[i].header.p_filesz;
-        good = write(out, &regions[i].header, sizeof(Elf64_Phdr)) > 0 &&
+        good = write_at(out, &regions[i].header, sizeof(notes),
+                        sizeof(header) + (i + 1) * sizeof(notes)) &&
                copy_region(&regions[i], memory, map, out);
     }
-    good = good && write(out, core->notes.at, core->notes.len) == (ssize_t)core->notes.len &&
+    good = good && write_at(out, core->notes.at, core->notes.len, notes.p_offset) &&
            ftruncate(out, (off_t)end) == 0;
+    error = errno;
     (void)close(memory);
     (void)close(map);
+    errno = error;
     return good;
 }
 
@@ -263,8 +281,15 @@ bool tracee_write_core(const struct tracee *tracee, int signal, int out)
         bytes_init(parts[i], &heap.mem);
     }
     good = list_regions(&core);
-    put_notes(&core, signal);
-    good = good && !core.regions.failed && !core.notes.failed && write_all(&core, out);
+    if (good) {
+        put_notes(&core, signal);
+    }
+    if (core.regions.failed || core.notes.failed ||
+        core.regions.len / sizeof(struct region) + 1 >= PN_XNUM) {
+        errno = core.regions.failed || core.notes.failed ? ENOMEM : EOVERFLOW;
+        good = false;
+    }
+    good = good && write_all(&core, out);
     for (uint32_t i = 0; i < 4; i++) {
         bytes_drop(parts[i]);
     }

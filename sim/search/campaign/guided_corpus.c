@@ -3,6 +3,7 @@
 #include "sim/search/campaign/guided.h"
 
 #include "command/command.h"
+#include "command/files.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -221,8 +222,7 @@ static bool write_whole(const char *directory, const char *path, struct span tex
         return false;
     }
     (void)fchmod(fd, 0666 & ~mask);
-    errno = ENOSPC; /* the cause of a short write */
-    good = write(fd, text.at, text.len) == (ssize_t)text.len;
+    good = cli_write_all(fd, text);
     good = close(fd) == 0 && good && rename(temporary, path) == 0;
     if (!good) {
         error = errno;
@@ -251,7 +251,8 @@ bool guided_corpus_write(const char *directory, const struct search_result *worl
     genome_print(&file, &text);
     good = !text.failed && write_whole(directory, path, bytes_span(&text));
     if (!good) {
-        fprintf(cli_message(), "%s: cannot be written: %s\n", path, strerror(errno));
+        fprintf(cli_message(), "%s: cannot be written: %s\n", path,
+                strerror(text.failed ? ENOMEM : errno));
     }
     bytes_drop(&text);
     return good;
