@@ -140,7 +140,8 @@ enum fx_kind {
     FX_THROTTLE, /* conn, stop */
     FX_POST,     /* process, bytes: a datagram */
     FX_READ,     /* dir, name, offset, length, tag. Result: IN_DATA */
-    FX_APPEND,   /* dir, name, offset (must be the file's end), bytes, tag; creates; not durable */
+    FX_APPEND,   /* dir, name, offset (must be the file's end), bytes, tag, keep_free; creates;
+                    not durable */
     FX_SYNC,     /* dir, name, tag; file and directory entry are durable at IN_DONE */
     FX_TRUNCATE, /* dir, name, size, tag; durable when done */
     FX_RENAME,   /* dir, name, bytes = new name (replaced if it exists), tag; durable when done */
@@ -178,6 +179,7 @@ struct effect {
     union {
         uint64_t c;
         uint64_t length;
+        uint64_t keep_free; /* fail with ERR_NO_SPACE rather than leave less on the disk */
     };
     struct span name;
     struct span bytes;

@@ -2,7 +2,8 @@
  *
  * A slow or stalled directory therefore does not delay the others, and the sync of a large snapshot
  * does not delay the log. Effects of different lanes have no order, unless a process waits for an
- * answer before it emits the next one. */
+ * answer before it emits the next one. Temporary files (live_options.scratch_prefix) have a lane of
+ * their own, so that they never wait for a sync. */
 #ifndef LIVE_DISK_H
 #define LIVE_DISK_H
 
@@ -12,7 +13,8 @@
 #include <uv.h>
 
 #define DISK_PATH_MAX  512u
-#define DISK_LANES     3u         /* by enum file_dir */
+#define DISK_SCRATCH   3u /* the lane of temporary files; the others are by enum file_dir */
+#define DISK_LANES     4u
 #define DISK_OPEN_MAX  2u         /* files that a lane keeps open */
 #define DISK_PAD_BYTES (1u << 20) /* zeros written ahead of a log's end at a time */
 #define DISK_STAGES    3          /* appends in progress that have their own staging buffer */
@@ -24,10 +26,10 @@
 struct disk_job {
     struct list link;
     enum fx_kind kind;
-    uint32_t dir;
-    bool quick; /* see disk_quick.c */
+    uint32_t dir; /* or DISK_SCRATCH */
+    bool quick;   /* see disk_quick.c */
     char path[DISK_PATH_MAX], to[DISK_PATH_MAX];
-    uint64_t offset, tag, size;
+    uint64_t offset, tag, size, keep_free;
     uint64_t began_ns, ended_ns;
     uint8_t *bytes; /* the data to append, with room for DISK_END_BYTES, or the buffer for a read */
     size_t len;

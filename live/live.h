@@ -48,6 +48,9 @@ struct live_options {
     /* of the files in the log directory with this prefix and a hexadecimal number, the last is read
      * from the disk instead of the page cache; NULL: none */
     const char *log_prefix;
+    /* Files of the data directory with this prefix are temporary. Their effects are in order only
+     * with each other, and removals are not synced. NULL: none */
+    const char *scratch_prefix;
     /* in the configuration directory, the process sees only files with this prefix; NULL: none */
     const char *conf_prefix;
     const char *conf_file;     /* path of one more visible file, in any directory; NULL: none */

@@ -1,5 +1,6 @@
 #include "live/disk.h"
 
+#include "base/strings.h"
 #include "live/live_state.h"
 #include "live/os/log_queue.h"
 #include "live/os/owner.h"
@@ -109,6 +110,13 @@ static void disk_tell(struct live *live, const struct disk_job *job)
     bool full = job->err == ERR_NO_SPACE;
     char room[1024] = "free some disk space; the server will then resume without a restart";
 
+    if (full && job->keep_free > 0) {
+        live_log(live, "WARN",
+                 "%s: this temporary file cannot grow, because %llu MiB of its disk must stay free "
+                 "for the server's data; free some disk space",
+                 job->path, (unsigned long long)(job->keep_free >> 20));
+        return;
+    }
     live_log(live, "ERROR", "%s: %s failed: %s; %s", job->path, fx_kind_name(job->kind),
              strerror(job->number),
              full ? room : owner_advice(job->number, job->path, room, sizeof room));
@@ -214,7 +222,7 @@ int disk_start(struct disk *disk, struct live *live)
         list_init(&lane->waiting);
         list_init(&lane->removed);
         uv_cond_init(&lane->wanted);
-        if (i != DIR_CONF && !disk_run_lane(lane)) { /* most servers never need that one */
+        if (i < DIR_CONF && !disk_run_lane(lane)) { /* most servers never need the others */
             return -1;
         }
     }
@@ -335,6 +343,15 @@ static void disk_name(const struct disk *disk, char *path, uint32_t dir, struct 
              (const char *)name.at);
 }
 
+static uint32_t disk_lane_of(const struct disk *disk, const struct effect *effect)
+{
+    const char *prefix = disk->live->options->scratch_prefix;
+
+    return effect->dir == DIR_DATA && prefix != NULL && span_has_prefix(effect->name, prefix)
+               ? DISK_SCRATCH
+               : effect->dir;
+}
+
 static struct disk_job *disk_make_job(struct disk *disk, const struct effect *effect)
 {
     struct disk_job *job = live_need(disk->live, malloc(sizeof *job));
@@ -342,11 +359,12 @@ static struct disk_job *disk_make_job(struct disk *disk, const struct effect *ef
     job->began_ns = uv_hrtime();
     list_init(&job->link);
     job->kind = effect->kind;
-    job->dir = effect->dir;
+    job->dir = disk_lane_of(disk, effect);
     job->quick = effect->kind == FX_REPLACE || (effect->kind == FX_APPEND && effect->tag == 0);
     job->tag = effect->tag;
     job->offset = effect->offset;
     job->size = effect->kind == FX_READ ? effect->length : effect->size;
+    job->keep_free = effect->kind == FX_APPEND ? effect->keep_free : 0;
     job->bytes = NULL;
     job->stage = NULL;
     job->len = 0;

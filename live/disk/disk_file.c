@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* Start writeback of a snapshot after this many bytes, so that its final sync is short. */
@@ -276,6 +277,15 @@ void disk_pad(struct disk_lane *lane)
     }
 }
 
+/* A file system without a size, such as ramfs, reports no blocks at all. */
+static bool disk_has_room(int fd, uint64_t bytes)
+{
+    struct statvfs status;
+
+    return fstatvfs(fd, &status) != 0 || status.f_blocks == 0 ||
+           (uint64_t)status.f_bavail * status.f_frsize >= bytes;
+}
+
 static int disk_append(struct disk_lane *lane, const struct disk_job *job)
 {
     struct disk_open *open = disk_open(lane, job->path);
@@ -283,6 +293,9 @@ static int disk_append(struct disk_lane *lane, const struct disk_job *job)
 
     if (open == NULL) {
         return errno;
+    }
+    if (job->keep_free > 0 && !disk_has_room(open->fd, job->keep_free + job->len)) {
+        return ENOSPC;
     }
     number = disk_write_log(lane, open, job);
     if (number != 0) {
@@ -401,7 +414,7 @@ int disk_do(struct disk_lane *lane, struct disk_job *job)
         if (unlink(job->path) != 0 && errno != ENOENT) {
             return errno;
         }
-        return job->more ? 0 : disk_sync_directory(job->path);
+        return job->more || job->dir == DISK_SCRATCH ? 0 : disk_sync_directory(job->path);
     default:
         UNREACHABLE();
     }
