@@ -28,6 +28,9 @@ struct image_options {
     bool no_digest; /* leave seal 2 out (zookeeper.digest.enabled=false) */
     bool no_zxid;   /* leave seal 3 out (zookeeper.snapshot...
                        serializeLastProcessedZxid.enabled=false) */
+    /* Limits the copies of changed znodes, over all images of the tree that have such a limit. The
+     * image with the most copies fails first. 0: no limit. */
+    uint64_t copies_max;
 };
 
 struct image_writer;
@@ -40,8 +43,8 @@ enum err image_writer_make(struct tree *tree, const struct image_options *option
 void image_writer_drop(struct image_writer *writer);
 /* Append roughly `about` bytes (at least one node, so a large node makes it more), and set *done
  * with the last bytes. A call also returns after visiting many nodes without output, so zero bytes
- * do not mean the end. Errors: ERR_MEMORY; ERR_REFUSED if the tree has been dropped. After an
- * error, only image_writer_drop may be called. */
+ * do not mean the end. Errors: ERR_MEMORY; ERR_REFUSED if the tree has been dropped; ERR_LONG
+ * if copies_max was exceeded. After an error, only image_writer_drop may be called. */
 enum err image_write(struct image_writer *writer, struct bytes *out, size_t about, bool *done);
 /* The zxid of the tree in the image. */
 int64_t image_writer_zxid(const struct image_writer *writer);

@@ -39,6 +39,7 @@ enum err image_writer_make(struct tree *tree, const struct image_options *option
         mem_put(writer->mem, writer, sizeof(*writer));
         return err;
     }
+    writer->walk->copies_max = options->copies_max;
     *made = writer;
     return ERR_OK;
 }

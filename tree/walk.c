@@ -213,10 +213,31 @@ static bool walk_save_chain(struct walk *walk, struct node *node)
 }
 
 /* The walk has failed; its user gets the error at the next call. */
-static void walk_fail(struct walk *walk)
+static void walk_fail(struct walk *walk, enum err err)
 {
-    walk->failed = true;
+    walk->err = err;
     walk_silence(walk);
+}
+
+/* Make room for another copy by a walk with the limit `copies_max`. */
+static void walk_limit_copies(struct tree *tree, uint64_t copies_max)
+{
+    struct walk *largest = NULL;
+    uint64_t bytes = 0;
+
+    for (uint32_t slot = 0; slot < IMAGE_WALKS; slot++) {
+        struct walk *walk = tree->walk[slot];
+
+        if (walk != NULL && walk->copies_max != 0) {
+            bytes += walk->early_nodes.len;
+            if (largest == NULL || walk->early_nodes.len > largest->early_nodes.len) {
+                largest = walk;
+            }
+        }
+    }
+    if (largest != NULL && bytes > copies_max) {
+        walk_fail(largest, ERR_LONG);
+    }
 }
 
 void walk_save_node(struct tree *tree, struct node *node)
@@ -227,8 +248,11 @@ void walk_save_node(struct tree *tree, struct node *node)
         if (walk == NULL || walk_written(walk, node->walks)) {
             continue;
         }
+        if (!walk->mute && walk->copies_max != 0) {
+            walk_limit_copies(tree, walk->copies_max);
+        }
         if (!walk->mute && !walk_save_chain(walk, node)) {
-            walk_fail(walk);
+            walk_fail(walk, ERR_MEMORY);
         }
         if (!walk_written(walk, node->walks)) {
             walk_write_node(walk, NULL, node, span_make(NULL, 0));
@@ -244,7 +268,7 @@ void walk_save_session(struct tree *tree, struct tree_session *session)
         if (walk != NULL && !walk_written(walk, session->walks)) {
             walk_write_session(walk, &walk->early_sessions, session);
             if (walk->early_sessions.failed) {
-                walk_fail(walk);
+                walk_fail(walk, ERR_MEMORY);
             }
         }
     }
@@ -296,7 +320,14 @@ static bool walk_take_early(struct walk *walk, struct bytes *early, struct walk_
     bytes_raw(budget->out, early->at + walk->early_taken, left);
     walk->early_taken += left;
     if (walk->early_taken < early->len) {
+        if (walk->early_taken > early->len / 2) { /* under steady changes it may never be empty */
+            bytes_consume(early, walk->early_taken);
+            walk->early_taken = 0;
+        }
         return false;
+    }
+    if (early->room > IMAGE_PIECE) {
+        bytes_drop(early);
     }
     bytes_clear(early);
     walk->early_taken = 0;
@@ -411,8 +442,8 @@ enum err walk_step(struct walk *walk, struct bytes *out, size_t until)
 {
     struct walk_budget budget = {.out = out, .until = until, .steps = WALK_STEPS};
 
-    if (walk->failed) {
-        return ERR_MEMORY;
+    if (walk->err != ERR_OK) {
+        return walk->err;
     }
     if (walk->tree == NULL) {
         return walk->phase == WALK_END ? ERR_OK : ERR_REFUSED;
@@ -425,7 +456,7 @@ enum err walk_step(struct walk *walk, struct bytes *out, size_t until)
     walk_go(walk, &budget);
     if (out->failed || walk->path.failed) {
         if (walk->tree != NULL) {
-            walk_fail(walk);
+            walk_fail(walk, ERR_MEMORY);
         }
         return ERR_MEMORY;
     }

@@ -39,7 +39,8 @@ struct walk {
     enum walk_phase phase;
     bool mute;                                      /* only marks: abandoned, or out of memory */
     bool begun;                                     /* the session count has been written */
-    bool failed;                                    /* memory ran out */
+    enum err err;                                   /* ERR_MEMORY, or ERR_LONG for copies_max */
+    uint64_t copies_max;                            /* see image_options */
     uint64_t session_count;                         /* at the start */
     uint64_t sessions_left, lists_left, nodes_left; /* not yet written */
     uint64_t next_session;
@@ -56,7 +57,7 @@ struct walk {
 /* Errors: ERR_MEMORY; ERR_REFUSED when all slots are taken. */
 enum err walk_make(struct tree *tree, struct walk **made);
 /* Append until out->len >= until, the step limit is reached, or the walk ends (phase == WALK_END).
- * Errors: ERR_MEMORY; ERR_REFUSED if the tree has been dropped. */
+ * Errors: ERR_MEMORY; ERR_REFUSED if the tree has been dropped; ERR_LONG for copies_max. */
 enum err walk_step(struct walk *walk, struct bytes *out, size_t until);
 /* Free a finished walk, or abandon an unfinished one. */
 void walk_drop(struct walk *walk);

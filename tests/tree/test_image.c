@@ -282,6 +282,39 @@ START_TEST(test_slots_of_given_up_images_come_back)
 }
 END_TEST
 
+/* The image of the store has no limit, and does not count towards that of the others. */
+START_TEST(test_the_image_with_the_most_copies_fails_first)
+{
+    struct image_options limited = {.form = IMAGE_STREAM, .copies_max = 20000};
+    struct image_options unlimited = {.form = IMAGE_FILE};
+    struct tree_result result;
+    struct tree *tree = make_wide(&result, 2000);
+    struct image_writer *writers[3] = {NULL};
+    char path[32];
+    bool done;
+
+    ck_assert_int_eq(image_writer_make(tree, &unlimited, &writers[0]), ERR_OK);
+    ck_assert_int_eq(image_writer_make(tree, &limited, &writers[1]), ERR_OK);
+    for (int i = 0; i < 250; i++) { /* a copy has 90 bytes */
+        struct txn txn;
+
+        if (i == 150) {
+            ck_assert_int_eq(image_writer_make(tree, &limited, &writers[2]), ERR_OK);
+        }
+        (void)snprintf(path, sizeof(path), "/n%d", i);
+        txn = help_set(path, "x", 5000 + i, 1);
+        ck_assert_int_eq(help_apply(tree, &result, &txn), ZK_OK);
+    }
+
+    for (int i = 0; i < 3; i++) {
+        ck_assert_int_eq(image_write(writers[i], &bytes, 1, &done), i == 1 ? ERR_LONG : ERR_OK);
+        image_writer_drop(writers[i]);
+    }
+    tree_result_drop(&result);
+    tree_drop(tree);
+}
+END_TEST
+
 START_TEST(test_no_image_outlives_its_tree)
 {
     struct image_options options = {.form = IMAGE_STREAM};
@@ -415,6 +448,7 @@ Suite *suite_image(void)
     tcase_add_test(tcase, test_unused_lists_are_dropped_and_numbers_go_on);
     tcase_add_test(tcase, test_one_call_writes_about_what_was_asked_for);
     tcase_add_test(tcase, test_slots_of_given_up_images_come_back);
+    tcase_add_test(tcase, test_the_image_with_the_most_copies_fails_first);
     tcase_add_test(tcase, test_no_image_outlives_its_tree);
     tcase_add_test(tcase, test_a_deep_tree_is_written_while_its_leaf_changes);
     tcase_add_test(tcase, test_seals_can_be_left_out);
