@@ -153,6 +153,14 @@
     X(LEARNER_TOO_FAR_BEHIND, "learner-too-far-behind",                                            \
       "the learner is too far behind the committed transactions")                                  \
     X(OBSERVER_TOO_SLOW, "observer-too-slow", "the observer reads transactions too slowly")        \
+    X(LAG_FILE_LIMIT, "lag-file-limit", "the learner is more than terrarium.lagFileBytes behind")  \
+    X(LAG_FILE_FAILED, "lag-file-failed",                                                          \
+      "the learner lags, and its lag file in dataDir cannot be written or read")                   \
+    X(LAG_FILE_SLOW, "lag-file-slow",                                                              \
+      "the learner lags, and the disk of dataDir is too slow for its lag file")                    \
+    X(SNAP_OUTDATED, "snap-outdated",                                                              \
+      "more znodes have changed during the snapshot's transfer than this server can keep copies "  \
+      "of; raise terrarium.lagMemoryBytes if that repeats")                                        \
     X(TOO_MANY_SNAPS, "too-many-snaps", "too many SNAP synchronisations are in progress")          \
     X(TOO_MANY_DIFFS, "too-many-diffs", "too many DIFF synchronisations are in progress")          \
     X(SNAP_SEND_FAILED, "snap-send-failed",                                                        \
