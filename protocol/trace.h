@@ -98,7 +98,9 @@
       "why") /* enum peer_login; count: since the last event of this kind and peer */              \
     X(LOGGED_IN, "logged-in", "session", "mechanism", "super", "name") /* a client's SASL login */ \
     X(SASL_ACLS, "sasl-acls", "nodes", "", "", "") /* the data has them, but nobody can log in */  \
-    X(WAITS, "waits", "session", "for", "", "") /* a connection begins to wait: enum wait_cause */
+    X(WAITS, "waits", "session", "for", "", "") /* a connection begins to wait: enum wait_cause */ \
+    X(LAGS, "lags", "peer", "ms", "txns", "")   /* a learner is behind; 0 ms: it has caught up */  \
+    X(SPILLS, "spills", "peer", "bytes", "", "") /* the packets for a learner go to a lag file */
 
 enum trace_kind {
     TRACE_NONE = 0,

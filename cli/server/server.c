@@ -351,6 +351,7 @@ static int server_start(char *text, const struct config *config, struct server_f
     options.directories[DIR_LOG] = logs;
     options.parent_file = STORE_INITIALIZE;
     options.log_prefix = "log.";
+    options.scratch_prefix = ZAB_SPILL_PREFIX;
     options.directories_must_exist = !config->create_directories;
     server_use_files(&options, files, config);
     options.config = span_text(text);

@@ -495,6 +495,20 @@ static const char *server_unconfirmed_text(const struct effect *trace, char room
     return "WARN";
 }
 
+static const char *server_lag_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+{
+    if (trace->b == 0) {
+        snprintf(room, SERVER_TRACE_MAX, "server %" PRId64 " has caught up", (int64_t)trace->a);
+        return "INFO";
+    }
+    snprintf(room, SERVER_TRACE_MAX,
+             "server %" PRId64 " is %" PRIu64 ".%" PRIu64 " s and %" PRIu64
+             " transactions behind, so its clients get reads and watch events that much late. "
+             "Check its disk and the network to it, or lower the rate of writes",
+             (int64_t)trace->a, trace->b / 1000, trace->b % 1000 / 100, trace->c);
+    return "WARN";
+}
+
 static const char *server_login_text(struct server_log *log, const struct effect *trace,
                                      char room[SERVER_TRACE_MAX])
 {
@@ -537,6 +551,8 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return server_same_id_text(log, trace, room) ? "ERROR" : NULL;
     case TRACE_PEER_SILENT:
         return server_silent_text(trace, room);
+    case TRACE_LAGS:
+        return server_lag_text(trace, room);
     case TRACE_PEER_FAULTY:
         return server_faulty_text(trace, room);
     case TRACE_PEER_LOGIN:

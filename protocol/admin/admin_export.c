@@ -149,6 +149,13 @@ void admin_put_keyed(struct bytes *out, const char *name, const char *suffix, st
     admin_put(out, ".0\n");
 }
 
+void admin_put_keyed_pair(struct bytes *out, const struct admin_pair *pair, struct span key)
+{
+    admin_put_span(out, pair->name);
+    admin_put_label(out, "key", key);
+    put_number(out, pair);
+}
+
 void admin_put_keyed_quantile(struct bytes *out, const char *name, struct span key,
                               const char *quantile, uint64_t value)
 {

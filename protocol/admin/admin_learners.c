@@ -7,12 +7,36 @@
 #define QUEUE_SIZE "learner_handler_qp_size"
 #define QUEUE_TIME "learner_handler_qp_time_ms"
 #define ACK_TIME   "ack_latency"
-#define BYTES      "learner_waiting_bytes"
 
-/* The lines of one learner in mntr: a summary without percentiles, two with them, and the bytes. */
+/* The lines of one learner in mntr: a summary without percentiles, two with them, and gauges. */
 #define PART_QUEUE_TIME SUMMARY_PARTS
 #define PART_ACK_TIME   (PART_QUEUE_TIME + SPREAD_PARTS)
-#define PART_BYTES      (PART_ACK_TIME + SPREAD_PARTS)
+#define PART_GAUGES     (PART_ACK_TIME + SPREAD_PARTS)
+
+#define GAUGES       4u
+#define US_PER_RATIO 100u /* an ADMIN_RATIO counts ten-thousandths */
+
+/* The gauges that Apache lacks. */
+static struct admin_pair learner_gauge(const struct zab_peer_view *view, uint32_t at)
+{
+    const struct {
+        const char *name;
+        uint64_t number;
+        enum admin_kind kind;
+    } gauges[GAUGES] = {{"learner_waiting_bytes", view->waiting_bytes, ADMIN_WHOLE},
+                        {"learner_lag_seconds", view->lag.us / US_PER_RATIO, ADMIN_RATIO},
+                        {"learner_lag_transactions", view->lag.txns, ADMIN_WHOLE},
+                        {"learner_lag_file_bytes", view->file_bytes, ADMIN_WHOLE}};
+
+    return (struct admin_pair){.name = span_text(gauges[at].name),
+                               .number = (int64_t)gauges[at].number,
+                               .kind = gauges[at].kind};
+}
+
+static uint32_t gauge_count(const struct admin *admin)
+{
+    return admin->config->compat == CONFIG_COMPAT_38 ? 0 : GAUGES;
+}
 
 static const struct zab_leader *learners_of(const struct admin *admin)
 {
@@ -43,7 +67,7 @@ static struct span learner_name(char room[24], int64_t sid)
     return span_make(room, text.len);
 }
 
-/* The pair number `at` of a learner, below PART_BYTES. */
+/* The pair number `at` of a learner, below PART_GAUGES. */
 static void learner_pair(const struct zab_peer_view *view, uint32_t at, struct admin_walk *walk,
                          struct admin_pair *pair)
 {
@@ -68,20 +92,24 @@ static void learner_pair(const struct zab_peer_view *view, uint32_t at, struct a
 bool next_learner(const struct admin *admin, struct admin_walk *walk, struct admin_pair *pair)
 {
     struct zab_peer_view view;
-    char sid[24];
 
     for (; learner_at(admin, walk->at, &view); walk->at++, walk->part = 0) {
         if (walk->part == PART_ACK_TIME && view.acks->summary.count == 0) {
-            walk->part = PART_BYTES; /* Apache has no such lines before the first sample either */
+            walk->part = PART_GAUGES; /* Apache has no such lines before the first sample either */
         }
-        if (walk->part < PART_BYTES) {
+        if (walk->part < PART_GAUGES) {
             learner_pair(&view, walk->part++, walk, pair);
             return true;
         }
-        if (walk->part == PART_BYTES && admin->config->compat != CONFIG_COMPAT_38) {
-            pair_whole(pair, "", (int64_t)view.waiting_bytes);
-            pair->name = walk_name(walk, "", learner_name(sid, view.sid), "_" BYTES);
-            walk->part++;
+        if (walk->part < PART_GAUGES + gauge_count(admin)) {
+            struct text name;
+
+            *pair = learner_gauge(&view, walk->part++ - PART_GAUGES);
+            text_init(&name, walk->name, sizeof(walk->name));
+            text_i64(&name, view.sid);
+            text_char(&name, '_');
+            text_span(&name, pair->name);
+            pair->name = span_make(walk->name, name.len);
             return true;
         }
     }
@@ -130,10 +158,14 @@ void admin_put_learners(const struct admin *admin, struct bytes *out)
             put_summary(admin, out, ACK_TIME, view.sid, view.acks, true);
         }
     }
-    if (admin->config->compat != CONFIG_COMPAT_38) {
-        admin_put_head(out, span_text(BYTES), "gauge");
+    for (uint32_t at = 0; at < gauge_count(admin); at++) {
         for (uint32_t i = 0; learner_at(admin, i, &view); i++) {
-            admin_put_keyed(out, BYTES, "", learner_name(sid, view.sid), view.waiting_bytes);
+            struct admin_pair gauge = learner_gauge(&view, at);
+
+            if (i == 0) {
+                admin_put_head(out, gauge.name, "gauge");
+            }
+            admin_put_keyed_pair(out, &gauge, learner_name(sid, view.sid));
         }
     }
 }

@@ -50,6 +50,7 @@ void admin_put_label(struct bytes *out, const char *key, struct span label);
 /* One sample: NAMESUFFIX{key="KEY",} VALUE, or NAME{key="KEY",quantile="QUANTILE",} VALUE. */
 void admin_put_keyed(struct bytes *out, const char *name, const char *suffix, struct span key,
                      uint64_t value);
+void admin_put_keyed_pair(struct bytes *out, const struct admin_pair *pair, struct span key);
 void admin_put_keyed_quantile(struct bytes *out, const char *name, struct span key,
                               const char *quantile, uint64_t value);
 

@@ -68,7 +68,20 @@ static inline uint64_t budget_clients(const struct config *config)
     return 2u * (budget_unread(config) > whole ? budget_unread(config) : whole);
 }
 
-/* Proposals that one follower has not acknowledged. */
+/* Packets in memory for one lagging follower, or for all observers together. More go to files. */
+static inline uint64_t budget_lag(const struct config *config)
+{
+    return config->lag_memory_bytes != 0 ? (uint64_t)config->lag_memory_bytes
+                                         : budget_part(config, 8, 1);
+}
+
+/* Copies of changed znodes that all snapshots on their way to learners need. */
+static inline uint64_t budget_copies(const struct config *config)
+{
+    return 2u * budget_lag(config);
+}
+
+/* Proposals that wait for a learner's log, or at a leader for the lag file of one learner. */
 static inline uint64_t budget_behind(const struct config *config)
 {
     return budget_part(config, 4, 4);

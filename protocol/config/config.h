@@ -104,6 +104,8 @@
     X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX) /* resolved: see budget.h */       \
     X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
     X(flight_bytes, "terrarium.flightBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
+    X(lag_memory_bytes, "terrarium.lagMemoryBytes", 0, 0, INT64_MAX / 2)   /* see budget.h */    \
+    X(lag_file_bytes, "terrarium.lagFileBytes", 17179869184, 0, INT64_MAX) /* zab_lag.c */       \
     X(peer_queue_bytes, "terrarium.peerQueueBytes", 65536, 16, 1073741824) /* zab_link.h */      \
     X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000)          /* idle */            \
     X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \

@@ -30,6 +30,7 @@ static void *server_make(struct mem *mem, struct span config)
     server_turns_init(server);
     map_init(&server->reports, server->mem, 0);
     server_renewals_init(server);
+    zab_spills_init(&server->spills, mem, SERVER_TAG_SPILLS);
     server->config_bad =
         config_parse(&server->config, mem, config, &server->config_error) != ERR_OK;
     bytes_init(&server->confirm.relayed, mem);
@@ -136,6 +137,7 @@ static bool server_make_ensemble(struct server *server)
                             .members = &server->members,
                             .history = &server->history,
                             .store = server->store,
+                            .spills = &server->spills,
                             .tree = &server->tree,
                             .sid = config->own_id,
                             .seed = server->seed,
@@ -218,6 +220,7 @@ static void server_boot(struct server *server, struct fx *fx, const struct input
     server_gate_init(server);
     server->booted = true;
     server_listen(server, fx);
+    zab_spills_boot(&server->spills, fx, in);
     store_boot(server->store, in, fx);
     if (store_state(server->store) == STORE_FAILED) { /* no completion will report it */
         server_halt(fx, 1, "out of memory", "");
@@ -399,6 +402,17 @@ static void server_on_store(struct server *server, struct fx *fx, const struct i
     zab_learner_on_store(&server->learner, fx, events, in->mono_us);
 }
 
+static void server_on_file(struct server *server, struct fx *fx, const struct input *in)
+{
+    if (zab_spills_on_input(&server->spills, fx, in)) {
+        return;
+    }
+    if (in->kind == IN_DONE && in->done.err != ERR_OK && !server->config.standalone) {
+        peers_dial_again(&server->peers, fx, in->mono_us);
+    }
+    server_on_store(server, fx, in);
+}
+
 void server_route(struct server *server, struct fx *fx, const struct input *in)
 {
     switch (in->kind) {
@@ -421,13 +435,8 @@ void server_route(struct server *server, struct fx *fx, const struct input *in)
         server_on_closed(server, fx, in);
         return;
     case IN_DONE:
-        if (in->done.err != ERR_OK && !server->config.standalone) {
-            peers_dial_again(&server->peers, fx, in->mono_us);
-        }
-        server_on_store(server, fx, in);
-        return;
     case IN_DATA:
-        server_on_store(server, fx, in);
+        server_on_file(server, fx, in);
         return;
     case IN_ASK:
         server_on_ask(server, fx, in);
@@ -543,15 +552,6 @@ static void server_check_freeze(struct server *server, const struct input *in)
     server->timers_us = 0;
 }
 
-/* The first transaction that learners in synchronisation still need. */
-static uint64_t server_history_floor(const struct server *server)
-{
-    uint64_t floor = zab_leader_floor(&server->leader);
-    uint64_t observers_floor = zab_leader_floor(&server->observer_master.leader);
-
-    return observers_floor < floor ? observers_floor : floor;
-}
-
 /* Between steps, exactly the modules of the present role are running. */
 static void server_ensure_role(const struct server *server)
 {
@@ -596,7 +596,10 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
         server_hand_over_continue(server, fx, in);
     }
     store_flush(server->store, fx);
-    history_trim(&server->history, server_history_floor(server));
+    zab_leader_end_step(&server->leader, fx, in->mono_us);
+    zab_leader_end_step(&server->observer_master.leader, fx, in->mono_us);
+    zab_spills_sweep(&server->spills, fx, in->mono_us);
+    history_trim(&server->history);
     connections_on_time(server->connections, in, fx);
     server_set_wake(server, fx, in);
     server->wake_us = fx->wake_us;

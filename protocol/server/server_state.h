@@ -37,6 +37,7 @@ enum server_listener {
 /* Tags of file effects; the store has STORE_TAG_COUNT of them. */
 #define SERVER_TAG_STORE   (UINT64_C(1) << 60)
 #define SERVER_TAG_MEMBERS (UINT64_C(1) << 61)
+#define SERVER_TAG_SPILLS  (UINT64_C(1) << 62)
 
 /* Numbers of outgoing connections, by module. */
 #define SERVER_CONN_ELECTION       1000u
@@ -98,6 +99,7 @@ struct server {
     struct store *store;
     struct peers peers;
     struct election election;
+    struct zab_spills spills;
     struct zab_leader leader;
     struct zab_learner learner;
     struct observer_master observer_master; /* FOLLOWING, while serving, with observerMasterPort */

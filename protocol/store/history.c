@@ -238,9 +238,9 @@ void history_cut(struct history *history, int64_t zxid)
     ENSURE(history->pending >= history->ring.head);
 }
 
-void history_trim(struct history *history, uint64_t floor)
+void history_trim(struct history *history)
 {
-    while (history->ring.head < history->pending && history->ring.head < floor) {
+    while (history->ring.head < history->pending) {
         uint64_t committed = history->pending - history->ring.head;
         struct history_txn *first;
 

@@ -131,8 +131,7 @@ bool history_is_committed(const struct history *history, uint64_t sequence);
  * deliberately buggy servers of mutants/ call this. */
 void history_cut(struct history *history, int64_t zxid);
 
-/* Remove committed txns from the front while there are more than keep_count or keep_bytes, but none
- * with a sequence number >= `floor`: the least cursor in use, or UINT64_MAX. */
-void history_trim(struct history *history, uint64_t floor);
+/* Remove committed txns from the front while there are more than keep_count or keep_bytes. */
+void history_trim(struct history *history);
 
 #endif

@@ -184,7 +184,7 @@ static bool replay_apply(struct store *store, struct fx *fx, const struct log_re
         store_fail(store, fx, err, "replay", job->file->name);
         return false;
     }
-    history_trim(store->history, UINT64_MAX);
+    history_trim(store->history);
     /* Also the id of a session that was closed later must not be used again. */
     if (txn.header.type == OP_CREATE_SESSION && store->config.ids != NULL) {
         session_ids_seen(store->config.ids, txn.header.client_id);

@@ -117,7 +117,7 @@ bool observer_master_runs(const struct observer_master *observer_master)
     return observer_master->leader.phase == LEADER_BROADCAST;
 }
 
-/* An observer that is being synchronised keeps the commits from `first` on in the history. */
+/* Count the commits from `first` on, which an observer that is being synchronised still needs. */
 static void master_limit_backlog(struct zab_leader *leader, struct fx *fx, uint64_t first)
 {
     const struct history_txn *txn;
@@ -130,7 +130,7 @@ static void master_limit_backlog(struct zab_leader *leader, struct fx *fx, uint6
         }
     }
     leader->commit_place = zab_backlog_end(&leader->backlog);
-    zab_broadcast_drop_lagging(leader, fx);
+    zab_lag_drop_distant(leader, fx);
 }
 
 static void master_commit_to(struct observer_master *observer_master, struct fx *fx, int64_t zxid,

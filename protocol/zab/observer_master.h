@@ -13,8 +13,7 @@
  * The leader sees one owner for the sessions of this follower and of all its observers. So the
  * follower itself records where a session has reconnected, and replaces writes from anywhere else.
  *
- * observerMaster.sizeLimit bounds what may wait to be sent to an observer: one that reads too
- * slowly is dropped, and synchronises again. Source: Apache ObserverMaster, LearnerHandler. */
+ * Source: Apache ObserverMaster, LearnerHandler. */
 #ifndef PROTOCOL_ZAB_OBSERVER_MASTER_H
 #define PROTOCOL_ZAB_OBSERVER_MASTER_H
 

@@ -1,6 +1,5 @@
 /* zab_broadcast.c - a leader's broadcast: proposals, acknowledgements, commits, pings, syncs. */
 #include "base/ensure.h"
-#include "protocol/config/budget.h"
 #include "protocol/trace.h"
 #include "protocol/zab/zab_peer.h"
 
@@ -164,7 +163,7 @@ static void broadcast_send_observer(struct zab_leader *leader, struct fx *fx, st
         packets = span_make(packets.at + used, packets.len - used);
     }
     zab_link_send(&peer->wire, fx, packets);
-    if (zab_peer_exceeds_size_limit(leader, peer)) {
+    if (zab_lag_exceeds_size_limit(leader, peer)) {
         fx_tell_queued(fx, peer->conn); /* zab_leader_on_drained gets the exact number */
     }
 }
@@ -266,27 +265,6 @@ static bool broadcast_commit_to(struct zab_leader *leader, struct fx *fx, int64_
     return reconfig != NULL;
 }
 
-/* Proposals that a slow learner has not acknowledged use memory, here or in its connection. Above a
- * limit the learner is dropped; it reconnects and catches up from the log files. A learner that is
- * needed for a quorum never reaches the limit, since nothing is committed without it. */
-void zab_broadcast_drop_lagging(struct zab_leader *leader, struct fx *fx)
-{
-    uint64_t limit = budget_behind(leader->deps.config);
-    struct list *next;
-
-    if (leader->commit_place.bytes <= limit) {
-        return;
-    }
-    for (struct list *link = leader->peers.next; link != &leader->peers; link = next) {
-        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
-        next = link->next;
-        if (peer->phase >= ZAB_PEER_SNAP && (!peer->observer || peer->phase < ZAB_PEER_NEWLEADER) &&
-            leader->commit_place.bytes - limit > peer->place.bytes) {
-            zab_peer_drop(leader, fx, peer, REASON_LEARNER_TOO_FAR_BEHIND);
-        }
-    }
-}
-
 /* Answer the oldest sync. A client of the leader gets its reply after the owner has applied the
  * commits (zab_leader_release_syncs). */
 static void barrier_release(struct zab_leader *leader, struct fx *fx)
@@ -337,7 +315,7 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
             zxid = leader->proposed; /* later proposals now need different quorums */
         }
         if (zab_backlog_reach(&leader->backlog, &leader->commit_place, leader->committed)) {
-            zab_broadcast_drop_lagging(leader, fx);
+            zab_lag_drop_distant(leader, fx);
         }
     }
 }
@@ -443,6 +421,9 @@ void zab_broadcast_ping(struct zab_leader *leader, struct fx *fx, uint64_t now_u
     for (struct list *link = leader->peers.next; link != &leader->peers; link = next) {
         struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
         next = link->next;
+        if (peer->phase >= ZAB_PEER_SNAP) {
+            zab_lag_report(leader, fx, peer, now_us);
+        }
         if (peer->phase == ZAB_PEER_ACTIVE && !peer->observer &&
             broadcast_lags(leader, &peer->lag, peer->acked, now_us)) {
             zab_peer_drop(leader, fx, peer, REASON_ACK_TIMEOUT);

@@ -49,7 +49,7 @@ const struct zab_peer *zab_leader_next_learner(const struct zab_leader *leader,
     for (; link != &leader->peers; link = link->next) {
         const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
 
-        if (peer->phase == ZAB_PEER_ACTIVE) {
+        if (peer->phase >= ZAB_PEER_SNAP) {
             return peer;
         }
     }
@@ -72,6 +72,7 @@ void zab_figures_on_ping(const struct zab_leader *leader, struct zab_peer *peer,
     if (figures->asked_ping == 0) {
         figures->asked_ping = peer->pings + 1;
         figures->asked_us = now_us;
+        zab_lag_on_ping(peer);
     }
 }
 
@@ -84,6 +85,7 @@ void zab_figures_on_pong(const struct zab_leader *leader, struct zab_peer *peer)
                           metrics_ms_since(leader->deps.metrics, figures->asked_us),
                           metrics_now_us(leader->deps.metrics));
         figures->asked_ping = 0;
+        zab_lag_on_pong(leader, peer);
     }
 }
 
@@ -118,6 +120,7 @@ void zab_leader_view_peer(const struct zab_leader *leader, const struct zab_peer
                           struct zab_peer_view *view)
 {
     const struct zab_peer_figures *figures = &peer->figures;
+    const struct zab_spill *spill = peer->wire.held.spill;
 
     *view = (struct zab_peer_view){
         .sid = peer->sid,
@@ -129,6 +132,8 @@ void zab_leader_view_peer(const struct zab_leader *leader, const struct zab_peer
         .last_zxid = figures->last_zxid,
         .waiting_bytes = peer->observer ? zab_link_unsent(&peer->wire)
                                         : zab_backlog_behind(&leader->backlog, &peer->place),
+        .file_bytes = spill != NULL ? spill->file_bytes : 0,
+        .lag = zab_lag_of(leader, peer, metrics_now_us(leader->deps.metrics)),
         .behind = &figures->behind,
         .answers = &figures->answers,
         .acks = &figures->acks};

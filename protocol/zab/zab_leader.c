@@ -7,6 +7,7 @@
 /* Limit for a peer that has not been synchronised yet. Later it may forward requests as large as
  * its own jute.maxbuffer allows, and prep decides whether they are too large. */
 #define PACKET_DATA_EARLY_MAX 65536u
+#define REFUSAL_TEXT_MAX      256u
 
 static uint64_t leader_tick_us(const struct zab_leader *leader)
 {
@@ -91,6 +92,7 @@ static void leader_forget(struct zab_leader *leader, struct zab_peer *peer)
     ENSURE(peer->image == NULL || peer->phase == ZAB_PEER_SNAP);
     ENSURE(peer->scan == NULL || peer->phase == ZAB_PEER_SCAN);
     zab_link_drop(&peer->wire);
+    ring_drop(&peer->delivery.samples);
     image_writer_drop(peer->image);
     if (peer->scan != NULL) {
         store_scan_close(leader->deps.store, peer->scan);
@@ -158,13 +160,29 @@ bool zab_leader_owns(const struct zab_leader *leader, uint32_t conn)
     return map_find(&leader->by_conn, conn) != NULL;
 }
 
-void zab_peer_drop(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer, enum reason why)
+void zab_peer_drop_for(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
+                       enum reason why, enum err err)
 {
+    char room[REFUSAL_TEXT_MAX];
+    struct text text;
+
     ENSURE(why != REASON_NONE);
     ENSURE(zab_peer_find(leader, peer->conn) == peer);
-    fx_trace(fx, TRACE_PEER_REFUSED, (uint64_t)peer->sid, leader->listener, 0, reason_text(why));
+    text_init(&text, room, sizeof(room));
+    text_span(&text, reason_text(why));
+    if (err != ERR_OK) {
+        text_str(&text, ": ");
+        text_str(&text, err_text(err));
+    }
+    fx_trace(fx, TRACE_PEER_REFUSED, (uint64_t)peer->sid, leader->listener, 0,
+             span_make(room, text.len));
     fx_close(fx, peer->conn, true);
     leader_forget(leader, peer);
+}
+
+void zab_peer_drop(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer, enum reason why)
+{
+    zab_peer_drop_for(leader, fx, peer, why, ERR_OK);
 }
 
 struct acks zab_leader_bits(const struct zab_leader *leader, enum zab_peer_phase phase,
@@ -231,6 +249,8 @@ void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct
     }
     peer->conn = conn;
     zab_link_init(&peer->wire, leader->deps.mem, leader->deps.config, conn);
+    peer->wire.spills = leader->deps.config->lag_file_bytes > 0;
+    zab_lag_init(peer, leader->deps.mem);
     peer->owner = leader->next_owner++;
     peer->phase = ZAB_PEER_NEW;
     peer->sid = -1;
@@ -851,19 +871,6 @@ uint64_t zab_leader_wake_us(const struct zab_leader *leader)
         wake_us = leader->handover_until_us;
     }
     return wake_us;
-}
-
-uint64_t zab_leader_floor(const struct zab_leader *leader)
-{
-    uint64_t floor = UINT64_MAX;
-
-    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
-        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
-        if ((peer->phase == ZAB_PEER_SNAP || peer->phase == ZAB_PEER_SCAN) && peer->next < floor) {
-            floor = peer->next;
-        }
-    }
-    return floor;
 }
 
 uint32_t zab_leader_synced(const struct zab_leader *leader, bool observers)

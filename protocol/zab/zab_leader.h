@@ -47,6 +47,7 @@
 #include "protocol/zab/zab.h"
 #include "protocol/zab/zab_backlog.h"
 #include "protocol/zab/zab_faulty.h"
+#include "protocol/zab/zab_spill.h"
 #include "tree/tree.h"
 
 enum zab_leader_phase {
@@ -66,6 +67,7 @@ struct zab_deps {
     struct members *members;
     struct history *history;
     struct store *store;
+    struct zab_spills *spills;
     struct tree **tree; /* the owner's pointer: a learner that is sent a tree replaces its own */
     int64_t sid;
     uint64_t seed;           /* for hash maps */
@@ -149,6 +151,10 @@ struct zab_peer_figures {
     int64_t sampled_zxid;         /* the proposal that is being measured; 0: none */
     uint64_t sampled_us;          /* when that was proposed */
 };
+/* The committed transactions that a learner may not have received, and the age of the oldest. */
+struct zab_lag_size {
+    uint64_t txns, us;
+};
 struct zab_peer_view {
     int64_t sid;
     struct span address; /* borrowed */
@@ -156,6 +162,8 @@ struct zab_peer_view {
     uint64_t received, sent, requests;
     int64_t last_zxid;
     uint64_t waiting_bytes; /* of proposals that it has not acknowledged; of an observer: unsent */
+    uint64_t file_bytes;    /* of its lag files */
+    struct zab_lag_size lag;
     const struct metric_spread *behind, *answers, *acks; /* borrowed; see above */
 };
 
@@ -187,7 +195,7 @@ void zab_leader_on_listening(struct zab_leader *leader, enum err err);
 void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct input *in);
 bool zab_leader_owns(const struct zab_leader *leader, uint32_t conn);
 void zab_leader_on_closed(struct zab_leader *leader, uint32_t conn, uint64_t now_us);
-/* IN_DRAINED: the output continues, or an observer is dropped if too much is queued for it. */
+/* IN_DRAINED: the output continues. */
 void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in);
 /* Process one packet from the front of `input`. Returns the bytes consumed; 0 if the packet is
  * incomplete or the connection was dropped. *event is the action that the owner must take. */
@@ -242,8 +250,9 @@ void zab_leader_refuse_sessions(struct zab_leader *leader, struct fx *fx, uint32
                                 struct span sessions);
 /* Send the replies that are due. */
 void zab_leader_release_confirms(struct zab_leader *leader, struct fx *fx);
-/* The lowest history sequence number that is still needed, for history_trim; UINT64_MAX if none. */
-uint64_t zab_leader_floor(const struct zab_leader *leader);
+/* Keep the queues of lagging learners moving and within their limits (zab_lag.c). Call it at the
+ * end of each step, before history_trim. */
+void zab_leader_end_step(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 
 /* The number of synchronised followers or observers, for reports. */
 uint32_t zab_leader_synced(const struct zab_leader *leader, bool observers);
@@ -253,7 +262,7 @@ struct zab_peer;
 /* Synchronised observers in order of arrival: begin with NULL; NULL at the end. */
 const struct zab_peer *zab_leader_next_observer(const struct zab_leader *leader,
                                                 const struct zab_peer *previous);
-/* The same for all learners that are served. */
+/* The same for all learners that are served or being synchronised. */
 const struct zab_peer *zab_leader_next_learner(const struct zab_leader *leader,
                                                const struct zab_peer *previous);
 void zab_leader_view_peer(const struct zab_leader *leader, const struct zab_peer *peer,

@@ -144,13 +144,13 @@ bool zab_learner_owns(const struct zab_learner *learner, uint32_t conn)
     return conn == learner->conn && (learner->connected || learner->dialing);
 }
 
-/* Stop reading from the leader until learner_resume, so that the disk can catch up. */
-static void learner_wait(struct zab_learner *learner, struct fx *fx, enum zab_learner_phase phase,
-                         uint64_t now_us)
+/* Stop reading from the leader until learner_resume, so that the disk can catch up. No deadline
+ * runs meanwhile: the next attempt would need the same disk. */
+static void learner_wait(struct zab_learner *learner, struct fx *fx, enum zab_learner_phase phase)
 {
     ENSURE(phase > learner->phase); /* phases only advance */
     learner->phase = phase;
-    learner->deadline_us = now_us + learner_init_us(learner);
+    learner->deadline_us = WAKE_NEVER;
     if (!learner->throttled) {
         learner->throttled = true;
         fx_throttle(fx, learner->conn, true);
@@ -213,15 +213,29 @@ void zab_learner_on_opened(struct zab_learner *learner, struct fx *fx, uint64_t 
     learner->deadline_us = now_us + learner_init_us(learner);
 }
 
+static void learner_leave_closed(struct zab_learner *learner)
+{
+    learner_leave(learner,
+                  learner->master == -1 ? REASON_LEADER_CLOSED : REASON_OBSERVER_MASTER_CLOSED);
+}
+
+/* Leaving discards a snapshot that is not installed yet. If the leader has lost patience with this
+ * server's disk, every later attempt would end in the same way. A snapshot that has only just begun
+ * is cheap to get again, and an election should not wait for it. */
+static bool learner_keeps_snapshot(const struct zab_learner *learner, uint64_t now_us)
+{
+    return learner->phase == LEARNER_INSTALL &&
+           now_us - learner->snap_us >= learner_tick_us(learner) / 2;
+}
+
 void zab_learner_on_closed(struct zab_learner *learner, struct fx *fx, uint64_t now_us)
 {
     learner->connected = false;
     learner->dialing = false;
     if (learner->phase == LEARNER_CONNECT) {
         learner_leave_if(learner, zab_dial_failed(learner, fx, now_us));
-    } else {
-        learner_leave(learner,
-                      learner->master == -1 ? REASON_LEADER_CLOSED : REASON_OBSERVER_MASTER_CLOSED);
+    } else if (!learner_keeps_snapshot(learner, now_us)) {
+        learner_leave_closed(learner);
     }
 }
 
@@ -306,7 +320,7 @@ static void learner_begin_stream(struct zab_learner *learner, int64_t zxid)
 }
 
 static void learner_on_sync_start(struct zab_learner *learner, struct fx *fx,
-                                  const struct wire_packet *packet, uint64_t now_us)
+                                  const struct wire_packet *packet)
 {
     if (learner->wants_all && packet->type != PACKET_SNAP) {
         learner_leave(learner, REASON_EXPECTED_SNAP);
@@ -328,7 +342,7 @@ static void learner_on_sync_start(struct zab_learner *learner, struct fx *fx,
             learner_reject(learner, REASON_TRUNC_OUT_OF_RANGE, true);
             return;
         }
-        learner_wait(learner, fx, LEARNER_TRUNCATE, now_us);
+        learner_wait(learner, fx, LEARNER_TRUNCATE);
         store_truncate(learner->deps.store, fx, packet->zxid);
         return;
     case PACKET_SNAP:
@@ -367,8 +381,7 @@ static void learner_install(struct zab_learner *learner, struct fx *fx)
 
 /* Parse the signature after the tree, ustring "BenWasHere". Returns the bytes consumed, or 0 if it
  * is incomplete. */
-static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct span input,
-                              uint64_t now_us)
+static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct span input)
 {
     struct reader reader;
     struct span mark;
@@ -386,7 +399,7 @@ static size_t learner_on_mark(struct zab_learner *learner, struct fx *fx, struct
     }
     history_reset(learner->deps.history, learner->snap_zxid);
     zab_adopt_history(learner, fx, MEMBERS_STREAMED);
-    learner_wait(learner, fx, LEARNER_INSTALL, now_us);
+    learner_wait(learner, fx, LEARNER_INSTALL);
     learner_install(learner, fx);
     return reader.pos;
 }
@@ -400,7 +413,7 @@ static size_t learner_on_stream(struct zab_learner *learner, struct fx *fx, stru
 
     learner->deadline_us = now_us + learner_init_us(learner);
     if (learner->stream_ended) {
-        return learner_on_mark(learner, fx, input, now_us);
+        return learner_on_mark(learner, fx, input);
     }
     ENSURE(learner->stream != NULL);
     err = image_reader_feed(learner->stream, input, &taken, &done);
@@ -531,6 +544,20 @@ static void learner_on_activate(struct zab_learner *learner, struct fx *fx,
     }
 }
 
+/* The history keeps only so many committed transactions, and a slow disk can be further behind.
+ * Their zxids are consecutive within the leader's epoch. */
+static void learner_ack_trimmed(struct zab_learner *learner, struct bytes *out, int64_t durable)
+{
+    int64_t trimmed = learner->deps.history->base_zxid;
+    int64_t last = trimmed < durable ? trimmed : durable;
+    int64_t start = zxid_make(learner->epoch, 0);
+
+    for (int64_t zxid = learner->acked > start ? learner->acked : start; zxid < last;) {
+        learner->acked = ++zxid;
+        wire_packet_put(out, PACKET_ACK, zxid, span_make(NULL, 0));
+    }
+}
+
 /* ACK every proposal that has become durable, one packet each, as Apache's leader counts them. */
 static void learner_ack(struct zab_learner *learner, struct fx *fx)
 {
@@ -549,6 +576,7 @@ static void learner_ack(struct zab_learner *learner, struct fx *fx)
         return;
     }
     out = fx_out(fx);
+    learner_ack_trimmed(learner, out, durable);
     for (uint64_t i = history_after(history, learner->acked);
          (entry = history_at(history, i)) != NULL && entry->zxid <= durable; i++) {
         ENSURE(entry->zxid > learner->acked);
@@ -607,7 +635,7 @@ static void learner_on_newleader(struct zab_learner *learner, struct fx *fx,
         return;
     }
     learner->flush_zxid = history_last_zxid(learner->deps.history);
-    learner_wait(learner, fx, LEARNER_FLUSH, now_us);
+    learner_wait(learner, fx, LEARNER_FLUSH);
     learner_try_flushed(learner, fx, now_us);
 }
 
@@ -757,7 +785,8 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
     if (learner->phase == LEARNER_REGISTER) {
         learner_on_leaderinfo(learner, fx, &packet);
     } else if (learner->phase == LEARNER_SYNC_START) {
-        learner_on_sync_start(learner, fx, &packet, now_us);
+        learner->snap_us = now_us;
+        learner_on_sync_start(learner, fx, &packet);
     } else {
         learner_on_traffic(learner, fx, &packet, event, now_us);
     }
@@ -771,10 +800,6 @@ size_t zab_learner_on_packet(struct zab_learner *learner, struct fx *fx, uint64_
 void zab_learner_on_store(struct zab_learner *learner, struct fx *fx, uint32_t events,
                           uint64_t now_us)
 {
-    /* Its disk makes progress. If the leader does not wait, the next attempt needs only a DIFF. */
-    if (learner->phase == LEARNER_INSTALL || learner->phase == LEARNER_TRUNCATE) {
-        learner->deadline_us = now_us + learner_init_us(learner);
-    }
     switch (learner->phase) {
     case LEARNER_TRUNCATE:
         if ((events & STORE_TRUNCATED) != 0) {
@@ -791,7 +816,11 @@ void zab_learner_on_store(struct zab_learner *learner, struct fx *fx, uint32_t e
             learner->tree_broken = false;
             learner->wants_all = false;
             zab_adopt_history(learner, fx, MEMBERS_INSTALLED);
-            learner_resume(learner, fx, LEARNER_SYNC, now_us);
+            if (learner->connected) {
+                learner_resume(learner, fx, LEARNER_SYNC, now_us);
+            } else {
+                learner_leave_closed(learner); /* the next attempt needs only a DIFF */
+            }
         }
         return;
     case LEARNER_FLUSH:

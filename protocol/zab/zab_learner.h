@@ -15,7 +15,8 @@
  * Proposals are appended to history and log as they come, in every phase; a COMMIT moves the commit
  * mark of the history, and the owner applies up to there. ACK(NEWLEADER) is sent only when first
  * everything received and then currentEpoch is durable; no proposal is acknowledged before
- * UPTODATE. While the store truncates, installs or flushes, nothing is read from the connection.
+ * UPTODATE. While the store truncates, installs or flushes, nothing is read from the connection,
+ * and no deadline runs.
  *
  * A reconfiguration that gives the server another role, or another leader, ends the phase ACTIVE
  * (zab_adopt.c): the owner applies what is committed, then begins the next role.
@@ -77,6 +78,7 @@ struct zab_learner {
     int64_t acked;        /* last proposal acknowledged */
     int64_t flush_zxid;   /* FLUSH: the zxid that must be durable */
     int64_t snap_zxid;    /* of the snapshot received from this leader; -1: none */
+    uint64_t snap_us;     /* when that began */
     bool memory_only;     /* an observer with syncEnabled=false: no transaction is logged */
     bool unlogged;        /* memory is ahead of the disk: reload when the role ends */
     bool tree_broken;     /* a stream was begun and not installed: load from disk again */

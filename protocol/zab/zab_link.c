@@ -1,19 +1,10 @@
 #include "protocol/zab/zab_link.h"
 
-#include "base/mem.h"
-
-#define HELD_SPARE_BYTES 4096u /* so that small packets share an allocation */
 /* After a corrupt length, the peer's pings look like parts of a long packet. They are far less. */
 #define PARTIAL_STEP_BYTES 4096u
 #define SPEED_PERIOD_US    100000u /* the shortest measurement of the link's speed */
 #define EXTRA_US           10000u  /* the driver may also have what the link carries in this time */
 #define EXTRA_TIMES        15u     /* but at most so many usual shares: the link may slow down */
-
-struct zab_held {
-    struct zab_held *next;
-    size_t len, room;
-    uint8_t at[];
-};
 
 static uint64_t link_share(const struct zab_link *link)
 {
@@ -23,68 +14,34 @@ static uint64_t link_share(const struct zab_link *link)
 void zab_link_init(struct zab_link *link, struct mem *mem, const struct config *config,
                    uint32_t conn)
 {
-    *link = (struct zab_link){.mem = mem, .config = config, .conn = conn};
+    *link = (struct zab_link){.config = config, .conn = conn};
+    zab_queue_init(&link->held, mem, link_share(link));
 }
 
 /* ---- held packets ---- */
 
-static bool link_hold(struct zab_link *link, struct span packets)
+/* Returns false if no packet can be sent now. */
+static bool link_release_first(struct zab_link *link, struct fx *fx)
 {
-    struct zab_held *held = link->last;
+    struct span packets = zab_queue_first(&link->held);
 
-    if (held == NULL || held->room - held->len < packets.len) {
-        size_t spare =
-            link_share(link) < HELD_SPARE_BYTES ? (size_t)link_share(link) : HELD_SPARE_BYTES;
-
-        held = mem_get(link->mem, sizeof(*held) + packets.len + spare);
-        if (held == NULL) {
-            return false;
-        }
-        *held = (struct zab_held){.room = packets.len + spare};
-        if (link->last == NULL) {
-            link->first = held;
-        } else {
-            link->last->next = held;
-        }
-        link->last = held;
+    if (link->paused || packets.len == 0) {
+        return false;
     }
-    memcpy(held->at + held->len, packets.at, packets.len);
-    held->len += packets.len;
-    link->held_bytes += packets.len;
+    fx_send(fx, link->conn, packets);
+    link->queued_bytes += packets.len;
+    zab_queue_pop(&link->held);
     return true;
-}
-
-static void link_free_first(struct zab_link *link)
-{
-    struct zab_held *held = link->first;
-
-    link->first = held->next;
-    if (link->first == NULL) {
-        link->last = NULL;
-    }
-    link->held_bytes -= held->len;
-    link->fence_bytes = link->fence_bytes > held->len ? link->fence_bytes - held->len : 0;
-    mem_put(link->mem, held, sizeof(*held) + held->room);
-}
-
-static void link_release_first(struct zab_link *link, struct fx *fx)
-{
-    fx_send(fx, link->conn, span_make(link->first->at, link->first->len));
-    link->queued_bytes += link->first->len;
-    link_free_first(link);
 }
 
 void zab_link_drop(struct zab_link *link)
 {
-    while (link->first != NULL) {
-        link_free_first(link);
-    }
+    zab_queue_clear(&link->held);
 }
 
 void zab_link_flush(struct zab_link *link, struct fx *fx)
 {
-    while (link->first != NULL) {
-        link_release_first(link, fx);
+    while (link_release_first(link, fx)) {
     }
 }
 
@@ -111,12 +68,17 @@ static bool link_driver_has_room(const struct zab_link *link)
 
 bool zab_link_is_full(const struct zab_link *link)
 {
-    return link->first != NULL || !link_driver_has_room(link);
+    return !link_driver_has_room(link);
+}
+
+static bool link_must_hold(const struct zab_link *link)
+{
+    return link->paused || zab_queue_bytes(&link->held) > 0 || !link_driver_has_room(link);
 }
 
 uint64_t zab_link_unsent(const struct zab_link *link)
 {
-    return link->queued_bytes + link->held_bytes;
+    return link->queued_bytes + zab_queue_bytes(&link->held);
 }
 
 /* It asks early, so that a peer that keeps up seldom makes a packet wait. */
@@ -140,11 +102,12 @@ void zab_link_send(struct zab_link *link, struct fx *fx, struct span lent)
     if (fx->failed) {
         return; /* `lent` may be a copy that has failed */
     }
-    if (!zab_link_is_full(link)) {
+    if (link_must_hold(link)) {
+        zab_queue_push(&link->held, fx, lent);
+    } else {
         link_give(link, fx, lent);
-    } else if (!link_hold(link, lent)) {
-        fx->failed = true;
-    } else if (zab_link_unsent(link) > (uint64_t)link->config->send_limit_bytes) {
+    }
+    if (!link->spills && zab_link_unsent(link) > (uint64_t)link->config->send_limit_bytes) {
         zab_link_flush(link, fx); /* the driver enforces that limit, for all connections */
     }
 }
@@ -153,13 +116,12 @@ void zab_link_send_out(struct zab_link *link, struct fx *fx, const struct bytes 
 {
     fx->failed = fx->failed || out->failed;
     /* Holding makes its own copy. */
-    zab_link_send(link, fx,
-                  zab_link_is_full(link) ? bytes_span(out) : fx_copy(fx, bytes_span(out)));
+    zab_link_send(link, fx, link_must_hold(link) ? bytes_span(out) : fx_copy(fx, bytes_span(out)));
 }
 
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent)
 {
-    if (link->fence_bytes > 0) {
+    if (zab_link_is_fenced(link)) {
         zab_link_send(link, fx, lent);
     } else {
         link_give(link, fx, lent);
@@ -168,7 +130,42 @@ void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent)
 
 void zab_link_fence(struct zab_link *link)
 {
-    link->fence_bytes = link->held_bytes;
+    link->fence = link->held.pushed;
+}
+
+bool zab_link_is_fenced(const struct zab_link *link)
+{
+    return link->held.popped < link->fence;
+}
+
+static void link_release(struct zab_link *link, struct fx *fx)
+{
+    while (link_driver_has_room(link) && link_release_first(link, fx)) {
+    }
+    link_request_drain(link, fx);
+}
+
+void zab_link_pause(struct zab_link *link)
+{
+    zab_queue_clear(&link->held);
+    link->paused = true;
+}
+
+void zab_link_resume(struct zab_link *link, struct fx *fx)
+{
+    link->paused = false;
+    link_release(link, fx);
+}
+
+bool zab_link_refill(struct zab_link *link, struct fx *fx)
+{
+    uint64_t before = link->held.front.bytes;
+    bool more;
+
+    zab_queue_refill(&link->held, fx);
+    more = link->held.front.bytes > before;
+    link_release(link, fx);
+    return more;
 }
 
 void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct input *in)
@@ -180,10 +177,7 @@ void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct inpu
     }
     link_measure_speed(link, in->mono_us);
     link->queued_bytes = in->drained.queued;
-    while (link->first != NULL && link_driver_has_room(link)) {
-        link_release_first(link, fx);
-    }
-    link_request_drain(link, fx);
+    link_release(link, fx);
 }
 
 /* ---- progress ---- */

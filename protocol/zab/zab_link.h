@@ -1,7 +1,7 @@
 /* zab_link.h - one end of the connection between a leader and a learner, which may be slow.
  *
- * The driver gets only about terrarium.peerQueueBytes at a time. Further packets are held here, in
- * order, so that the small ones that show a server or a session to be alive can go ahead of them:
+ * The driver gets only about terrarium.peerQueueBytes at a time. Further packets are held in a
+ * queue, so that the small ones that show a server or a session to be alive can go ahead of them:
  *
  *     zab_link_send ---> [ held ] ---> [ driver ] ---> socket
  *     zab_link_send_ahead ------------^
@@ -14,14 +14,15 @@
 
 #include "base/step.h"
 #include "protocol/config/config.h"
+#include "protocol/zab/zab_queue.h"
 
 struct zab_link {
-    struct mem *mem;
     const struct config *config;
     uint32_t conn;
-    struct zab_held *first, *last;
-    uint64_t held_bytes;
-    uint64_t fence_bytes;  /* the first of those, which nothing may overtake */
+    struct zab_queue held;
+    uint64_t fence;        /* nothing may overtake the held bytes up to this value of `pushed` */
+    bool spills;           /* its owner limits `held` with zab_queue_balance */
+    bool paused;           /* all packets are held, except those that are sent ahead */
     uint64_t queued_bytes; /* in the driver at the last IN_DRAINED, or given to it since */
     uint64_t extra_bytes;  /* what the driver may have beyond terrarium.peerQueueBytes */
     uint64_t carried_bytes, carried_since_us; /* the socket has taken so much since then */
@@ -34,7 +35,7 @@ void zab_link_init(struct zab_link *link, struct mem *mem, const struct config *
                    uint32_t conn);
 /* Discard the held packets. Harmless for a zeroed link. */
 void zab_link_drop(struct zab_link *link);
-/* Give all held packets to the driver, as before an orderly close. */
+/* Give the driver the next held packets that are in memory, as before an orderly close. */
 void zab_link_flush(struct zab_link *link, struct fx *fx);
 
 /* Send whole packets after all earlier ones. `lent` is as for fx_send_lent. */
@@ -45,8 +46,14 @@ void zab_link_send_out(struct zab_link *link, struct fx *fx, const struct bytes 
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent);
 /* No packet will overtake those that were sent so far. */
 void zab_link_fence(struct zab_link *link);
+bool zab_link_is_fenced(const struct zab_link *link);
+/* Discard the held packets, and hold all further ones while a stream is sent ahead of them. */
+void zab_link_pause(struct zab_link *link);
+void zab_link_resume(struct zab_link *link, struct fx *fx);
+/* Take over the packets that have been read from a lag file. Returns true if there were any. */
+bool zab_link_refill(struct zab_link *link, struct fx *fx);
 
-/* Would another packet be held? An IN_DRAINED then follows when the peer has taken enough. */
+/* Has the driver enough for now? An IN_DRAINED then follows when the peer has taken enough. */
 bool zab_link_is_full(const struct zab_link *link);
 /* The output that has not reached the socket. It is exact at an IN_DRAINED, and too high later. */
 uint64_t zab_link_unsent(const struct zab_link *link);

@@ -28,6 +28,21 @@ struct zab_confirm {
     int64_t zxid;   /* must be committed */
 };
 
+/* The last zxid that the leader had committed at a time. */
+struct zab_lag_point {
+    int64_t committed;
+    uint64_t us;
+};
+
+/* How far the commits have got on their way to a learner (zab_lag.c). */
+struct zab_delivery {
+    struct ring samples;          /* points that are still in its queue, oldest first */
+    struct zab_lag_point sent;    /* the driver has all commits up to here */
+    struct zab_lag_point pinged;  /* `sent` at the ping figures.asked_ping */
+    struct zab_lag_size answered; /* the lag when it last answered such a ping */
+    uint64_t reported_us;         /* in the last TRACE_LAGS */
+};
+
 struct zab_peer {
     struct list link;
     uint32_t conn;
@@ -52,9 +67,9 @@ struct zab_peer {
     struct image_writer *image; /* ZAB_PEER_SNAP */
     uint64_t catch_up_bytes; /* of an observer: unsent output that is due to its synchronisation */
     enum sync_mode mode;     /* how it is, or was, synchronised */
-    uint64_t next;           /* ZAB_PEER_SNAP, ZAB_PEER_SCAN: where to resume in the history */
+    uint64_t next;           /* ZAB_PEER_SNAP, ZAB_PEER_SCAN: the first in the history to queue */
     struct store_scan *scan; /* ZAB_PEER_SCAN */
-    int64_t scanned;         /* ZAB_PEER_SCAN: last zxid sent */
+    int64_t scan_until;      /* ZAB_PEER_SCAN: the later transactions come from the history */
     bool scan_decided;       /* ZAB_PEER_SCAN: DIFF or TRUNC has been sent */
     uint64_t scan_us;        /* ZAB_PEER_SCAN: when the scan last returned data */
 
@@ -63,6 +78,7 @@ struct zab_peer {
     struct zab_confirm confirm;
     struct zab_lag lag;
     struct zab_backlog_place place; /* of `acked`; before the first ACK, its starting point */
+    struct zab_delivery delivery;
 
     struct zab_peer_figures figures;
 };
@@ -71,6 +87,9 @@ struct zab_peer *zab_peer_find(const struct zab_leader *leader, uint32_t conn);
 /* Close its connection and forget it. */
 void zab_peer_drop(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                    enum reason why);
+/* The same, with an error as the reason's detail unless that is ERR_OK. */
+void zab_peer_drop_for(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
+                       enum reason why, enum err err);
 /* The same, if the packet that it has just sent is a violation (zab_faulty.h). */
 void zab_peer_blame(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                     enum reason why);
@@ -86,10 +105,24 @@ void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out
 void zab_peer_send_ahead(struct zab_peer *peer, struct fx *fx, const struct bytes *out);
 /* A transfer to or from this learner has made progress, so its deadline begins again. */
 void zab_peer_on_progress(const struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us);
-/* Is it an observer that leaves more unread than observerMaster.sizeLimit allows? */
-bool zab_peer_exceeds_size_limit(const struct zab_leader *leader, const struct zab_peer *peer);
 /* How long the leader waits for its next packet: initLimit or syncLimit. */
 uint64_t zab_peer_patience_us(const struct zab_leader *leader, const struct zab_peer *peer);
+
+/* zab_lag.c: a connection begins; its synchronisation begins. */
+void zab_lag_init(struct zab_peer *peer, struct mem *mem);
+void zab_lag_begin(const struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us);
+/* The ping figures.asked_ping is about to be sent; it has been answered. */
+void zab_lag_on_ping(struct zab_peer *peer);
+void zab_lag_on_pong(const struct zab_leader *leader, struct zab_peer *peer);
+struct zab_lag_size zab_lag_of(const struct zab_leader *leader, const struct zab_peer *peer,
+                               uint64_t now_us);
+/* May emit TRACE_LAGS. */
+void zab_lag_report(const struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
+                    uint64_t now_us);
+/* Only without lag files: does an observer leave more unread than observerMaster.sizeLimit? */
+bool zab_lag_exceeds_size_limit(const struct zab_leader *leader, const struct zab_peer *peer);
+/* Only without lag files: drop the learners that are too far behind leader->commit_place. */
+void zab_lag_drop_distant(struct zab_leader *leader, struct fx *fx);
 
 /* zab_twins.c. Must this learner, which has just given its id, wait because another one with the
  * same id is served, or because the leader backs off from it? */
@@ -112,6 +145,8 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
                     uint64_t now_us);
 void zab_sync_continue(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                        uint64_t now_us);
+/* Put the transactions that were committed since the last call into the learner's queue. */
+void zab_sync_queue_commits(const struct zab_leader *leader, struct fx *fx, struct zab_peer *peer);
 /* If the log scan times out on a slow disk, send the in-memory tree instead. */
 void zab_sync_on_time(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                       uint64_t now_us);
@@ -154,8 +189,6 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
  * is NULL, or the last one is a reconfiguration, and *leads the leader from now on. */
 void zab_broadcast_inform(struct zab_leader *leader, struct fx *fx, uint64_t first,
                           const int64_t *leads);
-/* leader->commit_place has advanced: drop the learners that are too far behind it. */
-void zab_broadcast_drop_lagging(struct zab_leader *leader, struct fx *fx);
 void zab_broadcast_ping(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 /* A follower has become active. The quorum round in progress may need its answer, if a follower
  * that was pinged has left. */

@@ -11,9 +11,10 @@
  *   P < min                       the log files have it: the same, read from there; else SNAP
  *
  * Then, in every case: the committed transactions that the learner lacks, as PROPOSAL and COMMIT;
- * to followers the proposals in flight; NEWLEADER. A tree is sent in pieces between other work;
- * what is committed meanwhile is sent after it, from the history. */
+ * to followers the proposals in flight; NEWLEADER. A tree, or the log, is streamed in pieces
+ * between other work. What is committed meanwhile waits behind it in the learner's queue. */
 #include "base/ensure.h"
+#include "protocol/config/budget.h"
 #include "protocol/store/store_keep.h"
 #include "protocol/trace.h"
 #include "protocol/zab/zab_peer.h"
@@ -41,7 +42,11 @@ static void sync_head(const struct zab_leader *leader, struct zab_peer *peer, st
     sync_trace(fx, peer, peer->mode);
     out = fx_out(fx);
     wire_packet_put(out, type, zxid, span_make(room, lineage.len));
-    zab_peer_send(peer, fx, out);
+    if (peer->wire.paused) {
+        zab_peer_send_ahead(peer, fx, out);
+    } else {
+        zab_peer_send(peer, fx, out);
+    }
 }
 
 /* Learners at `phase`, this one included. */
@@ -100,13 +105,25 @@ static bool sync_admit(struct zab_leader *leader, struct fx *fx, struct zab_peer
     return true;
 }
 
-static void sync_committed(struct zab_peer *peer, struct fx *fx, int64_t zxid, struct span txn)
+static const struct bytes *sync_committed(struct fx *fx, int64_t zxid, struct span txn)
 {
     struct bytes *out = fx_out(fx);
 
     wire_packet_put(out, PACKET_PROPOSAL, zxid, txn);
     wire_packet_put(out, PACKET_COMMIT, zxid, span_make(NULL, 0));
-    zab_peer_send(peer, fx, out);
+    return out;
+}
+
+void zab_sync_queue_commits(const struct zab_leader *leader, struct fx *fx, struct zab_peer *peer)
+{
+    const struct history *history = leader->deps.history;
+    const struct history_txn *txn;
+
+    for (; (txn = history_at(history, peer->next)) != NULL &&
+           history_is_committed(history, peer->next);
+         peer->next++) {
+        zab_peer_send(peer, fx, sync_committed(fx, txn->zxid, txn->bytes));
+    }
 }
 
 /* Send everything from history sequence number peer->next on, then NEWLEADER. From here on the
@@ -130,14 +147,12 @@ static void sync_finish(struct zab_leader *leader, struct fx *fx, struct zab_pee
         metrics_count(leader->deps.metrics, METRIC_DIFFS, 1);
         metrics_add(leader->deps.metrics, METRIC_DIFFS_INFLIGHT, sync_count(leader, ZAB_PEER_SCAN));
     }
-    for (; (txn = history_at(history, peer->next)) != NULL; peer->next++) {
-        if (history_is_committed(history, peer->next)) {
-            sync_committed(peer, fx, txn->zxid, txn->bytes);
-        } else if (!peer->observer) {
-            out = fx_out(fx);
-            wire_packet_put(out, PACKET_PROPOSAL, txn->zxid, txn->bytes);
-            zab_peer_send(peer, fx, out);
-        }
+    zab_link_resume(&peer->wire, fx);
+    zab_sync_queue_commits(leader, fx, peer);
+    for (; !peer->observer && (txn = history_at(history, peer->next)) != NULL; peer->next++) {
+        out = fx_out(fx);
+        wire_packet_put(out, PACKET_PROPOSAL, txn->zxid, txn->bytes);
+        zab_peer_send(peer, fx, out);
     }
     peer->synced = history_commit_zxid(history);
     out = fx_out(fx);
@@ -146,7 +161,7 @@ static void sync_finish(struct zab_leader *leader, struct fx *fx, struct zab_pee
     wire_packet_end(out, mark);
     zab_peer_send(peer, fx, out);
     zab_link_fence(&peer->wire);
-    peer->catch_up_bytes = peer->wire.held_bytes;
+    peer->catch_up_bytes = zab_queue_bytes(&peer->wire.held);
     peer->phase = ZAB_PEER_NEWLEADER;
     peer->place = zab_backlog_end(&leader->backlog);
 }
@@ -169,7 +184,8 @@ static void sync_warn(const struct zab_leader *leader, struct fx *fx, const stru
 static void sync_snap(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                       uint64_t now_us)
 {
-    struct image_options options = {.form = IMAGE_STREAM};
+    struct image_options options = {.form = IMAGE_STREAM,
+                                    .copies_max = budget_copies(leader->deps.config)};
     struct tree *tree = *leader->deps.tree;
 
     ENSURE(tree_zxid(tree) == history_commit_zxid(leader->deps.history));
@@ -185,6 +201,7 @@ static void sync_snap(struct zab_leader *leader, struct fx *fx, struct zab_peer 
     sync_warn(leader, fx, peer);
     metrics_count(leader->deps.metrics, METRIC_SNAPS, 1);
     metrics_add(leader->deps.metrics, METRIC_SNAPS_INFLIGHT, sync_count(leader, ZAB_PEER_SNAP));
+    zab_link_pause(&peer->wire);
     sync_head(leader, peer, fx, PACKET_SNAP, image_writer_zxid(peer->image));
     peer->next = history_after(leader->deps.history, image_writer_zxid(peer->image));
     peer->phase = ZAB_PEER_SNAP;
@@ -226,6 +243,7 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
 
     ENSURE(leader->phase >= LEADER_SYNC); /* a quorum has acknowledged the epoch */
     ENSURE(peer->phase == ZAB_PEER_ACKED);
+    zab_lag_begin(leader, peer, now_us);
     if (leader->observer_master && last > max && zxid_epoch(last) == leader->epoch) {
         /* The observer's last transaction is committed, but has not arrived here yet. Apache would
          * truncate it. */
@@ -253,7 +271,8 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
                store_scan_open(leader->deps.store, last, &peer->scan) == ERR_OK) {
         peer->phase = ZAB_PEER_SCAN;
         peer->place = zab_backlog_end(&leader->backlog);
-        peer->scanned = 0;
+        zab_link_pause(&peer->wire);
+        peer->scan_until = history->base_zxid;
         peer->scan_us = now_us;
         peer->next = history_after(history, history->base_zxid);
         zab_sync_continue(leader, fx, peer, now_us);
@@ -274,8 +293,11 @@ static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_pee
     ENSURE(peer->image != NULL);
     while (!done && !fx->failed && !zab_link_is_full(&peer->wire)) {
         struct bytes *out = fx_out(fx);
-        if (image_write(peer->image, out, piece_bytes, &done) != ERR_OK) {
-            zab_peer_drop(leader, fx, peer, REASON_SNAP_SEND_FAILED);
+        enum err err = image_write(peer->image, out, piece_bytes, &done);
+
+        if (err != ERR_OK) {
+            zab_peer_drop(leader, fx, peer,
+                          err == ERR_LONG ? REASON_SNAP_OUTDATED : REASON_SNAP_SEND_FAILED);
             return;
         }
         if (done) {
@@ -283,7 +305,7 @@ static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_pee
         }
         zab_peer_on_progress(leader, peer, now_us);
         if (out->len > 0) {
-            zab_peer_send(peer, fx, out);
+            zab_peer_send_ahead(peer, fx, out);
         }
     }
     if (done) {
@@ -309,7 +331,6 @@ static bool sync_scan_decide(const struct zab_leader *leader, struct zab_peer *p
         return false;
     }
     peer->scan_decided = true;
-    peer->scanned = floor;
     return true;
 }
 
@@ -350,18 +371,15 @@ static void sync_scan(struct zab_leader *leader, struct fx *fx, struct zab_peer 
             sync_snap(leader, fx, peer, now_us);
             return;
         }
-        if (history_find(history, txn.zxid) == NULL) {
-            sync_committed(peer, fx, txn.zxid, txn.bytes);
-            peer->scanned = txn.zxid;
+        if (txn.zxid <= peer->scan_until) {
+            zab_peer_send_ahead(peer, fx, sync_committed(fx, txn.zxid, txn.bytes));
             zab_peer_on_progress(leader, peer, now_us);
-            if (txn.zxid != history->base_zxid) {
-                continue;
-            }
         }
-        peer->next = history_after(history, peer->scanned);
-        sync_scan_end(leader, peer);
-        sync_finish(leader, fx, peer);
-        return;
+        if (txn.zxid >= peer->scan_until) {
+            sync_scan_end(leader, peer);
+            sync_finish(leader, fx, peer);
+            return;
+        }
     }
 }
 

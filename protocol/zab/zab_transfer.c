@@ -2,8 +2,8 @@
  *
  * initLimit and syncLimit bound silence, not the length of a transfer. A learner cannot respond
  * before a snapshot or a long packet has arrived, so its deadline begins again when it takes output
- * that was waiting for it. The deadline of a new leader's phase does not, and the limits on memory
- * still apply, so a learner that trickles harms only itself. */
+ * that was waiting for it. The deadline of a new leader's phase does not, and its backlog goes to
+ * files (zab_lag.c), so a learner that trickles harms only itself. */
 #include "protocol/zab/zab_peer.h"
 
 void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out)
@@ -41,14 +41,6 @@ void zab_peer_on_progress(const struct zab_leader *leader, struct zab_peer *peer
     }
 }
 
-/* Source: the size limit of Apache's ObserverMaster queue. */
-bool zab_peer_exceeds_size_limit(const struct zab_leader *leader, const struct zab_peer *peer)
-{
-    uint64_t limit = (uint64_t)leader->deps.config->observer_master_bytes + peer->catch_up_bytes;
-
-    return peer->observer && zab_link_unsent(&peer->wire) > limit;
-}
-
 void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struct input *in)
 {
     struct zab_peer *peer = zab_peer_find(leader, in->drained.conn);
@@ -65,7 +57,7 @@ void zab_leader_on_drained(struct zab_leader *leader, struct fx *fx, const struc
     zab_link_on_drained(&peer->wire, fx, in);
     if (peer->phase < ZAB_PEER_NEWLEADER) {
         zab_sync_continue(leader, fx, peer, in->mono_us);
-    } else if (zab_peer_exceeds_size_limit(leader, peer)) {
+    } else if (zab_lag_exceeds_size_limit(leader, peer)) {
         zab_peer_drop(leader, fx, peer, REASON_OBSERVER_TOO_SLOW);
     } else if (zab_link_unsent(&peer->wire) < peer->catch_up_bytes) {
         peer->catch_up_bytes = zab_link_unsent(&peer->wire);

@@ -140,15 +140,15 @@ START_TEST(test_stopped_follower_holds_up_nobody)
 }
 END_TEST
 
-/* The data waiting for a follower that does not read is limited: then its connection is closed, and
- * it synchronises again. */
+/* Without lag files, the data waiting for a follower that does not read is limited: then its
+ * connection is closed, and it synchronises again. */
 START_TEST(test_follower_that_does_not_read_is_cut_off)
 {
     struct load load;
     uint32_t leader;
     uint32_t follower;
 
-    rig_make(&rig, 3, "terrarium.sendLimitBytes=1048576\n");
+    rig_make(&rig, 3, "terrarium.sendLimitBytes=1048576\nterrarium.lagFileBytes=0\n");
     rig_start_all(&rig);
     leader = rig_leader(&rig);
     follower = (leader + 1) % 3;

@@ -199,7 +199,7 @@ void rig_append(struct rig *rig)
     ck_assert_int_eq(txn_decode(held->bytes, &txn), ERR_OK);
     ck_assert_int_eq(tree_apply(rig->tree, &txn, &rig->result), ERR_OK);
     ck_assert_int_eq(history_commit(&rig->history, zxid, &held), ERR_OK);
-    history_trim(&rig->history, UINT64_MAX);
+    history_trim(&rig->history);
     line_push(rig->line, zxid, tree_digest(rig->tree));
     rig_end(rig);
     bytes_drop(&bytes);

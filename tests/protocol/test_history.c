@@ -128,9 +128,7 @@ START_TEST(test_trim_keeps_committed_ones_that_are_wanted)
         commit(zxid);
     }
 
-    history_trim(&history, 2);
-    ck_assert_int_eq(history_first_committed(&history)->zxid, 3);
-    history_trim(&history, UINT64_MAX);
+    history_trim(&history);
     ck_assert_int_eq(history_first_committed(&history)->zxid, 6);
     ck_assert_uint_eq(history_count(&history), 5);
     ck_assert_ptr_null(history_find(&history, 5));
@@ -148,7 +146,7 @@ START_TEST(test_trim_obeys_the_limit_of_bytes)
     commit(1);
     commit(2);
 
-    history_trim(&history, UINT64_MAX);
+    history_trim(&history);
 
     ck_assert_ptr_null(history_first_committed(&history));
     ck_assert_int_eq(history_first_pending(&history)->zxid, 3);

@@ -295,9 +295,11 @@ static void report_queued(uint64_t bytes)
     bench_take(&bench);
 }
 
+/* Without lag files, as in release 0.6. */
 START_TEST(test_an_observer_that_reads_nothing_is_sent_away)
 {
     open_master(3);
+    bench.config.lag_file_bytes = 0;
     bench.config.observer_master_bytes = 200;
     join(C1, 7, zxid_make(EPOCH, 3));
 
@@ -317,6 +319,7 @@ END_TEST
 START_TEST(test_an_observer_that_reads_is_kept)
 {
     open_master(3);
+    bench.config.lag_file_bytes = 0;
     bench.config.observer_master_bytes = 200;
     join(C1, 7, zxid_make(EPOCH, 3));
 

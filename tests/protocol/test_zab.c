@@ -151,7 +151,7 @@ static void sync_with(int64_t last, int32_t epoch, bool forget)
     bench_open(&bench, 3, 3, 6);
     if (forget) {
         bench.history.keep_count = 2;
-        history_trim(&bench.history, UINT64_MAX);
+        history_trim(&bench.history);
         history_begin_step(&bench.history);
     }
     zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
@@ -203,7 +203,7 @@ START_TEST(test_a_follower_that_is_too_far_behind_gets_the_tree)
 
     bench_open(&bench, 3, 3, 6);
     bench.history.keep_count = 2;
-    history_trim(&bench.history, UINT64_MAX);
+    history_trim(&bench.history);
     history_begin_step(&bench.history);
     zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
     bench_accept(&bench, C1);

@@ -448,6 +448,10 @@ START_TEST(test_metrics_of_learners_and_commits)
         ck_assert_uint_ge(metric(name), 4);
         snprintf(name, sizeof(name), "learner_waiting_bytes{key=\"%u\",}", s);
         ck_assert_uint_le(metric(name), 65536);
+        snprintf(name, sizeof(name), "learner_lag_transactions{key=\"%u\",}", s);
+        ck_assert_uint_eq(metric(name), 0);
+        snprintf(name, sizeof(name), "learner_lag_seconds{key=\"%u\",} 0.0\n", s);
+        ck_assert_ptr_nonnull(strstr(world.answer, name));
     }
     ck_assert_uint_ge(metric("server_write_committed_time_ms_count"), 6);
     ck_assert_uint_eq(metric("local_write_committed_time_ms_count"), 0);

@@ -661,6 +661,29 @@ static void tell_faulty(struct timeline *timeline)
     say(timeline, GUEST_SAY_ROLE);
 }
 
+static void tell_lag(struct timeline *timeline)
+{
+    const struct effect *effect = timeline->effect;
+
+    put_server(timeline, "reports that ", (int64_t)effect->a);
+    if (effect->b == 0) {
+        put(timeline, " has caught up");
+    } else {
+        put_number(timeline, " is ", (int64_t)effect->b);
+        put_number(timeline, "ms and ", (int64_t)effect->c);
+        put(timeline, " transactions behind");
+    }
+    say(timeline, GUEST_SAY_DETAIL);
+}
+
+static void tell_spill(struct timeline *timeline)
+{
+    put_server(timeline, "begins a lag file for ", (int64_t)timeline->effect->a);
+    put_number(timeline, ", which is ", (int64_t)timeline->effect->b);
+    put(timeline, " bytes behind");
+    say(timeline, GUEST_SAY_DETAIL);
+}
+
 /* ---- all trace events ---- */
 
 /* Trace events about elections, epochs and roles; false for other trace events. */
@@ -705,6 +728,12 @@ static bool tell_role(struct timeline *timeline)
         return true;
     case TRACE_PEER_FAULTY:
         tell_faulty(timeline);
+        return true;
+    case TRACE_LAGS:
+        tell_lag(timeline);
+        return true;
+    case TRACE_SPILLS:
+        tell_spill(timeline);
         return true;
     case TRACE_CONFIG_SEEN:
     case TRACE_CONFIG:
