@@ -133,6 +133,7 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process)
     leader = &server->leader;
     check_connections(zk, process, server->connections);
     check_work(zk, process, server->connections);
+    zk_lag_check(zk, process);
     if (ring_count(&server->waiting) == 0) {
         compare(zk, process, " bytes of requests that wait to be proposed", server->waiting_bytes,
                 0);

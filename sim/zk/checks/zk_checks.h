@@ -136,6 +136,11 @@ void zk_faulty_check_snapshot(struct zk_run *zk, uint32_t process, const struct 
 /* zk_budgets.c: between two steps of a server. */
 void zk_budgets_check(struct zk_run *zk, uint32_t process);
 
+/* ---- zk_lag.c ---- */
+void zk_lag_check(struct zk_run *zk, uint32_t process);
+void zk_lag_trace(struct zk_run *zk, const struct sim_event *event);
+void zk_lag_on_send(struct zk_run *zk, const struct sim_event *event);
+
 /* zk_flow.c */
 /* The time between two rounds of a server over the connections that wait. */
 uint64_t zk_flow_round_us(const struct zk_run *zk);

@@ -125,6 +125,7 @@ static void put_config(struct fuzz *fuzz)
     }
     fuzz_put_settings(fuzz);
     fuzz_put_pressure_settings(fuzz);
+    fuzz_put_lag_settings(fuzz);
     fuzz_drop_overridden(fuzz->out);
     fuzz_put_sasl_settings(fuzz);
     fuzz_respell_settings(fuzz, first);
@@ -463,6 +464,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     }
     fuzz_write_cut_holder(&fuzz);
     fuzz_write_pressure(&fuzz);
+    fuzz_write_lag(&fuzz);
     fuzz_write_byz(&fuzz);
     fuzz_write_end(&fuzz);
 }

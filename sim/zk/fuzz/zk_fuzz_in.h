@@ -114,6 +114,8 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 #define FUZZ_CALM_TIMES \
     "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
 #define FUZZ_CALM_END "at +0s    end\nrun       400s\n"
+/* Such a master keeps its replies to CONFIRM in order, as for a learner of release 0.3. */
+#define FUZZ_ORDERED_MASTER "\\nobserverMasterPort=2889\\nterrarium.keepClients=false"
 /* The super user's credentials are super:root. */
 #define FUZZ_SUPER_DIGEST \
     "DigestAuthenticationProvider.superDigest=super:zUZ0bpqYS7FucDXsnUgxOWTto1s="
@@ -265,6 +267,11 @@ void fuzz_put_pressure_settings(struct fuzz *fuzz);
 void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client);
 void fuzz_write_pressure(struct fuzz *fuzz);
 void fuzz_write_readers(struct fuzz *fuzz);
+/* Lag files: zk_fuzz_lag.c. The parts of an ordinary world are zoo.cfg lines and the timeline. */
+void fuzz_put_lag_settings(struct fuzz *fuzz);
+void fuzz_write_lag(struct fuzz *fuzz);
+/* A fault while a lag file is written. */
+void fuzz_put_lag_fault(struct fuzz *fuzz);
 /* Calm worlds in which one server waits for another: zk_fuzz_links.c. */
 void fuzz_write_narrow_link(struct fuzz *fuzz);
 void fuzz_write_lasting_fault(struct fuzz *fuzz);

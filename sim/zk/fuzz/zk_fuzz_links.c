@@ -15,7 +15,7 @@ static void put_burst(struct fuzz *fuzz, const char *operation, uint64_t kib, ui
 
 /* The learner lags for longer than its idle lock holder waits for a reply to a ping. The other
  * holder may be silent for about as long as its session lasts. */
-static void put_lag(struct fuzz *fuzz, uint64_t kib)
+static void put_lag(struct fuzz *fuzz, uint64_t kib, bool ordered)
 {
     static const char *const silences[] = {"", "pause c4 for [2500..4000]ms",
                                            "hold c4 -> all for [2500..4000]ms"};
@@ -26,10 +26,11 @@ static void put_lag(struct fuzz *fuzz, uint64_t kib)
     fuzz_print(fuzz, "\nat [4000..5000]ms narrow all <-> <focus> #\nat +0s    ", kib);
     put_burst(fuzz, fuzz_one_in(fuzz, 3) ? "c2 set /x0" : "c1 set /x0", kib,
               fuzz_between(fuzz, 1800, 2800));
-    fuzz_put(fuzz, "at +4s\nalways    expect connected c3 from 2s\n");
+    fuzz_put(fuzz, ordered ? "at +4s\n" : "at +4s\nalways    expect connected c3 from 2s\n");
 }
 
-/* The learner's synchronisation takes longer than initLimit, and its first attempt must succeed. */
+/* The learner's synchronisation takes longer than initLimit. Its first attempt must succeed, unless
+ * so many znodes change meanwhile that the leader cannot keep the copies. */
 static void put_long_sync(struct fuzz *fuzz, uint64_t kib)
 {
     uint64_t lasts_ms = fuzz_between(fuzz, 1800, 2800);
@@ -41,6 +42,13 @@ static void put_long_sync(struct fuzz *fuzz, uint64_t kib)
     put_burst(fuzz, "c1 create /big -s", kib, lasts_ms);
     fuzz_print(fuzz, "at +1s    narrow all <-> <focus> #\n          start <focus>\n", kib);
     fuzz_print(fuzz, "every [20..400]ms until 6s c1 set /x0 \"$n\"\n");
+    if (fuzz_one_in(fuzz, 3)) {
+        fuzz_put(fuzz, "at +100ms\n");
+        for (uint64_t i = 0; i < 8; i++) {
+            fuzz_print(fuzz, "          c1 set /big00000000[10..30]\n");
+        }
+        lasts_ms *= 2;
+    }
     fuzz_print(fuzz, "within #ms expect follows <focus> leader\n", lasts_ms + 1500);
 }
 
@@ -49,6 +57,7 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
 {
     bool observes = fuzz_one_in(fuzz, 3);
     uint64_t kib = fuzz_between(fuzz, 700, 900);
+    bool ordered = false;
 
     fuzz->episode.focus = observes ? fuzz->voters + 1 : 1;
     fuzz_print(fuzz,
@@ -56,7 +65,12 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
                (uint64_t)fuzz->voters, (uint64_t)observes, fuzz_spread(fuzz, 1, 500));
     fuzz_print(fuzz, " config=\"maxSessionTimeout=20000\\nterrarium.peerQueueBytes=#",
                fuzz_spread(fuzz, 1000, 65536));
-    fuzz_put(fuzz, observes && fuzz_one_in(fuzz, 2) ? "\\nobserverMasterPort=2889\"\n" : "\"\n");
+    if (observes && fuzz_one_in(fuzz, 2)) {
+        ordered = !fuzz_one_in(fuzz, 3);
+        fuzz_put(fuzz, ordered ? FUZZ_ORDERED_MASTER : "\\nobserverMasterPort=2889");
+    }
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nforceSnapshotSync=true" : "");
+    fuzz_print(fuzz, "\\nterrarium.lagMemoryBytes=#\"\n", fuzz_spread(fuzz, 4000, 400000));
     fuzz_print(fuzz, "client    c1 timeout=20s servers=s2\n"
                      "client    c2 timeout=20s servers=<focus>\n"
                      "client    c3 timeout=3s servers=<focus> start=1400ms\n"
@@ -66,7 +80,7 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
     }
     fuzz_put(fuzz, "when      leader ready\n          start all\n          c1 create /x0\n");
     if (fuzz_one_in(fuzz, 2)) {
-        put_lag(fuzz, kib);
+        put_lag(fuzz, kib, ordered);
     } else {
         put_long_sync(fuzz, kib);
     }

@@ -113,5 +113,8 @@ void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragil
         fuzz_put_event(fuzz, fuzz_spread(fuzz, 1, 8000));
     }
     fuzz_write_cut_holder(fuzz);
+    if (has_text(theme, 0, end, "lagMemoryBytes")) {
+        fuzz_put_lag_fault(fuzz);
+    }
     put_ending(fuzz, reconfigures);
 }

@@ -12,36 +12,40 @@
 
 /* Situations, besides trace events, pairs and operations: X(NAME, "name", why thousands of random
  * worlds may not reach it, or NULL). */
-#define ZK_MILESTONE_MAP(X)                                                              \
-    X(DIFF_FOLLOWER, "a follower is brought up by DIFF", NULL)                           \
-    X(DIFF_OBSERVER, "an observer is brought up by DIFF", NULL)                          \
-    X(TRUNC_FOLLOWER, "a follower is brought up by TRUNC", NULL)                         \
-    X(TRUNC_OBSERVER, "an observer is brought up by TRUNC",                              \
-      "observers receive only committed transactions")                                   \
-    X(SNAP_FOLLOWER, "a follower is brought up by SNAP", NULL)                           \
-    X(SNAP_OBSERVER, "an observer is brought up by SNAP", NULL)                          \
-    X(LEADS_AGAIN, "a server leads two epochs in a row", NULL)                           \
-    X(LEADER_RETURNS, "a leader comes back after another one", NULL)                     \
-    X(TWO_LEAD, "two servers believe that they lead", NULL)                              \
-    X(NOBODY_FOLLOWS, "a leader serves while nobody follows it", NULL)                   \
-    X(EPOCH_SKIPPED, "an epoch was promised and never established", NULL)                \
-    X(ROUND_MANY, "an election needs ten rounds", NULL)                                  \
-    X(INHERITED, "a new leader commits what its predecessor only proposed", NULL)        \
-    X(FORGOTTEN, "a new leader leaves out what its predecessor proposed", NULL)          \
-    X(EMPTY_DISK, "a member starts with an empty disk and there are transactions", NULL) \
-    X(SNAPSHOT_BASE, "a server recovers from a snapshot and a log behind it", NULL)      \
-    X(SYNC_DISK_ERROR, "a disk fails while its server is brought up", NULL)              \
-    X(SESSION_MOVED, "a session goes on at another server", NULL)                        \
-    X(SESSION_REOPENED, "a client has a second session", NULL)                           \
-    X(SESSION_LEFT_NODES, "a session ends and takes ephemerals along", NULL)             \
-    X(EXPIRED_CONNECTED, "a session expires that its client thinks connected", NULL)     \
-    X(LOST_COMMITTED, "a write of unknown fate is committed", NULL)                      \
-    X(LOST_GONE, "a write of unknown fate never happens", NULL)                          \
-    X(MULTI_REFUSED, "a multi is refused for one of its operations", NULL)               \
-    X(DAMAGED_REFUSED, "a server refuses to start with its files", NULL)                 \
-    X(DEAF_CLIENT, "a client reads nothing", NULL)                                       \
-    X(LARGE_WRITE, "a client writes 100 kB or more at once", NULL)                       \
-    X(NO_MEMORY, "a server exits for lack of memory", NULL)                              \
+#define ZK_MILESTONE_MAP(X)                                                                 \
+    X(DIFF_FOLLOWER, "a follower is brought up by DIFF", NULL)                              \
+    X(DIFF_OBSERVER, "an observer is brought up by DIFF", NULL)                             \
+    X(TRUNC_FOLLOWER, "a follower is brought up by TRUNC", NULL)                            \
+    X(TRUNC_OBSERVER, "an observer is brought up by TRUNC",                                 \
+      "observers receive only committed transactions")                                      \
+    X(SNAP_FOLLOWER, "a follower is brought up by SNAP", NULL)                              \
+    X(SNAP_OBSERVER, "an observer is brought up by SNAP", NULL)                             \
+    X(LEADS_AGAIN, "a server leads two epochs in a row", NULL)                              \
+    X(LEADER_RETURNS, "a leader comes back after another one", NULL)                        \
+    X(TWO_LEAD, "two servers believe that they lead", NULL)                                 \
+    X(NOBODY_FOLLOWS, "a leader serves while nobody follows it", NULL)                      \
+    X(EPOCH_SKIPPED, "an epoch was promised and never established", NULL)                   \
+    X(ROUND_MANY, "an election needs ten rounds", NULL)                                     \
+    X(INHERITED, "a new leader commits what its predecessor only proposed", NULL)           \
+    X(FORGOTTEN, "a new leader leaves out what its predecessor proposed", NULL)             \
+    X(EMPTY_DISK, "a member starts with an empty disk and there are transactions", NULL)    \
+    X(SNAPSHOT_BASE, "a server recovers from a snapshot and a log behind it", NULL)         \
+    X(SYNC_DISK_ERROR, "a disk fails while its server is brought up", NULL)                 \
+    X(SESSION_MOVED, "a session goes on at another server", NULL)                           \
+    X(SESSION_REOPENED, "a client has a second session", NULL)                              \
+    X(SESSION_LEFT_NODES, "a session ends and takes ephemerals along", NULL)                \
+    X(EXPIRED_CONNECTED, "a session expires that its client thinks connected", NULL)        \
+    X(LOST_COMMITTED, "a write of unknown fate is committed", NULL)                         \
+    X(LOST_GONE, "a write of unknown fate never happens", NULL)                             \
+    X(MULTI_REFUSED, "a multi is refused for one of its operations", NULL)                  \
+    X(DAMAGED_REFUSED, "a server refuses to start with its files", NULL)                    \
+    X(DEAF_CLIENT, "a client reads nothing", NULL)                                          \
+    X(LARGE_WRITE, "a client writes 100 kB or more at once", NULL)                          \
+    X(NO_MEMORY, "a server exits for lack of memory", NULL)                                 \
+    X(LAG_FILE_FULL, "a learner is dropped because the disk of its lag file is full", NULL) \
+    X(LAG_FILE_LIMIT, "a learner reaches the limit of its lag files", NULL)                 \
+    X(LAG_IN_ORDER, "an ordered reply to CONFIRM waits behind lag files", NULL)             \
+    X(SNAP_OUTDATED, "a snapshot transfer needs too many copies", NULL)                     \
     X(PRESSED_ELECTION, "a server looks for a leader while a client is under back pressure", NULL)
 
 enum zk_milestone {
@@ -51,7 +55,7 @@ enum zk_milestone {
     ZK_MILESTONES
 };
 
-#define ZK_PROBES (TRACE_COUNT + 310u)
+#define ZK_PROBES (TRACE_COUNT + 314u)
 /* The name of the probe; returns why thousands of random worlds may not reach it, or NULL. */
 const char *zk_probe_name(uint32_t probe, struct text *name);
 

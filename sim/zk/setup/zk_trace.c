@@ -95,6 +95,7 @@ void zk_trace(struct guest_run *run, const struct sim_event *event)
     zk_sessions_follow(zk, event);
     if (zk_is_server(zk, event->process)) {
         zk_kept_trace(zk, event);
+        zk_lag_trace(zk, event);
     }
     if (kind == TRACE_PEER_FAULTY) {
         zk_faulty_check_blame(zk, event->process, event->effect);
@@ -145,6 +146,7 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
         zk_faulty_on_send(zk, event);
         zk_packet_order_on_send(zk, event);
         zk_offers_on_send(zk, event);
+        zk_lag_on_send(zk, event);
         if (event->port == ZK_PORT_CLIENT && !zk->has_door) {
             zk_sessions_on_send(zk, event);
             zk_leases_on_send(zk, event);
