@@ -9,14 +9,12 @@ import contextlib
 import dataclasses
 import os
 import random
-import socket
 import sys
 import tempfile
-import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from help_flow import Client, Crowd, now, raw
+from help_link import Link
 from support.checks import PATIENCE_S, cannot_run, wait_until
 from support.launcher import NO_ADMIN, Server, class_path, mode
 from support.ports import free_ports
@@ -61,51 +59,6 @@ def random_trial(chance):
     node_size = round(1000 * 500 ** chance.random())
     return Trial(rate, round(rate * chance.uniform(2, 12) / node_size) + 1, node_size, chance.choice([0, rate // 10000]),
                  round(chance.uniform(1, 4.5), 1), round(2000 * 50 ** chance.random()), chance.random() < 0.3, chance.random() < 0.3)
-
-
-class Link:
-    """Relays connections to a quorum port at a fixed rate, and counts those that the leader has answered."""
-
-    def __init__(self, target, rate):
-        self.target, self.rate, self.answered = target, rate, 0
-        self.listener = self.narrow_socket()
-        self.listener.bind(('127.0.0.1', 0))
-        self.listener.listen()
-        self.port = self.listener.getsockname()[1]
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    @staticmethod
-    def narrow_socket():
-        end = socket.socket()
-        end.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
-        end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return end
-
-    def close(self):
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
-
-    def accept(self):
-        with contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True).start()
-
-    def serve(self, near):
-        with near, self.narrow_socket() as far, contextlib.suppress(OSError):
-            far.connect(('127.0.0.1', self.target))
-            threading.Thread(target=self.pump, args=(near, far), daemon=True).start()
-            self.answered += len(far.recv(1, socket.MSG_PEEK))
-            self.pump(far, near)
-
-    def pump(self, source, sink):
-        due_at = now()
-        with contextlib.suppress(OSError):
-            while data := source.recv(32768):
-                sink.sendall(data)
-                due_at = max(due_at, now() - 0.1) + len(data) / self.rate
-                time.sleep(max(0, due_at - now()))
-        with contextlib.suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
 
 
 class Run:
