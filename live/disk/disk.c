@@ -200,6 +200,13 @@ static bool disk_run_lane(struct disk_lane *lane)
     return lane->running;
 }
 
+/* Such a lane starts with the server, which would otherwise exit under load for want of a thread.
+ * Most servers never need the others. */
+static bool disk_lane_is_required(const struct live *live, uint32_t lane)
+{
+    return lane < DIR_CONF || (lane == DISK_SCRATCH && live->options->scratch_prefix != NULL);
+}
+
 int disk_start(struct disk *disk, struct live *live)
 {
     disk->live = live;
@@ -222,7 +229,7 @@ int disk_start(struct disk *disk, struct live *live)
         list_init(&lane->waiting);
         list_init(&lane->removed);
         uv_cond_init(&lane->wanted);
-        if (i < DIR_CONF && !disk_run_lane(lane)) { /* most servers never need the others */
+        if (disk_lane_is_required(live, i) && !disk_run_lane(lane)) {
             return -1;
         }
     }
