@@ -16,10 +16,11 @@
 #define LIVE_ADDRESS_MAX 300u
 #define LIVE_READ_BYTES  262144u /* of one read */
 /* unconsumed input up to this size is copied before the next read */
-#define LIVE_REST_SMALL 16384u
-#define LIVE_BURST_MAX  64u   /* connections accepted by one listener in one turn */
-#define LIVE_LINGER_MS  3000u /* time limit for flushing a closed connection */
-#define LIVE_FILES_KEPT 64u   /* file descriptors reserved for uses other than connections */
+#define LIVE_REST_SMALL    16384u
+#define LIVE_SPARE_OUTPUTS 4u
+#define LIVE_BURST_MAX     64u   /* connections accepted by one listener in one turn */
+#define LIVE_LINGER_MS     3000u /* time limit for flushing a closed connection */
+#define LIVE_FILES_KEPT    64u   /* file descriptors reserved for uses other than connections */
 
 struct kerberos;
 struct net_tls;
@@ -83,6 +84,8 @@ struct live {
     uint64_t refused_count; /* refused at the connection limit since the last log line */
     uint64_t refused_at_ms; /* time of that line */
     struct tls_context *tls[LIVE_KEYS_COUNT];
+    struct bytes spare_outputs[LIVE_SPARE_OUTPUTS]; /* net_write.c: large buffers, for reuse */
+    uint32_t spare_output_count;
     struct bytes plain;        /* decrypted bytes of one read */
     struct net_tls *keys;      /* net_tls.c */
     struct kerberos *kerberos; /* NULL until the first GSSAPI login */

@@ -550,6 +550,7 @@ static void live_shut(struct live *live)
     uv_run(&live->loop, UV_RUN_DEFAULT);
     uv_loop_close(&live->loop);
     net_tls_drop(live);
+    net_drop_spares(live);
     live_drop_unreachable(live);
     ring_drop(&live->later);
     map_drop(&live->conns);

@@ -215,6 +215,8 @@ uint64_t net_socket_bytes(const struct live_conn *conn, unsigned long request);
 void net_flush_servers(struct live *live);
 /* Fill in the IN_DRAINED of a connection. */
 void net_describe(struct live_conn *conn, struct input *in);
+/* Free the buffers that are kept for later output. */
+void net_drop_spares(struct live *live);
 void net_flush_conn(struct live_conn *conn);
 void net_check_drained(struct live_conn *conn);
 

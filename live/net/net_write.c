@@ -11,6 +11,7 @@
 #define NET_FLUSH_NS    4000000u /* for writing to clients in one turn */
 #define NET_FEW_CLIENTS 256u
 #define NET_KEPT_BYTES  4096u
+#define NET_SPARE_BYTES (2u << 20) /* the largest buffer that is kept for reuse */
 
 struct net_write {
     uv_write_t request;
@@ -18,6 +19,38 @@ struct net_write {
     struct bytes bytes;
     size_t left;
 };
+
+/* Under load, a connection to another server needs a large buffer in every turn. Growing a new one
+ * each time would copy its output twice more. */
+static void net_release(struct live_conn *conn, struct bytes *buffer)
+{
+    struct live *live = conn->live;
+
+    if (!conn->client && buffer->room > LIVE_READ_BYTES / 4 && buffer->room <= NET_SPARE_BYTES &&
+        live->spare_output_count < LIVE_SPARE_OUTPUTS) {
+        bytes_clear(buffer);
+        live->spare_outputs[live->spare_output_count++] = *buffer;
+        bytes_init(buffer, &live->own.mem);
+    } else {
+        bytes_drop(buffer);
+    }
+}
+
+static void net_reuse(struct live_conn *conn, struct bytes *buffer)
+{
+    struct live *live = conn->live;
+
+    if (buffer->room == 0 && !conn->client && live->spare_output_count > 0) {
+        *buffer = live->spare_outputs[--live->spare_output_count];
+    }
+}
+
+void net_drop_spares(struct live *live)
+{
+    while (live->spare_output_count > 0) {
+        bytes_drop(&live->spare_outputs[--live->spare_output_count]);
+    }
+}
 
 /* libuv counts a partly written buffer by its remainder. */
 uint64_t net_unsent(const struct live_conn *conn)
@@ -89,7 +122,7 @@ static void net_on_written(uv_write_t *request, int status)
     struct live_conn *conn = write->conn;
 
     conn->queued -= write->left;
-    bytes_drop(&write->bytes);
+    net_release(conn, &write->bytes);
     free(write);
     if (status == 0) {
         net_check_drained(conn);
@@ -100,7 +133,7 @@ static void net_on_written(uv_write_t *request, int status)
 
 /* With a slow reader the remainder may wait for a long time, so free the written part and the
  * unused capacity. Returns the offset of the remainder. */
-static size_t net_fit(struct bytes *wire, size_t written)
+static size_t net_fit(struct live_conn *conn, struct bytes *wire, size_t written)
 {
     size_t left = wire->len - written;
     struct bytes fit = {
@@ -110,7 +143,7 @@ static size_t net_fit(struct bytes *wire, size_t written)
         return written;
     }
     memcpy(fit.at, wire->at + written, left);
-    bytes_drop(wire);
+    net_release(conn, wire);
     *wire = fit;
     return 0;
 }
@@ -125,7 +158,7 @@ static void net_queue(struct live_conn *conn, struct bytes *wire, size_t written
         live_no_memory(conn->live);
     }
     if (wire->room - (wire->len - written) > LIVE_READ_BYTES / 4) {
-        written = net_fit(wire, written);
+        written = net_fit(conn, wire, written);
     }
     write->conn = conn;
     write->bytes = *wire;
@@ -147,8 +180,7 @@ static void net_clear(struct live_conn *conn, struct bytes *buffer)
     bool many = conn->client && conn->live->accepted_count > NET_FEW_CLIENTS;
 
     if (buffer->room > (many ? NET_KEPT_BYTES : LIVE_READ_BYTES / 4)) {
-        bytes_drop(buffer);
-        bytes_init(buffer, &conn->live->own.mem);
+        net_release(conn, buffer);
     } else {
         bytes_clear(buffer);
     }
@@ -160,6 +192,7 @@ static struct bytes *net_seal(struct live_conn *conn)
     if (conn->tls == NULL) {
         return &conn->out;
     }
+    net_reuse(conn, &conn->sealed);
     tls_seal(conn->tls, bytes_span(&conn->out), &conn->sealed);
     tls_take(conn->tls, &conn->sealed);
     if (conn->sealed.failed) {
@@ -257,6 +290,7 @@ void net_send(struct live *live, const struct effect *effect)
     if (conn == NULL || !conn->open) {
         return;
     }
+    net_reuse(conn, &conn->out);
     bytes_raw(&conn->out, effect->bytes.at, effect->bytes.len);
     if (conn->out.failed) {
         net_refuse_more(conn, "are waiting to be sent, and there is no memory for more");
