@@ -4,6 +4,7 @@
  * Every change first calls tree_before_change for the images that are being written. It then
  * updates the digest and adds its triggers in the order in which watches fire. */
 #include "base/ensure.h"
+#include "base/prefetch.h"
 #include "tree/path.h"
 #include "tree/quota.h"
 #include "tree/state.h"
@@ -246,6 +247,7 @@ static enum err apply_set_data(struct apply *apply, const struct txn_set_data *s
     struct tree *tree = apply->tree;
     struct node *node = tree_find_mutable(tree, set->path);
     struct quota_change change = {0};
+    uint32_t text_crc;
     enum err err;
 
     op->path = set->path;
@@ -253,6 +255,8 @@ static enum err apply_set_data(struct apply *apply, const struct txn_set_data *s
         op->code = ZK_NONODE;
         return ERR_OK;
     }
+    prefetch_bytes(node_data(node).at, node->data_len);
+    text_crc = tree_text_crc(tree, node, set->path, set->data.span);
     change.bytes = (int64_t)set->data.span.len - (int64_t)node->data_len;
     err = tree_replace_data(tree, node, set->data);
     if (err != ERR_OK) {
@@ -261,7 +265,7 @@ static enum err apply_set_data(struct apply *apply, const struct txn_set_data *s
     node->mzxid = apply->header->zxid;
     node->mtime = apply->header->time;
     node->version = set->version;
-    tree_update_text(tree, node, set->path);
+    tree_set_text_crc(tree, node, text_crc);
     if (change.bytes != 0) {
         err = quota_account(tree, set->path, change);
     }

@@ -94,6 +94,10 @@ enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data
 /* The node's data has changed, and maybe its stat: bring the digests up to date. `path` is the
  * node's (unused below /zookeeper/, where nothing is digested). */
 void tree_update_text(struct tree *tree, struct node *node, struct span path);
+/* The same in two halves, of which the first can precede the change. */
+uint32_t tree_text_crc(const struct tree *tree, const struct node *node, struct span path,
+                       struct span data);
+void tree_set_text_crc(struct tree *tree, struct node *node, uint32_t text_crc);
 /* Call these two around a change of the node's stat alone; `was` is needed for the digest. */
 void tree_stat_begin(struct tree *tree, struct node *node, struct stat_stored *was);
 void tree_stat_end(struct tree *tree, struct node *node, const struct stat_stored *was);

@@ -84,14 +84,25 @@ void tree_stat_end(struct tree *tree, struct node *node, const struct stat_store
     }
 }
 
-void tree_update_text(struct tree *tree, struct node *node, struct span path)
+uint32_t tree_text_crc(const struct tree *tree, const struct node *node, struct span path,
+                       struct span data)
+{
+    return tree_is_digested(tree, node) ? digest_text(path, data) : 0;
+}
+
+void tree_set_text_crc(struct tree *tree, struct node *node, uint32_t text_crc)
 {
     if (tree_is_digested(tree, node)) {
         struct stat_stored stat;
 
         node_stat_stored(node, &stat);
-        tree_set_crc(tree, node, digest_finish(digest_text(path, node_data(node)), &stat));
+        tree_set_crc(tree, node, digest_finish(text_crc, &stat));
     }
+}
+
+void tree_update_text(struct tree *tree, struct node *node, struct span path)
+{
+    tree_set_text_crc(tree, node, tree_text_crc(tree, node, path, node_data(node)));
 }
 
 /* Link the node into the list of its owner or its kind. */

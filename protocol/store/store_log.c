@@ -2,6 +2,7 @@
 
 #include "base/codec/sums.h"
 #include "base/ensure.h"
+#include "base/prefetch.h"
 #include "protocol/request/request.h"
 #include "tree/txn.h"
 
@@ -23,6 +24,7 @@ void log_put_record(struct bytes *out, struct span txn)
     if (!bytes_reserve(out, txn.len + LOG_RECORD_BYTES)) {
         return;
     }
+    prefetch_bytes(out->at + out->len, txn.len);
     bytes_u64(out, sums_adler32(1, txn));
     bytes_u32(out, (uint32_t)txn.len);
     bytes_raw(out, txn.at, txn.len);
