@@ -217,6 +217,8 @@ static void server_boot(struct server *server, struct fx *fx, const struct input
         server_halt(fx, 1, "out of memory", "");
         return;
     }
+    server->history.untraced =
+        fx->unchecked && config_find_log_level(server->config.log_level) != CONFIG_LOG_DEBUG;
     server_gate_init(server);
     server->booted = true;
     server_listen(server, fx);

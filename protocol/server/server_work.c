@@ -45,8 +45,7 @@ static enum err server_log_alone(struct server *server, struct fx *fx)
         err = store_append(server->store, entry->zxid, entry->bytes);
     }
     if (err == ERR_OK) {
-        fx_trace(fx, TRACE_PROPOSE, (uint64_t)entry->zxid, entry->hash, (uint64_t)entry->session,
-                 span_make(NULL, 0));
+        history_trace(&server->history, fx, TRACE_PROPOSE, entry, (uint64_t)entry->session);
     }
     return err;
 }
@@ -360,8 +359,7 @@ static bool server_apply_txn(struct server *server, struct fx *fx, const struct 
         server_halt_out_of_memory(fx);
         return false;
     }
-    fx_trace(fx, TRACE_APPLY, (uint64_t)entry->zxid, entry->hash, tree_digest(server->tree),
-             span_make(NULL, 0));
+    history_trace(&server->history, fx, TRACE_APPLY, entry, tree_digest(server->tree));
     if (entry->zxid % ADMIN_DIGEST_EVERY == 0) {
         server_keep_digest(server, entry->zxid);
     }
@@ -506,7 +504,7 @@ static void server_commit_alone(struct server *server, struct fx *fx)
            entry->zxid <= store_durable_zxid(server->store)) {
         enum err err = history_commit(&server->history, entry->zxid, &entry);
         ENSURE(err == ERR_OK);
-        fx_trace(fx, TRACE_COMMIT, (uint64_t)entry->zxid, entry->hash, 0, span_make(NULL, 0));
+        history_trace(&server->history, fx, TRACE_COMMIT, entry, 0);
     }
 }
 

@@ -2,7 +2,20 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/prefetch.h"
 #include "tree/txn.h"
+
+#define BLOCK_BYTES_MAX 65536u
+#define BLOCK_PARTS     8u /* a block is at most this part of the history, so little is wasted */
+#define TRIM_AHEAD      8u /* old txns have left the caches, so history_trim fetches them early */
+
+/* Txns come and go in order, and are walked in order. So they lie side by side in blocks. */
+struct history_block {
+    struct history_block *next_dead;
+    size_t len, room;
+    uint64_t count; /* of its txns that are in the history */
+    uint8_t at[];
+};
 
 bool zxid_follows(int64_t previous, int64_t zxid)
 {
@@ -26,11 +39,6 @@ static struct history_txn *history_get(const struct history *history, uint64_t s
     return *item;
 }
 
-static size_t history_block(const struct history_txn *txn)
-{
-    return sizeof(*txn) + txn->bytes.len;
-}
-
 void history_init(struct history *history, struct mem *mem, uint32_t keep_count,
                   uint64_t keep_bytes)
 {
@@ -41,10 +49,10 @@ void history_init(struct history *history, struct mem *mem, uint32_t keep_count,
 void history_begin_step(struct history *history)
 {
     while (history->dead != NULL) {
-        struct history_txn *txn = history->dead;
+        struct history_block *block = history->dead;
 
-        history->dead = txn->next_dead;
-        mem_put(history->mem, txn, history_block(txn));
+        history->dead = block->next_dead;
+        mem_put(history->mem, block, sizeof(*block) + block->room);
     }
 }
 
@@ -61,10 +69,46 @@ void history_drop(struct history *history)
 /* Remove it from the history; it stays readable until the next step begins. */
 static void history_retire(struct history *history, struct history_txn *txn)
 {
+    struct history_block *block = txn->block;
+
     ENSURE(history->bytes >= txn->bytes.len);
+    ENSURE(block->count > 0);
     history->bytes -= txn->bytes.len;
-    txn->next_dead = history->dead;
-    history->dead = txn;
+    if (--block->count == 0) {
+        block->next_dead = history->dead;
+        history->dead = block;
+        history->filling = history->filling == block ? NULL : history->filling;
+    }
+}
+
+/* Memory for a txn of `len` bytes; NULL if there is none. */
+static struct history_txn *history_allocate(struct history *history, size_t len)
+{
+    const size_t align = _Alignof(struct history_txn);
+    size_t size = (sizeof(struct history_txn) + len + align - 1) / align * align;
+    struct history_block *block = history->filling;
+    struct history_txn *txn;
+
+    if (block == NULL || block->room - block->len < size) {
+        uint64_t part = history->bytes / BLOCK_PARTS;
+        size_t room = part < BLOCK_BYTES_MAX ? (size_t)part : BLOCK_BYTES_MAX - sizeof(*block);
+
+        room = room / BLOCK_PARTS > size ? room : size;
+        block = mem_get(history->mem, sizeof(*block) + room);
+        if (block == NULL) {
+            return NULL;
+        }
+        *block = (struct history_block){.room = room};
+        history->filling = block;
+    }
+    txn = (struct history_txn *)(void *)(block->at + block->len);
+    txn->block = block;
+    block->len += size;
+    block->count += 1;
+    if (block->room - block->len >= size) {
+        prefetch_bytes(block->at + block->len, size); /* for the next one */
+    }
+    return txn;
 }
 
 void history_reset(struct history *history, int64_t zxid)
@@ -104,15 +148,16 @@ enum err history_push(struct history *history, struct span bytes, struct history
         return ERR_ORDER;
     }
     ENSURE(head.zxid > history->commit_zxid);
-    made = mem_get(history->mem, sizeof(*made) + bytes.len);
-    if (made == NULL) {
-        return ERR_MEMORY;
-    }
     place = ring_push(&history->ring);
     if (place == NULL) {
-        mem_put(history->mem, made, sizeof(*made) + bytes.len);
         return ERR_MEMORY;
     }
+    made = history_allocate(history, bytes.len);
+    if (made == NULL) {
+        ring_pop_back(&history->ring);
+        return ERR_MEMORY;
+    }
+    head.block = made->block;
     copy = (uint8_t *)(made + 1);
     memcpy(copy, bytes.at, bytes.len);
     head.bytes = span_make(copy, bytes.len);
@@ -249,6 +294,10 @@ void history_trim(struct history *history)
         }
         first = history_get(history, history->ring.head);
         ENSURE(first->zxid <= history->commit_zxid); /* proposals are never trimmed */
+        if (committed > TRIM_AHEAD) {
+            prefetch_bytes((const uint8_t *)history_get(history, history->ring.head + TRIM_AHEAD),
+                           sizeof(*first));
+        }
         history->base_zxid = first->zxid;
         history_retire(history, first);
         ring_pop(&history->ring);

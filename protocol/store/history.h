@@ -22,6 +22,7 @@
 #include "base/mem.h"
 #include "base/ring.h"
 #include "base/span.h"
+#include "base/step.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -65,21 +66,22 @@ struct history_txn {
     int64_t time_ms;
     int32_t cxid;
     int32_t type;
-    uint64_t acks; /* for the leader: the servers that have it on disk. 0 when pushed */
-    struct history_txn *next_dead;
+    struct history_block *block; /* the memory that it lies in */
 };
 
 struct history {
     struct mem *mem;
-    struct ring ring;         /* of struct history_txn * */
-    uint64_t pending;         /* sequence number of the first txn that is not committed */
-    int64_t base_zxid;        /* the zxid before the first one held */
-    int64_t commit_zxid;      /* of the last committed txn, held or not */
-    uint64_t bytes;           /* of all txns held */
-    uint32_t keep_count;      /* history_trim keeps this many committed txns */
-    uint64_t keep_bytes;      /* but only up to this many bytes */
-    struct history_txn *dead; /* freed by history_begin_step */
-    bool unhashed;            /* nobody reads the hashes in trace events, so they are 0 */
+    struct ring ring;              /* of struct history_txn * */
+    uint64_t pending;              /* sequence number of the first txn that is not committed */
+    int64_t base_zxid;             /* the zxid before the first one held */
+    int64_t commit_zxid;           /* of the last committed txn, held or not */
+    uint64_t bytes;                /* of all txns held */
+    uint32_t keep_count;           /* history_trim keeps this many committed txns */
+    uint64_t keep_bytes;           /* but only up to this many bytes */
+    struct history_block *filling; /* takes the next txn, if that fits; may be NULL */
+    struct history_block *dead;    /* freed by history_begin_step */
+    bool unhashed;                 /* nobody reads the hashes in trace events, so they are 0 */
+    bool untraced;                 /* nobody reads the trace events of single txns at all */
 };
 
 /* Empty, at zxid 0. keep_count: Apache's commitLogCount (500 and up). keep_bytes: UINT64_MAX for no
@@ -126,6 +128,15 @@ uint64_t history_after(const struct history *history, int64_t zxid);
  * for (s = history_after(h, z); (txn = history_at(h, s)) != NULL; s++). */
 struct history_txn *history_at(const struct history *history, uint64_t sequence);
 bool history_is_committed(const struct history *history, uint64_t sequence);
+
+/* Emit a trace event with the zxid and the hash of a txn. */
+static inline void history_trace(const struct history *history, struct fx *fx, uint32_t kind,
+                                 const struct history_txn *txn, uint64_t c)
+{
+    if (!history->untraced) {
+        fx_trace(fx, kind, (uint64_t)txn->zxid, txn->hash, c, span_make(NULL, 0));
+    }
+}
 
 /* Remove every txn with a greater zxid, committed or not. The tree is not rolled back. Only the
  * deliberately buggy servers of mutants/ call this. */

@@ -53,8 +53,7 @@ enum err zab_leader_propose(struct zab_leader *leader, struct fx *fx, struct spa
     if (leader->deps.metrics != NULL) {
         metric_sizes_add(&leader->deps.metrics->proposals, (int64_t)entry->bytes.len);
     }
-    fx_trace(fx, TRACE_PROPOSE, (uint64_t)entry->zxid, entry->hash, (uint64_t)entry->session,
-             span_make(NULL, 0));
+    history_trace(leader->deps.history, fx, TRACE_PROPOSE, entry, (uint64_t)entry->session);
     out = fx_out(fx);
     wire_packet_put(out, PACKET_PROPOSAL, entry->zxid, entry->bytes);
     packet = fx_copy(fx, bytes_span(out));
@@ -251,7 +250,7 @@ static bool broadcast_commit_to(struct zab_leader *leader, struct fx *fx, int64_
         leader->committed = txn->zxid;
         metrics_count(leader->deps.metrics, METRIC_COMMITS, 1);
         metrics_spread_since(leader->deps.metrics, METRIC_QUORUM_ACK_MS, txn->time_ms);
-        fx_trace(fx, TRACE_COMMIT, (uint64_t)txn->zxid, txn->hash, 0, span_make(NULL, 0));
+        history_trace(history, fx, TRACE_COMMIT, txn, 0);
         if (txn->type == OP_RECONFIG && changes) {
             reconfig = txn;
         }
