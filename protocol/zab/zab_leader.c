@@ -724,6 +724,26 @@ static void leader_dispatch(struct zab_leader *leader, struct fx *fx, struct zab
     }
 }
 
+/* An ACK covers all earlier ones, and a follower sends many after each fsync. Replace `ack` by the
+ * last of its series in `input`, so that the leader commits once. Returns the bytes skipped. */
+static size_t leader_skip_acks(const struct zab_leader *leader, struct zab_peer *peer,
+                               struct span input, struct wire_packet *ack)
+{
+    struct wire_packet next;
+    size_t skipped = 0;
+    size_t used;
+
+    while (ack->zxid < leader->proposed &&
+           wire_packet_next(span_make(input.at + skipped, input.len - skipped), 0, &next, &used) ==
+               ERR_OK &&
+           next.type == PACKET_ACK && next.zxid == ack->zxid + 1) {
+        *ack = next;
+        skipped += used;
+        peer->figures.received += 1;
+    }
+    return skipped;
+}
+
 size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const struct input *in,
                             struct span input, struct zab_event *event)
 {
@@ -758,6 +778,10 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
         return 0;
     }
     ENSURE(used <= input.len);
+    if (packet.type == PACKET_ACK && peer->phase == ZAB_PEER_ACTIVE) {
+        used +=
+            leader_skip_acks(leader, peer, span_make(input.at + used, input.len - used), &packet);
+    }
     zab_link_on_packet(&peer->wire, now_us);
     peer->deadline_us = now_us + zab_peer_patience_us(leader, peer);
     peer->heard_us = now_us;
