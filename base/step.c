@@ -189,8 +189,15 @@ static inline __attribute__((always_inline)) void fx_store(struct fx *fx, struct
 {
     struct effect *slot = fx_slot(fx);
 
+    /* gcc would build the whole struct on the stack, and stall when it reads that back. */
     if (slot != NULL) {
-        *slot = effect;
+        slot->kind = effect.kind;
+        slot->id = effect.id;
+        slot->a = effect.a;
+        slot->b = effect.b;
+        slot->c = effect.c;
+        slot->name = span_make(effect.name.at, effect.name.len);
+        slot->bytes = span_make(effect.bytes.at, effect.bytes.len);
     }
 }
 

@@ -6,6 +6,8 @@
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
 
+#define SMALL_TXN_PARTS 8u /* a small txn takes less than this part of a batch */
+
 void store_config_default(struct store_config *config)
 {
     *config = (struct store_config){
@@ -347,6 +349,9 @@ static struct store_batch *store_batch_for(struct store *store, size_t len, int6
     *batch = (struct store_batch){.bytes = store->spare, .first_zxid = zxid};
     bytes_init(&store->spare, store->mem);
     bytes_clear(&batch->bytes);
+    if (count > 0 && len < max / SMALL_TXN_PARTS) {
+        (void)bytes_reserve(&batch->bytes, max); /* it is likely to fill up like the one before */
+    }
     /* Whether the batch begins a file is known only when it is written, so leave space for a
      * header. */
     log_put_header(&batch->bytes);
