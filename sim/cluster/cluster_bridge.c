@@ -263,7 +263,7 @@ static bool client_may_start(const struct bridge *bridge, const struct input *in
     struct program_rules rules;
 
     guest_get_program_rules(bridge->run, &rules);
-    return rules.before_06 || cluster_is_formed(bridge->run, NULL) ||
+    return quirks_have(rules.quirks, QUIRK_EAGER_CLIENTS) || cluster_is_formed(bridge->run, NULL) ||
            guest_set_has(&cluster_run(bridge->run)->forming, bridge->process) ||
            (in->kind == IN_ASK && in->ask.tag >= PROGRAM_ASK_INPUT);
 }

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "sim/guest.h"
+#include "sim/support/quirks.h"
 #include "sim/world/program.h"
 
 /* The folder of a program that contains its simulated disk. */
@@ -36,7 +37,7 @@ struct program_file {
 };
 /* What the scenario chooses for all its programs. */
 struct program_rules {
-    bool before_06; /* a seed must mean what it meant up to release 0.5 */
+    struct quirks quirks; /* of its release */
     bool lock_switches;
 };
 /* The fault `stall-threads`. */

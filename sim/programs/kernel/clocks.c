@@ -68,8 +68,8 @@ void clocks_set(struct kernel *kernel, const struct input *in)
 
 static bool pays_for_reads(const struct thread *thread)
 {
-    return thread->kernel->rules.before_06 || thread->kernel->frozen || thread->clock_stops > 0 ||
-           thread->spins;
+    return kernel_has_quirk(thread->kernel, QUIRK_CLOCK_READS_TAKE_TIME) ||
+           thread->kernel->frozen || thread->clock_stops > 0 || thread->spins;
 }
 
 void clocks_lend(const struct thread *thread, struct tracer_shared *shared)

@@ -91,7 +91,8 @@ static bool is_of_incidental_kind(struct thread *thread)
 
 bool incidental_spend(struct thread *thread)
 {
-    if (thread->kernel->rules.before_06 || thread->incidental_count == INCIDENTAL_MAX) {
+    if (kernel_has_quirk(thread->kernel, QUIRK_ALL_CALLS_TAKE_TIME) ||
+        thread->incidental_count == INCIDENTAL_MAX) {
         return false;
     }
     thread->incidental_count++;
@@ -100,7 +101,8 @@ bool incidental_spend(struct thread *thread)
 
 bool incidental_call(struct thread *thread)
 {
-    if (thread->kernel->rules.before_06 || !is_of_incidental_kind(thread)) {
+    if (kernel_has_quirk(thread->kernel, QUIRK_ALL_CALLS_TAKE_TIME) ||
+        !is_of_incidental_kind(thread)) {
         thread->incidental_count = 0;
         return false;
     }

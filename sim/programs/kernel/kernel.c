@@ -94,7 +94,7 @@ static void list_files(struct kernel *kernel, struct bytes *files, struct bytes 
 
         bytes_raw(files, &file, sizeof(file));
     }
-    if (!kernel->rules.before_06) {
+    if (!kernel_has_quirk(kernel, QUIRK_HOST_RUN_FOLDER)) {
         proc_list_sys(files);
     }
     variables_list_files(kernel, files);
@@ -103,11 +103,13 @@ static void list_files(struct kernel *kernel, struct bytes *files, struct bytes 
 
 static struct tracee *launch(struct kernel *kernel, struct text *why)
 {
-    struct tracer_launch launch = {.path = kernel->setup->path,
-                                   .words = kernel->setup->words,
-                                   .before_06 = kernel->rules.before_06,
-                                   .memory_mib = programs.memory_mib,
-                                   .seed = rand_next(&kernel->entropy)};
+    struct tracer_launch launch = {
+        .path = kernel->setup->path,
+        .words = kernel->setup->words,
+        .host_run_folder = kernel_has_quirk(kernel, QUIRK_HOST_RUN_FOLDER),
+        .untraced_access = kernel_has_quirk(kernel, QUIRK_UNTRACED_ACCESS),
+        .memory_mib = programs.memory_mib,
+        .seed = rand_next(&kernel->entropy)};
     struct tracee *first = NULL;
     struct bytes files;
     struct bytes texts;
@@ -169,7 +171,8 @@ static void kernel_boot(struct kernel *kernel)
         struct object *output = object_make(kernel, OBJECT_OUTPUT, O_WRONLY);
 
         output->count = (uint64_t)descriptor;
-        output->piped = kernel->setup->has_pipes && !kernel->rules.before_06;
+        output->piped =
+            kernel->setup->has_pipes && !kernel_has_quirk(kernel, QUIRK_TERMINAL_OUTPUT);
         descriptor_set(kernel, process, descriptor, output);
     }
 }
@@ -216,8 +219,8 @@ static void kernel_step(struct sim_program *program, const struct input *in, str
         network_input(kernel, in);
     }
     /* The input from the time of a pause comes in several steps, but at one instant. */
-    if (sim_has_just_resumed(kernel->run->sim, kernel->number) && !kernel->rules.before_06 &&
-        !kernel->frozen) {
+    if (sim_has_just_resumed(kernel->run->sim, kernel->number) &&
+        !kernel_has_quirk(kernel, QUIRK_RUNS_AT_RESUME) && !kernel->frozen) {
         fx_wake(fx, in->mono_us + 1);
     } else {
         schedule_run(kernel);

@@ -240,6 +240,11 @@ struct kernel {
     bool over;     /* it has exited or failed, but the world has not ended it yet */
 };
 
+static inline bool kernel_has_quirk(const struct kernel *kernel, enum quirk quirk)
+{
+    return quirks_have(kernel->rules.quirks, quirk);
+}
+
 /* ---- kernel.c ---- */
 /* Zeroed memory of the incarnation. */
 void *kernel_get(struct kernel *kernel, size_t size) __attribute__((returns_nonnull));

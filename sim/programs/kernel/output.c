@@ -18,7 +18,7 @@ static void output_end_line(struct kernel *kernel, struct object *object)
     fx_trace(kernel->fx, object->has_assertions ? PROGRAM_TRACE_ASSERTION : SIM_TRACE_OUTPUT,
              object->count, 0, 0, line);
     kernel->refusals.lines++;
-    if (!kernel->rules.before_06) {
+    if (!kernel_has_quirk(kernel, QUIRK_LINES_ARE_PLAIN_EFFECTS)) {
         kernel->triggered = kernel->triggered || guest_awaits_line(kernel->run, line);
         kernel->idle_lines +=
             object->count == STDOUT_FILENO && kernel->setup->prints_messages ? 0 : 1;
@@ -89,8 +89,9 @@ bool output_is_for_assertions(const struct kernel *kernel, const char *path)
 {
     const char *own = variables_find(kernel, PROGRAM_ASSERTIONS_VARIABLE);
 
-    return !kernel->rules.before_06 && (strcmp(strrchr(path, '/'), PROGRAM_ASSERTIONS_NAME) == 0 ||
-                                        (own != NULL && strcmp(path, own) == 0));
+    return !kernel_has_quirk(kernel, QUIRK_NO_ASSERTION_FILES) &&
+           (strcmp(strrchr(path, '/'), PROGRAM_ASSERTIONS_NAME) == 0 ||
+            (own != NULL && strcmp(path, own) == 0));
 }
 
 void output_flush(struct kernel *kernel, struct object *object)

@@ -212,7 +212,8 @@ static int64_t access_path(struct thread *thread, struct path path, int mode)
 {
     struct place place;
 
-    if (thread->kernel->rules.before_06 || (mode & ~(R_OK | W_OK | X_OK)) != 0) {
+    if (kernel_has_quirk(thread->kernel, QUIRK_UNTRACED_ACCESS) ||
+        (mode & ~(R_OK | W_OK | X_OK)) != 0) {
         return CALL_PASSES;
     }
     if (place_find_in_proc(thread, path, &place)) {
@@ -238,7 +239,7 @@ HANDLER(chdir)
 {
     struct place place;
 
-    if (!thread->kernel->rules.before_06 &&
+    if (!kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC) &&
         place_find_in_proc(thread, path_plain(thread, 0, true), &place) &&
         proc_access(thread, &place, F_OK) != 0) {
         return -ENOENT;

@@ -113,7 +113,8 @@ static int64_t stat_path(struct thread *thread, struct path path, uint64_t at)
     struct proc_node node;
     struct place place;
 
-    if (thread->kernel->rules.before_06 || !place_find_in_proc(thread, path, &place)) {
+    if (kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC) ||
+        !place_find_in_proc(thread, path, &place)) {
         return stat_into(thread, NULL, at);
     }
     node = proc_find(thread, place.path);
@@ -184,7 +185,8 @@ HANDLER(statfs)
     struct place place;
     int64_t result = place_find(thread, path_plain(thread, 0, true), &place);
 
-    if (result == 0 && proc_contains(place.path) && !thread->kernel->rules.before_06) {
+    if (result == 0 && proc_contains(place.path) &&
+        !kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC)) {
         result = proc_access(thread, &place, F_OK);
     }
     if (result != 0) {

@@ -40,7 +40,7 @@ const char *filter_install(const struct tracer_launch *launch)
         ALLOW(SYS_getpid),
         ALLOW(SYS_getcwd),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_access, 0, 1),
-        RETURN(launch->before_06 ? SECCOMP_RET_ALLOW : SECCOMP_RET_TRACE),
+        RETURN(launch->untraced_access ? SECCOMP_RET_ALLOW : SECCOMP_RET_TRACE),
         ALLOW(SYS_set_robust_list),
         /* The flags for SIGCHLD decide what a parent learns about its children. */
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_rt_sigaction, 0, 4),

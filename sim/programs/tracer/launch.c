@@ -203,7 +203,8 @@ static const char *inside(const struct tracer *tracer, const char *path, char ro
 
 static bool share_clock(struct tracer *tracer, const struct tracer_launch *launch)
 {
-    const char *const mounts[] = {"/tmp", "/dev", "/proc", launch->before_06 ? "/tmp" : "/run"};
+    const char *const mounts[] = {"/tmp", "/dev", "/proc",
+                                  launch->host_run_folder ? "/tmp" : "/run"};
     char path[80];
     int file = open(inside(tracer, TRACER_CLOCK_FILE, path), O_RDWR | O_CLOEXEC);
     void *pages = mmap(NULL, 2ul * TRACER_PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);

@@ -240,8 +240,8 @@ static const char *make_private(const struct tracer_launch *launch, const struct
     if (!make_devices()) {
         return "mounting a private /dev";
     }
-    if (!launch->before_06 && (!cover_as_planned("/run", plan) ||
-                               !make_shared_folder("/run/lock") || !cover("/sys", NULL, 0))) {
+    if (!launch->host_run_folder && (!cover_as_planned("/run", plan) ||
+                                     !make_shared_folder("/run/lock") || !cover("/sys", NULL, 0))) {
         return "mounting a private /run and /sys";
     }
     /* Some containers forbid this. The host's /proc then serves the few files that are visible. */

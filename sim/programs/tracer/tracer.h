@@ -35,10 +35,11 @@ struct tracer_launch {
     char *const *words, *const *environment;
     const struct tracer_file *files; /* of two with the same path, the later one counts */
     uint32_t file_count;
-    struct span hosts;   /* /etc/hosts */
-    bool before_06;      /* as up to release 0.5: the host's /run and /sys, and no stop at access */
-    uint64_t memory_mib; /* the limit for each process */
-    uint64_t seed;       /* of the random bytes that Linux gives to each new process */
+    struct span hosts;    /* /etc/hosts */
+    bool host_run_folder; /* leave the host's /run and /sys visible */
+    bool untraced_access; /* do not stop at the call `access` */
+    uint64_t memory_mib;  /* the limit for each process */
+    uint64_t seed;        /* of the random bytes that Linux gives to each new process */
 };
 /* `first` is stopped at its call of execve. Returns NULL on failure, and then sets `why`. */
 struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **first,

@@ -5,7 +5,7 @@
 #include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/decisions.h"
-#include "sim/support/release.h"
+#include "sim/support/quirks.h"
 #include "sim/world/misuse.h"
 
 #include <ctype.h>
@@ -165,8 +165,9 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
     const struct scenario *scenario = ((const struct run *)(const void *)run)->scenario;
     const struct scn_arg *locks = &scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES];
 
-    rules->before_06 = release_index(scenario->release) < release_index("0.6");
-    rules->lock_switches = locks->given ? locks->number != 0 : !rules->before_06;
+    rules->quirks = quirks_of_release(scenario->release);
+    rules->lock_switches =
+        locks->given ? locks->number != 0 : !quirks_have(rules->quirks, QUIRK_NO_LOCK_SWITCHES);
 }
 
 struct span guest_take_features(struct guest_run *face)

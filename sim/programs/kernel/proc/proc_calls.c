@@ -46,7 +46,8 @@ int64_t proc_access(struct thread *thread, const struct place *place, int mode)
         return refuse_missing(thread, place, &node);
     }
     if ((mode & W_OK) != 0 && (modes[node.kind] & S_IWUSR) == 0) { /* as in a container */
-        return place_refuse(thread, place, thread->kernel->rules.before_06 ? ENOENT : EROFS);
+        return place_refuse(thread, place,
+                            kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC) ? ENOENT : EROFS);
     }
     return (mode & X_OK) != 0 && node.kind != PROC_FOLDER ? -EACCES : 0;
 }
@@ -146,7 +147,7 @@ int64_t proc_open(struct thread *thread, const struct place *place, int flags)
     }
     result =
         node.kind <= PROC_SETTING ? open_text(&node, place, flags) : tracee_execute(thread->tracee);
-    if (result < 0 || thread->kernel->rules.before_06) {
+    if (result < 0 || kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC)) {
         return result;
     }
     object = object_make(thread->kernel, OBJECT_PROC, flags & O_ACCMODE);
@@ -294,7 +295,7 @@ static int64_t read_link(struct thread *thread, struct path path, uint64_t text_
         return CALL_PASSES;
     }
     node = proc_find(thread, place.path);
-    if (node.kind != PROC_LINK && thread->kernel->rules.before_06) {
+    if (node.kind != PROC_LINK && kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC)) {
         return CALL_PASSES;
     }
     if (node.kind != PROC_LINK) {

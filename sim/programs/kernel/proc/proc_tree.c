@@ -70,7 +70,7 @@ static bool names_file(struct proc_node *node, const struct proc_file *file)
 
 struct proc_node proc_find(struct thread *reader, const char *path)
 {
-    const bool before_06 = reader->kernel->rules.before_06;
+    const bool is_small = kernel_has_quirk(reader->kernel, QUIRK_SMALL_PROC);
     struct proc_node node = {.kind = PROC_MISSING,
                              .kernel = reader->kernel,
                              .reader = reader,
@@ -83,8 +83,8 @@ struct proc_node proc_find(struct thread *reader, const char *path)
         return node;
     }
     for (const struct proc_file *file = node.table; file->path != NULL; file++) {
-        if ((id == PROC_INIT && (file->not_init || before_06)) ||
-            (before_06 && (!file->in_05 || (node.of_thread && file->kind != PROC_LINK)))) {
+        if ((id == PROC_INIT && (file->not_init || is_small)) ||
+            (is_small && (!file->in_small || (node.of_thread && file->kind != PROC_LINK)))) {
             continue;
         }
         if (names_file(&node, file)) {
@@ -92,7 +92,7 @@ struct proc_node proc_find(struct thread *reader, const char *path)
             node.file = file;
             break;
         }
-        if (!before_06 && is_within(file->path, node.rest) && file->path[strlen(node.rest)] != 0) {
+        if (!is_small && is_within(file->path, node.rest) && file->path[strlen(node.rest)] != 0) {
             node.kind = PROC_FOLDER;
             break;
         }

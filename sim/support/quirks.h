@@ -1,0 +1,46 @@
+/* quirks.h - the behaviour of earlier releases that the simulator keeps for their scenario files.
+ *
+ * A saved finding depends on the schedule that its seed gave to unmodified programs. When a release
+ * changes that schedule, the old behaviour becomes a quirk, and a file whose `release` line names
+ * an earlier release still gets it. Code asks for a quirk by name, and never compares releases. */
+#ifndef SIM_SUPPORT_QUIRKS_H
+#define SIM_SUPPORT_QUIRKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* X(NAME, the last release that has it) */
+#define QUIRK_MAP(X)                                                                               \
+    X(EAGER_CLIENTS, "0.5")           /* client programs start before the cluster is formed */     \
+    X(CLOCK_READS_TAKE_TIME, "0.5")   /* reading the clock moves the schedule */                   \
+    X(ALL_CALLS_TAKE_TIME, "0.5")     /* no system call is incidental */                           \
+    X(RUNS_AT_RESUME, "0.5")          /* threads run before all input of a pause has arrived */    \
+    X(LINES_ARE_PLAIN_EFFECTS, "0.5") /* the schedule ignores whether a trigger awaits a line */   \
+    X(NO_LOCK_SWITCHES, "0.5")        /* threads switch at locks only on request */                \
+    X(TERMINAL_OUTPUT, "0.5")         /* the outputs of a Maelstrom node are terminals */          \
+    X(NO_DEFAULT_VARIABLES, "0.5")    /* no variables for sanitizers, Go and assertions are set */ \
+    X(NO_ASSERTION_FILES, "0.5")      /* the assertions that a program writes are not read */      \
+    X(HOST_RUN_FOLDER, "0.5")         /* programs see the host's /run and /sys */                  \
+    X(SMALL_PROC, "0.5")      /* /proc has few files, and Linux answers most calls on it */        \
+    X(UNTRACED_ACCESS, "0.5") /* Linux answers the call `access` */
+
+enum quirk {
+#define X(name, until) QUIRK_##name,
+    QUIRK_MAP(X)
+#undef X
+    QUIRKS
+};
+
+struct quirks {
+    uint32_t bits;
+};
+
+/* The quirks of a release (release.h). The current one has none. */
+struct quirks quirks_of_release(const char *release);
+
+static inline bool quirks_have(struct quirks quirks, enum quirk quirk)
+{
+    return (quirks.bits >> quirk & 1) != 0;
+}
+
+#endif
