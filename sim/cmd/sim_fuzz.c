@@ -1,13 +1,13 @@
-#include "sim/search/campaign/world.h"
+#include "sim/campaign/world.h"
 
 #include "base/mem.h"
 #include "command/json.h"
+#include "sim/campaign/html.h"
+#include "sim/campaign/save.h"
 #include "sim/cmd/sim_fuzz_options.h"
 #include "sim/cmd/sim_run.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
-#include "sim/report/campaign/html.h"
-#include "sim/report/campaign/save.h"
 #include "sim/report/evidence.h"
 #include "sim/report/story.h"
 #include "sim/search/stop.h"
@@ -25,18 +25,18 @@
 #define GRACE_MS 2000u /* for the worlds that are running at a stop signal */
 
 struct campaign {
-    const struct fuzz_settings *settings;
+    const struct campaign_settings *settings;
     struct bytes text;
     uint64_t start_us, shown_us;
-    struct fuzz_report report;
-    struct fuzz_kind *last; /* the finding that has ended the campaign, if it is a new kind */
+    struct campaign_report report;
+    struct campaign_kind *last; /* the finding that has ended the campaign, if it is a new kind */
     bool show;
     int error; /* the exit code for an invalid world, or for a file that was not saved */
 };
 
 struct slot {
-    struct fuzz_outcome outcome;
-    fuzz_probes probes[];
+    struct campaign_outcome outcome;
+    campaign_probes probes[];
 };
 
 /* ---- in a worker ---- */
@@ -44,22 +44,22 @@ struct slot {
 static bool play(void *context, uint64_t task, void *room)
 {
     struct campaign *campaign = context;
-    const struct fuzz_settings *settings = campaign->settings;
+    const struct campaign_settings *settings = campaign->settings;
     struct slot *slot = room;
-    struct fuzz_outcome *outcome = &slot->outcome;
+    struct campaign_outcome *outcome = &slot->outcome;
     struct random_ask ask = settings->ask;
 
     ask.seed = settings->first + task;
     memset(slot->probes, 0, ask.guest->probe_count * sizeof(*slot->probes));
     if (settings->byzantine && ask.seed - settings->whole_first < settings->table
-            ? !fuzz_play_trials(&ask, &campaign->text, outcome, slot->probes)
-            : !fuzz_play(&ask, &campaign->text, outcome, slot->probes, NULL)) {
+            ? !campaign_play_trials(&ask, &campaign->text, outcome, slot->probes)
+            : !campaign_play(&ask, &campaign->text, outcome, slot->probes, NULL)) {
         return false;
     }
-    ask = fuzz_only(&ask, outcome->only);
-    return !fuzz_is_finding(outcome) || settings->plain ||
+    ask = campaign_only(&ask, outcome->only);
+    return !campaign_is_finding(outcome) || settings->plain ||
            known_find(&settings->known, outcome) < settings->known.count ||
-           fuzz_needs(&ask, &campaign->text, outcome) || stop_asked();
+           campaign_needs(&ask, &campaign->text, outcome) || stop_asked();
 }
 
 /* ---- progress ---- */
@@ -67,7 +67,7 @@ static bool play(void *context, uint64_t task, void *room)
 /* Print the progress, such as " of 300 worlds, 12 of 60 s, ". */
 static void print_share(const struct campaign *campaign, uint64_t now_us)
 {
-    const struct fuzz_settings *settings = campaign->settings;
+    const struct campaign_settings *settings = campaign->settings;
     uint64_t seeds = settings->last - settings->first + 1;
     uint64_t passed_s = (now_us - campaign->start_us) / 1000000;
     uint64_t budget_s = settings->budget_us / 1000000;
@@ -86,13 +86,13 @@ static void progress(struct campaign *campaign, bool last)
 {
     uint64_t now_us = cli_wall_us();
     uint64_t wall_us = now_us - campaign->start_us + 1;
-    struct fuzz_coverage coverage;
+    struct campaign_coverage coverage;
 
     if (!campaign->show || (now_us - campaign->shown_us < 200000 && !last)) {
         return;
     }
     campaign->shown_us = now_us;
-    coverage = fuzz_coverage(campaign->report.probes);
+    coverage = campaign_coverage(campaign->report.probes);
     fprintf(stderr, CLI_PROGRESS_BEGIN "%s: %llu", campaign->settings->profile,
             (unsigned long long)campaign->report.worlds);
     print_share(campaign, now_us);
@@ -111,10 +111,11 @@ static void progress(struct campaign *campaign, bool last)
 
 /* The faults that a world needs for an expected loss. Computed once for
  * each kind of finding. */
-static uint64_t needs_of(const struct fuzz_settings *settings, const struct fuzz_outcome *outcome)
+static uint64_t needs_of(const struct campaign_settings *settings,
+                         const struct campaign_outcome *outcome)
 {
     struct random_ask ask = settings->ask;
-    struct fuzz_outcome copy = *outcome;
+    struct campaign_outcome copy = *outcome;
     struct mem_heap heap;
     struct bytes text;
 
@@ -122,19 +123,19 @@ static uint64_t needs_of(const struct fuzz_settings *settings, const struct fuzz
         mem_heap_init(&heap, UINT64_MAX);
         bytes_init(&text, &heap.mem);
         ask.seed = outcome->seed;
-        (void)fuzz_needs(&ask, &text, &copy);
+        (void)campaign_needs(&ask, &text, &copy);
         bytes_drop(&text);
     }
     return copy.needs;
 }
 
 /* Save and print the first finding of a kind. */
-static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
+static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
 {
-    const struct fuzz_settings *settings = campaign->settings;
+    const struct campaign_settings *settings = campaign->settings;
     bool violates = run_is_failure(kind->result) && kind->result != RUN_INVALID;
-    char world[FUZZ_AGAIN_BYTES];
-    char title[FUZZ_TITLE_BYTES];
+    char world[CAMPAIGN_AGAIN_BYTES];
+    char title[CAMPAIGN_TITLE_BYTES];
 
     kind->told = !settings->json && !settings->quiet;
     fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
@@ -143,26 +144,27 @@ static void tell_kind(struct campaign *campaign, struct fuzz_kind *kind)
                violates                      ? " violates"
                : kind->result == RUN_INVALID ? " has no verdict:"
                                              : ":",
-               fuzz_put_title(kind->name, &kind->story, title));
+               campaign_put_title(kind->name, &kind->story, title));
         fflush(stdout);
     }
-    fuzz_options_again(campaign->report.world, kind->only, world);
+    campaign_options_again(campaign->report.world, kind->only, world);
     if (settings->save != NULL && kind->result != RUN_UNDECIDED) {
-        fuzz_save(&settings->ask, world, settings->save, (uint32_t)settings->jobs, kind);
+        campaign_save(&settings->ask, world, settings->save, (uint32_t)settings->jobs, kind);
         campaign->error =
             kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
     }
     if (kind->told) {
-        fuzz_kind_print(stdout, &campaign->report, kind);
+        campaign_kind_print(stdout, &campaign->report, kind);
         fflush(stdout);
     }
 }
 
-static void finding(struct campaign *campaign, const struct fuzz_outcome *outcome)
+static void finding(struct campaign *campaign, const struct campaign_outcome *outcome)
 {
-    const struct fuzz_settings *settings = campaign->settings;
-    struct fuzz_kind *kind = fuzz_report_kind(&campaign->report, outcome->name, &outcome->story);
-    char title[FUZZ_TITLE_BYTES];
+    const struct campaign_settings *settings = campaign->settings;
+    struct campaign_kind *kind =
+        campaign_report_kind(&campaign->report, outcome->name, &outcome->story);
+    char title[CAMPAIGN_TITLE_BYTES];
     unsigned long long seed = outcome->seed;
     bool undecided = outcome->result == RUN_UNDECIDED;
 
@@ -171,7 +173,7 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
         if (kind != NULL && !outcome->lost && outcome->result != RUN_INVALID && !undecided &&
             kind->count <= SEEDS_NAMED && !settings->json && !settings->quiet) {
             printf("seed %llu violates %s, too\n", seed,
-                   fuzz_put_title(outcome->name, &outcome->story, title));
+                   campaign_put_title(outcome->name, &outcome->story, title));
             fflush(stdout);
         }
         return;
@@ -189,12 +191,12 @@ static void finding(struct campaign *campaign, const struct fuzz_outcome *outcom
     }
 }
 
-static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool evidence)
+static void print_outcome(const struct campaign_outcome *outcome, bool known, bool evidence)
 {
     struct json json = json_begin_file(stdout);
 
     json_put_u64(&json, "seed", outcome->seed);
-    json_put_str(&json, "verdict", fuzz_verdict_word(outcome));
+    json_put_str(&json, "verdict", campaign_verdict_word(outcome));
     json_put_u64(&json, "exit", outcome->result);
     json_put_u64(&json, "events", outcome->events);
     json_put_u64(&json, "messages", outcome->messages);
@@ -202,19 +204,19 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool e
     json_put_seconds(&json, "wall_seconds", outcome->wall_us);
     json_put_seconds(&json, "cpu_seconds", outcome->cpu_us);
     json_put_flag(&json, "known", known);
-    json_put_flag(&json, "cut_short", fuzz_was(outcome, EVIDENCE_CUT_SHORT));
-    json_put_flag(&json, "untriggered", fuzz_was(outcome, EVIDENCE_UNTRIGGERED));
-    if (outcome->result != RUN_GOOD && outcome->needs != FUZZ_NEEDS_UNKNOWN) {
+    json_put_flag(&json, "cut_short", campaign_was(outcome, EVIDENCE_CUT_SHORT));
+    json_put_flag(&json, "untriggered", campaign_was(outcome, EVIDENCE_UNTRIGGERED));
+    if (outcome->result != RUN_GOOD && outcome->needs != CAMPAIGN_NEEDS_UNKNOWN) {
         json_put_string(&json, "needs");
-        fuzz_kinds_print(stdout, outcome->needs, " ");
+        campaign_kinds_print(stdout, outcome->needs, " ");
         json_string_end(&json);
     }
     if (outcome->result != RUN_GOOD) {
-        fuzz_name_json(&json, outcome->name, outcome->lost);
+        campaign_name_json(&json, outcome->name, outcome->lost);
         cli_story_json(&json, outcome->lost ? NULL : &outcome->story);
     }
-    if (outcome->only != FUZZ_ROW_SEVERAL) {
-        json_put_str(&json, "only", fuzz_only_name(outcome->only));
+    if (outcome->only != CAMPAIGN_ROW_SEVERAL) {
+        json_put_str(&json, "only", campaign_only_name(outcome->only));
     }
     if (outcome->claim.faulty > 0 || outcome->claim.misdeeds > 0) {
         json_put_u64(&json, "faulty", outcome->claim.faulty);
@@ -225,7 +227,7 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool e
         json_put_u64(&json, "lone_decisions", outcome->claim.decided.lone);
     }
     if (evidence) {
-        cli_evidence_json(&json, fuzz_guest(), &outcome->evidence);
+        cli_evidence_json(&json, campaign_guest(), &outcome->evidence);
     }
     json_end_line(&json);
     fflush(stdout); /* a script may follow a search that takes hours */
@@ -234,23 +236,23 @@ static void print_outcome(const struct fuzz_outcome *outcome, bool known, bool e
 static bool take(void *context, uint64_t task, void *room, const char *death)
 {
     struct campaign *campaign = context;
-    const struct fuzz_settings *settings = campaign->settings;
-    struct fuzz_report *report = &campaign->report;
+    const struct campaign_settings *settings = campaign->settings;
+    struct campaign_report *report = &campaign->report;
     struct slot *slot = room;
-    const struct fuzz_outcome *outcome = &slot->outcome;
+    const struct campaign_outcome *outcome = &slot->outcome;
     uint32_t known;
 
     if (death != NULL) {
-        fuzz_died(settings->first + task, death, &slot->outcome);
+        campaign_died(settings->first + task, death, &slot->outcome);
     }
     if (outcome->invalid) {
-        campaign->error = fuzz_invalid(&settings->ask, outcome->seed, outcome->note);
+        campaign->error = campaign_invalid(&settings->ask, outcome->seed, outcome->note);
         return false;
     }
     for (uint32_t i = 0; i < settings->ask.guest->probe_count; i++) {
         report->probes[i] += slot->probes[i];
     }
-    fuzz_report_take(report, outcome, "seed", outcome->seed, campaign->show);
+    campaign_report_take(report, outcome, "seed", outcome->seed, campaign->show);
     known = known_find(&settings->known, outcome);
     if (settings->json && !settings->quiet) {
         print_outcome(outcome, known < settings->known.count, settings->probes);
@@ -281,17 +283,18 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
 
 static void run_worlds(struct campaign *campaign)
 {
-    const struct fuzz_settings *settings = campaign->settings;
-    struct fuzz_report *report = &campaign->report;
-    const struct workers_plan plan = {
-        .count = settings->last - settings->first + 1,
-        .jobs = (uint32_t)settings->jobs,
-        .slot_bytes = sizeof(struct slot) + settings->ask.guest->probe_count * sizeof(fuzz_probes),
-        .cpu_s = FUZZ_WORLD_CPU_S,
-        .grace_ms = GRACE_MS,
-        .context = campaign,
-        .work = play,
-        .take = take};
+    const struct campaign_settings *settings = campaign->settings;
+    struct campaign_report *report = &campaign->report;
+    const struct workers_plan plan = {.count = settings->last - settings->first + 1,
+                                      .jobs = (uint32_t)settings->jobs,
+                                      .slot_bytes =
+                                          sizeof(struct slot) + settings->ask.guest->probe_count *
+                                                                    sizeof(campaign_probes),
+                                      .cpu_s = CAMPAIGN_WORLD_CPU_S,
+                                      .grace_ms = GRACE_MS,
+                                      .context = campaign,
+                                      .work = play,
+                                      .take = take};
     const char *why;
     enum workers_end end = workers_run(&plan, &why);
 
@@ -310,25 +313,25 @@ static void run_worlds(struct campaign *campaign)
 }
 
 /* Print the summary, and return the exit code. */
-static int campaign_report(struct campaign *campaign)
+static int conclude_campaign(struct campaign *campaign)
 {
-    const struct fuzz_settings *settings = campaign->settings;
+    const struct campaign_settings *settings = campaign->settings;
     int result;
 
-    fuzz_report_close(&campaign->report, settings);
+    campaign_report_close(&campaign->report, settings);
     if (settings->json) {
-        fuzz_report_json(&campaign->report);
+        campaign_report_json(&campaign->report);
     } else {
-        fuzz_report_print(&campaign->report, settings->probes);
+        campaign_report_print(&campaign->report, settings->probes);
     }
-    result = fuzz_report_conclude(&campaign->report, settings->strict, campaign->error);
-    if (settings->report != NULL && !fuzz_html_write(settings, &campaign->report)) {
+    result = campaign_report_conclude(&campaign->report, settings->strict, campaign->error);
+    if (settings->report != NULL && !campaign_html_write(settings, &campaign->report)) {
         result = cli_worse(result, CLI_USAGE);
     }
     return result;
 }
 
-int fuzz_campaign(const struct fuzz_settings *settings)
+int cli_fuzz_campaign(const struct campaign_settings *settings)
 {
     struct campaign campaign = {
         .settings = settings,
@@ -336,7 +339,7 @@ int fuzz_campaign(const struct fuzz_settings *settings)
                    .last = settings->whole_last,
                    .shard = settings->shard,
                    .known = settings->known,
-                   .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(fuzz_probes)),
+                   .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(campaign_probes)),
                    .byzantine.wanted = settings->byzantine},
         .start_us = cli_wall_us(),
         .show = !settings->json && isatty(STDERR_FILENO) != 0};
@@ -349,16 +352,16 @@ int fuzz_campaign(const struct fuzz_settings *settings)
     }
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&campaign.text, &heap.mem);
-    fuzz_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
+    campaign_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
     hardness_begin(&campaign.report.hardness, settings);
     run_worlds(&campaign);
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
-                                                                     : campaign_report(&campaign);
+                                                                     : conclude_campaign(&campaign);
     free(campaign.report.probes);
     return result;
 }
 
-int fuzz_timeline(const struct fuzz_settings *settings)
+int cli_fuzz_timeline(const struct campaign_settings *settings)
 {
     static char name[] = "world.scn";
     char *paths[] = {name};
@@ -367,7 +370,7 @@ int fuzz_timeline(const struct fuzz_settings *settings)
                           .seed = settings->first,
                           .trace = SIM_TRACE_ROLES};
     struct random_ask ask = settings->ask;
-    char note[FUZZ_NOTE_BYTES];
+    char note[CAMPAIGN_NOTE_BYTES];
     struct mem_heap heap;
     struct bytes text;
     int result;
@@ -375,11 +378,11 @@ int fuzz_timeline(const struct fuzz_settings *settings)
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
     ask.seed = settings->first;
-    if (fuzz_put_world(&ask, &text, note)) {
+    if (campaign_put_world(&ask, &text, note)) {
         cli_scenario_supply(name, bytes_span(&text));
         result = sim_run_files(&run);
     } else {
-        result = fuzz_invalid(&ask, ask.seed, note);
+        result = campaign_invalid(&ask, ask.seed, note);
     }
     bytes_drop(&text);
     return result;

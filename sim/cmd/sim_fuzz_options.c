@@ -1,16 +1,16 @@
 #include "sim/cmd/sim_fuzz_options.h"
 
 #include "command/files.h"
+#include "sim/campaign/calibrate.h"
+#include "sim/campaign/guided.h"
+#include "sim/campaign/html.h"
+#include "sim/campaign/save.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/programs/programs.h"
-#include "sim/report/campaign/html.h"
-#include "sim/report/campaign/save.h"
 #include "sim/report/junit.h"
-#include "sim/search/campaign/calibrate.h"
-#include "sim/search/campaign/guided.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 
@@ -117,17 +117,18 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
-static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, const char *value)
+static bool option_set(struct campaign_settings *settings, enum fuzz_option option,
+                       const char *value)
 {
     uint64_t number;
 
     switch (option) {
     case FUZZ_PROFILE:
-        return fuzz_profile_parse(value, &settings->ask);
+        return campaign_profile_parse(value, &settings->ask);
     case FUZZ_OMIT:
-        return fuzz_kinds_parse("--omit", value, &settings->ask.omit);
+        return campaign_kinds_parse("--omit", value, &settings->ask.omit);
     case FUZZ_ONLY:
-        return fuzz_only_parse(value, &settings->only);
+        return campaign_only_parse(value, &settings->only);
     case FUZZ_TABLE:
         return cli_number("table", value, 0, UINT32_MAX, &settings->table);
     case FUZZ_REPORT:
@@ -140,17 +141,17 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
         settings->ask.servers = (uint32_t)number;
         return true;
     case FUZZ_FAULTY:
-        return fuzz_faulty_parse(value, &settings->ask);
+        return campaign_faulty_parse(value, &settings->ask);
     case FUZZ_ENUMERATE:
-        return fuzz_enumerate_parse(value, &settings->ask);
+        return cli_fuzz_enumerate_parse(value, &settings->ask);
     case FUZZ_WITH:
-        return fuzz_with_parse(value, &settings->ask);
+        return campaign_with_parse(value, &settings->ask);
     case FUZZ_SEEDS:
         settings->seeds_given = true;
         cli_seeds_hint(value);
         return cli_range("seeds", value, &settings->first, &settings->last);
     case FUZZ_SHARD:
-        return fuzz_shard_parse(value, &settings->shard);
+        return campaign_shard_parse(value, &settings->shard);
     case FUZZ_FINDINGS:
         return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
     case FUZZ_KNOWN:
@@ -185,7 +186,7 @@ static bool option_set(struct fuzz_settings *settings, enum fuzz_option option, 
 
 #define OPTION(name) (1ull << FUZZ_##name)
 
-static void flags_set(struct fuzz_settings *settings, uint64_t given)
+static void flags_set(struct campaign_settings *settings, uint64_t given)
 {
     settings->view = (given & OPTION(VIEW)) != 0;
     settings->plain = (given & OPTION(PLAIN)) != 0;
@@ -214,33 +215,34 @@ static void warn_ignored(uint64_t options, const char *why)
 }
 
 /* Warn about options that mean nothing for this protocol. */
-static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
+static void warn_worlds(const struct campaign_settings *settings, uint64_t given)
 {
     uint64_t omit = settings->ask.omit;
     char room[200];
     struct text why;
 
-    if (fuzz_maker() == &random_any) {
+    if (campaign_maker() == &random_any) {
         warn_ignored(given & OPTION(SERVERS),
                      "this option has no effect on this protocol; set its size with --with");
     }
-    if (fuzz_maker() != &random_any &&
+    if (campaign_maker() != &random_any &&
         ((settings->ask.with != NULL && strstr(settings->ask.with, "voters=") != NULL) ||
          (settings->ask.base != NULL && settings->ask.base->cluster != NULL))) {
         warn_ignored(given & OPTION(SERVERS), "voters= of --with or of the file overrides it");
     }
-    if (fuzz_maker() != &random_any && settings->byzantine && settings->ask.servers < 3) {
+    if (campaign_maker() != &random_any && settings->byzantine && settings->ask.servers < 3) {
         warn_ignored(given & OPTION(SERVERS), "a world with Byzantine servers has at least three");
     }
     if (guests_option_count() > 1 && settings->ask.base == NULL) {
         cli_option_warn("guest", "this option is given twice, and only its last value is fuzzed");
     }
-    if (omit != 0 && (fuzz_kinds_possible(&settings->ask, 0) & omit) != omit) {
+    if (omit != 0 && (campaign_kinds_possible(&settings->ask, 0) & omit) != omit) {
         cli_option_warn("omit",
                         "one of these kinds of faults does not occur in this profile anyway");
     }
     if ((given & OPTION(PROFILE)) != 0 && strcmp(settings->profile, "quiet") != 0 &&
-        fuzz_kinds_possible(&settings->ask, random_omit_stronger(settings->ask.guest, omit)) == 0) {
+        campaign_kinds_possible(&settings->ask, random_omit_stronger(settings->ask.guest, omit)) ==
+            0) {
         cli_option_warn("profile",
                         "no faults are injected, because --omit or the protocol's `except` "
                         "lines exclude every fault of this profile");
@@ -257,7 +259,7 @@ static void warn_worlds(const struct fuzz_settings *settings, uint64_t given)
 }
 
 /* False if --guided and --corpus do not fit the other options. */
-static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
+static bool guided_check(const struct campaign_settings *settings, uint64_t given)
 {
     const uint64_t refused =
         OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT) | OPTION(TIMELINE) | OPTION(KNOWN);
@@ -284,7 +286,7 @@ static bool guided_check(const struct fuzz_settings *settings, uint64_t given)
 }
 
 /* False if the command cannot run. */
-static bool settings_check(struct fuzz_settings *settings, uint64_t given)
+static bool settings_check(struct campaign_settings *settings, uint64_t given)
 {
     if (settings->merge && !settings->guided) {
         warn_ignored(given & ~(OPTION(MERGE) | OPTION(JSON) | OPTION(PROBES) | OPTION(QUIET) |
@@ -292,10 +294,10 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
                      "this option has no effect with --merge, which runs nothing");
         return cli_options_accepted(settings->strict);
     }
-    if (!fuzz_is_possible() || !fuzz_faulty_fits(&settings->ask)) {
+    if (!campaign_is_possible() || !campaign_faulty_fits(&settings->ask)) {
         return false;
     }
-    settings->byzantine = fuzz_is_byzantine(&settings->ask);
+    settings->byzantine = campaign_is_byzantine(&settings->ask);
     if (settings->report != NULL && !settings->byzantine) {
         cli_error("--report", "this option requires Byzantine nodes; add --profile byzantine");
         return false;
@@ -316,15 +318,15 @@ static bool settings_check(struct fuzz_settings *settings, uint64_t given)
     warn_worlds(settings, given);
     return cli_options_accepted(settings->strict) &&
            (settings->save == NULL || settings->print || cli_can_fill(settings->save)) &&
-           (settings->report == NULL || settings->print || fuzz_html_ready(settings->report));
+           (settings->report == NULL || settings->print || campaign_html_ready(settings->report));
 }
 
 /* The words of some guests depend on their cluster line. */
 static void choose_variant(const char *with)
 {
-    const struct guest *guest = fuzz_guest();
+    const struct guest *guest = campaign_guest();
     struct scenario *parsed = NULL;
-    char line[FUZZ_WITH_BYTES + 64];
+    char line[CAMPAIGN_WITH_BYTES + 64];
 
     snprintf(line, sizeof(line), "cluster %s %s", guest->name, with == NULL ? "" : with);
     (void)scenario_parse("--with", span_text(line), &guest, 1, &parsed);
@@ -335,7 +337,7 @@ static void choose_variant(const char *with)
 }
 
 /* With --program, a FILE has the lines that every world contains, and so names the guest. */
-static bool choose_guest(struct fuzz_settings *settings)
+static bool choose_guest(struct campaign_settings *settings)
 {
     if (programs_have(PROGRAM_APPLICATION) && !settings->merge && settings->file_count == 1) {
         settings->ask.base = cli_base_scenario(settings->files[0]);
@@ -343,14 +345,14 @@ static bool choose_guest(struct fuzz_settings *settings)
             return false;
         }
         settings->file_count = 0;
-        if (settings->ask.base->guest != fuzz_guest()) {
+        if (settings->ask.base->guest != campaign_guest()) {
             guests_put_first(settings->ask.base->guest);
         }
-    } else if (fuzz_guest()->variant != NULL) {
+    } else if (campaign_guest()->variant != NULL) {
         choose_variant(settings->ask.with);
     }
-    settings->ask.guest = fuzz_guest();
-    settings->ask.profile = fuzz_maker()->usual;
+    settings->ask.guest = campaign_guest();
+    settings->ask.profile = campaign_maker()->usual;
     return true;
 }
 
@@ -360,23 +362,24 @@ struct deferred {
     const char *value; /* NULL ends the list */
 };
 
-static bool guest_options_set(struct fuzz_settings *settings, const struct deferred *deferred)
+static bool guest_options_set(struct campaign_settings *settings, const struct deferred *deferred)
 {
     for (; deferred->value != NULL; deferred++) {
         if (!option_set(settings, deferred->option, deferred->value)) {
             return false;
         }
     }
-    settings->profile = fuzz_maker()->profiles[settings->ask.profile];
-    if (programs.count > 0 &&
-        (settings->guided || (fuzz_guest()->maker == NULL && fuzz_guest()->variant == NULL))) {
+    settings->profile = campaign_maker()->profiles[settings->ask.profile];
+    if (programs.count > 0 && (settings->guided || (campaign_guest()->maker == NULL &&
+                                                    campaign_guest()->variant == NULL))) {
         cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
                                "and cannot be combined with --guided");
         return false;
     }
     if (programs.count > 0 &&
-        strcmp(settings->profile, fuzz_guest()->maker == NULL ? "mutation" : "byzantine") == 0) {
-        cli_error("--profile", fuzz_guest()->maker == NULL
+        strcmp(settings->profile, campaign_guest()->maker == NULL ? "mutation" : "byzantine") ==
+            0) {
+        cli_error("--profile", campaign_guest()->maker == NULL
                                    ? "the messages of programs are opaque, so they cannot be "
                                      "mutated; use the profile twins or byzantine"
                                    : "with --program, only the clusters programs and maelstrom "
@@ -387,7 +390,7 @@ static bool guest_options_set(struct fuzz_settings *settings, const struct defer
 }
 
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
-                          struct fuzz_settings *settings, struct deferred *deferred)
+                          struct campaign_settings *settings, struct deferred *deferred)
 {
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     struct deferred *last = deferred;
@@ -431,7 +434,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         return CLI_USAGE;
     }
     if (settings->ask.rounds > 0 && !settings->merge &&
-        !fuzz_enumerate_begin(settings, (parse.given & OPTION(PROFILE)) != 0)) {
+        !cli_fuzz_enumerate_begin(settings, (parse.given & OPTION(PROFILE)) != 0)) {
         return CLI_USAGE;
     }
     settings->whole_first = settings->first;
@@ -440,7 +443,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         cli_error("--shard", "this option requires --seeds, the range to split into shards");
         return CLI_USAGE;
     }
-    if (!fuzz_shard_take(&settings->shard, &settings->first, &settings->last)) {
+    if (!campaign_shard_take(&settings->shard, &settings->first, &settings->last)) {
         cli_error("--shard", "there are more shards than seeds");
         return CLI_USAGE;
     }
@@ -450,7 +453,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     return settings_check(settings, parse.given) ? CLI_OK : CLI_USAGE;
 }
 
-static int run_seeds(struct fuzz_settings *settings)
+static int run_seeds(struct campaign_settings *settings)
 {
     static struct calibration_result calibration;
 
@@ -462,21 +465,21 @@ static int run_seeds(struct fuzz_settings *settings)
         settings->ask.calibration = &calibration.learned;
     }
     if (!settings->print) {
-        return fuzz_campaign(settings);
+        return cli_fuzz_campaign(settings);
     }
     if (stop_asked()) { /* the calibration is incomplete */
         return CLI_OK;
     }
-    return settings->timeline ? fuzz_timeline(settings)
-                              : fuzz_show(&settings->ask, settings->profile, settings->first);
+    return settings->timeline ? cli_fuzz_timeline(settings)
+                              : campaign_show(&settings->ask, settings->profile, settings->first);
 }
 
 static int sim_fuzz_main(const struct cli_command *command, int argc, char **argv)
 {
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    struct fuzz_settings settings = {
-        .ask = {.guest = fuzz_guest()},
-        .only = FUZZ_ROW_SEVERAL,
+    struct campaign_settings settings = {
+        .ask = {.guest = campaign_guest()},
+        .only = CAMPAIGN_ROW_SEVERAL,
         .first = 1,
         .last = UINT64_MAX / 2,
         .jobs = cores < 1 ? 1 : (cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint64_t)cores)};
@@ -493,11 +496,11 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
     if (result == CLI_OK) {
         settings.ask.omit = random_omit_stronger(settings.ask.guest, settings.ask.omit);
         settings.omit = settings.ask.omit;
-        settings.ask = fuzz_only(&settings.ask, settings.only);
+        settings.ask = campaign_only(&settings.ask, settings.only);
         stop_catch();
         result = settings.guided  ? guided_campaign(&settings)
-                 : settings.merge ? fuzz_merge(settings.files, settings.file_count, settings.json,
-                                               settings.probes, settings.strict)
+                 : settings.merge ? campaign_merge(settings.files, settings.file_count,
+                                                   settings.json, settings.probes, settings.strict)
                                   : run_seeds(&settings);
     }
     free(settings.files);
@@ -512,10 +515,10 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
 
 static void help_profile(FILE *out, uint32_t profile)
 {
-    const struct random_ask ask = {.guest = fuzz_guest(), .profile = profile};
-    const char *const *names = fuzz_maker()->kinds;
-    uint64_t kinds = fuzz_kinds_possible(&ask, 0);
-    int column = fprintf(out, "  %-*s", HELP_INDENT - 2, fuzz_maker()->profiles[profile]);
+    const struct random_ask ask = {.guest = campaign_guest(), .profile = profile};
+    const char *const *names = campaign_maker()->kinds;
+    uint64_t kinds = campaign_kinds_possible(&ask, 0);
+    int column = fprintf(out, "  %-*s", HELP_INDENT - 2, campaign_maker()->profiles[profile]);
 
     for (uint32_t kind = 0; names[kind] != NULL; kind++) {
         if ((kinds >> kind & 1) == 0) {
@@ -549,7 +552,7 @@ static void help_cluster_option(FILE *out, const struct guest_param *option)
 
 static void help_protocol(FILE *out)
 {
-    const struct guest *guest = fuzz_guest();
+    const struct guest *guest = campaign_guest();
 
     if (random_maker_of(guest) == NULL) {
         fprintf(out, "\nThe protocol %s cannot be fuzzed, because it has no `worlds` template.\n",
@@ -557,7 +560,7 @@ static void help_protocol(FILE *out)
         return;
     }
     fprintf(out, "\nprofiles of %s, and their kinds of faults:\n", guest->name);
-    for (uint32_t i = 0; fuzz_maker()->profiles[i] != NULL; i++) {
+    for (uint32_t i = 0; campaign_maker()->profiles[i] != NULL; i++) {
         help_profile(out, i);
     }
     if (guest->option_count > 0) {

@@ -2,20 +2,20 @@
 #ifndef SIM_CMD_SIM_FUZZ_OPTIONS_H
 #define SIM_CMD_SIM_FUZZ_OPTIONS_H
 
-#include "sim/report/campaign/summary.h"
-#include "sim/search/campaign/settings.h"
+#include "sim/campaign/settings.h"
+#include "sim/campaign/summary.h"
 
 /* sim_fuzz_twins.c: parse the value of --enumerate; then set the profile and the seeds, and print
  * the number of schedules. Both print an error on failure. */
-bool fuzz_enumerate_parse(const char *value, struct random_ask *ask);
-bool fuzz_enumerate_begin(struct fuzz_settings *settings, bool profile_given);
+bool cli_fuzz_enumerate_parse(const char *value, struct random_ask *ask);
+bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_given);
 
 /* sim_guided.c: search or merge, print the report, and return the exit code. */
-int guided_campaign(const struct fuzz_settings *settings);
+int guided_campaign(const struct campaign_settings *settings);
 
 /* sim_fuzz.c: run the worlds, print the report, and return the exit code. */
-int fuzz_campaign(const struct fuzz_settings *settings);
+int cli_fuzz_campaign(const struct campaign_settings *settings);
 /* The same for --timeline. */
-int fuzz_timeline(const struct fuzz_settings *settings);
+int cli_fuzz_timeline(const struct campaign_settings *settings);
 
 #endif

@@ -9,7 +9,7 @@
 
 #define UNLIMITED_MAX 10000000u /* schedules that run without --seeds or --budget */
 
-bool fuzz_enumerate_parse(const char *value, struct random_ask *ask)
+bool cli_fuzz_enumerate_parse(const char *value, struct random_ask *ask)
 {
     const char *dots = strstr(value, "..");
     struct span low = dots == NULL ? span_text(value) : span_make(value, (size_t)(dots - value));
@@ -28,11 +28,11 @@ bool fuzz_enumerate_parse(const char *value, struct random_ask *ask)
     return true;
 }
 
-static bool take_profile(struct fuzz_settings *settings, bool given)
+static bool take_profile(struct campaign_settings *settings, bool given)
 {
-    const char *const *profiles = fuzz_maker()->profiles;
+    const char *const *profiles = campaign_maker()->profiles;
 
-    if (fuzz_maker() != &random_any) {
+    if (campaign_maker() != &random_any) {
         cli_error("--enumerate", "this protocol has its own twins; use --profile byzantine, or "
                                  "choose another protocol with --guest");
         return false;
@@ -51,10 +51,10 @@ static bool take_profile(struct fuzz_settings *settings, bool given)
 }
 
 /* False, after printing an error, if the template gives no valid cluster. */
-static bool find_space(const struct fuzz_settings *settings, struct twins_space *space)
+static bool find_space(const struct campaign_settings *settings, struct twins_space *space)
 {
     struct random_ask ask = settings->ask;
-    char note[FUZZ_NOTE_BYTES] = "";
+    char note[CAMPAIGN_NOTE_BYTES] = "";
     struct mem_heap heap;
     struct bytes text;
 
@@ -63,15 +63,15 @@ static bool find_space(const struct fuzz_settings *settings, struct twins_space 
     ask.seed = 1;
     *space = random_space(&ask, &text);
     if (space->servers == 0) {
-        scenario_drop(fuzz_parse(&ask, &text, note));
-        (void)fuzz_invalid(&ask, 1, note);
+        scenario_drop(campaign_parse(&ask, &text, note));
+        (void)campaign_invalid(&ask, 1, note);
     }
     bytes_drop(&text);
     return space->servers > 0;
 }
 
 /* The number of schedules; 0 after printing an error. */
-static uint64_t count_schedules(const struct fuzz_settings *settings,
+static uint64_t count_schedules(const struct campaign_settings *settings,
                                 const struct twins_space *space)
 {
     uint64_t count;
@@ -103,12 +103,12 @@ static uint64_t count_schedules(const struct fuzz_settings *settings,
     return count;
 }
 
-bool fuzz_enumerate_begin(struct fuzz_settings *settings, bool profile_given)
+bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_given)
 {
     struct twins_space space;
     uint64_t count;
 
-    if (!fuzz_is_possible() || !take_profile(settings, profile_given) ||
+    if (!campaign_is_possible() || !take_profile(settings, profile_given) ||
         !find_space(settings, &space)) {
         return false;
     }

@@ -1,11 +1,11 @@
 /* sim_guided.c - `sim fuzz --guided`: runs the worlds of the corpus, and then those that the search
  * derives. Results are taken in the order of the worlds, so timing has no effect on the search. */
-#include "sim/search/campaign/guided.h"
+#include "sim/campaign/guided.h"
 
 #include "command/command.h"
 #include "command/files.h"
+#include "sim/campaign/guided_report.h"
 #include "sim/cmd/sim_fuzz_options.h"
-#include "sim/report/campaign/guided.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
@@ -17,7 +17,7 @@
 #define JOBS_ALIKE    4u
 
 struct guided {
-    const struct fuzz_settings *settings;
+    const struct campaign_settings *settings;
     struct search *search;
     struct guided_corpus corpus;
     const struct genome_file *files; /* the worlds to run; NULL: new ones */
@@ -48,8 +48,8 @@ static void save(void *context, const struct search_result *world)
 /* The search does not learn from failures, since their descendants would mostly repeat them. */
 static void take(struct guided *guided, const struct guided_slot *slot)
 {
-    const struct fuzz_settings *settings = guided->settings;
-    const struct fuzz_outcome *outcome = &slot->outcome;
+    const struct campaign_settings *settings = guided->settings;
+    const struct campaign_outcome *outcome = &slot->outcome;
     const uint64_t hash = genome_write(&slot->genome, &settings->ask, &guided->text, NULL);
     const struct search_result result = {.genome = &slot->genome,
                                          .hash = hash,
@@ -60,7 +60,7 @@ static void take(struct guided *guided, const struct guided_slot *slot)
     uint32_t fresh = 0;
 
     if (outcome->invalid) {
-        fail(guided, fuzz_invalid(&settings->ask, outcome->seed, outcome->note));
+        fail(guided, campaign_invalid(&settings->ask, outcome->seed, outcome->note));
         return;
     }
     if ((outcome->result == RUN_GOOD || outcome->lost) &&
@@ -95,7 +95,7 @@ static void prepare_world(void *context, uint64_t task, void *room)
     if (guided->files != NULL) {
         slot->genome = guided->files[task].genome;
     }
-    slot->twice = (task + 1) % FUZZ_TWICE == 0;
+    slot->twice = (task + 1) % CAMPAIGN_TWICE == 0;
 }
 
 static bool play_world(void *context, uint64_t task, void *slot)
@@ -113,7 +113,7 @@ static bool take_world(void *context, uint64_t task, void *room, const char *dea
 
     if (death != NULL) {
         slot->mark_count = 0;
-        fuzz_died(slot->genome.seed, death, &slot->outcome);
+        campaign_died(slot->genome.seed, death, &slot->outcome);
     }
     take(guided, slot);
     guided->taken = task + 1;
@@ -133,7 +133,7 @@ static bool run_worlds(struct guided *guided, const struct genome_file *files, u
                                       .window =
                                           SLOTS_PER_JOB * (jobs < JOBS_ALIKE ? JOBS_ALIKE : jobs),
                                       .slot_bytes = guided_slot_bytes(guided->report.places),
-                                      .cpu_s = FUZZ_WORLD_CPU_S,
+                                      .cpu_s = CAMPAIGN_WORLD_CPU_S,
                                       .context = guided,
                                       .prepare = prepare_world,
                                       .work = play_world,
@@ -152,7 +152,7 @@ static bool run_worlds(struct guided *guided, const struct genome_file *files, u
 
 static bool read_corpus(struct guided *guided)
 {
-    const struct fuzz_settings *settings = guided->settings;
+    const struct campaign_settings *settings = guided->settings;
     struct guided_corpus *corpus = &guided->corpus;
 
     for (uint32_t i = 0; i < settings->file_count; i++) {
@@ -187,7 +187,7 @@ static bool read_corpus(struct guided *guided)
 
 static int run_campaign(struct guided *guided)
 {
-    const struct fuzz_settings *settings = guided->settings;
+    const struct campaign_settings *settings = guided->settings;
     bool whole = run_worlds(guided, guided->corpus.files, guided->corpus.count);
 
     if (whole && !settings->merge) {
@@ -216,7 +216,7 @@ static int run_campaign(struct guided *guided)
                : guided_report_end(&guided->report);
 }
 
-int guided_campaign(const struct fuzz_settings *settings)
+int guided_campaign(const struct campaign_settings *settings)
 {
     struct guided *guided = calloc(1, sizeof(*guided));
     int result = CLI_DEFECT;

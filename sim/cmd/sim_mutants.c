@@ -1,8 +1,8 @@
 #include "command/json.h"
 #include "sim/byzantine.h"
+#include "sim/campaign/world.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/options.h"
-#include "sim/search/campaign/world.h"
 #include "sim/search/stop.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@
  * plant in itself (GUEST_PLANTED). If they find none, a clean fuzzing run proves little. */
 
 #define MUTANT_WORLDS 5000u
-#define WORDS_BYTES   (FUZZ_WITH_BYTES + 1 + FUZZ_NAME_BYTES)
+#define WORDS_BYTES   (CAMPAIGN_WITH_BYTES + 1 + CAMPAIGN_NAME_BYTES)
 
 enum mutants_option {
     MUTANTS_PROFILE,
@@ -38,7 +38,7 @@ struct settings {
 };
 
 static void print_row(const struct settings *settings, const char *with,
-                      const struct fuzz_outcome *outcome, uint64_t worlds, uint64_t cpu_us)
+                      const struct campaign_outcome *outcome, uint64_t worlds, uint64_t cpu_us)
 {
     bool found = outcome->result != RUN_GOOD;
 
@@ -74,13 +74,13 @@ static const char *join_words(const struct settings *settings, const char *bug,
 
 /* Does the world have a finding even without the deliberate bug? `outcome` then becomes that. */
 static bool fails_without(const struct random_ask *ask, const char *with, struct bytes *text,
-                          struct fuzz_outcome *outcome)
+                          struct campaign_outcome *outcome)
 {
     struct random_ask plain = *ask;
-    struct fuzz_outcome without;
+    struct campaign_outcome without;
 
     plain.with = with;
-    if (!fuzz_play(&plain, text, &without, NULL, NULL) || !fuzz_is_finding(&without)) {
+    if (!campaign_play(&plain, text, &without, NULL, NULL) || !campaign_is_finding(&without)) {
         return false;
     }
     *outcome = without;
@@ -91,7 +91,7 @@ static bool fails_without(const struct random_ask *ask, const char *with, struct
 static int hunt(const struct settings *settings, const char *with, const char *without)
 {
     struct random_ask ask = settings->ask;
-    struct fuzz_outcome outcome = {.result = RUN_GOOD};
+    struct campaign_outcome outcome = {.result = RUN_GOOD};
     struct mem_heap heap;
     struct bytes text;
     uint64_t worlds = 0;
@@ -108,7 +108,7 @@ static int hunt(const struct settings *settings, const char *with, const char *w
     while (good && outcome.result == RUN_GOOD && !outcome.invalid &&
            worlds <= settings->last - settings->first) {
         ask.seed = settings->first + worlds++;
-        good = fuzz_play(&ask, &text, &outcome, NULL, NULL);
+        good = campaign_play(&ask, &text, &outcome, NULL, NULL);
         cpu_us += outcome.cpu_us;
         if (outcome.lost && losses++ == 0) {
             fprintf(
@@ -118,7 +118,7 @@ static int hunt(const struct settings *settings, const char *with, const char *w
                 with, (unsigned long long)ask.seed);
         }
         if (outcome.result == RUN_UNDECIDED || outcome.lost) { /* it has not detected the bug */
-            outcome = (struct fuzz_outcome){.result = RUN_GOOD};
+            outcome = (struct campaign_outcome){.result = RUN_GOOD};
         }
         if (good && outcome.result != RUN_GOOD && !outcome.invalid &&
             fails_without(&ask, join_words(settings, without, plain), &text, &outcome)) {
@@ -129,7 +129,7 @@ static int hunt(const struct settings *settings, const char *with, const char *w
                     "not count\n",
                     with, (unsigned long long)ask.seed, outcome.name);
             }
-            outcome = (struct fuzz_outcome){.result = RUN_GOOD};
+            outcome = (struct campaign_outcome){.result = RUN_GOOD};
         }
         good = good && !stop_asked();
     }
@@ -139,7 +139,7 @@ static int hunt(const struct settings *settings, const char *with, const char *w
     }
     if (outcome.invalid) {
         ask.with = settings->ask.with; /* the rest is not from the user */
-        return fuzz_invalid(&ask, ask.seed, outcome.note);
+        return campaign_invalid(&ask, ask.seed, outcome.note);
     }
     print_row(settings, with, &outcome, worlds, cpu_us);
     return outcome.result == RUN_GOOD ? CLI_VIOLATED : CLI_OK;
@@ -149,13 +149,13 @@ static int hunt(const struct settings *settings, const char *with, const char *w
 static int hunt_option(const struct settings *settings, const struct guest_param *option, bool *any)
 {
     const char *word = option->words;
-    char without[FUZZ_NAME_BYTES];
+    char without[CAMPAIGN_NAME_BYTES];
     int result = CLI_OK;
 
     snprintf(without, sizeof(without), "%s=%s", option->name, option->standard);
     while (*word != 0) {
         size_t len = strcspn(word, "|");
-        char with[FUZZ_NAME_BYTES];
+        char with[CAMPAIGN_NAME_BYTES];
 
         snprintf(with, sizeof(with), "%s=%.*s", option->name, (int)len, word);
         if (!span_is(span_make(word, len), option->standard)) {
@@ -171,13 +171,13 @@ static bool option_set(struct settings *settings, enum mutants_option option, co
 {
     switch (option) {
     case MUTANTS_PROFILE:
-        return fuzz_profile_parse(value, &settings->ask);
+        return campaign_profile_parse(value, &settings->ask);
     case MUTANTS_OMIT:
-        return fuzz_kinds_parse("--omit", value, &settings->ask.omit);
+        return campaign_kinds_parse("--omit", value, &settings->ask.omit);
     case MUTANTS_FAULTY:
-        return fuzz_faulty_parse(value, &settings->ask);
+        return campaign_faulty_parse(value, &settings->ask);
     case MUTANTS_WITH:
-        return fuzz_with_parse(value, &settings->ask);
+        return campaign_with_parse(value, &settings->ask);
     case MUTANTS_SEEDS:
         return cli_range("seeds", value, &settings->first, &settings->last);
     case MUTANTS_JSON:
@@ -189,11 +189,11 @@ static bool option_set(struct settings *settings, enum mutants_option option, co
 
 static void warn_options(const struct random_ask *ask, uint64_t given)
 {
-    if ((fuzz_kinds_possible(ask, 0) & ask->omit) != ask->omit) {
+    if ((campaign_kinds_possible(ask, 0) & ask->omit) != ask->omit) {
         cli_option_warn("omit",
                         "one of these kinds of faults does not occur in this profile anyway");
     }
-    if (ask->faulty != 0 && !fuzz_is_byzantine(ask)) {
+    if (ask->faulty != 0 && !campaign_is_byzantine(ask)) {
         cli_option_warn("faulty", "this option has no effect, because the profile has no Byzantine "
                                   "nodes; add --profile byzantine");
     } else if ((given >> MUTANTS_PROFILE & 1) == 0 && guest_has_claim(ask->guest)) {
@@ -205,9 +205,10 @@ static void warn_options(const struct random_ask *ask, uint64_t given)
 static int sim_mutants_main(const struct cli_command *command, int argc, char **argv)
 {
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
-    const struct guest *guest = fuzz_guest();
-    struct settings settings = {
-        .ask = {.guest = guest, .profile = fuzz_maker()->usual}, .first = 1, .last = MUTANT_WORLDS};
+    const struct guest *guest = campaign_guest();
+    struct settings settings = {.ask = {.guest = guest, .profile = campaign_maker()->usual},
+                                .first = 1,
+                                .last = MUTANT_WORLDS};
     const char *value;
     bool any = false;
     int result = CLI_OK;
@@ -227,7 +228,7 @@ static int sim_mutants_main(const struct cli_command *command, int argc, char **
             return CLI_USAGE;
         }
     }
-    if (!fuzz_is_possible() || !fuzz_faulty_fits(&settings.ask)) {
+    if (!campaign_is_possible() || !campaign_faulty_fits(&settings.ask)) {
         return CLI_USAGE;
     }
     warn_options(&settings.ask, parse.given);

@@ -401,7 +401,7 @@ static void write_recovery(const struct scenario *scenario, struct bytes *out)
     }
 }
 
-/* The Byzantine profiles have their own test: see fuzz_byzantine_untested. */
+/* The Byzantine profiles have their own test: see campaign_byzantine_untested. */
 static const struct random_purpose purposes[PROFILES] = {RANDOM_COMMON_PURPOSES(PROFILE_)};
 
 const struct random_maker random_any = {

@@ -1,0 +1,20 @@
+/* calibrate.h - runs the worlds with which a campaign learns about its programs. */
+#ifndef SIM_CAMPAIGN_CALIBRATE_H
+#define SIM_CAMPAIGN_CALIBRATE_H
+
+#include "sim/campaign/settings.h"
+
+struct calibration_result {
+    struct calibration learned;
+    uint64_t runs, cpu_us;
+    uint64_t failed_seed; /* of a run with a finding that is not known; or 0 */
+    char failure[CAMPAIGN_TITLE_BYTES];
+};
+
+/* Does one of the seeds that the command will use have a dense world? */
+bool calibration_is_needed(const struct campaign_settings *settings);
+/* `result` must be zeroed. After Ctrl-C, it is incomplete. False, after printing an error, if the
+ * workers have failed. */
+bool calibration_run(const struct campaign_settings *settings, struct calibration_result *result);
+
+#endif

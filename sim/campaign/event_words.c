@@ -1,0 +1,155 @@
+#include "sim/campaign/event_words.h"
+
+#include "sim/world/program.h"
+
+#define LETTERS_LEAST  4u
+#define FRAGMENT_BYTES 64u
+#define LINE_BYTES     400u /* the rest of a line is data */
+
+static bool is_digit(uint8_t byte)
+{
+    return byte >= '0' && byte <= '9';
+}
+
+static bool is_letter(uint8_t byte)
+{
+    return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
+}
+
+/* A run of letters and digits, or else one byte. */
+struct token {
+    size_t len;
+    bool is_word; /* it has only letters */
+    bool varies;  /* it has a digit, like a hash or the name of a node, or is not printable */
+};
+
+static struct token token_at(struct span text, size_t at)
+{
+    struct token token = {0};
+
+    for (; at + token.len < text.len; token.len++) {
+        const uint8_t byte = text.at[at + token.len];
+
+        if (!is_digit(byte) && !is_letter(byte)) {
+            break;
+        }
+        token.varies = token.varies || is_digit(byte);
+    }
+    if (token.len == 0) {
+        return (struct token){.len = 1, .varies = text.at[at] < ' ' || text.at[at] > '~'};
+    }
+    token.is_word = !token.varies;
+    return token;
+}
+
+/* A space counts more than a letter, so that a sentence beats the name of a class or of a file. */
+struct span event_words_of_line(struct span line)
+{
+    struct span best = {0};
+    size_t best_score = LETTERS_LEAST - 1;
+    size_t score = 0;
+    size_t from = 0;
+
+    line.len = line.len < LINE_BYTES ? line.len : LINE_BYTES;
+    for (size_t at = 0; at < line.len;) {
+        const struct token token = token_at(line, at);
+
+        if (token.varies) {
+            score = 0;
+        } else if (token.is_word) {
+            from = score == 0 ? at : from;
+            score += token.len + (score > 0 && line.at[at - 1] == ' ' ? 8 : 0);
+        }
+        at += token.len;
+        if (score > best_score && at - from <= FRAGMENT_BYTES) {
+            best = span_make(line.at + from, at - from);
+            best_score = score;
+        }
+    }
+    return best;
+}
+
+/* A file name in a scenario has no escapes. */
+void event_words_put_file(struct span name, struct text *words)
+{
+    size_t after_star = 0; /* the length of `words` there, if no word has followed */
+
+    for (size_t at = 0; at < name.len;) {
+        const struct token token = token_at(name, at);
+
+        if (token.varies || name.at[at] == '"' || name.at[at] == '\\') {
+            words->len = after_star > 0 ? after_star - 1 : words->len;
+            text_char(words, '*');
+            after_star = words->len;
+        } else {
+            text_span(words, span_make(name.at + at, token.len));
+            after_star = token.is_word || name.at[at] == '/' ? 0 : after_star;
+        }
+        at += token.len;
+    }
+}
+
+static bool declares(const struct guest *guest, const char *record)
+{
+    for (uint32_t i = 0; record != NULL && i < guest->record_count; i++) {
+        if (strcmp(guest->records[i].name, record) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The messages of a program are opaque, but those of one type have about the same size. The ranges
+ * begin at 16, 24, 32, 48 and so on. */
+static void put_size(uint64_t bytes, struct text *words)
+{
+    uint64_t low = 0;
+    uint64_t high = 16;
+
+    while (high <= bytes) {
+        low = high;
+        high += (high & (high - 1)) == 0 ? high / 2 : high / 3;
+    }
+    text_format(words, "(bytes>=%llu, bytes<%llu)", (unsigned long long)low,
+                (unsigned long long)high);
+}
+
+static void put_message(const struct guest_run *run, const struct sim_event *event,
+                        struct text *words)
+{
+    const char *name = event->record == NULL ? NULL : event->record->name;
+    const bool sends = event->at == SIM_AT_SEND;
+    const bool of_client = guest_is_client(run, event->peer);
+
+    name = declares(run->guest, name) && !of_client ? name : "any";
+    text_format(words, "%s %s", sends ? "sends" : "receives", name);
+    if (strcmp(name, "DATA") == 0) {
+        put_size((uint64_t)event->record->fields[0].value, words);
+    }
+    text_format(words, " %s %s", sends ? "to" : "from", of_client ? "clients" : "all");
+}
+
+enum event_class event_words_put(const struct guest_run *run, const struct sim_event *event,
+                                 struct text *words)
+{
+    if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
+        put_message(run, event, words);
+        return EVENT_MESSAGE;
+    }
+    if (event->at == SIM_AT_APPEND || event->at == SIM_AT_SYNC || event->at == SIM_AT_REPLACE) {
+        text_format(words, "%s \"",
+                    event->at == SIM_AT_APPEND ? "appends"
+                    : event->at == SIM_AT_SYNC ? "syncs"
+                                               : "replaces");
+        event_words_put_file(event->effect->name, words);
+        text_char(words, '"');
+        return EVENT_FILE;
+    }
+    if (sim_is_output(run->sim, event) && event_words_of_line(event->effect->bytes).len > 0) {
+        text_str(words, "prints \"");
+        text_quoted(words, event_words_of_line(event->effect->bytes));
+        text_char(words, '"');
+        return EVENT_LINE;
+    }
+    return EVENT_CLASSES;
+}

@@ -1,0 +1,20 @@
+/* event_words.h - describes an event of a program as a trigger that matches all events of its
+ * kind. */
+#ifndef SIM_CAMPAIGN_EVENT_WORDS_H
+#define SIM_CAMPAIGN_EVENT_WORDS_H
+
+#include "sim/guest.h"
+#include "sim/search/random/calibration.h"
+
+/* Append the words that follow the role in an `on` line. Returns EVENT_CLASSES if the event has no
+ * such words. */
+enum event_class event_words_put(const struct guest_run *run, const struct sim_event *event,
+                                 struct text *words);
+
+/* The longest part of a printed line that has no numbers; empty if it is too short to tell lines
+ * apart. */
+struct span event_words_of_line(struct span line);
+/* Append the name of a file, with `*` for the parts that have numbers. */
+void event_words_put_file(struct span name, struct text *words);
+
+#endif

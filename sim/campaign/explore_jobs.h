@@ -1,0 +1,49 @@
+/* explore_jobs.h - runs the units of `sim explore` in worker processes. */
+#ifndef SIM_CAMPAIGN_EXPLORE_JOBS_H
+#define SIM_CAMPAIGN_EXPLORE_JOBS_H
+
+#include "sim/search/explore/explore.h"
+
+struct explore_settings {
+    const char *file, *save, *junit;
+    struct explore_options options;
+    uint32_t excepted; /* kinds that are left out because of the guest's template */
+    uint32_t depth;
+    uint64_t jobs;
+    uint64_t budget_us, findings; /* 0: no limit */
+    bool json, print, strict;
+    bool warned; /* the parser has printed a warning */
+};
+
+/* Why a search has ended. */
+enum explore_end {
+    EXPLORE_COMPLETE,
+    EXPLORE_INTERRUPTED,
+    EXPLORE_TIMED_OUT,
+    EXPLORE_FOUND_ENOUGH,
+    EXPLORE_BROKEN, /* a worker process could not be started, or memory ran out */
+};
+
+/* The single faults, or the pairs. */
+struct explore_stage {
+    struct explore_tally tally;
+    uint64_t units, done;
+    uint64_t wall_us;
+};
+
+struct explore_search {
+    const struct explore_settings *settings;
+    const struct guest *guest;
+    struct explore *explore;
+    uint64_t start_us;
+    struct explore_stage stages[EXPLORE_DEPTH_MAX];
+    enum explore_end end;
+};
+
+/* Play the units of a stage in worker processes, and set search->end. The
+ * result depends on neither their number nor their speed, unless time runs out. */
+void explore_jobs_play(struct explore_search *search, uint32_t depth);
+/* "about 5 min": the time that the remaining units need. The stage must have finished one. */
+void explore_put_remaining(const struct explore_stage *stage, struct text *text);
+
+#endif

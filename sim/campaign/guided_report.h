@@ -1,0 +1,34 @@
+/* guided_report.h - the progress, the findings and the summary of a guided search. */
+#ifndef SIM_CAMPAIGN_GUIDED_REPORT_H
+#define SIM_CAMPAIGN_GUIDED_REPORT_H
+
+#include "sim/campaign/guided.h"
+#include "sim/campaign/settings.h"
+#include "sim/campaign/summary.h"
+
+struct guided_report {
+    const struct campaign_settings *settings;
+    struct campaign_report sum; /* `first_seed` of a kind is the number of its first world */
+    struct guided_finding {
+        struct genome genome;
+        bool shrinks;               /* it failed, and did not end its worker */
+        char shrunk[512];           /* its file, or "" */
+    } findings[CAMPAIGN_KINDS_MAX]; /* the first world of each kind */
+    struct search_places places, reached;
+    uint32_t corpus_count;
+    uint64_t replayed, losses, cost, cpu_us;
+    uint32_t minimal; /* the number of worlds that have all features */
+    bool show;        /* progress is shown */
+    uint64_t start_us, shown_us;
+    int error; /* the exit code for a file that was not written */
+};
+/* `report` is all zero. */
+void guided_report_begin(struct guided_report *report, const struct campaign_settings *settings);
+/* Count and print the result of a world, and write the file of a new kind of finding. `fresh` is
+ * the number of its new features. */
+void guided_report_take(struct guided_report *report, const struct guided_slot *slot, uint64_t hash,
+                        uint32_t fresh);
+/* Shrink the findings if --save was given, print the summary, and return the exit code. */
+int guided_report_end(struct guided_report *report);
+
+#endif

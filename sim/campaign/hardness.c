@@ -1,0 +1,190 @@
+#include "sim/campaign/hardness.h"
+
+#include "base/mem.h"
+#include "sim/report/evidence.h"
+
+#define MISSED_SHOWN 3u
+
+static void take_options(struct hardness_report *report, const struct scenario *world)
+{
+    const struct scn_arg *survives = scenario_cluster_option(world, "survives");
+
+    report->has_leader = scenario_cluster_option(world, "leader")->given;
+    report->has_survives = survives->number > 0;
+    report->lacks_survives = !survives->given && world->guest->service != NULL &&
+                             scenario_cluster_option(world, "nodes")->number > 1;
+}
+
+void hardness_begin(struct hardness_report *report, const struct campaign_settings *settings)
+{
+    const struct calibration_result *calibration = settings->calibration;
+    struct random_ask ask = settings->ask;
+    char note[CAMPAIGN_NOTE_BYTES];
+    struct scenario *world;
+    struct mem_heap heap;
+    struct bytes text;
+
+    if (calibration == NULL) {
+        return;
+    }
+    report->calibration_runs = calibration->runs;
+    report->calibration_us = calibration->cpu_us;
+    report->failover_ms = calibration->learned.failover_ms;
+    report->event_count = calibration->learned.kind_count;
+    for (uint32_t i = 0; i < report->event_count; i++) {
+        memcpy(report->events[i], calibration->learned.kinds[i].words, EVENT_WORDS_BYTES);
+    }
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    ask.seed = CALIBRATION_SEED;
+    world = campaign_parse(&ask, &text, note);
+    if (world != NULL) {
+        take_options(report, world);
+    }
+    scenario_drop(world);
+    bytes_drop(&text);
+}
+
+void hardness_add(struct hardness_report *report, const struct hardness *more)
+{
+    report->sum.outages += more->outages;
+    report->sum.long_outages += more->long_outages;
+    report->sum.leader_changes += more->leader_changes;
+    for (uint32_t i = 0; i < report->event_count; i++) {
+        report->sum.faults[i] += more->faults[i];
+    }
+}
+
+bool hardness_join(struct hardness_report *sum, const struct hardness_report *more)
+{
+    bool same = sum->failover_ms == more->failover_ms && sum->event_count == more->event_count;
+
+    if (sum->calibration_runs == 0) {
+        *sum = *more;
+        return true;
+    }
+    for (uint32_t i = 0; same && i < sum->event_count; i++) {
+        same = strcmp(sum->events[i], more->events[i]) == 0;
+    }
+    hardness_add(sum, &more->sum);
+    return same || more->calibration_runs == 0;
+}
+
+/* ---- text ---- */
+
+static void print_outages(const struct hardness_report *report)
+{
+    const struct hardness *sum = &report->sum;
+
+    printf("calibration: ");
+    if (report->failover_ms > 0) {
+        printf("a failover takes %s", scenario_time_text((int64_t)report->failover_ms * 1000).at);
+    } else {
+        printf("no failover could be measured, so the worlds assume 2s");
+    }
+    printf("; %llu run%s, CPU time %llu.%llu s\n", (unsigned long long)report->calibration_runs,
+           cli_plural(report->calibration_runs),
+           (unsigned long long)(report->calibration_us / 1000000),
+           (unsigned long long)(report->calibration_us % 1000000 / 100000));
+    printf("outages: %llu", (unsigned long long)sum->outages);
+    if (report->failover_ms > 0) {
+        printf(", of which %llu outlasted a failover", (unsigned long long)sum->long_outages);
+    }
+    if (report->has_leader) {
+        printf("; %llu change%s of leader\n", (unsigned long long)sum->leader_changes,
+               cli_plural(sum->leader_changes));
+    } else {
+        printf("; changes of leader are counted only with leader=\n");
+    }
+}
+
+static void print_events(const struct hardness_report *report, bool all)
+{
+    uint32_t hit = 0;
+    uint32_t shown = 0;
+
+    for (uint32_t i = 0; i < report->event_count; i++) {
+        hit += report->sum.faults[i] > 0;
+    }
+    printf("events: faults were injected at %u of %u kind%s of events%s\n", hit,
+           report->event_count, cli_plural(report->event_count),
+           all || report->event_count == 0 ? "" : " (--probes lists them)");
+    for (uint32_t i = 0; i < report->event_count; i++) {
+        if (all) {
+            printf("%8u  %s\n", report->sum.faults[i], report->events[i]);
+        } else if (report->sum.faults[i] == 0 && shown++ < MISSED_SHOWN) {
+            printf("  never at: %s\n", report->events[i]);
+        }
+    }
+}
+
+void hardness_print(const struct hardness_report *report, uint64_t survived, bool all)
+{
+    if (report->calibration_runs == 0) {
+        return;
+    }
+    print_outages(report);
+    print_events(report, all);
+    if (report->lacks_survives) {
+        printf("survives: progress during an outage was not checked; if the service must work "
+               "without one node, add survives=1 to the cluster line\n");
+    } else if (report->has_survives && survived == 0) {
+        printf("survives: no world has shown progress with that many nodes down or cut off; that "
+               "needs crashes or cuts, and a workload without until=\n");
+    } else if (report->has_survives) {
+        printf("survives: in %llu world%s, the service made progress with that many nodes down or "
+               "cut off\n",
+               (unsigned long long)survived, cli_plural(survived));
+    }
+}
+
+/* ---- JSON ---- */
+
+void hardness_json(struct json *json, const struct hardness_report *report)
+{
+    if (report->calibration_runs == 0) {
+        return;
+    }
+    json_put_map(json, "search");
+    json_put_u64(json, "calibration_runs", report->calibration_runs);
+    json_put_seconds(json, "calibration_cpu_seconds", report->calibration_us);
+    json_put_u64(json, "failover_ms", report->failover_ms);
+    json_put_u64(json, "outages", report->sum.outages);
+    json_put_u64(json, "long_outages", report->sum.long_outages);
+    json_put_u64(json, "leader_changes", report->sum.leader_changes);
+    json_put_bool(json, "has_leader", report->has_leader);
+    json_put_bool(json, "has_survives", report->has_survives);
+    json_put_bool(json, "lacks_survives", report->lacks_survives);
+    json_put_list(json, "events");
+    for (uint32_t i = 0; i < report->event_count; i++) {
+        json_put_map(json, NULL);
+        json_put_str(json, "event", report->events[i]);
+        json_put_u64(json, "faults", report->sum.faults[i]);
+        json_map_end(json);
+    }
+    json_list_end(json);
+    json_map_end(json);
+}
+
+void hardness_read(const struct json_value *object, struct hardness_report *report)
+{
+    const struct json_value events = json_member(object, "events");
+    const struct json_value cpu = json_member(object, "calibration_cpu_seconds");
+    struct json_reader in;
+    struct json_value item;
+
+    report->calibration_runs = cli_json_count(object, "calibration_runs");
+    report->calibration_us = cli_json_seconds(&cpu);
+    report->failover_ms = cli_json_count(object, "failover_ms") % UINT32_MAX;
+    report->sum.outages = cli_json_count(object, "outages");
+    report->sum.long_outages = cli_json_count(object, "long_outages");
+    report->sum.leader_changes = cli_json_count(object, "leader_changes");
+    report->has_leader = json_is_true(object, "has_leader");
+    report->has_survives = json_is_true(object, "has_survives");
+    report->lacks_survives = json_is_true(object, "lacks_survives");
+    json_open(&in, &events);
+    while (report->event_count < EVENT_KINDS_MAX && json_next_item(&in, &item)) {
+        cli_json_line(&item, "event", report->events[report->event_count], EVENT_WORDS_BYTES);
+        report->sum.faults[report->event_count++] = (uint32_t)cli_json_count(&item, "faults");
+    }
+}

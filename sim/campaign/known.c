@@ -1,0 +1,142 @@
+#include "sim/campaign/known.h"
+
+#include "command/files.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+bool known_add(struct known_findings *known, const char *text, uint64_t worlds, uint64_t seed)
+{
+    uint32_t i = 0;
+
+    while (i < known->count && strcmp(known->at[i].text, text) != 0) {
+        i++;
+    }
+    if (i == KNOWN_MAX) {
+        return false;
+    }
+    if (i == known->count) {
+        snprintf(known->at[known->count++].text, CAMPAIGN_TITLE_BYTES, "%s", text);
+    }
+    if (worlds > 0 && (known->at[i].worlds == 0 || seed < known->at[i].first_seed)) {
+        known->at[i].first_seed = seed;
+    }
+    known->at[i].worlds += worlds;
+    return true;
+}
+
+uint64_t known_worlds(const struct known_findings *known)
+{
+    uint64_t sum = 0;
+
+    for (uint32_t i = 0; i < known->count; i++) {
+        sum += known->at[i].worlds;
+    }
+    return sum;
+}
+
+/* ---- the file ---- */
+
+/* The title of an assertion has its message in quotes, and that may have a #. */
+static struct span without_comment(struct span line)
+{
+    bool quoted = false;
+
+    for (size_t len = 0; len < line.len; len++) {
+        quoted = quoted != (line.at[len] == '"');
+        if (!quoted && line.at[len] == '#' && (len == 0 || line.at[len - 1] <= ' ')) {
+            line.len = len;
+        }
+    }
+    return text_trim(line);
+}
+
+/* Returns the mistake, or NULL. */
+static const char *take_line(struct span line, struct known_findings *known)
+{
+    char text[CAMPAIGN_TITLE_BYTES];
+
+    if (line.len == 0) {
+        return NULL;
+    }
+    if (line.len >= sizeof(text)) {
+        return "this line is longer than the title of any finding; keep only a part of it";
+    }
+    for (size_t i = 0; i < line.len; i++) {
+        if (line.at[i] < ' ' && line.at[i] != '\t') {
+            return "expected text: the title of a finding, or a part of it";
+        }
+    }
+    snprintf(text, sizeof(text), "%.*s", (int)line.len, (const char *)line.at);
+    return known_add(known, text, 0, 0) ? NULL : "there may be at most 200 known findings";
+}
+
+bool known_read(const char *path, struct known_findings *known)
+{
+    const char *mistake = NULL;
+    struct cli_text file;
+    uint32_t number = 0;
+
+    if (!cli_read_text(path, &file)) {
+        return false;
+    }
+    for (size_t at = 0, end; at < file.len && mistake == NULL; at = end + 1, number++) {
+        for (end = at; end < file.len && file.at[end] != '\n' && file.at[end] != '\r'; end++) {
+        }
+        mistake = take_line(without_comment(span_make(file.at + at, end - at)), known);
+        end += end + 1 < file.len && file.at[end] == '\r' && file.at[end + 1] == '\n' ? 1 : 0;
+    }
+    if (mistake != NULL) {
+        fprintf(cli_message(), "%s:%u: %s\n", path, number, mistake);
+    }
+    free(file.at);
+    return mistake == NULL;
+}
+
+/* ---- matching ---- */
+
+/* In lower case, and with single blanks. */
+static void fold(const char *text, char folded[CAMPAIGN_TITLE_BYTES])
+{
+    size_t len = 0;
+
+    for (; *text != 0; text++) {
+        const int letter = tolower((unsigned char)*text);
+
+        if (!isblank(letter)) {
+            folded[len++] = (char)letter;
+        } else if (len > 0 && folded[len - 1] != ' ') {
+            folded[len++] = ' ';
+        }
+    }
+    folded[len] = 0;
+}
+
+static bool contains(const char *title, const char *part)
+{
+    char folded[2][CAMPAIGN_TITLE_BYTES];
+
+    fold(title, folded[0]);
+    fold(part, folded[1]);
+    return folded[1][0] != 0 && strstr(folded[0], folded[1]) != NULL;
+}
+
+uint32_t known_find(const struct known_findings *known, const struct campaign_outcome *outcome)
+{
+    char title[CAMPAIGN_TITLE_BYTES];
+
+    if (!campaign_is_finding(outcome) || outcome->result == RUN_INVALID) {
+        return known->count;
+    }
+    campaign_put_title(outcome->name, &outcome->story, title);
+    for (uint32_t i = 0; i < known->count; i++) {
+        char cause[RUN_STORY_CAUSE_BYTES]; /* the user may have pasted the error with its numbers */
+
+        run_put_cause(known->at[i].text, cause);
+        if (contains(title, known->at[i].text) || contains(outcome->story.cause, cause)) {
+            return i;
+        }
+    }
+    return known->count;
+}

@@ -1,0 +1,286 @@
+#include "sim/campaign/observer.h"
+
+#include "sim/campaign/event_words.h"
+#include "sim/runner/builtin.h"
+#include "sim/runner/decisions.h"
+
+struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
+                                    const char *words)
+{
+    struct event_kind *kind = calibration->kinds;
+    uint32_t of_class = 0;
+    struct text copy;
+
+    for (; kind < calibration->kinds + calibration->kind_count; kind++) {
+        if (kind->class == class && strcmp(kind->words, words) == 0) {
+            return kind;
+        }
+        of_class += kind->class == class ? 1 : 0;
+    }
+    if (of_class >= (class == EVENT_LINE ? EVENT_KINDS_MAX * 4 / 6 : EVENT_KINDS_MAX / 6)) {
+        return NULL;
+    }
+    calibration->kind_count++;
+    *kind = (struct event_kind){.class = class};
+    text_init(&copy, kind->words, sizeof(kind->words));
+    text_str(&copy, words);
+    return kind;
+}
+
+static bool is_of_ensemble(const struct observer *observer, uint32_t server)
+{
+    const char *name = sim_name(observer->run->sim, server);
+
+    return name[0] == 's' && name[1] <= '9';
+}
+
+/* ---- a calibration run ---- */
+
+static bool has_reached(const struct observer *observer, uint64_t time_ms)
+{
+    return sim_now(observer->run->sim) >= guest_origin_us(observer->run) + 1000 * time_ms;
+}
+
+/* Of several phases of one kind, the first in which an event occurs gives its times. */
+static void end_phase(struct observer *observer)
+{
+    for (uint32_t i = 0; i < observer->learned->kind_count * ACTORS; i++) {
+        struct event_sighting *kept =
+            &observer->learned->kinds[i / ACTORS].seen[observer->phase][i % ACTORS];
+
+        *kept = kept->count == 0 ? observer->seen[i / ACTORS][i % ACTORS] : *kept;
+    }
+    memset(observer->seen, 0, sizeof(observer->seen));
+}
+
+/* Another server may exit because of the outage, which does not begin a new phase. */
+static void follow_phase(struct observer *observer, uint32_t server, bool out)
+{
+    const bool failing = observer->phase == PHASE_FAILOVER;
+
+    if (!has_reached(observer, CALIBRATION_OUTAGE_MS) || out == failing ||
+        (failing && server != observer->victim)) {
+        return;
+    }
+    end_phase(observer);
+    observer->phase = out                         ? PHASE_FAILOVER
+                      : observer->victim_was_down ? PHASE_RESTART
+                                                  : PHASE_REJOIN;
+    observer->phase_us = sim_now(observer->run->sim);
+    observer->victim = server;
+    observer->victim_was_down = (observer->down >> server & 1) != 0;
+    observer->failed_over = false;
+}
+
+/* The longest time without a new decision shows how long the servers wait for a proposer. */
+static void follow_decisions(struct observer *observer)
+{
+    const uint64_t keys = decisions_count(observer->whole).keys;
+    const uint64_t now_us = sim_now(observer->run->sim);
+    const uint64_t gap_ms = (now_us - observer->decided_us) / 1000 + 1;
+
+    if (keys == observer->decided_keys) {
+        return;
+    }
+    if (observer->phase == PHASE_FAILOVER && gap_ms > observer->learned->failover_ms) {
+        observer->learned->failover_ms = gap_ms;
+    }
+    observer->decided_keys = keys;
+    observer->decided_us = now_us;
+}
+
+static enum sim_verdict on_event(void *context, struct sim *sim, const struct sim_event *event)
+{
+    struct observer *observer = context;
+    const bool steady = observer->phase == PHASE_STEADY;
+    const uint32_t subject = steady ? observer->leader : observer->victim;
+    char room[EVENT_WORDS_BYTES];
+    struct event_sighting *seen;
+    struct event_kind *kind;
+    enum event_class class;
+    struct text words;
+
+    if (observer->by_decisions) {
+        follow_decisions(observer);
+    }
+    if (event->process >= observer->servers || !has_reached(observer, CALIBRATION_STEADY_MS) ||
+        (steady && has_reached(observer, CALIBRATION_OUTAGE_MS))) {
+        return SIM_GO;
+    }
+    text_init(&words, room, sizeof(room));
+    class = event_words_put(observer->run, event, &words);
+    kind = class == EVENT_CLASSES || words.cut ? NULL
+                                               : calibration_kind(observer->learned, class, room);
+    if (kind == NULL) {
+        return SIM_GO;
+    }
+    kind->of_service = kind->of_service || !is_of_ensemble(observer, event->process);
+    kind->servers |= steady ? 1ull << event->process : 0;
+    seen = &observer->seen[kind - observer->learned->kinds]
+                          [event->process == subject ? ACTOR_SUBJECT : ACTOR_OTHER];
+    seen->last_ms = (uint32_t)((sim_now(sim) - observer->phase_us) / 1000);
+    seen->first_ms = seen->count++ == 0 ? seen->last_ms : seen->first_ms;
+    return SIM_GO;
+}
+
+/* A failover lasts until a write that began during the outage is acknowledged. */
+static void on_operation(void *context, const struct guest_op *op, struct span result)
+{
+    struct observer *observer = context;
+    const struct guest *guest = observer->run->guest;
+    const uint64_t failover_ms = (op->end_us - observer->phase_us) / 1000 + 1;
+
+    (void)result;
+    if (observer->phase != PHASE_FAILOVER || observer->failed_over || op->fate != GUEST_OP_OK ||
+        op->begin_us < observer->phase_us || op->verb >= guest->verb_count ||
+        !guest->verbs[op->verb].writes) {
+        return;
+    }
+    observer->failed_over = true;
+    if (failover_ms > observer->learned->failover_ms) {
+        observer->learned->failover_ms = failover_ms;
+    }
+}
+
+/* ---- outages ---- */
+
+/* It is stopped, or has no working link to any other server. */
+static bool is_out(const struct observer *observer, uint32_t server)
+{
+    uint32_t reached = 0;
+
+    for (uint32_t other = 0; other < observer->servers; other++) {
+        reached += other != server && (observer->cut_to[server] >> other & 1) == 0 &&
+                   (observer->cut_to[other] >> server & 1) == 0;
+    }
+    return (observer->stopped >> server & 1) != 0 || (reached == 0 && observer->servers > 1);
+}
+
+static void count_outage(struct observer *observer, uint32_t server, uint64_t end_us)
+{
+    const uint64_t failover_ms = observer->known == NULL ? 0 : observer->known->failover_ms;
+
+    observer->hardness.outages++;
+    observer->hardness.long_outages +=
+        failover_ms > 0 && end_us >= observer->out_us[server] + 1000 * failover_ms;
+    observer->out_us[server] = 0;
+}
+
+static void update(struct observer *observer, uint32_t server)
+{
+    const bool out = is_out(observer, server);
+
+    if (out == (observer->out_us[server] != 0)) {
+        return;
+    }
+    if (out) {
+        observer->out_us[server] = sim_now(observer->run->sim);
+    } else {
+        count_outage(observer, server, sim_now(observer->run->sim));
+    }
+    if (observer->learned != NULL) {
+        follow_phase(observer, server, out);
+    }
+}
+
+static void set_bit(uint64_t *bits, uint32_t bit, bool value)
+{
+    *bits = (*bits & ~(1ull << bit)) | (uint64_t)value << bit;
+}
+
+static void on_state(void *context, uint32_t process, uint32_t state)
+{
+    struct observer *observer = context;
+    const struct guest *guest = observer->run == NULL ? NULL : observer->run->guest;
+
+    if (guest == NULL || process >= observer->servers) {
+        return;
+    }
+    set_bit(&observer->down, process, state == SCN_STATE_DOWN);
+    set_bit(&observer->stopped, process, state == SCN_STATE_DOWN || state == SCN_STATE_PAUSED);
+    update(observer, process);
+    if (state < guest->state_count && strcmp(guest->states[state].name, "leading") == 0 &&
+        !is_of_ensemble(observer, process)) {
+        observer->hardness.leader_changes +=
+            observer->leader != SIM_NONE && observer->leader != process;
+        observer->leader = process;
+    }
+}
+
+static void on_cut(void *context, uint32_t from, uint32_t to, bool cut)
+{
+    struct observer *observer = context;
+
+    if (from < observer->servers && to < observer->servers) {
+        set_bit(&observer->cut_to[from], to, cut);
+        update(observer, from);
+        update(observer, to);
+    }
+}
+
+/* ---- the beginning and the end ---- */
+
+static void on_open(void *context, struct run *run)
+{
+    struct observer *observer = context;
+    const uint32_t servers = run_scenario(run)->server_count;
+
+    observer->whole = run;
+    observer->run = run_face(run);
+    observer->servers = servers < OBSERVED_MAX ? servers : OBSERVED_MAX;
+    if (observer->learned != NULL) {
+        sim_add_tap(observer->run->sim,
+                    1u << SIM_AT_SEND | 1u << SIM_AT_RECEIVE | 1u << SIM_AT_APPEND |
+                        1u << SIM_AT_SYNC | 1u << SIM_AT_REPLACE | 1u << SIM_AT_TRACE,
+                    on_event, observer);
+    }
+}
+
+void observer_init(struct observer *observer, const struct random_ask *ask,
+                   struct calibration *learned)
+{
+    const bool by_decisions = random_tests_locking(ask);
+
+    *observer =
+        (struct observer){.viewer = {.context = observer,
+                                     .open = on_open,
+                                     .state = on_state,
+                                     .cut = on_cut,
+                                     .op = learned == NULL || by_decisions ? NULL : on_operation},
+                          .known = ask->calibration,
+                          .by_decisions = by_decisions,
+                          .learned = learned,
+                          .leader = SIM_NONE};
+}
+
+/* The generator has copied the words of the kind into the line. */
+static void count_trigger(struct observer *observer, const struct scn_line *line)
+{
+    const struct span last = line->tokens[line->token_count - 1].text;
+    const uint8_t *first = line->tokens[0].text.at;
+    const struct span text = span_make(first, (size_t)(last.at + last.len - first));
+
+    for (uint32_t i = 0; i < observer->known->kind_count; i++) {
+        observer->hardness.faults[i] += span_contains(text, observer->known->kinds[i].words);
+    }
+}
+
+void observer_finish(struct observer *observer, const struct run *run, uint64_t end_us)
+{
+    const struct scenario *scenario = run_scenario(run);
+
+    for (uint32_t server = 0; server < observer->servers; server++) {
+        if (observer->out_us[server] != 0) {
+            count_outage(observer, server, end_us);
+        }
+    }
+    if (observer->learned != NULL) {
+        end_phase(observer);
+    }
+    for (uint32_t i = 0; observer->known != NULL && i + 1 < scenario->line_count; i++) {
+        if (scenario->lines[i].kind == SCN_ON && scenario->lines[i + 1].kind == SCN_ACTION &&
+            run_has_fired(run, i)) {
+            count_trigger(observer, &scenario->lines[i]);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+/* observer.h - follows the outages and leaders of a random world with programs. It counts how hard
+ * the world was, and in a calibration run it also measures the failover and lists the events. */
+#ifndef SIM_CAMPAIGN_OBSERVER_H
+#define SIM_CAMPAIGN_OBSERVER_H
+
+#include "sim/runner/runner.h"
+#include "sim/search/random/calibration.h"
+#include "sim/search/random/random.h"
+
+#define OBSERVED_MAX 64u /* servers */
+
+struct hardness {
+    uint64_t outages, long_outages; /* the second have outlasted a failover */
+    uint64_t leader_changes;
+    uint32_t faults[EVENT_KINDS_MAX]; /* the triggers that fired, by calibration->kinds */
+};
+
+struct observer {
+    struct run_viewer viewer;        /* for run_options */
+    const struct calibration *known; /* may be NULL */
+    struct calibration *learned;     /* NULL unless this is a calibration run */
+    struct hardness hardness;
+
+    const struct run *whole;
+    struct guest_run *run;
+    uint32_t servers, leader;
+    uint64_t stopped, down;        /* servers, as bits: down or paused; down */
+    uint64_t cut_to[OBSERVED_MAX]; /* the servers that each one cannot reach */
+    uint64_t out_us[OBSERVED_MAX]; /* since when it has been out; 0: it is not */
+    /* Only for a calibration run: */
+    enum event_phase phase;
+    uint64_t phase_us;
+    uint32_t victim;
+    bool victim_was_down, failed_over;
+    bool by_decisions; /* a failover ends with a decision instead of a write */
+    uint64_t decided_keys, decided_us;
+    struct event_sighting seen[EVENT_KINDS_MAX][ACTORS]; /* in this phase */
+};
+
+/* `learned` must be empty. */
+void observer_init(struct observer *observer, const struct random_ask *ask,
+                   struct calibration *learned);
+/* Call this after the run, which has lasted until `end_us`. */
+void observer_finish(struct observer *observer, const struct run *run, uint64_t end_us);
+
+/* The kind with these words, which is added if it is new. NULL if its class is full. */
+struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
+                                    const char *words);
+
+#endif

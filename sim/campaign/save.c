@@ -1,0 +1,258 @@
+#include "sim/campaign/world.h"
+
+#include "base/mem.h"
+#include "command/files.h"
+#include "sim/campaign/save.h"
+#include "sim/campaign/shrink_watch.h"
+#include "sim/campaign/summary.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/report/page.h"
+#include "sim/report/shrunk.h"
+#include "sim/search/stop.h"
+#include "sim/search/workers.h"
+
+#include <limits.h>
+#include <string.h>
+
+/* save.c - writes random worlds as scenario files, both as generated and shrunk. */
+
+#define PATH_BYTES (PATH_MAX + 128)
+
+/* Characters other than letters and digits become dashes. */
+void campaign_file_stem(const char *name, char stem[CAMPAIGN_STEM_BYTES])
+{
+    size_t len = 0;
+
+    for (const char *c = name; *c != 0 && len < CAMPAIGN_STEM_BYTES - 1; c++) {
+        bool plain =
+            (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9');
+
+        stem[len++] = *c;
+        if (!plain) {
+            stem[len - 1] = '-';
+        }
+    }
+    stem[len] = 0;
+}
+
+/* DIR/NAME-SEED.scn */
+static void file_name(const char *directory, struct campaign_kind *kind)
+{
+    char stem[CAMPAIGN_STEM_BYTES];
+
+    campaign_file_stem(kind->name, stem);
+    snprintf(kind->file, sizeof(kind->file), "%s/%s-%llu.scn", directory, stem,
+             (unsigned long long)kind->first_seed);
+}
+
+bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note)
+{
+    struct scenario *scenario = campaign_parse(ask, out, note);
+
+    if (scenario != NULL) {
+        bytes_clear(out);
+        scenario_print(scenario, out);
+        scenario_add_release(scenario, out);
+    }
+    scenario_drop(scenario);
+    return scenario != NULL;
+}
+
+static void page_of(const char *path, const char *ending, char page[PATH_BYTES])
+{
+    snprintf(page, PATH_BYTES, "%.*s%s", (int)strlen(path) - 4, path, ending);
+}
+
+enum campaign_written campaign_write_whole(const struct random_ask *ask,
+                                           const struct campaign_file *file)
+{
+    struct mem_heap heap;
+    struct bytes world;
+    struct bytes text;
+    char note[CAMPAIGN_NOTE_BYTES];
+    char page[PATH_BYTES];
+    bool good;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&world, &heap.mem);
+    bytes_init(&text, &heap.mem);
+    good = campaign_put_world(ask, &world, note);
+    if (good) {
+        snprintf(note, sizeof(note), "# A whole random world: %s %llu\n",
+                 ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
+                 (unsigned long long)ask->seed);
+        bytes_raw(&text, note, strlen(note));
+        cli_shrunk_put_needs(bytes_span(&world), &text);
+        bytes_raw(&text, world.at, world.len);
+        page_of(file->path, ".html", page);
+        good = cli_write(file->path, bytes_span(&text)) &&
+               (!file->view || cli_view_text(&(struct cli_page){.path = page, .alone = file->alone},
+                                             file->path, bytes_span(&text), ask->seed));
+    } else {
+        (void)campaign_invalid(ask, ask->seed, note);
+    }
+    bytes_drop(&world);
+    bytes_drop(&text);
+    return good ? CAMPAIGN_WRITTEN : CAMPAIGN_NOT_WRITTEN;
+}
+
+enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
+                                            const struct campaign_file *file)
+{
+    struct shrink_watch watch;
+    struct shrink_options options = {
+        .seed = ask->seed, .guards = campaign_maker()->guards, .generated = true};
+    struct shrink_report report = {0};
+    enum campaign_written written = CAMPAIGN_NOT_WRITTEN;
+    struct scenario *scenario;
+    struct mem_heap heap;
+    struct bytes text;
+    char how[CLI_TESTED_BYTES + 300];
+    char note[CAMPAIGN_NOTE_BYTES];
+    char page[PATH_BYTES];
+    const struct cli_shrunk shrunk = {
+        .path = file->path,
+        .how = how,
+        .from = file->world,
+        .seed = ask->seed,
+        .view = file->view ? page : NULL,
+        .alone = file->alone,
+    };
+
+    snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
+    shrink_watch_begin(&watch, file->shrink_us, file->jobs, &options);
+    options.guests = cli_guests(&options.guest_count);
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    scenario = campaign_parse(ask, &text, note);
+    bytes_clear(&text);
+    page_of(file->path, ".html", page);
+    if (scenario == NULL || shrink_scenario(scenario, &options, &text, &report) != ERR_OK ||
+        !report.fails) {
+        fprintf(cli_message(),
+                "seed %llu was not shrunk, because a single run does not reproduce its failure\n",
+                (unsigned long long)ask->seed);
+    } else if (cli_shrunk_write(&shrunk, &report, bytes_span(&text))) {
+        written = report.stopped ? CAMPAIGN_WRITTEN_ROUGH : CAMPAIGN_WRITTEN;
+    }
+    shrink_watch_end(&watch);
+    scenario_drop(scenario);
+    bytes_drop(&text);
+    return written;
+}
+
+/* Write the page of the original world next to that of the shrunk file, as
+ * DIR/NAME-SEED-world.html. That world still has randomness, so its page can show when the
+ * violation became likely. */
+static void view_world(const struct random_ask *ask, const char *path)
+{
+    struct mem_heap heap;
+    struct bytes text;
+    char note[CAMPAIGN_NOTE_BYTES];
+    char name[PATH_BYTES];
+    char page[PATH_BYTES];
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    page_of(path, "-world.scn", name);
+    page_of(path, "-world.html", page);
+    if (campaign_put_world(ask, &text, note)) {
+        (void)cli_view_text(&(struct cli_page){.path = page}, name, bytes_span(&text), ask->seed);
+    }
+    bytes_drop(&text);
+}
+
+#define SHRINK_GRACE_MS 60000u /* after Ctrl-C, the worker writes the smallest file so far */
+
+struct apart {
+    const struct random_ask *ask;
+    const struct campaign_file *file;
+    enum campaign_written written;
+};
+
+static bool apart_work(void *context, uint64_t task, void *slot)
+{
+    const struct apart *apart = context;
+    enum campaign_written *written = slot;
+
+    (void)task;
+    *written = campaign_write_shrunk(apart->ask, apart->file);
+    if (*written != CAMPAIGN_NOT_WRITTEN && apart->file->view_world && !stop_asked()) {
+        view_world(apart->ask, apart->file->path);
+    }
+    fflush(stdout);
+    return true;
+}
+
+static bool apart_take(void *context, uint64_t task, void *slot, const char *death)
+{
+    (void)task;
+    (void)death;
+    ((struct apart *)context)->written = *(enum campaign_written *)slot;
+    return true;
+}
+
+enum campaign_written campaign_write_apart(const struct random_ask *ask,
+                                           const struct campaign_file *file)
+{
+    struct apart apart = {.ask = ask, .file = file, .written = CAMPAIGN_NOT_WRITTEN};
+    const char *why;
+
+    (void)workers_run(&(struct workers_plan){.count = 1,
+                                             .jobs = 1,
+                                             .slot_bytes = sizeof(apart.written),
+                                             .grace_ms = SHRINK_GRACE_MS,
+                                             .context = &apart,
+                                             .work = apart_work,
+                                             .take = apart_take},
+                      &why);
+    return apart.written;
+}
+
+/* A world that cannot be shrunk is saved whole. */
+void campaign_save(const struct random_ask *asked, const char *world, const char *directory,
+                   uint32_t jobs, struct campaign_kind *kind)
+{
+    struct random_ask ask = campaign_only(asked, kind->only);
+    const struct campaign_file file = {.path = kind->file,
+                                       .world = world,
+                                       .view = kind->view,
+                                       .view_world = kind->view,
+                                       .jobs = jobs};
+    enum campaign_written written = CAMPAIGN_NOT_WRITTEN;
+
+    ask.seed = kind->first_seed;
+    file_name(directory, kind);
+    if (!kind->died) {
+        written = campaign_write_apart(&ask, &file);
+    }
+    kind->rough = written != CAMPAIGN_WRITTEN;
+    ask.seeded = true;
+    if (written == CAMPAIGN_NOT_WRITTEN &&
+        campaign_write_whole(&ask, &(struct campaign_file){.path = kind->file}) ==
+            CAMPAIGN_NOT_WRITTEN) {
+        kind->file[0] = 0;
+    }
+}
+
+int campaign_show(const struct random_ask *asked, const char *profile, uint64_t seed)
+{
+    struct random_ask ask = *asked;
+    struct mem_heap heap;
+    struct bytes text;
+    char note[CAMPAIGN_NOTE_BYTES];
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    ask.seed = seed;
+    if (!campaign_put_world(&ask, &text, note)) {
+        bytes_drop(&text);
+        return campaign_invalid(&ask, seed, note);
+    }
+    printf("# Generated from profile %s, seed %llu: run it with %s FILE --seed %llu\n", profile,
+           (unsigned long long)seed, cli_again("run"), (unsigned long long)seed);
+    fwrite(text.at, 1, text.len, stdout);
+    bytes_drop(&text);
+    return CLI_OK;
+}

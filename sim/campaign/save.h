@@ -1,0 +1,43 @@
+/* save.h - writes a random world, whole or shrunk, as a scenario file. */
+#ifndef SIM_CAMPAIGN_SAVE_H
+#define SIM_CAMPAIGN_SAVE_H
+
+#include "sim/campaign/summary.h"
+#include "sim/campaign/world.h"
+
+#define CAMPAIGN_SHRINK_US  60000000ull /* of CPU time */
+#define CAMPAIGN_STEM_BYTES 48u
+/* The name of a finding as the beginning of a file name. */
+void campaign_file_stem(const char *name, char stem[CAMPAIGN_STEM_BYTES]);
+struct campaign_file {
+    const char *path;   /* ends in .scn */
+    const char *world;  /* the options that generate it */
+    bool view;          /* also write the page of its run, with the ending .html */
+    bool alone;         /* see struct cli_page */
+    bool view_world;    /* also write the page of the world before shrinking */
+    uint64_t shrink_us; /* 0: the default budget */
+    uint32_t jobs;
+};
+enum campaign_written {
+    CAMPAIGN_NOT_WRITTEN, /* the reason was printed */
+    CAMPAIGN_WRITTEN,
+    CAMPAIGN_WRITTEN_ROUGH /* shrinking was stopped early */
+};
+enum campaign_written campaign_write_whole(const struct random_ask *ask,
+                                           const struct campaign_file *file);
+enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
+                                            const struct campaign_file *file);
+/* The same in a worker process, since shrinking runs other scenarios, which may end the program. */
+enum campaign_written campaign_write_apart(const struct random_ask *ask,
+                                           const struct campaign_file *file);
+/* Write the world as it was generated. Returns false if it is invalid, and then sets `note`. */
+bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note);
+/* Print the world of a seed, and return the exit code. */
+int campaign_show(const struct random_ask *ask, const char *profile, uint64_t seed);
+/* Shrink the first world of a kind and write it into `directory`. On failure it prints the reason
+ * and sets kind->file to "". `world` is the options that generate it. */
+struct campaign_kind;
+void campaign_save(const struct random_ask *ask, const char *world, const char *directory,
+                   uint32_t jobs, struct campaign_kind *kind);
+
+#endif

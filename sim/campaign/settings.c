@@ -1,0 +1,51 @@
+#include "sim/campaign/settings.h"
+
+#include "command/command.h"
+
+void campaign_options_print(const struct campaign_settings *settings, char *text, size_t room)
+{
+    FILE *out = fmemopen(text, room, "w");
+
+    text[0] = 0;
+    if (out == NULL) {
+        return;
+    }
+    fprintf(out, "--profile %s", settings->profile);
+    if (settings->omit != 0) {
+        fprintf(out, " --omit ");
+        campaign_kinds_print(out, settings->omit, ",");
+    }
+    if (settings->only != CAMPAIGN_ROW_SEVERAL) {
+        fprintf(out, " --only %s", campaign_only_name(settings->only));
+    }
+    if (settings->ask.servers != 0) {
+        fprintf(out, " --servers %u", settings->ask.servers);
+    }
+    if (settings->ask.rounds != 0) {
+        fprintf(out, " --enumerate %u..%u", settings->ask.first_round,
+                settings->ask.first_round + settings->ask.rounds - 1);
+    }
+    if (settings->ask.faulty != 0) {
+        fprintf(out, " --faulty %u", settings->ask.faulty);
+    }
+    if (settings->ask.with != NULL) {
+        char with[CAMPAIGN_WORLD_BYTES];
+        struct text word;
+
+        text_init(&word, with, sizeof(with));
+        cli_shell_word(&word, settings->ask.with);
+        fprintf(out, " --with %s", with);
+    }
+    if (settings->ask.strict) {
+        fprintf(out, " --strict");
+    }
+    if (settings->ask.base != NULL) {
+        char file[CAMPAIGN_WORLD_BYTES];
+        struct text word;
+
+        text_init(&word, file, sizeof(file));
+        cli_shell_word(&word, settings->ask.base->file);
+        fprintf(out, " %s", file);
+    }
+    fclose(out);
+}

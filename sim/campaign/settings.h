@@ -1,0 +1,36 @@
+/* settings.h - what a campaign of random worlds is asked to do. */
+#ifndef SIM_CAMPAIGN_SETTINGS_H
+#define SIM_CAMPAIGN_SETTINGS_H
+
+#include "sim/campaign/known.h"
+#include "sim/campaign/world.h"
+
+#define CAMPAIGN_WORLD_BYTES \
+    (4 * CAMPAIGN_WITH_BYTES + 600u) /* a quote takes four bytes in a shell word */
+
+/* A part of a range of seeds, numbered from 0; of = 0: the whole range. */
+struct campaign_shard {
+    uint64_t nth, of;
+};
+
+struct campaign_settings {
+    struct random_ask ask;
+    const struct calibration_result *calibration; /* NULL without dense worlds */
+    const char *profile, *save, *report, *corpus, *junit;
+    struct known_findings known;
+    uint64_t omit;  /* ask.omit without the kinds that `only` adds */
+    uint32_t only;  /* see CAMPAIGN_ROW_SEVERAL */
+    uint64_t table; /* so many seeds at the start of the whole range get trials */
+    bool byzantine; /* see campaign_is_byzantine */
+    uint64_t first, last, findings, budget_us, jobs;
+    uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
+    struct campaign_shard shard;
+    bool seeds_given, view, plain, print, timeline, probes, json, quiet, merge, strict, guided;
+    char **files; /* of --merge */
+    uint32_t file_count;
+};
+
+/* The options that generate the same worlds: "--profile all". */
+void campaign_options_print(const struct campaign_settings *settings, char *text, size_t room);
+
+#endif

@@ -1,0 +1,116 @@
+#include "sim/campaign/shrink_watch.h"
+
+#include "command/command.h"
+#include "sim/load/guests.h"
+#include "sim/search/stop.h"
+#include "sim/search/workers.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define BUDGET_US   60000000u
+#define BUDGET_RUNS 100u
+
+bool shrink_watch_has_time(struct shrink_watch *watch)
+{
+    uint64_t spent_us = cli_cpu_us() - watch->start_cpu_us + watch->workers_us;
+
+    if (watch->budget_us == 0) {
+        watch->budget_us = BUDGET_RUNS * spent_us > BUDGET_US ? BUDGET_RUNS * spent_us : BUDGET_US;
+    }
+    return spent_us < watch->budget_us;
+}
+
+static bool may_continue(void *context, const struct shrink_state *state)
+{
+    struct shrink_watch *watch = context;
+    uint64_t now_us = cli_wall_us();
+
+    if (watch->show && now_us - watch->shown_us > 200000) {
+        watch->shown_us = now_us;
+        fprintf(stderr, "\r\033[Kshrinking: %llu runs, %u lines, %llu s",
+                (unsigned long long)state->runs, state->lines,
+                (unsigned long long)((now_us - watch->start_us) / 1000000));
+    }
+    return shrink_watch_has_time(watch) && !stop_asked();
+}
+
+/* ---- trials in worker processes ---- */
+
+struct batch {
+    struct shrink_watch *watch;
+    const struct shrink_tasks *tasks;
+    void *result;
+    uint32_t first;
+};
+struct slot {
+    uint64_t cpu_us;
+    bool good;
+    uint64_t rest[];
+};
+
+static bool work(void *context, uint64_t task, void *room)
+{
+    const struct batch *batch = context;
+    struct slot *slot = room;
+    uint64_t start_us = cli_cpu_us();
+
+    slot->good = batch->tasks->work(batch->tasks->context, (uint32_t)task, slot->rest);
+    slot->cpu_us = cli_cpu_us() - start_us;
+    return true;
+}
+
+static bool take(void *context, uint64_t task, void *room, const char *death)
+{
+    struct batch *batch = context;
+    const struct slot *slot = room;
+
+    batch->watch->workers_us += death == NULL ? slot->cpu_us : 0;
+    if (death == NULL && slot->good) {
+        memcpy(batch->result, slot->rest, batch->tasks->slot_bytes);
+        batch->first = (uint32_t)task;
+        return false;
+    }
+    return true;
+}
+
+static uint32_t first(void *context, const struct shrink_tasks *tasks, void *slot)
+{
+    struct batch batch = {.watch = context, .tasks = tasks, .result = slot, .first = tasks->count};
+    const char *why;
+
+    if (workers_run(&(struct workers_plan){.count = tasks->count,
+                                           .jobs = batch.watch->jobs,
+                                           .window = batch.watch->jobs,
+                                           .slot_bytes = sizeof(struct slot) + tasks->slot_bytes,
+                                           .context = &batch,
+                                           .work = work,
+                                           .take = take},
+                    &why) == WORKERS_BROKEN) {
+        cli_error("shrinking", why);
+    }
+    return batch.first;
+}
+
+void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t jobs,
+                        struct shrink_options *options)
+{
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+
+    *watch = (struct shrink_watch){.start_us = cli_wall_us(),
+                                   .shown_us = cli_wall_us(),
+                                   .start_cpu_us = cli_cpu_us(),
+                                   .budget_us = budget_us,
+                                   .jobs = jobs > 0 || cores < 1 ? jobs : (uint32_t)cores,
+                                   .show = isatty(STDERR_FILENO) != 0};
+    options->may_continue = may_continue;
+    options->first = first;
+    options->context = watch;
+}
+
+void shrink_watch_end(const struct shrink_watch *watch)
+{
+    if (watch->show) {
+        fprintf(stderr, "\r\033[K");
+    }
+}

@@ -1,0 +1,23 @@
+/* shrink_watch.h - the budget, the progress line and the worker processes of the shrinker. */
+#ifndef SIM_CAMPAIGN_SHRINK_WATCH_H
+#define SIM_CAMPAIGN_SHRINK_WATCH_H
+
+#include "sim/search/shrink/shrink.h"
+
+struct shrink_watch {
+    uint64_t start_us, shown_us;
+    uint64_t start_cpu_us;
+    uint64_t budget_us;  /* of CPU time; 0 until the first run has shown what the default is */
+    uint64_t workers_us; /* without the trials that ran ahead in vain, which depend on `jobs` */
+    uint32_t jobs;
+    bool show;
+};
+
+/* Sets the callbacks of `options`. `budget_us` and `jobs` are 0 for their defaults. */
+void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t jobs,
+                        struct shrink_options *options);
+/* Call this after the first run at the earliest. */
+bool shrink_watch_has_time(struct shrink_watch *watch);
+void shrink_watch_end(const struct shrink_watch *watch);
+
+#endif

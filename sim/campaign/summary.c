@@ -1,0 +1,555 @@
+#include "sim/campaign/summary.h"
+
+#include "base/ensure.h"
+#include "base/hash.h"
+#include "command/json.h"
+#include "sim/load/guests.h"
+#include "sim/load/options.h"
+#include "sim/load/release.h"
+#include "sim/load/saved.h"
+#include "sim/programs/programs.h"
+#include "sim/report/assertions.h"
+#include "sim/report/evidence.h"
+#include "sim/report/junit.h"
+#include "sim/report/story.h"
+#include "sim/report/warnings.h"
+#include "sim/search/stop.h"
+#include "sim/support/release.h"
+
+#include <string.h>
+
+/* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
+#define WORLDS_ENOUGH 10000u
+
+#define EXIT_WARNINGS_MAX 20u
+
+#define COMMAND_BYTES (CLI_TESTED_BYTES + CAMPAIGN_AGAIN_BYTES + 400)
+
+#define COUNT(report, kind) ((unsigned long long)evidence_all(&(report)->evidence, EVIDENCE_##kind))
+
+/* ---- shards ---- */
+
+bool campaign_shard_parse(const char *text, struct campaign_shard *shard)
+{
+    const char *slash = strchr(text, '/');
+
+    if (slash != NULL &&
+        text_parse_u64(span_make(text, (size_t)(slash - text)), &shard->nth) == ERR_OK &&
+        text_parse_u64(span_text(slash + 1), &shard->of) == ERR_OK && shard->nth < shard->of) {
+        return true;
+    }
+    fprintf(cli_message(),
+            "--shard: expected I/N with I from 0 to N-1, such as 0/40 or 39/40, found \"%s\"\n",
+            text);
+    return false;
+}
+
+bool campaign_shard_take(const struct campaign_shard *shard, uint64_t *first, uint64_t *last)
+{
+    uint64_t count = *last - *first + 1;
+    uint64_t each;
+    uint64_t more; /* the first `more` shards have one seed more */
+
+    ENSURE(count > 0);
+    if (shard->of == 0 || count < shard->of) {
+        return shard->of == 0;
+    }
+    each = count / shard->of;
+    more = count % shard->of;
+    *first += shard->nth * each + (shard->nth < more ? shard->nth : more);
+    *last = *first + each + (shard->nth < more ? 1 : 0) - 1;
+    return true;
+}
+
+/* ---- kinds ---- */
+
+void campaign_name_json(struct json *json, const char *name, bool lost)
+{
+    char room[CAMPAIGN_NAME_BYTES + sizeof(CAMPAIGN_LOSS_IN_JSON)];
+
+    if (lost && strncmp(name, CAMPAIGN_LOSS, strlen(CAMPAIGN_LOSS)) == 0) {
+        snprintf(room, sizeof(room), CAMPAIGN_LOSS_IN_JSON "%s", name + strlen(CAMPAIGN_LOSS));
+        name = room;
+    }
+    json_put_str(json, "check", name);
+}
+
+void campaign_options_again(const char *world, uint32_t only, char *room)
+{
+    snprintf(room, CAMPAIGN_AGAIN_BYTES, "%s%s%s", world,
+             only == CAMPAIGN_ROW_SEVERAL ? "" : " --only ", campaign_only_name(only));
+}
+
+/* Their commands are long, so a report gives only one. */
+static bool tests_programs(void)
+{
+    return strstr(cli_tested()->options, " --program") != NULL;
+}
+
+/* Empty if there is no such command. */
+static void put_timeline(const struct campaign_report *report, const struct campaign_kind *kind,
+                         struct text *command)
+{
+    unsigned long long seed = kind->first_seed;
+    char world[CAMPAIGN_AGAIN_BYTES];
+
+    campaign_options_again(report->world, kind->only, world);
+    if (kind->file[0] != 0) {
+        saved_put_command(kind->file, command);
+    } else if (!report->guided) {
+        text_format(command, "%s %s --seeds %llu..%llu --timeline", cli_again("fuzz"), world, seed,
+                    seed);
+    }
+}
+
+void campaign_kind_print(FILE *out, const struct campaign_report *report,
+                         const struct campaign_kind *kind)
+{
+    char room[COMMAND_BYTES];
+    struct text command;
+
+    if (kind->result != RUN_GOOD) {
+        cli_story_print(out, &kind->story, CLI_STORY_ALL);
+    }
+    if (kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided) {
+        fprintf(out, "  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");
+        campaign_kinds_print(out, kind->needs, " ");
+        fputc('\n', out);
+    }
+    if (kind->file[0] != 0) {
+        fprintf(out, "  saved: %s%s\n", kind->file,
+                kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
+    }
+    text_init(&command, room, sizeof(room));
+    put_timeline(report, kind, &command);
+    if (command.len > 0) {
+        fprintf(out, "  timeline: %s\n", room);
+    }
+}
+
+struct campaign_kind *campaign_report_kind(struct campaign_report *report, const char *name,
+                                           const struct run_story *story)
+{
+    struct campaign_kind *kind;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        if (strcmp(report->kinds[i].name, name) == 0 &&
+            strcmp(report->kinds[i].story.cause, story->cause) == 0) {
+            return &report->kinds[i];
+        }
+    }
+    if (report->kind_count == CAMPAIGN_KINDS_MAX) {
+        return NULL;
+    }
+    kind = &report->kinds[report->kind_count++];
+    *kind = (struct campaign_kind){.only = CAMPAIGN_ROW_SEVERAL, .story = *story};
+    snprintf(kind->name, sizeof(kind->name), "%s", name);
+    return kind;
+}
+
+uint64_t campaign_report_undecided(const struct campaign_report *report)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        count += report->kinds[i].result == RUN_UNDECIDED ? report->kinds[i].count : 0;
+    }
+    return count;
+}
+
+/* ---- the verdict ---- */
+
+/* Returns true if a `sometimes` line was true in no world. */
+static bool warn_unseen(const struct campaign_report *report)
+{
+    bool any = false;
+
+    for (uint32_t bit = 0; bit < 64 && !report->interrupted; bit++) {
+        if (report->unseen[bit][0] != 0 && (report->seen >> bit & 1) == 0) {
+            any = true;
+            fprintf(cli_message(), "warning: `sometimes expect %s` was not true in any world\n",
+                    report->unseen[bit]);
+        }
+    }
+    return any;
+}
+
+static void junit_kind(const struct campaign_report *report, const struct campaign_kind *kind)
+{
+    FILE *out = junit_details();
+    char title[CAMPAIGN_TITLE_BYTES];
+    char world[CAMPAIGN_AGAIN_BYTES];
+
+    if (out == NULL || kind->result == RUN_GOOD) {
+        return;
+    }
+    campaign_options_again(report->world, kind->only, world);
+    fprintf(out, "%llu of %llu world%s\n", (unsigned long long)kind->count,
+            (unsigned long long)report->worlds, cli_plural(report->worlds));
+    if (!report->guided && !tests_programs()) {
+        fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
+                (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
+    }
+    campaign_kind_print(out, report, kind);
+    junit_case(campaign_put_title(kind->name, &kind->story, title), (int)kind->result,
+               kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
+}
+
+int campaign_report_conclude(const struct campaign_report *report, bool strict, int error)
+{
+    struct verdict_facts facts = {
+        .guest = campaign_guest(),
+        .evidence = &report->evidence,
+        .worst = error,
+        .generated = true,
+        .strict = strict,
+        .warned = warn_unseen(report) || report->warned,
+        .interrupted = report->interrupted && stop_asked(),
+        .broken = report->broken ? "the worker processes failed" : NULL,
+        .incomplete = report->missing ? "a shard is missing, or did not finish" : NULL,
+        .untested =
+            report->worlds > 0 && known_worlds(&report->known) == report->worlds
+                ? "every world has ended at a known finding; leave out its faults with --omit"
+                : campaign_byzantine_untested(report),
+        .shortened = strict && report->timed_out
+                         ? "the time limit was reached before all seeds had run"
+                         : NULL};
+    struct verdict verdict;
+    int worst = CLI_OK;
+
+    if (report->found == 0 && !report->interrupted &&
+        cli_complain_open(report->file[0] == 0 ? "sim fuzz" : report->file, &report->obligations,
+                          strict)) {
+        facts.warned = true;
+    }
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        worst = cli_worse(worst, (int)report->kinds[i].result);
+        junit_kind(report, &report->kinds[i]);
+    }
+    if ((worst == CLI_OK || worst == CLI_UNDECIDED) && report->found > 0) {
+        worst = CLI_VIOLATED; /* by a kind beyond CAMPAIGN_KINDS_MAX */
+    }
+    facts.worst = cli_worse(facts.worst, worst);
+    cli_conclude(&facts, NULL, &verdict);
+    junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
+    return verdict.exit_code;
+}
+
+/* ---- counts and warnings ---- */
+
+static void warn(const char *noun, uint64_t number, bool show, const char *why)
+{
+    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    fprintf(cli_message(), "%s %llu: warning: %s\n", noun, (unsigned long long)number, why);
+}
+
+void campaign_report_take(struct campaign_report *report, const struct campaign_outcome *outcome,
+                          const char *noun, uint64_t number, bool show)
+{
+    if (outcome->note[0] != 0 && !report->noted) {
+        report->noted = true;
+        warn(noun, number, show, outcome->note);
+    }
+    if (outcome->exit[0] != 0 && report->exit_warnings++ < EXIT_WARNINGS_MAX) {
+        warn(noun, number, show, outcome->exit);
+    }
+    report->warned = report->warned || report->noted || report->exit_warnings > 0;
+    assertions_join(&report->assertions, &outcome->assertions);
+    if (campaign_was(outcome, EVIDENCE_CUT_SHORT) && COUNT(report, CUT_SHORT) == 0) {
+        warn(noun, number, show,
+             "this world was cut short: at least one of its expectations was not evaluated");
+    }
+    evidence_join(&report->evidence, &outcome->evidence);
+    obligations_join(&report->obligations, &outcome->obligations);
+    report->seen |= outcome->seen;
+    if (outcome->unseen[0] != 0) {
+        memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
+    }
+    campaign_byzantine_take(&report->byzantine, outcome);
+    hardness_add(&report->hardness, &outcome->hardness);
+    report->worlds++;
+    report->events += outcome->events;
+    report->messages += outcome->messages;
+    report->sim_us += outcome->sim_us;
+}
+
+/* It is outside the range of seeds, so it is no finding. It must not go unnoticed either. */
+static void warn_calibration(struct campaign_report *report,
+                             const struct calibration_result *calibration)
+{
+    const unsigned long long seed = calibration == NULL ? 0 : calibration->failed_seed;
+
+    if (seed != 0 && report->found == 0) {
+        report->warned = true;
+        fprintf(
+            cli_message(),
+            "warning: a calibration run violates %s; to see that finding, use --seeds %llu..%llu\n",
+            calibration->failure, seed, seed);
+    }
+}
+
+void campaign_report_close(struct campaign_report *report, const struct campaign_settings *settings)
+{
+    const struct scenario *base = settings->ask.base;
+    struct cli_tested tested = *cli_tested();
+
+    warn_calibration(report, settings->calibration);
+    tested.hash = base == NULL ? tested.hash : hash_bytes(base->text, tested.hash);
+    cli_tested_set(&tested);
+    snprintf(report->file, sizeof(report->file), "%s", base == NULL ? "" : base->file);
+    report->warned = (!stop_asked() && guests_end(settings->strict)) || report->warned ||
+                     (base != NULL && base->problem_count > 0) || cli_options_have_warned();
+}
+
+/* ---- text ---- */
+
+/* List the probes that were never reached only after enough worlds. */
+static void print_probes(const struct campaign_report *report, bool probes)
+{
+    struct campaign_coverage coverage = campaign_coverage(report->probes);
+    bool enough = report->worlds >= WORLDS_ENOUGH && strcmp(report->world, "--profile all") == 0;
+
+    /* The probes are about the servers, which a test of an application takes for granted. */
+    if (coverage.wanted == 0 || (!probes && programs_have(PROGRAM_APPLICATION))) {
+        return;
+    }
+    printf("%u of %u probes reached", coverage.reached, coverage.wanted);
+    if (probes || (enough && coverage.reached < coverage.wanted)) {
+        printf(":\n");
+        campaign_probes_print(stdout, report->probes, probes);
+    } else {
+        printf(coverage.reached < coverage.wanted ? " (--probes lists them)\n" : "\n");
+    }
+}
+
+/* Either the expected losses, or the other kinds. */
+static void print_kinds(const struct campaign_report *report, bool losses)
+{
+    char title[CAMPAIGN_TITLE_BYTES];
+    char world[CAMPAIGN_AGAIN_BYTES];
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const struct campaign_kind *kind = &report->kinds[i];
+        unsigned long long seed = kind->first_seed;
+        const bool has_story = !losses && kind->story.what[0] != 0;
+
+        if ((kind->result == RUN_GOOD) != losses) {
+            continue;
+        }
+        campaign_options_again(report->world, kind->only, world);
+        printf("%8llu  %s (first: seed %llu)\n", (unsigned long long)kind->count,
+               campaign_put_title(kind->name, &kind->story, title), seed);
+        if (!has_story || !tests_programs()) {
+            printf("          %s %s --seeds %llu..%llu %s\n", cli_again("fuzz"), world, seed, seed,
+                   kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
+        }
+        if (!kind->told && has_story) {
+            campaign_kind_print(stdout, report, kind);
+        }
+    }
+}
+
+static void print_known(const struct known_findings *known)
+{
+    for (uint32_t i = 0; i < known->count; i++) {
+        printf("%8llu  known: %s", (unsigned long long)known->at[i].worlds, known->at[i].text);
+        if (known->at[i].worlds > 0) {
+            printf(" (first: seed %llu)", (unsigned long long)known->at[i].first_seed);
+        }
+        putchar('\n');
+    }
+}
+
+static void print_unjudged_hangs(const struct campaign_report *report)
+{
+    const unsigned long long worlds = COUNT(report, WATCHED);
+
+    if (COUNT(report, ANSWERED) == worlds) {
+        return;
+    }
+    printf("hangs: in %llu of %llu passed world%s with faults, it could not be judged whether each "
+           "server answers again",
+           worlds - COUNT(report, ANSWERED), worlds, cli_plural(worlds));
+    if (COUNT(report, PORTS_KNOWN) < worlds) {
+        printf(", and in %llu whether it listens again", worlds - COUNT(report, PORTS_KNOWN));
+    }
+    printf(" (docs/simulate/exits.md#hangs)\n");
+}
+
+void campaign_report_print(const struct campaign_report *report, bool probes)
+{
+    uint64_t rate = report->events * 1000 / (report->wall_us / 1000 + 1);
+    bool stopped = report->interrupted || report->timed_out;
+    uint64_t undecided = campaign_report_undecided(report);
+
+    print_kinds(report, true);
+    print_known(&report->known);
+    print_kinds(report, false);
+    printf(
+        "fuzz %s: %llu world%s, %llu finding%s, %llu cut short, %llu with an untriggered fault, ",
+        report->world, (unsigned long long)report->worlds, cli_plural(report->worlds),
+        (unsigned long long)report->found, cli_plural(report->found), COUNT(report, CUT_SHORT),
+        COUNT(report, UNTRIGGERED));
+    if (report->known.count > 0) {
+        printf("%llu known, ", (unsigned long long)known_worlds(&report->known));
+    }
+    if (undecided > 0) {
+        printf("%llu undecided, ", (unsigned long long)undecided);
+    }
+    printf("%llu s simulated, %llu events, %llu events/s, %llu.%llu s",
+           (unsigned long long)(report->sim_us / 1000000), (unsigned long long)report->events,
+           (unsigned long long)rate, (unsigned long long)(report->wall_us / 1000000),
+           (unsigned long long)(report->wall_us % 1000000 / 100000));
+    if (stopped) {
+        printf(", %s before seed %llu", report->interrupted ? "interrupted" : "time limit reached",
+               (unsigned long long)report->next);
+    }
+    printf("%s\n", report->broken ? ", incomplete because a worker process failed" : "");
+    if (stopped) {
+        uint64_t first = report->first;
+        uint64_t last = report->last;
+
+        (void)campaign_shard_take(&report->shard, &first, &last);
+        printf("go on: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), report->world,
+               (unsigned long long)report->next, (unsigned long long)last);
+    }
+    cli_print_checks_off(stdout, campaign_guest(), &report->evidence);
+    hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
+    print_unjudged_hangs(report);
+    cli_assertions_print(stdout, &report->assertions);
+    print_probes(report, probes);
+    if (probes) {
+        cli_evidence_print(stdout, campaign_guest(), &report->evidence);
+    }
+    campaign_byzantine_print(report);
+}
+
+/* ---- JSON ---- */
+
+static void json_failure(struct json *json, const struct campaign_report *report,
+                         const struct campaign_kind *kind)
+{
+    char room[COMMAND_BYTES];
+    struct text command;
+
+    json_put_map(json, NULL);
+    json_put_str(json, "kind",
+                 kind->result == RUN_DEFECT      ? "defect"
+                 : kind->result == RUN_GOOD      ? "loss"
+                 : kind->result == RUN_UNDECIDED ? "undecided"
+                                                 : "check");
+    campaign_name_json(json, kind->name, kind->result == RUN_GOOD);
+    if (kind->only != CAMPAIGN_ROW_SEVERAL) {
+        json_put_str(json, "only", campaign_only_name(kind->only));
+    }
+    json_put_u64(json, "seed", kind->first_seed);
+    json_put_u64(json, "count", kind->count);
+    json_put_u64(json, "exit", kind->result);
+    json_put_string(json, "needs");
+    campaign_kinds_print(stdout, kind->needs, ",");
+    json_string_end(json);
+    json_put_str(json, "file", kind->file);
+    cli_story_json(json, &kind->story);
+    text_init(&command, room, sizeof(room));
+    put_timeline(report, kind, &command);
+    json_put_str(json, "timeline", room);
+    json_map_end(json);
+}
+
+/* A `sometimes` line that no world of this shard has seen may be true in another shard. */
+static void json_warnings(struct json *json, const struct campaign_report *report)
+{
+    json_put_bool(json, "warned", report->warned);
+    json_put_bool(json, "failed", report->failed || report->missing);
+    json_put_list(json, "sometimes");
+    for (uint32_t bit = 0; bit < 64; bit++) {
+        if (report->unseen[bit][0] != 0 || (report->seen >> bit & 1) != 0) {
+            json_put_map(json, NULL);
+            json_put_u64(json, "bit", bit);
+            json_put_u64(json, "seen", report->seen >> bit & 1);
+            json_put_str(json, "condition", report->unseen[bit]);
+            json_map_end(json);
+        }
+    }
+    json_list_end(json);
+}
+
+static void json_obligations(struct json *json, const struct campaign_report *report)
+{
+    json_put_map(json, "obligations");
+    json_put_str(json, "file", report->file);
+    json_put_u64(json, "seed", report->obligations.seed);
+    json_put_list(json, "open");
+    for (uint32_t i = 0; i < report->obligations.count; i++) {
+        const struct obligation *open = &report->obligations.open[i];
+
+        json_put_map(json, NULL);
+        json_put_u64(json, "line", open->line == RUN_ASKED_ELSEWHERE ? 0 : open->line);
+        json_put_u64(json, "part", open->part);
+        json_put_str(json, "code", open->code);
+        json_put_str(json, "why", open->why);
+        json_map_end(json);
+    }
+    json_list_end(json);
+    json_map_end(json);
+}
+
+static void json_known(struct json *json, const struct known_findings *known)
+{
+    json_put_list(json, "known");
+    for (uint32_t i = 0; i < known->count; i++) {
+        json_put_map(json, NULL);
+        json_put_str(json, "text", known->at[i].text);
+        json_put_u64(json, "count", known->at[i].worlds);
+        json_put_u64(json, "seed", known->at[i].first_seed);
+        json_map_end(json);
+    }
+    json_list_end(json);
+}
+
+void campaign_report_json(const struct campaign_report *report)
+{
+    struct json json = json_begin_file(stdout);
+
+    json_put_bool(&json, "summary", true);
+    json_put_str(&json, "commit", cli_program.commit);
+    json_put_str(&json, "guest", campaign_guest()->name);
+    json_put_str(&json, "release", cli_release() == NULL ? RELEASE_CURRENT : cli_release());
+    json_put_str(&json, "programs", cli_tested()->options);
+    json_put_hex(&json, "programs_hash", cli_tested()->hash, 16);
+    json_put_str(&json, "world", report->world);
+    json_put_u64(&json, "first", report->first);
+    json_put_u64(&json, "last", report->last);
+    if (report->shard.of > 0) {
+        json_put_u64(&json, "shard", report->shard.nth);
+        json_put_u64(&json, "shards", report->shard.of);
+    }
+    if (report->interrupted || report->timed_out) {
+        json_put_bool(&json, report->interrupted ? "interrupted" : "timed_out", true);
+        json_put_u64(&json, "next", report->next);
+    }
+    json_put_u64(&json, "cut_short", COUNT(report, CUT_SHORT));
+    json_put_u64(&json, "untriggered", COUNT(report, UNTRIGGERED));
+    json_put_u64(&json, "checked", COUNT(report, CHECKED));
+    campaign_byzantine_json(&json, &report->byzantine);
+    json_put_bool(&json, "broken", report->broken);
+    json_put_u64(&json, "seeds", report->worlds);
+    json_put_u64(&json, "events", report->events);
+    json_put_u64(&json, "messages", report->messages);
+    json_put_seconds(&json, "sim_seconds", report->sim_us);
+    json_put_seconds(&json, "wall_seconds", report->wall_us);
+    json_put_u64(&json, "events_per_second", report->events * 1000 / (report->wall_us / 1000 + 1));
+    json_put_list(&json, "findings");
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        json_failure(&json, report, &report->kinds[i]);
+    }
+    json_list_end(&json);
+    json_known(&json, &report->known);
+    hardness_json(&json, &report->hardness);
+    cli_assertions_json(&json, &report->assertions);
+    campaign_probes_json(&json, report->probes);
+    json_warnings(&json, report);
+    json_obligations(&json, report);
+    cli_evidence_json(&json, campaign_guest(), &report->evidence);
+    json_end_line(&json);
+}

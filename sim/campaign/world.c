@@ -1,0 +1,625 @@
+#include "sim/campaign/world.h"
+
+#include "base/hash.h"
+#include "command/command.h"
+#include "sim/byzantine.h"
+#include "sim/load/guests.h"
+#include "sim/load/host.h"
+#include "sim/load/release.h"
+#include "sim/programs/programs.h"
+#include "sim/search/random/kind_words.h"
+#include "sim/search/random/twins_space.h"
+#include "sim/search/shrink/shrink.h"
+#include "sim/search/stop.h"
+
+#include <string.h>
+#include <time.h>
+
+#define KINDS_SAMPLE  2000u /* seeds that together have every kind of fault of a profile */
+#define FAULTY_MAX    63u
+#define SIZES_SAMPLE  200u /* seeds that together have every size of cluster */
+#define VOTERS_MOST   5u   /* of ZooKeeper, without --servers */
+#define PROFILE_PART  63u  /* no line has so many options */
+#define ROUNDS_PART   62u
+#define TWINS_PART    61u
+#define PROGRAMS_PART 128u
+#define NOT_THE_SAME  "not the same twice: sim twice shows the first event that differs"
+
+const struct guest *campaign_guest(void)
+{
+    uint32_t count;
+
+    return cli_guests(&count)[0];
+}
+
+const struct random_maker *campaign_maker(void)
+{
+    const struct random_maker *maker = random_maker_of(campaign_guest());
+
+    return maker == NULL ? &random_any : maker;
+}
+
+static const char *const *kind_names(void)
+{
+    return campaign_maker()->kinds;
+}
+
+bool campaign_is_possible(void)
+{
+    if (random_maker_of(campaign_guest()) == NULL) {
+        cli_error(
+            campaign_guest()->name,
+            guests_in_pipe(campaign_guest())
+                ? "this protocol cannot be fuzzed; add a \"worlds\" template to the program's "
+                  "description"
+                : "this protocol cannot be fuzzed; add a `worlds` template to its struct guest");
+    }
+    return random_maker_of(campaign_guest()) != NULL;
+}
+
+/* The user has never seen the generated file, so the note quotes the line. */
+static void note_line(char *note, struct span world, uint32_t number, const char *why)
+{
+    size_t from = 0;
+    size_t len = 0;
+
+    for (uint32_t line = 1; line < number && from < world.len; from++) {
+        line += world.at[from] == '\n' ? 1 : 0;
+    }
+    while (from + len < world.len && world.at[from + len] != '\n' && len < CAMPAIGN_NAME_BYTES) {
+        len++;
+    }
+    if (number == 0) {
+        snprintf(note, CAMPAIGN_NOTE_BYTES, "%s", why);
+    } else {
+        snprintf(note, CAMPAIGN_NOTE_BYTES, "%s; in the line `%.*s`", why, (int)len,
+                 (const char *)world.at + from);
+    }
+}
+
+struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text, char *note)
+{
+    uint32_t guest_count;
+    const struct guest *const *guests = cli_guests(&guest_count);
+    struct scenario *scenario = NULL;
+    enum err err;
+
+    random_write(ask, text);
+    err = scenario_parse("world", bytes_span(text), guests, guest_count, &scenario);
+    snprintf(note, CAMPAIGN_NOTE_BYTES, "%s", err == ERR_OK ? "" : err_text(err));
+    for (uint32_t i = 0; scenario != NULL && i < scenario->problem_count; i++) {
+        const struct scn_problem *problem = &scenario->problems[i];
+
+        if (!problem->warning || scenario->error_count == 0) {
+            note_line(note, bytes_span(text), problem->line, problem->text);
+            break;
+        }
+    }
+    if (scenario == NULL || err != ERR_OK || scenario->error_count > 0) {
+        scenario_drop(scenario);
+        return NULL;
+    }
+    scenario->release = cli_release() != NULL ? cli_release() : scenario->release;
+    return scenario;
+}
+
+int campaign_invalid(const struct random_ask *ask, uint64_t seed, const char *note)
+{
+    bool own = ask->guest->maker != NULL; /* its generator takes no other input from the user */
+
+    fprintf(cli_message(), "the scenario generated for seed %llu is invalid: %s\n",
+            (unsigned long long)seed, note);
+    if (ask->base != NULL) {
+        fprintf(cli_message(), "correct %s\n", ask->base->file);
+        return CLI_USAGE;
+    }
+    if (own && ask->with == NULL) {
+        return CLI_DEFECT;
+    }
+    fprintf(cli_message(), "correct %s\n",
+            own                 ? "the words of --with"
+            : ask->with == NULL ? "the protocol's `worlds` template"
+                                : "the words of --with, or the protocol's `worlds` template");
+    return CLI_USAGE;
+}
+
+#define FILL_ELSEWHERE 0xa5u /* the byte that fills memory in the second run */
+
+static void take_sometimes(const struct run_report *report, struct campaign_outcome *outcome)
+{
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        enum run_mark mark = report->verdicts[i].mark;
+        struct span words = report->verdicts[i].line->condition.words;
+        uint32_t bit = (uint32_t)(hash_bytes(words, 0) % 64);
+
+        outcome->seen |= mark == RUN_SEEN ? 1ull << bit : 0;
+        if (mark == RUN_UNSEEN && outcome->unseen[0] == 0) {
+            outcome->unseen_bit = bit;
+            snprintf(outcome->unseen, sizeof(outcome->unseen), "%.*s", (int)words.len,
+                     (const char *)words.at);
+        }
+    }
+}
+
+static void take_properties(const struct run_report *report, struct campaign_outcome *outcome)
+{
+    const struct guest_byzantine *declared = campaign_guest()->byzantine;
+
+    outcome->at_end = report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
+    outcome->safety = run_checks_had_input(campaign_guest(), report);
+    outcome->liveness =
+        declared != NULL && declared->liveness != NULL && declared->liveness[0] != NULL;
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        const struct scn_line *line = report->verdicts[i].line;
+        bool timed = line->kind == SCN_WITHIN || line->condition.kind == SCN_IF_MEASURE;
+
+        if (report->verdicts[i].mark == RUN_FAILED && !scn_is_lasting(line)) {
+            outcome->at_end = true;
+        }
+        if (report->verdicts[i].mark == RUN_HELD && line->condition.kind != SCN_IF_CHECKS) {
+            outcome->safety = outcome->safety || !timed;
+            outcome->liveness = outcome->liveness || timed;
+        }
+    }
+}
+
+static void take_byzantine(const struct run_report *report, struct campaign_outcome *outcome)
+{
+    const struct guest *guest = campaign_guest();
+
+    outcome->claim = report->claim;
+    outcome->harm = report->harm;
+    for (uint32_t v = 0; v < report->violation_count; v++) {
+        for (uint32_t i = 0; i < guest->check_count && i < CAMPAIGN_CHECKS_MAX; i++) {
+            outcome->violated |=
+                strcmp(guest->checks[i].name, report->violations[v].check) == 0 ? 1ull << i : 0;
+        }
+    }
+}
+
+static void take_names(const struct run *run, struct campaign_conduct *conduct)
+{
+    conduct->count = 0;
+    while (conduct->count < run_process_count(run) && conduct->count < GUEST_PROCESS_MAX) {
+        conduct->names[conduct->count] =
+            hash_bytes(span_text(run_process_name(run, conduct->count)), 0);
+        conduct->count++;
+    }
+}
+
+/* The factors come from a linear fit to the CPU time of ZooKeeper's worlds. */
+static uint64_t cost_of(const struct sim_counts *counts)
+{
+    return 300 + counts->events + counts->message_bytes / 1000;
+}
+
+/* Such a warning says that one world judged nothing, which another world can make up for. */
+static bool is_about_idleness(const struct run_noop *noop)
+{
+    return noop->warning &&
+           (strcmp(noop->code, "check-off") == 0 || strcmp(noop->code, "one-sided") == 0);
+}
+
+static void take_warnings(const struct scenario *scenario, const struct run_report *report,
+                          struct campaign_outcome *outcome)
+{
+    for (uint32_t i = report->noop_count; i-- > 0;) {
+        const struct run_noop *noop = &report->noops[i];
+
+        if (run_is_failure(report->result) && strcmp(noop->code, "cut-short") == 0) {
+            continue; /* a search ends a world at its failure */
+        }
+        if (programs.count > 0 && strcmp(noop->code, RUN_EXITED) == 0) {
+            memcpy(outcome->exit, noop->why, sizeof(outcome->exit));
+        } else if (noop->warning && !is_about_idleness(noop)) {
+            note_line(outcome->note, scenario->text, noop->line, noop->why);
+        }
+    }
+}
+
+static void take_report(const struct scenario *scenario, const struct run_report *report,
+                        struct campaign_outcome *outcome)
+{
+    struct text name;
+
+    outcome->events = report->counts.events;
+    outcome->messages = report->counts.messages;
+    outcome->sim_us = report->sim_us;
+    outcome->cost = cost_of(&report->counts);
+    outcome->fingerprint = report->fingerprint;
+    outcome->result = report->result;
+    outcome->evidence = report->evidence;
+    take_sometimes(report, outcome);
+    take_properties(report, outcome);
+    take_byzantine(report, outcome);
+    take_warnings(scenario, report, outcome);
+    if (report->assertions != NULL) {
+        outcome->assertions = *report->assertions;
+    }
+    if (report->result == RUN_GOOD && !report->inverted && report->claim.made &&
+        report->claim.faulty > 0 && report->claim.honest_stopped > 0 && outcome->note[0] == 0) {
+        snprintf(outcome->note, sizeof(outcome->note),
+                 "this world passed although an honest server was not running at its end; to make "
+                 "that a finding, end the `worlds` template with `within 1s expect honest are up`");
+    }
+    if (report->result != RUN_GOOD) {
+        outcome->lost = report->lost;
+        outcome->story = report->story == NULL ? outcome->story : *report->story;
+        text_init(&name, outcome->name, sizeof(outcome->name));
+        text_str(&name, report->lost ? CAMPAIGN_LOSS : "");
+        shrink_name(scenario, report, &name);
+    }
+}
+
+static void take_obligations(const struct random_ask *ask, const struct run *run,
+                             const struct run_report *report, struct obligations *obligations)
+{
+    const struct random_maker *maker = random_maker_of(ask->guest);
+    const struct random_purpose *purpose = &maker->purposes[ask->profile];
+    struct obligation open = {
+        .line = RUN_ASKED_ELSEWHERE, .part = PROFILE_PART, .code = "no-fault"};
+
+    if (report->result != RUN_GOOD || report->inverted) {
+        return;
+    }
+    obligations_take(obligations, ask->seed, report);
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+        struct obligation idle = {.line = noop->origin == 0 ? RUN_ASKED_ELSEWHERE : noop->origin};
+
+        if (is_about_idleness(noop)) {
+            idle.part =
+                (uint32_t)hash_bytes(span_make(noop->why, strcspn(noop->why, ":")), 0) | 1u << 31;
+            snprintf(idle.code, sizeof(idle.code), "%s", noop->code);
+            snprintf(idle.why, sizeof(idle.why), "%s", noop->why);
+            obligations_add(obligations, &idle);
+        }
+    }
+    if (purpose->missing != NULL && !run_has_tested(run, purpose->impacts, purpose->word)) {
+        snprintf(open.why, sizeof(open.why),
+                 "the profile %s tested nothing, because %s; run more worlds, or choose faults "
+                 "that apply to these processes",
+                 maker->profiles[ask->profile], purpose->missing);
+        obligations_add(obligations, &open);
+    }
+    if (ask->rounds > 0 && !run_has_tested(run, IMPACT(LOST) | IMPACT(BLOCKED), NULL)) {
+        open.part = ROUNDS_PART;
+        snprintf(open.why, sizeof(open.why),
+                 "no partition of --enumerate met a message of its round");
+        obligations_add(obligations, &open);
+    }
+    if (programs.count > 0 && !report->claim.twins_heard && random_wants_twins(ask)) {
+        open.part = TWINS_PART;
+        snprintf(open.why, sizeof(open.why),
+                 "in no world did honest servers hear from both copies of a twin; run more worlds, "
+                 "or give the copies their own addresses with twins=apart");
+        obligations_add(obligations, &open);
+    }
+    for (uint32_t i = 0; i < programs.count; i++) {
+        if (!cli_host.programs->runs(run_scenario(run), i)) {
+            open = (struct obligation){RUN_ASKED_ELSEWHERE, PROGRAMS_PART + i, "program-idle", ""};
+            snprintf(open.why, sizeof(open.why), "no process runs --program %.100s",
+                     programs.commands[i].name);
+            obligations_add(obligations, &open);
+        }
+    }
+}
+
+const char *campaign_put_title(const char *name, const struct run_story *story,
+                               char title[CAMPAIGN_TITLE_BYTES])
+{
+    snprintf(title, CAMPAIGN_TITLE_BYTES, "%s%s%s", name, story->cause[0] == 0 ? "" : ": ",
+             story->cause);
+    return title;
+}
+
+void campaign_died(uint64_t seed, const char *death, struct campaign_outcome *outcome)
+{
+    *outcome = (struct campaign_outcome){.seed = seed,
+                                         .result = RUN_DEFECT,
+                                         .died = true,
+                                         .needs = CAMPAIGN_NEEDS_UNKNOWN,
+                                         .only = CAMPAIGN_ROW_SEVERAL};
+    outcome->evidence.counts[EVIDENCE_RUNS].all = 1;
+    snprintf(outcome->name, sizeof(outcome->name), "%s", death);
+}
+
+/* The clock of the process is updated only now and then while the timer of a world is running. */
+static uint64_t cpu_us(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u +
+           (cli_host.programs == NULL ? 0 : cli_host.programs->cpu_us());
+}
+
+struct play {
+    campaign_probes *probes;
+    struct campaign_conduct *conduct;
+    uint8_t *states;
+    struct calibration *learned;
+    bool elsewhere;
+};
+
+static bool play_at(const struct random_ask *ask, struct bytes *text,
+                    struct campaign_outcome *outcome, struct play how)
+{
+    const bool observed = ask->calibration != NULL || how.learned != NULL;
+    struct observer observer;
+    /* A frequent bug must not keep a calibration run from its outage. */
+    const struct run_options options = {.seed = ask->seed,
+                                        .viewer = observed ? &observer.viewer : NULL,
+                                        .stop_at_failure = how.learned == NULL,
+                                        .conduct =
+                                            how.conduct == NULL ? NULL : how.conduct->digests,
+                                        .states = how.states,
+                                        .generated = true,
+                                        .base = ask->base,
+                                        .elsewhere = how.elsewhere,
+                                        .fill = how.elsewhere ? FILL_ELSEWHERE : 0};
+    uint64_t start_cpu_us = cpu_us();
+    uint64_t start_us = cli_wall_us();
+    struct scenario *scenario;
+    struct run *run;
+    struct run_report report;
+    struct scn_problem problem;
+
+    *outcome = (struct campaign_outcome){
+        .seed = ask->seed, .needs = CAMPAIGN_NEEDS_UNKNOWN, .only = CAMPAIGN_ROW_SEVERAL};
+    scenario = campaign_parse(ask, text, outcome->note);
+    run = scenario == NULL ? NULL : run_make(scenario);
+    if (run == NULL) {
+        outcome->invalid = scenario == NULL;
+        scenario_drop(scenario);
+        return outcome->invalid;
+    }
+    observer_init(&observer, ask, how.learned);
+    stop_play(run, &options, &report);
+    observer_finish(&observer, run, report.sim_us);
+    outcome->hardness = observer.hardness;
+    take_report(scenario, &report, outcome);
+    take_obligations(ask, run, &report, &outcome->obligations);
+    for (uint32_t i = 0;
+         how.probes != NULL && report.reached != NULL && i < campaign_guest()->probe_count; i++) {
+        how.probes[i] += report.reached[i] > 0 ? 1 : 0;
+    }
+    if (how.conduct != NULL) {
+        take_names(run, how.conduct);
+    }
+    if (report.result != RUN_GOOD && report.counts.events == 0 && !run_builds(run, &problem)) {
+        outcome->invalid = true;
+        note_line(outcome->note, scenario->text, problem.line, problem.text);
+    }
+    run_drop(run);
+    scenario_drop(scenario);
+    outcome->wall_us = cli_wall_us() - start_us;
+    outcome->cpu_us = cpu_us() - start_cpu_us;
+    return !report.interrupted;
+}
+
+bool campaign_watch(const struct random_ask *ask, struct bytes *text,
+                    struct campaign_outcome *outcome, struct campaign_conduct *conduct)
+{
+    return play_at(ask, text, outcome, (struct play){.conduct = conduct});
+}
+
+bool campaign_learn(const struct random_ask *ask, struct bytes *text,
+                    struct campaign_outcome *outcome, struct calibration *learned)
+{
+    return play_at(ask, text, outcome, (struct play){.learned = learned});
+}
+
+/* Try omitting each kind in turn, and keep it omitted if the world still fails in the same way. */
+bool campaign_needs(const struct random_ask *ask, struct bytes *text,
+                    struct campaign_outcome *outcome)
+{
+    const struct random_maker *maker = random_maker_of(ask->guest);
+    uint64_t kinds = maker->kinds_of(ask);
+    struct random_ask less = *ask;
+
+    if (strcmp(outcome->name, NOT_THE_SAME) == 0) {
+        return true; /* a single run does not show this failure */
+    }
+    if (random_is_dense(ask)) {
+        return true; /* without one kind, it is another world */
+    }
+    for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
+        struct campaign_outcome without;
+
+        if ((kinds & 1ull << kind) == 0) {
+            continue;
+        }
+        less.omit |= 1ull << kind;
+        if (stop_asked() || !campaign_watch(&less, text, &without, NULL)) {
+            return false;
+        }
+        if (without.invalid || strcmp(without.name, outcome->name) != 0 ||
+            strcmp(without.story.cause, outcome->story.cause) != 0) {
+            less.omit &= ~(1ull << kind);
+        }
+    }
+    outcome->needs = kinds & maker->kinds_of(&less);
+    return true;
+}
+
+bool campaign_reach(const struct random_ask *ask, struct bytes *text,
+                    struct campaign_outcome *outcome, campaign_probes *probes, uint8_t *states)
+{
+    return play_at(ask, text, outcome, (struct play){.probes = probes, .states = states});
+}
+
+bool campaign_play(const struct random_ask *ask, struct bytes *text,
+                   struct campaign_outcome *outcome, campaign_probes *probes,
+                   struct campaign_conduct *conduct)
+{
+    return play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) &&
+           (ask->seed % CAMPAIGN_TWICE != 0 || campaign_repeat(ask, text, outcome));
+}
+
+bool campaign_repeat(const struct random_ask *ask, struct bytes *text,
+                     struct campaign_outcome *outcome)
+{
+    struct campaign_outcome again;
+
+    if (outcome->invalid) {
+        return true;
+    }
+    if (!play_at(ask, text, &again, (struct play){.elsewhere = true})) {
+        return false;
+    }
+    outcome->wall_us += again.wall_us;
+    outcome->cpu_us += again.cpu_us;
+    if (again.fingerprint != outcome->fingerprint || again.result != outcome->result) {
+        outcome->result = RUN_DEFECT;
+        outcome->lost = false;
+        outcome->harm = RUN_HARM_NONE;
+        outcome->story = (struct run_story){0};
+        outcome->evidence.counts[EVIDENCE_CUT_SHORT].all = 0;
+        snprintf(outcome->name, sizeof(outcome->name), NOT_THE_SAME);
+    }
+    return true;
+}
+
+/* ---- options ---- */
+
+bool campaign_profile_parse(const char *value, struct random_ask *ask)
+{
+    const char *const *profiles = campaign_maker()->profiles;
+
+    for (uint32_t i = 0; profiles[i] != NULL; i++) {
+        if (strcmp(value, profiles[i]) == 0) {
+            ask->profile = i;
+            return true;
+        }
+    }
+    cli_unknown("--profile", value, profiles);
+    return false;
+}
+
+uint64_t campaign_kinds_possible(const struct random_ask *asked, uint64_t omit)
+{
+    struct random_ask ask = *asked;
+    uint64_t kinds = 0;
+
+    ask.omit = omit;
+    for (ask.seed = 1; ask.seed <= KINDS_SAMPLE; ask.seed++) {
+        kinds |= campaign_maker()->kinds_of(&ask);
+    }
+    return kinds;
+}
+
+bool campaign_is_byzantine(const struct random_ask *ask)
+{
+    return strcmp(campaign_maker()->profiles[ask->profile], "byzantine") == 0 ||
+           (campaign_kinds_possible(ask, 0) & campaign_maker()->behaviours) != 0;
+}
+
+bool campaign_with_parse(const char *value, struct random_ask *ask)
+{
+    if (strlen(value) > CAMPAIGN_WITH_BYTES) {
+        fprintf(cli_message(), "--with: expected at most %u bytes\n", CAMPAIGN_WITH_BYTES);
+        return false;
+    }
+    ask->with = value;
+    return true;
+}
+
+bool campaign_faulty_parse(const char *value, struct random_ask *ask)
+{
+    uint64_t number;
+
+    if (!cli_number("faulty", value, 1, FAULTY_MAX, &number)) {
+        return false;
+    }
+    ask->faulty = (uint32_t)number;
+    return true;
+}
+
+/* The servers of the largest world; 0 if the worlds are invalid, which is reported later. */
+static uint32_t servers_most(const struct random_ask *asked)
+{
+    struct random_ask ask = *asked;
+    struct mem_heap heap;
+    struct bytes text;
+    uint32_t most = 0;
+
+    if (campaign_maker() != &random_any) {
+        return ask.servers != 0 ? ask.servers : VOTERS_MOST;
+    }
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    for (ask.seed = 1; ask.seed <= SIZES_SAMPLE && most < ask.faulty; ask.seed++) {
+        uint32_t servers = random_space(&ask, &text).servers;
+
+        most = servers > most ? servers : most;
+    }
+    bytes_drop(&text);
+    return most;
+}
+
+bool campaign_faulty_fits(const struct random_ask *ask)
+{
+    uint32_t most = ask->faulty == 0 ? 0 : servers_most(ask);
+
+    if (most == 0 || ask->faulty <= most) {
+        return true;
+    }
+    fprintf(cli_message(),
+            "--faulty: %u is more than the number of servers, which is at most %u; use a smaller "
+            "number, or add servers with %s\n",
+            ask->faulty, most, campaign_maker() == &random_any ? "--with" : "--servers");
+    return false;
+}
+
+/* ---- sets of kinds ---- */
+
+static void refuse_kind(const char *option, struct span word)
+{
+    const char *known[KIND_WORDS_MAX + 1];
+    char room[200];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    if (kind_word_explain(kind_names(), word, &why)) {
+        cli_error(option, room);
+        return;
+    }
+    kind_words_list(kind_names(), known);
+    snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
+    cli_unknown(option, room, known);
+}
+
+bool campaign_kinds_parse(const char *option, const char *list, uint64_t *kinds)
+{
+    *kinds = 0;
+    while (*list != 0) {
+        struct span word = span_make(list, strcspn(list, ", "));
+        uint64_t kind = kind_word_find(kind_names(), word);
+
+        if (kind == 0) {
+            refuse_kind(option, word);
+            return false;
+        }
+        *kinds |= kind;
+        list += word.len;
+        list += strspn(list, ", ");
+    }
+    return true;
+}
+
+void campaign_kinds_print(FILE *out, uint64_t kinds, const char *between)
+{
+    const char *before = "";
+
+    if (kinds == CAMPAIGN_NEEDS_UNKNOWN) {
+        fputc('?', out);
+        return;
+    }
+    for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
+        if ((kinds & 1ull << kind) != 0) {
+            fprintf(out, "%s%s", before, kind_names()[kind]);
+            before = between;
+        }
+    }
+}
