@@ -1,6 +1,6 @@
 /* cluster_in.h - internal declarations for the files of this folder.
  *
- * Both guests use the clients and checks of sim/service/. A bridge around a program turns their
+ * Both guests use the clients and checks of sim/service/. An adapter around a program turns their
  * requests into Maelstrom's JSON lines: at a Maelstrom node, or at a client program. */
 #ifndef SIM_CLUSTER_CLUSTER_IN_H
 #define SIM_CLUSTER_CLUSTER_IN_H
@@ -14,7 +14,7 @@
 
 #define CLUSTER_NODES_MAX     64u
 #define CLUSTER_MESSAGE_CHECK "messages"
-/* FX_TRACE from a bridge: bytes = why a line is wrong, a = 1 if it is a wrong echo. */
+/* FX_TRACE from an adapter: bytes = why a line is wrong, a = 1 if it is a wrong echo. */
 #define CLUSTER_TRACE_WRONG 1u
 
 /* ---- the guests: cluster_guest.c ---- */
@@ -136,11 +136,11 @@ bool cluster_is_formed(const struct guest_run *run, struct text *why);
 enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);
 
-/* ---- cluster_bridge.c ---- */
+/* ---- cluster_adapter.c ---- */
 
 /* For `process` or its twin. NULL when out of memory, or if `inner` is NULL. */
-struct sim_program *cluster_bridge(struct guest_run *run, uint32_t process,
-                                   struct sim_program *inner);
+struct sim_program *cluster_adapter(struct guest_run *run, uint32_t process,
+                                    struct sim_program *inner);
 
 /* ---- messages: cluster_messages.c ---- */
 

@@ -254,7 +254,7 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     struct sim_program *program = prepare(run, owner, own, why);
 
     if (server ? cluster->maelstrom : cluster->workload->kind != 0) {
-        program = cluster_bridge(run, process, program);
+        program = cluster_adapter(run, process, program);
     }
     if (program == NULL || ensemble_adopt(run) != ERR_OK) {
         return why->len > 0 ? ERR_UNKNOWN : ERR_MEMORY;
@@ -334,7 +334,7 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
                   apart ? sim_count_with_twins(run->sim) : original);
     program = prepare(run, &(struct parts_owner){first, command_of(cluster, own.group), false},
                       &own, &why);
-    program = cluster->maelstrom ? cluster_bridge(run, original, program) : program;
+    program = cluster->maelstrom ? cluster_adapter(run, original, program) : program;
     return program == NULL ? SIM_NONE
                            : sim_add_program_twin(run->sim, name, original, program, apart);
 }

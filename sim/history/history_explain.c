@@ -14,8 +14,8 @@ struct explain {
     const struct history_op *ops;
     uint32_t *list; /* the operations that have not failed, in the order of invocation */
     uint32_t count;
-    uint32_t last;    /* the operation whose completion ends the part */
-    struct move move; /* of `last` */
+    uint32_t last;                /* the operation whose completion ends the part */
+    struct transition transition; /* of `last` */
 };
 
 /* The event by which the operation has taken effect; HISTORY_NONE if its outcome is unknown. */
@@ -36,17 +36,17 @@ static bool explain_writes(const struct explain *explain, uint32_t op, struct po
 {
     return model_spare(&explain->ops[op], write) &&
            (explain_end(explain, op) == HISTORY_NONE ||
-            model_move(&explain->ops[op]).effect != MOVE_KEEP);
+            model_transition(&explain->ops[op]).effect != TRANSITION_KEEP);
 }
 
 /* Whether the operation is ok and determines the state just after it. */
 static bool explain_leaves(const struct explain *explain, uint32_t op, int64_t *state)
 {
-    struct move move = model_move(&explain->ops[op]);
+    struct transition transition = model_transition(&explain->ops[op]);
 
-    *state = move.value;
+    *state = transition.value;
     return explain_end(explain, op) != HISTORY_NONE &&
-           (move.effect == MOVE_SET || move.test == MOVE_IS);
+           (transition.effect == TRANSITION_SET || transition.test == TRANSITION_IS);
 }
 
 /* Whether the operation is ok and found `value` in a kv key. */
@@ -104,7 +104,7 @@ static uint32_t explain_witness(const struct explain *explain, int64_t value, ui
  * another value before `last` began. */
 static bool explain_stale(struct explain *explain, uint32_t witness)
 {
-    int64_t value = explain->move.operand;
+    int64_t value = explain->transition.operand;
     uint32_t newer = HISTORY_NONE;
     int64_t state;
 
@@ -134,14 +134,14 @@ static bool explain_stale(struct explain *explain, uint32_t witness)
 /* A value that is written once can be replaced once, and is gone afterwards. */
 static bool explain_replaced(struct explain *explain, uint32_t witness)
 {
-    int64_t value = explain->move.operand;
+    int64_t value = explain->transition.operand;
 
     for (uint32_t i = 0; i < explain->count; i++) {
         uint32_t op = explain->list[i];
         struct history_finding finding = {.ops = {explain->last, op}, .numbers = {value}};
 
         if (op == explain->last || !explain_found(explain, op, value) ||
-            model_move(&explain->ops[op]).effect != MOVE_SET) {
+            model_transition(&explain->ops[op]).effect != TRANSITION_SET) {
             continue;
         }
         if (explain_precedes(explain, op, explain->last)) {
@@ -149,7 +149,7 @@ static bool explain_replaced(struct explain *explain, uint32_t witness)
             finding.words = "$a found $1, although $b had replaced that value before it began";
             return explain_report(explain, finding);
         }
-        if (explain->move.effect == MOVE_SET) {
+        if (explain->transition.effect == TRANSITION_SET) {
             finding.anomaly = "lost update";
             finding.words = "$b and $a both replaced $1, but the key had that value only once";
             return explain_report(explain, finding);
@@ -168,8 +168,8 @@ static bool explain_alternation(struct explain *explain, uint32_t witness)
         int64_t other = explain->ops[op].result;
         uint32_t writer;
 
-        if (!explain_found(explain, op, other) || other == explain->move.operand || other == 0 ||
-            !explain_precedes(explain, witness, op)) {
+        if (!explain_found(explain, op, other) || other == explain->transition.operand ||
+            other == 0 || !explain_precedes(explain, witness, op)) {
             continue;
         }
         tried++;
@@ -184,7 +184,7 @@ static bool explain_alternation(struct explain *explain, uint32_t witness)
                              "$1 and $2 were each written once, but $c completed before $b began, "
                              "and $d before $a",
                              {explain->last, op, witness, writer},
-                             {explain->move.operand, other}});
+                             {explain->transition.operand, other}});
         }
     }
     return false;
@@ -216,11 +216,11 @@ static bool explain_unswapped(struct explain *explain)
 
 static bool explain_kv(struct explain *explain)
 {
-    int64_t value = explain->move.operand;
+    int64_t value = explain->transition.operand;
     uint32_t writer;
     uint32_t count = explain_writers(explain, value, explain->last, &writer);
 
-    if (explain->move.test != MOVE_IS) {
+    if (explain->transition.test != TRANSITION_IS) {
         return false;
     }
     if (explain_unswapped(explain)) {
@@ -271,12 +271,12 @@ static bool explain_growth(struct explain *explain, uint32_t read)
             *(value < 0 ? &low : &high) += value;
         }
     }
-    finding.numbers[0] = explain->move.operand < low ? low : high;
-    if (explain->move.operand > high) {
+    finding.numbers[0] = explain->transition.operand < low ? low : high;
+    if (explain->transition.operand > high) {
         finding.anomaly = "counter too high";
         finding.words = start ? "$a is more than $1, the most that all adds so far can reach"
                               : "$a is more than $1, the most that the adds can reach after $b";
-    } else if (explain->move.operand >= low) {
+    } else if (explain->transition.operand >= low) {
         return false;
     } else if (finding.ops[2] == HISTORY_NONE) {
         finding.anomaly = start ? "counter too low" : "stale read";
@@ -297,8 +297,8 @@ static bool explain_counter(struct explain *explain)
     struct model model;
 
     explain->work->step_limit = UINT64_MAX;
-    if (explain->move.test != MOVE_IS || !model_make(explain->work, explain->part, &model) ||
-        !model.bounded) {
+    if (explain->transition.test != TRANSITION_IS ||
+        !model_make(explain->work, explain->part, &model) || !model.bounded) {
         return false;
     }
     if (explain_growth(explain, HISTORY_NONE)) {
@@ -331,7 +331,7 @@ static bool explain_can_change(const struct explain *explain, int64_t holder, ui
         struct pool write;
 
         if (op != explain->last && explain_writes(explain, op, &write) && write.from == holder &&
-            (holder != 0 || move_passes(&explain->move, write.to)) &&
+            (holder != 0 || transition_passes(&explain->transition, write.to)) &&
             (since == HISTORY_NONE || !explain_precedes(explain, op, since))) {
             return true;
         }
@@ -344,17 +344,18 @@ static bool explain_holder(struct explain *explain, uint32_t op, int64_t holder)
 {
     struct history_finding finding = {.ops = {explain->last, op}};
     bool before = explain_precedes(explain, op, explain->last);
-    bool acquired = explain->move.test == MOVE_AVAILABLE;
+    bool acquired = explain->transition.test == TRANSITION_AVAILABLE;
 
     if (holder != 0 && (before || acquired) && !explain_can_change(explain, holder, op) &&
-        (before || !explain_can_change(explain, explain->move.operand, explain->last))) {
+        (before || !explain_can_change(explain, explain->transition.operand, explain->last))) {
         finding.anomaly = acquired ? "two holders" : "wrong holder";
         finding.words = acquired
                             ? "$b and $a both got the lock, and no release can lie between them"
                             : "$a contradicts $b, and no release can lie between them";
         return explain_report(explain, finding);
     }
-    if (before && !move_passes(&explain->move, 0) && !explain_can_change(explain, 0, op)) {
+    if (before && !transition_passes(&explain->transition, 0) &&
+        !explain_can_change(explain, 0, op)) {
         finding.anomaly = "wrong holder";
         finding.words = "$a contradicts $b, and no acquire between them can explain it";
         return explain_report(explain, finding);
@@ -366,7 +367,7 @@ static bool explain_lock(struct explain *explain)
 {
     uint32_t tried = 0;
 
-    if (explain->move.test == MOVE_NEVER) {
+    if (explain->transition.test == TRANSITION_NEVER) {
         return explain_report(explain,
                               (struct history_finding){"invalid result", "$a must return 0 or 1",
                                                        .ops = {explain->last}});
@@ -376,14 +377,15 @@ static bool explain_lock(struct explain *explain)
         int64_t holder;
 
         if (op != explain->last && explain_leaves(explain, op, &holder) &&
-            !move_passes(&explain->move, holder)) {
+            !transition_passes(&explain->transition, holder)) {
             tried++;
             if (explain_holder(explain, op, holder)) {
                 return true;
             }
         }
     }
-    return !move_passes(&explain->move, 0) && !explain_can_change(explain, 0, HISTORY_NONE) &&
+    return !transition_passes(&explain->transition, 0) &&
+           !explain_can_change(explain, 0, HISTORY_NONE) &&
            explain_report(explain,
                           (struct history_finding){"wrong holder", "no acquire can explain $a",
                                                    .ops = {explain->last}});
@@ -421,7 +423,7 @@ void history_explain(struct history_work *work, struct history_part part)
                               .last = history->events[part.events[part.count - 1]]};
     bool named;
 
-    explain.move = model_move(&history->ops[explain.last]);
+    explain.transition = model_transition(&history->ops[explain.last]);
     explain.list = history_get(work, part.count, sizeof(uint32_t));
     if (explain.list == NULL) {
         return;

@@ -1,45 +1,49 @@
 #include "sim/history/history_model.h"
 #include "base/ensure.h"
 
-/* history_model.c - translates the operations of kv, counter and lock into moves and spares. */
+/* history_model.c - translates the operations of kv, counter and lock into transitions and
+ * spares. */
 
 #define MODEL_SUM_MAX (UINT64_C(1) << 61) /* sums and their differences then fit an int64_t */
 
-static struct move model_lock_move(const struct history_op *op)
+static struct transition model_lock_transition(const struct history_op *op)
 {
-    struct move move = {.operand = (int64_t)op->client + 1, .test = MOVE_NEVER};
+    struct transition transition = {.operand = (int64_t)op->client + 1, .test = TRANSITION_NEVER};
     bool acquire = op->function == HISTORY_ACQUIRE;
 
     if (op->result == 1) {
-        move.test = acquire ? MOVE_AVAILABLE : MOVE_IS;
-        move.effect = MOVE_SET;
-        move.value = acquire ? move.operand : 0;
+        transition.test = acquire ? TRANSITION_AVAILABLE : TRANSITION_IS;
+        transition.effect = TRANSITION_SET;
+        transition.value = acquire ? transition.operand : 0;
     } else if (op->result == 0) {
-        move.test = acquire ? MOVE_TAKEN : MOVE_IS_NOT;
+        transition.test = acquire ? TRANSITION_TAKEN : TRANSITION_IS_NOT;
     }
-    return move;
+    return transition;
 }
 
-struct move model_move(const struct history_op *op)
+struct transition model_transition(const struct history_op *op)
 {
     switch (op->function) {
     case HISTORY_PUT:
-        return (struct move){.effect = MOVE_SET, .value = op->value};
+        return (struct transition){.effect = TRANSITION_SET, .value = op->value};
     case HISTORY_ADD:
-        return (struct move){.effect = MOVE_ADD, .value = op->value};
+        return (struct transition){.effect = TRANSITION_ADD, .value = op->value};
     case HISTORY_CAS:
     case HISTORY_GET:
     case HISTORY_READ:
         if (op->function == HISTORY_CAS && op->result == op->expected && op->value != op->result) {
-            return (struct move){
-                .test = MOVE_IS, .operand = op->result, .effect = MOVE_SET, .value = op->value};
+            return (struct transition){.test = TRANSITION_IS,
+                                       .operand = op->result,
+                                       .effect = TRANSITION_SET,
+                                       .value = op->value};
         }
-        return (struct move){.test = MOVE_IS, .operand = op->result, .value = op->result};
+        return (struct transition){
+            .test = TRANSITION_IS, .operand = op->result, .value = op->result};
     case HISTORY_ACQUIRE:
     case HISTORY_RELEASE:
-        return model_lock_move(op);
+        return model_lock_transition(op);
     case HISTORY_APPEND:
-        return (struct move){.effect = MOVE_APPEND, .value = op->value};
+        return (struct transition){.effect = TRANSITION_APPEND, .value = op->value};
     case HISTORY_FUNCTION_COUNT:
         break;
     }
@@ -88,18 +92,18 @@ static void model_measure(const struct history_work *work, struct history_part p
     model->growing = model->bounded && !negative;
 }
 
-/* The index of the open move that `event` completes. */
+/* The index of the open transition that `event` completes. */
 static uint32_t model_close(const struct model *model, const uint32_t *open, uint32_t event)
 {
     uint32_t slot = 0;
 
-    while (open[slot] == HISTORY_NONE || model->moves[open[slot]].completed != event) {
+    while (open[slot] == HISTORY_NONE || model->transitions[open[slot]].completed != event) {
         slot++;
     }
     return open[slot];
 }
 
-/* Make the moves and their points, and list the operations that are spares. */
+/* Make the transitions and their points, and list the operations that are spares. */
 static uint32_t model_walk(struct history_work *work, struct history_part part, struct model *model,
                            uint32_t *open, struct history_pair *spares)
 {
@@ -133,15 +137,15 @@ static uint32_t model_walk(struct history_work *work, struct history_part part, 
                 slot++;
             }
             model->slot_count += slot == model->slot_count;
-            point.move = model->move_count++;
-            open[slot] = point.move;
+            point.transition = model->transition_count++;
+            open[slot] = point.transition;
             done.result = spare ? op->expected : op->result; /* an unknown cas acts by swapping */
-            model->moves[point.move] = model_move(&done);
-            model->moves[point.move].completed = spare ? HISTORY_NONE : op->completed;
-            model->moves[point.move].slot = slot;
+            model->transitions[point.transition] = model_transition(&done);
+            model->transitions[point.transition].completed = spare ? HISTORY_NONE : op->completed;
+            model->transitions[point.transition].slot = slot;
         } else {
-            point.move = model_close(model, open, point.event);
-            open[model->moves[point.move].slot] = HISTORY_NONE;
+            point.transition = model_close(model, open, point.event);
+            open[model->transitions[point.transition].slot] = HISTORY_NONE;
         }
         model->points[model->point_count++] = point;
     }
@@ -188,11 +192,11 @@ static void model_find_ceilings(struct model *model)
     int64_t ceiling = INT64_MAX;
 
     for (uint32_t i = model->point_count; i-- > 0;) {
-        const struct move *move = &model->moves[model->points[i].move];
+        const struct transition *transition = &model->transitions[model->points[i].transition];
 
-        if (move->test == MOVE_IS && model->points[i].event != move->completed &&
-            move->operand < ceiling) {
-            ceiling = move->operand;
+        if (transition->test == TRANSITION_IS && model->points[i].event != transition->completed &&
+            transition->operand < ceiling) {
+            ceiling = transition->operand;
         }
         model->points[i].ceiling = ceiling;
     }
@@ -207,7 +211,7 @@ struct model_value {
 /* Set `kept_until` and `unobserved`, which prune most of the search if values are unique. */
 static bool model_trace_values(struct history_work *work, struct model *model)
 {
-    uint64_t most = 2 * ((uint64_t)model->move_count + model->pool_count) + 1;
+    uint64_t most = 2 * ((uint64_t)model->transition_count + model->pool_count) + 1;
     struct model_value *values = history_get(work, most, sizeof(*values));
     struct history_values numbers;
 
@@ -221,27 +225,27 @@ static bool model_trace_values(struct history_work *work, struct model *model)
             !model->pools[i].blind;
     }
     for (uint32_t i = 0; i < model->point_count; i++) {
-        const struct move *move = &model->moves[model->points[i].move];
+        const struct transition *transition = &model->transitions[model->points[i].transition];
 
-        if (model->points[i].event == move->completed) {
+        if (model->points[i].event == transition->completed) {
             continue;
         }
-        if (move->effect == MOVE_SET) {
-            values[history_values_add(&numbers, move->value)].writers++;
+        if (transition->effect == TRANSITION_SET) {
+            values[history_values_add(&numbers, transition->value)].writers++;
         }
-        if (move->test == MOVE_IS) {
-            struct model_value *read = &values[history_values_add(&numbers, move->operand)];
+        if (transition->test == TRANSITION_IS) {
+            struct model_value *read = &values[history_values_add(&numbers, transition->operand)];
 
             read->observed = true;
             read->last_reader = model->points[i].event;
         }
     }
-    for (uint32_t i = 0; i < model->move_count; i++) {
-        struct move *move = &model->moves[i];
-        const struct model_value *value = &values[history_values_add(&numbers, move->value)];
+    for (uint32_t i = 0; i < model->transition_count; i++) {
+        struct transition *transition = &model->transitions[i];
+        const struct model_value *value = &values[history_values_add(&numbers, transition->value)];
 
-        move->kept_until = value->writers == 1 ? value->last_reader : 0;
-        move->unobserved = move->test == MOVE_ALWAYS && !value->observed;
+        transition->kept_until = value->writers == 1 ? value->last_reader : 0;
+        transition->unobserved = transition->test == TRANSITION_ALWAYS && !value->observed;
     }
     model->kept_until = values[0].writers == 1 ? values[0].last_reader : 0;
     return true;
@@ -255,10 +259,10 @@ bool model_make(struct history_work *work, struct history_part part, struct mode
 
     *model =
         (struct model){.service = work->history->service, .appends = model_has_append(work, part)};
-    model->moves =
-        history_get(work, model->appends ? part.count : part.count / 2, sizeof(struct move));
+    model->transitions =
+        history_get(work, model->appends ? part.count : part.count / 2, sizeof(struct transition));
     model->points = history_get(work, part.count, sizeof(struct model_point));
-    if (open == NULL || spares == NULL || model->moves == NULL || model->points == NULL) {
+    if (open == NULL || spares == NULL || model->transitions == NULL || model->points == NULL) {
         return false;
     }
     if (model->service == HISTORY_COUNTER) {

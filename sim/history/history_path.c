@@ -33,9 +33,9 @@ static void search_rewind(struct search *search, uint32_t point)
     const struct model *model = search->model;
 
     while (search->open_at > point) {
-        uint32_t move = model->points[--search->open_at].move;
+        uint32_t transition = model->points[--search->open_at].transition;
 
-        search->open[model->moves[move].slot] = move;
+        search->open[model->transitions[transition].slot] = transition;
     }
 }
 
@@ -98,11 +98,11 @@ static void search_merge_needs(struct search *search)
     search->need_count = end;
 }
 
-/* All bridges of a counter lead to the same node. If that node is a dead end even without the last
- * spare of this bridge, no other choice of that spare can help, so leave its node too. */
-static void search_abandon_bridge(struct search *search)
+/* All detours of a counter lead to the same node. If that node is a dead end even without the last
+ * spare of this detour, no other choice of that spare can help, so leave its node too. */
+static void search_abandon_detour(struct search *search)
 {
-    while (search->depth > 1 && search_top(search)[-1].bridged != HISTORY_NONE) {
+    while (search->depth > 1 && search_top(search)[-1].detoured != HISTORY_NONE) {
         const struct search_node *node = search_top(search);
         uint32_t count = search->need_count - node->first_need;
 
@@ -128,8 +128,8 @@ static void search_pop(struct search *search)
 {
     const struct search_node *node;
 
-    if (search->model->service == HISTORY_COUNTER && search_top(search)->bridged == HISTORY_NONE) {
-        search_abandon_bridge(search);
+    if (search->model->service == HISTORY_COUNTER && search_top(search)->detoured == HISTORY_NONE) {
+        search_abandon_detour(search);
     }
     node = search_top(search);
     if (node->spent != HISTORY_NONE) {
@@ -143,22 +143,22 @@ static void search_pop(struct search *search)
     }
 }
 
-/* Write the top node's key. False if its fate depends on more than that: a bridge of a kv key or a
+/* Write the top node's key. False if its fate depends on more than that: a detour of a kv key or a
  * lock avoids the states that it has already visited. */
 static bool search_make_key(const struct search *search)
 {
     const struct search_node *node = search_top(search);
-    bool bridge = node->bridged != HISTORY_NONE;
+    bool detour = node->detoured != HISTORY_NONE;
 
-    if (bridge && search->model->service != HISTORY_COUNTER) {
+    if (detour && search->model->service != HISTORY_COUNTER) {
         return false;
     }
-    search->key[0] = (uint64_t)node->point << 32 | node->bridged;
+    search->key[0] = (uint64_t)node->point << 32 | node->detoured;
     search->key[1] = (uint64_t)node->state;
-    search->key[2] = bridge ? (uint64_t)node->goal : 0;
+    search->key[2] = detour ? (uint64_t)node->goal : 0;
     memcpy(&search->key[SEARCH_KEY_WORDS], search_pending(search),
            search->width * sizeof(uint64_t));
-    search->key[3] = bridge ? node->first_pool : 0;
+    search->key[3] = detour ? node->first_pool : 0;
     return true;
 }
 
@@ -190,19 +190,19 @@ void search_give_up(struct search *search)
     search_pop(search);
 }
 
-/* Linearize a pending move at once if it only reads and fits the state, since no later place is
- * better. False if it can never fit. */
+/* Linearize a pending transition at once if it only reads and fits the state, since no later place
+ * is better. False if it can never fit. */
 static bool search_try_read(const struct search *search, uint32_t slot, int64_t state)
 {
-    const struct move *move = search_move_in(search, slot);
+    const struct transition *transition = search_transition_in(search, slot);
 
-    if (move->effect != MOVE_KEEP) {
+    if (transition->effect != TRANSITION_KEEP) {
         return true;
     }
-    if (move_passes(move, state)) {
+    if (transition_passes(transition, state)) {
         search_clear(search, slot);
     }
-    return !search->model->growing || move->operand >= state;
+    return !search->model->growing || transition->operand >= state;
 }
 
 void search_settle(struct search *search)
@@ -219,11 +219,11 @@ void search_settle(struct search *search)
     }
     for (; possible && node->point < model->point_count; node->point++) {
         const struct model_point *point = &model->points[node->point];
-        uint32_t slot = model->moves[point->move].slot;
+        uint32_t slot = model->transitions[point->transition].slot;
 
         search->work->steps++;
-        if (point->event != model->moves[point->move].completed) {
-            search->open[slot] = point->move;
+        if (point->event != model->transitions[point->transition].completed) {
+            search->open[slot] = point->transition;
             pending[slot / 64] |= UINT64_C(1) << slot % 64;
             possible = search_try_read(search, slot, node->state);
         } else if ((pending[slot / 64] >> slot % 64 & 1) != 0) {
@@ -232,7 +232,7 @@ void search_settle(struct search *search)
     }
     search->open_at = node->point;
     search->furthest = node->point > search->furthest ? node->point : search->furthest;
-    node->bridged = HISTORY_NONE;
+    node->detoured = HISTORY_NONE;
     node->phase = SEARCH_DUE;
     node->next = 0;
     if (!possible) {
@@ -244,34 +244,34 @@ void search_settle(struct search *search)
     }
 }
 
-void search_apply(struct search *search, const struct move *move, uint32_t spent)
+void search_apply(struct search *search, const struct transition *transition, uint32_t spent)
 {
     struct search_node *node = search_push(search, spent);
-    bool blind =
-        spent == HISTORY_NONE ? move->test == MOVE_ALWAYS : search->model->pools[spent].blind;
+    bool blind = spent == HISTORY_NONE ? transition->test == TRANSITION_ALWAYS
+                                       : search->model->pools[spent].blind;
 
     if (node == NULL) {
         return;
     }
-    if (move->test == MOVE_IS) {
-        node->borrowed += search->model->bounded ? move->operand - node->state : 0;
-        node->state = move->operand;
+    if (transition->test == TRANSITION_IS) {
+        node->borrowed += search->model->bounded ? transition->operand - node->state : 0;
+        node->state = transition->operand;
     } else if (spent != HISTORY_NONE) {
         node->state = node->end;
     }
-    if (move->effect == MOVE_SET) {
-        node->state = move->value;
-    } else if (move->effect == MOVE_ADD) {
-        node->state = (int64_t)((uint64_t)node->state + (uint64_t)move->value);
-    } else if (move->effect == MOVE_APPEND) {
-        node->state = history_texts_append(search->work, node->state, move->value);
+    if (transition->effect == TRANSITION_SET) {
+        node->state = transition->value;
+    } else if (transition->effect == TRANSITION_ADD) {
+        node->state = (int64_t)((uint64_t)node->state + (uint64_t)transition->value);
+    } else if (transition->effect == TRANSITION_APPEND) {
+        node->state = history_texts_append(search->work, node->state, transition->value);
     }
-    node->kept_until = move->kept_until;
-    search_clear(search, move->slot);
+    node->kept_until = transition->kept_until;
+    search_clear(search, transition->slot);
     if (blind && search->model->service == HISTORY_KV) { /* a put hides the puts just before it */
         SEARCH_EACH_PENDING(search, slot)
         {
-            if (search_move_in(search, slot)->unobserved) {
+            if (search_transition_in(search, slot)->unobserved) {
                 search_clear(search, slot);
             }
         }

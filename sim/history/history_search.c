@@ -3,13 +3,14 @@
 
 /* history_search.c - a depth-first search for a linearization of a kv key, a counter or a lock.
  *
- * The search follows the events, and linearizes a move as late as possible: a node is a completion
- * whose move is still pending, together with the state and the set of pending moves. Its children
- * linearize one pending move each.
+ * The search follows the events, and linearizes a transition as late as possible: a node is a
+ * completion whose transition is still pending, together with the state and the set of pending
+ * transitions. Its children linearize one pending transition each.
  *
  * Unknown operations would stay pending forever, and double the number of nodes each. Instead they
- * are used only in a bridge: a chain of spares, built backwards, from the state to one that a move
- * needs. Any other use of a spare can be postponed or left out, because a spare has no deadline.
+ * are used only in a detour: a chain of spares, built backwards, from the state to one that a
+ * transition needs. Any other use of a spare can be postponed or left out, because a spare has no
+ * deadline.
  *
  * A dead end is remembered together with the exhausted pools that it depended on. It then also
  * prunes visits that have used the other pools differently.
@@ -17,11 +18,11 @@
  * Source: Wing and Gong, "Testing and Verifying Concurrent Objects" (1993); Lowe, "Testing for
  * Linearizability" (2017), just-in-time linearization. */
 
-#define SEARCH_ANY_HOLDER      (-1) /* a goal of a lock's bridge */
+#define SEARCH_ANY_HOLDER      (-1) /* a goal of a lock's detour */
 #define SEARCH_QUICK_STEPS     4096u
 #define SEARCH_QUICK_PER_POINT 32u
 
-/* ---- bridges ---- */
+/* ---- detours ---- */
 
 /* The first pool whose `to` is at most `value`. */
 static uint32_t search_find_pool(const struct model *model, int64_t value)
@@ -58,13 +59,13 @@ static bool search_has_spare(struct search *search, uint32_t index)
 }
 
 /* Enter a node that looks for a spare that leads to `goal`, among the pools from `first_pool`. */
-static void search_extend(struct search *search, uint32_t move, int64_t goal, uint32_t first_pool,
-                          uint32_t spent)
+static void search_extend(struct search *search, uint32_t transition, int64_t goal,
+                          uint32_t first_pool, uint32_t spent)
 {
     struct search_node *node = search_push(search, spent);
 
     if (node != NULL) {
-        node->bridged = move;
+        node->detoured = transition;
         node->goal = goal;
         node->end = spent == HISTORY_NONE ? goal : node->end;
         node->first_pool = first_pool;
@@ -78,23 +79,23 @@ static void search_start_sum(struct search *search, uint32_t index)
     const struct model *model = search->model;
     const struct search_node *node = search_top(search);
     const struct model_point *point = &model->points[node->point];
-    const struct move *move = &model->moves[index];
-    int64_t lack = (int64_t)((uint64_t)move->operand - (uint64_t)node->state);
+    const struct transition *transition = &model->transitions[index];
+    int64_t lack = (int64_t)((uint64_t)transition->operand - (uint64_t)node->state);
     int64_t certain = node->state - node->borrowed;
 
-    if (model->bounded && (move->operand < certain + point->spare_low ||
-                           move->operand > certain + point->spare_high)) {
+    if (model->bounded && (transition->operand < certain + point->spare_low ||
+                           transition->operand > certain + point->spare_high)) {
         return;
     }
     if (search->relaxed) {
-        search_apply(search, move, HISTORY_NONE);
+        search_apply(search, transition, HISTORY_NONE);
     } else {
         search_extend(search, index, lack, model->growing ? search_find_pool(model, lack) : 0,
                       HISTORY_NONE);
     }
 }
 
-/* Adds commute, so a counter's bridge takes its pools in one order, the largest amounts first. */
+/* Adds commute, so a counter's detour takes its pools in one order, the largest amounts first. */
 static void search_step_sum(struct search *search)
 {
     const struct model *model = search->model;
@@ -113,15 +114,15 @@ static void search_step_sum(struct search *search)
     lack = (int64_t)((uint64_t)node->goal - (uint64_t)model->pools[pool].to);
     first_pool = model->growing ? search_find_pool(model, lack) : 0;
     if (lack == 0) {
-        search_apply(search, &model->moves[node->bridged], pool);
+        search_apply(search, &model->transitions[node->detoured], pool);
     } else {
-        search_extend(search, node->bridged, lack, first_pool > pool ? first_pool : pool, pool);
+        search_extend(search, node->detoured, lack, first_pool > pool ? first_pool : pool, pool);
     }
 }
 
 static bool search_visited(const struct search *search, int64_t state)
 {
-    for (const struct search_node *node = search_top(search); node->bridged != HISTORY_NONE;
+    for (const struct search_node *node = search_top(search); node->detoured != HISTORY_NONE;
          node--) {
         search->work->steps++;
         if (node->goal == state) {
@@ -142,11 +143,11 @@ static void search_step_chain(struct search *search)
         search_give_up(search);
     } else if (pool->blind || pool->from == node->state) {
         if (search_has_spare(search, index)) {
-            search_apply(search, &model->moves[node->bridged], index);
+            search_apply(search, &model->transitions[node->detoured], index);
         }
     } else if ((model->service == HISTORY_KV || pool->from == 0) && /* only the holder releases */
                !search_visited(search, pool->from) && search_has_spare(search, index)) {
-        search_extend(search, node->bridged, pool->from, search_find_pool(model, pool->from),
+        search_extend(search, node->detoured, pool->from, search_find_pool(model, pool->from),
                       index);
     }
 }
@@ -160,24 +161,24 @@ static void search_step_holder(struct search *search)
 
     if (index == model->pool_count || model->pools[index].to == 0) {
         search_give_up(search);
-    } else if (model->pools[index].to != model->moves[node->bridged].operand) {
-        search_extend(search, node->bridged, model->pools[index].to, index, HISTORY_NONE);
+    } else if (model->pools[index].to != model->transitions[node->detoured].operand) {
+        search_extend(search, node->detoured, model->pools[index].to, index, HISTORY_NONE);
     }
 }
 
-/* ---- choosing moves ---- */
+/* ---- choosing transitions ---- */
 
-/* Whether a move that is not due yet is worth linearizing before the one that is. */
-static bool search_is_useful(const struct search *search, const struct move *move)
+/* Whether a transition that is not due yet is worth linearizing before the one that is. */
+static bool search_is_useful(const struct search *search, const struct transition *transition)
 {
     bool read_pending = false;
 
     /* An unknown write can be left out if nothing can observe its effect. */
-    if (move->completed == HISTORY_NONE) {
-        int64_t next = move->value;
+    if (transition->completed == HISTORY_NONE) {
+        int64_t next = transition->value;
 
-        if (move->effect == MOVE_APPEND) {
-            next = history_texts_append(search->work, search_top(search)->state, move->value);
+        if (transition->effect == TRANSITION_APPEND) {
+            next = history_texts_append(search->work, search_top(search)->state, transition->value);
         }
         if (!history_texts_matter(search->work, next)) {
             return false;
@@ -185,7 +186,7 @@ static bool search_is_useful(const struct search *search, const struct move *mov
     }
     /* A put that nothing observes is useful only just before another put, and search_apply adds it
      * there. The exception is an unknown put that restores the current state. */
-    if (move->unobserved) {
+    if (transition->unobserved) {
         int64_t state = search_top(search)->state;
         uint32_t pool = search_find_pool(search->model, state);
 
@@ -195,47 +196,47 @@ static bool search_is_useful(const struct search *search, const struct move *mov
     }
     SEARCH_EACH_PENDING(search, slot)
     {
-        const struct move *other = search_move_in(search, slot);
+        const struct transition *other = search_transition_in(search, slot);
 
-        if (other->completed < move->completed && other->test == move->test &&
-            other->effect == move->effect && other->operand == move->operand &&
-            other->value == move->value) {
-            return false; /* of two equal moves, the more urgent one goes first */
+        if (other->completed < transition->completed && other->test == transition->test &&
+            other->effect == transition->effect && other->operand == transition->operand &&
+            other->value == transition->value) {
+            return false; /* of two equal transitions, the more urgent one goes first */
         }
-        read_pending = read_pending || other->effect == MOVE_KEEP;
+        read_pending = read_pending || other->effect == TRANSITION_KEEP;
     }
-    return move->effect != MOVE_ADD || read_pending;
+    return transition->effect != TRANSITION_ADD || read_pending;
 }
 
-static void search_start_bridge(struct search *search, uint32_t index)
+static void search_start_detour(struct search *search, uint32_t index)
 {
     const struct model *model = search->model;
-    const struct move *move = &model->moves[index];
-    int64_t goal = move->test == MOVE_IS ? move->operand : 0;
+    const struct transition *transition = &model->transitions[index];
+    int64_t goal = transition->test == TRANSITION_IS ? transition->operand : 0;
 
     if (model->service == HISTORY_COUNTER) {
         search_start_sum(search, index);
-    } else if (move->test == MOVE_TAKEN) {
+    } else if (transition->test == TRANSITION_TAKEN) {
         search_extend(search, index, SEARCH_ANY_HOLDER, 0, HISTORY_NONE);
-    } else if (move->test != MOVE_NEVER) {
+    } else if (transition->test != TRANSITION_NEVER) {
         search_extend(search, index, goal, search_find_pool(model, goal), HISTORY_NONE);
     }
 }
 
-static void search_step_moves(struct search *search)
+static void search_step_transitions(struct search *search)
 {
     const struct model *model = search->model;
     struct search_node *node = search_top(search);
     const struct model_point *point = &model->points[node->point];
-    bool bridged = node->phase >= SEARCH_DUE_BRIDGED;
-    uint32_t index = point->move;
+    bool detoured = node->phase >= SEARCH_DUE_DETOURED;
+    uint32_t index = point->transition;
 
     if (node->phase == SEARCH_DONE || point->event < node->kept_until ||
-        (bridged && model->pool_count == 0)) {
+        (detoured && model->pool_count == 0)) {
         search_give_up(search);
         return;
     }
-    if (node->phase == SEARCH_DUE || node->phase == SEARCH_DUE_BRIDGED) {
+    if (node->phase == SEARCH_DUE || node->phase == SEARCH_DUE_DETOURED) {
         node->phase++;
         node->next = 0;
     } else {
@@ -247,18 +248,18 @@ static void search_step_moves(struct search *search)
         }
         node->next = slot + 1;
         index = search->open[slot];
-        if (index == point->move) {
+        if (index == point->transition) {
             return;
         }
     }
-    if (move_passes(&model->moves[index], node->state) == bridged ||
-        (index != point->move && !search_is_useful(search, &model->moves[index]))) {
+    if (transition_passes(&model->transitions[index], node->state) == detoured ||
+        (index != point->transition && !search_is_useful(search, &model->transitions[index]))) {
         return;
     }
-    if (bridged) {
-        search_start_bridge(search, index);
+    if (detoured) {
+        search_start_detour(search, index);
     } else {
-        search_apply(search, &model->moves[index], HISTORY_NONE);
+        search_apply(search, &model->transitions[index], HISTORY_NONE);
     }
 }
 
@@ -275,7 +276,7 @@ static bool search_start(struct search *search)
     search->key = history_get(work, search->memo.key_words, sizeof(uint64_t));
     if (search->open == NULL || search->used == NULL || search->strongest == NULL ||
         search->key == NULL ||
-        !history_grow(work, &search->nodes, &search->node_room, model->move_count / 2 + 1,
+        !history_grow(work, &search->nodes, &search->node_room, model->transition_count / 2 + 1,
                       sizeof(struct search_node)) ||
         !history_grow(work, &search->pending, &search->pending_room, search->width,
                       sizeof(uint64_t))) {
@@ -298,8 +299,8 @@ static enum history_verdict search_run(struct history_work *work, const struct m
     while (!search.found && !search.broken && search.depth > 0 && ++work->steps <= limit) {
         const struct search_node *node = search_top(&search);
 
-        if (node->bridged == HISTORY_NONE) {
-            search_step_moves(&search);
+        if (node->detoured == HISTORY_NONE) {
+            search_step_transitions(&search);
         } else if (model->service == HISTORY_COUNTER) {
             search_step_sum(&search);
         } else if (model->service == HISTORY_LOCK && node->goal == SEARCH_ANY_HOLDER) {

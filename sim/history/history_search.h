@@ -4,7 +4,7 @@
 
 #include "sim/history/history_model.h"
 
-#define SEARCH_KEY_WORDS 4u /* before the set of pending moves */
+#define SEARCH_KEY_WORDS 4u /* before the set of pending transitions */
 
 /* ---- dead ends: history_memo.c ---- */
 
@@ -31,23 +31,23 @@ uint32_t memo_find(const struct memo *memo, const uint64_t *key, const uint32_t 
 
 /* The order in which a node tries its children. */
 enum search_phase {
-    SEARCH_DUE,    /* the move that completes here */
-    SEARCH_OTHERS, /* another pending move */
-    SEARCH_DUE_BRIDGED,
-    SEARCH_OTHERS_BRIDGED,
+    SEARCH_DUE,    /* the transition that completes here */
+    SEARCH_OTHERS, /* another pending transition */
+    SEARCH_DUE_DETOURED,
+    SEARCH_OTHERS_DETOURED,
     SEARCH_DONE
 };
 
 struct search_node {
     int64_t state;
     int64_t borrowed; /* the part of a counter's state that comes from spares */
-    int64_t goal;     /* in a bridge: the state to reach, or the amount that a counter lacks */
-    int64_t end;      /* in a lock's bridge: the holder that it leads to */
+    int64_t goal;     /* in a detour: the state to reach, or the amount that a counter lacks */
+    int64_t end;      /* in a lock's detour: the holder that it leads to */
     uint32_t point;
     uint32_t kept_until;
-    uint32_t bridged;    /* the move that the bridge leads to; HISTORY_NONE outside a bridge */
-    uint32_t first_pool; /* in a bridge: the first pool to try */
-    uint32_t next;       /* the next slot to try, or the next pool in a bridge */
+    uint32_t detoured; /* the transition that the detour leads to; HISTORY_NONE outside a detour */
+    uint32_t first_pool; /* in a detour: the first pool to try */
+    uint32_t next;       /* the next slot to try, or the next pool in a detour */
     uint32_t spent;      /* the pool that was used to get here, or HISTORY_NONE */
     uint32_t first_need; /* where this node's entries in `needs` begin */
     enum search_phase phase;
@@ -63,7 +63,7 @@ struct search {
     struct search_node *nodes; /* the path from the root */
     uint64_t *pending;         /* for each node, `width` words with one bit for each slot */
     uint32_t depth, node_room, pending_room, width;
-    uint32_t *open; /* the move in each slot, before point `open_at` */
+    uint32_t *open; /* the transition in each slot, before point `open_at` */
     uint32_t open_at;
     uint32_t *used;          /* for each pool */
     struct memo_need *needs; /* the conditions of the failures below each node on the path */
@@ -83,9 +83,10 @@ static inline struct search_node *search_top(const struct search *search)
     for (uint32_t slot = search_next_slot(search, 0); (slot) != HISTORY_NONE; \
          (slot) = search_next_slot(search, (slot) + 1))
 
-static inline const struct move *search_move_in(const struct search *search, uint32_t slot)
+static inline const struct transition *search_transition_in(const struct search *search,
+                                                            uint32_t slot)
 {
-    return &search->model->moves[search->open[slot]];
+    return &search->model->transitions[search->open[slot]];
 }
 
 /* The first pending slot from `slot` on, or HISTORY_NONE. */
@@ -97,10 +98,10 @@ void search_add_needs(struct search *search, const void *needs, uint32_t count);
 void search_recall(struct search *search);
 /* All children of the top node have failed. */
 void search_give_up(struct search *search);
-/* Advance the new top node to the next completion of a pending move. */
+/* Advance the new top node to the next completion of a pending transition. */
 void search_settle(struct search *search);
-/* Enter the child that linearizes `move`. `spent` is the first pool of its bridge, if it has
+/* Enter the child that linearizes `transition`. `spent` is the first pool of its detour, if it has
  * one. */
-void search_apply(struct search *search, const struct move *move, uint32_t spent);
+void search_apply(struct search *search, const struct transition *transition, uint32_t spent);
 
 #endif

@@ -410,7 +410,7 @@ void sim_boot(struct sim *sim, struct sim_process *p)
     ENSURE(p->starting); /* each incarnation boots once */
     /* As in the live driver: the files that a process finds at boot are durable. */
     if (!p->disk.set.lie && p->program == NULL) {
-        sim_moves_settle_all(sim, &p->disk);
+        sim_relinks_settle_all(sim, &p->disk);
     }
     count = p->disk.count;
     p->starting = false;

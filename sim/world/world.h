@@ -204,7 +204,7 @@ struct sim_file {
     enum file_dir dir;
     char name[SIM_FILE_NAME_MAX + 1];
     uint32_t name_len;
-    uint32_t refs;      /* by the directory, by lanes and by moves */
+    uint32_t refs;      /* by the directory, by lanes and by relinks */
     bool entry_durable; /* if not, the file itself may vanish */
     bool linked;
     bool broken; /* an append failed, and the process has not repaired the file yet */
@@ -219,7 +219,7 @@ struct sim_file {
     struct ring holes; /* struct sim_write that a failed sync dropped: readable, but not on disk */
 };
 /* A change of the directory that is not durable yet, and how to undo it. */
-struct sim_move {
+struct sim_relink {
     enum fx_kind kind; /* RENAME, REPLACE, REMOVE */
     struct sim_file *file;
     struct sim_file *old; /* the file that had the new name before, or NULL */
@@ -234,7 +234,7 @@ struct sim_job {
     enum fx_kind kind;
     enum err err;
     uint64_t tag;
-    uint64_t mark;         /* how far a sync reaches in file->writes, a move in its journal */
+    uint64_t mark;         /* how far a sync reaches in file->writes, a relink in its journal */
     bool barrier;          /* the process waits for this job */
     bool data_only;        /* for programs: it is an fdatasync */
     uint64_t changes_mark; /* for programs: how far a sync reaches in sim_cache.changes */
@@ -259,7 +259,7 @@ struct sim_lane {
 /* The changes of a device's directories that are not durable yet. */
 struct sim_disk_journal {
     uint64_t told; /* as file->told */
-    struct ring moves;
+    struct ring relinks;
 };
 /* What a file or folder of a program keeps when its name changes. */
 struct sim_inode {
@@ -852,9 +852,9 @@ void sim_file_cut_holes(struct sim_file *file);
 void sim_file_forget_holes(struct sim_file *file);
 /* The writes up to sequence `mark` are durable: free what was kept to undo them. */
 void sim_file_settle(struct sim *sim, struct sim_file *file, uint64_t mark);
-void sim_moves_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_t mark);
-void sim_moves_settle_all(struct sim *sim, struct sim_store *disk);
-void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *move);
+void sim_relinks_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_t mark);
+void sim_relinks_settle_all(struct sim *sim, struct sim_store *disk);
+void sim_relink_undo(struct sim *sim, struct sim_store *disk, struct sim_relink *relink);
 
 /* ---- cache.c: the disk of a program ---- */
 /* These two create what they return on its first use. */
@@ -879,8 +879,8 @@ void sim_entries_init(struct sim *sim, struct sim_cache *cache);
 void sim_entries_create(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                         int64_t now_ns);
 /* Rename the file, with all that it contains. An empty name removes it. */
-void sim_entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *file,
-                      struct span name, int64_t now_ns);
+void sim_entries_relink(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                        struct span name, int64_t now_ns);
 void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                             const struct sim_file_status *status);
 /* The fsync of a file or folder has succeeded. */

@@ -223,7 +223,7 @@ END_TEST
 /* The expectations begin only when the last straggler has arrived. */
 START_TEST(stragglers_meet_other_faults_and_arrive_before_the_end)
 {
-    uint32_t episodes = 0;
+    uint32_t waves = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
@@ -246,15 +246,15 @@ START_TEST(stragglers_meet_other_faults_and_arrive_before_the_end)
                 uint64_t most_us = (uint64_t)line->action->args[SCN_STRAGGLERS_BY].number_high;
 
                 ck_assert_uint_le((end_us < heal_us ? end_us : heal_us) + most_us, start_us);
-                episodes += most_us >= 1000000 && line[1].time_us > line->time_us &&
-                                    line[1].time_us <= end_us
-                                ? 1
-                                : 0;
+                waves += most_us >= 1000000 && line[1].time_us > line->time_us &&
+                                 line[1].time_us <= end_us
+                             ? 1
+                             : 0;
             }
         }
         scenario_drop(scenario);
     }
-    ck_assert_uint_gt(episodes, SEEDS / 10);
+    ck_assert_uint_gt(waves, SEEDS / 10);
 }
 END_TEST
 

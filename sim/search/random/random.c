@@ -101,11 +101,11 @@ static uint64_t choose_length(struct world *world)
     return base != NULL && base->run != NULL ? base->run->time_us / 1000 + 2 : calm_ms;
 }
 
-/* An episode needs time for an election and for operations after it, so a world that consists of
+/* A wave needs time for an election and for operations after it, so a world that consists of
  * one takes the longest of several durations. */
 static void choose_calm(struct world *world)
 {
-    uint32_t tries = random_is_one_episode(world) ? 4 : 1;
+    uint32_t tries = random_is_one_wave(world) ? 4 : 1;
 
     draws_stream(&world->draws, 4);
     for (uint32_t i = 0; i < tries; i++) {

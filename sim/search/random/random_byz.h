@@ -1,6 +1,6 @@
 /* random_byz.h - the pieces of which random `byz` lines are made.
  *
- * A move is one thing that the Byzantine nodes do together, in one or several lines. Its lines
+ * A tactic is one thing that the Byzantine nodes do together, in one or several lines. Its lines
  * share a scope: a few rounds, a period, or the whole run.
  *
  * Source: Winter et al., "Randomized Testing of Byzantine Fault Tolerant Algorithms" (2023). */
@@ -10,8 +10,8 @@
 #include "sim/search/random/random_world.h"
 #include "sim/support/parts.h"
 
-/* The choices that all moves of a world share, so that they can add up to an attack. */
-struct plot {
+/* The choices that all tactics of a world share, so that they can add up to an attack. */
+struct attack {
     struct world *world;
     uint64_t faulty, victims; /* sets of servers */
     uint64_t round;
@@ -19,11 +19,11 @@ struct plot {
     struct parts outline;
 };
 
-struct move {
-    struct plot *plot;
+struct tactic {
+    struct attack *attack;
     struct world *world;
     uint64_t senders, victims; /* sets of servers */
-    const char *counter;       /* the field that limits the move to some rounds; may be NULL */
+    const char *counter;       /* the field that limits the tactic to some rounds; may be NULL */
     const char *sign;
     uint64_t round;
     uint64_t from_ms, until_ms; /* 0: no limit */
@@ -50,36 +50,37 @@ enum want {
 };
 
 /* ---- random_byz_put.c ---- */
-void plot_begin(struct plot *plot, struct world *world);
-void plot_end(struct plot *plot);
-struct move move_begin(struct plot *plot);
+void attack_begin(struct attack *attack, struct world *world);
+void attack_end(struct attack *attack);
+struct tactic tactic_begin(struct attack *attack);
 /* One of the guest's records; NULL, which stands for `any`, in one of `one_in` cases. */
-const struct guest_record *move_choose_record(const struct move *move, uint64_t one_in);
-bool move_record_has(const struct move *move, const struct guest_record *record, enum want want);
+const struct guest_record *tactic_choose_record(const struct tactic *tactic, uint64_t one_in);
+bool tactic_record_has(const struct tactic *tactic, const struct guest_record *record,
+                       enum want want);
 /* Choose a part of this record, or of any if it is NULL. False if there is none. */
-bool move_choose_target(const struct move *move, const struct guest_record *record, enum want want,
-                        struct target *target);
+bool tactic_choose_target(const struct tactic *tactic, const struct guest_record *record,
+                          enum want want, struct target *target);
 /* The victims in half of the cases, and otherwise 0. */
-uint64_t move_choose_receivers(const struct move *move);
+uint64_t tactic_choose_receivers(const struct tactic *tactic);
 /* A random member of a set of servers, which must not be empty. */
-uint32_t move_choose_server(const struct move *move, uint64_t servers);
+uint32_t tactic_choose_server(const struct tactic *tactic, uint64_t servers);
 /* Begin a line for a record or for `any`, followed by `words` as in random_put. */
-void move_put(const struct move *move, const struct guest_record *record, const char *words);
+void tactic_put(const struct tactic *tactic, const struct guest_record *record, const char *words);
 /* End the line. It applies to these servers, or to all receivers if there are none. */
-void move_put_end(const struct move *move, uint64_t receivers);
+void tactic_put_end(const struct tactic *tactic, uint64_t receivers);
 
 /* Print one server, or several in braces. */
-void plot_put_servers(struct world *world, uint64_t servers);
+void attack_put_servers(struct world *world, uint64_t servers);
 
 /* ---- random_byz_lock.c ---- */
 /* The first record with a round and a value, usually the proposal; NULL if there is none. */
-const struct guest_record *move_first_phase(const struct move *move);
-/* Write the partitions of a world with `locks`, and set plot->round to the round after them. */
-void plot_write_lock(struct plot *plot);
+const struct guest_record *tactic_first_phase(const struct tactic *tactic);
+/* Write the partitions of a world with `locks`, and set attack->round to the round after them. */
+void attack_write_lock(struct attack *attack);
 
-static inline uint64_t plot_honest(const struct plot *plot)
+static inline uint64_t attack_honest(const struct attack *attack)
 {
-    return (UINT64_MAX >> (64 - plot->world->servers)) & ~plot->faulty;
+    return (UINT64_MAX >> (64 - attack->world->servers)) & ~attack->faulty;
 }
 
 #endif

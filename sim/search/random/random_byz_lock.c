@@ -14,22 +14,22 @@
 #include "sim/scenario/twins.h"
 
 /* A phase has a round and a value. */
-static bool is_phase(const struct move *move, uint32_t index)
+static bool is_phase(const struct tactic *tactic, uint32_t index)
 {
-    const struct guest *guest = move->world->guest;
+    const struct guest *guest = tactic->world->guest;
 
     return scn_round_field(guest, &guest->records[index]) != NULL &&
-           move_record_has(move, &guest->records[index], WANT_VALUE);
+           tactic_record_has(tactic, &guest->records[index], WANT_VALUE);
 }
 
 /* The nth phase from 0, or the last one if there are fewer; SIM_NONE if there is none. */
-static uint32_t find_phase(const struct move *move, uint64_t nth)
+static uint32_t find_phase(const struct tactic *tactic, uint64_t nth)
 {
     uint32_t found = SIM_NONE;
     uint64_t seen = 0;
 
-    for (uint32_t i = 0; i < move->world->guest->record_count && seen <= nth; i++) {
-        if (is_phase(move, i)) {
+    for (uint32_t i = 0; i < tactic->world->guest->record_count && seen <= nth; i++) {
+        if (is_phase(tactic, i)) {
             found = i;
             seen++;
         }
@@ -37,11 +37,11 @@ static uint32_t find_phase(const struct move *move, uint64_t nth)
     return found;
 }
 
-const struct guest_record *move_first_phase(const struct move *move)
+const struct guest_record *tactic_first_phase(const struct tactic *tactic)
 {
-    uint32_t index = scn_has_rounds(move->world->guest) ? find_phase(move, 0) : SIM_NONE;
+    uint32_t index = scn_has_rounds(tactic->world->guest) ? find_phase(tactic, 0) : SIM_NONE;
 
-    return index == SIM_NONE ? NULL : &move->world->guest->records[index];
+    return index == SIM_NONE ? NULL : &tactic->world->guest->records[index];
 }
 
 void random_choose_lock(struct world *world)
@@ -65,14 +65,14 @@ static void put_types(struct world *world, uint32_t from, uint32_t count)
     draws_put(world->out, "\n");
 }
 
-void plot_write_lock(struct plot *plot)
+void attack_write_lock(struct attack *attack)
 {
     static const uint8_t last_phases[] = {1, 2, 2, 2, 2, 3};
-    struct world *world = plot->world;
+    struct world *world = attack->world;
     struct draws *draws = &world->draws;
-    const struct move move = {.plot = plot, .world = world};
+    const struct tactic tactic = {.attack = attack, .world = world};
     uint32_t quorum = (world->servers + world->tolerated) / 2 + 1;
-    uint64_t others = plot_honest(plot);
+    uint64_t others = attack_honest(attack);
     uint64_t late = 0;
     size_t len = world->out->len;
     uint32_t missed;
@@ -80,18 +80,18 @@ void plot_write_lock(struct plot *plot)
     uint32_t alone;
 
     draws_stream(draws, 12);
-    plot->round = draws_one_in(draws, 6) ? 1 : 0;
-    missed = find_phase(&move, draws_one_in(draws, 3) ? 1 : 0);
-    hidden = find_phase(&move, last_phases[draws_below(draws, sizeof(last_phases))]);
-    alone = move_choose_server(&move, others);
+    attack->round = draws_one_in(draws, 6) ? 1 : 0;
+    missed = find_phase(&tactic, draws_one_in(draws, 3) ? 1 : 0);
+    hidden = find_phase(&tactic, last_phases[draws_below(draws, sizeof(last_phases))]);
+    alone = tactic_choose_server(&tactic, others);
     others &= ~(1ull << alone);
     for (uint32_t i = quorum; i < world->servers && i < quorum + SCN_ROLES_MAX && late != others;
          i++) {
-        late |= 1ull << move_choose_server(&move, others & ~late);
+        late |= 1ull << tactic_choose_server(&tactic, others & ~late);
     }
     if (missed != SIM_NONE && late != 0) {
-        (void)random_put_if(world, 0, "round     # cut all -> ", &plot->round);
-        plot_put_servers(world, late);
+        (void)random_put_if(world, 0, "round     # cut all -> ", &attack->round);
+        attack_put_servers(world, late);
         put_types(world, missed, 1);
         draws_put(world->out, "round     any cut ");
         random_put_name(world, alone);
@@ -99,5 +99,5 @@ void plot_write_lock(struct plot *plot)
         put_types(world, hidden, SCN_ROUND_RECORDS_MAX);
     }
     world->out->len = random_has(world, BIT(ROUND_CUT)) ? world->out->len : len;
-    plot->round++; /* the Byzantine nodes act in the next round */
+    attack->round++; /* the Byzantine nodes act in the next round */
 }

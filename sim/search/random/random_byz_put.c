@@ -1,4 +1,4 @@
-/* random_byz_put.c - chooses the Byzantine nodes, and the scopes and targets of their moves. */
+/* random_byz_put.c - chooses the Byzantine nodes, and the scopes and targets of their tactics. */
 #include "base/array.h"
 #include "base/bits.h"
 #include "sim/scenario/scenario.h"
@@ -56,16 +56,16 @@ static uint32_t choose_server(struct world *world, uint64_t servers)
     return (uint32_t)__builtin_ctzll(servers);
 }
 
-uint32_t move_choose_server(const struct move *move, uint64_t servers)
+uint32_t tactic_choose_server(const struct tactic *tactic, uint64_t servers)
 {
-    return choose_server(move->world, servers);
+    return choose_server(tactic->world, servers);
 }
 
 /* Some of the honest servers, but not all of several; often half of them. */
-static uint64_t choose_victims(const struct plot *plot)
+static uint64_t choose_victims(const struct attack *attack)
 {
-    struct draws *draws = &plot->world->draws;
-    uint64_t left = plot_honest(plot);
+    struct draws *draws = &attack->world->draws;
+    uint64_t left = attack_honest(attack);
     uint64_t most = bits_count(left);
     uint64_t count = most;
     uint64_t victims = 0;
@@ -75,7 +75,7 @@ static uint64_t choose_victims(const struct plot *plot)
                                        : draws_between(draws, 1, most - 1);
     }
     for (uint64_t i = 0; i < count && i < SCN_ROLES_MAX; i++) {
-        victims |= 1ull << choose_server(plot->world, left & ~victims);
+        victims |= 1ull << choose_server(attack->world, left & ~victims);
     }
     return victims;
 }
@@ -87,22 +87,22 @@ static uint64_t choose_round(struct draws *draws)
     return rounds[draws_below(draws, ARRAY_COUNT(rounds))];
 }
 
-void plot_begin(struct plot *plot, struct world *world)
+void attack_begin(struct attack *attack, struct world *world)
 {
-    *plot = (struct plot){.world = world};
-    bytes_init(&plot->outline.table, world->out->mem);
+    *attack = (struct attack){.world = world};
+    bytes_init(&attack->outline.table, world->out->mem);
     for (uint32_t i = 0; i < world->faulty_count; i++) {
-        plot->faulty |= 1ull << world->faulty[i];
+        attack->faulty |= 1ull << world->faulty[i];
     }
     draws_stream(&world->draws, 10);
-    plot->victims = choose_victims(plot);
-    plot->round = choose_round(&world->draws);
-    plot->lasts = draws_one_in(&world->draws, 2) && guest_has_claim(world->guest);
+    attack->victims = choose_victims(attack);
+    attack->round = choose_round(&world->draws);
+    attack->lasts = draws_one_in(&world->draws, 2) && guest_has_claim(world->guest);
 }
 
-void plot_end(struct plot *plot)
+void attack_end(struct attack *attack)
 {
-    bytes_drop(&plot->outline.table);
+    bytes_drop(&attack->outline.table);
 }
 
 /* A name that a scenario line can contain as it is. */
@@ -124,69 +124,70 @@ static bool has_field(const struct guest_record *record, const char *name)
 }
 
 /* A counter of a random record that a line can test: a round, a height or a sequence number. */
-static const char *choose_counter(const struct move *move)
+static const char *choose_counter(const struct tactic *tactic)
 {
-    const struct guest_record *record = move_choose_record(move, UINT32_MAX);
-    struct parts *outline = &move->plot->outline;
+    const struct guest_record *record = tactic_choose_record(tactic, UINT32_MAX);
+    struct parts *outline = &tactic->attack->outline;
     const char *chosen = NULL;
     uint64_t seen = 0;
 
     if (record == NULL) {
         return NULL;
     }
-    parts_outline(outline, move->world->guest, record);
+    parts_outline(outline, tactic->world->guest, record);
     for (uint32_t i = 0; i < parts_count(outline); i++) {
         const struct part *part = parts_at(outline, i);
 
         if (part->kind == GUEST_PART_COUNTER && part->depth == 0 && is_word(part->name) &&
-            has_field(record, part->name) && draws_one_in(&move->world->draws, ++seen)) {
+            has_field(record, part->name) && draws_one_in(&tactic->world->draws, ++seen)) {
             chosen = part->name;
         }
     }
     return chosen;
 }
 
-struct move move_begin(struct plot *plot)
+struct tactic tactic_begin(struct attack *attack)
 {
-    struct world *world = plot->world;
+    struct world *world = attack->world;
     struct draws *draws = &world->draws;
-    struct move move = {.plot = plot, .world = world, .senders = plot->faulty, .sign = "="};
+    struct tactic tactic = {
+        .attack = attack, .world = world, .senders = attack->faulty, .sign = "="};
     const struct guest_byzantine *byzantine = world->guest->byzantine;
     uint64_t scope = draws_below(draws, 8);
 
-    move.victims = draws_one_in(draws, 4) ? choose_victims(plot) : plot->victims;
-    move.until_ms = plot->lasts ? 0 : world->calm_ms;
+    tactic.victims = draws_one_in(draws, 4) ? choose_victims(attack) : attack->victims;
+    tactic.until_ms = attack->lasts ? 0 : world->calm_ms;
     if (world->locks && scope < 6) { /* they follow the protocol until the value is decided */
-        move.counter = byzantine->round;
-        move.round = plot->round - 1;
-        move.sign = ">";
+        tactic.counter = byzantine->round;
+        tactic.round = attack->round - 1;
+        tactic.sign = ">";
     } else if (scope < 3) {
-        move.counter = choose_counter(&move);
-        move.round = draws_one_in(draws, 4) ? choose_round(draws) : plot->round;
-        move.sign = draws_one_in(draws, 4) ? ">" : "=";
+        tactic.counter = choose_counter(&tactic);
+        tactic.round = draws_one_in(draws, 4) ? choose_round(draws) : attack->round;
+        tactic.sign = draws_one_in(draws, 4) ? ">" : "=";
         /* Heights and sequence numbers usually begin at 1. */
-        if (move.counter != NULL &&
-            (byzantine->round == NULL || strcmp(move.counter, byzantine->round) != 0)) {
-            move.round++;
+        if (tactic.counter != NULL &&
+            (byzantine->round == NULL || strcmp(tactic.counter, byzantine->round) != 0)) {
+            tactic.round++;
         }
     } else if (scope < 5) {
-        move.from_ms = draws_below(draws, world->calm_ms);
-        move.until_ms =
-            scope == 3 ? draws_between(draws, move.from_ms + 1, world->calm_ms) : move.until_ms;
+        tactic.from_ms = draws_below(draws, world->calm_ms);
+        tactic.until_ms =
+            scope == 3 ? draws_between(draws, tactic.from_ms + 1, world->calm_ms) : tactic.until_ms;
     }
-    return move;
+    return tactic;
 }
 
 /* ---- targets ---- */
 
-const struct guest_record *move_choose_record(const struct move *move, uint64_t one_in)
+const struct guest_record *tactic_choose_record(const struct tactic *tactic, uint64_t one_in)
 {
-    const struct guest *guest = move->world->guest;
+    const struct guest *guest = tactic->world->guest;
 
-    if (draws_one_in(&move->world->draws, one_in) || guest->record_count == 0) {
+    if (draws_one_in(&tactic->world->draws, one_in) || guest->record_count == 0) {
         return NULL;
     }
-    return &guest->records[draws_below(&move->world->draws, guest->record_count)];
+    return &guest->records[draws_below(&tactic->world->draws, guest->record_count)];
 }
 
 static bool is_wanted(const struct parts *outline, const struct part *part, enum want want)
@@ -225,11 +226,12 @@ static bool is_wanted(const struct parts *outline, const struct part *part, enum
     return false;
 }
 
-bool move_record_has(const struct move *move, const struct guest_record *record, enum want want)
+bool tactic_record_has(const struct tactic *tactic, const struct guest_record *record,
+                       enum want want)
 {
-    struct parts *outline = &move->plot->outline;
+    struct parts *outline = &tactic->attack->outline;
 
-    parts_outline(outline, move->world->guest, record);
+    parts_outline(outline, tactic->world->guest, record);
     for (uint32_t i = 0; i < parts_count(outline); i++) {
         if (is_wanted(outline, parts_at(outline, i), want)) {
             return true;
@@ -239,36 +241,36 @@ bool move_record_has(const struct move *move, const struct guest_record *record,
 }
 
 /* Each type of message is equally likely, however many parts it has. */
-static const struct guest_record *choose_record_with(const struct move *move, enum want want)
+static const struct guest_record *choose_record_with(const struct tactic *tactic, enum want want)
 {
-    const struct guest *guest = move->world->guest;
+    const struct guest *guest = tactic->world->guest;
     const struct guest_record *chosen = NULL;
     uint64_t seen = 0;
 
     for (uint32_t i = 0; i < guest->record_count; i++) {
-        if (move_record_has(move, &guest->records[i], want) &&
-            draws_one_in(&move->world->draws, ++seen)) {
+        if (tactic_record_has(tactic, &guest->records[i], want) &&
+            draws_one_in(&tactic->world->draws, ++seen)) {
             chosen = &guest->records[i];
         }
     }
     return chosen;
 }
 
-bool move_choose_target(const struct move *move, const struct guest_record *record, enum want want,
-                        struct target *target)
+bool tactic_choose_target(const struct tactic *tactic, const struct guest_record *record,
+                          enum want want, struct target *target)
 {
     static const char *const elements[] = {"*", "*", "0", "last"};
-    struct parts *outline = &move->plot->outline;
-    struct draws *draws = &move->world->draws;
+    struct parts *outline = &tactic->attack->outline;
+    struct draws *draws = &tactic->world->draws;
     uint32_t chosen = SIM_NONE;
     uint64_t seen = 0;
     struct text path;
 
-    target->record = record == NULL ? choose_record_with(move, want) : record;
+    target->record = record == NULL ? choose_record_with(tactic, want) : record;
     if (target->record == NULL) {
         return false;
     }
-    parts_outline(outline, move->world->guest, target->record);
+    parts_outline(outline, tactic->world->guest, target->record);
     for (uint32_t i = 0; i < parts_count(outline); i++) {
         if (is_wanted(outline, parts_at(outline, i), want) && draws_one_in(draws, ++seen)) {
             chosen = i;
@@ -283,14 +285,14 @@ bool move_choose_target(const struct move *move, const struct guest_record *reco
     return !path.cut;
 }
 
-uint64_t move_choose_receivers(const struct move *move)
+uint64_t tactic_choose_receivers(const struct tactic *tactic)
 {
-    return draws_one_in(&move->world->draws, 2) ? move->victims : 0;
+    return draws_one_in(&tactic->world->draws, 2) ? tactic->victims : 0;
 }
 
 /* ---- lines ---- */
 
-void plot_put_servers(struct world *world, uint64_t servers)
+void attack_put_servers(struct world *world, uint64_t servers)
 {
     bool braces = bits_count(servers) > 1;
 
@@ -302,40 +304,40 @@ void plot_put_servers(struct world *world, uint64_t servers)
     draws_put(world->out, braces ? "}" : "");
 }
 
-void move_put(const struct move *move, const struct guest_record *record, const char *words)
+void tactic_put(const struct tactic *tactic, const struct guest_record *record, const char *words)
 {
-    struct world *world = move->world;
+    struct world *world = tactic->world;
 
     draws_put(world->out, "byz       ");
-    plot_put_servers(world, move->senders);
+    attack_put_servers(world, tactic->senders);
     draws_put(world->out, " on ");
     draws_put(world->out, record == NULL ? "any" : record->name);
-    if (move->counter != NULL && (record == NULL || has_field(record, move->counter))) {
+    if (tactic->counter != NULL && (record == NULL || has_field(record, tactic->counter))) {
         draws_put(world->out, "(");
-        draws_put(world->out, move->counter);
-        draws_put(world->out, move->sign);
-        draws_put_u64(world->out, move->round);
+        draws_put(world->out, tactic->counter);
+        draws_put(world->out, tactic->sign);
+        draws_put_u64(world->out, tactic->round);
         draws_put(world->out, ")");
     }
     draws_put(world->out, " ");
     random_put(world, words);
 }
 
-void move_put_end(const struct move *move, uint64_t receivers)
+void tactic_put_end(const struct tactic *tactic, uint64_t receivers)
 {
-    struct world *world = move->world;
+    struct world *world = tactic->world;
 
     if (receivers != 0) {
         draws_put(world->out, " to ");
-        plot_put_servers(world, receivers);
+        attack_put_servers(world, receivers);
     } else if (world->guest->service != NULL && guest_has_claim(world->guest)) {
         draws_put(world->out, " to all"); /* the clients of a service believe a single server */
     }
-    if (move->from_ms > 0) {
-        (void)random_put_if(world, 0, " from #ms", &move->from_ms);
+    if (tactic->from_ms > 0) {
+        (void)random_put_if(world, 0, " from #ms", &tactic->from_ms);
     }
-    if (move->until_ms > 0) {
-        (void)random_put_if(world, 0, " until #ms", &move->until_ms);
+    if (tactic->until_ms > 0) {
+        (void)random_put_if(world, 0, " until #ms", &tactic->until_ms);
     }
     draws_put(world->out, "\n");
 }

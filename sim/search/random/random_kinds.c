@@ -278,7 +278,7 @@ static uint64_t choose_later_kinds(struct world *world, uint64_t all)
     return kinds & all;
 }
 
-/* A sparse world has either one episode or bursts, and the kinds that they build on. */
+/* A sparse world has either one wave or bursts, and the kinds that they build on. */
 static uint64_t make_sparse(struct world *world, uint64_t kinds, uint64_t all)
 {
     bool bursts = (kinds & KINDS_STRAGGLE) == 0 ||

@@ -1,7 +1,7 @@
 /* random_network.c - partitions, and datagrams that arrive after the cluster has moved on.
  *
  * An old message does harm only if the state has changed while it was on its way, and independent
- * faults rarely meet in that order. Most stragglers are therefore part of an episode:
+ * faults rarely meet in that order. Most stragglers are therefore part of a wave:
  *
  *     stragglers are sent    |--------|
  *     the focus is struck             |------------------------|
@@ -9,8 +9,8 @@
 #include "base/array.h"
 #include "sim/search/random/random_world.h"
 
-#define EPISODE_MAX_MS 12000u
-#define SIDE_MAX       16u /* servers that one side lists by name; the parser allows 32 roles */
+#define WAVE_MAX_MS 12000u
+#define SIDE_MAX    16u /* servers that one side lists by name; the parser allows 32 roles */
 
 /* ---- partitions ---- */
 
@@ -139,16 +139,16 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
     }
 }
 
-/* The generator does not know how long the protocol takes to move on, so each episode has a
- * length of its own. Half of the episodes have both kinds of stragglers, if the world has both. */
-static void put_episode(struct world *world, uint64_t kinds, uint64_t at_ms)
+/* The generator does not know how long the protocol takes to move on, so each wave has a
+ * length of its own. Half of the waves have both kinds of stragglers, if the world has both. */
+static void put_wave(struct world *world, uint64_t kinds, uint64_t at_ms)
 {
     static const char *const links[] = {"everyone -> <focus>", "everyone -> <focus>",
                                         "<focus> -> everyone", "<focus> <-> everyone",
                                         "all <-> everyone"};
     const char *link = links[draws_below(&world->draws, ARRAY_COUNT(links))];
     uint64_t room_ms = world->calm_ms - world->calm_ms / 6; /* roles are not filled at once */
-    uint64_t most_ms = room_ms < EPISODE_MAX_MS ? room_ms : EPISODE_MAX_MS;
+    uint64_t most_ms = room_ms < WAVE_MAX_MS ? room_ms : WAVE_MAX_MS;
     uint64_t length_ms =
         draws_between(&world->draws, (world->sparse ? most_ms * 3 / 4 : most_ms / 8) + 1, most_ms);
     uint64_t for_ms = draws_between(&world->draws, length_ms / 6, length_ms / 3) + 1;
@@ -180,12 +180,12 @@ static void put_episode(struct world *world, uint64_t kinds, uint64_t at_ms)
 
 static void put_stragglers(struct world *world, uint64_t at_ms)
 {
-    put_episode(world, BIT(STRAGGLER), at_ms);
+    put_wave(world, BIT(STRAGGLER), at_ms);
 }
 
 static void put_late_copies(struct world *world, uint64_t at_ms)
 {
-    put_episode(world, BIT(LATE_COPY), at_ms);
+    put_wave(world, BIT(LATE_COPY), at_ms);
 }
 
 void random_write_network(struct world *world)
@@ -193,7 +193,7 @@ void random_write_network(struct world *world)
     if (random_has(world, BIT(CUT)) && world->servers > 1 && !world->sparse) {
         random_repeat(world, STREAM_PARTITIONS, 4, put_partition);
     }
-    if (world->processes > 1 && random_is_one_episode(world)) {
+    if (world->processes > 1 && random_is_one_wave(world)) {
         random_repeat(world, STREAM_STRAGGLERS, 1, put_stragglers);
     }
     if (world->processes < 2 || world->sparse) {

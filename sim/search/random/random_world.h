@@ -112,8 +112,8 @@ struct world {
     struct bytes *out;
     uint64_t kinds, drawn; /* fault kinds in use; and before `omit` was applied */
     bool triggers;         /* faults may wait for events: the kind `event` was not ruled out */
-    bool sparse;      /* it has only one episode or only bursts, which other faults would disturb */
-    uint64_t calm_ms; /* when the faults end */
+    bool sparse;         /* it has only one wave or only bursts, which other faults would disturb */
+    uint64_t calm_ms;    /* when the faults end */
     uint64_t arrived_ms; /* when the last straggler has arrived */
     struct span focus;   /* the process or role that related faults are aimed at */
     struct span names[PROCESSES_MAX];
@@ -136,7 +136,7 @@ static inline bool random_has(const struct world *world, uint64_t kinds)
     return (world->kinds & kinds) != 0;
 }
 
-static inline bool random_is_one_episode(const struct world *world)
+static inline bool random_is_one_wave(const struct world *world)
 {
     return world->sparse && (world->drawn & BIT(BURST)) == 0;
 }

@@ -405,8 +405,8 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
 }
 
 /* The taps see the rename of a file as a replacement, under the new name. */
-static void cache_move(struct sim *sim, struct sim_process *p, const struct effect *effect,
-                       struct sim_file *file)
+static void cache_relink(struct sim *sim, struct sim_process *p, const struct effect *effect,
+                         struct sim_file *file)
 {
     const struct effect shown = {.kind = FX_REPLACE,
                                  .dir = effect->dir,
@@ -419,7 +419,7 @@ static void cache_move(struct sim *sim, struct sim_process *p, const struct effe
         !sim_allow(sim, p, SIM_AT_REPLACE, &shown)) {
         return;
     }
-    sim_entries_move(sim, &p->disk, file, effect->bytes, sim_disk_time_ns(sim, p->index));
+    sim_entries_relink(sim, &p->disk, file, effect->bytes, sim_disk_time_ns(sim, p->index));
 }
 
 static void cache_write_back_names(struct sim *sim, struct sim_store *disk)
@@ -461,7 +461,7 @@ void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effec
             cache_set(sim, disk, effect, file);
         }
     } else if (file != NULL) {
-        cache_move(sim, p, effect, file);
+        cache_relink(sim, p, effect, file);
     }
 }
 

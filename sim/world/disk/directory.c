@@ -146,21 +146,21 @@ void sim_file_release(struct sim *sim, struct sim_file *file)
     }
 }
 
-void sim_moves_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_t mark)
+void sim_relinks_settle(struct sim *sim, struct sim_disk_journal *journal, uint64_t mark)
 {
-    while (journal->moves.head < mark && ring_count(&journal->moves) > 0) {
-        struct sim_move move = *(const struct sim_move *)ring_at(&journal->moves, 0);
+    while (journal->relinks.head < mark && ring_count(&journal->relinks) > 0) {
+        struct sim_relink relink = *(const struct sim_relink *)ring_at(&journal->relinks, 0);
 
-        ring_pop(&journal->moves);
-        sim_file_release(sim, move.file);
-        sim_file_release(sim, move.old);
+        ring_pop(&journal->relinks);
+        sim_file_release(sim, relink.file);
+        sim_file_release(sim, relink.old);
     }
 }
 
-void sim_moves_settle_all(struct sim *sim, struct sim_store *disk)
+void sim_relinks_settle_all(struct sim *sim, struct sim_store *disk)
 {
     for (uint32_t device = 0; device < DEVICES; device++) {
-        sim_moves_settle(sim, &disk->journals[device], UINT64_MAX);
+        sim_relinks_settle(sim, &disk->journals[device], UINT64_MAX);
     }
 }
 
@@ -178,22 +178,22 @@ static void directory_restore(struct sim *sim, struct sim_store *disk, struct si
 }
 
 /* Undo the newest change. */
-void sim_move_undo(struct sim *sim, struct sim_store *disk, struct sim_move *move)
+void sim_relink_undo(struct sim *sim, struct sim_store *disk, struct sim_relink *relink)
 {
-    if (move->file->linked) {
-        sim_file_unlink(disk, move->file);
+    if (relink->file->linked) {
+        sim_file_unlink(disk, relink->file);
     }
-    if (move->kind == FX_RENAME) {
-        sim_file_name(move->file, move->from, move->from_len);
+    if (relink->kind == FX_RENAME) {
+        sim_file_name(relink->file, relink->from, relink->from_len);
     }
-    if (move->kind != FX_REPLACE) {
-        directory_restore(sim, disk, move->file);
+    if (relink->kind != FX_REPLACE) {
+        directory_restore(sim, disk, relink->file);
     }
-    if (move->old != NULL) {
-        directory_restore(sim, disk, move->old);
+    if (relink->old != NULL) {
+        directory_restore(sim, disk, relink->old);
     }
-    sim_file_release(sim, move->file);
-    sim_file_release(sim, move->old);
+    sim_file_release(sim, relink->file);
+    sim_file_release(sim, relink->old);
 }
 
 /* ---- access from outside the process ---- */
@@ -407,6 +407,6 @@ void sim_disk_wipe(struct sim *sim, uint32_t process, bool configuration)
             directory_drop(sim, disk, disk->files[i]);
         }
     }
-    sim_moves_settle_all(sim, disk);
+    sim_relinks_settle_all(sim, disk);
     sim_entries_settle(sim, disk, UINT64_MAX);
 }

@@ -22,7 +22,7 @@ void sim_store_init(struct sim *sim, struct sim_process *p)
         sim_disk_vary(&disk->set);
     }
     for (uint32_t i = 0; i < DEVICES; i++) {
-        ring_init(&disk->journals[i].moves, sim->mem, sizeof(struct sim_move));
+        ring_init(&disk->journals[i].relinks, sim->mem, sizeof(struct sim_relink));
     }
     for (uint32_t i = 0; i < LANES; i++) {
         ring_init(&disk->lanes[i].jobs, sim->mem, sizeof(struct sim_job));
@@ -385,17 +385,17 @@ static void disk_fail_rewrite(struct sim_store *disk, const struct effect *effec
     }
 }
 
-static struct sim_move *disk_record_move(struct sim *sim, struct sim_store *disk,
-                                         const struct effect *effect, struct sim_file *file)
+static struct sim_relink *disk_record_relink(struct sim *sim, struct sim_store *disk,
+                                             const struct effect *effect, struct sim_file *file)
 {
     struct span to = effect->kind == FX_RENAME ? effect->bytes : effect->name;
     struct sim_file *old =
         effect->kind == FX_RENAME ? sim_file_find(disk, (enum file_dir)effect->dir, to) : file;
-    struct sim_move *move =
-        sim_ring_push(sim, &disk->journals[sim_device(disk, effect->dir)].moves);
+    struct sim_relink *relink =
+        sim_ring_push(sim, &disk->journals[sim_device(disk, effect->dir)].relinks);
 
-    move->kind = effect->kind;
-    move->old = effect->kind == FX_REMOVE ? NULL : old;
+    relink->kind = effect->kind;
+    relink->old = effect->kind == FX_REMOVE ? NULL : old;
     if (old != NULL) {
         sim_file_unlink(disk, old);
     }
@@ -409,22 +409,22 @@ static struct sim_move *disk_record_move(struct sim *sim, struct sim_store *disk
         sim_file_link(sim, disk, file);
     } else if (effect->kind == FX_RENAME) {
         sim_file_unlink(disk, file);
-        move->from_len = file->name_len;
-        memcpy(move->from, file->name, sizeof(move->from));
+        relink->from_len = file->name_len;
+        memcpy(relink->from, file->name, sizeof(relink->from));
         sim_file_name(file, (const char *)to.at, (uint32_t)to.len);
         sim_file_link(sim, disk, file);
     }
-    move->file = file;
+    relink->file = file;
     file->refs++;
-    if (move->old != NULL) {
-        move->old->refs++;
+    if (relink->old != NULL) {
+        relink->old->refs++;
     }
-    return move;
+    return relink;
 }
 
 /* A change of the directory: visible at once, durable when its job is done. */
-static void disk_move(struct sim *sim, struct sim_process *p, const struct effect *effect,
-                      struct sim_file *file)
+static void disk_relink(struct sim *sim, struct sim_process *p, const struct effect *effect,
+                        struct sim_file *file)
 {
     struct sim_store *disk = &p->disk;
     struct sim_disk_journal *journal = &disk->journals[sim_device(disk, effect->dir)];
@@ -440,13 +440,13 @@ static void disk_move(struct sim *sim, struct sim_process *p, const struct effec
         err = ERR_IO;
     }
     if (err == ERR_OK && !(effect->kind == FX_RENAME && span_equal(effect->bytes, effect->name))) {
-        file = disk_record_move(sim, disk, effect, file)->file;
-        journal->told = disk_is_at_once(disk, effect) ? journal->moves.tail : journal->told;
+        file = disk_record_relink(sim, disk, effect, file)->file;
+        journal->told = disk_is_at_once(disk, effect) ? journal->relinks.tail : journal->told;
     } else if (effect->kind == FX_REPLACE && effect->no_barrier == 1) {
         disk_fail_rewrite(disk, effect, file);
     }
     disk_job_mark(disk_job(sim, p, LANE_WRITE, disk_due(sim, p, effect), effect, err),
-                  effect->kind == FX_RENAME && err == ERR_OK ? file : NULL, journal->moves.tail);
+                  effect->kind == FX_RENAME && err == ERR_OK ? file : NULL, journal->relinks.tail);
 }
 
 /* "Right after" a replace means once it is durable: the crash waits for that. */
@@ -528,7 +528,7 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
     } else if (effect->kind == FX_TRUNCATE) {
         disk_truncate(sim, p, effect, file);
     } else {
-        disk_move(sim, p, effect, file);
+        disk_relink(sim, p, effect, file);
         if (effect->kind == FX_REPLACE && effect->no_barrier == 0) {
             p->barrier = true;
             p->rest_tag = effect->tag;
@@ -561,8 +561,8 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
     if (job->kind == FX_SYNC || job->kind == FX_TRUNCATE) {
         sim_file_settle(sim, job->file, job->mark);
     } else if (job->kind == FX_RENAME || job->kind == FX_REPLACE || job->kind == FX_REMOVE) {
-        ENSURE(job->mark <= journal->moves.tail);
-        sim_moves_settle(sim, journal, job->mark);
+        ENSURE(job->mark <= journal->relinks.tail);
+        sim_relinks_settle(sim, journal, job->mark);
         if (job->file != NULL) {
             job->file->entry_durable = true;
         }

@@ -174,8 +174,8 @@ static void entries_rename(struct sim *sim, struct sim_store *disk, struct sim_f
     }
 }
 
-void sim_entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *file,
-                      struct span name, int64_t now_ns)
+void sim_entries_relink(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                        struct span name, int64_t now_ns)
 {
     struct change change = {.file = file, .from = entry_at(sim, disk, file->dir, file_path(file))};
 

@@ -269,13 +269,13 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
 }
 
 /* Changes of the directory: the first `kept` survive. */
-static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind,
-                       uint32_t device)
+static void loss_relinks(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind,
+                         uint32_t device)
 {
     struct sim_store *disk = &p->disk;
     struct sim_disk_journal *journal = &disk->journals[device];
     uint64_t key = (uint64_t)device << 32;
-    uint64_t count = ring_count(&journal->moves);
+    uint64_t count = ring_count(&journal->relinks);
     uint64_t kept = 0;
 
     if (kind == SIM_KILL) {
@@ -283,7 +283,7 @@ static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_ki
 
         kept = sim->options.seed == 0
                    ? count
-                   : sim_draw_range(sim, draw, loss_least(&journal->moves, journal->told), count);
+                   : sim_draw_range(sim, draw, loss_least(&journal->relinks, journal->told), count);
     } else {
         while (kept < count &&
                sim_draw_ppm(sim, sim_draw_next(sim, DRAW_KEEP, p->index, key + kept),
@@ -291,16 +291,16 @@ static void loss_moves(struct sim *sim, struct sim_process *p, enum sim_crash_ki
             kept++;
         }
     }
-    while (ring_count(&journal->moves) > kept) {
-        struct sim_move move =
-            *(const struct sim_move *)ring_at(&journal->moves, ring_count(&journal->moves) - 1);
+    while (ring_count(&journal->relinks) > kept) {
+        struct sim_relink relink = *(const struct sim_relink *)ring_at(
+            &journal->relinks, ring_count(&journal->relinks) - 1);
 
-        ring_pop_back(&journal->moves);
-        sim_move_undo(sim, disk, &move);
+        ring_pop_back(&journal->relinks);
+        sim_relink_undo(sim, disk, &relink);
     }
-    journal->told = journal->moves.tail;
+    journal->told = journal->relinks.tail;
     if (kind == SIM_POWER) {
-        sim_moves_settle(sim, journal, UINT64_MAX);
+        sim_relinks_settle(sim, journal, UINT64_MAX);
         journal->told = 0;
     }
 }
@@ -356,7 +356,7 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
     }
     for (uint32_t device = 0; p->program == NULL && device <= sim_device(disk, DIR_CONF);
          device++) {
-        loss_moves(sim, p, kind, device);
+        loss_relinks(sim, p, kind, device);
     }
     for (uint32_t i = 0; i < disk->count;) {
         struct sim_file *file = disk->files[i];

@@ -293,7 +293,7 @@ static const struct {
     {fuzz_write_recoveries, 3, 3, 4, true},
     {fuzz_write_lagging, 3, 5, 1, false},
     {fuzz_write_stale_leader, 3, 5, 1, false},
-    {fuzz_write_episodes, 3, 3, 6, false},
+    {fuzz_write_overtaking, 3, 3, 6, false},
     {fuzz_write_joining, 3, 3, 1, true},
     {fuzz_write_overtaken, 3, 3, 1, false},
     {fuzz_write_demoted, 3, 3, 1, false},

@@ -142,10 +142,10 @@ struct fuzz {
     bool idle, busy;            /* the clients repeat no requests, or very many */
     bool exact;                 /* the world expects particular results at particular times */
     bool own_members;           /* its theme chooses weights or changes the membership */
-    struct fuzz_episode {       /* what several lines have in common */
+    struct fuzz_scene {         /* what several lines have in common */
         uint64_t focus, faulty; /* ids of servers */
         uint64_t from_ms, until_ms;
-    } episode;
+    } scene;
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
@@ -179,7 +179,7 @@ void fuzz_put(struct fuzz *fuzz, const char *words);
  *   <any-client>  the number of any client
  *   <node>        the number of a znode: often the same one, so that clients contend
  *   <calm>        the end of the fault phase
- *   <focus>, <faulty>, <from>, <until>  those of the episode, and <others> its other servers */
+ *   <focus>, <faulty>, <from>, <until>  those of the scene, and <others> its other servers */
 void fuzz_print(struct fuzz *fuzz, const char *words, ...);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
 
@@ -282,8 +282,8 @@ void fuzz_write_stale_leader(struct fuzz *fuzz);
 void fuzz_write_joining(struct fuzz *fuzz);
 void fuzz_write_overtaken(struct fuzz *fuzz);
 void fuzz_write_demoted(struct fuzz *fuzz);
-/* Changes that overtake a delayed write: zk_fuzz_episodes.c. */
-void fuzz_write_episodes(struct fuzz *fuzz);
+/* Changes that overtake a delayed write: zk_fuzz_overtaking.c. */
+void fuzz_write_overtaking(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
 void fuzz_write_recoveries(struct fuzz *fuzz);
 /* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has

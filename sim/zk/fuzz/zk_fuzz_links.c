@@ -59,7 +59,7 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
     uint64_t kib = fuzz_between(fuzz, 700, 900);
     bool ordered = false;
 
-    fuzz->episode.focus = observes ? fuzz->voters + 1 : 1;
+    fuzz->scene.focus = observes ? fuzz->voters + 1 : 1;
     fuzz_print(fuzz,
                "cluster   zookeeper voters=# observers=# tick=150ms sync=10 start=none commitlog=#",
                (uint64_t)fuzz->voters, (uint64_t)observes, fuzz_spread(fuzz, 1, 500));
@@ -108,7 +108,7 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz)
 
     fuzz->tick_ms = 200;
     fuzz->clients = 2;
-    fuzz->episode.focus = fuzz_between(fuzz, 1, fuzz->voters);
+    fuzz->scene.focus = fuzz_between(fuzz, 1, fuzz->voters);
     fuzz_put_calm_world(fuzz, " commitlog=[1..20]");
     fuzz_print(fuzz, "at 1s     c1 create /x0\n          c2 create /held -e\n"
                      "every [20..300]ms until 5s c1 set /x0 \"$n\"\nat 2s\non        any sends ");

@@ -136,28 +136,28 @@ static void put_focus(void *context)
 {
     struct fuzz *fuzz = context;
 
-    fuzz_print(fuzz, "s#", fuzz->episode.focus);
+    fuzz_print(fuzz, "s#", fuzz->scene.focus);
 }
 
 static void put_faulty(void *context)
 {
     struct fuzz *fuzz = context;
 
-    fuzz_print(fuzz, "s#", fuzz->episode.faulty);
+    fuzz_print(fuzz, "s#", fuzz->scene.faulty);
 }
 
 static void put_from(void *context)
 {
     struct fuzz *fuzz = context;
 
-    fuzz_print(fuzz, "#ms", fuzz->episode.from_ms);
+    fuzz_print(fuzz, "#ms", fuzz->scene.from_ms);
 }
 
 static void put_until(void *context)
 {
     struct fuzz *fuzz = context;
 
-    fuzz_print(fuzz, "#ms", fuzz->episode.until_ms);
+    fuzz_print(fuzz, "#ms", fuzz->scene.until_ms);
 }
 
 static void put_calm(void *context)
@@ -173,7 +173,7 @@ static void put_others(void *context)
     const char *member = "{s#";
 
     for (uint64_t i = 1; i <= fuzz_servers(fuzz); i++) {
-        if (i != fuzz->episode.faulty && i != fuzz->episode.focus) {
+        if (i != fuzz->scene.faulty && i != fuzz->scene.focus) {
             fuzz_print(fuzz, member, i);
             member = ", s#";
         }

@@ -1,7 +1,7 @@
 /* zk_fuzz_recoveries.c - calm worlds in which one of three servers, the victim, restarts with a
  * faulty disk at an awkward moment.
  *
- * The other two disks have no faults, and the servers converge before each episode, so every
+ * The other two disks have no faults, and the servers converge before each scene, so every
  * committed transaction keeps an intact copy. Digests do not cover sessions, so some epochs have no
  * other transactions. */
 #include "base/array.h"

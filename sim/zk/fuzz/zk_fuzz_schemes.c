@@ -135,16 +135,15 @@ static const char *choose_lines(struct fuzz *fuzz, enum kind kind)
 
 void fuzz_put_scheme(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
 {
-    struct fuzz_episode *episode = &fuzz->episode;
+    struct fuzz_scene *scene = &fuzz->scene;
     const char *lines = choose_lines(fuzz, kind);
 
-    episode->faulty = faulty;
+    scene->faulty = faulty;
     do {
-        episode->focus = fuzz_between(fuzz, 1, (uint64_t)fuzz->voters + fuzz->observers);
-    } while (fuzz_is_faulty(fuzz, episode->focus));
+        scene->focus = fuzz_between(fuzz, 1, (uint64_t)fuzz->voters + fuzz->observers);
+    } while (fuzz_is_faulty(fuzz, scene->focus));
     /* Early, while the first leader is likely to be in office. */
-    episode->from_ms = fuzz_spread(fuzz, 200, fuzz->faults_ms - 1000);
-    episode->until_ms =
-        episode->from_ms + fuzz_spread(fuzz, 300, fuzz->faults_ms - episode->from_ms);
+    scene->from_ms = fuzz_spread(fuzz, 200, fuzz->faults_ms - 1000);
+    scene->until_ms = scene->from_ms + fuzz_spread(fuzz, 300, fuzz->faults_ms - scene->from_ms);
     fuzz_print(fuzz, lines);
 }

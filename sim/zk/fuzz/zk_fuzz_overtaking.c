@@ -1,17 +1,17 @@
-/* zk_fuzz_episodes.c - calm worlds in which things happen while a write is delayed.
+/* zk_fuzz_overtaking.c - calm worlds in which things happen while a write is delayed.
  *
- * An episode concerns one server and its client. Something delays their work, the client writes,
+ * A scene concerns one server and its client. Something delays their work, the client writes,
  * and one or two changes overtake that write. Independent draws would almost never put all of this
  * on one server within a few milliseconds. These worlds have no expectations: the checks judge. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-struct episode_step {
+struct scene_step {
     enum kind kind; /* `--omit` of this kind removes the step */
     const char *words;
 };
 
-static const struct episode_step delays[] = {
+static const struct scene_step delays[] = {
     {KIND_CALM, "hold <focus> -> all for [100..900]ms"},
     {KIND_CALM, "hold <focus> -> leader for [1..600]ms"},
     {KIND_CALM, "hold <focus> -> leader for [100..900]ms"},
@@ -32,7 +32,7 @@ static const char *const writes[] = {
 };
 
 #define RECONFIGURATIONS 3u /* the last rows */
-static const struct episode_step changes[] = {
+static const struct scene_step changes[] = {
     {KIND_CALM, "c1 move <server>"},
     {KIND_CALM, "c1 move <server>"},
     {KIND_CALM, "c1 move <server>"},
@@ -46,7 +46,7 @@ static const struct episode_step changes[] = {
     {KIND_CALM, "c2 reconfig add=<focus>"},
 };
 
-static void put_step(struct fuzz *fuzz, const char *when, struct episode_step step)
+static void put_step(struct fuzz *fuzz, const char *when, struct scene_step step)
 {
     size_t before = fuzz->out->len;
 
@@ -65,19 +65,19 @@ static void put_write(struct fuzz *fuzz, const char *when)
     fuzz_put(fuzz, "\n");
 }
 
-static void put_episode(struct fuzz *fuzz, bool reconfigures)
+static void put_scene(struct fuzz *fuzz, bool reconfigures)
 {
     uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
     uint64_t rows = ARRAY_COUNT(changes) - (reconfigures ? 0 : RECONFIGURATIONS);
 
-    fuzz->episode.focus = server;
+    fuzz->scene.focus = server;
     /* Some work is due only when a server has been idle for a while. */
     fuzz_print(fuzz, "at +#s    c1 move s#\n", fuzz_one_in(fuzz, 4) ? UINT64_C(9) : UINT64_C(1),
                server);
     put_step(fuzz, "at +500ms ", FUZZ_PICK(fuzz, delays));
     put_write(fuzz, "          c1 ");
     for (uint64_t left = fuzz_between(fuzz, 1, 2); left > 0; left--) {
-        struct episode_step change = changes[fuzz_below(fuzz, rows)];
+        struct scene_step change = changes[fuzz_below(fuzz, rows)];
 
         put_step(fuzz, fuzz_one_in(fuzz, 2) ? "at +0ms   " : "at +[1..40]ms ", change);
         put_write(fuzz, fuzz_one_in(fuzz, 2) ? "at +1ms   c1 " : "at +[1..400]ms c1 ");
@@ -85,12 +85,12 @@ static void put_episode(struct fuzz *fuzz, bool reconfigures)
 }
 
 /* The client goes from server to server, and leaves a delayed write at each. Who must refuse that
- * write depends on the roles of both servers, and the episodes try only a few such pairs. */
+ * write depends on the roles of both servers, and the scenes try only a few such pairs. */
 static void put_moves(struct fuzz *fuzz)
 {
     fuzz_put(fuzz, "at +3s\n");
     for (uint64_t left = 2ull * fuzz_servers(fuzz); left > 0; left--) {
-        fuzz->episode.focus = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
+        fuzz->scene.focus = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
         fuzz_print(fuzz, "at +[1..40]ms c1 move <focus>\nat +1ms   c1 set /x0 \"new\"\n");
         fuzz_print(fuzz, fuzz_one_in(fuzz, 4) ? "at +500ms hold c1 -> <focus>"
                                               : "at +500ms hold <focus> -> all");
@@ -98,7 +98,7 @@ static void put_moves(struct fuzz *fuzz)
     }
 }
 
-void fuzz_write_episodes(struct fuzz *fuzz)
+void fuzz_write_overtaking(struct fuzz *fuzz)
 {
     static const char *const settings[] = {
         "\\nobserverMasterPort=2889", "\\nlocalSessionsEnabled=true", "\\nforceSnapshotSync=true"};
@@ -117,7 +117,7 @@ void fuzz_write_episodes(struct fuzz *fuzz)
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " renumber=yes\n" : "\n");
     fuzz_print(fuzz, "client    c2 timeout=20s\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
     for (uint64_t left = fuzz_between(fuzz, 3, 8); left > 0; left--) {
-        put_episode(fuzz, reconfigures);
+        put_scene(fuzz, reconfigures);
     }
     put_moves(fuzz);
 }
