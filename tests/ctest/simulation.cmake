@@ -26,21 +26,25 @@ terrarium_test(mutants.witnesses simulation 25 COMMAND tools/mutant_witnesses de
 terrarium_test(mutants.witnesses.held_out seeds 25 COMMAND tools/mutant_witnesses held-out)
 
 # --- determinism ---
+terrarium_test(tools.same simulation 15 COMMAND ${python} -B tests/tools/same.py build/terrarium)
 terrarium_test(twice.scenarios simulation 10 COMMAND tests/scenarios/twice.sh build)
 terrarium_test(twice.scenarios.large seeds 20 COMMAND tests/scenarios/twice.sh build --large)
 terrarium_test(twice.failover simulation 8 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 1..30)
 terrarium_test(twice.failover.long seeds 250 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 31..1000)
 terrarium_test(twice.paxos simulation 5 COMMAND ${sim} twice scenarios/guests/paxos_world.scn --seeds 1..1000)
 set(quick NEEDS build.sanitize-quick COMMAND)
-terrarium_test(sanitize.scenarios sanitizers 70 ${quick} tests/scenarios/same_runs.sh build-sanitize-quick 1..1 --sample)
-terrarium_test(sanitize.worlds sanitizers 10 ${quick} tests/scenarios/same_worlds.sh build-sanitize-quick 10)
-terrarium_test(sanitize.scenarios.all memory 300 NEEDS build.sanitize COMMAND tests/scenarios/same_runs.sh build-sanitize 1..40)
-terrarium_test(long.sanitize.scenarios long 2800 NEEDS build.sanitize COMMAND tests/scenarios/same_runs.sh build-sanitize 41..300)
-terrarium_test(long.sanitize.worlds long 60 NEEDS build.sanitize COMMAND tests/scenarios/same_worlds.sh build-sanitize 300)
-terrarium_test(long.clang.scenarios.first long 200 NEEDS build.clang COMMAND tests/scenarios/same_runs.sh build-clang 1..40)
-terrarium_test(long.clang.scenarios.rest long 1300 NEEDS build.clang COMMAND tests/scenarios/same_runs.sh build-clang 41..300)
-terrarium_test(shipped.scenarios shipped 100 NEEDS build.shipped COMMAND tests/scenarios/same_runs.sh build-shipped 1..40)
-terrarium_test(long.shipped.scenarios long 700 NEEDS build.shipped COMMAND tests/scenarios/same_runs.sh build-shipped 41..300)
+set(same tools/same build/terrarium)
+terrarium_test(sanitize.scenarios sanitizers 70 ${quick} ${same} build-sanitize-quick/terrarium --group runs --seeds 1..1 --short)
+# Compilers evaluate arguments in different orders, so two random values in one call would give another world.
+terrarium_test(sanitize.worlds sanitizers 10 ${quick} ${same} build-sanitize-quick/terrarium --group worlds --short
+               --only "(all|byzantine)$")
+terrarium_test(sanitize.scenarios.all memory 300 NEEDS build.sanitize COMMAND ${same} build-sanitize/terrarium --group runs --seeds 1..40)
+terrarium_test(long.sanitize.scenarios long 2800 NEEDS build.sanitize COMMAND ${same} build-sanitize/terrarium --group runs --seeds 41..300)
+terrarium_test(long.sanitize.worlds long 600 NEEDS build.sanitize COMMAND ${same} build-sanitize/terrarium --group worlds)
+terrarium_test(long.clang.scenarios.first long 200 NEEDS build.clang COMMAND ${same} build-clang/terrarium --group runs --seeds 1..40)
+terrarium_test(long.clang.scenarios.rest long 1300 NEEDS build.clang COMMAND ${same} build-clang/terrarium --group runs --seeds 41..300)
+terrarium_test(shipped.scenarios shipped 100 NEEDS build.shipped COMMAND ${same} build-shipped/terrarium --group runs --seeds 1..40)
+terrarium_test(long.shipped.scenarios long 700 NEEDS build.shipped COMMAND ${same} build-shipped/terrarium --group runs --seeds 41..300)
 terrarium_test(shipped.guided shipped 20 NEEDS build.shipped COMMAND ${python} tests/cli/guided.py build-shipped/terrarium counted)
 
 # --- the long forms of unit and command-line tests ---
