@@ -22,7 +22,6 @@ struct zk_txn {
     uint32_t proposer;    /* process; SIM_NONE for a set-up line */
     uint32_t digest_from; /* the process that reported the digest first */
     bool has_digest;
-    bool unmarked; /* a server recovered it without its line in syncedZxid */
     bool committed;
     bool late;         /* proposed after its client had come back on another connection */
     bool refused;      /* an error, or a multi of errors: it changes nothing */

@@ -4,10 +4,9 @@
  * A reconfiguration is a transaction, so a history determines which memberships apply to it: the
  * last committed one in it, and every later one, which is still in flight. To be committed, the
  * history must be on the disks of a quorum of each of them. */
+#include "base/ensure.h"
 #include "protocol/store/store_log.h"
 #include "sim/zk/zk_guest.h"
-
-#define ACTIVATES " activates the membership of zxid "
 
 /* ---- memberships ---- */
 
@@ -257,43 +256,38 @@ void zk_members_kept(struct zk_run *zk, uint32_t process)
 
 /* The first leader gives the initial membership the version (epoch, 0), which is not a
  * transaction. */
-void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
+enum zk_activation zk_members_activation(const struct zk_run *zk, uint32_t process, int64_t version)
 {
-    struct zk_server *server = &zk->servers[process];
-    struct zk_members *members = members_find(zk, version);
+    const struct zk_members *members = members_find(zk, version);
     uint64_t durable = 0;
 
-    if (zk->members_count > 1) {
-        zk->members_us = sim_now(zk->run->sim);
-    }
-    if (version <= server->members) {
-        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
-                     " after a newer membership");
-    }
-    server->members = version;
     if (zxid_counter(version) == 0) {
-        return;
+        return ZK_ACTIVATION_INITIAL;
     }
-    zk_meets(zk, ZK_CHECK_MEMBERS, true);
     if (members == NULL) {
-        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
-                     ", which no server has proposed");
-        return;
+        return ZK_ACTIVATION_UNPROPOSED;
     }
     if (members_committed(zk, members)) {
-        return;
-    }
-    if (members_brought(zk, process, members)) {
-        members->adopted = true;
-        return;
+        return ZK_ACTIVATION_COMMITTED;
     }
     for (uint32_t p = 0; p < zk->server_count; p++) {
         durable |= zk_ledger_contains(&zk->ledger, zk->servers[p].durable, version) ? 1ull << p : 0;
     }
-    if (zk_has_quorum_for(zk, durable, version)) {
+    return members_brought(zk, process, members) || zk_has_quorum_for(zk, durable, version)
+               ? ZK_ACTIVATION_ADOPTED
+               : ZK_ACTIVATION_PREMATURE;
+}
+
+void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version)
+{
+    struct zk_members *members = members_find(zk, version);
+
+    if (zk->members_count > 1) {
+        zk->members_us = sim_now(zk->run->sim);
+    }
+    zk->servers[process].members = version;
+    if (zk_members_activation(zk, process, version) == ZK_ACTIVATION_ADOPTED) {
+        ENSURE(members != NULL);
         members->adopted = true;
-    } else {
-        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
-                     ", which is not on the disks of the required quorums");
     }
 }

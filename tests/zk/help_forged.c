@@ -5,7 +5,6 @@
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
-#include "sim/zk/checks/zk_peer_login.h"
 #include "tree/node.h"
 #include "tree/state.h"
 
@@ -52,8 +51,11 @@ static void close_at_s1(struct guest_run *run)
 
 static void refuse(struct guest_run *run, int32_t code)
 {
-    zk_sessions_refused(zk_of(run),
-                        &(struct zk_ask){.session = session_of_c1(run)->id, .code = code});
+    const struct zk_ask op = {.session = session_of_c1(run)->id, .code = code};
+    const struct client_answer answer = {.code = code, .zxid = 1};
+
+    zk_sessions_family.on_response[ZK_RESPONSE_ARRIVED](
+        zk_of(run), &(struct zk_response){.op = &op, .answer = &answer});
 }
 
 static void refuse_as_expired(struct guest_run *run)
@@ -288,22 +290,33 @@ static void blame_the_address_of_s2(struct guest_run *run)
                              "the learner acknowledged a zxid that was never proposed: s2:40000")});
 }
 
+/* Call a hook of one family, as if s1 had installed a snapshot from its leader. */
+static void show_snapshot(struct guest_run *run, zk_trace_hook *hook)
+{
+    zk_of(run)->servers[S1].syncing = true;
+    hook(zk_of(run), S1, &(struct effect){.id = TRACE_SNAPSHOT, .a = 5, .c = 1});
+    zk_of(run)->servers[S1].syncing = false;
+}
+
 static void empty_two_disks(struct guest_run *run)
 {
     zk_of(run)->servers[S1].durable = 0;
     zk_of(run)->servers[S2].durable = 0;
-    zk_txns_check_kept(zk_of(run), S1);
+    show_snapshot(run, zk_durability_family.after_trace[TRACE_SNAPSHOT]);
 }
 
 static void contradict_snapshot(struct guest_run *run)
 {
-    zk_of(run)->servers[S1].rejoins.contradicted = true;
+    const struct effect retired = {.c = 5, .bytes = reason_text(REASON_PROPOSAL_OUT_OF_ORDER)};
+
+    show_snapshot(run, zk_defences_family.on_trace[TRACE_SNAPSHOT]);
+    zk_defences_family.on_trace[TRACE_RETIRED](zk_of(run), S1, &retired);
 }
 
 static void leave_often(struct guest_run *run)
 {
     for (uint32_t i = 0; i < 41; i++) {
-        zk_faulty_check_rejoins(zk_of(run), S1);
+        zk_defences_family.on_trace[TRACE_RETIRED](zk_of(run), S1, &(struct effect){0});
     }
 }
 
@@ -336,22 +349,22 @@ static void turn_alice_into_carol(struct guest_run *run)
 
 static void expect_carol_too(struct guest_run *run)
 {
-    zk_of(run)->identity->clients[0].confirmed |= 1u << CAROL;
+    zk_identity_of(zk_of(run))->clients[0].confirmed |= 1u << CAROL;
 }
 
 static void change_password(struct guest_run *run)
 {
-    zk_of(run)->identity->passwords[CAROL] = span_text("changed");
+    zk_identity_of(zk_of(run))->passwords[CAROL] = span_text("changed");
 }
 
 static void forget_super_users(struct guest_run *run)
 {
-    zk_of(run)->identity->access.supers = 0;
+    zk_identity_of(zk_of(run))->access.supers = 0;
 }
 
 static void require_login(struct guest_run *run)
 {
-    zk_of(run)->identity->enforced = true;
+    zk_identity_of(zk_of(run))->enforced = true;
 }
 
 /* Show the check two logins of c1 that get the same challenge. */
@@ -362,7 +375,7 @@ static void repeat_challenge(struct guest_run *run)
     const struct sim_record record = {.name = "SASL"};
     struct sim_event event = {.process = C1,
                               .port = ZK_PORT_CLIENT,
-                              .conn = zk_of(run)->identity->clients[0].conn,
+                              .conn = zk_identity_of(zk_of(run))->clients[0].conn,
                               .record = &record};
 
     for (uint32_t i = 0; i < 4; i++) {
@@ -378,14 +391,15 @@ static void send_as_s3(struct guest_run *run, bool dialer, const char *name, str
 {
     const struct sim_record record = {.name = name};
 
-    zk_peer_login_on_send(zk_of(run), &(struct sim_event){.at = SIM_AT_SEND,
-                                                          .process = S3,
-                                                          .peer = S1,
-                                                          .port = ZK_PORT_ELECTION,
-                                                          .conn = 777,
-                                                          .dialer = dialer,
-                                                          .record = &record,
-                                                          .bytes = bytes});
+    zk_peer_login_family.on_event[SIM_AT_SEND](zk_of(run),
+                                               &(struct sim_event){.at = SIM_AT_SEND,
+                                                                   .process = S3,
+                                                                   .peer = S1,
+                                                                   .port = ZK_PORT_ELECTION,
+                                                                   .conn = 777,
+                                                                   .dialer = dialer,
+                                                                   .record = &record,
+                                                                   .bytes = bytes});
 }
 
 #define LOGIN_PACKET(status) \

@@ -7,6 +7,7 @@
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_watches.h"
 #include "tree/watch.h"
 
 static struct zk_run *zk_of(struct guest_run *run)
@@ -51,7 +52,7 @@ static void drop_watches(struct guest_run *run)
 
 static void forget_watches(struct guest_run *run)
 {
-    zk_of(run)->clients[0].armed_count = 0;
+    zk_watcher_of(zk_of(run), &zk_of(run)->clients[0])->armed_count = 0;
 }
 
 static void skip_acls(struct guest_run *run)
@@ -91,7 +92,9 @@ static void mark_failed(struct guest_run *run)
 static void fail_afterwards(struct guest_run *run)
 {
     mark_failed(run);
-    zk_refusals_answer(zk_of(run), last_op(run), &(struct client_answer){.zxid = -1});
+    zk_refusals_family.on_response[ZK_RESPONSE_KEPT](
+        zk_of(run),
+        &(struct zk_response){.op = last_op(run), .answer = &(struct client_answer){.zxid = -1}});
 }
 
 static void mark_committed(struct guest_run *run)
@@ -99,17 +102,26 @@ static void mark_committed(struct guest_run *run)
     last_op(run)->call->zxid = 1;
 }
 
+static void show_commit(struct guest_run *run, const struct zk_commit *commit, uint64_t tag)
+{
+    zk_refusals_family.on_change(
+        zk_of(run),
+        &(struct zk_change){.commit = commit, .tag = tag, .op = zk_op_at(zk_of(run), tag)});
+}
+
 static void commit_later_write(struct guest_run *run)
 {
-    session_of_c1(run)->last_tag = 1000;
+    const struct zk_ask later = *last_op(run);
+
+    (void)zk_op_put(zk_of(run), 1000, &later);
+    show_commit(run, &(struct zk_commit){.moment.session = session_of_c1(run)->id}, 1000);
 }
 
 static void commit_dot(struct guest_run *run)
 {
     struct zk_part part = {.op = OP_CREATE, .path = span_text("/a/.")};
 
-    zk_refusals_commit(zk_of(run), &(struct zk_commit){.part_count = 1, .parts = &part},
-                       last_tag(run));
+    show_commit(run, &(struct zk_commit){.part_count = 1, .parts = &part}, last_tag(run));
 }
 
 static void make_session_local(struct guest_run *run)

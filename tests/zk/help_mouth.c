@@ -222,8 +222,8 @@ static enum err run_tree(struct guest_run *run, const struct guest_call *call)
         tree_do_quota(tree, run->mem, call->values[5].given);
     }
     tree_set_zxid(tree, call->values[0].number);
-    zk_clients_check_tree(zk, 0, &view);
-    zk_quota_check_tree(zk, 0, tree);
+    zk_ephemerals_family.on_tree[ZK_TREE_SERVING](zk, 0, &view);
+    zk_quota_family.on_tree[ZK_TREE_SERVING](zk, 0, &view);
     tree_drop(tree);
     return ERR_OK;
 }
@@ -264,14 +264,13 @@ static enum err mouth_add_client(struct guest_run *run, const char *name,
                                  const struct guest_value *values, struct text *why)
 {
     struct zk_run *zk = run->state;
+    const struct zk_client client = {
+        .process = sim_add(run->sim, name, &mouth_client_ops, (struct span){0}),
+        .server = SIM_NONE};
 
     (void)values;
     (void)why;
-    ck_assert(
-        zk_reserve(zk, &zk->clients, &zk->client_room, zk->client_count, sizeof(*zk->clients)));
-    zk->clients[zk->client_count++] =
-        (struct zk_client){.process = sim_add(run->sim, name, &mouth_client_ops, (struct span){0}),
-                           .server = SIM_NONE};
+    ck_assert_ptr_nonnull(zk_client_add(zk, &client));
     return ERR_OK;
 }
 

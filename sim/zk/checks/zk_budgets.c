@@ -1,7 +1,9 @@
-/* zk_budgets.c - checks that a server releases every byte that it counts against a memory budget.
+/* zk_budgets.c - the check `budgets`: a server releases every byte that it counts against a memory
+ * budget, and the work of one step is bounded.
  *
  * A leak would show only after weeks, as a server that throttles its clients for no reason. So each
- * counter is compared with what the server really holds; with nothing in progress, that is zero. */
+ * counter is compared with what the server really holds; with nothing in progress, that is zero.
+ * There are no exemptions. */
 #include "protocol/connections/connection.h"
 #include "protocol/connections/reply.h"
 #include "protocol/server/server_state.h"
@@ -121,7 +123,7 @@ static void check_work(struct zk_run *zk, uint32_t process, const struct connect
     zk_fail(zk, ZK_CHECK_BUDGETS, &text);
 }
 
-void zk_budgets_check(struct zk_run *zk, uint32_t process)
+static void check_server(struct zk_run *zk, uint32_t process)
 {
     const struct server *server = sim_self(zk->run->sim, process);
     const struct zab_leader *leader;
@@ -133,7 +135,6 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process)
     leader = &server->leader;
     check_connections(zk, process, server->connections);
     check_work(zk, process, server->connections);
-    zk_lag_check(zk, process);
     if (ring_count(&server->waiting) == 0) {
         compare(zk, process, " bytes of requests that wait to be proposed", server->waiting_bytes,
                 0);
@@ -148,3 +149,15 @@ void zk_budgets_check(struct zk_run *zk, uint32_t process)
                 zab_backlog_behind(&server->unlogged, &server->logged), 0);
     }
 }
+
+static void after_retired(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)effect;
+    check_server(zk, process);
+}
+
+const struct zk_family zk_budgets_family = {
+    .checks = ZK_CHECK_BIT(BUDGETS),
+    .finish_server = check_server,
+    .after_trace = {[TRACE_RETIRED] = after_retired},
+};

@@ -1,12 +1,17 @@
-/* zk_disks.c - checks that a stalled directory cannot freeze a server that serves clients. */
+/* zk_disks.c - the check `unblocked`: a stalled directory cannot freeze a server that serves
+ * clients.
+ *
+ * Exempt: configuration files, because a membership must be durable before the server acknowledges
+ * it. */
 #include "sim/zk/checks/zk_checks.h"
 
 /* A barrier is the only effect that stops a process until its disk responds, so any barrier counts,
- * whether or not the disk is stalled in this run. Configuration files are exempt: a membership must
- * be durable before the server acknowledges it. The trace events say whether the server serves at
+ * whether or not the disk is stalled in this run. The trace events say whether the server serves at
  * this effect, and the view whether it still does at the end of the step. */
-void zk_disks_replace(struct zk_run *zk, uint32_t process, const struct effect *effect)
+static void on_replace(struct zk_run *zk, const struct sim_event *event)
 {
+    const struct effect *effect = event->effect;
+    const uint32_t process = event->process;
     struct server_view view;
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -25,3 +30,8 @@ void zk_disks_replace(struct zk_run *zk, uint32_t process, const struct effect *
     text_str(&text, " is durable");
     zk_fail(zk, ZK_CHECK_UNBLOCKED, &text);
 }
+
+const struct zk_family zk_disks_family = {
+    .checks = ZK_CHECK_BIT(UNBLOCKED),
+    .on_event = {[SIM_AT_REPLACE] = on_replace},
+};

@@ -7,6 +7,7 @@
  * The list is that of the model's node versions. Version i has the changes 2i, of the node itself,
  * and 2i + 1, of its parent's children. Source: docs/internals/tree.md, "Triggers and watches". */
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_watches.h"
 
 struct change {
     int64_t zxid;
@@ -107,11 +108,11 @@ static void report(struct zk_run *zk, enum zk_check check, const struct zk_clien
 
 /* ---- changes without an event ---- */
 
-static bool was_heard(const struct zk_client *client, const struct zk_heard *event)
+static bool was_heard(const struct zk_watcher *watcher, const struct zk_heard *event)
 {
-    for (uint32_t i = client->heard_count; i-- > 0 && client->heard[i].zxid >= event->zxid;) {
-        if (client->heard[i].zxid == event->zxid && client->heard[i].type == event->type &&
-            span_equal(client->heard[i].path, event->path)) {
+    for (uint32_t i = watcher->heard_count; i-- > 0 && watcher->heard[i].zxid >= event->zxid;) {
+        if (watcher->heard[i].zxid == event->zxid && watcher->heard[i].type == event->type &&
+            span_equal(watcher->heard[i].path, event->path)) {
             return true;
         }
     }
@@ -123,9 +124,10 @@ static bool was_heard(const struct zk_client *client, const struct zk_heard *eve
 static bool is_due_once(const struct zk_run *zk, const struct zk_client *client, uint32_t kinds,
                         const struct change *change, int64_t until)
 {
+    const struct zk_watcher *watcher = zk_watcher_of(zk, client);
     const struct zk_model_node *node;
 
-    if (kinds != ZK_WATCH_EXIST || !client->restoring) {
+    if (kinds != ZK_WATCH_EXIST || !watcher->restoring) {
         return kinds != 0;
     }
     node = zk_model_node_at(&zk->judge.oracle.model, change->place, until);
@@ -138,21 +140,24 @@ static bool is_due_once(const struct zk_run *zk, const struct zk_client *client,
 static bool is_due_always(const struct zk_run *zk, const struct zk_client *client,
                           const struct zk_armed *armed, const struct zk_heard *event)
 {
-    return !client->restoring && zk->config.compat != CONFIG_COMPAT_38 &&
+    const struct zk_watcher *watcher = zk_watcher_of(zk, client);
+
+    return !watcher->restoring && zk->config.compat != CONFIG_COMPAT_38 &&
            zk_watches_kept(armed, event->path, event->type) != 0 &&
-           !((is_unordered(zk, event->zxid) || zk->identity != NULL) && was_heard(client, event));
+           !((is_unordered(zk, event->zxid) || zk->has_users) && was_heard(watcher, event));
 }
 
-static void pass_change(struct zk_run *zk, struct zk_client *client, const struct change *change,
-                        int64_t until)
+static void pass_change(struct zk_run *zk, const struct zk_client *client,
+                        const struct change *change, int64_t until)
 {
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
     const struct zk_heard event = {
         .path = zk_places_path(&zk->judge.oracle.model.places, change->place),
         .type = change->type,
         .zxid = change->zxid};
 
-    for (uint32_t i = 0; i < client->armed_count; i++) {
-        struct zk_armed *armed = &client->armed[i];
+    for (uint32_t i = 0; i < watcher->armed_count; i++) {
+        struct zk_armed *armed = &watcher->armed[i];
         uint32_t once =
             armed->place == change->place ? armed->kinds & zk_watches_consumed(change->type) : 0;
 
@@ -171,40 +176,45 @@ static void pass_change(struct zk_run *zk, struct zk_client *client, const struc
 }
 
 /* Move the client's position to `end`. The changes before it have at most the zxid `until`. */
-static void pass_to(struct zk_run *zk, struct zk_client *client, uint32_t end, int64_t until)
+static void pass_to(struct zk_run *zk, const struct zk_client *client, uint32_t end, int64_t until)
 {
-    for (uint32_t i = client->next_change; i < end && client->armed_count > 0; i++) {
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
+
+    for (uint32_t i = watcher->next_change; i < end && watcher->armed_count > 0; i++) {
         struct change change = change_at(zk, i);
 
         if (change.type != EVENT_NONE && change.zxid > 0) {
             pass_change(zk, client, &change, until);
         }
     }
-    client->next_change = end > client->next_change ? end : client->next_change;
+    watcher->next_change = end > watcher->next_change ? end : watcher->next_change;
 }
 
 /* The next server may be behind the events that the client has received, but not behind a reply.
  * Its first events can arrive during a login, before the client reports that it is connected. */
-void zk_events_restart(struct zk_run *zk, struct zk_client *client)
+void zk_events_restart(struct zk_run *zk, const struct zk_client *client)
 {
-    client->restoring = true;
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
+
+    watcher->restoring = true;
     if (is_checked(zk)) {
-        client->next_change = change_after(zk, client->watched_zxid);
+        watcher->next_change = change_after(zk, watcher->watched_zxid);
     }
 }
 
-void zk_events_reply(struct zk_run *zk, struct zk_client *client, int64_t zxid)
+void zk_events_reply(struct zk_run *zk, const struct zk_client *client, int64_t zxid)
 {
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
     const struct zk_session *session = zk_session_find(zk, client->session);
 
     if (!is_checked(zk) || session == NULL || session->read_only) {
         return;
     }
-    if (change_zxid(zk, client->next_change) <= zxid) {
+    if (change_zxid(zk, watcher->next_change) <= zxid) {
         pass_to(zk, client, change_after(zk, zxid), zxid);
     }
-    client->watched_zxid = zxid;
-    client->restoring = false;
+    watcher->watched_zxid = zxid;
+    watcher->restoring = false;
 }
 
 /* ---- events ---- */
@@ -221,9 +231,10 @@ static bool explains(const struct change *change, const struct zk_heard *event, 
 static uint32_t find_change(struct zk_run *zk, const struct zk_client *client,
                             const struct zk_heard *event, uint32_t place)
 {
+    const struct zk_watcher *watcher = zk_watcher_of(zk, client);
     int64_t until = event->zxid > 0 ? event->zxid : INT64_MAX - 1;
 
-    for (uint32_t i = client->next_change; change_zxid(zk, i) <= until; i++) {
+    for (uint32_t i = watcher->next_change; change_zxid(zk, i) <= until; i++) {
         struct change change = change_at(zk, i);
 
         if (explains(&change, event, place)) {
@@ -233,13 +244,14 @@ static uint32_t find_change(struct zk_run *zk, const struct zk_client *client,
     return UINT32_MAX;
 }
 
-void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct zk_armed *armed,
-                     const struct zk_heard *event)
+void zk_events_heard(struct zk_run *zk, const struct zk_client *client,
+                     const struct zk_armed *armed, const struct zk_heard *event)
 {
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
     struct zk_places *places = &zk->judge.oracle.model.places;
     uint32_t place = is_checked(zk) ? zk_places_number(places, event->path) : 0;
     /* A watch of one SetWatches request can fire before the server has read the next one. */
-    bool ordered = event->zxid > 0 && !(client->restoring && client->watches_split);
+    bool ordered = event->zxid > 0 && !(watcher->restoring && watcher->watches_split);
     uint32_t index;
 
     if (place == 0 || !zk_places_covers(places, place) || event->zxid > zk->judge.oracle.zxid ||
@@ -248,7 +260,7 @@ void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct z
     }
     if (ordered) {
         pass_to(zk, client, change_after(zk, event->zxid - 1), event->zxid - 1);
-        client->restoring = false;
+        watcher->restoring = false;
     }
     index = find_change(zk, client, event, place);
     if (index == UINT32_MAX) {
@@ -266,6 +278,6 @@ void zk_events_heard(struct zk_run *zk, struct zk_client *client, const struct z
             return;
         }
         pass_to(zk, client, index, event->zxid);
-        client->next_change = index + 1;
+        watcher->next_change = index + 1;
     }
 }

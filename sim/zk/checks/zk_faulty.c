@@ -1,61 +1,63 @@
-/* zk_faulty.c - what honest servers and clients have lost to Byzantine servers, and the checks of
- * the servers' defences. */
+/* zk_faulty.c - what honest servers and clients have lost to Byzantine servers, as violations of
+ * `committed-kept` and `prefix` (docs/simulate/byzantine-zookeeper.md).
+ *
+ * A Byzantine server's trace events say nothing about what the others have received. So a loss is
+ * judged by witnesses: every later epoch must have what an honest server has served, and what was
+ * acknowledged to a client.
+ *
+ * Exempt: runs without a Byzantine server, and transactions that the forged zxid of a snapshot may
+ * hide. */
 #include "protocol/wire/wire_quorum.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #include <inttypes.h>
+#include <string.h>
 
-/* A correct learner leaves one leader at most 21 times in this period. The rest is for fast
- * clocks. */
-#define REJOINS_PERIOD_US 2000000u
-#define REJOINS_MAX       40u
+/* The last transaction that a server has served, or that was acknowledged to a client. */
+struct witness {
+    int64_t zxid;  /* 0: none */
+    int64_t epoch; /* in which that happened; every later epoch must have the transaction */
+};
 
-#define TXN_TIME_AT    20u /* after the session, the cxid and the zxid */
-#define TXN_TIME_BYTES 8u
+/* The zxid of the last snapshot for a learner, as its leader meant it and as it arrived. */
+struct label {
+    int64_t sent, received;
+    bool forged; /* it has installed that snapshot, and the two differ */
+};
 
-/* ---- which violations count ---- */
+struct faulty_run {
+    struct label hidden; /* the last snapshot that arrived with a lower zxid than its own */
+};
 
-bool zk_has_faulty_server(const struct zk_run *zk)
+static struct faulty_run *faulty_run_of(const struct zk_run *zk)
 {
-    return guest_set_next(&zk->run->liars, 0) < zk->server_count;
+    return zk_run_state(zk, ZK_FAMILY_FAULTY);
 }
 
-/* Can the check do without the ledger's idea of the committed history? */
-static bool survives_fork(enum zk_check check)
+struct faulty_server {
+    struct witness served;
+    struct label label;
+};
+
+static struct faulty_server *faulty_server_of(const struct zk_run *zk, uint32_t process)
 {
-    return check == ZK_CHECK_AGREEMENT || check == ZK_CHECK_DIGEST ||
-           check == ZK_CHECK_COMMITTED_KEPT || check == ZK_CHECK_ONE_LEADER ||
-           check == ZK_CHECK_PREFIX || check == ZK_CHECK_WATCH_ONCE || check == ZK_CHECK_ANSWERED;
+    return zk_server_state(zk, ZK_FAMILY_FAULTY, process);
 }
 
-bool zk_faulty_counts(const struct zk_run *zk, enum zk_check check)
-{
-    const struct zk_faulty *faulty = &zk->faulty;
-    bool counts = !zk->ledger.failed && (!zk->liar_speaks || check == ZK_CHECK_ONE_HISTORY) &&
-                  (!faulty->forked || survives_fork(check));
+struct faulty_client {
+    struct witness acknowledged;
+};
 
-    return (counts || check == ZK_CHECK_BUDGETS) && (faulty->reported >> check & 1) == 0;
+static struct faulty_client *faulty_client_of(const struct zk_run *zk,
+                                              const struct zk_client *client)
+{
+    return zk_client_state(zk, ZK_FAMILY_FAULTY, client);
 }
 
-void zk_faulty_reported(struct zk_run *zk, enum zk_check check)
-{
-    struct zk_faulty *faulty = &zk->faulty;
+/* ---- forged zxids of snapshots ---- */
 
-    faulty->reported |= UINT64_C(1) << check;
-    faulty->forked = faulty->forked || check == ZK_CHECK_ONE_HISTORY ||
-                     check == ZK_CHECK_ONE_LEADER || check == ZK_CHECK_PREFIX;
-}
-
-enum zk_check zk_fork_check(const struct zk_run *zk, enum zk_check check)
-{
-    bool named = !zk->liar_speaks && (check == ZK_CHECK_ONE_LEADER || check == ZK_CHECK_PREFIX);
-
-    return named || !zk_has_faulty_server(zk) ? check : ZK_CHECK_ONE_HISTORY;
-}
-
-/* ---- losses ---- */
-
-void zk_faulty_on_send(struct zk_run *zk, const struct sim_event *event)
+/* Remember the zxid of a SNAP, before a `byz` line can alter it. */
+static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
     struct wire_packet packet;
     size_t used;
@@ -63,38 +65,46 @@ void zk_faulty_on_send(struct zk_run *zk, const struct sim_event *event)
     if (event->record->key == PACKET_SNAP && zk_is_server(zk, event->peer) &&
         strcmp(event->record->name, "SNAP") == 0 &&
         wire_packet_next(event->bytes, INT32_MAX, &packet, &used) == ERR_OK) {
-        zk->servers[event->peer].label.sent = zk_is_mislabelled(zk, event->process, packet.zxid)
-                                                  ? zk->servers[event->process].label.sent
-                                                  : packet.zxid;
+        faulty_server_of(zk, event->peer)->label.sent =
+            zk_is_mislabelled(zk, event->process, packet.zxid)
+                ? faulty_server_of(zk, event->process)->label.sent
+                : packet.zxid;
     }
 }
 
 bool zk_is_mislabelled(const struct zk_run *zk, uint32_t process, int64_t zxid)
 {
-    return zk->servers[process].label.forged && zk->servers[process].label.received == zxid;
+    const struct label *label = &faulty_server_of(zk, process)->label;
+
+    return label->forged && label->received == zxid;
 }
 
-/* The server has installed a snapshot from its leader. */
-static void note_label(struct zk_run *zk, uint32_t process, int64_t zxid)
+static void on_snapshot(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    struct zk_label *label = &zk->servers[process].label;
+    int64_t zxid = (int64_t)effect->a;
+    struct label *label = &faulty_server_of(zk, process)->label;
 
+    if (effect->c == 0 || !zk->servers[process].syncing || zk->has_door) {
+        return; /* it has not installed a snapshot from its leader */
+    }
     label->received = zxid;
     label->forged = zxid != label->sent && zk_has_faulty_server(zk) && !zk->liar_speaks;
     if (label->forged && zxid < label->sent) {
-        zk->faulty.hidden = (struct zk_label){.sent = label->sent, .received = zxid};
+        faulty_run_of(zk)->hidden = (struct label){.sent = label->sent, .received = zxid};
     }
 }
 
 /* May a history have this transaction although its zxids do not show it? */
 static bool may_be_hidden(const struct zk_run *zk, int64_t zxid)
 {
-    return zk->faulty.hidden.received < zxid && zxid <= zk->faulty.hidden.sent;
+    return faulty_run_of(zk)->hidden.received < zxid && zxid <= faulty_run_of(zk)->hidden.sent;
 }
 
+/* ---- losses ---- */
+
 /* `now` is the state of `process`, and `before` an earlier state of `witness`. */
-static void check_has(struct zk_run *zk, uint32_t process, struct zk_witness now, uint32_t witness,
-                      struct zk_witness before)
+static void check_has(struct zk_run *zk, uint32_t process, struct witness now, uint32_t witness,
+                      struct witness before)
 {
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -116,9 +126,9 @@ static void check_has(struct zk_run *zk, uint32_t process, struct zk_witness now
     zk_fail(zk, ZK_CHECK_COMMITTED_KEPT, &text);
 }
 
-void zk_faulty_check_kept(struct zk_run *zk, uint32_t process, const struct server_view *view)
+static void check_tree(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
-    struct zk_witness now = {tree_zxid(view->tree), zk->servers[process].serves_epoch};
+    struct witness now = {tree_zxid(view->tree), zk->servers[process].serves_epoch};
     const struct zk_txn *txn = zk_ledger_find(&zk->ledger, now.zxid);
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -135,52 +145,36 @@ void zk_faulty_check_kept(struct zk_run *zk, uint32_t process, const struct serv
         return;
     }
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        check_has(zk, process, now, p, zk->servers[p].served);
+        check_has(zk, process, now, p, faulty_server_of(zk, p)->served);
     }
     for (uint32_t i = 0; i < zk->client_count; i++) {
-        check_has(zk, process, now, zk->clients[i].process, zk->clients[i].acknowledged);
+        check_has(zk, process, now, zk->clients[i].process,
+                  faulty_client_of(zk, &zk->clients[i])->acknowledged);
     }
     if (txn != NULL) {
-        zk->servers[process].served = now;
+        faulty_server_of(zk, process)->served = now;
     }
 }
 
-void zk_faulty_acknowledged(struct zk_run *zk, struct zk_client *client, int64_t zxid)
+static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    struct zk_witness now = {zxid, zxid_epoch(zxid)};
+    const struct zk_client *client = zk_client_of(zk, process);
+    const struct zk_ask *op = zk_clients_op(zk, client, effect);
+    struct witness *acknowledged = &faulty_client_of(zk, client)->acknowledged;
+    struct witness now = {(int64_t)effect->b, zxid_epoch((int64_t)effect->b)};
 
+    if (op == NULL || !op->is_write || now.zxid <= 0 ||
+        zk_replies_doubt(zk, op, now.zxid) != NULL) {
+        return;
+    }
     if (zk_has_faulty_server(zk)) {
-        check_has(zk, client->process, now, client->process, client->acknowledged);
+        check_has(zk, process, now, process, *acknowledged);
     }
-    client->acknowledged = now;
+    *acknowledged = now;
 }
 
-void zk_faulty_served(struct zk_run *zk, uint32_t process, struct zk_txn *txn, uint64_t hash)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    zk->servers[process].served = (struct zk_witness){txn->zxid, zk->servers[process].serves_epoch};
-    if (!txn->served) {
-        txn->served = true;
-        txn->served_by = process;
-        txn->served_hash = hash;
-        return;
-    }
-    if (!zk_has_faulty_server(zk)) {
-        return;
-    }
-    zk_meets(zk, ZK_CHECK_AGREEMENT, true);
-    if (txn->served_hash != hash) {
-        zk_text_begin(zk, &text, room, process);
-        text_str(&text, " serves a different transaction at zxid ");
-        zk_text_zxid(&text, txn->zxid);
-        text_format(&text, " than %s did", sim_name(zk->run->sim, txn->served_by));
-        zk_fail(zk, ZK_CHECK_AGREEMENT, &text);
-    }
-}
-
-void zk_faulty_check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
+/* A server applies the successor of `skipped`, but not that transaction itself. */
+static void check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
 {
     const struct zk_txn *txn = zk_ledger_find(&zk->ledger, skipped);
     char room[ZK_WORDS_MAX];
@@ -197,140 +191,33 @@ void zk_faulty_check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
     zk_fail(zk, ZK_CHECK_COMMITTED_KEPT, &text);
 }
 
-static bool differs_only_in_time(struct span a, struct span b)
+static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    size_t rest = TXN_TIME_AT + TXN_TIME_BYTES;
+    int64_t applied = zk->servers[process].applied;
+    int64_t before = zk_ledger_before(&zk->ledger, (int64_t)effect->a);
 
-    return a.len == b.len && a.len >= rest && memcmp(a.at, b.at, TXN_TIME_AT) == 0 &&
-           memcmp(a.at + rest, b.at + rest, a.len - rest) == 0;
-}
-
-void zk_faulty_adopt_time(struct zk_run *zk, struct zk_txn *txn)
-{
-    struct server_view view;
-
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        const struct history_txn *found =
-            !guest_lies(zk->run, p) && zk_view(zk, p, &view) && view.history != NULL
-                ? history_find(view.history, txn->zxid)
-                : NULL;
-
-        if (found != NULL && differs_only_in_time(found->bytes, txn->bytes)) {
-            txn->bytes = found->hash == txn->hash ? txn->bytes : zk_copy(zk, found->bytes);
-            return;
-        }
+    if (applied >= 0 && before > applied) {
+        check_gap(zk, process, before);
     }
 }
 
-void zk_faulty_at_risk(struct zk_run *zk, uint64_t lacking)
+static void after_apply(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    const char *between = "";
-    char room[ZK_WORDS_MAX];
-    struct text text;
+    const struct zk_server *server = &zk->servers[process];
 
-    text_init(&text, room, sizeof(room));
-    text_str(&text, "the committed zxid ");
-    zk_text_zxid(&text, zk->ledger.committed);
-    text_str(&text, " is at risk, because a quorum does not have it on disk: ");
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        if ((lacking >> p & 1) != 0 && zk_is_voter(zk, p)) {
-            text_str(&text, between);
-            text_str(&text, sim_name(zk->run->sim, p));
-            between = ", ";
-        }
+    if (server->serving && !zk->liar_speaks) {
+        faulty_server_of(zk, process)->served =
+            (struct witness){(int64_t)effect->a, server->serves_epoch};
     }
-    zk_fail(zk, ZK_CHECK_COMMITTED_QUORUM, &text);
 }
 
-/* ---- defences ---- */
-
-/* The process that a TRACE_PEER_FAULTY names: by its address if it has one, since a learner may
- * have claimed the id of another server. */
-static uint32_t find_blamed(const struct zk_run *zk, const struct effect *effect)
-{
-    size_t from = reason_text(reason_of(effect->bytes)).len + 2;
-
-    if (effect->bytes.len <= from) {
-        return zk_process(zk, (int64_t)effect->a);
-    }
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        struct span name = span_text(sim_name(zk->run->sim, p));
-
-        if (effect->bytes.len > from + name.len && effect->bytes.at[from + name.len] == ':' &&
-            memcmp(effect->bytes.at + from, name.at, name.len) == 0) {
-            return p;
-        }
-    }
-    return SIM_NONE;
-}
-
-void zk_faulty_check_blame(struct zk_run *zk, uint32_t process, const struct effect *effect)
-{
-    uint32_t blamed = find_blamed(zk, effect);
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    zk_meets(zk, ZK_CHECK_BLAME, blamed != SIM_NONE && !guest_lies(zk->run, process));
-    if (blamed == SIM_NONE || guest_lies(zk->run, blamed) || guest_lies(zk->run, process)) {
-        return;
-    }
-    zk_text_begin(zk, &text, room, process);
-    text_format(&text, " names the honest server %s as faulty: ", sim_name(zk->run->sim, blamed));
-    text_span(&text, effect->bytes);
-    zk_fail(zk, ZK_CHECK_BLAME, &text);
-}
-
-void zk_faulty_check_rejoins(struct zk_run *zk, uint32_t process)
-{
-    struct zk_server *server = &zk->servers[process];
-    struct zk_rejoins *rejoins = &server->rejoins;
-    uint64_t now_us = sim_now(zk->run->sim);
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    if (server->role != ROLE_FOLLOWING && server->role != ROLE_OBSERVING) {
-        return;
-    }
-    if (rejoins->leader != server->follows || now_us - rejoins->since_us > REJOINS_PERIOD_US) {
-        rejoins->leader = server->follows;
-        rejoins->since_us = now_us;
-        rejoins->count = 0;
-    }
-    zk_meets(zk, ZK_CHECK_REJOINS, true);
-    if (++rejoins->count <= REJOINS_MAX) {
-        return;
-    }
-    zk_text_begin(zk, &text, room, process);
-    text_str(&text, " has joined and left ");
-    zk_text_server(zk, &text, server->follows);
-    text_format(&text, " %u times within %u s", rejoins->count, REJOINS_PERIOD_US / 1000000u);
-    zk_fail(zk, ZK_CHECK_REJOINS, &text);
-}
-
-void zk_faulty_check_snapshot(struct zk_run *zk, uint32_t process, const struct effect *effect)
-{
-    struct zk_server *server = &zk->servers[process];
-    struct zk_rejoins *rejoins = &server->rejoins;
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    if (effect->id == TRACE_SNAPSHOT && effect->c != 0) {
-        rejoins->has_snapshot = server->syncing;
-        rejoins->snapshot_zxid = (int64_t)effect->a;
-        rejoins->contradicted = false;
-        if (server->syncing) {
-            note_label(zk, process, (int64_t)effect->a);
-        }
-    } else if (effect->id == TRACE_RETIRED) {
-        rejoins->contradicted |= rejoins->has_snapshot && !server->syncing &&
-                                 rejoins->snapshot_zxid == (int64_t)effect->c &&
-                                 reason_of(effect->bytes) == REASON_PROPOSAL_OUT_OF_ORDER;
-        rejoins->has_snapshot = false;
-    } else if (effect->id == TRACE_SYNC_DONE && rejoins->contradicted) {
-        zk_text_begin(zk, &text, room, process);
-        text_str(&text, " rejoins with the snapshot at zxid ");
-        zk_text_zxid(&text, rejoins->snapshot_zxid);
-        text_str(&text, ", which the next proposal has contradicted");
-        zk_fail(zk, ZK_CHECK_REJOINS, &text);
-    }
-}
+const struct zk_family zk_faulty_family = {
+    .checks = ZK_CHECK_BIT(COMMITTED_KEPT) | ZK_CHECK_BIT(PREFIX),
+    .run_bytes = sizeof(struct faulty_run),
+    .server_bytes = sizeof(struct faulty_server),
+    .client_bytes = sizeof(struct faulty_client),
+    .on_tree = {[ZK_TREE_SERVING] = check_tree, [ZK_TREE_FINAL] = check_tree},
+    .on_trace = {[TRACE_SNAPSHOT] = on_snapshot, [TRACE_OK] = on_ok, [TRACE_APPLY] = on_apply},
+    .after_trace = {[TRACE_APPLY] = after_apply},
+    .on_event = {[SIM_AT_SEND] = on_send},
+};

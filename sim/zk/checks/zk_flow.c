@@ -1,13 +1,24 @@
 /* zk_flow.c - the check `flow-control`: the contract of docs/internals/pipeline.md, "Flow control".
  *
- * Its rules concern one server and its clients, so a fault elsewhere excuses nothing. `expiry`,
- * `in-turn` and `answered` judge the outcome for the client; a slow reader is no fault for them. */
+ * Its rules concern one server and its clients, so only a fault in these or between them is an
+ * exemption. `expiry`, `in-turn` and `answered` judge the outcome for the client; a slow reader is
+ * no fault for them. */
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #include <string.h>
+
+struct flow_client {
+    uint64_t owed_us; /* when it sent a heartbeat that is yet to be checked; or 0 */
+    bool evicted;     /* see zk_flow_has_evicted */
+};
+
+static struct flow_client *flow_client_of(const struct zk_run *zk, const struct zk_client *client)
+{
+    return zk_client_state(zk, ZK_FAMILY_FLOW, client);
+}
 
 static const struct connections *connections_of(const struct zk_run *zk, uint32_t process)
 {
@@ -64,7 +75,8 @@ static void check_heard(struct zk_run *zk, const struct zk_client *client, uint6
         connections == NULL ? NULL : connections_find_session(connections, client->session);
     bool judged = connection != NULL && connection->phase == CONN_OPEN && session != NULL &&
                   !session->expired && !session->closing && session->closed_zxid == 0 &&
-                  !connection->session.superseded && is_undisturbed(zk, client, client->owed_us);
+                  !connection->session.superseded &&
+                  is_undisturbed(zk, client, flow_client_of(zk, client)->owed_us);
 
     zk_meets(zk, ZK_CHECK_FLOW_CONTROL, judged);
     if (judged && sim_mono_us(zk->run->sim, client->server) >
@@ -74,24 +86,26 @@ static void check_heard(struct zk_run *zk, const struct zk_client *client, uint6
     }
 }
 
-void zk_flow_on_send(struct zk_run *zk, const struct sim_event *event)
+static void after_send(struct zk_run *zk, const struct sim_event *event)
 {
-    struct zk_client *client = event->dialer ? zk_client_of(zk, event->process) : NULL;
+    const struct zk_client *client = event->dialer ? zk_client_of(zk, event->process) : NULL;
+    struct flow_client *flow;
     uint64_t age_us;
 
-    if (client == NULL || client->state != CLIENT_CONNECTED || event->peer != client->server) {
+    if (event->port != ZK_PORT_CLIENT || zk->has_door || client == NULL ||
+        client->state != CLIENT_CONNECTED || event->peer != client->server) {
         return;
     }
-    age_us = event->now_us - client->owed_us;
-    if (client->owed_us != 0 && age_us > 3u * zk_flow_round_us(zk) &&
-        age_us > 3u * zk_flow_round_us(zk) +
-                     zk_service_slowness_us(zk, client->process, client->server)) {
+    flow = flow_client_of(zk, client);
+    age_us = event->now_us - flow->owed_us;
+    if (flow->owed_us != 0 && age_us > 3u * zk_flow_round_us(zk) &&
+        age_us > 3u * zk_flow_round_us(zk) + zk_slowness_us(zk, client->process, client->server)) {
         check_heard(zk, client, age_us);
-        client->owed_us = 0;
+        flow->owed_us = 0;
     }
-    if (client->owed_us == 0 && strcmp(event->record->name, "AUTH") != 0 &&
+    if (flow->owed_us == 0 && strcmp(event->record->name, "AUTH") != 0 &&
         strcmp(event->record->name, "SASL") != 0) {
-        client->owed_us = event->now_us;
+        flow->owed_us = event->now_us;
     }
 }
 
@@ -101,7 +115,7 @@ static void check_cut(struct zk_run *zk, uint32_t process, const struct connecti
                       const struct effect *effect)
 {
     const struct zk_session *session = zk_session_find(zk, (int64_t)effect->a);
-    struct zk_client *client =
+    const struct zk_client *client =
         session == NULL || session->client == SIM_NONE ? NULL : &zk->clients[session->client];
     uint64_t frame_bytes = (uint64_t)zk->config.frame_max;
     const char *wrong = NULL;
@@ -122,7 +136,7 @@ static void check_cut(struct zk_run *zk, uint32_t process, const struct connecti
     if (wrong != NULL) {
         fail(zk, process, "closes the connection of", (int64_t)effect->a, wrong);
     } else if (client != NULL && client->server == process) {
-        client->evicted = !span_is(effect->bytes, CUT_FROZEN);
+        flow_client_of(zk, client)->evicted = !span_is(effect->bytes, CUT_FROZEN);
     }
 }
 
@@ -149,7 +163,7 @@ static void check_wait(struct zk_run *zk, uint32_t process, const struct connect
     }
 }
 
-void zk_flow_trace(struct zk_run *zk, uint32_t process, const struct effect *effect)
+static void on_trace(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct connections *connections = connections_of(zk, process);
 
@@ -174,3 +188,22 @@ bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process)
     }
     return false;
 }
+
+bool zk_flow_has_evicted(const struct zk_run *zk, const struct zk_client *client)
+{
+    return flow_client_of(zk, client)->evicted;
+}
+
+static void after_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)effect;
+    *flow_client_of(zk, zk_client_of(zk, process)) = (struct flow_client){0};
+}
+
+const struct zk_family zk_flow_family = {
+    .checks = ZK_CHECK_BIT(FLOW_CONTROL),
+    .client_bytes = sizeof(struct flow_client),
+    .on_trace = {[TRACE_CLIENT_CUT] = on_trace, [TRACE_WAITS] = on_trace},
+    .after_trace = {[TRACE_CLIENT_STATE] = after_client_state},
+    .after_event = {[SIM_AT_SEND] = after_send},
+};

@@ -24,7 +24,7 @@ void zk_identity_meets(struct zk_run *zk)
 
 void zk_identity_fail(struct zk_run *zk, struct text *text, uint32_t users)
 {
-    const struct zk_access *access = &zk->identity->access;
+    const struct zk_access *access = &zk_identity_of(zk)->access;
     const char *before = "; its connection has logged in as ";
 
     if (guest_set_count(&zk->run->liars) > 0) {
@@ -58,7 +58,7 @@ static bool requires_login(const struct config *config)
 
 static void read_users(struct zk_run *zk)
 {
-    struct zk_identity *identity = zk->identity;
+    struct zk_identity *identity = zk_identity_of(zk);
     struct zk_access *access = &identity->access;
     struct span list = zk_copy(zk, zk->run->options[ZK_OPTION_USERS].text);
     struct zk_sasl_user user;
@@ -75,7 +75,7 @@ static void read_users(struct zk_run *zk)
  * bug in their rules shows. */
 static void read_privileges(struct zk_run *zk, struct span lines)
 {
-    struct zk_identity *identity = zk->identity;
+    struct zk_identity *identity = zk_identity_of(zk);
     struct zk_access *access = &identity->access;
     struct properties pair;
 
@@ -105,19 +105,16 @@ static enum sim_verdict identity_tap(void *context, struct sim *sim, const struc
     return SIM_GO;
 }
 
-bool zk_identity_init(struct zk_run *zk)
+static bool applies(const struct zk_run *zk)
+{
+    return zk->has_users;
+}
+
+static bool begin(struct zk_run *zk)
 {
     const struct guest_value *options = zk->run->options;
-    struct zk_identity *identity;
+    struct zk_identity *identity = zk_identity_of(zk);
 
-    if (!options[ZK_OPTION_USERS].given) {
-        return true;
-    }
-    identity = mem_get_zero(zk->run->mem, sizeof(*identity));
-    if (identity == NULL) {
-        return false;
-    }
-    zk->identity = identity;
     zk_access_init(&identity->access, zk->run->mem);
     map_init(&identity->nonces, zk->run->mem, 0);
     identity->proved_count = 1;
@@ -225,7 +222,7 @@ static struct zk_ask *op_of_xid(const struct zk_run *zk, uint32_t index, int32_t
 
 static void on_connect(struct zk_run *zk, struct zk_identity_client *client, uint32_t conn)
 {
-    struct zk_identity *identity = zk->identity;
+    struct zk_identity *identity = zk_identity_of(zk);
 
     *client = (struct zk_identity_client){
         .conn = conn, .ever_lacked = client->ever_lacked, .sent_auth = client->sent_auth};
@@ -249,7 +246,7 @@ static bool names_sasl_user(struct wire_request *request)
 
 static void on_request(struct zk_run *zk, uint32_t index, struct span frame)
 {
-    struct zk_identity_client *client = &zk->identity->clients[index];
+    struct zk_identity_client *client = &zk_identity_of(zk)->clients[index];
     struct wire_request_header header;
     struct wire_request request;
     struct zk_ask *op;
@@ -261,10 +258,10 @@ static void on_request(struct zk_run *zk, uint32_t index, struct span frame)
     if (header.type == OP_SASL) {
         client->xid = header.xid;
         client->responds = request.data.len > 0;
-        client->responder =
-            responder_of(zk->identity, span_make(client->nonce, client->nonce_len), request.data);
+        client->responder = responder_of(zk_identity_of(zk),
+                                         span_make(client->nonce, client->nonce_len), request.data);
         client->nonce_len = 0;
-        zk->identity->proved[client->place] |= client->responder;
+        zk_identity_of(zk)->proved[client->place] |= client->responder;
         return;
     }
     client->ever_lacked |= ~client->confirmed;
@@ -287,12 +284,13 @@ static void report(struct zk_run *zk, uint32_t index, const char *what, struct s
     zk_identity_text_begin(zk, &text, room, index);
     text_str(&text, what);
     text_quoted(&text, name);
-    zk_identity_fail(zk, &text, zk->identity->proved[zk->identity->clients[index].place]);
+    zk_identity_fail(zk, &text,
+                     zk_identity_of(zk)->proved[zk_identity_of(zk)->clients[index].place]);
 }
 
 static void on_challenge(struct zk_run *zk, uint32_t index, struct span nonce)
 {
-    struct zk_identity_client *client = &zk->identity->clients[index];
+    struct zk_identity_client *client = &zk_identity_of(zk)->clients[index];
     uint64_t hash = hash_bytes(nonce, 0);
 
     if (nonce.len == 0 || nonce.len > ZK_NONCE_MAX) {
@@ -300,17 +298,17 @@ static void on_challenge(struct zk_run *zk, uint32_t index, struct span nonce)
     }
     memcpy(client->nonce, nonce.at, nonce.len);
     client->nonce_len = (uint32_t)nonce.len;
-    if (map_find(&zk->identity->nonces, hash) != NULL) {
+    if (map_find(&zk_identity_of(zk)->nonces, hash) != NULL) {
         report(zk, index, "a recorded login could be replayed, because a server repeats the nonce ",
                nonce);
-    } else if (map_put(&zk->identity->nonces, hash, client) != ERR_OK) {
+    } else if (map_put(&zk_identity_of(zk)->nonces, hash, client) != ERR_OK) {
         zk->ledger.failed = true;
     }
 }
 
 static void on_login_reply(struct zk_run *zk, uint32_t index, int32_t code, struct span record)
 {
-    struct zk_identity_client *client = &zk->identity->clients[index];
+    struct zk_identity_client *client = &zk_identity_of(zk)->clients[index];
     struct wire_reply reply = {.data = wire_empty()};
 
     client->xid = 0;
@@ -334,7 +332,7 @@ static void on_login_reply(struct zk_run *zk, uint32_t index, int32_t code, stru
 
 static void check_who_am_i(struct zk_run *zk, const struct zk_ask *op, struct wire_vector ids)
 {
-    const struct zk_identity *identity = zk->identity;
+    const struct zk_identity *identity = zk_identity_of(zk);
     uint32_t proved = identity->proved[op->login.connection];
     uint32_t missing = op->login.confirmed;
     struct wire_id id;
@@ -362,10 +360,10 @@ static void on_op_reply(struct zk_run *zk, const struct zk_ask *op, int32_t code
 {
     struct wire_reply reply;
 
-    if (zk->identity->enforced || op->op == OP_WHO_AM_I) {
+    if (zk_identity_of(zk)->enforced || op->op == OP_WHO_AM_I) {
         zk_identity_meets(zk);
     }
-    if (zk->identity->enforced && zk->identity->proved[op->login.connection] == 0 &&
+    if (zk_identity_of(zk)->enforced && zk_identity_of(zk)->proved[op->login.connection] == 0 &&
         op->op != OP_CLOSE_SESSION && (zk_oracle_is_judged(code) || code == ZK_NOAUTH)) {
         report(zk, op->client, "a login is required, but the server executes its ",
                span_text(zk_op_name(op->op)));
@@ -377,7 +375,7 @@ static void on_op_reply(struct zk_run *zk, const struct zk_ask *op, int32_t code
 
 static void on_reply(struct zk_run *zk, uint32_t index, struct span frame)
 {
-    const struct zk_identity_client *client = &zk->identity->clients[index];
+    const struct zk_identity_client *client = &zk_identity_of(zk)->clients[index];
     struct wire_reply_header header;
     struct wire_event event;
     const struct zk_ask *op;
@@ -408,7 +406,7 @@ void zk_identity_on_record(struct zk_run *zk, const struct sim_event *event)
         wire_frame_next(event->bytes, INT32_MAX, &frame, &used) != ERR_OK) {
         return;
     }
-    client = &zk->identity->clients[index];
+    client = &zk_identity_of(zk)->clients[index];
     if (strcmp(event->record->name, "CONNECT") == 0) {
         on_connect(zk, client, event->conn);
     } else if (client->place == 0 || event->conn != client->conn) {
@@ -423,6 +421,15 @@ void zk_identity_on_record(struct zk_run *zk, const struct sim_event *event)
 bool zk_identity_is_refused(const struct zk_run *zk, const struct zk_client *client)
 {
     return requires_login(&zk->config) &&
-           (zk->identity == NULL ||
-            zk->identity->clients[client->process - zk->server_count].confirmed == 0);
+           (!zk->has_users ||
+            zk_identity_of(zk)->clients[client->process - zk->server_count].confirmed == 0);
 }
+
+const struct zk_family zk_identity_family = {
+    .checks = ZK_CHECK_BIT(IDENTITY),
+    .applies = applies,
+    .run_bytes = sizeof(struct zk_identity),
+    .begin = begin,
+    .on_change = zk_identity_commit,
+    .on_response = {[ZK_RESPONSE_DECODED] = zk_identity_answer},
+};

@@ -10,13 +10,15 @@
  *               must have their permissions.
  *
  * The sets differ while a login is in flight. zk_identity.c keeps them, and
- * zk_identity_access.c compares them with the results of requests. Without users=, zk->identity is
- * NULL, and the callers skip the functions below. */
+ * zk_identity_access.c compares them with the results of requests.
+ *
+ * The family applies only to runs with users=. Exempt: runs with a Byzantine process, responses of
+ * a read-only server, and ACL entries of other schemes than world and sasl. */
 #ifndef SIM_ZK_CHECKS_ZK_IDENTITY_H
 #define SIM_ZK_CHECKS_ZK_IDENTITY_H
 
 #include "sim/zk/oracle/zk_access.h"
-#include "sim/zk/zk_guest.h"
+#include "sim/zk/zk_family.h"
 
 #define ZK_NONCE_MAX 128u
 
@@ -53,9 +55,13 @@ struct zk_identity {
     uint32_t restricted_count, restricted_room;
 };
 
+/* NULL without users=. */
+static inline struct zk_identity *zk_identity_of(const struct zk_run *zk)
+{
+    return zk_run_state(zk, ZK_FAMILY_IDENTITY);
+}
+
 /* ---- zk_identity.c ---- */
-/* Start the check if the cluster line has users=. Returns false if out of memory. */
-bool zk_identity_init(struct zk_run *zk);
 /* A record of the client port leaves a client, or reaches it. */
 void zk_identity_on_record(struct zk_run *zk, const struct sim_event *event);
 /* Must a server close the client's connection because it has not logged in? */
@@ -69,12 +75,9 @@ void zk_identity_fail(struct zk_run *zk, struct text *text, uint32_t users);
 void zk_identity_meets(struct zk_run *zk);
 
 /* ---- zk_identity_access.c ---- */
-/* A transaction is committed, and the model does not have it yet. `op` may be NULL. */
-void zk_identity_commit(struct zk_run *zk, const struct txn *txn, const struct zk_commit *commit,
-                        const struct zk_ask *op);
-/* A client has received the result of an operation at `zxid`, with one item for each part. */
-void zk_identity_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid,
-                        const struct zk_found *found);
+/* The hooks on_change, and on_response for ZK_RESPONSE_DECODED. */
+void zk_identity_commit(struct zk_run *zk, const struct zk_change *change);
+void zk_identity_answer(struct zk_run *zk, const struct zk_response *response);
 /* A client receives a watch event. */
 void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_event *event,
                        int64_t zxid);

@@ -9,12 +9,13 @@ static struct zk_need need_of(struct zk_run *zk, struct zk_part part)
 
 static enum zk_grant grant_at(struct zk_run *zk, struct zk_need need, int64_t zxid, uint32_t users)
 {
-    return zk_access_grant_at(&zk->identity->access, &zk->judge.oracle.model, need, zxid, users);
+    return zk_access_grant_at(&zk_identity_of(zk)->access, &zk->judge.oracle.model, need, zxid,
+                              users);
 }
 
 static bool may_be_super(const struct zk_run *zk, uint32_t client)
 {
-    return zk->identity->super_digest && zk->identity->clients[client].sent_auth;
+    return zk_identity_of(zk)->super_digest && zk_identity_of(zk)->clients[client].sent_auth;
 }
 
 /* Check the result of one part against the ACLs at `zxid`. */
@@ -22,7 +23,7 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
                        int32_t code, int64_t zxid)
 {
     uint32_t users =
-        code == ZK_OK ? zk->identity->proved[op->login.connection] : op->login.confirmed;
+        code == ZK_OK ? zk_identity_of(zk)->proved[op->login.connection] : op->login.confirmed;
     struct zk_need need = need_of(zk, *part);
     enum zk_grant grant = grant_at(zk, need, zxid, users);
     char room[ZK_WORDS_MAX];
@@ -72,7 +73,7 @@ static void check_write(struct zk_run *zk, const struct zk_commit *commit, const
     if (call->part_count == 0 || commit->part_count != call->part_count) {
         return;
     }
-    if (zk->identity->enforced && zk->identity->proved[op->login.connection] == 0) {
+    if (zk_identity_of(zk)->enforced && zk_identity_of(zk)->proved[op->login.connection] == 0) {
         zk_identity_text_begin(zk, &text, room, op->client);
         text_format(&text, "a login is required, but its %s is committed", zk_op_name(op->op));
         zk_identity_fail(zk, &text, 0);
@@ -93,14 +94,14 @@ static void check_write(struct zk_run *zk, const struct zk_commit *commit, const
 /* If a request names no SASL user, those in the stored ACL are the expansion of `auth`. */
 static void check_expansion(struct zk_run *zk, const struct zk_ask *op, struct acl_list stored)
 {
-    uint32_t proved = zk->identity->proved[op->login.connection];
+    uint32_t proved = zk_identity_of(zk)->proved[op->login.connection];
     char room[ZK_WORDS_MAX];
     struct text text;
     struct acl entry;
 
     while (!op->login.names_user && acl_next(&stored, &entry)) {
         if (span_is(entry.scheme, "sasl") &&
-            (zk_access_user(&zk->identity->access, entry.id) & proved) == 0) {
+            (zk_access_user(&zk_identity_of(zk)->access, entry.id) & proved) == 0) {
             zk_identity_text_begin(zk, &text, room, op->client);
             text_str(&text, "the scheme auth in its ACL is stored as the SASL user ");
             text_quoted(&text, entry.id);
@@ -111,7 +112,7 @@ static void check_expansion(struct zk_run *zk, const struct zk_ask *op, struct a
 
 static void keep_restricted(struct zk_run *zk, struct span path, uint64_t acl)
 {
-    struct zk_identity *identity = zk->identity;
+    struct zk_identity *identity = zk_identity_of(zk);
 
     if (zk_access_grant(&identity->access, acl, PERM_READ, 0) != ZK_GRANTED &&
         zk_reserve(zk, &identity->restricted, &identity->restricted_room,
@@ -129,22 +130,23 @@ static void keep_acl(struct zk_run *zk, const struct txn *txn, const struct zk_a
         return;
     }
     list = txn->header.type == OP_SET_ACL ? txn->set_acl.acl : txn->create.acl;
-    zk->ledger.failed = !zk_access_keep(&zk->identity->access, list) || zk->ledger.failed;
+    zk->ledger.failed = !zk_access_keep(&zk_identity_of(zk)->access, list) || zk->ledger.failed;
     keep_restricted(zk, txn_path(txn), zk_parts_acl(list));
     if (op != NULL) {
         check_expansion(zk, op, list);
     }
 }
 
-void zk_identity_commit(struct zk_run *zk, const struct txn *txn, const struct zk_commit *commit,
-                        const struct zk_ask *op)
+void zk_identity_commit(struct zk_run *zk, const struct zk_change *change)
 {
+    const struct txn *txn = change->txn;
+    const struct zk_ask *op = change->op;
     struct txn_multi rest = txn->multi;
     struct txn part;
 
     op = op != NULL && op->call != NULL && op->login.connection != 0 ? op : NULL;
     if (op != NULL) {
-        check_write(zk, commit, op);
+        check_write(zk, change->commit, op);
     }
     keep_acl(zk, txn, op);
     while (txn->header.type == OP_MULTI && txn_multi_next(&rest, txn, &part)) {
@@ -154,14 +156,15 @@ void zk_identity_commit(struct zk_run *zk, const struct txn *txn, const struct z
 
 /* ---- reads ---- */
 
-void zk_identity_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid,
-                        const struct zk_found *found)
+void zk_identity_answer(struct zk_run *zk, const struct zk_response *response)
 {
-    if (op->login.connection == 0 || zk_oracle_is_write(op->op)) {
+    const struct zk_ask *op = response->op;
+
+    if (response->found == NULL || op->login.connection == 0 || zk_oracle_is_write(op->op)) {
         return;
     }
     for (uint32_t i = 0; i < op->call->part_count; i++) {
-        check_part(zk, op, &op->call->parts[i], found[i].code, zxid);
+        check_part(zk, op, &op->call->parts[i], response->found[i].code, response->answer->zxid);
     }
 }
 
@@ -171,7 +174,7 @@ void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_eve
                        int64_t zxid)
 {
     const struct zk_txn *txn = zxid > 0 ? zk_ledger_find(&zk->ledger, zxid) : NULL;
-    uint32_t proved = zk->identity->proved[zk->identity->clients[client].place];
+    uint32_t proved = zk_identity_of(zk)->proved[zk_identity_of(zk)->clients[client].place];
     struct zk_need need;
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -193,7 +196,7 @@ void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_eve
 
 bool zk_identity_may_hide(struct zk_run *zk, uint32_t client, struct span path)
 {
-    const struct zk_identity *identity = zk->identity;
+    const struct zk_identity *identity = zk_identity_of(zk);
     uint32_t place = zk_places_number(&zk->judge.oracle.model.places, path);
     uint32_t always = ~identity->clients[client].ever_lacked;
 

@@ -1,76 +1,35 @@
-#include "sim/zk/zk_kept.h"
-#include "sim/runner/builtin.h"
-
+/* zk_kept.c - the check `history-kept`.
+ *
+ * A server that replaces transactions which it knows to be committed must keep its old files, and a
+ * follower that only lagged must not.
+ *
+ * Exempt: runs with a Byzantine process, which can forge a lineage. A server may keep its files if
+ * it cannot prove that the leader's tree contains its history. */
 #include "protocol/store/store_mark.h"
 #include "protocol/store/store_note.h"
-#include "sim/zk/zk_guest.h"
+#include "sim/zk/checks/zk_checks.h"
 
-/* ---- verbs ---- */
-
-const struct guest_param zk_configure_params[2] = {
-    {.name = "WHO", .kind = GUEST_ROLE},
-    {.name = "MODE", .kind = GUEST_CHOICE, .words = "member|standalone"},
+struct kept_run {
+    bool lineage_lost; /* a server has started with corrupt files, or an incomplete lineage */
+    struct map
+        unmarked; /* the zxids that a server has recovered without their line in syncedZxid */
 };
 
-enum err zk_run_allow_fork(struct guest_run *run, const struct guest_call *call)
+static struct kept_run *kept_run_of(const struct zk_run *zk)
 {
-    struct zk_run *zk = run->state;
-
-    (void)call;
-    zk->forked = true;
-    zk_report_checks_off(zk);
-    return ERR_OK;
+    return zk_run_state(zk, ZK_FAMILY_KEPT);
 }
 
-/* The configuration of a member without its `server.N` lines. */
-static void kept_print_standalone(struct span config, struct text *text)
+struct kept_server {
+    int64_t committed_zxid; /* the last transaction on its disk that it knows to be committed */
+    bool keeps;             /* it has reported that it will keep the history being replaced */
+    bool standalone;        /* it last served as a standalone server */
+};
+
+static struct kept_server *kept_server_of(const struct zk_run *zk, uint32_t process)
 {
-    while (config.len > 0) {
-        const uint8_t *end = memchr(config.at, '\n', config.len);
-        size_t len = end == NULL ? config.len : (size_t)(end - config.at) + 1;
-
-        if (len < 7 || memcmp(config.at, "server.", 7) != 0) {
-            text_span(text, span_make(config.at, len));
-        }
-        config = span_make(config.at + len, config.len - len);
-    }
-    text_format(text, "clientPort=%u\n", ZK_PORT_CLIENT);
+    return zk_server_state(zk, ZK_FAMILY_KEPT, process);
 }
-
-enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)
-{
-    struct zk_run *zk = run->state;
-    const struct guest_set *who = &call->values[0].set;
-
-    for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        char room[ZK_CONFIG_MAX + 32];
-        struct zk_kept_server *kept;
-        struct text text;
-
-        if (!zk_is_server(zk, p)) {
-            return ERR_RANGE;
-        }
-        if (sim_is_program(run->sim, p)) {
-            guest_refuse(run, p, "configure", "the simulator cannot follow a change of its mode");
-            return ERR_OK;
-        }
-        kept = &zk->servers[p].kept;
-        if (kept->member_config.len == 0) {
-            kept->member_config = zk_copy(zk, sim_config(run->sim, p));
-        }
-        text_init(&text, room, sizeof(room));
-        if (call->values[1].number == 0) {
-            text_span(&text, kept->member_config);
-        } else {
-            kept_print_standalone(kept->member_config, &text);
-        }
-        sim_set_config(run->sim, p, span_make(room, text.len));
-        guest_await_start(run, p);
-    }
-    return zk_run_allow_fork(run, call);
-}
-
-/* ---- the check ---- */
 
 static void kept_fail(struct zk_run *zk, uint32_t process, const char *does, int64_t zxid,
                       const char *what)
@@ -82,7 +41,7 @@ static void kept_fail(struct zk_run *zk, uint32_t process, const char *does, int
     text_str(&text, does);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
-    zk_text_zxid(&text, zk->servers[process].kept.committed_zxid);
+    zk_text_zxid(&text, kept_server_of(zk, process)->committed_zxid);
     zk_fail(zk, ZK_CHECK_HISTORY_KEPT, &text);
 }
 
@@ -133,10 +92,13 @@ static int64_t kept_proven_zxid(struct span marks, const struct store_mark *mark
  * the last mark, since a standalone Apache server could have written the rest. */
 static void kept_note_unmarked(struct zk_run *zk, int64_t marked_zxid, int64_t zxid)
 {
-    struct zk_txn *txn;
+    struct map *unmarked = &kept_run_of(zk)->unmarked;
 
-    while (zxid > marked_zxid && (txn = zk_ledger_find(&zk->ledger, zxid)) != NULL) {
-        txn->unmarked = true;
+    while (zxid > marked_zxid && zk_ledger_find(&zk->ledger, zxid) != NULL) {
+        if (map_find(unmarked, (uint64_t)zxid) == NULL &&
+            map_put(unmarked, (uint64_t)zxid, zk) != ERR_OK) {
+            zk->ledger.failed = true;
+        }
         zxid = zk_ledger_before(&zk->ledger, zxid);
     }
 }
@@ -144,7 +106,8 @@ static void kept_note_unmarked(struct zk_run *zk, int64_t marked_zxid, int64_t z
 /* After a load a server knows only what its files record. */
 static void kept_on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid)
 {
-    struct zk_server *server = &zk->servers[process];
+    const struct zk_server *server = &zk->servers[process];
+    struct kept_server *kept = kept_server_of(zk, process);
     struct span marks = kept_read_marks(zk, process);
     struct server_view view;
     struct store_mark mark;
@@ -152,18 +115,18 @@ static void kept_on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid)
     bool marked = trusted && mark_find(marks, &mark) && mark.accepted >= view.accepted;
 
     if (!trusted || server->forgiven || (zxid > 0 && !(marked && kept_has_lineage(marks, zxid)))) {
-        zk->lineage_lost = true;
+        kept_run_of(zk)->lineage_lost = true;
     }
     if (marked) {
         kept_note_unmarked(zk, kept_proven_zxid(marks, &mark), zxid);
     }
-    server->kept.keeps = false;
-    if (server->kept.standalone) {
-        server->kept.committed_zxid = zxid;
+    kept->keeps = false;
+    if (kept->standalone) {
+        kept->committed_zxid = zxid;
     } else if (marked) {
-        server->kept.committed_zxid = mark.committed < zxid ? mark.committed : zxid;
+        kept->committed_zxid = mark.committed < zxid ? mark.committed : zxid;
     } else {
-        server->kept.committed_zxid = 0;
+        kept->committed_zxid = 0;
     }
 }
 
@@ -190,22 +153,21 @@ static int64_t kept_needed_zxid(const struct zk_run *zk, int64_t committed)
  * epoch spreads from a leader to all servers, so one is enough. */
 static bool kept_may_lack_proof(const struct zk_run *zk, int64_t committed)
 {
-    const struct zk_txn *txn = zk_ledger_find(&zk->ledger, committed);
+    const struct kept_run *kept = kept_run_of(zk);
 
-    return zk->forked || zk->lineage_lost || (txn != NULL && txn->unmarked) ||
+    return zk->forked || kept->lineage_lost ||
+           map_find(&kept->unmarked, (uint64_t)committed) != NULL ||
            zk->ledger.epoch_count >= LINEAGE_EPOCHS;
 }
 
-void zk_kept_trace(struct zk_run *zk, const struct sim_event *event)
+static void on_trace(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    uint32_t process = event->process;
-    struct zk_server *server = &zk->servers[process];
-    struct zk_kept_server *kept = &server->kept;
-    const struct effect *effect = event->effect;
+    const struct zk_server *server = &zk->servers[process];
+    struct kept_server *kept = kept_server_of(zk, process);
     int64_t zxid = (int64_t)effect->a;
 
-    if (guest_set_count(&zk->run->liars) > 0) {
-        return; /* a Byzantine leader can forge a lineage */
+    if (zk->has_door || guest_set_count(&zk->run->liars) > 0) {
+        return;
     }
     if (kept->committed_zxid > 0 &&
         (effect->id == TRACE_TRUNCATED || (effect->id == TRACE_SNAPSHOT && effect->c != 0))) {
@@ -239,3 +201,30 @@ void zk_kept_trace(struct zk_run *zk, const struct sim_event *event)
         kept->standalone = false;
     }
 }
+
+/* A standalone server uses the zxid of a lost transaction again. */
+static void on_propose(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)process;
+    (void)map_take(&kept_run_of(zk)->unmarked, effect->a);
+}
+
+static bool begin(struct zk_run *zk)
+{
+    map_init(&kept_run_of(zk)->unmarked, zk->run->mem, 0);
+    return true;
+}
+
+const struct zk_family zk_kept_family = {
+    .checks = ZK_CHECK_BIT(HISTORY_KEPT),
+    .run_bytes = sizeof(struct kept_run),
+    .server_bytes = sizeof(struct kept_server),
+    .begin = begin,
+    .on_trace = {[TRACE_SERVING] = on_trace,
+                 [TRACE_RETIRED] = on_trace,
+                 [TRACE_RECOVERED] = on_trace,
+                 [TRACE_TRUNCATED] = on_trace,
+                 [TRACE_OVERWRITES] = on_trace,
+                 [TRACE_SNAPSHOT] = on_trace,
+                 [TRACE_PROPOSE] = on_propose},
+};

@@ -90,7 +90,7 @@ static bool lag_knows(const struct zab_spills *spills, uint64_t number)
     return lag_lists(&spills->unused, number);
 }
 
-void zk_lag_check(struct zk_run *zk, uint32_t process)
+static void lag_check(struct zk_run *zk, uint32_t process)
 {
     const struct server *server = lag_server(zk, process);
     const struct zab_peer *peer = NULL;
@@ -124,8 +124,9 @@ static bool lag_ends_with(struct span why, enum err err)
     return why.len >= end.len && span_equal(span_make(why.at + why.len - end.len, end.len), end);
 }
 
-static void lag_on_dropped(struct zk_run *zk, uint32_t process, struct span why)
+static void lag_on_dropped(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
+    struct span why = effect->bytes;
     enum reason reason = reason_of(why);
 
     if (reason == REASON_LAG_FILE_LIMIT) {
@@ -140,19 +141,14 @@ static void lag_on_dropped(struct zk_run *zk, uint32_t process, struct span why)
     }
 }
 
-void zk_lag_trace(struct zk_run *zk, const struct sim_event *event)
+static void lag_on_change(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    const struct effect *effect = event->effect;
-
-    if (effect->id == TRACE_PEER_REFUSED) {
-        lag_on_dropped(zk, event->process, effect->bytes);
-    } else if (effect->id == TRACE_LAGS || effect->id == TRACE_SPILLS) {
-        zk_lag_check(zk, event->process);
-    }
+    (void)effect;
+    lag_check(zk, process);
 }
 
 /* The receiver of this reply to CONFIRM may be an observer master, which passes it on. */
-void zk_lag_on_send(struct zk_run *zk, const struct sim_event *event)
+static void lag_on_send(struct zk_run *zk, const struct sim_event *event)
 {
     const struct server *server = lag_server(zk, event->peer);
     const struct zab_peer *peer = NULL;
@@ -167,3 +163,13 @@ void zk_lag_on_send(struct zk_run *zk, const struct sim_event *event)
         }
     }
 }
+
+const struct zk_family zk_lag_family = {
+    .checks = ZK_CHECK_BIT(BUDGETS),
+    .finish_server = lag_check,
+    .on_trace = {[TRACE_PEER_REFUSED] = lag_on_dropped,
+                 [TRACE_LAGS] = lag_on_change,
+                 [TRACE_SPILLS] = lag_on_change},
+    .after_trace = {[TRACE_RETIRED] = lag_on_change},
+    .on_event = {[SIM_AT_SEND] = lag_on_send},
+};

@@ -1,16 +1,63 @@
-/* zk_leases.c - checks that servers send only within leases, and how long clients stay connected:
- * never beyond their session, and not to a server that cannot join its leader. */
+/* zk_leases.c - the checks `client-notified` and `clients-released`.
+ *
+ * Servers send to the owner of an ephemeral node only within its lease, so its client times out
+ * before its session can expire. A server that cannot join its leader releases its clients within a
+ * tick.
+ *
+ * Exempt: the limits of the guarantee, which are a paused process, a late delivery, and a clock
+ * that is frozen or drifts. Also a client that closes its session, or knows of no ephemeral
+ * node. */
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* The bounds within which the guarantee holds (docs/internals/session.md, "One lock holder"). */
 #define DRIFT_MAX_PPM 10000
 #define DELAY_MAX_US  1000000u
 #define DELAY_SHARE   16u /* of the session timeout */
+
+struct leases_run {
+    struct map sessions; /* their ids, by the connection of a server */
+};
+
+static struct leases_run *leases_run_of(const struct zk_run *zk)
+{
+    return zk_run_state(zk, ZK_FAMILY_LEASES);
+}
+
+struct leases_server {
+    int64_t joins;     /* id of the last leader elected since it served; 0: none */
+    uint64_t joins_us; /* when that leader was first elected */
+};
+
+static struct leases_server *leases_server_of(const struct zk_run *zk, uint32_t process)
+{
+    return zk_server_state(zk, ZK_FAMILY_LEASES, process);
+}
+
+struct leases_client {
+    bool heard_late; /* its last input before it left its server was delayed */
+};
+
+static struct leases_client *leases_client_of(const struct zk_run *zk,
+                                              const struct zk_client *client)
+{
+    return zk_client_state(zk, ZK_FAMILY_LEASES, client);
+}
+
+struct leases_session {
+    bool unaware; /* its client was connected when it expired, without an excuse */
+};
+
+static struct leases_session *leases_session_of(const struct zk_run *zk,
+                                                const struct zk_session *session)
+{
+    return zk_session_state(zk, ZK_FAMILY_LEASES, session);
+}
 
 /* Has the clock of the process run at a correct rate for the last `span_us`? */
 static bool keeps_time(const struct zk_run *zk, uint32_t process, uint64_t span_us)
@@ -41,7 +88,8 @@ static bool servers_keep_time(const struct zk_run *zk, const struct zk_session *
     return true;
 }
 
-bool zk_leases_heard_late(const struct zk_run *zk, const struct zk_client *client)
+/* Was the last input of the client delayed beyond the bounds of the guarantee? */
+static bool hears_late(const struct zk_run *zk, const struct zk_client *client)
 {
     struct sim_timing timing;
 
@@ -59,7 +107,7 @@ static bool is_within_bounds(const struct zk_run *zk, const struct zk_session *s
 
     sim_get_timing(zk->run->sim, client->process, &timing);
     return !timing.suspended &&
-           !(connected ? zk_leases_heard_late(zk, client) : client->heard_late) &&
+           !(connected ? hears_late(zk, client) : leases_client_of(zk, client)->heard_late) &&
            keeps_time(zk, client->process, 2u * timeout_us) &&
            servers_keep_time(zk, session, 2u * timeout_us);
 }
@@ -151,24 +199,26 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
     zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
 }
 
-void zk_leases_on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
+    struct map *sessions = &leases_run_of(zk)->sessions;
     const struct zk_client *client = event->dialer ? NULL : zk_client_of(zk, event->peer);
     uint64_t key = (uint64_t)event->process << 32 | event->conn;
     const struct zk_session *session;
     int64_t id;
 
-    if (client == NULL || !zk_is_server(zk, event->process)) {
+    if (event->port != ZK_PORT_CLIENT || zk->has_door || client == NULL ||
+        !zk_is_server(zk, event->process)) {
         return;
     }
     if (strcmp(event->record->name, "CONNECTED") == 0) {
         id = event->record->field_count > 0 ? event->record->fields[0].value : 0;
-        (void)map_take(&zk->leases, key);
-        if (id != 0 && map_put(&zk->leases, key, (void *)(uintptr_t)id) != ERR_OK) {
+        (void)map_take(sessions, key);
+        if (id != 0 && map_put(sessions, key, (void *)(uintptr_t)id) != ERR_OK) {
             zk->ledger.failed = true;
         }
     }
-    session = zk_session_find(zk, (int64_t)(uintptr_t)map_find(&zk->leases, key));
+    session = zk_session_find(zk, (int64_t)(uintptr_t)map_find(sessions, key));
     if (session != NULL) {
         check_sent(zk, event->process, session, client, event->record->name);
     }
@@ -227,7 +277,7 @@ static bool must_have_noticed(const struct zk_run *zk, const struct zk_session *
            (client->state == CLIENT_CONNECTED && was_kept(zk, client));
 }
 
-void zk_leases_expired(struct zk_run *zk, struct zk_session *session)
+static void on_expiry(struct zk_run *zk, const struct zk_session *session)
 {
     const struct zk_client *client;
     char room[ZK_WORDS_MAX];
@@ -245,7 +295,7 @@ void zk_leases_expired(struct zk_run *zk, struct zk_session *session)
     if (!judged || client->state != CLIENT_CONNECTED) {
         return;
     }
-    session->unaware = true;
+    leases_session_of(zk, session)->unaware = true;
     text_init(&text, room, sizeof(room));
     text_str(&text, "session ");
     zk_text_session(zk, &text, session->id);
@@ -256,19 +306,8 @@ void zk_leases_expired(struct zk_run *zk, struct zk_session *session)
 
 bool zk_leases_misled(const struct zk_run *zk, const struct zk_session *session)
 {
-    return session->unaware && guest_set_count(&zk->run->liars) == 0 &&
+    return leases_session_of(zk, session)->unaware && guest_set_count(&zk->run->liars) == 0 &&
            is_within_bounds(zk, session);
-}
-
-void zk_leases_elected(struct zk_run *zk, uint32_t process, int64_t leader)
-{
-    struct zk_server *server = &zk->servers[process];
-
-    if (server->joins != leader) {
-        server->joins = leader;
-        server->joins_us = sim_now(zk->run->sim);
-    }
-    zk_leases_check_released(zk, process);
 }
 
 static bool has_served_client(const struct zk_run *zk, uint32_t process)
@@ -281,15 +320,17 @@ static bool has_served_client(const struct zk_run *zk, uint32_t process)
     return false;
 }
 
-void zk_leases_check_released(struct zk_run *zk, uint32_t process)
+/* Does the server still keep clients that it should have released? */
+static void check_released(struct zk_run *zk, uint32_t process)
 {
     const struct zk_server *server = &zk->servers[process];
+    const struct leases_server *lease = leases_server_of(zk, process);
     uint64_t tick_us = config_us(zk->config.tick_ms);
-    uint64_t waited_us = sim_now(zk->run->sim) - server->joins_us;
+    uint64_t waited_us = sim_now(zk->run->sim) - lease->joins_us;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (server->serving || server->joins == 0 || waited_us < tick_us - tick_us / 8u) {
+    if (server->serving || lease->joins == 0 || waited_us < tick_us - tick_us / 8u) {
         return;
     }
     if (has_served_client(zk, process)) {
@@ -302,8 +343,55 @@ void zk_leases_check_released(struct zk_run *zk, uint32_t process)
     }
     text_init(&text, room, sizeof(room));
     text_format(&text, "%s has been unable to join leader ", sim_name(zk->run->sim, process));
-    zk_text_server(zk, &text, server->joins);
+    zk_text_server(zk, &text, lease->joins);
     text_format(&text, " for %" PRIu64 " ms, and has not disconnected its clients",
                 waited_us / 1000u);
     zk_fail(zk, ZK_CHECK_CLIENTS_RELEASED, &text);
 }
+
+static void on_elected(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    struct leases_server *lease = leases_server_of(zk, process);
+
+    if (lease->joins != (int64_t)effect->a) {
+        lease->joins = (int64_t)effect->a;
+        lease->joins_us = sim_now(zk->run->sim);
+    }
+    check_released(zk, process);
+}
+
+static void on_serving(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)effect;
+    leases_server_of(zk, process)->joins = 0;
+}
+
+static void on_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_client *client = zk_client_of(zk, process);
+
+    if (zk_clients_is_loss(zk, client, effect)) {
+        check_released(zk, client->server);
+        leases_client_of(zk, client)->heard_late = hears_late(zk, client);
+    }
+}
+
+static bool begin(struct zk_run *zk)
+{
+    map_init(&leases_run_of(zk)->sessions, zk->run->mem, 0);
+    return true;
+}
+
+const struct zk_family zk_leases_family = {
+    .checks = ZK_CHECK_BIT(CLIENT_NOTIFIED) | ZK_CHECK_BIT(CLIENTS_RELEASED),
+    .run_bytes = sizeof(struct leases_run),
+    .server_bytes = sizeof(struct leases_server),
+    .client_bytes = sizeof(struct leases_client),
+    .session_bytes = sizeof(struct leases_session),
+    .begin = begin,
+    .on_expiry = on_expiry,
+    .on_trace = {[TRACE_ELECTED] = on_elected,
+                 [TRACE_SERVING] = on_serving,
+                 [TRACE_CLIENT_STATE] = on_client_state},
+    .on_event = {[SIM_AT_SEND] = on_send},
+};

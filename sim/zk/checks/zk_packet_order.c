@@ -202,16 +202,27 @@ const char *zk_stream_from_leader(struct zk_stream *stream, const struct wire_pa
 
 /* ---- the connections of a run ---- */
 
+struct packet_order_server {
+    bool joins_as_observer;    /* its last connection to a leader began with OBSERVERINFO */
+    struct zk_stream *streams; /* to each learner */
+};
+
+static struct packet_order_server *packet_order_server_of(const struct zk_run *zk, uint32_t process)
+{
+    return zk_server_state(zk, ZK_FAMILY_PACKET_ORDER, process);
+}
+
 static struct zk_stream *order_stream(const struct zk_run *zk, uint32_t leader, uint32_t learner)
 {
-    return &zk->streams[leader * zk->server_count + learner];
+    return &packet_order_server_of(zk, leader)->streams[learner];
 }
 
 static void order_from_learner(struct zk_run *zk, const struct sim_event *event,
                                const struct wire_packet *packet)
 {
     if (packet->type == PACKET_FOLLOWERINFO || packet->type == PACKET_OBSERVERINFO) {
-        zk->servers[event->process].joins_as_observer = packet->type == PACKET_OBSERVERINFO;
+        packet_order_server_of(zk, event->process)->joins_as_observer =
+            packet->type == PACKET_OBSERVERINFO;
     } else if (!zk_stream_from_learner(order_stream(zk, event->peer, event->process), packet)) {
         zk->ledger.failed = true;
     }
@@ -241,7 +252,7 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
 
     if (packet->type == PACKET_LEADERINFO) {
         zk_stream_begin(stream, zk->run->mem, event->conn,
-                        zk->servers[event->peer].joins_as_observer);
+                        packet_order_server_of(zk, event->peer)->joins_as_observer);
         return;
     }
     if (stream->phase == ZK_STREAM_NONE || stream->conn != event->conn) {
@@ -259,7 +270,7 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
     zk_fail(zk, ZK_CHECK_PACKET_ORDER, &text);
 }
 
-void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
     struct wire_packet packet;
     size_t used;
@@ -285,3 +296,23 @@ void zk_packet_order_on_send(struct zk_run *zk, const struct sim_event *event)
         order_from_leader(zk, event, &packet);
     }
 }
+
+static bool begin(struct zk_run *zk)
+{
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        struct packet_order_server *server = packet_order_server_of(zk, p);
+
+        server->streams = mem_get_zero(zk->run->mem, zk->server_count * sizeof(*server->streams));
+        if (server->streams == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const struct zk_family zk_packet_order_family = {
+    .checks = ZK_CHECK_BIT(PACKET_ORDER),
+    .server_bytes = sizeof(struct packet_order_server),
+    .begin = begin,
+    .on_event = {[SIM_AT_SEND] = on_send},
+};

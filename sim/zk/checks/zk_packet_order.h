@@ -4,6 +4,9 @@
  * Terrarium's learners tolerate more than Apache's do, and no simulated server runs Apache's code.
  * So this check reads every connection to a learner and applies Apache's rules to it.
  *
+ * Exempt: runs with a Byzantine process or a dropped record, and a connection that the learner has
+ * replaced.
+ *
  * Source: Apache Learner.syncWithLeader, Follower, Observer, FollowerZooKeeperServer,
  * CommitProcessor, ObserverMaster; docs/internals/zab.md, "Packet order that Apache's learners
  * need". */

@@ -1,14 +1,29 @@
-#include "sim/zk/checks/zk_peer_login.h"
-
+/* zk_peer_login.c - the check `peer-identity`: with SASL between servers, a server sends votes and
+ * ZAB packets only to peers that have proved the password. There are no exemptions.
+ *
+ * The check compares the passwords in the configurations of the two servers, and watches what each
+ * server sends. It does not use the servers' own opinion of a login. A server that has admitted a
+ * peer responds to it with a vote or a ZAB packet, and that record reveals a wrong admission. */
 #include "base/rand.h"
 #include "protocol/server/server_state.h"
 #include "sim/zk/checks/zk_checks.h"
 
-/* What is known about one end of a connection. Each fact is a key of zk->peer_logins. */
+#include <string.h>
+
+/* What is known about one end of a connection. Each fact is a key of the family's map. */
 enum fact {
     SHARES_PASSWORD, /* when this end last sent a token, the passwords of the two ends matched */
     SENT_SUCCESS
 };
+
+struct peer_login_run {
+    struct map facts; /* those that hold */
+};
+
+static struct peer_login_run *peer_login_run_of(const struct zk_run *zk)
+{
+    return zk_run_state(zk, ZK_FAMILY_PEER_LOGIN);
+}
 
 static uint64_t fact_key(const struct zk_run *zk, const struct sim_event *event, enum fact fact)
 {
@@ -17,14 +32,14 @@ static uint64_t fact_key(const struct zk_run *zk, const struct sim_event *event,
 
 static bool fact_holds(const struct zk_run *zk, const struct sim_event *event, enum fact fact)
 {
-    return map_find(&zk->peer_logins, fact_key(zk, event, fact)) != NULL;
+    return map_find(&peer_login_run_of(zk)->facts, fact_key(zk, event, fact)) != NULL;
 }
 
 static void fact_set(struct zk_run *zk, const struct sim_event *event, enum fact fact, bool holds)
 {
     if (!holds) {
-        map_take(&zk->peer_logins, fact_key(zk, event, fact));
-    } else if (map_put(&zk->peer_logins, fact_key(zk, event, fact), zk) != ERR_OK) {
+        map_take(&peer_login_run_of(zk)->facts, fact_key(zk, event, fact));
+    } else if (map_put(&peer_login_run_of(zk)->facts, fact_key(zk, event, fact), zk) != ERR_OK) {
         zk->ledger.failed = true;
     }
 }
@@ -82,9 +97,9 @@ static void on_login_packet(struct zk_run *zk, const struct sim_event *event,
     fact_set(zk, event, SENT_SUCCESS, status == WIRE_AUTH_SUCCESS);
 }
 
-void zk_peer_login_on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
-    const struct config *own = config_of(zk, event->process);
+    const struct config *own = zk->peers_log_in ? config_of(zk, event->process) : NULL;
     struct wire_auth packet;
     size_t used;
 
@@ -105,3 +120,16 @@ void zk_peer_login_on_send(struct zk_run *zk, const struct sim_event *event)
         fail(zk, event, event->record->name, "which cannot have proved that it knows the password");
     }
 }
+
+static bool begin(struct zk_run *zk)
+{
+    map_init(&peer_login_run_of(zk)->facts, zk->run->mem, 0);
+    return true;
+}
+
+const struct zk_family zk_peer_login_family = {
+    .checks = ZK_CHECK_BIT(PEER_IDENTITY),
+    .run_bytes = sizeof(struct peer_login_run),
+    .begin = begin,
+    .on_event = {[SIM_AT_SEND] = on_send},
+};

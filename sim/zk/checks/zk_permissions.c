@@ -3,78 +3,23 @@
  *
  * A request certainly has the digest identities that its client was given before it. It may also
  * have later ones, because a server executes an auth packet before the requests that wait. So a
- * success is compared with all identities of the client, and NOAUTH with the certain ones. */
-#include "base/codec/sums.h"
+ * success is compared with all identities of the client, and NOAUTH with the certain ones.
+ *
+ * Exempt: runs without the model (zk_is_modelled), and znodes below /zookeeper. If the servers have
+ * SASL users, every success. */
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/zk_multi.h"
 
 #define EAGER_STEPS_MAX 64u /* changes of a znode that are searched for a denial */
 
-void zk_permissions_init(struct zk_run *zk)
+struct permissions_client {
+    int64_t wrote_zxid; /* of the last reply to a write in this session that has a transaction */
+};
+
+static struct permissions_client *permissions_client_of(const struct zk_run *zk,
+                                                        const struct zk_client *client)
 {
-    zk_access_init(&zk->access, zk->run->mem);
-    zk->access.by_digest = true;
-    zk->access.skip = zk->config.skip_acl;
-}
-
-/* ---- requests ---- */
-
-/* "user:" and the digest of "user:password" in base64. Source: DigestAuthenticationProvider. */
-static uint32_t digest_of(struct zk_run *zk, struct span credentials)
-{
-    struct zk_access *access = &zk->access;
-    enum sums_digest algorithm = SUMS_SHA1;
-    uint8_t sum[SUMS_DIGEST_MAX];
-    char sum_text[2 * SUMS_DIGEST_MAX];
-    char room[ZK_WORDS_MAX];
-    struct text id;
-    size_t len = 0;
-    uint32_t user;
-
-    text_init(&id, room, sizeof(room));
-    for (size_t i = 0; i < credentials.len; i++) {
-        access->incomplete = access->incomplete || credentials.at[i] >= 0x80; /* Java recodes it */
-    }
-    while (len < credentials.len && credentials.at[len] != ':') {
-        text_char(&id, (char)credentials.at[len++]);
-    }
-    (void)sums_digest_find(zk->config.digest_algorithm, &algorithm);
-    len = sums_digest(algorithm, credentials, sum);
-    len = sums_base64(span_make(sum, len), sum_text);
-    text_char(&id, ':');
-    text_span(&id, span_make(sum_text, len));
-    user = zk_access_user(access, span_make(room, id.len));
-    if (user == 0 && (id.cut || access->user_count == ZK_ACCESS_USERS_MAX)) {
-        access->incomplete = true;
-    } else if (user == 0) {
-        user = 1u << access->user_count;
-        access->names[access->user_count++] = zk_copy(zk, span_make(room, id.len));
-        access->supers |= span_equal(span_make(room, id.len), zk->config.super_digest) ? user : 0;
-    }
-    return user;
-}
-
-static void keep_list(struct zk_run *zk, struct acl_list list)
-{
-    zk->ledger.failed = !zk_access_keep(&zk->access, list) || zk->ledger.failed;
-}
-
-void zk_permissions_ask(struct zk_run *zk, struct zk_ask *op, const struct wire_request *request)
-{
-    struct zk_client *client = &zk->clients[op->client];
-    struct wire_multi rest = request->multi;
-    struct wire_request part;
-
-    if (request->type == OP_AUTH && span_is(request->scheme, "digest") &&
-        zk->config.digest_auth_enabled && sim_is_up(zk->run->sim, client->process)) {
-        client->digests |= digest_of(zk, request->data);
-        client->digests_ever |= client->digests;
-    }
-    op->digests = client->digests;
-    keep_list(zk, request->acl);
-    while (request->type == OP_MULTI && wire_multi_next(&rest, &part)) {
-        keep_list(zk, part.acl);
-    }
+    return zk_client_state(zk, ZK_FAMILY_PERMISSIONS, client);
 }
 
 /* ---- results ---- */
@@ -327,26 +272,12 @@ static uint64_t acl_of_part(struct zk_run *zk, const struct zk_commit *commit, u
     return acl_at(zk, need, commit->moment.zxid);
 }
 
-static void keep_stored(struct zk_run *zk, const struct txn *txn)
+static void on_change(struct zk_run *zk, const struct zk_change *change)
 {
-    if (zk_is_create(txn->header.type)) {
-        keep_list(zk, txn->create.acl);
-    } else if (txn->header.type == OP_SET_ACL) {
-        keep_list(zk, txn->set_acl.acl);
-    }
-}
-
-void zk_permissions_commit(struct zk_run *zk, const struct txn *txn, const struct zk_commit *commit,
-                           const struct zk_ask *op)
-{
-    struct txn_multi rest = txn->multi;
-    struct txn sub;
+    const struct zk_commit *commit = change->commit;
+    const struct zk_ask *op = change->op;
     int32_t code = ZK_OK;
 
-    keep_stored(zk, txn);
-    while (txn->header.type == OP_MULTI && txn_multi_next(&rest, txn, &sub)) {
-        keep_stored(zk, &sub);
-    }
     if (op == NULL || op->call == NULL || commit->part_count != op->call->part_count ||
         !zk_is_modelled(zk)) {
         return;
@@ -367,11 +298,11 @@ void zk_permissions_commit(struct zk_run *zk, const struct txn *txn, const struc
 
 /* With enableEagerACLCheck, a server refuses a write itself, at some zxid between the session's
  * previous write and now. */
-void zk_permissions_refused(struct zk_run *zk, const struct zk_ask *op)
+static void check_refused(struct zk_run *zk, const struct zk_ask *op)
 {
     int64_t until = zk->judge.oracle.zxid;
     struct zk_need need = need_of(zk, op->call->parts);
-    int64_t zxid = zk->clients[op->client].wrote_zxid;
+    int64_t zxid = permissions_client_of(zk, &zk->clients[op->client])->wrote_zxid;
 
     if (!zk_is_modelled(zk)) {
         return;
@@ -389,6 +320,16 @@ void zk_permissions_refused(struct zk_run *zk, const struct zk_ask *op)
     }
     report(zk, op, op->call->parts,
            " fails with NOAUTH, although the ACL has permitted it since the previous write");
+}
+
+static void on_arrived(struct zk_run *zk, const struct zk_response *response)
+{
+    const struct zk_ask *op = response->op;
+
+    if (op->call != NULL && response->answer->zxid == 0 && op->code == ZK_NOAUTH && op->is_write &&
+        op->call->part_count == 1) {
+        check_refused(zk, op);
+    }
 }
 
 /* A client without the ADMIN permission gets the list without the hashes of passwords. */
@@ -415,9 +356,10 @@ static void check_returned(struct zk_run *zk, const struct zk_ask *op, uint64_t 
     }
 }
 
-void zk_permissions_answer(struct zk_run *zk, const struct zk_ask *op,
-                           const struct client_answer *answer, const struct zk_found *found)
+static void on_compared(struct zk_run *zk, const struct zk_response *response)
 {
+    const struct zk_ask *op = response->op;
+    const struct client_answer *answer = response->answer;
     struct zk_call *call = op->call;
 
     if (!zk_is_modelled(zk)) {
@@ -425,7 +367,7 @@ void zk_permissions_answer(struct zk_run *zk, const struct zk_ask *op,
     }
     if (zk_oracle_is_write(op->op)) {
         if (call->zxid != 0) {
-            zk->clients[op->client].wrote_zxid = call->zxid;
+            permissions_client_of(zk, &zk->clients[op->client])->wrote_zxid = call->zxid;
         }
         return;
     }
@@ -433,9 +375,26 @@ void zk_permissions_answer(struct zk_run *zk, const struct zk_ask *op,
         struct zk_need need = need_of(zk, &call->parts[i]);
         uint64_t acl = acl_at(zk, need, answer->zxid);
 
-        check_result(zk, op, &call->parts[i], found[i].code, need, acl);
+        check_result(zk, op, &call->parts[i], response->found[i].code, need, acl);
         if (op->op == OP_GET_ACL && answer->code == ZK_OK && acl != ZK_MODEL_ACL_UNKNOWN) {
             check_returned(zk, op, acl, answer->reply.acl);
         }
     }
 }
+
+static void on_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_client *client = zk_client_of(zk, process);
+
+    if (effect->a == CLIENT_CONNECTED && (int64_t)effect->b != client->session) {
+        permissions_client_of(zk, client)->wrote_zxid = 0;
+    }
+}
+
+const struct zk_family zk_permissions_family = {
+    .checks = ZK_CHECK_BIT(PERMISSIONS),
+    .client_bytes = sizeof(struct permissions_client),
+    .on_change = on_change,
+    .on_response = {[ZK_RESPONSE_ARRIVED] = on_arrived, [ZK_RESPONSE_COMPARED] = on_compared},
+    .on_trace = {[TRACE_CLIENT_STATE] = on_client_state},
+};

@@ -1,11 +1,22 @@
-/* zk_quota.c - checks that each server counts quotas correctly, since no digest and no transaction
- * covers them, and that a leader enforces exactly the hard limits. */
-#include "tree/quota.h"
-
+/* zk_quota.c - the check `quota`: each server counts quotas correctly, although no digest and no
+ * transaction covers them, and a leader enforces exactly the hard limits.
+ *
+ * Exempt from the second rule: the later parts of a multi, and writes for which the leader's tree
+ * is unknown. */
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
+#include "tree/quota.h"
 
 #include <inttypes.h>
+
+struct quota_run {
+    struct bytes path; /* scratch space */
+};
+
+static struct quota_run *quota_run_of(const struct zk_run *zk)
+{
+    return zk_run_state(zk, ZK_FAMILY_QUOTA);
+}
 
 static const char quota_top[] = "/zookeeper/quota";
 static const char limits_name[] = "/zookeeper_limits";
@@ -78,8 +89,9 @@ static void check_quota(struct zk_run *zk, uint32_t process, const struct tree *
     bytes_drop(&stats);
 }
 
-void zk_quota_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree)
+static void check_tree(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
+    const struct tree *tree = view->tree;
     const struct node *top = tree_find(tree, span_text(quota_top));
 
     for (const struct node *at = top; at != NULL; at = tree_next(top, at)) {
@@ -115,7 +127,7 @@ static int64_t limit_of(struct span text, const char *key)
 static const struct node *quota_node(struct zk_run *zk, const struct tree *tree, struct span path,
                                      const char *name)
 {
-    struct bytes *whole = &zk->result_text;
+    struct bytes *whole = &quota_run_of(zk)->path;
 
     bytes_clear(whole);
     bytes_raw(whole, quota_top, sizeof(quota_top) - 1);
@@ -168,7 +180,7 @@ static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
 
 /* A leader compares a write with the usage in its tree, without the writes in flight. That tree is
  * known only if it has not changed in this step. Of a multi, only the first part is checked. */
-void zk_quota_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code)
+static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code)
 {
     const struct zk_call *call = zk_op_at(zk, txn->tag)->call;
     const struct zk_txn *applied;
@@ -205,3 +217,17 @@ void zk_quota_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn 
                                   : " with QUOTAEXCEEDED, but it exceeds no enforced limit");
     zk_fail(zk, ZK_CHECK_QUOTA, &text);
 }
+
+static bool begin(struct zk_run *zk)
+{
+    bytes_init(&quota_run_of(zk)->path, zk->run->mem);
+    return true;
+}
+
+const struct zk_family zk_quota_family = {
+    .checks = ZK_CHECK_BIT(QUOTA),
+    .run_bytes = sizeof(struct quota_run),
+    .begin = begin,
+    .on_proposal = on_proposal,
+    .on_tree = {[ZK_TREE_SERVING] = check_tree, [ZK_TREE_FINAL] = check_tree},
+};

@@ -1,4 +1,9 @@
-/* zk_recipe_checks.c - checks of the guarantees of recipes (docs/reference/recipes.md). */
+/* zk_recipe_checks.c - the checks `one-holder`, `registry`, `exactly-once` and `no-orphan`: the
+ * guarantees of the recipes (docs/reference/recipes.md).
+ *
+ * Exempt: a path that the scenario also writes directly, operations with an unknown outcome, and a
+ * server that lags at the end. Also a holder whose session has ended outside the conditions of
+ * leases. */
 #include "protocol/recipes/recipe_ask.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
@@ -122,7 +127,7 @@ static const char *why_not_both(const struct zk_run *zk, const struct zk_ask *no
     return NULL;
 }
 
-void zk_recipes_check_held(struct zk_run *zk, uint64_t tag)
+static void check_held(struct zk_run *zk, uint64_t tag)
 {
     const struct zk_ask *now = zk_op_at(zk, tag);
     char room[ZK_WORDS_MAX];
@@ -284,7 +289,7 @@ static bool has_registered(const struct zk_run *zk, struct span path)
     return false;
 }
 
-void zk_recipes_check_members(struct zk_run *zk, const struct zk_ask *list, struct span answer)
+static void check_members(struct zk_run *zk, const struct zk_ask *list, struct span answer)
 {
     struct recipe_answer members;
     struct recipe_answer cursor;
@@ -471,8 +476,10 @@ static bool is_closing(const struct zk_run *zk, uint32_t client)
     return false;
 }
 
-void zk_recipes_check_tree(struct zk_run *zk, uint32_t process, const struct tree *tree)
+static void check_tree(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
+    const struct tree *tree = view->tree;
+
     (void)process;
     if (zk->recipe_count == 0 || !is_new_enough(zk, tree)) {
         return;
@@ -493,3 +500,26 @@ void zk_recipes_check_tree(struct zk_run *zk, uint32_t process, const struct tre
         }
     }
 }
+
+static void after_claim(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)process;
+    if (effect->b == RECIPE_CLAIM_HELD && zk_op_of(zk, effect->a) != NULL) {
+        check_held(zk, effect->a);
+    }
+}
+
+static void on_result(struct zk_run *zk, const struct zk_ask *op, struct span answer)
+{
+    if (op->op == RECIPE_OP_MEMBERS && op->code == ZK_OK) {
+        check_members(zk, op, answer);
+    }
+}
+
+const struct zk_family zk_recipe_checks_family = {
+    .checks = ZK_CHECK_BIT(ONE_HOLDER) | ZK_CHECK_BIT(NO_ORPHAN) | ZK_CHECK_BIT(REGISTRY) |
+              ZK_CHECK_BIT(EXACTLY_ONCE),
+    .on_recipe_result = on_result,
+    .on_tree = {[ZK_TREE_FINAL] = check_tree, [ZK_TREE_DERIVED] = check_tree},
+    .after_trace = {[TRACE_CLAIM] = after_claim},
+};

@@ -1,6 +1,9 @@
-/* zk_refusals.c - the check `refusals`. The model of the tree explains codes such as NONODE. Each
- * other code needs a setting or a request that can cause it. Source: docs/internals/pipeline.md,
- * "Order of checks". */
+/* zk_refusals.c - the check `refusals`: a request fails only for a documented reason, and a write
+ * that has failed has no effect. The other writes of a session take effect in order.
+ *
+ * The model of the tree explains codes such as NONODE. Each other code needs a setting or a request
+ * that can cause it. Exempt: runs without the model (zk_is_modelled). Source:
+ * docs/internals/pipeline.md, "Order of checks". */
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 
@@ -134,21 +137,31 @@ static bool has_effect(const struct zk_call *call)
     return call->zxid != 0 && call->expected == ZK_OK;
 }
 
+struct refusals_session {
+    uint64_t last_tag; /* of its last committed write, apart from those of recipes */
+};
+
+static struct refusals_session *refusals_session_of(const struct zk_run *zk,
+                                                    const struct zk_session *session)
+{
+    return zk_session_state(zk, ZK_FAMILY_REFUSALS, session);
+}
+
 /* The writes of a session take effect in the order in which they were issued, each at most once. */
 static void check_turn(struct zk_run *zk, const struct zk_commit *commit, uint64_t tag)
 {
-    struct zk_session *session = zk_session_find(zk, commit->moment.session);
+    const struct zk_session *session = zk_session_find(zk, commit->moment.session);
     const struct zk_ask *op = zk_op_at(zk, tag);
 
     zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
     if (has_effect(op->call)) {
         report(zk, ZK_CHECK_SESSION_ORDER, op, "is committed twice", "");
     } else if (session != NULL && !op->inner) {
-        if (tag < session->last_tag) {
+        if (tag < refusals_session_of(zk, session)->last_tag) {
             report(zk, ZK_CHECK_SESSION_ORDER, op,
                    "is committed after a later write of the same session", "");
         }
-        session->last_tag = tag;
+        refusals_session_of(zk, session)->last_tag = tag;
     }
 }
 
@@ -160,9 +173,10 @@ static bool has_invalid_name(struct span path)
     return name.len == 0 || span_is(name, ".") || span_is(name, "..");
 }
 
-void zk_refusals_commit(struct zk_run *zk, const struct zk_commit *commit, uint64_t tag)
+static void on_change(struct zk_run *zk, const struct zk_change *change)
 {
-    const struct zk_ask *op = zk_op_of(zk, tag);
+    const struct zk_commit *commit = change->commit;
+    const struct zk_ask *op = change->op;
 
     if (op == NULL || op->call == NULL || op->call->part_count == 0 || !zk_is_modelled(zk)) {
         return;
@@ -182,12 +196,12 @@ void zk_refusals_commit(struct zk_run *zk, const struct zk_commit *commit, uint6
         report(zk, ZK_CHECK_REFUSALS, op, "is committed, although it has returned ",
                zk_code_name(op->code));
     }
-    check_turn(zk, commit, tag);
+    check_turn(zk, commit, change->tag);
 }
 
-void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
-                        const struct client_answer *answer)
+static void on_response(struct zk_run *zk, const struct zk_response *response)
 {
+    const struct zk_ask *op = response->op;
     const struct zk_session *session;
 
     if (op->call == NULL || op->xid == 0 || op->op == OP_RECONFIG) {
@@ -201,7 +215,7 @@ void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
     }
     if (has_failed(op) && op->call->part_count > 0 && has_effect(op->call)) {
         report(zk, ZK_CHECK_REFUSALS, op, "is committed, but returns ", zk_code_name(op->code));
-    } else if (has_failed(op) && answer->zxid >= 0 && !has_reason(zk, op, op->code)) {
+    } else if (has_failed(op) && response->answer->zxid >= 0 && !has_reason(zk, op, op->code)) {
         report(zk, ZK_CHECK_REFUSALS, op,
                "fails with a code that neither the request nor the settings explain: ",
                zk_code_name(op->code));
@@ -214,3 +228,10 @@ void zk_refusals_answer(struct zk_run *zk, const struct zk_ask *op,
         }
     }
 }
+
+const struct zk_family zk_refusals_family = {
+    .checks = ZK_CHECK_BIT(SESSION_ORDER) | ZK_CHECK_BIT(REFUSALS) | ZK_CHECK_BIT(EPHEMERALS),
+    .session_bytes = sizeof(struct refusals_session),
+    .on_change = on_change,
+    .on_response = {[ZK_RESPONSE_KEPT] = on_response},
+};

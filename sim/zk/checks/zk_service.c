@@ -1,58 +1,63 @@
-/* zk_service.c - checks the obligations of healthy servers to their clients and to each other: to
- * respond in time, to answer a sync with the newest state, and to send nothing that the receiver
- * must reject. */
+/* zk_service.c - the checks `answered` and `sync`: a healthy server sends each response and watch
+ * event promptly, and answers a sync only in the newest epoch.
+ *
+ * The deadline runs only while the client's path has no fault (zk_path.c). It is longer by the
+ * delays of links and disks, by waits for memory that other clients hold, and by a hand-over
+ * without a successor. It does not run while the client is slow to read, or is beyond its lease. */
+#include "base/ensure.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 #include "sim/world/outside.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_watches.h"
 
 #include <inttypes.h>
 
 #define ANSWER_US 150000u /* allowed in addition to link and disk delays */
 #define SAMPLED   8u      /* see sample_guards */
-#define WAYS      8u      /* maximum number of link and disk delays per response */
+
+/* How often a server has made requests and responses wait for memory. */
+struct memory_waits {
+    uint64_t requests, responses;
+    uint64_t slices; /* of work, which frees that memory only bit by bit */
+};
+
+struct service_run {
+    bool has_asked; /* a client has sent a request */
+};
+
+static struct service_run *service_run_of(const struct zk_run *zk)
+{
+    return zk_run_state(zk, ZK_FAMILY_SERVICE);
+}
+
+struct service_client {
+    struct memory_waits memory_waits; /* of its server, at the first pending request */
+};
+
+static struct service_client *service_client_of(const struct zk_run *zk,
+                                                const struct zk_client *client)
+{
+    return zk_client_state(zk, ZK_FAMILY_SERVICE, client);
+}
+
+struct service_session {
+    uint64_t renewed_us; /* when its client last ended a silence that may have held its output */
+};
+
+static struct service_session *service_session_of(const struct zk_run *zk,
+                                                  const struct zk_session *session)
+{
+    return zk_session_state(zk, ZK_FAMILY_SERVICE, session);
+}
 
 /* ---- responses ---- */
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
     return one > other ? one : other;
-}
-
-/* The longest delay of a link between two processes that is not due to a fault. */
-static uint64_t usual_delay_us(const struct zk_run *zk, uint32_t one, uint32_t other)
-{
-    struct sim_link there;
-    struct sim_link back;
-
-    sim_get_link(zk->run->sim, one, other, &there);
-    sim_get_link(zk->run->sim, other, one, &back);
-    return one == other || guest_link_well_us(zk->run, one, other) == GUEST_UNWELL
-               ? 0
-               : later(there.delay_max_us, back.delay_max_us);
-}
-
-uint64_t zk_service_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
-{
-    uint32_t leader = zk_leader_of(zk, server);
-    struct sim_link link;
-    struct sim_disk disk;
-    uint64_t link_us;
-    uint64_t disk_us;
-
-    sim_get_link(zk->run->sim, client, server, &link);
-    sim_get_disk(zk->run->sim, server, &disk);
-    link_us = later(link.delay_max_us, usual_delay_us(zk, client, server));
-    disk_us = (uint64_t)disk.sync_max_us + disk.read_us;
-    for (uint32_t p = 0; p < zk->server_count && leader != SIM_NONE; p++) {
-        sim_get_disk(zk->run->sim, p, &disk);
-        link_us =
-            later(link_us, later(usual_delay_us(zk, p, leader), usual_delay_us(zk, p, server)));
-        disk_us = later(disk_us, guest_disk_is_slow(zk->run, p) ? 0 : disk.sync_max_us);
-    }
-    return WAYS * (link_us + disk_us);
 }
 
 static uint64_t slowest_sync_us(const struct zk_run *zk)
@@ -75,22 +80,22 @@ static uint64_t well_since_us(const struct zk_run *zk, const struct zk_client *c
 {
     uint64_t since_us = zk_client_well_us(zk, client, true);
 
-    *slow_us = since_us == GUEST_UNWELL ? WAYS * slowest_sync_us(zk) : 0;
+    *slow_us = since_us == GUEST_UNWELL ? ZK_DELAYS_MAX * slowest_sync_us(zk) : 0;
     since_us = since_us == GUEST_UNWELL ? zk_client_well_us(zk, client, false) : since_us;
     return since_us == GUEST_UNWELL ? since_us
                                     : later(since_us, zk->servers[client->server].serving_us);
 }
 
-static struct zk_memory_waits memory_waits(const struct zk_run *zk, uint32_t process)
+static struct memory_waits memory_waits(const struct zk_run *zk, uint32_t process)
 {
     const struct server *server =
         zk_is_server(zk, process) ? sim_self(zk->run->sim, process) : NULL;
 
     return server == NULL || !server->booted
-               ? (struct zk_memory_waits){0}
-               : (struct zk_memory_waits){server->connections->flow.throttled,
-                                          server->connections->unread.waits,
-                                          server->connections->work.slices};
+               ? (struct memory_waits){0}
+               : (struct memory_waits){server->connections->flow.throttled,
+                                       server->connections->unread.waits,
+                                       server->connections->work.slices};
 }
 
 /* For how long the client may have waited for memory that others hold: that for requests during the
@@ -98,13 +103,13 @@ static struct zk_memory_waits memory_waits(const struct zk_run *zk, uint32_t pro
  * The check `flow-control` judges whether a response had to wait. */
 static uint64_t shared_budget_us(const struct zk_run *zk, const struct zk_client *client)
 {
-    struct zk_memory_waits waits = memory_waits(zk, client->server);
-    uint64_t most_us = waits.requests != client->memory_waits.requests &&
-                               waits.slices > client->memory_waits.slices
-                           ? (waits.slices - client->memory_waits.slices) * WORK_GAP_US
+    struct memory_waits waits = memory_waits(zk, client->server);
+    struct memory_waits before = service_client_of(zk, client)->memory_waits;
+    uint64_t most_us = waits.requests != before.requests && waits.slices > before.slices
+                           ? (waits.slices - before.slices) * WORK_GAP_US
                            : 0;
 
-    if (waits.responses != client->memory_waits.responses) {
+    if (waits.responses != before.responses) {
         most_us += (config_us(client->timeout_ms) / 3u + zk_flow_round_us(zk)) * 9u / 8u;
     }
     return most_us;
@@ -126,20 +131,22 @@ static uint64_t hand_over_end_us(const struct zk_run *zk, const struct zk_client
     return asked_us == 0 ? 0 : asked_us + config_us(zk->config.tick_ms) * 9u / 8u;
 }
 
-bool zk_service_awaits_ping(const struct zk_run *zk, const struct zk_client *client,
-                            const struct zk_session *session)
+/* Has the client been silent for so long that its output may wait for its next packet? */
+static bool awaits_ping(const struct zk_run *zk, const struct zk_client *client,
+                        const struct zk_session *session)
 {
     uint64_t prompt_us = zk_leases_prompt_us(zk, session);
     uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
 
     return prompt_us != UINT64_MAX && zk_is_server(zk, client->server) &&
-           silent_us + zk_service_slowness_us(zk, client->process, client->server) > prompt_us;
+           silent_us + zk_slowness_us(zk, client->process, client->server) > prompt_us;
 }
 
 /* The time that a server needs to restore the client's watches in slices. */
 static uint64_t restoring_us(const struct zk_run *zk, const struct zk_client *client)
 {
-    return client->armed_count * WORK_WATCH / (uint64_t)zk->config.step_work * WORK_GAP_US;
+    return zk_watcher_of(zk, client)->armed_count * WORK_WATCH / (uint64_t)zk->config.step_work *
+           WORK_GAP_US;
 }
 
 /* Has the client waited longer since `waits_us` than a healthy server needs? A slow client's time
@@ -157,17 +164,17 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
         return false;
     }
     session = zk_session_find(zk, client->session);
-    if (session != NULL && session->client != SIM_NONE &&
-        zk_service_awaits_ping(zk, client, session)) {
+    if (session != NULL && session->client != SIM_NONE && awaits_ping(zk, client, session)) {
         return false;
     }
-    since_us = later(later(since_us, waits_us), session == NULL ? 0 : session->renewed_us);
+    since_us = later(later(since_us, waits_us),
+                     session == NULL ? 0 : service_session_of(zk, session)->renewed_us);
     since_us = later(since_us, sim_outside_stalled_us(zk->run->sim));
     since_us = later(since_us, hand_over_end_us(zk, client));
     since_us += later(sim_reading_us(zk->run->sim, client->process), reading_us) - reading_us;
     return since_us < now_us &&
            now_us - since_us > ANSWER_US + slow_us +
-                                   zk_service_slowness_us(zk, client->process, client->server) +
+                                   zk_slowness_us(zk, client->process, client->server) +
                                    shared_budget_us(zk, client) + restoring_us(zk, client);
 }
 
@@ -191,13 +198,15 @@ static void check_waits(struct zk_run *zk, const struct zk_client *client)
     zk_fail(zk, ZK_CHECK_ANSWERED, &text);
 }
 
-void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
+/* Has the oldest watch event that the client has not received been under way for too long? */
+static void check_event(struct zk_run *zk, const struct zk_client *client)
 {
-    const struct zk_fire *fire = client->fires;
+    const struct zk_watcher *watcher = zk_watcher_of(zk, client);
+    const struct zk_fire *fire = watcher->fires;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    if (client->fire_count == 0 || !is_late(zk, client, fire->fired_us, fire->reading_us)) {
+    if (watcher->fire_count == 0 || !is_late(zk, client, fire->fired_us, fire->reading_us)) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -210,22 +219,35 @@ void zk_service_check_event(struct zk_run *zk, const struct zk_client *client)
     zk_fail(zk, ZK_CHECK_ANSWERED, &text);
 }
 
-void zk_service_sent(struct zk_run *zk, struct zk_client *client, struct zk_ask *op)
+static void on_request(struct zk_run *zk, const struct zk_client *client, const struct zk_ask *op)
 {
-    zk->has_asked = true;
-    if (client->waits++ == 0) {
-        client->waits_us = sim_now(zk->run->sim);
-        client->reading_us = sim_reading_us(zk->run->sim, client->process);
-        client->memory_waits = memory_waits(zk, client->server);
+    ENSURE(client->waits > 0);
+    service_run_of(zk)->has_asked = true;
+    if (client->waits == 1) {
+        service_client_of(zk, client)->memory_waits = memory_waits(zk, client->server);
     }
-    if (op->op == OP_SYNC) {
-        op->epoch = zk->epoch;
-        /* A correct server of an older epoch never answers, so check_sync does not see this. */
-        if (zk_is_server(zk, client->server) &&
-            zk->servers[client->server].serves_epoch < op->epoch) {
-            zk_meets(zk, ZK_CHECK_SYNC, true);
-        }
+    /* A correct server of an older epoch never answers, so check_sync does not see this. */
+    if (op->op == OP_SYNC && zk_is_server(zk, client->server) &&
+        zk->servers[client->server].serves_epoch < op->epoch) {
+        zk_meets(zk, ZK_CHECK_SYNC, true);
     }
+}
+
+static void on_send(struct zk_run *zk, const struct sim_event *event)
+{
+    const struct zk_client *client =
+        event->port == ZK_PORT_CLIENT && !zk->has_door ? zk_client_of(zk, event->process) : NULL;
+    const struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
+
+    if (session != NULL && session->client != SIM_NONE && awaits_ping(zk, client, session)) {
+        service_session_of(zk, session)->renewed_us = sim_now(zk->run->sim);
+    }
+}
+
+static void on_watch_event(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)effect;
+    check_event(zk, zk_client_of(zk, process));
 }
 
 /* The server of a sync must have heard from a quorum after the request. A quorum that has joined a
@@ -274,10 +296,12 @@ static void sample_guards(struct zk_run *zk, const struct zk_client *client)
     }
 }
 
-void zk_service_answered(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
-                         bool done)
+static void on_result(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    if (op == NULL || op->xid == 0 || client->waits == 0) {
+    const struct zk_client *client = zk_client_of(zk, process);
+    const struct zk_ask *op = zk_clients_op(zk, client, effect);
+
+    if (!zk_clients_awaits(client, op)) {
         return; /* it was never sent */
     }
     check_waits(zk, client);
@@ -292,34 +316,26 @@ void zk_service_answered(struct zk_run *zk, struct zk_client *client, const stru
         zk_is_server(zk, client->server)) {
         sample_guards(zk, client);
     }
-    client->waits--;
-    client->waits_us = sim_now(zk->run->sim);
-    client->reading_us = sim_reading_us(zk->run->sim, client->process);
-    if (done && op->op == OP_SYNC && zk_is_server(zk, client->server)) {
+    if (effect->id == TRACE_OK && op->op == OP_SYNC && zk_is_server(zk, client->server)) {
         check_sync(zk, client, op);
     }
 }
 
-void zk_service_lost(struct zk_run *zk, const struct zk_client *client)
+static void on_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    zk_leases_check_released(zk, client->server);
-    if (!client->leaves) {
+    const struct zk_client *client = zk_client_of(zk, process);
+
+    if (zk_clients_is_loss(zk, client, effect) && !client->leaves) {
         count_requests(zk, client, client->waits);
         check_waits(zk, client);
-        zk_service_check_event(zk, client);
+        check_event(zk, client);
     }
 }
 
-void zk_service_end(struct zk_run *zk)
+static void finish(struct zk_run *zk)
 {
-    if (!zk->has_door && !zk->has_asked) {
+    if (!zk->has_door && !service_run_of(zk)->has_asked) {
         guest_check_is_idle(zk->run, ZK_CHECK_ANSWERED, "no client sent a request");
-    }
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        zk_budgets_check(zk, p);
-        if (zk->servers[p].role == ROLE_FOLLOWING) {
-            zk_meets(zk, ZK_CHECK_LEADER_KEPT, zk_must_keep_leader(zk, p));
-        }
     }
     for (uint32_t i = 0; i < zk->client_count; i++) {
         const struct zk_client *client = &zk->clients[i];
@@ -327,7 +343,7 @@ void zk_service_end(struct zk_run *zk)
         if (client->state == CLIENT_CONNECTED && sim_is_up(zk->run->sim, client->process)) {
             count_requests(zk, client, client->waits);
             check_waits(zk, client);
-            zk_service_check_event(zk, client);
+            check_event(zk, client);
             if (zk_is_server(zk, client->server)) {
                 sample_guards(zk, client);
             }
@@ -335,59 +351,17 @@ void zk_service_end(struct zk_run *zk)
     }
 }
 
-/* ---- packets that servers reject ---- */
-
-/* Reasons for leaving a leader whose packets are inconsistent, which no correct leader causes. */
-const enum reason zk_byzantine_leader_reasons[] = {
-    REASON_PROPOSAL_OUT_OF_ORDER,   REASON_COMMIT_OUT_OF_ORDER, REASON_PROPOSAL_MALFORMED,
-    REASON_NEWLEADER_UNEXPECTED,    REASON_UPTODATE_UNEXPECTED, REASON_LEADER_PACKET_UNEXPECTED,
-    REASON_LEADER_PACKET_MALFORMED, REASON_SNAP_MALFORMED,      REASON_SNAP_BAD_SIGNATURE,
-    REASON_TRUNC_OUT_OF_RANGE,      REASON_EXPECTED_SYNC,       REASON_NONE,
+const struct zk_family zk_service_family = {
+    .checks = ZK_CHECK_BIT(ANSWERED) | ZK_CHECK_BIT(SYNC) | ZK_CHECK_BIT(IN_TURN) |
+              ZK_CHECK_BIT(EXPIRY) | ZK_CHECK_BIT(LEADER_KEPT),
+    .run_bytes = sizeof(struct service_run),
+    .client_bytes = sizeof(struct service_client),
+    .session_bytes = sizeof(struct service_session),
+    .on_request = on_request,
+    .finish = finish,
+    .on_trace = {[TRACE_OK] = on_result,
+                 [TRACE_FAIL] = on_result,
+                 [TRACE_EVENT] = on_watch_event,
+                 [TRACE_CLIENT_STATE] = on_client_state},
+    .on_event = {[SIM_AT_SEND] = on_send},
 };
-/* The corresponding reasons for dropping a learner. */
-const enum reason zk_byzantine_learner_reasons[] = {
-    REASON_ACK_NOT_PROPOSED,         REASON_EXPECTED_ACKEPOCH,
-    REASON_EXPECTED_NEWLEADER_ACK,   REASON_CONFIRM_MALFORMED,
-    REASON_PING_MALFORMED,           REASON_REQUEST_MALFORMED,
-    REASON_REVALIDATE_MALFORMED,     REASON_LEARNER_PACKET_UNEXPECTED,
-    REASON_LEARNER_PACKET_EARLY,     REASON_LEARNER_PACKET_TOO_LONG,
-    REASON_LEARNER_PACKET_MALFORMED, REASON_NONE,
-};
-
-static void check_not_byzantine(struct zk_run *zk, uint32_t process, int64_t other, struct span why,
-                                const enum reason *reasons)
-{
-    enum reason reason = reason_of(why);
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    zk_meets(zk, ZK_CHECK_LEADER_KEPT, true);
-    for (; *reasons != REASON_NONE; reasons++) {
-        if (reason == *reasons) {
-            text_init(&text, room, sizeof(room));
-            text_format(&text, "%s disconnects from ", sim_name(zk->run->sim, process));
-            zk_text_server(zk, &text, other);
-            text_str(&text, " because of a protocol error, although no process is Byzantine: ");
-            text_span(&text, why);
-            zk_fail(zk, ZK_CHECK_LEADER_KEPT, &text);
-            return;
-        }
-    }
-}
-
-void zk_service_retired(struct zk_run *zk, uint32_t process, struct span why)
-{
-    const struct zk_server *server = &zk->servers[process];
-
-    if ((server->role == ROLE_FOLLOWING || server->role == ROLE_OBSERVING) &&
-        guest_set_count(&zk->run->liars) == 0) {
-        check_not_byzantine(zk, process, server->follows, why, zk_byzantine_leader_reasons);
-    }
-}
-
-void zk_service_refused(struct zk_run *zk, uint32_t process, int64_t learner, struct span why)
-{
-    if (zk->servers[process].role == ROLE_LEADING && guest_set_count(&zk->run->liars) == 0) {
-        check_not_byzantine(zk, process, learner, why, zk_byzantine_learner_reasons);
-    }
-}

@@ -1,21 +1,35 @@
-/* zk_sessions.c - checks when sessions end, and which servers know of them. */
+/* zk_sessions.c - the check `expiry`, and the rule of `session-end` that no two clients share a
+ * session id.
+ *
+ * A session has the timeout that its client was granted. It expires neither while its client sends
+ * heartbeats, nor long after the last one, and the leader that expires it closes it.
+ *
+ * Exempt: a timeout, syncLimit and two ticks after a fault on the path of the heartbeats. Also a
+ * client whose own timer is late, and Byzantine clients. */
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/report/zk_probes.h"
+
 #include <string.h>
 
-static void fail_session(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
-                         const struct zk_session *session, const char *what)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
+struct sessions_server {
+    int64_t expires; /* the session that it has just expired, but not closed yet; 0: none */
+};
 
-    text_init(&text, room, sizeof(room));
-    text_str(&text, sim_name(zk->run->sim, process));
-    text_str(&text, does);
-    zk_text_session(zk, &text, session->id);
-    text_str(&text, what);
-    zk_fail(zk, check, &text);
+static struct sessions_server *sessions_server_of(const struct zk_run *zk, uint32_t process)
+{
+    return zk_server_state(zk, ZK_FAMILY_SESSIONS, process);
+}
+
+struct sessions_session {
+    uint64_t lapsed_us; /* when its client last ended a silence that can expire it */
+    bool unheard;       /* see zk_sessions_was_unheard */
+};
+
+static struct sessions_session *sessions_session_of(const struct zk_run *zk,
+                                                    const struct zk_session *session)
+{
+    return zk_session_state(zk, ZK_FAMILY_SESSIONS, session);
 }
 
 /* The time at which a leader starts its session timers: the step in which it is established. The
@@ -41,23 +55,15 @@ static bool is_lapsing(const struct zk_run *zk, const struct zk_session *session
            silent_us + config_us(zk->config.tick_ms) > timeout_us;
 }
 
-void zk_sessions_on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
-    const struct zk_client *client = zk_client_of(zk, event->process);
-    struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
+    const struct zk_client *client =
+        event->port == ZK_PORT_CLIENT && !zk->has_door ? zk_client_of(zk, event->process) : NULL;
+    const struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
 
-    if (session == NULL) {
-        return;
+    if (session != NULL && is_lapsing(zk, session)) {
+        sessions_session_of(zk, session)->lapsed_us = sim_now(zk->run->sim);
     }
-    if (is_lapsing(zk, session)) {
-        session->lapsed_us = sim_now(zk->run->sim);
-    }
-    if (session->client != SIM_NONE && zk_service_awaits_ping(zk, client, session)) {
-        session->renewed_us = sim_now(zk->run->sim);
-    }
-    session->sent_us = sim_now(zk->run->sim);
-    session->sent_to |= zk_is_server(zk, event->peer) ? 1ull << event->peer : 0;
-    session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
 }
 
 /* When a slow client last took what its server must assume to be a response; 0 for other clients.
@@ -84,7 +90,7 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
     uint64_t read_us = response_read_us(zk, client);
     uint64_t most_us = config_us(client->timeout_ms) + zk_leases_extension_us(zk, session) +
                        2u * config_us(zk->config.tick_ms) +
-                       zk_service_slowness_us(zk, client->process, leader);
+                       zk_slowness_us(zk, client->process, leader);
 
     if (client->session == session->id && read_us > since_us) {
         since_us = read_us + zk_flow_round_us(zk);
@@ -96,8 +102,8 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
     if (client->timeout_ms != 0 && now_us > since_us + most_us &&
         zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, leader), most_us) &&
         now_us > sim_all_settled_us(zk->run->sim) + most_us) {
-        fail_session(zk, ZK_CHECK_EXPIRY, leader, " expires session ", session,
-                     " too long after the last packet of its client");
+        zk_fail_session(zk, ZK_CHECK_EXPIRY, leader, " expires session ", session,
+                        " too long after the last packet of its client");
     }
 }
 
@@ -108,7 +114,8 @@ static bool is_unheard(const struct zk_run *zk, const struct zk_session *session
 {
     const struct zk_client *client = &zk->clients[session->client];
 
-    return is_lapsing(zk, session) || !zk_is_well_for(zk, session->lapsed_us, timeout_us) ||
+    return is_lapsing(zk, session) ||
+           !zk_is_well_for(zk, sessions_session_of(zk, session)->lapsed_us, timeout_us) ||
            (zk_is_server(zk, client->server) &&
             !zk_is_well_for(zk, zk_learner_well_us(zk, client->server, leader),
                             timeout_us + zk_recovery_us(zk)));
@@ -138,22 +145,20 @@ bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *clien
  * forwards that with each ping. So if the client was connected for a whole timeout without a fault,
  * the expiry is a server bug. A fault's effect lasts as long as a server may still follow a leader
  * that has dropped it. */
-void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
+static void on_expired(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    struct zk_session *session = zk_session_find(zk, id);
+    int64_t id = (int64_t)effect->a;
+    const struct zk_session *session = zk_session_find(zk, id);
     const struct zk_client *client;
     struct server_view view;
     int32_t timeout_ms;
 
-    if (session == NULL) {
-        return;
-    }
-    session->expired = true;
-    if (session->client == SIM_NONE || !zk_view(zk, process, &view) || view.tree == NULL) {
+    if (session == NULL || session->client == SIM_NONE || !zk_view(zk, process, &view) ||
+        view.tree == NULL) {
         return;
     }
     if (!tree_session_find(view.tree, id, &timeout_ms)) { /* a local session */
-        session->unheard =
+        sessions_session_of(zk, session)->unheard =
             is_unheard(zk, session, process, config_us(zk->clients[session->client].timeout_ms));
         return;
     }
@@ -161,31 +166,39 @@ void zk_sessions_expired(struct zk_run *zk, uint32_t process, int64_t id)
     /* Clocks may be 10 % off. A Byzantine client may have reconnected with a shorter timeout. */
     if (!guest_lies(zk->run, zk->clients[session->client].process) &&
         sim_now(zk->run->sim) - timers_began_us(zk, process) < 875u * (uint64_t)timeout_ms) {
-        fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
-                     ", although it has been the leader for less than the session timeout");
+        zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
+                        ", although it has been the leader for less than the session timeout");
         return;
     }
-    zk->servers[process].expires = id;
+    sessions_server_of(zk, process)->expires = id;
     check_late(zk, process, session);
     client = &zk->clients[session->client];
     if (client->state == CLIENT_CONNECTED && client->session == id) {
         zk_probe_milestone(zk, ZK_MILESTONE_EXPIRED_CONNECTED);
     }
-    session->unheard = is_unheard(zk, session, process, config_us(timeout_ms));
-    if (client->session != id || session->unheard ||
+    sessions_session_of(zk, session)->unheard =
+        is_unheard(zk, session, process, config_us(timeout_ms));
+    if (client->session != id || sessions_session_of(zk, session)->unheard ||
         !sends_heartbeats(zk, client, config_us(timeout_ms))) {
         return;
     }
-    fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
-                 ", although the client is connected and there was no recent fault");
+    zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
+                    ", although the client is connected and there was no recent fault");
+}
+
+bool zk_sessions_was_unheard(const struct zk_run *zk, const struct zk_session *session)
+{
+    return sessions_session_of(zk, session)->unheard;
 }
 
 /* A server may report a session as ended only if the client closed it or a leader expired it. It
  * must not reject an ephemeral of a local session that can become global. */
-void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op)
+static void on_response(struct zk_run *zk, const struct zk_response *response)
 {
+    const struct zk_ask *op = response->op;
     const struct zk_client *client = &zk->clients[op->client];
-    const struct zk_session *session = zk_session_find(zk, op->session);
+    const bool is_refused = op->code != ZK_OK && response->answer->zxid > 0;
+    const struct zk_session *session = is_refused ? zk_session_find(zk, op->session) : NULL;
 
     if (session == NULL || !zk_is_server(zk, client->server)) {
         return;
@@ -195,19 +208,19 @@ void zk_sessions_refused(struct zk_run *zk, const struct zk_ask *op)
     }
     if (op->code == ZK_SESSIONEXPIRED && !session->expired && !session->read_only &&
         session->closed_zxid == 0 && !client->leaves) {
-        fail_session(zk, ZK_CHECK_EXPIRY, client->server, " returns SESSIONEXPIRED for session ",
-                     session, ", which has neither expired nor been closed");
+        zk_fail_session(zk, ZK_CHECK_EXPIRY, client->server, " returns SESSIONEXPIRED for session ",
+                        session, ", which has neither expired nor been closed");
     } else if (op->code == ZK_EPHEMERALONLOCALSESSION && zk->config.local_sessions_upgrade) {
-        fail_session(zk, ZK_CHECK_EPHEMERALS, client->server,
-                     " rejects an ephemeral node for local session ", session,
-                     " instead of upgrading the session to a global one");
+        zk_fail_session(zk, ZK_CHECK_EPHEMERALS, client->server,
+                        " rejects an ephemeral node for local session ", session,
+                        " instead of upgrading the session to a global one");
     }
 }
 
 /* The password depends only on the id, so two clients with one id take the session from each other.
  * The client of a read-only session does not present its id again. */
-void zk_sessions_check_new(struct zk_run *zk, const struct zk_client *client,
-                           const struct zk_session *session)
+static void check_new(struct zk_run *zk, const struct zk_client *client,
+                      const struct zk_session *session)
 {
     const struct zk_client *owner;
 
@@ -217,22 +230,14 @@ void zk_sessions_check_new(struct zk_run *zk, const struct zk_client *client,
     owner = &zk->clients[session->client];
     if (owner != client && owner->session == session->id && owner->state != CLIENT_EXPIRED &&
         owner->state != CLIENT_CLOSED) {
-        fail_session(zk, ZK_CHECK_SESSION_END, client->server, " gives the id of session ", session,
-                     " to a second client");
+        zk_fail_session(zk, ZK_CHECK_SESSION_END, client->server, " gives the id of session ",
+                        session, " to a second client");
     }
 }
 
-static int64_t timeout_of(const struct zk_run *zk, const struct zk_client *client)
+static void check_timeout(struct zk_run *zk, const struct zk_client *client)
 {
-    int64_t wanted_ms = client->asked_ms;
-
-    wanted_ms = wanted_ms < zk->config.min_session_ms ? zk->config.min_session_ms : wanted_ms;
-    return wanted_ms > zk->config.max_session_ms ? zk->config.max_session_ms : wanted_ms;
-}
-
-void zk_sessions_check_timeout(struct zk_run *zk, const struct zk_client *client)
-{
-    int64_t wanted_ms = timeout_of(zk, client);
+    int64_t wanted_ms = zk_client_timeout_ms(zk, client);
     char room[ZK_WORDS_MAX];
     struct text text;
 
@@ -247,6 +252,21 @@ void zk_sessions_check_timeout(struct zk_run *zk, const struct zk_client *client
     zk_fail(zk, ZK_CHECK_EXPIRY, &text);
 }
 
+static void after_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_client *client = zk_client_of(zk, process);
+    const int64_t id = (int64_t)effect->b;
+    const struct zk_session *known =
+        id == 0 || id == client->session ? NULL : zk_session_find(zk, id);
+
+    if (effect->a == CLIENT_CONNECTED) {
+        check_timeout(zk, client);
+    }
+    if (known != NULL) {
+        check_new(zk, client, known);
+    }
+}
+
 /* Its epoch has no zxid left: it proposes nothing more, and will step down. */
 static bool epoch_is_full(const struct zk_run *zk, uint32_t process)
 {
@@ -256,71 +276,45 @@ static bool epoch_is_full(const struct zk_run *zk, uint32_t process)
            (int64_t)zxid_counter(view.last_zxid) >= zk->config.counter_max;
 }
 
-void zk_sessions_follow(struct zk_run *zk, const struct sim_event *event)
+/* A leader that has expired a session must propose to close it with its next trace event. */
+static void on_any_trace(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    struct zk_server *server;
+    struct sessions_server *leader;
     const struct zk_session *session;
     int64_t expires;
 
-    if (!zk_is_server(zk, event->process) || zk->servers[event->process].expires == 0) {
+    if (!zk_is_server(zk, process) || sessions_server_of(zk, process)->expires == 0) {
         return;
     }
-    server = &zk->servers[event->process];
-    expires = server->expires;
-    server->expires = 0;
+    leader = sessions_server_of(zk, process);
+    expires = leader->expires;
+    leader->expires = 0;
     session = zk_session_find(zk, expires);
-    if (session == NULL || event->effect->id == TRACE_RETIRED ||
-        epoch_is_full(zk, event->process) ||
-        (event->effect->id == TRACE_PROPOSE && (int64_t)event->effect->c == expires)) {
+    if (session == NULL || effect->id == TRACE_RETIRED || epoch_is_full(zk, process) ||
+        (effect->id == TRACE_PROPOSE && (int64_t)effect->c == expires)) {
         return;
     }
-    fail_session(zk, ZK_CHECK_EXPIRY, event->process, " has expired session ", session,
-                 ", but does not propose to close it");
+    zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " has expired session ", session,
+                    ", but does not propose to close it");
 }
 
-/* Was it created, and not closed, in the history that ends with `zxid`? */
-static bool session_is_open(const struct zk_run *zk, const struct zk_session *session, int64_t zxid)
+static void on_down(struct zk_run *zk, const struct sim_event *event)
 {
-    return session->opened_zxid != 0 &&
-           zk_ledger_contains(&zk->ledger, zxid, session->opened_zxid) &&
-           (session->closed_zxid == 0 || session->closed_zxid > zxid);
-}
-
-void zk_sessions_check_table(struct zk_run *zk, uint32_t process, const struct server_view *view)
-{
-    int64_t zxid = tree_zxid(view->tree);
-    int32_t timeout_ms;
-
-    for (uint32_t i = 0; i < zk->session_count; i++) {
-        const struct zk_session *session = &zk->sessions[i];
-        bool known = tree_session_find(view->tree, session->id, &timeout_ms);
-
-        if (session->may_own) {
-            zk_meets(zk, ZK_CHECK_EPHEMERALS, true);
-        }
-        if (session->closed_zxid != 0 && session->closed_zxid <= zxid &&
-            (known || tree_ephemeral_first(view->tree, session->id) != NULL)) {
-            fail_session(zk, ZK_CHECK_EPHEMERALS, process, " still has session ", session,
-                         ", which is closed");
-        } else if (!known && session_is_open(zk, session, zxid)) {
-            fail_session(zk, ZK_CHECK_EPHEMERALS, process, " does not have session ", session,
-                         ", which is open");
-        } else if (known && session->client != SIM_NONE && zk_is_modelled(zk) &&
-                   zk->clients[session->client].timeout_ms != 0 &&
-                   timeout_ms != timeout_of(zk, &zk->clients[session->client])) {
-            fail_session(zk, ZK_CHECK_EXPIRY, process, " stores session ", session,
-                         " with another timeout than its client was granted");
-        }
+    if (zk_is_server(zk, event->process)) {
+        sessions_server_of(zk, event->process)->expires = 0;
     }
 }
 
 /* As long as old messages of a client still arrive at a server, its session counts as alive. */
-void zk_sessions_check_end(struct zk_run *zk, uint32_t process, const struct server_view *view)
+static void check_abandoned(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
     uint64_t now = sim_now(zk->run->sim);
     uint64_t settled_us = sim_all_settled_us(zk->run->sim);
     int32_t timeout_ms;
 
+    if (view->role != ROLE_LEADING && view->role != ROLE_STANDALONE) {
+        return;
+    }
     for (uint32_t i = 0; i < zk->session_count; i++) {
         const struct zk_session *session = &zk->sessions[i];
         const struct zk_client *client;
@@ -336,8 +330,19 @@ void zk_sessions_check_end(struct zk_run *zk, uint32_t process, const struct ser
         if (client->session != session->id && now > settled_us + least_us &&
             now - client->state_us > least_us && now - zk->servers[process].serving_us > least_us &&
             zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, process), least_us)) {
-            fail_session(zk, ZK_CHECK_EXPIRY, process, " has not expired session ", session,
-                         ", which its client abandoned long ago");
+            zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " has not expired session ", session,
+                            ", which its client abandoned long ago");
         }
     }
 }
+
+const struct zk_family zk_sessions_family = {
+    .checks = ZK_CHECK_BIT(EXPIRY) | ZK_CHECK_BIT(EPHEMERALS) | ZK_CHECK_BIT(SESSION_END),
+    .server_bytes = sizeof(struct sessions_server),
+    .session_bytes = sizeof(struct sessions_session),
+    .on_response = {[ZK_RESPONSE_ARRIVED] = on_response},
+    .on_tree = {[ZK_TREE_FINAL] = check_abandoned},
+    .on_trace = {[ZK_ANY_TRACE] = on_any_trace, [TRACE_SESSION_EXPIRED] = on_expired},
+    .after_trace = {[TRACE_CLIENT_STATE] = after_client_state},
+    .on_event = {[SIM_AT_SEND] = on_send, [SIM_AT_CRASH] = on_down, [SIM_AT_HALT] = on_down},
+};

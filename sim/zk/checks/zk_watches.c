@@ -1,5 +1,17 @@
-/* zk_watches.c - compares the watches that clients have set with the events that they get. */
+/* zk_watches.c - the checks `watch-order` and `watch-once`: a client receives the event of a watch
+ * once, and before any reply that shows the change.
+ *
+ * This file compares the events with the watches that the client has set and with its later reads.
+ * zk_events.c compares them with the model of the tree.
+ *
+ * Exempt: a change that an ACL may have hidden from the client, and watches that were set at a
+ * read-only server. */
+#include "sim/zk/checks/zk_watches.h"
 #include "base/hash.h"
+#include "protocol/client/client.h"
+#include "protocol/connections/connection.h"
+#include "protocol/connections/connections.h"
+#include "protocol/connections/reply.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
@@ -7,13 +19,16 @@
 #include "sim/zk/zk_multi.h"
 
 /* A reply that shows a state must come after the watch events that announce that state. */
-void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, int64_t zxid)
+static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
+    const struct zk_client *client = zk_client_of(zk, process);
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
+    int64_t zxid = (int64_t)effect->b;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    for (uint32_t i = 0; i < client->fire_count; i++) {
-        const struct zk_fire *fire = &client->fires[i];
+    for (uint32_t i = 0; i < watcher->fire_count; i++) {
+        const struct zk_fire *fire = &watcher->fires[i];
 
         /* The packet of an unmodified 3.8 server has no zxid. The history check covers those. */
         if (fire->session != client->session || fire->zxid > zxid || fire->zxid < 0) {
@@ -31,11 +46,12 @@ void zk_watches_check_reply(struct zk_run *zk, const struct zk_client *client, i
     }
 }
 
-void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *effect)
+static void on_fired(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct zk_session *session = zk_session_find(zk, (int64_t)effect->a);
     uint64_t now_us = sim_now(zk->run->sim);
-    struct zk_client *client;
+    const struct zk_client *client;
+    struct zk_watcher *watcher;
 
     if (session == NULL || session->client == SIM_NONE) {
         return;
@@ -45,11 +61,12 @@ void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *
         client->session != session->id) {
         return; /* on a connection that the client has closed */
     }
-    if (!zk_reserve(zk, &client->fires, &client->fire_room, client->fire_count,
-                    sizeof(*client->fires))) {
+    watcher = zk_watcher_of(zk, client);
+    if (!zk_reserve(zk, &watcher->fires, &watcher->fire_room, watcher->fire_count,
+                    sizeof(*watcher->fires))) {
         return;
     }
-    client->fires[client->fire_count++] =
+    watcher->fires[watcher->fire_count++] =
         (struct zk_fire){.session = session->id,
                          .zxid = (int64_t)effect->c,
                          .type = (int32_t)(int64_t)effect->b,
@@ -58,11 +75,11 @@ void zk_watches_fired(struct zk_run *zk, uint32_t process, const struct effect *
                          .reading_us = sim_reading_us(zk->run->sim, client->process)};
 }
 
-static struct zk_armed *armed_find(const struct zk_client *client, struct span path)
+static struct zk_armed *armed_find(const struct zk_watcher *watcher, struct span path)
 {
-    for (uint32_t i = 0; i < client->armed_count; i++) {
-        if (span_equal(client->armed[i].path, path)) {
-            return &client->armed[i];
+    for (uint32_t i = 0; i < watcher->armed_count; i++) {
+        if (span_equal(watcher->armed[i].path, path)) {
+            return &watcher->armed[i];
         }
     }
     return NULL;
@@ -82,18 +99,19 @@ static uint64_t children_sum(struct span names)
 }
 
 /* A read has set a watch and returned: the watch waits for a change of what the read showed. */
-static void watch_arm(struct zk_run *zk, struct zk_client *client, const struct zk_ask *op,
+static void watch_arm(struct zk_run *zk, const struct zk_client *client, const struct zk_ask *op,
                       uint32_t kind)
 {
-    struct zk_armed *armed = armed_find(client, op->path);
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
+    struct zk_armed *armed = armed_find(watcher, op->path);
     const struct zk_session *session;
 
     if (armed == NULL) {
-        if (!zk_reserve(zk, &client->armed, &client->armed_room, client->armed_count,
-                        sizeof(*client->armed))) {
+        if (!zk_reserve(zk, &watcher->armed, &watcher->armed_room, watcher->armed_count,
+                        sizeof(*watcher->armed))) {
             return;
         }
-        armed = &client->armed[client->armed_count++];
+        armed = &watcher->armed[watcher->armed_count++];
         *armed = (struct zk_armed){
             .path = op->path, .place = zk_places_number(&zk->judge.oracle.model.places, op->path)};
     }
@@ -152,7 +170,7 @@ static bool may_be_hidden(const struct zk_run *zk, struct span path)
 static void check_missed_event(struct zk_run *zk, const struct zk_client *client,
                                const struct zk_ask *op)
 {
-    const struct zk_armed *armed = armed_find(client, op->path);
+    const struct zk_armed *armed = armed_find(zk_watcher_of(zk, client), op->path);
     char room[ZK_WORDS_MAX];
     struct text text;
 
@@ -165,7 +183,7 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
     /* The model marks exactly those watches as doubtful that an ACL has hidden a change from. */
     if (!zk_is_modelled(zk) &&
         (may_be_hidden(zk, op->path) ||
-         (zk->identity != NULL && zk_identity_may_hide(zk, op->client, op->path)))) {
+         (zk->has_users && zk_identity_may_hide(zk, op->client, op->path)))) {
         return;
     }
     zk_text_begin(zk, &text, room, client->process);
@@ -203,12 +221,12 @@ uint32_t zk_watches_kept(const struct zk_armed *armed, struct span path, int32_t
                : 0;
 }
 
-static uint32_t kept_watch(const struct zk_client *client, struct span path, int32_t type)
+static uint32_t kept_watch(const struct zk_watcher *watcher, struct span path, int32_t type)
 {
     uint32_t kind = 0;
 
-    for (uint32_t i = 0; i < client->armed_count && kind == 0; i++) {
-        kind = zk_watches_kept(&client->armed[i], path, type);
+    for (uint32_t i = 0; i < watcher->armed_count && kind == 0; i++) {
+        kind = zk_watches_kept(&watcher->armed[i], path, type);
     }
     return kind;
 }
@@ -232,8 +250,8 @@ static bool is_told_again(struct zk_armed *armed, int32_t type, int64_t zxid)
     return again;
 }
 
-static void watch_use(struct zk_run *zk, struct zk_client *client, struct span path, int32_t type,
-                      int64_t zxid)
+static void watch_use(struct zk_run *zk, const struct zk_client *client, struct span path,
+                      int32_t type, int64_t zxid)
 {
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -244,7 +262,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
         return;
     }
     zk_meets(zk, ZK_CHECK_WATCH_ONCE, true);
-    armed = armed_find(client, path);
+    armed = armed_find(zk_watcher_of(zk, client), path);
     if (armed != NULL && is_told_again(armed, type, zxid)) {
         return;
     }
@@ -254,7 +272,7 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
         armed->kinds &= ~kinds;
         return;
     }
-    kinds = kept_watch(client, path, type);
+    kinds = kept_watch(zk_watcher_of(zk, client), path, type);
     if (kinds != 0) {
         zk_probe_event(zk, kinds, type);
         return;
@@ -269,36 +287,37 @@ static void watch_use(struct zk_run *zk, struct zk_client *client, struct span p
     zk_fail(zk, ZK_CHECK_WATCH_ONCE, &text);
 }
 
-void zk_watches_heard(struct zk_run *zk, struct zk_client *client, const struct effect *effect)
+static void on_heard(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
+    const struct zk_client *client = zk_client_of(zk, process);
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
     int32_t type = (int32_t)(int64_t)effect->a;
     int64_t zxid = (int64_t)effect->b;
     struct span path = zk_copy(zk, effect->bytes);
     const struct zk_heard event = {.path = path, .type = type, .zxid = zxid};
 
-    zk_service_check_event(zk, client);
-    for (uint32_t i = 0; i < client->fire_count; i++) {
-        const struct zk_fire *fire = &client->fires[i];
+    for (uint32_t i = 0; i < watcher->fire_count; i++) {
+        const struct zk_fire *fire = &watcher->fires[i];
 
         if (fire->type == type && span_equal(fire->path, path)) {
-            memmove(&client->fires[i], &client->fires[i + 1],
-                    (client->fire_count - i - 1) * sizeof(client->fires[0]));
-            client->fire_count--;
+            memmove(&watcher->fires[i], &watcher->fires[i + 1],
+                    (watcher->fire_count - i - 1) * sizeof(watcher->fires[0]));
+            watcher->fire_count--;
             break;
         }
     }
-    if (zk_reserve(zk, &client->heard, &client->heard_room, client->heard_count,
-                   sizeof(*client->heard))) {
-        client->heard[client->heard_count++] = event;
+    if (zk_reserve(zk, &watcher->heard, &watcher->heard_room, watcher->heard_count,
+                   sizeof(*watcher->heard))) {
+        watcher->heard[watcher->heard_count++] = event;
     }
     zk_meets(zk, ZK_CHECK_WATCH_ORDER, true);
-    zk_events_heard(zk, client, armed_find(client, path), &event);
+    zk_events_heard(zk, client, armed_find(watcher, path), &event);
     watch_use(zk, client, path, type, zxid);
 }
 
 static void arm_of_op(struct zk_run *zk, const struct zk_ask *op)
 {
-    struct zk_client *client = &zk->clients[op->client];
+    const struct zk_client *client = &zk->clients[op->client];
 
     if (op->op == OP_EXISTS && op->code == ZK_NONODE) {
         watch_arm(zk, client, op, ZK_WATCH_EXIST);
@@ -324,9 +343,9 @@ static uint32_t named_kinds(const struct zk_ask *op)
 }
 
 /* removeWatches was successful: remove these. */
-static void disarm(struct zk_client *client, const struct zk_ask *op)
+static void disarm(struct zk_watcher *watcher, const struct zk_ask *op)
 {
-    struct zk_armed *armed = armed_find(client, op->path);
+    struct zk_armed *armed = armed_find(watcher, op->path);
 
     if (armed != NULL) {
         armed->kinds &= ~named_kinds(op);
@@ -336,7 +355,7 @@ static void disarm(struct zk_client *client, const struct zk_ask *op)
 /* checkWatches and removeWatches must find exactly the watches that have not fired yet. */
 static void check_found(struct zk_run *zk, const struct zk_client *client, const struct zk_ask *op)
 {
-    const struct zk_armed *armed = armed_find(client, op->path);
+    const struct zk_armed *armed = armed_find(zk_watcher_of(zk, client), op->path);
     bool has = armed != NULL && (armed->kinds & named_kinds(op)) != 0;
     char room[ZK_WORDS_MAX];
     struct text text;
@@ -358,9 +377,11 @@ static void check_found(struct zk_run *zk, const struct zk_client *client, const
     zk_fail(zk, has ? ZK_CHECK_WATCH_ORDER : ZK_CHECK_WATCH_ONCE, &text);
 }
 
-void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
+static void on_response(struct zk_run *zk, const struct zk_response *response)
 {
-    struct zk_client *client = &zk->clients[op->client];
+    const struct zk_ask *op = response->op;
+    int64_t zxid = response->answer->zxid;
+    const struct zk_client *client = &zk->clients[op->client];
 
     if (op->xid != 0 && zxid > 0) {
         zk_events_reply(zk, client, zxid);
@@ -370,7 +391,7 @@ void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
         check_found(zk, client, op);
     }
     if (op->op == OP_REMOVE_WATCHES && op->code == ZK_OK) {
-        disarm(client, op);
+        disarm(zk_watcher_of(zk, client), op);
     } else if (op->op == OP_ADD_WATCH && op->code == ZK_OK) {
         watch_arm(zk, client, op, op->flags == 0 ? ZK_WATCH_PERSISTENT : ZK_WATCH_RECURSIVE);
     }
@@ -378,3 +399,63 @@ void zk_watches_answer(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
         arm_of_op(zk, op);
     }
 }
+
+/* ---- connections ---- */
+
+int64_t zk_watcher_bytes(const struct zk_watcher *watcher)
+{
+    int64_t bytes = 0;
+
+    for (uint32_t i = 0; i < watcher->armed_count; i++) {
+        bytes += (int64_t)(watcher->armed[i].path.len + sizeof(int32_t)) *
+                 __builtin_popcount(watcher->armed[i].kinds);
+    }
+    return bytes;
+}
+
+static int64_t watch_count_of(const struct zk_watcher *watcher)
+{
+    int64_t count = 0;
+
+    for (uint32_t i = 0; i < watcher->armed_count; i++) {
+        count += __builtin_popcount(watcher->armed[i].kinds);
+    }
+    return count;
+}
+
+static void on_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_client *client = zk_client_of(zk, process);
+    struct zk_watcher *watcher = zk_watcher_of(zk, client);
+
+    if (effect->a == CLIENT_CONNECTED && (int64_t)effect->b != client->session) {
+        watcher->watched_zxid = 0;
+    }
+    watcher->watches_split = zk_watcher_bytes(watcher) >= CLIENT_SET_WATCHES_BYTES ||
+                             watch_count_of(watcher) * (int64_t)WORK_WATCH > zk->config.step_work;
+    zk_events_restart(zk, client);
+    watcher->fire_count = 0; /* events on their way to an older connection are lost */
+    if (effect->a == CLIENT_EXPIRED || effect->a == CLIENT_CLOSED) {
+        watcher->armed_count = 0; /* a new session inherits watches unless the old one has ended */
+    }
+}
+
+static void on_start(struct zk_run *zk, const struct sim_event *event)
+{
+    const struct zk_client *client = zk_client_of(zk, event->process);
+
+    if (client != NULL) {
+        zk_watcher_of(zk, client)->armed_count = 0; /* a new process has no watches */
+    }
+}
+
+const struct zk_family zk_watches_family = {
+    .checks = ZK_CHECK_BIT(WATCH_ORDER) | ZK_CHECK_BIT(WATCH_ONCE) | ZK_CHECK_BIT(PERMISSIONS),
+    .client_bytes = sizeof(struct zk_watcher),
+    .on_response = {[ZK_RESPONSE_KEPT] = on_response},
+    .on_trace = {[TRACE_WATCH_FIRED] = on_fired,
+                 [TRACE_EVENT] = on_heard,
+                 [TRACE_OK] = on_ok,
+                 [TRACE_CLIENT_STATE] = on_client_state},
+    .on_event = {[SIM_AT_START] = on_start},
+};

@@ -1,6 +1,6 @@
 /* zk_fuzz_planned.c - hand-overs, planned stops and other admin commands in random worlds. */
 #include "base/array.h"
-#include "sim/zk/checks/zk_planned.h"
+#include "sim/zk/facts/zk_planned.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define ROUND_MS       8000u

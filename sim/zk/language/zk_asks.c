@@ -1,6 +1,7 @@
 #include "sim/zk/language/zk_asks.h"
 
 #include "protocol/recipes/recipe_ask.h"
+#include "sim/zk/checks/zk_watches.h"
 #include "sim/zk/language/zk_verbs.h"
 #include "sim/zk/zk_tables.h"
 #include "tree/code.h"
@@ -221,13 +222,15 @@ enum guest_truth zk_ask_fired(struct guest_run *run, const struct guest_value *v
                               struct guest_answer *answer)
 {
     const struct zk_client *client = builtin_client_in(run, &values[0], answer);
+    const struct zk_watcher *watcher;
     int64_t count = 0;
 
     if (client == NULL) {
         return GUEST_NOT_YET;
     }
-    for (uint32_t i = 0; i < client->heard_count; i++) {
-        const struct zk_heard *heard = &client->heard[i];
+    watcher = zk_watcher_of(run->state, client);
+    for (uint32_t i = 0; i < watcher->heard_count; i++) {
+        const struct zk_heard *heard = &watcher->heard[i];
 
         if (span_equal(heard->path, values[1].text) &&
             (!values[3].given || heard->type == EVENT_CREATED + (int32_t)values[3].number)) {

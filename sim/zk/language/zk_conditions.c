@@ -1,8 +1,9 @@
 /* zk_conditions.c - conditions of `when` and `expect` about servers and the ensemble. */
 #include "base/array.h"
 #include "sim/runner/builtin.h"
-#include "sim/zk/checks/zk_liveness.h"
+#include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/language/zk_asks.h"
+#include "sim/zk/language/zk_liveness.h"
 #include "sim/zk/language/zk_recipes.h"
 #include "sim/zk/language/zk_stored.h"
 #include "sim/zk/language/zk_verbs.h"

@@ -2,10 +2,11 @@
 #include "sim/zk/language/zk_verbs.h"
 #include "base/array.h"
 #include "protocol/client/client_ask.h"
-#include "sim/zk/checks/zk_checks.h"
-#include "sim/zk/checks/zk_liveness.h"
-#include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/checks/zk_replay.h"
+#include "sim/zk/facts/zk_facts.h"
+#include "sim/zk/facts/zk_planned.h"
+#include "sim/zk/language/zk_fork.h"
+#include "sim/zk/language/zk_liveness.h"
 #include "sim/zk/language/zk_recipes.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/report/zk_report.h"
@@ -25,7 +26,7 @@ enum err zk_ask_send(struct guest_run *run, const struct guest_call *call, struc
     if (about->is_write && request->len >= 100000) {
         zk_probe_milestone(zk, ZK_MILESTONE_LARGE_WRITE);
     }
-    zk_judge_ask(zk, about, bytes_span(request));
+    zk_changes_ask(zk, about, bytes_span(request));
     zk_record_ask(zk, about, bytes_span(request));
     if (!sim_is_up(run->sim, call->process)) {
         err = ERR_MISSING;
@@ -350,7 +351,7 @@ const struct guest_verb zk_verbs[] = {
     ZK_VERB_FORGIVE,
     ZK_VERBS_OPS,
     ZK_VERBS_RECIPES,
-    ZK_VERBS_KEPT,
+    ZK_VERBS_FORK,
     ZK_VERB_CONNECTION,
     ZK_VERBS_SASL,
     {"admin", GUEST_ON_SERVER, false, false, PARAMS(zk_query_params),

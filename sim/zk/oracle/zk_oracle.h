@@ -8,7 +8,7 @@
  *     zk_oracle_commit   a transaction, in zxid order
  *     zk_oracle_answer   a client receives its response
  *
- * The simulator calls these while a world runs (zk_judge.c), and `sim check` calls them for a
+ * The simulator calls these while a world runs (zk_changes.c), and `sim check` calls them for a
  * recorded history (zk_check.c). */
 #ifndef SIM_ZK_ORACLE_ZK_ORACLE_H
 #define SIM_ZK_ORACLE_ZK_ORACLE_H

@@ -8,7 +8,7 @@
 #include "protocol/wire/wire_quorum.h"
 #include "protocol/wire/wire_vote.h"
 #include "sim/runner/builtin.h"
-#include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/facts/zk_facts.h"
 
 static void note_text(struct zk_run *zk, uint32_t process, struct effect effect)
 {

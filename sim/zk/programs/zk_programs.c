@@ -230,11 +230,10 @@ enum err zk_programs_adopt(struct guest_run *run)
     struct zk_run *zk = run->state;
 
     if (program_reserve(zk) == NULL ||
-        !zk_reserve(zk, &zk->clients, &zk->client_room, zk->client_count, sizeof(*zk->clients))) {
+        zk_client_add(
+            zk, &(struct zk_client){.process = sim_count(run->sim), .server = SIM_NONE}) == NULL) {
         return ERR_MEMORY;
     }
-    zk->clients[zk->client_count++] =
-        (struct zk_client){.process = sim_count(run->sim), .server = SIM_NONE};
     zk->programs.has_client = true;
     return ERR_OK;
 }

@@ -6,7 +6,6 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "sim/runner/builtin.h"
-#include "sim/zk/checks/zk_checks.h"
 
 #define PATIENCE_US 2000000u /* for one server */
 #define WINDOW      64u      /* requests in flight */

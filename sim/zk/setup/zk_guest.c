@@ -18,6 +18,7 @@
 #include "sim/zk/setup/zk_defaults.h"
 #include "sim/zk/setup/zk_mistakes.h"
 #include "sim/zk/setup/zk_trace.h"
+#include "sim/zk/zk_family.h"
 #include "sim/zk/zk_sasl.h"
 #include "sim/zk/zk_tables.h"
 
@@ -517,6 +518,7 @@ static enum err add_client(struct guest_run *run, const char *name,
     char room[ZK_CONFIG_MAX];
     const struct process_ops *ops = &recipes_ops;
     int64_t xid = values[ZK_CLIENT_XID].number;
+    struct zk_client client;
     struct sim_reader reader;
     struct text text;
     enum err err;
@@ -551,9 +553,6 @@ static enum err add_client(struct guest_run *run, const char *name,
     if (err != ERR_OK) {
         return err;
     }
-    if (!zk_reserve(zk, &zk->clients, &zk->client_room, zk->client_count, sizeof(*zk->clients))) {
-        return ERR_MEMORY;
-    }
     err = door_prepare(run, values, why);
     if (err != ERR_OK) {
         return err;
@@ -562,16 +561,15 @@ static enum err add_client(struct guest_run *run, const char *name,
         ops = &door_ops;
         name = "127.0.0.1"; /* the address of its clients, for `ip` ACLs */
     }
-    zk->clients[zk->client_count++] =
-        (struct zk_client){.process = sim_add(run->sim, name, ops, span_make(room, text.len)),
-                           .server = SIM_NONE,
-                           .first_xid = (int32_t)xid,
-                           .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
-                           .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
-                           .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
-                           .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
-    sim_set_reader(run->sim, zk->clients[zk->client_count - 1].process, reader);
-    return ERR_OK;
+    client = (struct zk_client){.process = sim_add(run->sim, name, ops, span_make(room, text.len)),
+                                .server = SIM_NONE,
+                                .first_xid = (int32_t)xid,
+                                .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
+                                .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
+                                .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
+                                .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
+    sim_set_reader(run->sim, client.process, reader);
+    return zk_client_add(zk, &client) == NULL ? ERR_MEMORY : ERR_OK;
 }
 
 static void begin(struct guest_run *run)
@@ -643,8 +641,7 @@ const struct guest zookeeper_guest = {
     .waits = waits,
     .begin = begin,
     .trace = zk_trace,
-    .tap_mask = 1u << SIM_AT_ANSWER | 1u << SIM_AT_START | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT |
-                1u << SIM_AT_SEND | 1u << SIM_AT_REPLACE,
+    .tap_mask = ZK_EVENT_MASK,
     .tap = zk_tap,
     .fault = zk_fault,
     .probe_count = ZK_PROBES,

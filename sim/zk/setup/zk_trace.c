@@ -5,11 +5,8 @@
 #include "protocol/wire/wire_jute.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
-#include "sim/zk/checks/zk_identity.h"
-#include "sim/zk/checks/zk_packet_order.h"
-#include "sim/zk/checks/zk_peer_login.h"
-#include "sim/zk/checks/zk_planned.h"
 #include "sim/zk/checks/zk_replay.h"
+#include "sim/zk/facts/zk_facts.h"
 #include "sim/zk/programs/zk_programs.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/report/zk_report.h"
@@ -17,34 +14,10 @@
 
 bool zk_run_init(struct zk_run *zk)
 {
-    zk_ledger_init(&zk->ledger, zk->run->mem);
     bytes_init(&zk->result_text, zk->run->mem);
     map_init(&zk->results, zk->run->mem, 0);
-    map_init(&zk->peer_logins, zk->run->mem, 0);
-    map_init(&zk->leases, zk->run->mem, 0);
-    zk->peers_log_in = zk->config.sasl_enabled;
-    zk_judge_init(zk);
     zk_record_begin(zk);
-    zk->leader = SIM_NONE;
-    zk->leader_before = SIM_NONE;
-    zk->standalone = zk->config.standalone;
-    zk->servers = mem_get_zero(zk->run->mem, zk->server_count * sizeof(*zk->servers));
-    zk->streams = mem_get_zero(zk->run->mem,
-                               (size_t)zk->server_count * zk->server_count * sizeof(*zk->streams));
-    if (zk->servers == NULL || zk->streams == NULL) {
-        return false;
-    }
-    for (uint32_t i = 0; i < zk->server_count; i++) {
-        zk->servers[i].applied = -1;
-    }
-    if (!zk_identity_init(zk)) {
-        return false;
-    }
-    zk_report_checks_off(zk);
-    for (uint32_t check = 0; check < ZK_CHECKS; check++) {
-        guest_check_counts(zk->run, check);
-    }
-    return zk_members_init(zk);
+    return zk_facts_begin(zk) && zk_checks_begin(zk);
 }
 
 /* A built-in server that has got a snapshot from Apache may be at the zxid EPOCH:0. */
@@ -84,53 +57,19 @@ void zk_trace(struct guest_run *run, const struct sim_event *event)
         zk_timeline_trace(zk, event);
     }
     if (zk->has_door) { /* may run for days, so its history is kept only on request */
-        if (kind < TRACE_PROPOSE || kind > TRACE_APPLY) {
-            zk_servers_trace(zk, event);
-        } else if (zk->door_checks) {
-            zk_txns_trace(zk, event);
+        if (zk_facts_is_of_server(zk, event) && (!zk_facts_is_of_txn(kind) || zk->door_checks)) {
+            zk_facts_trace(zk, event);
         }
         return;
     }
     run->reached[kind]++; /* the first probes are those of trace events */
-    zk_sessions_follow(zk, event);
-    if (zk_is_server(zk, event->process)) {
-        zk_kept_trace(zk, event);
-        zk_lag_trace(zk, event);
-    }
-    if (kind == TRACE_PEER_FAULTY) {
-        zk_faulty_check_blame(zk, event->process, event->effect);
-    } else if (kind >= TRACE_CLIENT_STATE ||
-               (kind >= TRACE_SESSION_OPENED && kind <= TRACE_WATCH_FIRED) ||
-               !zk_is_server(zk, event->process)) {
-        zk_clients_trace(zk, event);
-    } else if (kind >= TRACE_PROPOSE && kind <= TRACE_APPLY) {
-        zk_txns_trace(zk, event);
-    } else {
+    if (zk_facts_is_of_server(zk, event) && !zk_facts_is_of_txn(kind)) {
         zk_probe_server(zk, event);
         if (kind == TRACE_LOOKING && zk_flow_is_pressed(zk, event->process)) {
             zk_probe_milestone(zk, ZK_MILESTONE_PRESSED_ELECTION);
         }
-        if (kind == TRACE_RETIRED) {
-            zk_txns_adopt_unreported(zk, event->process);
-        }
-        zk_faulty_check_snapshot(zk, event->process, event->effect);
-        zk_servers_trace(zk, event);
     }
-}
-
-/* A Byzantine node's message must never make another process halt. */
-static void check_exit(struct zk_run *zk, const struct sim_event *event)
-{
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    if (event->at != SIM_AT_HALT || guest_set_count(&zk->run->liars) == 0) {
-        return;
-    }
-    text_init(&text, room, sizeof(room));
-    text_format(&text, "%s exits: ", sim_name(zk->run->sim, event->process));
-    text_span(&text, event->effect->bytes);
-    zk_fail(zk, ZK_CHECK_NO_EXIT, &text);
+    zk_facts_trace(zk, event);
 }
 
 enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
@@ -138,61 +77,11 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
     struct zk_run *zk = run->state;
 
     zk->liar_speaks = guest_lies(run, event->process);
-    switch (event->at) {
-    case SIM_AT_SEND:
-        if (zk->twin != 0 && event->process + 1 == zk->server_count) {
-            guest_misbehaved(run, event->process);
-        }
-        zk_faulty_on_send(zk, event);
-        zk_packet_order_on_send(zk, event);
-        zk_offers_on_send(zk, event);
-        zk_lag_on_send(zk, event);
-        if (event->port == ZK_PORT_CLIENT && !zk->has_door) {
-            zk_sessions_on_send(zk, event);
-            zk_leases_on_send(zk, event);
-            zk_flow_on_send(zk, event);
-        }
-        if (zk->peers_log_in) {
-            zk_peer_login_on_send(zk, event);
-        }
-        break;
-    case SIM_AT_ANSWER:
-        if (!zk_replay_on_answer(zk, event)) {
-            zk_planned_on_answer(zk, event);
-            zk_clients_answer(zk, event);
-        }
-        break;
-    case SIM_AT_REPLACE:
-        zk_disks_replace(zk, event->process, event->effect);
-        break;
-    case SIM_AT_START:
-        if (zk_is_server(zk, event->process)) {
-            zk_servers_started(zk, event->process);
-        } else if (zk_client_of(zk, event->process) != NULL) {
-            zk_client_of(zk, event->process)->armed_count = 0; /* a new process has no watches */
-            zk_recipes_down(zk, event->process);
-        }
-        break;
-    case SIM_AT_CRASH:
-    case SIM_AT_HALT:
-        if (event->at == SIM_AT_HALT && zk_is_server(zk, event->process) &&
-            (zk->servers[event->process].exit_by_us == 0 || !zk->programs.has_server)) {
-            bool memory = reason_of(event->effect->bytes) == REASON_OUT_OF_MEMORY;
-
-            zk->servers[event->process].halted = true;
-            zk->servers[event->process].ever_halted = true;
-            zk_probe_milestone(zk, memory ? ZK_MILESTONE_NO_MEMORY : ZK_MILESTONE_DAMAGED_REFUSED);
-        }
-        check_exit(zk, event);
-        if (zk_is_server(zk, event->process)) {
-            zk_servers_down(zk, event->process);
-        } else if (zk_client_of(zk, event->process) != NULL) {
-            zk_clients_down(zk, event->process);
-        }
-        zk_recipes_down(zk, event->process);
-        break;
-    default:
-        break;
+    if (event->at == SIM_AT_SEND && zk->twin != 0 && event->process + 1 == zk->server_count) {
+        guest_misbehaved(run, event->process);
+    }
+    if (event->at != SIM_AT_ANSWER || !zk_replay_on_answer(zk, event)) {
+        zk_facts_event(zk, event);
     }
     if (zk->programs.processes != NULL && sim_is_program(run->sim, event->process)) {
         if (event->at == SIM_AT_START) { /* the runner reports this check, not zk_fail */
@@ -203,40 +92,15 @@ enum sim_verdict zk_tap(struct guest_run *run, const struct sim_event *event)
     return SIM_GO;
 }
 
-static bool is_loss(const char *fault)
-{
-    static const char *const losses[] = {"wipe", "restore",   "rot",       "blank",     "shorten",
-                                         "lose", "misdirect", "lie-fsync", "fail-fsync"};
-
-    for (size_t i = 0; i < ARRAY_COUNT(losses); i++) {
-        if (strcmp(fault, losses[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void zk_fault(struct guest_run *run, uint32_t process, const char *fault)
 {
-    struct zk_run *zk = run->state;
-    bool loses = zk_is_server(zk, process) && is_loss(fault);
-
-    if (loses) {
-        zk->servers[process].may_lose = true;
-    }
-    /* A server that has noticed a loss makes up for it, which its packets do not show. */
-    if (loses && sim_is_program(run->sim, process) && strstr(fault, "fsync") == NULL) {
-        zk->programs.disks_unknown = true;
-        zk_report_checks_off(zk);
-    }
-    zk->record_dropped = zk->record_dropped || strcmp(fault, "drop") == 0;
+    zk_facts_fault(run->state, process, fault);
     zk_probe_fault(run, process, fault);
 }
 
 void zk_finish(struct guest_run *run)
 {
     struct zk_run *zk = run->state;
-    struct server_view view;
 
     /* zk_fail reports nothing after the ledger has run out of memory. A Byzantine node can also
      * cause that. */
@@ -247,32 +111,7 @@ void zk_finish(struct guest_run *run)
     zk_replay_end(zk);
     zk_record_end(zk);
     zk->liar_speaks = false;
-    if (guest_set_count(&run->liars) > 0) {
-        zk_meets(zk, ZK_CHECK_NO_EXIT, true);
-    }
-    for (uint32_t p = 0; p < zk->server_count; p++) {
-        if (guest_lies(run, p) || !zk_view(zk, p, &view) || !view.serving || view.tree == NULL) {
-            continue;
-        }
-        if (sim_is_program(run->sim, p)) { /* `read-back` shows that it really has this tree */
-            zk_clients_check_tree(zk, p, &view);
-            zk_recipes_check_tree(zk, p, view.tree);
-        } else {
-            zk_txns_check_tree(zk, p, &view);
-            zk_faulty_check_kept(zk, p, &view);
-            zk_clients_check_tree(zk, p, &view);
-            zk_quota_check_tree(zk, p, view.tree);
-            zk_reconfigs_check_end(zk, p, &view);
-            zk_recipes_check_tree(zk, p, view.tree);
-            zk_maintenance_check_end(zk, p);
-            if (view.role == ROLE_LEADING || view.role == ROLE_STANDALONE) {
-                zk_sessions_check_end(zk, p, &view);
-                zk_maintenance_check_tree(zk, p, view.tree);
-            }
-        }
-    }
-    zk_service_end(zk);
-    zk_judge_check_trees(zk);
+    zk_facts_finish(zk);
     zk_probe_end(zk);
 }
 

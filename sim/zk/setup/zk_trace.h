@@ -1,4 +1,4 @@
-/* zk_trace.h - hands the events of a run to its checks and reports. */
+/* zk_trace.h - hands the events of a run to its facts and reports. */
 #ifndef SIM_ZK_SETUP_ZK_TRACE_H
 #define SIM_ZK_SETUP_ZK_TRACE_H
 

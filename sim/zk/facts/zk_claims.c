@@ -1,7 +1,7 @@
 /* zk_claims.c - tracks the requests and responses of recipes, and the claims that clients
  * report. */
 #include "protocol/recipes/recipes.h"
-#include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/facts/zk_facts.h"
 #include "sim/zk/report/zk_report.h"
 
 /* ---- operations of recipes ---- */
@@ -39,7 +39,7 @@ static void on_asks(struct zk_run *zk, struct zk_client *client, const struct ef
         about.multi = request.multi;
         about.multi.items = zk_copy(zk, request.multi.items);
     }
-    zk_judge_ask(zk, &about, effect->bytes);
+    zk_changes_ask(zk, &about, effect->bytes);
     zk_record_ask(zk, &about, effect->bytes);
     op = guest_op_begin(zk->run, client->process, span_text(zk_op_name(request.type)));
     if (op != NULL && zk_op_put(zk, op->tag, &about)) {
@@ -49,15 +49,14 @@ static void on_asks(struct zk_run *zk, struct zk_client *client, const struct ef
     }
 }
 
-static void on_hears(struct zk_run *zk, struct zk_client *client, const struct sim_event *event)
+static void on_hears(struct zk_run *zk, struct zk_client *client, const struct effect *heard)
 {
-    struct effect effect = *event->effect;
-    struct sim_event answer = *event;
+    struct effect effect = *heard;
 
     effect.b = zk_recipes_tag(client, effect.a);
-    answer.effect = &effect;
     client->inner_open--;
-    zk_clients_answer(zk, &answer);
+    zk_clients_answer(zk, &(struct sim_event){
+                              .at = SIM_AT_ANSWER, .process = client->process, .effect = &effect});
 }
 
 /* ---- claims ---- */
@@ -73,20 +72,19 @@ static void on_claim(struct zk_run *zk, const struct effect *effect)
     if (effect->b == RECIPE_CLAIM_HELD) {
         op->number = (int64_t)effect->c;
         op->session = zk->clients[op->client].session;
-        zk_recipes_check_held(zk, effect->a);
     }
 }
 
-void zk_recipes_trace(struct zk_run *zk, const struct sim_event *event)
+void zk_recipes_record(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    struct zk_client *client = zk_client_of(zk, event->process);
+    struct zk_client *client = zk_client_of(zk, process);
 
-    if (event->effect->id == TRACE_RECIPE_ASKS) {
-        on_asks(zk, client, event->effect);
-    } else if (event->effect->id == TRACE_RECIPE_HEARS) {
-        on_hears(zk, client, event);
+    if (effect->id == TRACE_RECIPE_ASKS) {
+        on_asks(zk, client, effect);
+    } else if (effect->id == TRACE_RECIPE_HEARS) {
+        on_hears(zk, client, effect);
     } else {
-        on_claim(zk, event->effect);
+        on_claim(zk, effect);
     }
 }
 
@@ -156,8 +154,6 @@ bool zk_recipes_answer(struct zk_run *zk, const struct sim_event *event)
     if (answer.code == ZK_OK) {
         op->number = answer.number;
     }
-    if (answer.op == RECIPE_OP_MEMBERS && answer.code == ZK_OK) {
-        zk_recipes_check_members(zk, op, event->effect->bytes);
-    }
+    ZK_FAMILIES_CALL(zk, on_recipe_result, (zk, op, event->effect->bytes));
     return true;
 }

@@ -3,8 +3,8 @@
  * `expendable s3`: ZAB guarantees to survive whatever happens to the disk of s3 now.
  * `available {s1, s2}`: these servers can serve without the others. If they cannot, the reason
  * states what is missing: a quorum, a transaction, a server's files, or nothing. */
-#ifndef SIM_ZK_CHECKS_ZK_LIVENESS_H
-#define SIM_ZK_CHECKS_ZK_LIVENESS_H
+#ifndef SIM_ZK_LANGUAGE_ZK_LIVENESS_H
+#define SIM_ZK_LANGUAGE_ZK_LIVENESS_H
 
 #include "sim/guest.h"
 

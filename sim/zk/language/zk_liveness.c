@@ -1,6 +1,6 @@
-#include "sim/zk/checks/zk_liveness.h"
+#include "sim/zk/language/zk_liveness.h"
 
-#include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/facts/zk_facts.h"
 
 enum left {
     LEFT_NOTHING,
@@ -237,36 +237,4 @@ enum guest_truth zk_ask_available(struct guest_run *run, const struct guest_valu
     }
     put_missing(zk, who, answer->why);
     return GUEST_NOT_YET;
-}
-
-/* ---- followers that leave ---- */
-
-/* Clocks that are off by 10% are no excuse, since every timeout of the protocol allows for that. A
- * reconfiguration may force a follower to leave. It must leave when the leader has dropped it,
- * perhaps because of acknowledgements that were delayed by an earlier fault. */
-bool zk_must_keep_leader(const struct zk_run *zk, uint32_t process)
-{
-    uint32_t leader = zk_leader_of(zk, process);
-
-    return zk->servers[process].role == ROLE_FOLLOWING && zk_is_server(zk, leader) &&
-           zk->servers[leader].role == ROLE_LEADING &&
-           zk_is_well_for(zk, zk->members_us, zk_recovery_us(zk)) &&
-           zk_is_well_for(zk, zk_learner_well_us(zk, process, leader), zk_recovery_us(zk));
-}
-
-void zk_check_leader_kept(struct zk_run *zk, uint32_t process)
-{
-    uint32_t leader = zk_leader_of(zk, process);
-    char room[ZK_WORDS_MAX];
-    struct text text;
-
-    if (!zk_must_keep_leader(zk, process)) {
-        return;
-    }
-    text_init(&text, room, sizeof(room));
-    text_format(&text,
-                "%s stops following %s, although that server is still the leader and there was no "
-                "recent fault",
-                sim_name(zk->run->sim, process), sim_name(zk->run->sim, leader));
-    zk_fail(zk, ZK_CHECK_LEADER_KEPT, &text);
 }

@@ -1,11 +1,11 @@
-/* zk_path.c - since when the path of a request has been free of faults.
+/* zk_path.c - since when the path of a request has been free of faults, and how slow it is.
  *
  * The path leads from the client over its server, and perhaps an observer master, to the leader and
  * to one quorum. A fault anywhere else excuses nothing: that is what an ensemble is for. */
-#include "sim/zk/checks/zk_checks.h"
-
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/world/faults.h"
+#include "sim/zk/facts/zk_facts.h"
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
@@ -153,6 +153,16 @@ uint64_t zk_server_well_us(const struct zk_run *zk, uint32_t process)
     return server_well_us(zk, true, process);
 }
 
+uint64_t zk_commits_calm_us(const struct zk_run *zk, uint32_t process)
+{
+    uint64_t since_us = zk_server_well_us(zk, process);
+
+    if (since_us < zk->servers[process].serving_us) {
+        since_us = zk->servers[process].serving_us;
+    }
+    return since_us == GUEST_UNWELL ? 0 : sim_now(zk->run->sim) - since_us;
+}
+
 uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session *session,
                                uint32_t leader)
 {
@@ -173,4 +183,38 @@ uint64_t zk_heartbeats_well_us(const struct zk_run *zk, const struct zk_session 
                                        : server->down_us);
     }
     return since_us;
+}
+
+/* The longest delay of a link between two processes that is not due to a fault. */
+static uint64_t usual_delay_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+{
+    struct sim_link there;
+    struct sim_link back;
+
+    sim_get_link(zk->run->sim, one, other, &there);
+    sim_get_link(zk->run->sim, other, one, &back);
+    return one == other || guest_link_well_us(zk->run, one, other) == GUEST_UNWELL
+               ? 0
+               : later(there.delay_max_us, back.delay_max_us);
+}
+
+uint64_t zk_slowness_us(const struct zk_run *zk, uint32_t client, uint32_t server)
+{
+    uint32_t leader = zk_leader_of(zk, server);
+    struct sim_link link;
+    struct sim_disk disk;
+    uint64_t link_us;
+    uint64_t disk_us;
+
+    sim_get_link(zk->run->sim, client, server, &link);
+    sim_get_disk(zk->run->sim, server, &disk);
+    link_us = later(link.delay_max_us, usual_delay_us(zk, client, server));
+    disk_us = (uint64_t)disk.sync_max_us + disk.read_us;
+    for (uint32_t p = 0; p < zk->server_count && leader != SIM_NONE; p++) {
+        sim_get_disk(zk->run->sim, p, &disk);
+        link_us =
+            later(link_us, later(usual_delay_us(zk, p, leader), usual_delay_us(zk, p, server)));
+        disk_us = later(disk_us, guest_disk_is_slow(zk->run, p) ? 0 : disk.sync_max_us);
+    }
+    return ZK_DELAYS_MAX * (link_us + disk_us);
 }

@@ -1,9 +1,16 @@
-/* zk_reconfigs.c - a part of the check `membership`: a reconfiguration produces the members that
- * its request names, and all servers end up with them. Source: docs/internals/reconfig.md, "The
- * request". */
+/* zk_membership.c - the check `membership`.
+ *
+ * A reconfiguration produces the members that its request names. A server activates a membership
+ * only when quorums of the old and the new members have it, never returns to an older one, and ends
+ * up with the newest one.
+ *
+ * Exempt from the first and the last rule: runs without the model (zk_is_modelled). Source:
+ * docs/internals/reconfig.md, "The request". */
 #include "base/strings.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
+
+#define ACTIVATES " activates the membership of zxid "
 
 /* Sets of servers, with the bit 1 << id. */
 struct roster {
@@ -122,16 +129,16 @@ static void check_accepted(struct zk_run *zk, uint32_t process, int64_t zxid,
     }
 }
 
-void zk_reconfigs_proposed(struct zk_run *zk, uint32_t process, const struct zk_txn *txn,
-                           int32_t code)
+static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code)
 {
     const struct zk_ask *op = zk_op_at(zk, txn->tag);
     const struct membership *before;
     struct wire_request request;
     struct server_view view;
 
-    if (zk->standalone || !zk_is_modelled(zk) || !zk_view(zk, process, &view) ||
-        view.ensemble == NULL || client_ask_decode(op->reconfig, &request) != ERR_OK) {
+    if (op->op != OP_RECONFIG || zk->standalone || !zk_is_modelled(zk) ||
+        !zk_view(zk, process, &view) || view.ensemble == NULL ||
+        client_ask_decode(op->reconfig, &request) != ERR_OK) {
         return;
     }
     before = view.ensemble->committed;
@@ -169,7 +176,7 @@ static bool shows(struct zk_run *zk, const struct tree *tree, const struct membe
     return same;
 }
 
-void zk_reconfigs_check_end(struct zk_run *zk, uint32_t process, const struct server_view *view)
+static void check_final(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
     int64_t version = zk->standalone ? 0 : zk_members_version(zk);
     const struct zk_txn *txn = zk_ledger_find(&zk->ledger, version);
@@ -186,3 +193,31 @@ void zk_reconfigs_check_end(struct zk_run *zk, uint32_t process, const struct se
                      version, ", but its /zookeeper/config shows other members");
     }
 }
+
+static void on_config(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const int64_t version = (int64_t)effect->a;
+    const enum zk_activation activation = zk_members_activation(zk, process, version);
+
+    if (version <= zk->servers[process].members) {
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     " after a newer membership");
+    }
+    if (activation != ZK_ACTIVATION_INITIAL) {
+        zk_meets(zk, ZK_CHECK_MEMBERS, true);
+    }
+    if (activation == ZK_ACTIVATION_UNPROPOSED) {
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     ", which no server has proposed");
+    } else if (activation == ZK_ACTIVATION_PREMATURE) {
+        zk_fail_zxid(zk, ZK_CHECK_MEMBERS, process, ACTIVATES, version,
+                     ", which is not on the disks of the required quorums");
+    }
+}
+
+const struct zk_family zk_membership_family = {
+    .checks = ZK_CHECK_BIT(MEMBERS),
+    .on_proposal = on_proposal,
+    .on_tree = {[ZK_TREE_FINAL] = check_final},
+    .on_trace = {[TRACE_CONFIG] = on_config},
+};

@@ -1,4 +1,4 @@
-#include "sim/zk/checks/zk_planned.h"
+#include "sim/zk/facts/zk_planned.h"
 
 #include "sim/runner/builtin.h"
 

@@ -1,7 +1,7 @@
 /* zk_planned.h - scenario verbs for planned operations on a healthy server: a leadership hand-over,
  * a graceful shutdown, and shedding connections. */
-#ifndef SIM_ZK_CHECKS_ZK_PLANNED_H
-#define SIM_ZK_CHECKS_ZK_PLANNED_H
+#ifndef SIM_ZK_FACTS_ZK_PLANNED_H
+#define SIM_ZK_FACTS_ZK_PLANNED_H
 
 #include "sim/zk/zk_guest.h"
 
