@@ -25,6 +25,7 @@ terrarium_test(lint.tidy lint 200 COMMAND tools/lint_tidy)
 terrarium_test(lint.analyzer analyzer 600 COMMAND tools/lint_tidy --analyzer)
 
 terrarium_test(tools.layers fast 2 COMMAND tests/tools/layers.sh ${CMAKE_SOURCE_DIR})
+terrarium_test(tools.cycles fast 2 COMMAND tests/tools/cycles.sh ${CMAKE_SOURCE_DIR})
 terrarium_test(tools.dev fast 2 COMMAND tests/tools/dev.sh .)
 terrarium_test(tools.runner fast 12 COMMAND ${python} tests/tools/runner.py)
 terrarium_test(tools.highlighting lint 1 COMMAND ${python} -B tests/tools/highlighting.py)
