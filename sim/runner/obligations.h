@@ -52,8 +52,8 @@ void run_meet(struct run *run, uint32_t line, uint32_t part);
 /* The action of this line runs now. */
 void run_reach(struct run *run, const struct scn_line *line);
 /* Call this before applying the fault of the running action, for each direction of a link. For a
- * process, `from` and `to` are equal. The first impact of that fault there meets the line. */
-void run_await(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to);
+ * process, `from` and `to` are equal. The first of these impacts there meets the line. */
+void run_await(struct run *run, uint64_t impacts, uint32_t from, uint32_t to);
 /* The running action matters only if one of these impacts follows at the process. */
 void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process);
 /* The fault of this line has ended there. For line 0, all faults with these impacts have. */

@@ -125,7 +125,7 @@ struct run_exits {
     uint64_t restarted_us; /* when a server that had exited was last started again */
 };
 
-struct act_end;
+struct fault;
 struct run_backup;
 
 struct run {
@@ -149,7 +149,7 @@ struct run {
     bool *disk_back;         /* by process: restore its disk's base settings when it crashes */
     /* By process: how to end a requested crash that may be deferred until after the current
      * effect. */
-    const struct act_end **crash_end;
+    const struct fault **crash_end;
     struct sim_clock *clocks;
     uint32_t *bound;            /* by name: a process, or SIM_NONE */
     struct guest_op **bound_op; /* by name: the newest operation with it */
@@ -290,12 +290,14 @@ void run_set_text(const struct run *run, const struct guest_set *set, struct tex
 /* Execute the action now. `where` has the processes of the event that fired it. */
 void run_act(struct run *run, const struct scn_line *line, const struct scn_action *action,
              const struct run_where *where);
-/* Prepare the disk for a crash that follows at once. */
-void run_crash_prepare(struct run *run, const struct scn_action *action, uint32_t process,
-                       enum sim_crash_kind *kind);
-/* Crash a process through the verdict of a tap: it dies right before or after the effect. */
-enum sim_verdict run_crash_by_verdict(struct run *run, const struct scn_action *action,
-                                      uint32_t process, bool before);
+/* Crash the process of the event through the verdict of its tap. */
+enum sim_verdict run_act_crash_in_step(struct run *run, const struct scn_line *line,
+                                       const struct run_where *where, bool before);
+/* Lose the message of the event in the same way. */
+enum sim_verdict run_drop_message(struct run *run, const struct scn_line *line,
+                                  const struct sim_event *event);
+/* Once it has crashed, the time until its restart begins. */
+void run_act_crashed(struct run *run, uint32_t process);
 /* A process has crashed: do what was deferred until then. */
 void run_crash_happened(struct run *run, uint32_t process);
 /* Stalled threads: runner_stall.c. */
@@ -305,19 +307,11 @@ bool run_is_stalling(const struct run *run, uint32_t process);
 /* Add the last stalls of these processes to the story, or else those of any. */
 void run_tell_stalls(const struct run *run, const struct guest_set *who, struct run_story *story);
 /* Faults of disks: runner_disk.c. */
-void run_disk_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
-                    uint32_t process);
-void run_disk_end(struct run *run, const struct scn_action *action, uint32_t process);
 /* Save the settings of all disks, once; false: no memory. */
 bool run_disk_remember(struct run *run);
 /* A program has its keys among its files, so `forget` returns to those of its first start. */
 void run_disk_keep_first(struct run *run, uint32_t process);
 void run_disk_forget(struct run *run, uint32_t process);
-void run_link_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
-                    const struct run_where *where);
-void run_link_cut(struct run *run, uint32_t from, uint32_t to, bool cut);
-/* Undo every network fault. */
-void run_link_heal_all(struct run *run);
 /* Why a scenario line has no effect: X(NAME, "stable code", "explanation"). */
 #define RUN_NOOP_MAP(X)                                                                           \
     X(NO_ROLE, "no-role", "no process has that role now")                                         \

@@ -287,20 +287,12 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
         struct guest_set set;
 
         if (fault == SCN_DROP && action->group_count == 0) {
-            run_disturb(run);
-            run_touch_link(run, event->process, event->peer);
-            run_hit(run, event->process, "drop");
-            run_note_fault(run, line, NULL, event->process);
-            run_await(run, action, event->process, event->process);
-            sim_report_impact(run->sim, SIM_IMPACT_LOST, event->process, event->process);
-            run_tell_fault(run, event->process, RUN_CODE_FAULT, "kind=drop",
-                           span_text("loses a message"));
-            return SIM_DROP;
+            return run_drop_message(run, line, event);
         }
         if (fault == SCN_CRASH || fault == SCN_STOP || fault == SCN_RESTART) {
             run_resolve(run, &action->groups[0], where, NULL, &set);
             if (guest_set_has(&set, event->process)) {
-                verdict = run_crash_by_verdict(run, action, event->process, pattern->before);
+                verdict = run_act_crash_in_step(run, line, where, pattern->before);
                 if (fault != SCN_RESTART && guest_set_count(&set) == 1) {
                     return verdict;
                 }
@@ -458,6 +450,7 @@ static void process_event(struct run *run, const struct sim_event *event)
         run->state[p] = 0;
         run_record_state(run, p, SCN_STATE_DOWN);
         run_crash_happened(run, p);
+        run_act_crashed(run, p);
         break;
     case SIM_AT_PAUSE:
         sim_report_impact(run->sim, SIM_IMPACT_PAUSED, p, p);

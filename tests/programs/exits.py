@@ -80,6 +80,16 @@ def disk_faults():
          **strict)
 
 
+def ignored_fsyncs():
+    """The program aborts if synced data is gone. A written and a random power loss both excuse that."""
+    command = shell('cd $1; if [ -e state ]; then [ "$(cat state)" = second ] || kill -ABRT $$\n'
+                    'else echo first >state; sync state .; sleep 2; echo second >state; sync state; fi; exec sleep 99')
+    for loss in 'at 4s crash n1 power for 1s', 'fuzz crash=1 power=100% down=1s..1s from=4s to=4100ms':
+        Path('test.scn').write_text(f'cluster programs nodes=1\nrun 8s\nat 1s lie-fsync n1\n{loss}\n')
+        output = sim('run', 'test.scn', '--seed', 1, '--program', f'node={command}')
+        expect_text(loss, output, 'SIGABRT')
+
+
 def crashes():
     for signal in 'ILL', 'TRAP', 'ABRT', 'BUS', 'FPE', 'SEGV':
         ends('finding', FAULT, shell(f'sleep 2; kill -{signal} $$'), own='supervisor=1s')
@@ -206,5 +216,6 @@ def go_races():
     ends('finding', DISK_ERROR, './die race {data}', cause='DATA RACE main.main')
 
 
-main([intended, early, disk_faults, crashes, failed_restarts, other_exits, error_lines, variables, in_c, in_python,
+main([intended, early, disk_faults, ignored_fsyncs,
+      crashes, failed_restarts, other_exits, error_lines, variables, in_c, in_python,
       in_java, in_rust, in_go, sanitizers, go_races])

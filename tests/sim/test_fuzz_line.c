@@ -1,4 +1,4 @@
-/* The options `until` and `triggers` of the `fuzz` line. */
+/* The options `until` and `triggers` of the `fuzz` line, and the ends of its faults. */
 #include "sim/help_play.h"
 
 #include <check.h>
@@ -11,6 +11,9 @@
     "down\n"
 #define WAITS(triggers, rest) \
     "cluster pulse servers=3\nrun 1s\nfuzz " triggers "\non p1 halts\n  crash p2\n" rest
+#define STOPS(crash)                                                               \
+    "cluster pulse servers=1\nrun 10s\n" crash "\nat 2s start p1\nat 3s stop p1\n" \
+    "finally expect p1 is down\n"
 
 static const struct {
     const char *text;
@@ -24,6 +27,8 @@ static const struct {
     {WAITS("triggers=optional", "at 0s\nwithin 1s expect p1 is up\n"), true},
     {WAITS("triggers=optional", "within 1s expect p1 is up\n"), false},
     {WAITS("triggers=optional", "at +0s end\n"), false},
+    {STOPS("at 1s crash p1 for 3s"), true},
+    {STOPS("fuzz crash=1 down=3s..3s from=1s to=1100ms"), true},
 };
 
 START_TEST(options_decide_the_verdict)

@@ -195,7 +195,8 @@ START_TEST(faults_under_way_stay_and_later_ones_are_drawn_anew)
 
         (void)may_continue(text, first_us, seed, &other);
         snprintf(healed, sizeof(healed), "\n%llu  end of%.*s\n",
-                 (unsigned long long)first_us + 9000000, (int)strcspn(words + 1, "\n"), words + 1);
+                 (unsigned long long)first_us + 9000000,
+                 (int)(strstr(words, " for 9s") - words - 1), words + 1);
         ck_assert_msg(strstr(other.lines, healed) != NULL, "no%s in:\n%s", healed, other.lines);
         ck_assert(strncmp(other.lines, same.lines, strcspn(same.lines, "\n") + 1) == 0);
         ck_assert_str_ne(other.lines, same.lines);

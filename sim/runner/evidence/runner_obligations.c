@@ -245,9 +245,9 @@ static void wait_set(struct run *run, struct run_wait *wait, uint32_t from, uint
     }
 }
 
-void run_await(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to)
+void run_await(struct run *run, uint64_t impacts, uint32_t from, uint32_t to)
 {
-    struct run_wait *wait = wait_for(run, run->acting, 0, action->fault->impacts);
+    struct run_wait *wait = wait_for(run, run->acting, 0, impacts);
 
     if (wait != NULL) {
         wait->of_action = true;

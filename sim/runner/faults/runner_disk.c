@@ -1,4 +1,4 @@
-#include "sim/runner/runner_in.h"
+#include "sim/runner/faults/faults_in.h"
 
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
@@ -122,9 +122,9 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
     sim_set_disk(run->sim, process, &disk);
 }
 
-void run_disk_end(struct run *run, const struct scn_action *action, uint32_t process)
+void fault_disk_end(struct run *run, const struct fault *fault, uint32_t process)
 {
-    disk_set(run, process, action->fault->fault, action->args, false);
+    disk_set(run, process, fault->verb->fault, fault->args, false);
 }
 
 /* ---- corruption ---- */
@@ -212,54 +212,53 @@ static enum err misdirect(struct run *run, const struct scn_arg *args, uint32_t 
                               to->given ? (uint64_t)to->number : file->size / 2);
 }
 
-static enum err damage_file(struct run *run, const struct scn_action *action, uint32_t process,
+static enum err damage_file(struct run *run, const struct fault *fault, uint32_t process,
                             const struct file_view *file)
 {
-    enum scn_fault fault = action->fault->fault;
+    enum scn_fault kind = fault->verb->fault;
     struct place place;
     enum err err;
 
-    if (fault == SCN_MISDIRECT) {
-        return misdirect(run, action->args, process, file);
+    if (kind == SCN_MISDIRECT) {
+        return misdirect(run, fault->args, process, file);
     }
-    if (fault == SCN_LOSE) {
+    if (kind == SCN_LOSE) {
         return sim_file_remove(run->sim, process, file->dir, file->name);
     }
-    err = find_place(run, action->args, file, &place);
+    err = find_place(run, fault->args, file, &place);
     if (err != ERR_OK) {
         return err;
     }
-    if (fault == SCN_BLANK_OUT) {
-        return blank(run, action->args, process, file, &place);
+    if (kind == SCN_BLANK_OUT) {
+        return blank(run, fault->args, process, file, &place);
     }
-    return fault == SCN_SHORTEN
+    return kind == SCN_SHORTEN
                ? sim_file_shorten(run->sim, process, file, place.from)
                : sim_file_rot(run->sim, process, file->dir, file->name, place.from + place.len / 2);
 }
 
 /* Corrupt the file that the first parameter names. */
-static void damage(struct run *run, const struct scn_line *line, const struct scn_action *action,
-                   uint32_t process)
+static void damage(struct run *run, const struct fault *fault, uint32_t process)
 {
-    const struct scn_arg *nth = &action->args[action->fault->param_count - 1];
-    struct span pattern = action->args[0].text;
+    const struct scn_arg *nth = &fault->args[fault->verb->param_count - 1];
+    struct span pattern = fault->args[0].text;
     uint64_t number = RUN_WHOLE_DISK;
     struct file_view file;
     enum err err;
 
     if (nth->given ? !find_nth_file(run, process, pattern, (uint64_t)nth->number, &file)
                    : !find_file(run, process, pattern, &file)) {
-        run_noop(run, line, RUN_NOOP_NO_FILE);
+        fault_noop(run, fault, RUN_NOOP_NO_FILE);
         return;
     }
-    if (sim_is_program(run->sim, process) && action->fault->fault != SCN_LOSE) {
+    if (sim_is_program(run->sim, process) && fault->verb->fault != SCN_LOSE) {
         number = sim_file_get_status(run->sim, process, file.dir, file.name).number;
     }
-    err = damage_file(run, action, process, &file);
+    err = damage_file(run, fault, process, &file);
     if (err == ERR_OK) {
         run_note_corruption(run, process, number, false);
     } else {
-        run_noop(run, line, err == ERR_MISSING ? RUN_NOOP_NO_RECORD : RUN_NOOP_SHORT_FILE);
+        fault_noop(run, fault, err == ERR_MISSING ? RUN_NOOP_NO_RECORD : RUN_NOOP_SHORT_FILE);
     }
 }
 
@@ -326,10 +325,10 @@ static void backup(struct run *run, uint32_t process)
     }
 }
 
-static void restore(struct run *run, const struct scn_line *line, uint32_t process)
+static void restore(struct run *run, const struct fault *fault, uint32_t process)
 {
     if (run->backups == NULL || run->backups[process] == NULL) {
-        run_noop(run, line, RUN_NOOP_NO_BACKUP);
+        fault_noop(run, fault, RUN_NOOP_NO_BACKUP);
     } else {
         load_files(run, run->backups[process], process);
         run_note_corruption(run, process, RUN_WHOLE_DISK, false);
@@ -364,44 +363,42 @@ static uint64_t hash_files(const struct run *run, uint32_t process)
 }
 
 /* Zeros may overwrite zeros, and a backup may equal the files. */
-static void change_files(struct run *run, const struct scn_line *line,
-                         const struct scn_action *action, uint32_t process)
+static void change_files(struct run *run, const struct fault *fault, uint32_t process)
 {
-    bool open = !run_is_met(run, line->number, 0);
+    bool open = fault->line != NULL && !run_is_met(run, fault->line->number, 0);
     uint64_t before = open ? hash_files(run, process) : 0;
 
-    if (action->fault->fault == SCN_WIPE) {
+    if (fault->verb->fault == SCN_WIPE) {
         sim_disk_wipe(run->sim, process, false);
         run_note_corruption(run, process, RUN_WHOLE_DISK, false);
-    } else if (action->fault->fault == SCN_RESTORE) {
-        restore(run, line, process);
+    } else if (fault->verb->fault == SCN_RESTORE) {
+        restore(run, fault, process);
     } else {
-        damage(run, line, action, process);
+        damage(run, fault, process);
     }
     if (open && hash_files(run, process) != before) {
         sim_report_impact(run->sim, SIM_IMPACT_DAMAGED, process, process);
     }
 }
 
-void run_disk_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
-                    uint32_t process)
+void fault_disk_begin(struct run *run, const struct fault *fault, uint32_t process)
 {
-    enum scn_fault fault = action->fault->fault;
+    enum scn_fault kind = fault->verb->fault;
     /* The world has the files of a real process only while that process is down. */
-    bool needs_down = action->fault->needs_down || run->options.outside != NULL;
+    bool needs_down = fault->verb->needs_down || run->options.outside != NULL;
 
     if (needs_down && sim_is_up(run->sim, process)) {
-        run_noop(run, line, RUN_NOOP_NOT_DOWN);
-    } else if (action->fault->area == SCN_AREA_DISK) {
-        disk_set(run, process, fault, action->args, true);
+        fault_noop(run, fault, RUN_NOOP_NOT_DOWN);
+    } else if (fault->verb->area == SCN_AREA_DISK) {
+        disk_set(run, process, kind, fault->args, true);
         return;
-    } else if (fault == SCN_BACKUP) {
+    } else if (kind == SCN_BACKUP) {
         backup(run, process);
     } else {
-        change_files(run, line, action, process);
+        change_files(run, fault, process);
         if (!sim_is_up(run->sim, process)) {
             run_await_sequel(run, IMPACT(STARTED), process);
         }
     }
-    run_await_end(run, line->number, 0, process, process);
+    fault_await_end(run, fault, process, process);
 }

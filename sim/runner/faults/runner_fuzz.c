@@ -3,9 +3,11 @@
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "sim/programs/parts.h"
+#include "sim/runner/faults/runner_fault.h"
 
-/* generates the faults of a `fuzz` line from the seed. Each random value is keyed by feature, fault
- * number and purpose, so changing one feature does not affect the others.
+/* runner_fuzz.c - chooses the faults of a `fuzz` line and their times; runner_fault.h applies them.
+ * Each random value is keyed by feature, fault number and purpose, so changing one feature does not
+ * affect the others.
  *
  * After run_redraw, faults that had not yet begun get the number `nth | FUZZ_ANEW`, and with it new
  * random values. Their old timers still fire, but do nothing. */
@@ -79,35 +81,23 @@ static void unroll_end(struct bytes *out, struct text *text)
     }
 }
 
-/* "at TIME WORDS WHO" */
-static void unroll_fault(const struct run *run, struct text *text, char *room, const char *words)
+/* "at TIME " */
+static void unroll_now(const struct run *run, struct text *text, char *room)
 {
     unroll_begin(text, room, "at ");
     scenario_print_time(text, (int64_t)(sim_now(run->sim) - run_time_us(run, 0)));
     text_char(text, ' ');
-    text_str(text, words);
 }
 
-static void unroll_for(struct text *text, uint64_t duration_us)
-{
-    text_str(text, " for ");
-    scenario_print_time(text, (int64_t)duration_us);
-}
-
-static void unroll_process(const struct run *run, const char *words, uint32_t process,
-                           const char *more, uint64_t duration_us)
+static void unroll_fault(const struct run *run, const struct fault *fault)
 {
     char room[UNROLL_LINE];
     struct text text;
 
-    if (run->options.unroll == NULL) {
-        return;
+    unroll_now(run, &text, room);
+    if (fault_print(run, fault, &text)) {
+        unroll_end(&run->options.unroll->faults, &text);
     }
-    unroll_fault(run, &text, room, words);
-    text_str(&text, run_process_name(run, process));
-    text_str(&text, more);
-    unroll_for(&text, duration_us);
-    unroll_end(&run->options.unroll->faults, &text);
 }
 
 static void unroll_times(const struct run *run, const char *words, const struct scn_arg *range)
@@ -340,8 +330,10 @@ static uint64_t fuzz_duration(const struct run *run, enum scn_fuzz_param feature
 {
     static const struct scn_arg standard = {.number = 100000, .number_high = SCN_FUZZ_LASTS_US};
     const struct scn_arg *range = fuzz_arg(run, feature);
+    const uint64_t time_us =
+        draw_between(run, feature, DRAW_LONG, nth, range->given ? range : &standard);
 
-    return draw_between(run, feature, DRAW_LONG, nth, range->given ? range : &standard);
+    return time_us == 0 ? 1 : time_us; /* as `for 0s`, because 0 stands for no end */
 }
 
 static uint32_t fuzz_server(const struct run *run, enum scn_fuzz_param feature, uint64_t nth)
@@ -349,223 +341,160 @@ static uint32_t fuzz_server(const struct run *run, enum scn_fuzz_param feature, 
     return (uint32_t)rand_scale(draw(run, feature, DRAW_WHO, nth), run->server_count);
 }
 
-static void fuzz_restart(struct sim *sim, void *context, uint64_t process)
+/* A fault without arguments. Its first group has the process, unless that is SIM_NONE. */
+static struct fault fault_at(enum scn_fault kind, uint32_t process, uint64_t for_us)
+{
+    static const struct scn_arg none[GUEST_PARAM_MAX];
+    struct fault fault = {.verb = &scn_verbs[kind],
+                          .args = none,
+                          .group_count = process == SIM_NONE ? 0 : 1,
+                          .for_us = for_us};
+
+    guest_set_add(&fault.groups[0], process);
+    return fault;
+}
+
+static struct fault fault_between(enum scn_fault kind, uint32_t from, enum scn_link_form form,
+                                  uint32_t to)
+{
+    struct fault fault = fault_at(kind, from, 0);
+
+    fault.form = form;
+    guest_set_add(&fault.groups[fault.group_count++], to);
+    return fault;
+}
+
+/* An end that comes after the repair would only disturb the run again. */
+static bool is_repaired(const struct run *run, const struct fault *fault)
+{
+    const uint32_t process = guest_set_next(&fault->groups[0], 0);
+
+    if (fault->verb->fault == SCN_CRASH) {
+        return sim_is_up(run->sim, process);
+    }
+    return fault->verb->fault == SCN_PAUSE ? !run->paused[process] : run->quiet || run->fuzz_healed;
+}
+
+static void fuzz_end(struct sim *sim, void *context, uint64_t argument)
 {
     struct run *run = context;
+    const struct fault *fault = (const struct fault *)(uintptr_t)argument;
 
-    if (!run->over && !sim_is_up(sim, (uint32_t)process)) {
-        run_disturb(run);
-        run_tell_fault(run, (uint32_t)process, RUN_CODE_FAULT, "kind=start", span_text("start"));
-        sim_start(sim, (uint32_t)process);
+    (void)sim;
+    if (!run->over && !is_repaired(run, fault)) {
+        fault_end(run, fault);
+    }
+}
+
+static void fuzz_begin(struct run *run, struct fault *fault)
+{
+    const struct fault *kept;
+
+    if (run->options.unroll != NULL) {
+        unroll_fault(run, fault);
+    }
+    if (fault_begin(run, fault) && fault->for_us > 0 && (kept = fault_keep(run, fault)) != NULL) {
+        fuzz_schedule(run, sim_now(run->sim) + fault->for_us, fuzz_end, (uint64_t)(uintptr_t)kept);
     }
 }
 
 static void fuzz_crash(struct sim *sim, void *context, uint64_t nth)
 {
+    static const struct scn_arg power_loss[SCN_CRASH_PARAMS] = {
+        [SCN_CRASH_KIND] = {.given = true, .number = 1, .text = {(const uint8_t *)"power", 5}}};
     struct run *run = context;
-    uint32_t process = fuzz_server(run, SCN_FUZZ_CRASH, nth);
-    uint64_t down_us;
-    bool power;
+    const uint32_t process = fuzz_server(run, SCN_FUZZ_CRASH, nth);
+    const bool power = rand_ppm(draw(run, SCN_FUZZ_CRASH, DRAW_KIND, nth),
+                                (uint32_t)fuzz_arg(run, SCN_FUZZ_POWER)->number);
+    struct fault fault = fault_at(SCN_CRASH, process, fuzz_duration(run, SCN_FUZZ_DOWN, nth));
 
-    if (!sim_is_up(sim, process) || fuzz_cancelled(run, SCN_FUZZ_CRASH, nth)) {
-        return;
-    }
-    power = rand_ppm(draw(run, SCN_FUZZ_CRASH, DRAW_KIND, nth),
-                     (uint32_t)fuzz_arg(run, SCN_FUZZ_POWER)->number);
-    down_us = fuzz_duration(run, SCN_FUZZ_DOWN, nth);
-    run_disturb(run);
-    run_hit(run, process, power ? "power" : "crash");
-    run_note_fault(run, NULL, power ? "random power loss" : "random crash", process);
-    run_tell_fault(run, process, RUN_CODE_FAULT, power ? "kind=crash args=power" : "kind=crash",
-                   span_text(power ? "crash power" : "crash"));
-    unroll_process(run, "crash ", process, power ? " power" : "", down_us);
-    sim_crash(sim, process, power ? SIM_POWER : SIM_KILL);
-    fuzz_schedule(run, sim_now(sim) + down_us, fuzz_restart, process);
-}
-
-static void fuzz_resume(struct sim *sim, void *context, uint64_t process)
-{
-    struct run *run = context;
-
-    if (!run->over && run->paused[process]) {
-        run_disturb(run);
-        run_tell_fault(run, (uint32_t)process, RUN_CODE_FAULT, "kind=resume", span_text("resume"));
-        sim_resume(sim, (uint32_t)process);
+    if (sim_is_up(sim, process) && !fuzz_cancelled(run, SCN_FUZZ_CRASH, nth)) {
+        fault.args = power ? power_loss : fault.args;
+        run_note_fault(run, NULL, power ? "random power loss" : "random crash", process);
+        fuzz_begin(run, &fault);
     }
 }
 
 static void fuzz_pause(struct sim *sim, void *context, uint64_t nth)
 {
     struct run *run = context;
-    uint32_t process = fuzz_server(run, SCN_FUZZ_PAUSE, nth);
-    uint64_t pause_us = fuzz_duration(run, SCN_FUZZ_PAUSE_FOR, nth);
+    const uint32_t process = fuzz_server(run, SCN_FUZZ_PAUSE, nth);
+    struct fault fault = fault_at(SCN_PAUSE, process, fuzz_duration(run, SCN_FUZZ_PAUSE_FOR, nth));
 
-    if (!sim_is_up(sim, process) || run->paused[process] ||
-        fuzz_cancelled(run, SCN_FUZZ_PAUSE, nth)) {
-        return;
+    if (sim_is_up(sim, process) && !run->paused[process] &&
+        !fuzz_cancelled(run, SCN_FUZZ_PAUSE, nth)) {
+        run_note_fault(run, NULL, "random pause", process);
+        fuzz_begin(run, &fault);
     }
-    run_disturb(run);
-    run_hit(run, process, "pause");
-    run_note_fault(run, NULL, "random pause", process);
-    run_tell_fault(run, process, RUN_CODE_FAULT, "kind=pause", span_text("pause"));
-    unroll_process(run, "pause ", process, "", pause_us);
-    sim_pause(sim, process);
-    fuzz_schedule(run, sim_now(sim) + pause_us, fuzz_resume, process);
 }
 
-/* Which end is notified of a broken connection: `break A -> B` notifies only B. */
-static void unroll_break(const struct run *run, uint32_t a, uint32_t b, uint64_t kind)
-{
-    char room[UNROLL_LINE];
-    struct text text;
-
-    if (run->options.unroll == NULL) {
-        return;
-    }
-    unroll_fault(run, &text, room, "break ");
-    text_str(&text, run_process_name(run, kind == 0 ? b : a));
-    text_str(&text, kind < 2 ? " -> " : " <-> ");
-    text_str(&text, run_process_name(run, kind == 0 ? a : b));
-    unroll_end(&run->options.unroll->faults, &text);
-}
-
+/* One end or both are notified: `break A -> B` notifies only B. */
 static void fuzz_break(struct sim *sim, void *context, uint64_t nth)
 {
     struct run *run = context;
-    uint32_t a = fuzz_server(run, SCN_FUZZ_BREAK, nth);
-    uint32_t b =
+    const uint32_t a = fuzz_server(run, SCN_FUZZ_BREAK, nth);
+    const uint32_t b =
         (uint32_t)rand_scale(draw(run, SCN_FUZZ_BREAK, DRAW_OTHER, nth), run->process_count);
-    uint64_t kind = rand_scale(draw(run, SCN_FUZZ_BREAK, DRAW_KIND, nth), 4);
-
-    if (a == b || fuzz_cancelled(run, SCN_FUZZ_BREAK, nth)) {
-        return;
-    }
-    run_disturb(run);
-    run_hit(run, a, "break");
-    run_note_fault(run, NULL, "random break of a connection", a);
-    run_tell_fault(run, a, RUN_CODE_FAULT, "kind=break", span_text("loses a connection"));
-    unroll_break(run, a, b, kind);
-    sim_break(sim, a, b, kind == 0 ? a : (kind == 1 ? b : SIM_ALL));
-}
-
-/* Does the nth cut stop everything from one process to the other? */
-static bool cut_covers(const struct run *run, uint64_t nth, uint32_t from, uint32_t to)
-{
-    uint64_t kind = rand_scale(draw(run, SCN_FUZZ_CUT, DRAW_KIND, nth), 4);
-    uint32_t who = fuzz_server(run, SCN_FUZZ_CUT, nth);
-    uint64_t other = draw(run, SCN_FUZZ_CUT, DRAW_OTHER, nth);
-    uint32_t peer = (uint32_t)rand_scale(other, run->process_count);
-
-    switch (kind) {
-    case 0: /* one direction */
-        return from == who && to == peer;
-    case 1: /* one link */
-        return (from == who && to == peer) || (from == peer && to == who);
-    case 2: /* one server alone */
-        return (from == who) != (to == who);
-    default: /* two sides, chosen by one random bit per process */
-        return (other >> (from % 64) & 1) != (other >> (to % 64) & 1);
-    }
-}
-
-static void cut_change(struct run *run, uint64_t nth, bool cut)
-{
-    static const char *const words[] = {"one-way cut at", "cut at", "isolate", "partition"};
-    static const char *const values[] = {"kind=cut", "kind=cut", "kind=isolate", "kind=partition"};
-    uint64_t kind = rand_scale(draw(run, SCN_FUZZ_CUT, DRAW_KIND, nth), 4);
-    char room[80];
-    struct text text;
-
-    for (uint32_t from = 0; from < run->process_count; from++) {
-        for (uint32_t to = 0; to < run->process_count; to++) {
-            if (from != to && cut_covers(run, nth, from, to)) {
-                run_link_cut(run, from, to, cut);
-            }
-        }
-    }
-    text_init(&text, room, sizeof(room));
-    text_str(&text, cut ? "" : "end of ");
-    text_str(&text, words[kind]);
-    if (kind < 3) {
-        text_char(&text, ' ');
-        text_str(&text, run_process_name(run, fuzz_server(run, SCN_FUZZ_CUT, nth)));
-    }
-    run_disturb(run);
-    run_count_fault(run, cut ? "cut" : "heal");
-    run_tell_fault(run, SIM_NONE, cut ? RUN_CODE_FAULT : RUN_CODE_FAULT_END, values[kind],
-                   span_make(text.at, text.len));
-}
-
-/* Print one side of a random partition, as {a, b}; false if it is empty. */
-static bool unroll_side(const struct run *run, uint64_t sides, uint64_t side, struct text *text)
-{
-    bool any = false;
-
-    text_char(text, '{');
-    for (uint32_t p = 0; p < run->process_count; p++) {
-        if ((sides >> (p % 64) & 1) == side) {
-            text_str(text, any ? ", " : "");
-            text_str(text, run_process_name(run, p));
-            any = true;
-        }
-    }
-    text_char(text, '}');
-    return any;
-}
-
-static void unroll_cut(const struct run *run, uint64_t nth, uint64_t duration_us)
-{
-    uint64_t kind = rand_scale(draw(run, SCN_FUZZ_CUT, DRAW_KIND, nth), 4);
-    uint64_t other = draw(run, SCN_FUZZ_CUT, DRAW_OTHER, nth);
-    uint32_t who = fuzz_server(run, SCN_FUZZ_CUT, nth);
-    uint32_t peer = (uint32_t)rand_scale(other, run->process_count);
-    char room[UNROLL_LINE];
-    struct text text;
-
-    if (run->options.unroll == NULL || (kind < 2 && who == peer)) {
-        return;
-    }
-    unroll_fault(run, &text, room, kind < 2 ? "cut " : (kind == 2 ? "isolate " : "partition "));
-    if (kind == 3) {
-        bool both = unroll_side(run, other, 0, &text);
-
-        text_str(&text, " | ");
-        if (!unroll_side(run, other, 1, &text) || !both) {
-            return;
-        }
-    } else {
-        text_str(&text, run_process_name(run, who));
-    }
-    if (kind < 2) {
-        text_str(&text, kind == 0 ? " -> " : " <-> ");
-        text_str(&text, run_process_name(run, peer));
-    }
-    unroll_for(&text, duration_us);
-    unroll_end(&run->options.unroll->faults, &text);
-}
-
-static void fuzz_uncut(struct sim *sim, void *context, uint64_t nth)
-{
-    struct run *run = context;
+    const uint64_t kind = rand_scale(draw(run, SCN_FUZZ_BREAK, DRAW_KIND, nth), 4);
+    struct fault fault =
+        fault_between(SCN_BREAK, kind == 0 ? b : a, kind < 2 ? SCN_LINK_ONE_WAY : SCN_LINK_BOTH,
+                      kind == 0 ? a : b);
 
     (void)sim;
-    if (!run->over && !run->quiet && !run->fuzz_healed) {
-        cut_change(run, nth, false);
+    if (a != b && !fuzz_cancelled(run, SCN_FUZZ_BREAK, nth)) {
+        run_note_fault(run, NULL, "random break of a connection", a);
+        fuzz_begin(run, &fault);
+    }
+}
+
+/* Two sides, chosen by one random bit for each process. */
+static struct fault choose_partition(const struct run *run, uint64_t sides)
+{
+    struct fault fault = fault_at(SCN_PARTITION, SIM_NONE, 0);
+
+    fault.group_count = 2;
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        guest_set_add(&fault.groups[sides >> (p % 64) & 1], p);
+    }
+    return fault;
+}
+
+static struct fault choose_cut(const struct run *run, uint64_t nth)
+{
+    const uint32_t server = fuzz_server(run, SCN_FUZZ_CUT, nth);
+    const uint64_t other = draw(run, SCN_FUZZ_CUT, DRAW_OTHER, nth);
+    const uint32_t peer = (uint32_t)rand_scale(other, run->process_count);
+
+    switch (rand_scale(draw(run, SCN_FUZZ_CUT, DRAW_KIND, nth), 4)) {
+    case 0:
+        return fault_between(SCN_CUT, server, SCN_LINK_ONE_WAY, peer);
+    case 1:
+        return fault_between(SCN_CUT, server, SCN_LINK_BOTH, peer);
+    case 2:
+        return fault_at(SCN_ISOLATE, server, 0);
+    default:
+        return choose_partition(run, other);
     }
 }
 
 static void fuzz_cut(struct sim *sim, void *context, uint64_t nth)
 {
     struct run *run = context;
-    uint64_t cut_us = fuzz_duration(run, SCN_FUZZ_CUT_FOR, nth);
+    struct fault fault = choose_cut(run, nth);
 
-    if (fuzz_cancelled(run, SCN_FUZZ_CUT, nth)) {
-        return;
+    (void)sim;
+    fault.for_us = fuzz_duration(run, SCN_FUZZ_CUT_FOR, nth);
+    if (!fuzz_cancelled(run, SCN_FUZZ_CUT, nth)) {
+        run_note_fault(run, NULL, "random cut or partition", SIM_NONE);
+        fuzz_begin(run, &fault);
     }
-    unroll_cut(run, nth, cut_us);
-    run_note_fault(run, NULL, "random cut or partition", SIM_NONE);
-    cut_change(run, nth, true);
-    fuzz_schedule(run, sim_now(sim) + cut_us, fuzz_uncut, nth);
+}
+
+static void repair(struct run *run, enum scn_fault kind, uint32_t process)
+{
+    struct fault fault = fault_at(kind, process, 0);
+
+    (void)fault_begin(run, &fault);
 }
 
 static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
@@ -577,22 +506,22 @@ static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
         return;
     }
     run->quiet = true;
-    run_disturb(run);
-    run_tell_fault(run, SIM_NONE, RUN_CODE_FAULT, "kind=heal",
-                   span_text("quiet period: links heal and all processes run"));
+    guest_say(&run->face, GUEST_SAY_FAULT, SIM_NONE,
+              span_text("quiet period: links heal and all processes run"));
     if (run->options.unroll != NULL) {
         char room[UNROLL_LINE];
         struct text text;
 
-        unroll_fault(run, &text, room, "heal\n          start all\n          resume all");
+        unroll_now(run, &text, room);
+        text_str(&text, "heal\n          start all\n          resume all");
         unroll_end(&run->options.unroll->faults, &text);
     }
-    run_link_heal_all(run);
+    repair(run, SCN_HEAL, SIM_NONE);
     for (uint32_t p = 0; p < run->process_count; p++) {
         if (!sim_is_up(sim, p)) {
-            sim_start(sim, p);
+            repair(run, SCN_START, p);
         } else if (run->paused[p]) {
-            sim_resume(sim, p);
+            repair(run, SCN_RESUME, p);
         }
     }
     run_dirty(run);

@@ -28,7 +28,7 @@ bool run_fuzz_remember(struct run *run)
  * keeps its offset, because setting it back would be another fault. */
 void run_fuzz_heal(struct run *run)
 {
-    if (run->plain_links == NULL || run->fuzz_healed) {
+    if (run->plain_links == NULL || run->fuzz_healed || !run_link_remember(run)) {
         return;
     }
     run->fuzz_healed = true;

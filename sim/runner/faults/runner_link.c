@@ -1,4 +1,4 @@
-#include "sim/runner/runner_in.h"
+#include "sim/runner/faults/faults_in.h"
 
 #include "sim/world/faults.h"
 
@@ -7,17 +7,17 @@
  * counted: if two overlap, the link works again when both are over. `heal` ends a fault
  * permanently, so its scheduled end does not affect later faults. */
 
-static uint32_t *cut_depth(struct run *run, uint32_t from, uint32_t to)
+static uint32_t *cut_depth(const struct run *run, uint32_t from, uint32_t to)
 {
     return &run->cut_depth[from * run->process_count + to];
 }
 
-static uint32_t *hold_depth(struct run *run, uint32_t from, uint32_t to)
+static uint32_t *hold_depth(const struct run *run, uint32_t from, uint32_t to)
 {
     return cut_depth(run, from, to) + (size_t)run->process_count * run->process_count;
 }
 
-static uint32_t *healed_by(struct run *run, uint32_t from, uint32_t to)
+static uint32_t *healed_by(const struct run *run, uint32_t from, uint32_t to)
 {
     return hold_depth(run, from, to) + (size_t)run->process_count * run->process_count;
 }
@@ -156,10 +156,10 @@ static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault
 
 /* ---- stragglers: `late` and `dup` with `by=` ---- */
 
-static bool makes_stragglers(const struct scn_action *action)
+static bool makes_stragglers(const struct fault *fault)
 {
-    return (action->fault->fault == SCN_LATE || action->fault->fault == SCN_DUP) &&
-           action->args[SCN_STRAGGLERS_BY].given;
+    return (fault->verb->fault == SCN_LATE || fault->verb->fault == SCN_DUP) &&
+           fault->args[SCN_STRAGGLERS_BY].given;
 }
 
 /* The run is not calm before the last straggler of the old settings has arrived. */
@@ -173,17 +173,17 @@ static void stragglers_end(struct run *run, struct sim_stragglers *stragglers)
     *stragglers = (struct sim_stragglers){0};
 }
 
-static void stragglers_apply(struct run *run, uint32_t from, uint32_t to,
-                             const struct scn_action *action, bool set)
+static void stragglers_apply(struct run *run, uint32_t from, uint32_t to, const struct fault *fault,
+                             bool set)
 {
-    const struct scn_arg *by = &action->args[SCN_STRAGGLERS_BY];
-    struct sim_stragglers *stragglers = sim_stragglers_at(
-        run->sim, from, to,
-        action->fault->fault == SCN_LATE ? SIM_STRAGGLER_LATE : SIM_STRAGGLER_COPY);
+    const struct scn_arg *by = &fault->args[SCN_STRAGGLERS_BY];
+    struct sim_stragglers *stragglers =
+        sim_stragglers_at(run->sim, from, to,
+                          fault->verb->fault == SCN_LATE ? SIM_STRAGGLER_LATE : SIM_STRAGGLER_COPY);
 
     stragglers_end(run, stragglers);
     if (set) {
-        *stragglers = (struct sim_stragglers){.rate_ppm = (uint32_t)action->args[0].number,
+        *stragglers = (struct sim_stragglers){.rate_ppm = (uint32_t)fault->args[0].number,
                                               .min_us = (uint32_t)by->number,
                                               .max_us = (uint32_t)by->number_high};
     }
@@ -250,127 +250,126 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
     link_change(run, from, to, &link);
 }
 
-/* The directions that an action changes, kept until its end. */
-struct link_scope {
-    struct guest_set groups[SCN_GROUPS_MAX];
-    uint32_t group_count;
-    enum scn_link_form form;
-    const struct scn_action *action;
-    struct guest_set instead; /* REROUTE: the one process that answers */
-    uint32_t serial;          /* link_serial when it began */
-    uint32_t line;
-};
-
-static bool scope_has(const struct link_scope *scope, uint32_t from, uint32_t to)
+bool fault_covers(const struct fault *fault, uint32_t from, uint32_t to)
 {
     if (from == to) {
         return false;
     }
-    if (scope->action->fault->fault == SCN_PARTITION) {
+    if (fault->verb->fault == SCN_PARTITION) {
         uint32_t side_from = SCN_NONE;
         uint32_t side_to = SCN_NONE;
 
-        for (uint32_t i = scope->group_count; i-- > 0;) {
-            side_from = guest_set_has(&scope->groups[i], from) ? i : side_from;
-            side_to = guest_set_has(&scope->groups[i], to) ? i : side_to;
+        for (uint32_t i = fault->group_count; i-- > 0;) {
+            side_from = guest_set_has(&fault->groups[i], from) ? i : side_from;
+            side_to = guest_set_has(&fault->groups[i], to) ? i : side_to;
         }
         return side_from != SCN_NONE && side_to != SCN_NONE && side_from != side_to;
     }
-    if (scope->action->fault->fault == SCN_ISOLATE) {
-        return guest_set_has(&scope->groups[0], from) != guest_set_has(&scope->groups[0], to);
+    if (fault->verb->fault == SCN_ISOLATE) {
+        return guest_set_has(&fault->groups[0], from) != guest_set_has(&fault->groups[0], to);
     }
-    if (scope->group_count == 0) {
+    if (fault->group_count == 0) {
         return true;
     }
-    return (guest_set_has(&scope->groups[0], from) && guest_set_has(&scope->groups[1], to)) ||
-           (scope->form == SCN_LINK_BOTH && guest_set_has(&scope->groups[1], from) &&
-            guest_set_has(&scope->groups[0], to));
+    return (guest_set_has(&fault->groups[0], from) && guest_set_has(&fault->groups[1], to)) ||
+           (fault->form == SCN_LINK_BOTH && guest_set_has(&fault->groups[1], from) &&
+            guest_set_has(&fault->groups[0], to));
 }
 
 bool run_link_splits(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to)
 {
     const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
-    struct link_scope scope = {
-        .group_count = action->group_count, .form = action->link, .action = action};
+    struct fault fault = {
+        .verb = action->fault, .group_count = action->group_count, .form = action->link};
     struct guest_set named = {0};
 
     for (uint32_t i = 0; i < action->group_count; i++) {
-        run_resolve(run, &action->groups[i], &nowhere, &named, &scope.groups[i]);
+        run_resolve(run, &action->groups[i], &nowhere, &named, &fault.groups[i]);
     }
-    return scope_has(&scope, from, to);
+    return fault_covers(&fault, from, to);
 }
 
-/* Returns false if all of it has already been healed. */
-static bool scope_apply(struct run *run, const struct link_scope *scope, bool set)
+/* Does the fault still apply to this direction? */
+static bool lasts(const struct run *run, const struct fault *fault, uint32_t from, uint32_t to)
 {
-    enum scn_fault fault = scope->action->fault->fault;
-    bool any = false;
+    return fault_covers(fault, from, to) && *healed_by(run, from, to) <= fault->heals_before;
+}
 
+bool fault_link_is_healed(const struct run *run, const struct fault *fault)
+{
     for (uint32_t from = 0; from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            if (!scope_has(scope, from, to) ||
-                (!set && *healed_by(run, from, to) > scope->serial)) {
-                continue;
-            }
-            any = true;
-            if (!set) {
-                run_await_end(run, scope->line, 0, from, to);
-            }
-            if (makes_stragglers(scope->action)) {
-                stragglers_apply(run, from, to, scope->action, set);
-            } else if (set && fault != SCN_HEAL) {
-                link_set(run, from, to, fault, scope->action->args);
-            } else {
-                link_unset(run, from, to, fault);
+            if (lasts(run, fault, from, to)) {
+                return false;
             }
         }
     }
-    return any;
+    return true;
+}
+
+static void scope_apply(struct run *run, const struct fault *fault, bool set)
+{
+    enum scn_fault kind = fault->verb->fault;
+
+    for (uint32_t from = 0; from < run->process_count; from++) {
+        for (uint32_t to = 0; to < run->process_count; to++) {
+            if (set ? !fault_covers(fault, from, to) : !lasts(run, fault, from, to)) {
+                continue;
+            }
+            if (!set) {
+                fault_await_end(run, fault, from, to);
+            }
+            if (makes_stragglers(fault)) {
+                stragglers_apply(run, from, to, fault, set);
+            } else if (set && kind != SCN_HEAL) {
+                link_set(run, from, to, kind, fault->args);
+            } else {
+                link_unset(run, from, to, kind);
+            }
+        }
+    }
 }
 
 /* With twins, two lists of all servers would not fit into the label of a diagram. */
-static void put_group(const struct run *run, const struct link_scope *scope, uint32_t index,
+static void put_group(const struct run *run, const struct fault *fault, uint32_t index,
                       struct text *text)
 {
-    const struct scn_roles *roles = &scope->action->groups[index];
+    const struct scn_roles *roles =
+        fault->line == NULL ? NULL : &fault->line->action->groups[index];
 
-    if (run->scenario->twin_count > 0 && roles->count == 1 && roles->at[0].kind == SCN_ROLE_ALL) {
+    if (run->scenario->twin_count > 0 && roles != NULL && roles->count == 1 &&
+        roles->at[0].kind == SCN_ROLE_ALL) {
         text_str(text, "all");
     } else {
-        run_set_text(run, &scope->groups[index], text);
+        run_set_text(run, &fault->groups[index], text);
     }
 }
 
-static void scope_text(const struct run *run, const struct link_scope *scope, struct text *text)
+static void scope_text(const struct run *run, const struct fault *fault, struct text *text)
 {
-    enum scn_fault fault = scope->action->fault->fault;
+    enum scn_fault kind = fault->verb->fault;
 
-    text_str(text, scope->action->fault->name);
-    for (uint32_t i = 0; i < scope->group_count; i++) {
-        text_str(text, i == 0                         ? " "
-                       : fault == SCN_PARTITION       ? " | "
-                       : scope->form == SCN_LINK_BOTH ? " <-> "
-                                                      : " -> ");
-        put_group(run, scope, i, text);
+    text_str(text, fault->verb->name);
+    for (uint32_t i = 0; i < fault->group_count; i++) {
+        text_str(text, fault_separator(fault, i));
+        put_group(run, fault, i, text);
     }
-    if (fault == SCN_REROUTE) {
+    if (kind == SCN_REROUTE) {
         text_char(text, ' ');
-        run_set_text(run, &scope->instead, text);
-    } else if (scope->action->fault->param_count > 0 && scope->action->args[0].given &&
-               fault != SCN_BREAK) {
+        run_set_text(run, &fault->instead, text);
+    } else if (fault->verb->param_count > 0 && fault->args[0].given && kind != SCN_BREAK) {
         text_char(text, ' ');
-        text_span(text, scope->action->args[0].text);
+        text_span(text, fault->args[0].text);
     }
-    if (makes_stragglers(scope->action)) {
+    if (makes_stragglers(fault)) {
         text_str(text, " by=");
-        text_span(text, scope->action->args[SCN_STRAGGLERS_BY].text);
+        text_span(text, fault->args[SCN_STRAGGLERS_BY].text);
     }
 }
 
 /* Add the beginning or the end of the fault to the timeline. */
-static void scope_tell(struct run *run, const struct link_scope *scope, bool ends)
+static void scope_tell(struct run *run, const struct fault *fault, bool ends)
 {
-    const struct scn_action *action = scope->action;
     char room[200];
     char value_room[260];
     struct text text;
@@ -379,14 +378,13 @@ static void scope_tell(struct run *run, const struct link_scope *scope, bool end
 
     text_init(&text, room, sizeof(room));
     text_str(&text, ends ? "end of " : "");
-    args_at = text.len + strlen(action->fault->name) + 1;
-    scope_text(run, scope, &text);
-    if (!ends && action->for_us > 0) {
-        text_str(&text, " for ");
-        scenario_print_time(&text, (int64_t)action->for_us);
+    args_at = text.len + strlen(fault->verb->name) + 1;
+    scope_text(run, fault, &text);
+    if (!ends) {
+        fault_put_duration(fault, &text);
     }
     text_init(&values, value_room, sizeof(value_room));
-    text_format(&values, "kind=%s", action->fault->name);
+    text_format(&values, "kind=%s", fault->verb->name);
     if (text.len > args_at) {
         run_put_value(&values, "args", span_make(text.at + args_at, text.len - args_at));
     }
@@ -394,57 +392,52 @@ static void scope_tell(struct run *run, const struct link_scope *scope, bool end
                    span_make(text.at, text.len));
 }
 
-static void scope_end(struct sim *sim, void *context, uint64_t argument)
+void fault_link_end(struct run *run, const struct fault *fault)
 {
-    struct run *run = context;
-    const struct link_scope *scope = (const struct link_scope *)(uintptr_t)argument;
-
-    (void)sim;
-    if (run->over || !scope_apply(run, scope, false)) {
-        return;
-    }
+    scope_apply(run, fault, false);
     run_disturb(run);
-    scope_tell(run, scope, true);
-    run_dirty(run);
+    scope_tell(run, fault, true);
 }
 
-static void link_reroute(struct run *run, const struct link_scope *scope)
+static void link_reroute(struct run *run, const struct fault *fault)
 {
-    uint32_t instead = guest_set_next(&scope->instead, 0);
+    uint32_t instead = guest_set_next(&fault->instead, 0);
 
     for (uint32_t from = 0; instead != SIM_NONE && from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            if (scope_has(scope, from, to)) {
+            if (fault_covers(fault, from, to)) {
                 sim_reroute(run->sim, from, to, instead);
             }
         }
     }
 }
 
-static void link_break(struct run *run, const struct link_scope *scope)
+static void link_break(struct run *run, const struct fault *fault)
 {
-    bool half = scope->action->args[0].given;
+    bool half = fault->args[0].given;
 
-    for (uint32_t a = guest_set_next(&scope->groups[0], 0); a != SIM_NONE;
-         a = guest_set_next(&scope->groups[0], a + 1)) {
-        for (uint32_t b = guest_set_next(&scope->groups[1], 0); b != SIM_NONE;
-             b = guest_set_next(&scope->groups[1], b + 1)) {
+    for (uint32_t a = guest_set_next(&fault->groups[0], 0); a != SIM_NONE;
+         a = guest_set_next(&fault->groups[0], a + 1)) {
+        for (uint32_t b = guest_set_next(&fault->groups[1], 0); b != SIM_NONE;
+             b = guest_set_next(&fault->groups[1], b + 1)) {
             if (a != b) {
-                sim_break(run->sim, a, b, half || scope->form == SCN_LINK_ONE_WAY ? b : SIM_ALL);
+                sim_break(run->sim, a, b, half || fault->form == SCN_LINK_ONE_WAY ? b : SIM_ALL);
             }
         }
     }
 }
 
-static void scope_hit(struct run *run, const struct link_scope *scope)
+static void scope_hit(struct run *run, const struct fault *fault)
 {
-    enum scn_fault fault = scope->action->fault->fault;
-    bool cuts = fault == SCN_CUT || fault == SCN_PARTITION || fault == SCN_ISOLATE;
+    enum scn_fault kind = fault->verb->fault;
+    bool cuts = kind == SCN_CUT || kind == SCN_PARTITION || kind == SCN_ISOLATE;
+    bool first = true;
 
-    for (uint32_t i = 0; i < scope->group_count; i++) {
-        for (uint32_t p = guest_set_next(&scope->groups[i], 0); p != SIM_NONE;
-             p = guest_set_next(&scope->groups[i], p + 1)) {
-            run_hit(run, p, cuts ? "cut" : scope->action->fault->name);
+    for (uint32_t i = 0; i < fault->group_count; i++) {
+        for (uint32_t p = guest_set_next(&fault->groups[i], 0); p != SIM_NONE;
+             p = guest_set_next(&fault->groups[i], p + 1)) {
+            fault_hit(run, fault, p, cuts ? "cut" : fault->verb->name, first);
+            first = false;
         }
     }
 }
@@ -462,11 +455,11 @@ void run_link_warn_rate(struct run *run, const struct scn_line *line, enum scn_f
     }
 }
 
-static bool scope_is_empty(const struct run *run, const struct link_scope *scope)
+bool fault_link_is_empty(const struct run *run, const struct fault *fault)
 {
     for (uint32_t from = 0; from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            if (scope_has(scope, from, to)) {
+            if (fault_covers(fault, from, to)) {
                 return false;
             }
         }
@@ -475,88 +468,80 @@ static bool scope_is_empty(const struct run *run, const struct link_scope *scope
 }
 
 /* Report a fault that cannot affect any message. */
-static void scope_warn(struct run *run, const struct scn_line *line, const struct link_scope *scope)
+static void scope_warn(struct run *run, const struct scn_line *line, const struct fault *fault)
 {
-    const struct scn_verb *fault = scope->action->fault;
+    const struct scn_verb *verb = fault->verb;
 
-    if (fault->fault == SCN_REROUTE && guest_set_count(&scope->instead) == 0) {
+    if (verb->fault == SCN_REROUTE && guest_set_count(&fault->instead) == 0) {
         run_noop(run, line, RUN_NOOP_NO_ROLE);
-    } else if (scope->group_count > 0 && scope_is_empty(run, scope)) {
+    } else if (fault->group_count > 0 && fault_link_is_empty(run, fault)) {
         run_noop(run, line, RUN_NOOP_NO_LINK);
-    } else if (makes_stragglers(scope->action) && run->scenario->guest->streams_only) {
+    } else if (makes_stragglers(fault) && run->scenario->guest->streams_only) {
         run_noop(run, line, RUN_NOOP_NO_DATAGRAMS);
-    } else if (fault->param_count > 0 && fault->params[0].kind == GUEST_RATE) {
-        run_link_warn_rate(run, line, fault->fault, &scope->action->args[0]);
+    } else if (verb->param_count > 0 && verb->params[0].kind == GUEST_RATE) {
+        run_link_warn_rate(run, line, verb->fault, &fault->args[0]);
     }
 }
 
-/* Call run_await, or run_await_end, for each direction that the action changes. */
-static void scope_await(struct run *run, const struct link_scope *scope, bool begins)
+/* Begin or end the wait for an impact in each direction that the fault changes. */
+static void scope_await(struct run *run, const struct fault *fault, bool begins)
 {
     for (uint32_t from = 0; from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
-            if (scope_has(scope, from, to) && begins) {
-                run_await(run, scope->action, from, to);
-            } else if (scope_has(scope, from, to)) {
-                run_await_end(run, scope->line, 0, from, to);
+            if (fault_covers(fault, from, to) && begins) {
+                fault_await(run, fault, from, to);
+            } else if (fault_covers(fault, from, to)) {
+                fault_await_end(run, fault, from, to);
             }
         }
     }
 }
 
-void run_link_fault(struct run *run, const struct scn_line *line, const struct scn_action *action,
-                    const struct run_where *where)
+bool fault_link_begin(struct run *run, struct fault *fault)
 {
-    struct link_scope *scope = run_get(run, sizeof(*scope));
-    struct guest_set named = {0};
+    const enum scn_fault kind = fault->verb->fault;
 
-    if (scope == NULL || !run_link_remember(run)) {
-        return;
+    if (!run_link_remember(run)) {
+        return false;
     }
-    *scope = (struct link_scope){.group_count = action->group_count,
-                                 .form = action->link,
-                                 .action = action,
-                                 .serial = run->link_serial,
-                                 .line = line->number};
-    for (uint32_t i = 0; i < action->group_count; i++) {
-        run_resolve(run, &action->groups[i], where, &named, &scope->groups[i]);
-        if (guest_set_count(&scope->groups[i]) == 0) {
-            run_noop(run, line, RUN_NOOP_NO_ROLE);
-            return;
-        }
+    fault->heals_before = run->link_serial;
+    if (fault->line != NULL) {
+        scope_warn(run, fault->line, fault);
     }
-    if (action->fault->fault == SCN_REROUTE) {
-        run_resolve(run, &action->args[0].roles, where, NULL, &scope->instead);
-    }
-    scope_warn(run, line, scope);
-    scope_tell(run, scope, false);
-    scope_hit(run, scope);
+    scope_tell(run, fault, false);
+    scope_hit(run, fault);
     run_disturb(run);
-    scope_await(run, scope, true);
-    if (run_is_sabotaged(run, action->fault->name)) {
-        return;
+    scope_await(run, fault, true);
+    if (run_is_sabotaged(run, fault->verb->name)) {
+        return false;
     }
-    if (action->fault->fault == SCN_HEAL && action->group_count == 0) {
-        run_fuzz_heal(run);
+    if (kind == SCN_HEAL && fault->group_count == 0) {
         run->healed_before_us = sim_now(run->sim) + 1;
     }
-    if (action->fault->fault == SCN_BREAK) {
-        link_break(run, scope);
-        scope_await(run, scope, false);
-        return;
-    }
-    if (action->fault->fault == SCN_REROUTE) {
-        link_reroute(run, scope);
+    if (kind == SCN_BREAK) {
+        link_break(run, fault);
+    } else if (kind == SCN_REROUTE) {
+        link_reroute(run, fault);
     } else {
-        (void)scope_apply(run, scope, true);
+        scope_apply(run, fault, true);
     }
-    if (action->fault->fault == SCN_HEAL) {
-        scope_await(run, scope, false);
+    if (kind == SCN_BREAK || kind == SCN_HEAL) { /* their effect is over by now */
+        scope_await(run, fault, false);
     }
-    if (action->for_us > 0) {
-        sim_schedule(run->sim, sim_now(run->sim) + action->for_us, scope_end, run,
-                     (uint64_t)(uintptr_t)scope);
-    }
+    return true;
+}
+
+enum sim_verdict run_drop_message(struct run *run, const struct scn_line *line,
+                                  const struct sim_event *event)
+{
+    run_disturb(run);
+    run_touch_link(run, event->process, event->peer);
+    run_hit(run, event->process, "drop");
+    run_note_fault(run, line, NULL, event->process);
+    run_await(run, scn_verbs[SCN_DROP].impacts, event->process, event->process);
+    sim_report_impact(run->sim, SIM_IMPACT_LOST, event->process, event->process);
+    run_tell_fault(run, event->process, RUN_CODE_FAULT, "kind=drop", span_text("loses a message"));
+    return SIM_DROP;
 }
 
 bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
@@ -570,31 +555,4 @@ bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
         }
     }
     return true;
-}
-
-void run_link_cut(struct run *run, uint32_t from, uint32_t to, bool cut)
-{
-    if (!run_link_remember(run)) {
-        return;
-    }
-    if (cut) {
-        link_set(run, from, to, SCN_CUT, NULL);
-    } else {
-        link_unset(run, from, to, SCN_CUT);
-    }
-}
-
-void run_link_heal_all(struct run *run)
-{
-    run->healed_before_us = sim_now(run->sim) + 1;
-    if (!run_link_remember(run)) {
-        return;
-    }
-    for (uint32_t from = 0; from < run->process_count; from++) {
-        for (uint32_t to = 0; to < run->process_count; to++) {
-            if (from != to) {
-                link_unset(run, from, to, SCN_HEAL);
-            }
-        }
-    }
 }
