@@ -4,11 +4,11 @@
  * checks, the sizes of its private state, and its hooks. Every member except `checks` is optional.
  * sim/zk/facts/ calls the hooks, in the order of ZK_FAMILY_MAP, and knows no family by name.
  *
- * An event has three phases:
+ * A trace event has three phases:
  *
- *   on_*       The facts are still those before the event.
- *   after_*    The facts include what the event itself reports.
- *   the rest   Its consequences follow, with their own hooks: commits, and trees to compare.
+ *   on_trace      The facts are still those before the event.
+ *   after_trace   The facts include what the event itself reports.
+ *   the rest      Its consequences follow, with their own hooks: commits, and trees to compare.
  *
  * A family reads the facts, and changes only its own state. There are two exceptions, where a value
  * belongs to an entry of the facts: the digest of a transaction, and the logins of a request. A
@@ -92,24 +92,68 @@ struct zk_family {
     void (*finish)(struct zk_run *zk);
 
     zk_trace_hook *on_trace[TRACE_COUNT], *after_trace[TRACE_COUNT];
-    /* By enum sim_at. Only the events of ZK_EVENT_MASK are delivered. */
-    zk_event_hook *on_event[ZK_EVENT_KINDS], *after_event[ZK_EVENT_KINDS];
+    /* A record is sent between servers, or on the client port by or to a simulated client. */
+    zk_event_hook *on_peer_send, *on_client_port, *after_client_port;
+    /* The client sends a record that shows life for its session. */
+    void (*on_heartbeat)(struct zk_run *zk, const struct zk_client *client,
+                         const struct zk_session *session);
+    /* Of any process. A halt also counts as going down. */
+    zk_event_hook *on_start, *on_halt, *on_down, *on_replace;
 };
-#define ZK_EVENT_MASK                                                                    \
-    (1u << SIM_AT_ANSWER | 1u << SIM_AT_START | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT | \
-     1u << SIM_AT_SEND | 1u << SIM_AT_REPLACE)
+
+/* Every hook of struct zk_family: ONE(name), or ARRAY(name, count). */
+#define ZK_HOOK_MAP(ONE, ARRAY)            \
+    ONE(on_operation)                      \
+    ONE(on_request)                        \
+    ONE(on_proposal)                       \
+    ONE(on_commit)                         \
+    ONE(on_expiry)                         \
+    ONE(on_change)                         \
+    ONE(on_finding)                        \
+    ARRAY(on_response, ZK_RESPONSE_STAGES) \
+    ONE(on_recipe_result)                  \
+    ARRAY(on_tree, ZK_TREE_MOMENTS)        \
+    ONE(finish_server)                     \
+    ONE(finish)                            \
+    ARRAY(on_trace, TRACE_COUNT)           \
+    ARRAY(after_trace, TRACE_COUNT)        \
+    ONE(on_peer_send)                      \
+    ONE(on_client_port)                    \
+    ONE(after_client_port)                 \
+    ONE(on_heartbeat)                      \
+    ONE(on_start)                          \
+    ONE(on_halt)                           \
+    ONE(on_down)                           \
+    ONE(on_replace)
+
+/* The families in one run. */
+struct zk_families {
+    struct zk_family_state {
+        const struct zk_family *row; /* NULL if the family does not apply to this run */
+        void *run, *servers, *clients, *sessions;
+        uint32_t client_room, session_room;
+    } at[ZK_FAMILIES];
+    /* For each hook, the set of families that have it. Most have few hooks, and events are many. */
+    struct {
+#define ONE(name)          uint64_t name;
+#define ARRAY(name, count) uint64_t name[count];
+        ZK_HOOK_MAP(ONE, ARRAY)
+#undef ONE
+#undef ARRAY
+    } with;
+};
 
 /* ---- private state ---- */
 
 /* NULL if the family does not apply. */
 static inline void *zk_run_state(const struct zk_run *zk, enum zk_family_id id)
 {
-    return zk->families.at[id].run;
+    return zk->families->at[id].run;
 }
 
 static inline void *zk_server_state(const struct zk_run *zk, enum zk_family_id id, uint32_t process)
 {
-    const struct zk_family_state *state = &zk->families.at[id];
+    const struct zk_family_state *state = &zk->families->at[id];
 
     ENSURE(state->servers != NULL);
     ENSURE(zk_is_server(zk, process));
@@ -120,7 +164,7 @@ static inline void *zk_server_state(const struct zk_run *zk, enum zk_family_id i
 static inline void *zk_client_state(const struct zk_run *zk, enum zk_family_id id,
                                     const struct zk_client *client)
 {
-    const struct zk_family_state *state = &zk->families.at[id];
+    const struct zk_family_state *state = &zk->families->at[id];
     const size_t index = (size_t)(client - zk->clients);
 
     ENSURE(index < state->client_room);
@@ -131,7 +175,7 @@ static inline void *zk_client_state(const struct zk_run *zk, enum zk_family_id i
 static inline void *zk_session_state(const struct zk_run *zk, enum zk_family_id id,
                                      const struct zk_session *session)
 {
-    const struct zk_family_state *state = &zk->families.at[id];
+    const struct zk_family_state *state = &zk->families->at[id];
     const size_t index = (size_t)(session - zk->sessions);
 
     ENSURE(index < state->session_room);
@@ -146,21 +190,12 @@ bool zk_families_begin(struct zk_run *zk, const struct zk_family *const rows[ZK_
 bool zk_families_reserve_client(struct zk_run *zk);
 bool zk_families_reserve_session(struct zk_run *zk);
 
-/* `kind` is effect->id or ZK_ANY_TRACE. */
-void zk_families_on_trace(struct zk_run *zk, uint32_t kind, const struct sim_event *event);
-void zk_families_after_trace(struct zk_run *zk, const struct sim_event *event);
-void zk_families_on_event(struct zk_run *zk, const struct sim_event *event);
-void zk_families_after_event(struct zk_run *zk, const struct sim_event *event);
-/* Call one of the other hooks in each family that has it. `arguments` is in parentheses. */
-#define ZK_FAMILIES_CALL(zk, hook, arguments)                            \
-    do {                                                                 \
-        for (uint32_t family = 0; family < ZK_FAMILIES; family++) {      \
-            const struct zk_family *row = (zk)->families.at[family].row; \
-                                                                         \
-            if (row != NULL && row->hook != NULL) {                      \
-                row->hook arguments;                                     \
-            }                                                            \
-        }                                                                \
+/* Call a hook in each family that has it. `arguments` is in parentheses. */
+#define ZK_FAMILIES_CALL(zk, hook, arguments)                                          \
+    do {                                                                               \
+        for (uint64_t left = (zk)->families->with.hook; left != 0; left &= left - 1) { \
+            (zk)->families->at[__builtin_ctzll(left)].row->hook arguments;             \
+        }                                                                              \
     } while (0)
 
 #endif

@@ -223,20 +223,6 @@ struct zk_ask {
     struct span reconfig; /* RECONFIG: the request (client_ask.h) */
 };
 
-/* The families of checks in a run, and their private state: see zk_family.h. */
-struct zk_family_state {
-    const struct zk_family *row; /* NULL if the family does not apply to this run */
-    void *run, *servers, *clients, *sessions;
-    uint32_t client_room, session_room;
-};
-#define ZK_EVENT_KINDS (SIM_AT_STEPPED + 1)
-struct zk_families {
-    struct zk_family_state at[ZK_FAMILIES];
-    /* The families that have each of the frequent hooks, as sets. */
-    uint64_t on_trace[TRACE_COUNT], after_trace[TRACE_COUNT];
-    uint64_t on_event[ZK_EVENT_KINDS], after_event[ZK_EVENT_KINDS];
-};
-
 struct zk_run {
     struct guest_run *run;
     struct config config; /* of s1 */
@@ -278,7 +264,7 @@ struct zk_run {
     bool peers_log_in;        /* a server has, or has had, quorum SASL settings */
     struct zk_access access;  /* the ACLs and digest identities so far: zk_credentials.c */
     struct zk_programs programs;
-    struct zk_families families;
+    struct zk_families *families; /* of checks: zk_family.h */
     /* zk_violations.c, in runs with Byzantine servers: */
     uint64_t reported;  /* a set of checks; each is reported once */
     bool ledger_forked; /* the ledger no longer describes the history of all honest servers */

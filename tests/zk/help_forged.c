@@ -391,15 +391,14 @@ static void send_as_s3(struct guest_run *run, bool dialer, const char *name, str
 {
     const struct sim_record record = {.name = name};
 
-    zk_peer_login_family.on_event[SIM_AT_SEND](zk_of(run),
-                                               &(struct sim_event){.at = SIM_AT_SEND,
-                                                                   .process = S3,
-                                                                   .peer = S1,
-                                                                   .port = ZK_PORT_ELECTION,
-                                                                   .conn = 777,
-                                                                   .dialer = dialer,
-                                                                   .record = &record,
-                                                                   .bytes = bytes});
+    zk_peer_login_family.on_peer_send(zk_of(run), &(struct sim_event){.at = SIM_AT_SEND,
+                                                                      .process = S3,
+                                                                      .peer = S1,
+                                                                      .port = ZK_PORT_ELECTION,
+                                                                      .conn = 777,
+                                                                      .dialer = dialer,
+                                                                      .record = &record,
+                                                                      .bytes = bytes});
 }
 
 #define LOGIN_PACKET(status) \

@@ -170,5 +170,6 @@ const struct zk_family zk_defences_family = {
                  [TRACE_SNAPSHOT] = on_snapshot,
                  [TRACE_RETIRED] = on_retired,
                  [TRACE_SYNC_DONE] = on_sync_done},
-    .on_event = {[SIM_AT_START] = on_start, [SIM_AT_HALT] = on_halt},
+    .on_start = on_start,
+    .on_halt = on_halt,
 };

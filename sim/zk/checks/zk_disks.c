@@ -33,5 +33,5 @@ static void on_replace(struct zk_run *zk, const struct sim_event *event)
 
 const struct zk_family zk_disks_family = {
     .checks = ZK_CHECK_BIT(UNBLOCKED),
-    .on_event = {[SIM_AT_REPLACE] = on_replace},
+    .on_replace = on_replace,
 };

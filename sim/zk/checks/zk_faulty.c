@@ -219,5 +219,5 @@ const struct zk_family zk_faulty_family = {
     .on_tree = {[ZK_TREE_SERVING] = check_tree, [ZK_TREE_FINAL] = check_tree},
     .on_trace = {[TRACE_SNAPSHOT] = on_snapshot, [TRACE_OK] = on_ok, [TRACE_APPLY] = on_apply},
     .after_trace = {[TRACE_APPLY] = after_apply},
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_peer_send = on_send,
 };

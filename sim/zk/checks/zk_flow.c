@@ -92,8 +92,7 @@ static void after_send(struct zk_run *zk, const struct sim_event *event)
     struct flow_client *flow;
     uint64_t age_us;
 
-    if (event->port != ZK_PORT_CLIENT || zk->has_door || client == NULL ||
-        client->state != CLIENT_CONNECTED || event->peer != client->server) {
+    if (client == NULL || client->state != CLIENT_CONNECTED || event->peer != client->server) {
         return;
     }
     flow = flow_client_of(zk, client);
@@ -205,5 +204,5 @@ const struct zk_family zk_flow_family = {
     .client_bytes = sizeof(struct flow_client),
     .on_trace = {[TRACE_CLIENT_CUT] = on_trace, [TRACE_WAITS] = on_trace},
     .after_trace = {[TRACE_CLIENT_STATE] = after_client_state},
-    .after_event = {[SIM_AT_SEND] = after_send},
+    .after_client_port = after_send,
 };

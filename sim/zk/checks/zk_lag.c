@@ -171,5 +171,5 @@ const struct zk_family zk_lag_family = {
                  [TRACE_LAGS] = lag_on_change,
                  [TRACE_SPILLS] = lag_on_change},
     .after_trace = {[TRACE_RETIRED] = lag_on_change},
-    .on_event = {[SIM_AT_SEND] = lag_on_send},
+    .on_peer_send = lag_on_send,
 };

@@ -207,8 +207,7 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
     const struct zk_session *session;
     int64_t id;
 
-    if (event->port != ZK_PORT_CLIENT || zk->has_door || client == NULL ||
-        !zk_is_server(zk, event->process)) {
+    if (client == NULL || !zk_is_server(zk, event->process)) {
         return;
     }
     if (strcmp(event->record->name, "CONNECTED") == 0) {
@@ -393,5 +392,5 @@ const struct zk_family zk_leases_family = {
     .on_trace = {[TRACE_ELECTED] = on_elected,
                  [TRACE_SERVING] = on_serving,
                  [TRACE_CLIENT_STATE] = on_client_state},
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_client_port = on_send,
 };

@@ -275,8 +275,8 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
     struct wire_packet packet;
     size_t used;
 
-    if (event->port == ZK_PORT_CLIENT || event->port == ZK_PORT_ELECTION ||
-        !zk_is_server(zk, event->process) || !zk_is_server(zk, event->peer)) {
+    if (event->port == ZK_PORT_ELECTION || !zk_is_server(zk, event->process) ||
+        !zk_is_server(zk, event->peer)) {
         return;
     }
     /* A forged or dropped packet breaks the order without a bug in any server. */
@@ -314,5 +314,5 @@ const struct zk_family zk_packet_order_family = {
     .checks = ZK_CHECK_BIT(PACKET_ORDER),
     .server_bytes = sizeof(struct packet_order_server),
     .begin = begin,
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_peer_send = on_send,
 };

@@ -103,7 +103,7 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
     struct wire_auth packet;
     size_t used;
 
-    if (own == NULL || event->port == ZK_PORT_CLIENT || zk->has_door) {
+    if (own == NULL || zk->has_door) {
         return;
     }
     if (event->dialer ? own->sasl_learner_required : own->sasl_server_required) {
@@ -131,5 +131,5 @@ const struct zk_family zk_peer_login_family = {
     .checks = ZK_CHECK_BIT(PEER_IDENTITY),
     .run_bytes = sizeof(struct peer_login_run),
     .begin = begin,
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_peer_send = on_send,
 };

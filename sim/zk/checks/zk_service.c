@@ -233,13 +233,10 @@ static void on_request(struct zk_run *zk, const struct zk_client *client, const 
     }
 }
 
-static void on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_heartbeat(struct zk_run *zk, const struct zk_client *client,
+                         const struct zk_session *session)
 {
-    const struct zk_client *client =
-        event->port == ZK_PORT_CLIENT && !zk->has_door ? zk_client_of(zk, event->process) : NULL;
-    const struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
-
-    if (session != NULL && session->client != SIM_NONE && awaits_ping(zk, client, session)) {
+    if (session->client != SIM_NONE && awaits_ping(zk, client, session)) {
         service_session_of(zk, session)->renewed_us = sim_now(zk->run->sim);
     }
 }
@@ -363,5 +360,5 @@ const struct zk_family zk_service_family = {
                  [TRACE_FAIL] = on_result,
                  [TRACE_EVENT] = on_watch_event,
                  [TRACE_CLIENT_STATE] = on_client_state},
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_heartbeat = on_heartbeat,
 };

@@ -55,13 +55,11 @@ static bool is_lapsing(const struct zk_run *zk, const struct zk_session *session
            silent_us + config_us(zk->config.tick_ms) > timeout_us;
 }
 
-static void on_send(struct zk_run *zk, const struct sim_event *event)
+static void on_heartbeat(struct zk_run *zk, const struct zk_client *client,
+                         const struct zk_session *session)
 {
-    const struct zk_client *client =
-        event->port == ZK_PORT_CLIENT && !zk->has_door ? zk_client_of(zk, event->process) : NULL;
-    const struct zk_session *session = client == NULL ? NULL : zk_session_find(zk, client->session);
-
-    if (session != NULL && is_lapsing(zk, session)) {
+    (void)client;
+    if (is_lapsing(zk, session)) {
         sessions_session_of(zk, session)->lapsed_us = sim_now(zk->run->sim);
     }
 }
@@ -344,5 +342,6 @@ const struct zk_family zk_sessions_family = {
     .on_tree = {[ZK_TREE_FINAL] = check_abandoned},
     .on_trace = {[ZK_ANY_TRACE] = on_any_trace, [TRACE_SESSION_EXPIRED] = on_expired},
     .after_trace = {[TRACE_CLIENT_STATE] = after_client_state},
-    .on_event = {[SIM_AT_SEND] = on_send, [SIM_AT_CRASH] = on_down, [SIM_AT_HALT] = on_down},
+    .on_heartbeat = on_heartbeat,
+    .on_down = on_down,
 };

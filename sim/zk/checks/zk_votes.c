@@ -215,5 +215,5 @@ const struct zk_family zk_votes_family = {
     .server_bytes = sizeof(struct votes_server),
     .on_trace = {[TRACE_LOOKING] = on_looking, [TRACE_VOTE] = on_vote},
     .after_trace = {[TRACE_VOTE] = after_vote},
-    .on_event = {[SIM_AT_SEND] = on_send},
+    .on_peer_send = on_send,
 };

@@ -457,5 +457,5 @@ const struct zk_family zk_watches_family = {
                  [TRACE_EVENT] = on_heard,
                  [TRACE_OK] = on_ok,
                  [TRACE_CLIENT_STATE] = on_client_state},
-    .on_event = {[SIM_AT_START] = on_start},
+    .on_start = on_start,
 };

@@ -55,39 +55,69 @@ static bool has_proper_source(const struct zk_run *zk, uint32_t process, uint32_
     return true;
 }
 
+static void notify_recorded(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    ZK_FAMILIES_CALL(zk, after_trace[effect->id], (zk, process, effect));
+}
+
 void zk_facts_trace(struct zk_run *zk, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
     const uint32_t process = event->process;
 
     ENSURE(effect->id < TRACE_COUNT);
-    zk_families_on_trace(zk, ZK_ANY_TRACE, event);
+    ZK_FAMILIES_CALL(zk, on_trace[ZK_ANY_TRACE], (zk, process, effect));
     if (!has_proper_source(zk, process, effect->id)) {
         return;
     }
     if (effect->id == TRACE_RETIRED && !zk->has_door) {
         zk_txns_adopt_unreported(zk, process);
     }
-    zk_families_on_trace(zk, effect->id, event);
+    ZK_FAMILIES_CALL(zk, on_trace[effect->id], (zk, process, effect));
     if (zk_facts_is_of_txn(effect->id)) {
         zk_txns_record(zk, process, effect);
-        zk_families_after_trace(zk, event);
+        notify_recorded(zk, process, effect);
         zk_txns_conclude(zk, process, effect);
     } else if (zk_facts_is_of_server(zk, event)) {
         zk_servers_record(zk, process, effect);
-        zk_families_after_trace(zk, event);
+        notify_recorded(zk, process, effect);
         zk_servers_conclude(zk, process, effect);
     } else {
         zk_clients_record(zk, process, effect);
-        zk_families_after_trace(zk, event);
+        notify_recorded(zk, process, effect);
         zk_clients_conclude(zk, process, effect);
     }
 }
 
 /* ---- other events ---- */
 
-static void record_down(struct zk_run *zk, const struct sim_event *event)
+static void follow_send(struct zk_run *zk, const struct sim_event *event)
 {
+    if (event->port != ZK_PORT_CLIENT) {
+        ZK_FAMILIES_CALL(zk, on_peer_send, (zk, event));
+    } else if (!zk->has_door) {
+        ZK_FAMILIES_CALL(zk, on_client_port, (zk, event));
+        zk_clients_send(zk, event);
+        ZK_FAMILIES_CALL(zk, after_client_port, (zk, event));
+    }
+}
+
+static void follow_start(struct zk_run *zk, const struct sim_event *event)
+{
+    ZK_FAMILIES_CALL(zk, on_start, (zk, event));
+    if (zk_is_server(zk, event->process)) {
+        zk_servers_started(zk, event->process);
+    } else {
+        zk_recipes_down(zk, event->process);
+    }
+}
+
+static void follow_down(struct zk_run *zk, const struct sim_event *event)
+{
+    if (event->at == SIM_AT_HALT) {
+        ZK_FAMILIES_CALL(zk, on_halt, (zk, event));
+    }
+    ZK_FAMILIES_CALL(zk, on_down, (zk, event));
     if (zk_is_server(zk, event->process)) {
         if (event->at == SIM_AT_HALT) {
             zk_servers_halted(zk, event->process, event->effect);
@@ -101,20 +131,18 @@ static void record_down(struct zk_run *zk, const struct sim_event *event)
 
 void zk_facts_event(struct zk_run *zk, const struct sim_event *event)
 {
-    zk_families_on_event(zk, event);
-    if (event->at == SIM_AT_SEND && event->port == ZK_PORT_CLIENT && !zk->has_door) {
-        zk_clients_send(zk, event);
+    if (event->at == SIM_AT_SEND) {
+        follow_send(zk, event);
     } else if (event->at == SIM_AT_ANSWER) {
         zk_planned_on_answer(zk, event);
         zk_clients_answer(zk, event);
-    } else if (event->at == SIM_AT_START && zk_is_server(zk, event->process)) {
-        zk_servers_started(zk, event->process);
+    } else if (event->at == SIM_AT_REPLACE) {
+        ZK_FAMILIES_CALL(zk, on_replace, (zk, event));
     } else if (event->at == SIM_AT_START) {
-        zk_recipes_down(zk, event->process);
+        follow_start(zk, event);
     } else if (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT) {
-        record_down(zk, event);
+        follow_down(zk, event);
     }
-    zk_families_after_event(zk, event);
 }
 
 /* ---- faults, and the end ---- */

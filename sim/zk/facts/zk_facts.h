@@ -16,7 +16,10 @@ bool zk_facts_is_of_server(const struct zk_run *zk, const struct sim_event *even
 /* Is it one of the five kinds that lead a transaction from its proposal to the tree? */
 bool zk_facts_is_of_txn(uint32_t kind);
 void zk_facts_trace(struct zk_run *zk, const struct sim_event *event);
-/* An event of ZK_EVENT_MASK. */
+/* The other events that it needs, as bits by enum sim_at. */
+#define ZK_FACTS_EVENTS                                                                  \
+    (1u << SIM_AT_ANSWER | 1u << SIM_AT_START | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT | \
+     1u << SIM_AT_SEND | 1u << SIM_AT_REPLACE)
 void zk_facts_event(struct zk_run *zk, const struct sim_event *event);
 /* A fault of this name has hit the process. */
 void zk_facts_fault(struct zk_run *zk, uint32_t process, const char *fault);

@@ -10,6 +10,7 @@
 #include "sim/world/door.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_replay.h"
+#include "sim/zk/facts/zk_facts.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/programs/zk_programs.h"
 #include "sim/zk/report/zk_probes.h"
@@ -18,7 +19,6 @@
 #include "sim/zk/setup/zk_defaults.h"
 #include "sim/zk/setup/zk_mistakes.h"
 #include "sim/zk/setup/zk_trace.h"
-#include "sim/zk/zk_family.h"
 #include "sim/zk/zk_sasl.h"
 #include "sim/zk/zk_tables.h"
 
@@ -641,7 +641,7 @@ const struct guest zookeeper_guest = {
     .waits = waits,
     .begin = begin,
     .trace = zk_trace,
-    .tap_mask = ZK_EVENT_MASK,
+    .tap_mask = ZK_FACTS_EVENTS,
     .tap = zk_tap,
     .fault = zk_fault,
     .probe_count = ZK_PROBES,
