@@ -464,12 +464,12 @@ uint32_t run_process_count(const struct run *run)
 
 const char *run_process_name(const struct run *run, uint32_t process)
 {
-    return process < run->process_count ? run->process_names[process] : "";
+    return process < run->process_count ? run->processes[process].name : "";
 }
 
 bool run_process_is_client(const struct run *run, uint32_t process)
 {
-    return process < run->process_count && run->process_client[process];
+    return process < run->process_count && run->processes[process].client;
 }
 
 const struct scenario *run_scenario(const struct run *run)

@@ -23,16 +23,16 @@ static enum guest_truth ask_state(struct run *run, const struct scn_condition *c
 
         switch (condition->index) {
         case SCN_STATE_UP:
-            is = !run->down[p];
+            is = !run->processes[p].down;
             break;
         case SCN_STATE_DOWN:
-            is = run->down[p];
+            is = run->processes[p].down;
             break;
         case SCN_STATE_PAUSED:
-            is = run->paused[p];
+            is = run->processes[p].paused;
             break;
         default:
-            is = !run->down[p] && run->state[p] == condition->index;
+            is = !run->processes[p].down && run->processes[p].state == condition->index;
             break;
         }
         if (!is && (is_any(&condition->roles) ||
@@ -41,11 +41,12 @@ static enum guest_truth ask_state(struct run *run, const struct scn_condition *c
         }
         if (!is) {
             text_str(why, run_process_name(run, p));
-            text_str(why, run->down[p] ? " is down" : " is ");
-            if (run->down[p] && guest_set_has(&run->exited, p)) {
+            text_str(why, run->processes[p].down ? " is down" : " is ");
+            if (run->processes[p].down && run->processes[p].exited) {
                 text_str(why, " after it has exited"); /* a crash is not the same finding */
-            } else if (!run->down[p] && run->state[p] < run->scenario->guest->state_count) {
-                text_str(why, run->scenario->guest->states[run->state[p]].name);
+            } else if (!run->processes[p].down &&
+                       run->processes[p].state < run->scenario->guest->state_count) {
+                text_str(why, run->scenario->guest->states[run->processes[p].state].name);
             }
             return GUEST_NOT_YET;
         }
@@ -184,7 +185,7 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
 bool run_none_runs(const struct run *run)
 {
     for (uint32_t p = 0; p < run->server_count; p++) {
-        if (!run->down[p] && !guest_hides(&run->face, p)) {
+        if (!run->processes[p].down && !guest_hides(&run->face, p)) {
             return false;
         }
     }

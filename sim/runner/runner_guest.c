@@ -62,14 +62,14 @@ void guest_set_state(struct guest_run *run, uint32_t process, uint32_t state)
                    span_text("guest_set_state was ignored, because its process does not exist"));
         return;
     }
-    if (whole->state[process] == state) {
+    if (whole->processes[process].state == state) {
         return;
     }
-    whole->state[process] = state;
+    whole->processes[process].state = state;
     if (state == whole->elected_state && process < whole->server_count) {
         run_workload_elected(whole, process);
     }
-    if (!whole->down[process] && !whole->paused[process]) {
+    if (!whole->processes[process].down && !whole->processes[process].paused) {
         run_record_state(whole, process, state);
     }
     run_dirty(whole);
@@ -79,7 +79,7 @@ uint32_t guest_state(const struct guest_run *run, uint32_t process)
 {
     const struct run *whole = (const struct run *)(const void *)run;
 
-    return process < whole->process_count ? whole->state[process] : 0;
+    return process < whole->process_count ? whole->processes[process].state : 0;
 }
 
 void guest_mark(struct guest_run *run, uint32_t process, struct span words)

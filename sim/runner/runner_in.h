@@ -128,6 +128,21 @@ struct run_exits {
 struct fault;
 struct run_backup;
 
+struct run_process {
+    char name[32];
+    bool client;
+    bool down, paused;
+    bool exited;    /* its last end was no crash, but its own exit */
+    bool stopped;   /* for good, so scheduled restarts are ignored */
+    bool disk_back; /* restore the base settings of its disk when it crashes */
+    uint32_t state; /* of guest->states */
+    struct sim_clock clock;
+    uint64_t started_us; /* its last start */
+    uint64_t touched_us; /* when a fault of it has last begun or ended, or will have ended */
+    uint64_t deaf_us;    /* the same for `deaf`, which does not stop it from sending */
+    const struct fault *crash_end; /* a crash that waits for the end of the current effect */
+};
+
 struct run {
     struct guest_run face; /* first: the part that the guest sees */
     const struct scenario *scenario;
@@ -139,18 +154,7 @@ struct run {
     struct guest_value *options_given;
     uint32_t server_count, client_count, process_count;
     uint32_t *client_process; /* by the index of the client's name */
-    char (*process_names)[32];
-    bool *process_client;
-    uint32_t *state;      /* by process */
-    uint64_t *started_us; /* by process: its last start */
-    bool *down, *paused;
-    struct guest_set exited; /* the last stop was no crash, but its own exit */
-    bool *stopped;           /* by process: stopped permanently; scheduled restarts are ignored */
-    bool *disk_back;         /* by process: restore its disk's base settings when it crashes */
-    /* By process: how to end a requested crash that may be deferred until after the current
-     * effect. */
-    const struct fault **crash_end;
-    struct sim_clock *clocks;
+    struct run_process *processes;
     uint32_t *bound;            /* by name: a process, or SIM_NONE */
     struct guest_op **bound_op; /* by name: the newest operation with it */
     struct run_op *ended;       /* named operations that have ended since the last evaluation */
@@ -235,8 +239,6 @@ struct run {
     uint64_t disturbed_us;     /* when a fault began or ended last; see guest_calm_us */
     uint64_t acted_us;         /* see guest_acted_us */
     uint64_t slow_until_us;    /* syncs begun on a slow disk are done by this time */
-    uint64_t *touched_us;      /* the later of these two, by process */
-    uint64_t *deaf_us;         /* the same for `deaf`, which does not stop a process from sending */
     uint64_t *link_touched_us; /* by direction; allocated with base_links */
     struct run_output output;
     struct run_exits exits;

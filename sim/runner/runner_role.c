@@ -61,7 +61,7 @@ bool guest_is_client(const struct guest_run *run, uint32_t process)
 {
     const struct run *whole = (const struct run *)(const void *)run;
 
-    return process < whole->process_count && whole->process_client[process];
+    return process < whole->process_count && whole->processes[process].client;
 }
 
 /* ---- roles ---- */

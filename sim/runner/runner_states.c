@@ -32,7 +32,7 @@ static void reach(const struct run *run, enum sort sort, uint64_t a, uint64_t b,
 /* The state of a process; servers and clients never have the same one. */
 static uint64_t state_of(const struct run *run, uint32_t process)
 {
-    return (uint64_t)run->situations[process].state << 1 | (run->process_client[process] ? 1 : 0);
+    return (uint64_t)run->situations[process].state << 1 | (run->processes[process].client ? 1 : 0);
 }
 
 static uint64_t fault_of(const struct run *run, uint32_t process)

@@ -425,42 +425,39 @@ static void process_event(struct run *run, const struct sim_event *event)
         sim_report_impact(run->sim, SIM_IMPACT_STARTED, p, p);
         run_disk_keep_first(run, p);
         run->any_started = run->any_started || p < run->server_count;
-        run->started_us[p] = event->now_us;
+        run->processes[p].started_us = event->now_us;
         if (p < run->server_count) {
             run_count(run, EVIDENCE_STARTS);
         }
-        run->down[p] = false;
-        run->paused[p] = false;
-        run->state[p] = 0;
+        run->processes[p].down = false;
+        run->processes[p].paused = false;
+        run->processes[p].state = 0;
         run_record_state(run, p, 0);
         break;
     case SIM_AT_HALT:
     case SIM_AT_CRASH:
         if (p < run->server_count && event->at == SIM_AT_HALT) {
             run_count_exit(run, p, event->effect);
-        } else if (p < run->server_count && !run->down[p]) {
+        } else if (p < run->server_count && !run->processes[p].down) {
             run_count(run, EVIDENCE_CRASHES);
         }
-        run->down[p] = true;
-        run->exited.bits[p / 64] &= ~(1ull << p % 64);
-        if (event->at == SIM_AT_HALT) {
-            guest_set_add(&run->exited, p);
-        }
-        run->paused[p] = false;
-        run->state[p] = 0;
+        run->processes[p].down = true;
+        run->processes[p].exited = event->at == SIM_AT_HALT;
+        run->processes[p].paused = false;
+        run->processes[p].state = 0;
         run_record_state(run, p, SCN_STATE_DOWN);
         run_crash_happened(run, p);
         run_act_crashed(run, p);
         break;
     case SIM_AT_PAUSE:
         sim_report_impact(run->sim, SIM_IMPACT_PAUSED, p, p);
-        run->paused[p] = true;
+        run->processes[p].paused = true;
         run_record_state(run, p, SCN_STATE_PAUSED);
         break;
     case SIM_AT_RESUME:
         sim_report_impact(run->sim, SIM_IMPACT_RESUMED, p, p);
-        run->paused[p] = false;
-        run_record_state(run, p, run->state[p]);
+        run->processes[p].paused = false;
+        run_record_state(run, p, run->processes[p].state);
         break;
     default:
         return;

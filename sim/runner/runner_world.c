@@ -94,35 +94,24 @@ static bool set_up_face(struct run *run)
     return set_up_buggify(run);
 }
 
-/* Arrays with an item for each process; clients are already added. */
+/* The clients and the twins are already added. */
 static bool set_up_processes(struct run *run)
 {
     uint32_t count = sim_count(run->sim) + run->scenario->twin_count;
 
     ENSURE(count <= GUEST_PROCESS_MAX);
     run->process_count = count;
-    run->process_names = run_get(run, (count + 1) * sizeof(*run->process_names));
-    run->process_client = run_get(run, count + 1);
-    run->state = run_get(run, (count + 1) * sizeof(*run->state));
-    run->started_us = run_get(run, (count + 1) * sizeof(*run->started_us));
-    run->deaf_us = run_get(run, (count + 1) * sizeof(*run->deaf_us));
-    run->touched_us = run_get(run, (count + 1) * sizeof(*run->touched_us));
-    run->down = run_get(run, count + 1);
-    run->paused = run_get(run, count + 1);
-    run->stopped = run_get(run, count + 1);
-    run->disk_back = run_get(run, count + 1);
-    run->crash_end = run_get(run, (count + 1) * sizeof(*run->crash_end));
-    run->clocks = run_get(run, (count + 1) * sizeof(*run->clocks));
+    run->processes = run_get(run, (count + 1) * sizeof(*run->processes));
     if (run->failed) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
         struct text text;
 
-        text_init(&text, run->process_names[i], sizeof(run->process_names[i]));
+        text_init(&text, run->processes[i].name, sizeof(run->processes[i].name));
         text_str(&text, sim_name(run->sim, i));
-        run->process_client[i] = i >= run->server_count && !sim_is_twin(run->sim, i);
-        run->down[i] = true;
+        run->processes[i].client = i >= run->server_count && !sim_is_twin(run->sim, i);
+        run->processes[i].down = true;
     }
     return true;
 }
@@ -291,12 +280,12 @@ static void set_up_process(struct run *run, const struct scn_line *line, uint32_
         return;
     case SCN_CLOCK:
         if (args[SCN_CLOCK_OFFSET].given) {
-            run->clocks[process].offset_ms = args[SCN_CLOCK_OFFSET].number / 1000;
+            run->processes[process].clock.offset_ms = args[SCN_CLOCK_OFFSET].number / 1000;
         }
         if (args[SCN_CLOCK_RATE].given) {
-            run->clocks[process].rate_ppm = (int32_t)args[SCN_CLOCK_RATE].number;
+            run->processes[process].clock.rate_ppm = (int32_t)args[SCN_CLOCK_RATE].number;
         }
-        sim_set_clock(run->sim, process, &run->clocks[process]);
+        sim_set_clock(run->sim, process, &run->processes[process].clock);
         return;
     case SCN_FILE:
         err = sim_file_put(run->sim, process, (enum file_dir)args[SCN_FILE_DIR].number,

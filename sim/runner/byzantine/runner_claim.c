@@ -46,7 +46,10 @@ static uint32_t count_honest(const struct run *run, bool stopped)
     uint32_t count = 0;
 
     for (uint32_t p = 0; p < run->server_count; p++) {
-        count += !guest_lies(&run->face, p) && (!stopped || run->down[p] || run->paused[p]) ? 1 : 0;
+        count += !guest_lies(&run->face, p) &&
+                         (!stopped || run->processes[p].down || run->processes[p].paused)
+                     ? 1
+                     : 0;
     }
     return count;
 }

@@ -247,7 +247,7 @@ static bool is_damaged(const struct run *run, uint32_t process)
 static bool has_excuse(const struct run *run, uint32_t process)
 {
     return is_damaged(run, process) || (evidence_faults(&run->evidence) > 0 &&
-                                        (run->disturbed_us > run->started_us[process] ||
+                                        (run->disturbed_us > run->processes[process].started_us ||
                                          !run_link_is_well(run, &(struct guest_set){0})));
 }
 
@@ -395,8 +395,8 @@ void run_evidence_report(const struct run *run, struct run_report *report)
         skipped = skipped || (passed && mark == RUN_SKIPPED);
     }
     counts[EVIDENCE_SKIPPED].all = skipped && counts[EVIDENCE_CUT_SHORT].all == 0;
-    for (uint32_t p = 0; run->down != NULL && run->paused != NULL && p < run->server_count; p++) {
-        counts[EVIDENCE_STOPPED].all += run->down[p] || run->paused[p] ? 1 : 0;
+    for (uint32_t p = 0; run->processes != NULL && p < run->server_count; p++) {
+        counts[EVIDENCE_STOPPED].all += run->processes[p].down || run->processes[p].paused ? 1 : 0;
     }
     counts[EVIDENCE_RUNS].all = 1;
     counts[EVIDENCE_CHECKED].all = checked ? 1 : 0;

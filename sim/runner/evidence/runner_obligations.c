@@ -138,7 +138,7 @@ void run_program_works(struct run *run, uint32_t process)
     want_impacts(run);
     /* A service is up with its first acknowledged operation. Otherwise the clients decide. */
     if (run->scenario->guest->service == NULL &&
-        (run->process_client[process] || run->client_count == 0)) {
+        (run->processes[process].client || run->client_count == 0)) {
         run_warmup_progress(run);
     }
 }
@@ -179,12 +179,12 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     if (run->over) {
         return;
     }
-    if (impact == SIM_IMPACT_SENT && run->process_client[from]) {
+    if (impact == SIM_IMPACT_SENT && run->processes[from].client) {
         guest_set_add(&run->obligations.asked, to);
     }
     /* ZooKeeper knows better than the network whether its client has got a session. */
     if (impact == SIM_IMPACT_SENT && (run->scenario->guest->maker == NULL ||
-                                      !run->process_client[from] || run->process_client[to])) {
+                                      !run->processes[from].client || run->processes[to].client)) {
         run_program_works(run, from);
     }
     for (struct run_wait **at = &run->obligations.waits; *at != NULL;) {

@@ -230,7 +230,7 @@ static void review_program(struct run *run, const struct scn_line *line, uint32_
                     "the program of %s never %s, and printed no line that the file checks; check "
                     "its command, or use `sim run --trace messages` to see its output",
                     name,
-                    run->scenario->guest->maker != NULL && run->process_client[process]
+                    run->scenario->guest->maker != NULL && run->processes[process].client
                         ? "got a session"
                         : "sent a message");
         /* The numbers of processes differ between random worlds, but their names do not. */
@@ -273,8 +273,7 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         has_program = has_program || (p < run->server_count && sim_is_program(run->sim, p));
         /* The clients of a service may happen to use only its other servers. */
         if (p < run->server_count && !guest_hides(&run->face, p) &&
-            (!serves || guest_set_has(&run->exited, p) ||
-             guest_set_has(&run->obligations.asked, p))) {
+            (!serves || run->processes[p].exited || guest_set_has(&run->obligations.asked, p))) {
             review_program(run, line, p);
         }
     }

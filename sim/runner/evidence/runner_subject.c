@@ -47,7 +47,7 @@ static bool are_paused(struct run *run, const struct scn_roles *roles)
 
     run_resolve(run, roles, &nowhere, NULL, &set);
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
-        if (!run->paused[p]) {
+        if (!run->processes[p].paused) {
             return false;
         }
     }
@@ -84,7 +84,7 @@ static bool is_false_anyway(struct run *run, const struct scn_condition *conditi
         run_resolve(run, &condition->args[i].roles, &nowhere, NULL, &set);
         for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
             if (asks_output(run, condition) ? sim_is_program(run->sim, p)
-                                            : !run->down[p] || run->process_client[p]) {
+                                            : !run->processes[p].down || run->processes[p].client) {
                 return false;
             }
             any = true;

@@ -80,7 +80,7 @@ static void note_death(struct run *run, const struct end *end)
 
 static bool is_application(const struct run *run, uint32_t process)
 {
-    return run->process_client[process] && run->scenario->guest->service == NULL;
+    return run->processes[process].client && run->scenario->guest->service == NULL;
 }
 
 static bool was_told_to_stop(const struct run *run, const struct end *end)
@@ -158,7 +158,7 @@ static void report_crash(struct run *run, const struct end *end)
 
 static bool is_failed_restart(struct run *run, const struct end *end)
 {
-    return !run->process_client[end->process] && sim_incarnation(run->sim, end->process) > 1 &&
+    return !run->processes[end->process].client && sim_incarnation(run->sim, end->process) > 1 &&
            !run_has_served(run, end->process);
 }
 
@@ -184,7 +184,7 @@ static void question(struct run *run, const struct end *end)
     const uint32_t process = end->process;
 
     if (run_supervisor_us(run, process) >= 0) {
-        if (run->started_us[process] > run->disturbed_us &&
+        if (run->processes[process].started_us > run->disturbed_us &&
             run_faultless_us(run) > SUPERVISED_GRACE_US) {
             warn(run, end, "keeps failing although all faults have ended, now with");
         }
@@ -294,12 +294,12 @@ void run_warn_died(struct run *run)
     for (uint32_t p = 0; run->exits.died != NULL && p < run->process_count; p++) {
         const char *name = run_process_name(run, p);
 
-        if (run->exits.died[p].len == 0 || !run->down[p] || !guest_set_has(&run->exited, p) ||
+        if (run->exits.died[p].len == 0 || !run->processes[p].down || !run->processes[p].exited ||
             (guest_has_watchdog(&run->face) && sim_is_program(run->sim, p))) {
             continue;
         }
         text_init(&why, room, sizeof(room));
-        if (run->process_client[p]) {
+        if (run->processes[p].client) {
             text_format(&why,
                         "%s gave up; if a supervisor restarts it, add supervisor=1s to its "
                         "`client` line; it ended with ",

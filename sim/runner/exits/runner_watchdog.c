@@ -24,7 +24,7 @@ int64_t run_supervisor_us(const struct run *run, uint32_t process)
     const struct scenario *scenario = run->scenario;
     const struct scn_arg *arg = &scenario->common_args[SCN_CLUSTER_SUPERVISOR];
 
-    if (!run->process_client[process]) {
+    if (!run->processes[process].client) {
         return arg->given ? arg->number : -1;
     }
     for (uint32_t i = 0; i < scenario->line_count; i++) {
@@ -43,7 +43,7 @@ int64_t run_supervisor_us(const struct run *run, uint32_t process)
 
 static uint64_t uptime_us(const struct run *run, uint32_t process)
 {
-    return sim_now(run->sim) - run->started_us[process];
+    return sim_now(run->sim) - run->processes[process].started_us;
 }
 
 /* 0 if the server listens on all its ports. */
@@ -77,7 +77,7 @@ void run_note_sent(struct run *run, uint32_t from, uint32_t to)
     if (to >= run->process_count) {
         return;
     }
-    if (run->process_client[from] != run->process_client[to]) {
+    if (run->processes[from].client != run->processes[to].client) {
         life->sent_us[to] = sim_now(run->sim);
         run_note_served(run, from);
     }
@@ -145,7 +145,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     const uint32_t process = (uint32_t)(argument % GUEST_PROCESS_MAX);
     const bool supervised = run_supervisor_us(run, process) >= 0;
 
-    if (run->over || sim_is_up(sim, process) || run->stopped[process] ||
+    if (run->over || sim_is_up(sim, process) || run->processes[process].stopped ||
         sim_incarnation(sim, process) != argument / GUEST_PROCESS_MAX) {
         return;
     }
@@ -155,7 +155,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     }
     run_tell_fault(run, process, RUN_CODE_FAULT, "kind=start",
                    span_text(supervised ? "start by its supervisor" : "start by the watchdog"));
-    if (!run->process_client[process]) {
+    if (!run->processes[process].client) {
         run->exits.restarted_us = sim_now(sim);
     }
     run_twins_prepare(run, process);
@@ -167,7 +167,8 @@ static bool is_overdue(const struct run *run, uint32_t process)
 {
     const uint64_t recovery_us = run->exits.recovery_us;
 
-    return run->started_us[process] >= run->exits.lives[process].failing_us + recovery_us &&
+    return run->processes[process].started_us >=
+               run->exits.lives[process].failing_us + recovery_us &&
            run_faultless_us(run) >= recovery_us + uptime_us(run, process);
 }
 
@@ -177,7 +178,7 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
     int64_t delay_us = run_supervisor_us(run, process);
 
     if (failed_start && life->failed_starts == 0) {
-        life->failing_us = run->started_us[process];
+        life->failing_us = run->processes[process].started_us;
         life->longest_failure_us = 0;
     }
     life->failed_starts = failed_start ? life->failed_starts + 1 : 0;
@@ -221,10 +222,11 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
         if (!guest_must_recover(run, p)) {
             continue;
         }
-        if (whole->down[p] || whole->paused[p]) {
-            text_format(answer->why, "%s is %s%s", name, whole->down[p] ? "down" : "paused",
-                        whole->down[p] && guest_set_has(&whole->exited, p) ? " after it has exited"
-                                                                           : "");
+        if (whole->processes[p].down || whole->processes[p].paused) {
+            text_format(
+                answer->why, "%s is %s%s", name, whole->processes[p].down ? "down" : "paused",
+                whole->processes[p].down && whole->processes[p].exited ? " after it has exited"
+                                                                       : "");
         } else if (missing_port(whole, p) != 0) {
             text_format(answer->why, "%s does not listen on port %u", name, missing_port(whole, p));
         } else if (life->failed_starts > 0 &&
@@ -263,7 +265,8 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
         return;
     }
     for (uint32_t p = 0; p < run->server_count; p++) {
-        if (run->down[p] || uptime_us(run, p) < recovery_us || guest_hides(&run->face, p)) {
+        if (run->processes[p].down || uptime_us(run, p) < recovery_us ||
+            guest_hides(&run->face, p)) {
             continue;
         }
         if (missing_port(run, p) == 0) {

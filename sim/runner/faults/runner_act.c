@@ -75,15 +75,15 @@ enum sim_verdict run_act_crash_in_step(struct run *run, const struct scn_line *l
 
     guest_set_add(&fault.groups[0], where->self);
     if (fault.for_us > 0) {
-        run->crash_end[where->self] = fault_keep(run, &fault);
+        run->processes[where->self].crash_end = fault_keep(run, &fault);
     }
     return fault_crash_in_step(run, &fault, where->self, before);
 }
 
 void run_act_crashed(struct run *run, uint32_t process)
 {
-    schedule_end(run, run->crash_end[process]);
-    run->crash_end[process] = NULL;
+    schedule_end(run, run->processes[process].crash_end);
+    run->processes[process].crash_end = NULL;
 }
 
 static void end_run(struct run *run, const struct scn_line *line)
@@ -198,9 +198,9 @@ static void verb_act(struct run *run, const struct scn_line *line, const struct 
         return;
     }
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
-        if (run->process_client[p] != (action->verb->subject == GUEST_ON_CLIENT)) {
+        if (run->processes[p].client != (action->verb->subject == GUEST_ON_CLIENT)) {
             run_noop(run, line,
-                     run->process_client[p] ? RUN_NOOP_SERVER_ONLY : RUN_NOOP_CLIENT_ONLY);
+                     run->processes[p].client ? RUN_NOOP_SERVER_ONLY : RUN_NOOP_CLIENT_ONLY);
         } else if (!sim_is_up(run->sim, p)) {
             run_noop(run, line, RUN_NOOP_DOWN);
         } else if (action->verb->operation && sim_is_program(run->sim, p) &&

@@ -22,7 +22,7 @@ void run_disturb(struct run *run)
 
 void run_touch(struct run *run, uint32_t process, uint64_t until_us)
 {
-    run->touched_us[process] = later(run->touched_us[process], until_us);
+    run->processes[process].touched_us = later(run->processes[process].touched_us, until_us);
 }
 
 void run_touch_link(struct run *run, uint32_t from, uint32_t to)
@@ -71,8 +71,8 @@ bool guest_disk_fails(const struct guest_run *run, uint32_t process)
 
 static bool runs(const struct run *run, uint32_t process)
 {
-    return !run->paused[process] && !run->clocks[process].frozen && !disk_stalls(run, process) &&
-           !run_is_stalling(run, process);
+    return !run->processes[process].paused && !run->processes[process].clock.frozen &&
+           !disk_stalls(run, process) && !run_is_stalling(run, process);
 }
 
 static bool works(const struct run *run, uint32_t process)
@@ -88,13 +88,13 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
 
     since_us = later(since_us, later(run->disturbed_us, run->slow_until_us));
     for (uint32_t p = 0; p < run->process_count; p++) {
-        bool down = run->down[p] && (exits_count || !guest_set_has(&run->exited, p));
+        bool down = run->processes[p].down && (exits_count || !run->processes[p].exited);
 
         if (guest_set_has(failed, p)) {
             continue;
         }
         if (!works(run, p) || guest_disk_fails(&run->face, p) ||
-            guest_disk_is_slow(&run->face, p) || (down && !run->process_client[p])) {
+            guest_disk_is_slow(&run->face, p) || (down && !run->processes[p].client)) {
             return 0;
         }
         since_us = later(since_us, sim_glitch_us(run->sim, p));
@@ -120,10 +120,11 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
 
     for (uint32_t p = 0; p < whole->server_count; p++) {
         if (guest_set_has(failed, p)) {
-            since_us = later(since_us, whole->touched_us[p]); /* it may have exited just now */
+            since_us =
+                later(since_us, whole->processes[p].touched_us); /* it may have exited just now */
         } else if (first == NULL) {
-            first = &whole->clocks[p];
-        } else if (whole->clocks[p].offset_ms != first->offset_ms) {
+            first = &whole->processes[p].clock;
+        } else if (whole->processes[p].clock.offset_ms != first->offset_ms) {
             return 0;
         }
     }
@@ -137,23 +138,24 @@ uint64_t guest_acted_us(const struct guest_run *run)
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process)
 {
-    return run_of(run)->paused[process];
+    return run_of(run)->processes[process].paused;
 }
 
 /* The same as guest_process_well_us, but a deaf process counts as well. */
 static uint64_t sender_well_us(const struct run *run, uint32_t process)
 {
-    uint64_t since_us = later(run->touched_us[process], sim_glitch_us(run->sim, process));
+    uint64_t since_us = later(run->processes[process].touched_us, sim_glitch_us(run->sim, process));
 
-    return run->down[process] || !runs(run, process) || since_us > sim_now(run->sim) ? GUEST_UNWELL
-                                                                                     : since_us;
+    return run->processes[process].down || !runs(run, process) || since_us > sim_now(run->sim)
+               ? GUEST_UNWELL
+               : since_us;
 }
 
 uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
 {
-    return sim_is_deaf(run->sim, process)
-               ? GUEST_UNWELL
-               : later(sender_well_us(run_of(run), process), run_of(run)->deaf_us[process]);
+    return sim_is_deaf(run->sim, process) ? GUEST_UNWELL
+                                          : later(sender_well_us(run_of(run), process),
+                                                  run_of(run)->processes[process].deaf_us);
 }
 
 static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)

@@ -116,7 +116,7 @@ static void unroll_times(const struct run *run, const char *words, const struct 
 
 static void unroll_clock(const struct run *run, uint32_t process)
 {
-    const struct sim_clock *clock = &run->clocks[process];
+    const struct sim_clock *clock = &run->processes[process].clock;
     char room[UNROLL_LINE];
     struct text text;
 
@@ -213,19 +213,19 @@ static void fuzz_machines(struct run *run)
         if (fuzz_on(run, SCN_FUZZ_SKEW)) {
             uint64_t most_ms = (uint64_t)fuzz_arg(run, SCN_FUZZ_SKEW)->number / 1000;
 
-            run->clocks[p].offset_ms =
+            run->processes[p].clock.offset_ms =
                 (int64_t)rand_scale(draw(run, SCN_FUZZ_SKEW, DRAW_WHO, p), 2 * most_ms + 1) -
                 (int64_t)most_ms;
         }
         if (fuzz_on(run, SCN_FUZZ_DRIFT)) {
             uint64_t most = (uint64_t)fuzz_arg(run, SCN_FUZZ_DRIFT)->number;
 
-            run->clocks[p].rate_ppm =
+            run->processes[p].clock.rate_ppm =
                 (int32_t)((int64_t)rand_scale(draw(run, SCN_FUZZ_DRIFT, DRAW_WHO, p),
                                               2 * most + 1) -
                           (int64_t)most);
         }
-        sim_set_clock(run->sim, p, &run->clocks[p]);
+        sim_set_clock(run->sim, p, &run->processes[p].clock);
     }
 }
 
@@ -372,7 +372,8 @@ static bool is_repaired(const struct run *run, const struct fault *fault)
     if (fault->verb->fault == SCN_CRASH) {
         return sim_is_up(run->sim, process);
     }
-    return fault->verb->fault == SCN_PAUSE ? !run->paused[process] : run->quiet || run->fuzz_healed;
+    return fault->verb->fault == SCN_PAUSE ? !run->processes[process].paused
+                                           : run->quiet || run->fuzz_healed;
 }
 
 static void fuzz_end(struct sim *sim, void *context, uint64_t argument)
@@ -421,7 +422,7 @@ static void fuzz_pause(struct sim *sim, void *context, uint64_t nth)
     const uint32_t process = fuzz_server(run, SCN_FUZZ_PAUSE, nth);
     struct fault fault = fault_at(SCN_PAUSE, process, fuzz_duration(run, SCN_FUZZ_PAUSE_FOR, nth));
 
-    if (sim_is_up(sim, process) && !run->paused[process] &&
+    if (sim_is_up(sim, process) && !run->processes[process].paused &&
         !fuzz_cancelled(run, SCN_FUZZ_PAUSE, nth)) {
         run_note_fault(run, NULL, "random pause", process);
         fuzz_begin(run, &fault);
@@ -520,7 +521,7 @@ static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
     for (uint32_t p = 0; p < run->process_count; p++) {
         if (!sim_is_up(sim, p)) {
             repair(run, SCN_START, p);
-        } else if (run->paused[p]) {
+        } else if (run->processes[p].paused) {
             repair(run, SCN_RESUME, p);
         }
     }

@@ -16,7 +16,7 @@ bool run_fuzz_remember(struct run *run)
         return false;
     }
     for (uint32_t from = 0; from < count; from++) {
-        run->plain_clocks[from] = run->clocks[from];
+        run->plain_clocks[from] = run->processes[from].clock;
         for (uint32_t to = 0; to < count; to++) {
             sim_get_link(run->sim, from, to, &run->plain_links[from * count + to]);
         }
@@ -45,7 +45,7 @@ void run_fuzz_heal(struct run *run)
     }
     for (uint32_t p = 0; run->scenario->fuzz->args[SCN_FUZZ_DRIFT].given && p < run->process_count;
          p++) {
-        run->clocks[p].rate_ppm = run->plain_clocks[p].rate_ppm;
-        sim_set_clock(run->sim, p, &run->clocks[p]);
+        run->processes[p].clock.rate_ppm = run->plain_clocks[p].rate_ppm;
+        sim_set_clock(run->sim, p, &run->processes[p].clock);
     }
 }

@@ -16,7 +16,7 @@ static void disturb_by(struct run *run, enum scn_fault fault, uint32_t process)
     }
     run_disturb(run);
     if (fault == SCN_DEAF) {
-        run->deaf_us[process] = sim_now(run->sim);
+        run->processes[process].deaf_us = sim_now(run->sim);
     } else if (fault != SCN_REPAIR &&
                fault != SCN_BACKUP) { /* disk_set knows whether it repairs anything */
         run_touch(run, process, sim_now(run->sim));
@@ -31,8 +31,8 @@ static void tell_process(struct run *run, uint32_t process, const struct fault *
     struct text text;
     struct text values;
     size_t args_at = strlen(fault->verb->name) + 1;
-    uint32_t state = run->state[process];
-    bool client = run->process_client[process];
+    uint32_t state = run->processes[process].state;
+    bool client = run->processes[process].client;
 
     if (!run->face.telling) {
         return;
@@ -46,7 +46,8 @@ static void tell_process(struct run *run, uint32_t process, const struct fault *
     if (text.len > args_at) {
         run_put_value(&values, "args", span_make(text.at + args_at, text.len - args_at));
     }
-    if (!client && !run->down[process] && state > 0 && state < run->scenario->guest->state_count) {
+    if (!client && !run->processes[process].down && state > 0 &&
+        state < run->scenario->guest->state_count) {
         const char *was = run->scenario->guest->states[state].name;
 
         text_format(&text, " (was %s)", was);
@@ -100,7 +101,7 @@ static void crash_disk(struct run *run, uint32_t process, uint32_t keep_ppm, uin
     disk.keep_ppm = keep_ppm;
     disk.tear_ppm = tear_ppm;
     sim_set_disk(run->sim, process, &disk);
-    run->disk_back[process] = true;
+    run->processes[process].disk_back = true;
 }
 
 /* Prepare the disk for a crash that follows at once. */
@@ -111,7 +112,7 @@ static void crash_prepare(struct run *run, const struct fault *fault, uint32_t p
     const struct scn_arg *how = &fault->args[SCN_CRASH_KIND];
 
     *kind = SIM_KILL;
-    run->stopped[process] = fault->verb->fault == SCN_STOP && fault->for_us == 0;
+    run->processes[process].stopped = fault->verb->fault == SCN_STOP && fault->for_us == 0;
     if (fault->verb->fault == SCN_STOP) {
         *kind = SIM_POWER;
         crash_disk(run, process, 1000000, 0);
@@ -160,7 +161,7 @@ static void crash_now(struct run *run, const struct fault *fault, uint32_t proce
 
 static void start_again(struct run *run, uint32_t process)
 {
-    if (!run->stopped[process]) {
+    if (!run->processes[process].stopped) {
         run_twins_prepare(run, process);
         sim_start(run->sim, process);
     }
@@ -183,20 +184,20 @@ static void process_end(struct run *run, const struct fault *fault, uint32_t pro
         sim_deafen(run->sim, process, false);
         return;
     case SCN_SKEW:
-        run->clocks[process].offset_ms = 0;
-        sim_set_clock(run->sim, process, &run->clocks[process]);
+        run->processes[process].clock.offset_ms = 0;
+        sim_set_clock(run->sim, process, &run->processes[process].clock);
         return;
     case SCN_DRIFT:
-        run->clocks[process].rate_ppm = 0;
-        sim_set_clock(run->sim, process, &run->clocks[process]);
+        run->processes[process].clock.rate_ppm = 0;
+        sim_set_clock(run->sim, process, &run->processes[process].clock);
         return;
     case SCN_STARVE: /* restart it, as a supervisor would */
         sim_starve(run->sim, process, 0);
         start_again(run, process);
         return;
     case SCN_FREEZE_CLOCK:
-        run->clocks[process].frozen = false;
-        sim_set_clock(run->sim, process, &run->clocks[process]);
+        run->processes[process].clock.frozen = false;
+        sim_set_clock(run->sim, process, &run->processes[process].clock);
         return;
     default:
         fault_disk_end(run, fault, process);
@@ -253,7 +254,7 @@ static void starve(struct run *run, const struct scn_arg *args, uint32_t process
 
 static void process_act(struct run *run, const struct fault *fault, uint32_t process)
 {
-    struct sim_clock *clock = &run->clocks[process];
+    struct sim_clock *clock = &run->processes[process].clock;
 
     switch (fault->verb->fault) {
     case SCN_CRASH:
@@ -262,7 +263,7 @@ static void process_act(struct run *run, const struct fault *fault, uint32_t pro
         return;
     case SCN_RESTART:
     case SCN_START:
-        run->stopped[process] = false;
+        run->processes[process].stopped = false;
         if (fault->verb->fault == SCN_RESTART) {
             crash_now(run, fault, process);
         }
@@ -325,7 +326,7 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
     if (fault == SCN_START && up) {
         return RUN_NOOP_UP;
     }
-    if (fault == SCN_RESUME && !run->paused[process] && !sim_is_deaf(run->sim, process) &&
+    if (fault == SCN_RESUME && !run->processes[process].paused && !sim_is_deaf(run->sim, process) &&
         !run_is_stalling(run, process)) {
         return RUN_NOOP_NOT_PAUSED;
     }
@@ -394,8 +395,8 @@ enum sim_verdict fault_crash_in_step(struct run *run, const struct fault *fault,
 
 void run_crash_happened(struct run *run, uint32_t process)
 {
-    if (run->disk_back[process]) {
-        run->disk_back[process] = false;
+    if (run->processes[process].disk_back) {
+        run->processes[process].disk_back = false;
         sim_schedule(run->sim, sim_now(run->sim), crash_disk_back, run, process);
     }
 }

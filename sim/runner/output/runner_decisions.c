@@ -74,7 +74,7 @@ static bool is_cut_off(const struct run *run, uint32_t from, uint32_t to)
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
-    return link.cut || link.stall || run->down[from] || run->paused[from];
+    return link.cut || link.stall || run->processes[from].down || run->processes[from].paused;
 }
 
 /* Has the server had to decide without all those that had decided before? One that has needed no
@@ -149,7 +149,7 @@ void decisions_take_line(struct run *run, uint32_t process, struct span line)
     struct decided_key *key;
     struct output_match match;
 
-    if (run->output.decisions == NULL || run->process_client[process] ||
+    if (run->output.decisions == NULL || run->processes[process].client ||
         !output_match(line, run->output.decisions->pattern, &match)) {
         return;
     }

@@ -48,7 +48,7 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
 static uint32_t find_symptom(const struct run *run, uint32_t process, struct span symptom)
 {
     for (uint32_t i = run->output.count;
-         i-- > 0 && run->output.entries[i].at_us >= run->started_us[process];) {
+         i-- > 0 && run->output.entries[i].at_us >= run->processes[process].started_us;) {
         const struct output_entry *entry = &run->output.entries[i];
 
         if (is_log_line(entry, process) && entry->text.len >= symptom.len &&

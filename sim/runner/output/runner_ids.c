@@ -362,7 +362,7 @@ static bool must_advance(const struct run *run, const struct guest_value *by, ui
 {
     return by->given ? guest_set_has(&by->set, process)
                      : sim_is_program(run->sim, process) &&
-                           (!run->process_client[process] || !sim_is_program(run->sim, 0));
+                           (!run->processes[process].client || !sim_is_program(run->sim, 0));
 }
 
 enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,

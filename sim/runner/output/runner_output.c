@@ -71,7 +71,7 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
 {
     struct span *shown = &run->output.shown[process];
     bool detail =
-        message || !run->process_client[process] || line.len == 0 || is_alike(line, *shown);
+        message || !run->processes[process].client || line.len == 0 || is_alike(line, *shown);
     size_t size = run->options.trace == SIM_TRACE_FULL ? 4 * line.len + SHOWN_BYTES : SHOWN_BYTES;
     struct mem_heap heap;
     struct text text;

@@ -122,7 +122,7 @@ static struct guest_set involved(const struct run *run, const struct run_found *
         return named;
     }
     for (uint32_t p = 0; p < run->process_count; p++) {
-        if (!sim_is_program(run->sim, p) || (of_servers && run->process_client[p])) {
+        if (!sim_is_program(run->sim, p) || (of_servers && run->processes[p].client)) {
             continue;
         }
         if (guest_set_count(&all) < INVOLVED_MAX) {
@@ -186,7 +186,7 @@ static const char *party_of(const struct run *run, const struct guest_set *who)
     uint32_t clients = 0;
 
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        clients += run->process_client[p] ? 1 : 0;
+        clients += run->processes[p].client ? 1 : 0;
     }
     return clients == 0 ? SERVERS : clients == guest_set_count(who) ? CLIENTS : "";
 }
@@ -261,7 +261,7 @@ static const char *blame_check(struct run *run, const struct run_found *found,
     if (strcmp(found->check, OUTPUT_EXIT_CHECK) == 0) {
         return blame_exit(run, who, advice);
     }
-    if (run->output.has_culprit && run->process_client[found->process]) {
+    if (run->output.has_culprit && run->processes[found->process].client) {
         text_str(advice, "a client program must reply within timeout_ms, if only with an error");
         return CLIENTS;
     }
@@ -283,7 +283,7 @@ static const char *blame_check(struct run *run, const struct run_found *found,
                sim_is_program(run->sim, run->process_count - 1)) {
         text_str(advice, "this assumes that the client program reports each outcome truly");
     }
-    return found->process != SIM_NONE && run->process_client[found->process] &&
+    return found->process != SIM_NONE && run->processes[found->process].client &&
                    scenario->guest->service == NULL && scenario->guest->maker == NULL
                ? ""
                : SERVERS;
