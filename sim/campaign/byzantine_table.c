@@ -3,8 +3,8 @@
 
 #include "sim/byzantine.h"
 #include "sim/campaign/summary.h"
+#include "sim/load/host.h"
 #include "sim/load/options.h"
-#include "sim/programs/programs.h"
 
 #include <string.h>
 
@@ -154,7 +154,7 @@ void campaign_byzantine_print(const struct campaign_report *report)
     text_str(&verdict, "Verdict: ");
     campaign_put_verdict(report, &verdict);
     printf("\n");
-    if (programs.count > 0) {
+    if (cli_traits().messages_are_opaque) {
         print_wrapped(
             "The messages of programs are opaque, so the behaviours that alter, replay or "
             "withhold single messages do not apply.");

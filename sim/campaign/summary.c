@@ -4,10 +4,10 @@
 #include "base/hash.h"
 #include "command/json.h"
 #include "sim/load/guests.h"
+#include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
 #include "sim/load/saved.h"
-#include "sim/programs/programs.h"
 #include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
@@ -310,7 +310,7 @@ static void print_probes(const struct campaign_report *report, bool probes)
     bool enough = report->worlds >= WORLDS_ENOUGH && strcmp(report->world, "--profile all") == 0;
 
     /* The probes are about the servers, which a test of an application takes for granted. */
-    if (coverage.wanted == 0 || (!probes && programs_have(PROGRAM_APPLICATION))) {
+    if (coverage.wanted == 0 || (!probes && cli_traits().has_applications)) {
         return;
     }
     printf("%u of %u probes reached", coverage.reached, coverage.wanted);

@@ -79,13 +79,11 @@ static void note_line(char *note, struct span world, uint32_t number, const char
 
 struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text, char *note)
 {
-    uint32_t guest_count;
-    const struct guest *const *guests = cli_guests(&guest_count);
     struct scenario *scenario = NULL;
     enum err err;
 
     random_write(ask, text);
-    err = scenario_parse("world", bytes_span(text), guests, guest_count, &scenario);
+    err = cli_parse_scenario("world", bytes_span(text), &scenario);
     snprintf(note, CAMPAIGN_NOTE_BYTES, "%s", err == ERR_OK ? "" : err_text(err));
     for (uint32_t i = 0; scenario != NULL && i < scenario->problem_count; i++) {
         const struct scn_problem *problem = &scenario->problems[i];
@@ -209,7 +207,7 @@ static void take_warnings(const struct scenario *scenario, const struct run_repo
         if (run_is_failure(report->result) && strcmp(noop->code, "cut-short") == 0) {
             continue; /* a search ends a world at its failure */
         }
-        if (programs.count > 0 && strcmp(noop->code, RUN_EXITED) == 0) {
+        if (scenario->traits.has_commands && strcmp(noop->code, RUN_EXITED) == 0) {
             memcpy(outcome->exit, noop->why, sizeof(outcome->exit));
         } else if (noop->warning && !is_about_idleness(noop)) {
             note_line(outcome->note, scenario->text, noop->line, noop->why);
@@ -288,18 +286,18 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
                  "no partition of --enumerate met a message of its round");
         obligations_add(obligations, &open);
     }
-    if (programs.count > 0 && !report->claim.twins_heard && random_wants_twins(ask)) {
+    if (ask->traits.has_commands && !report->claim.twins_heard && random_wants_twins(ask)) {
         open.part = TWINS_PART;
         snprintf(open.why, sizeof(open.why),
                  "in no world did honest servers hear from both copies of a twin; run more worlds, "
                  "or give the copies their own addresses with twins=apart");
         obligations_add(obligations, &open);
     }
-    for (uint32_t i = 0; i < programs.count; i++) {
+    for (uint32_t i = 0; i < programs_of(&ask->traits)->count; i++) {
         if (!cli_host.programs->runs(run_scenario(run), i)) {
             open = (struct obligation){RUN_ASKED_ELSEWHERE, PROGRAMS_PART + i, "program-idle", ""};
             snprintf(open.why, sizeof(open.why), "no process runs --program %.100s",
-                     programs.commands[i].name);
+                     programs_of(&ask->traits)->commands[i].name);
             obligations_add(obligations, &open);
         }
     }

@@ -412,11 +412,8 @@ static const struct guest_check checks[] = {
 #define FIRST_LINES  "run [5s..20s]", SERVICE_RECOVERED_LINE
 #define COMMON_LINES FIRST_LINES, "also fail-fsync"
 static const char *const programs_worlds[] = {COMMON_LINES, "except starve dup reorder", NULL};
-/* ZooKeeper's checks allow no power loss after a failed fsync. Apache does not fsync its snapshots
- * or directories, and may hang after a disk error. */
+/* ZooKeeper's checks allow no power loss after a failed fsync. */
 static const char *const zookeeper_worlds[] = {FIRST_LINES, "except starve dup reorder", NULL};
-static const char *const apache_worlds[] = {
-    FIRST_LINES, "except starve dup reorder power tear eio full fail-fsync", NULL};
 /* Maelstrom's nodes may assume that no message is duplicated. */
 static const char *const durable_worlds[] = {COMMON_LINES, "except starve dup break", NULL};
 static const char *const volatile_worlds[] = {
@@ -488,7 +485,7 @@ static void variant_add_words(struct variant *variant)
     }
     if (choice->zookeeper) {
         count += ensemble_join(guest, variant->roles + count);
-        guest->worlds = programs_have(PROGRAM_APACHE) ? apache_worlds : zookeeper_worlds;
+        guest->worlds = zookeeper_worlds;
     }
     for (uint32_t i = 0;
          (choice->zookeeper || choice->groups.count > 1) && i < choice->groups.count; i++) {

@@ -210,17 +210,20 @@ static bool uses_hosts(const struct program_command *command)
 static struct sim_program *prepare(struct guest_run *run, const struct parts_owner *owner,
                                    const struct identity *own, struct text *why)
 {
-    const struct program_command *command = programs_find(span_text(owner->process));
-    struct program_setup setup = {.folders = {[DIR_DATA] = PARTS_DATA "/"}};
+    const struct program_command *command =
+        programs_find(owner->programs, span_text(owner->process));
+    struct program_setup setup = {.programs = owner->programs,
+                                  .folders = {[DIR_DATA] = PARTS_DATA "/"}};
 
-    command = command == NULL ? programs_find(span_text(owner->group)) : command;
+    command = command == NULL ? programs_find(owner->programs, span_text(owner->group)) : command;
     if (command == NULL || command->kind != PROGRAM_APPLICATION) {
         text_format(
             why, "%s has no command; add --program %s=\"COMMAND\" (docs/simulate/your-servers.md)",
             owner->process, owner->group);
         return NULL;
     }
-    if (parts_have_step(&(struct parts_owner){owner->process, "", false}, PART_PREPARE) ||
+    if (parts_have_step(&(struct parts_owner){guest_programs(run), owner->process, "", false},
+                        PART_PREPARE) ||
         (parts_have_step(owner, PART_PREPARE) &&
          (cluster_run(run)->maelstrom || strcmp(owner->group, "client") == 0))) {
         text_str(why, "the step prepare belongs to a group of servers in `cluster programs`, as in "
@@ -298,8 +301,10 @@ enum err cluster_add_nodes(struct guest_run *run, struct text *why)
         const uint32_t nth = process - groups->at[group].first;
         const struct identity *own = &cluster->lists[group].members[nth];
 
-        err = add(run, &(struct parts_owner){own->name, command_of(cluster, group), nth == 0}, own,
-                  why);
+        err = add(run,
+                  &(struct parts_owner){guest_programs(run), own->name, command_of(cluster, group),
+                                        nth == 0},
+                  own, why);
     }
     return err;
 }
@@ -315,8 +320,10 @@ enum err cluster_add_client(struct guest_run *run, const char *name, struct text
         return ERR_OK;
     }
     identity_init(&own, cluster, name, process, process);
-    return add(run, &(struct parts_owner){name, "client", process == cluster->groups.end}, &own,
-               why);
+    return add(
+        run,
+        &(struct parts_owner){guest_programs(run), name, "client", process == cluster->groups.end},
+        &own, why);
 }
 
 uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t original)
@@ -332,8 +339,10 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
     text_init(&why, room, sizeof(room));
     identity_init(&own, cluster, apart ? name : first, original,
                   apart ? sim_count_with_twins(run->sim) : original);
-    program = prepare(run, &(struct parts_owner){first, command_of(cluster, own.group), false},
-                      &own, &why);
+    program = prepare(
+        run,
+        &(struct parts_owner){guest_programs(run), first, command_of(cluster, own.group), false},
+        &own, &why);
     program = cluster->maelstrom ? cluster_adapter(run, original, program) : program;
     return program == NULL ? SIM_NONE
                            : sim_add_program_twin(run->sim, name, original, program, apart);

@@ -7,7 +7,6 @@
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
-#include "sim/programs/programs.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
 #include "sim/search/crashes.h"
@@ -251,13 +250,15 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     if (options->kinds != 0) {
         return true;
     }
-    if (programs_have(PROGRAM_APPLICATION) && scenario->guest->maker != NULL) {
+    if (scenario->traits.has_applications && scenario->guest->maker != NULL) {
         options->kinds = EXPLORE_OF_CLIENTS;
         return true;
     }
     for (uint32_t kind = 0; kind < EXPLORE_BREAK; kind++) {
         settings->excepted |=
-            random_is_excepted(scenario->guest, explore_kind_names[kind]) ? 1u << kind : 0;
+            random_is_excepted(scenario->guest, &scenario->traits, explore_kind_names[kind])
+                ? 1u << kind
+                : 0;
     }
     /* A power loss is also a crash, and a torn write needs a power loss. */
     settings->excepted |= (settings->excepted >> EXPLORE_CRASH & 1) << EXPLORE_POWER;

@@ -7,6 +7,7 @@
 #include "sim/campaign/save.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/guests.h"
+#include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/programs/programs.h"
@@ -196,12 +197,14 @@ static void flags_set(struct campaign_settings *settings, uint64_t given)
     settings->json = (given & OPTION(JSON)) != 0;
     settings->quiet = (given & OPTION(QUIET)) != 0;
     settings->strict = (given & OPTION(STRICT)) != 0;
-    settings->ask.strict = settings->strict && programs.count > 0;
+    settings->ask.strict = settings->strict && settings->ask.traits.has_commands;
     settings->merge = (given & OPTION(MERGE)) != 0;
     settings->guided = (given & OPTION(GUIDED)) != 0;
     if ((given & OPTION(TABLE)) == 0) {
         settings->table =
-            (settings->plain || programs.count > 0) && settings->report == NULL ? 0 : TABLE_WORLDS;
+            (settings->plain || settings->ask.traits.runs_are_costly) && settings->report == NULL
+                ? 0
+                : TABLE_WORLDS;
     }
 }
 
@@ -339,7 +342,7 @@ static void choose_variant(const char *with)
 /* With --program, a FILE has the lines that every world contains, and so names the guest. */
 static bool choose_guest(struct campaign_settings *settings)
 {
-    if (programs_have(PROGRAM_APPLICATION) && !settings->merge && settings->file_count == 1) {
+    if (settings->ask.traits.has_applications && !settings->merge && settings->file_count == 1) {
         settings->ask.base = cli_base_scenario(settings->files[0]);
         if (settings->ask.base == NULL) {
             return false;
@@ -370,13 +373,14 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
         }
     }
     settings->profile = campaign_maker()->profiles[settings->ask.profile];
-    if (programs.count > 0 && (settings->guided || (campaign_guest()->maker == NULL &&
-                                                    campaign_guest()->variant == NULL))) {
+    if (settings->ask.traits.has_commands &&
+        (settings->guided ||
+         (campaign_guest()->maker == NULL && campaign_guest()->variant == NULL))) {
         cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
                                "and cannot be combined with --guided");
         return false;
     }
-    if (programs.count > 0 &&
+    if (settings->ask.traits.messages_are_opaque &&
         strcmp(settings->profile, campaign_guest()->maker == NULL ? "mutation" : "byzantine") ==
             0) {
         cli_error("--profile", campaign_guest()->maker == NULL
@@ -409,6 +413,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
             return CLI_USAGE;
         }
     }
+    settings->ask.traits = cli_traits();
     flags_set(settings, parse.given);
     if (!choose_guest(settings) || !guest_options_set(settings, deferred) ||
         !guided_check(settings, parse.given) ||
@@ -513,9 +518,19 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
 #define HELP_INDENT  13
 #define HELP_COLUMNS 100
 
+/* A cluster of programs cannot run without one, so its help does not wait for --program. */
+static struct traits help_traits(void)
+{
+    static const struct program_command node = {.name = "node", .kind = PROGRAM_APPLICATION};
+    static const struct programs any = {.commands = &node, .count = 1};
+
+    return campaign_guest()->variant != NULL ? programs_describe(&any) : cli_traits();
+}
+
 static void help_profile(FILE *out, uint32_t profile)
 {
-    const struct random_ask ask = {.guest = campaign_guest(), .profile = profile};
+    const struct random_ask ask = {
+        .guest = campaign_guest(), .traits = help_traits(), .profile = profile};
     const char *const *names = campaign_maker()->kinds;
     uint64_t kinds = campaign_kinds_possible(&ask, 0);
     int column = fprintf(out, "  %-*s", HELP_INDENT - 2, campaign_maker()->profiles[profile]);

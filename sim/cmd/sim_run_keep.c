@@ -5,7 +5,6 @@
 #include "command/files.h"
 #include "sim/inspect/folder.h"
 #include "sim/load/host.h"
-#include "sim/programs/programs.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -44,7 +43,7 @@ static bool is_empty(const char *path)
 
 bool sim_keep_ready(const struct sim_keep *keep)
 {
-    if (keep->cores && (keep->folder == NULL || programs.count == 0)) {
+    if (keep->cores && (keep->folder == NULL || !cli_traits().has_commands)) {
         cli_error("--core", "this option requires a --program, and --keep DIR for the core files");
         return false;
     }

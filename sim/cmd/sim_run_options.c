@@ -6,7 +6,6 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
-#include "sim/programs/programs.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
 #include "sim/search/likely/likely.h"
@@ -198,7 +197,7 @@ static const char *servers_problem(const struct sim_run *settings)
     if (settings->live && cli_host.realnet == NULL) {
         return "--live is available only in the terrarium program";
     }
-    if (settings->live && (programs.count > 0 || settings->against != NULL)) {
+    if (settings->live && (cli_traits().has_commands || settings->against != NULL)) {
         return "--live cannot be combined with --program or --against, which are simulated";
     }
     if (settings->keep.folder != NULL && (settings->live || settings->against != NULL ||

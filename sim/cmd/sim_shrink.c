@@ -4,10 +4,10 @@
 #include "sim/campaign/shrink_watch.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/guests.h"
+#include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
-#include "sim/programs/programs.h"
 #include "sim/report/page.h"
 #include "sim/report/shrunk.h"
 #include "sim/search/random/random.h"
@@ -99,7 +99,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         cli_error(command->name, "expected a FILE (see --help)");
         return CLI_USAGE;
     }
-    if (settings->jobs > 1 && programs.count == 0) {
+    if (settings->jobs > 1 && !cli_traits().runs_are_costly) {
         cli_option_warn("jobs", "this option has no effect without --program");
     }
     if (settings->json && settings->out == NULL) {
@@ -189,7 +189,7 @@ static void print_summary(const struct settings *settings, const struct shrink_r
             : report->stopped ? " (time limit reached; the result may not be minimal)"
                               : "",
             report->what);
-    if (programs.count > 0 && settings->out != NULL) {
+    if (cli_traits().runs_are_costly && settings->out != NULL) {
         char room[2 * CLI_TESTED_BYTES];
         struct text command;
 

@@ -2,10 +2,10 @@
 #include "sim/cmd/commands.h"
 #include "sim/load/folders.h"
 #include "sim/load/guests.h"
+#include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/pipe/pipe.h"
-#include "sim/programs/programs.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/world/twice.h"
@@ -59,7 +59,7 @@ static bool play_once(void *context, const struct sim_options *how)
     if (report.found && report.result == RUN_INVALID) {
         memcpy(game->misuse, report.finding.why, sizeof(game->misuse));
     }
-    if (report.found && report.result != RUN_GOOD && programs.count > 0) {
+    if (report.found && report.result != RUN_GOOD && cli_traits().has_commands) {
         memcpy(game->exited, report.finding.why, sizeof(game->exited));
     }
     game->results[how->elsewhere] = report.result;
@@ -104,7 +104,7 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     text_init(&text, room, sizeof(room));
     twice_print(&report, &text);
     fputs(room, out);
-    if (programs.count > 0) {
+    if (cli_traits().has_commands) {
         fputs(
             "  The usual causes are the instruction RDRAND, as in C++'s std::random_device, and a "
             "file of the host that changes (docs/simulate/linux.md).\n",

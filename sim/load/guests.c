@@ -6,7 +6,6 @@
 #include "sim/load/host.h"
 #include "sim/main.h"
 #include "sim/pipe/pipe.h"
-#include "sim/programs/programs.h"
 #include "sim/scenario/guest_tables.h"
 #include "sim/service/service_guest.h"
 #include "sim/world/isolate.h"
@@ -46,6 +45,12 @@ const struct guest *const *cli_guests(uint32_t *count)
     return known.all;
 }
 
+enum err cli_parse_scenario(const char *file, struct span text, struct scenario **scenario)
+{
+    return scenario_parse_in(&(struct scn_setting){known.all, known.count, cli_traits()}, file,
+                             text, scenario);
+}
+
 const char *guests_options(void)
 {
     return known.options;
@@ -73,7 +78,7 @@ bool guests_in_pipe(const struct guest *guest)
 
 bool guests_can_be_copied(const struct guest *guest)
 {
-    return !guests_in_pipe(guest) && programs.count == 0;
+    return !guests_in_pipe(guest) && !cli_traits().runs_are_costly;
 }
 
 bool guests_have_program(void)

@@ -7,8 +7,12 @@
 
 #include "sim/guest.h"
 
+struct scenario;
+
 /* All protocols that are built in or loaded; the first is the default. */
 const struct guest *const *cli_guests(uint32_t *count);
+/* Parse a scenario for those protocols and the programs that were given, as scenario_parse does. */
+enum err cli_parse_scenario(const char *file, struct span text, struct scenario **scenario);
 /* Register the built-in protocols; `guests` is NULL-terminated. */
 void guests_set(const struct guest *const *guests);
 /* The same for a program whose struct guest has `guest_size` bytes. Prints an error on failure. */

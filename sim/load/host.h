@@ -18,6 +18,7 @@ struct cli_realnet {
 /* Unmodified programs, for --program: cli/sim/programs/. The functions print their errors. */
 struct run;
 struct cli_programs {
+    const struct programs *given;      /* by the four options below */
     bool (*take)(const char *binding); /* NAME=COMMAND */
     bool (*take_file)(const char *path);
     bool (*take_memory)(const char *mib);
@@ -25,7 +26,7 @@ struct cli_programs {
     const char *(*options)(void); /* those that were given, quoted for a shell */
     uint64_t (*hash)(void);       /* of the files that their commands name */
     uint64_t (*cpu_us)(void);     /* of the programs that have ended */
-    /* Does some process of the file run programs.commands[index]? */
+    /* Does some process of the file run given->commands[index]? */
     bool (*runs)(const struct scenario *scenario, uint32_t index);
     /* Can the lines of the file work? Also report what differs from when it was saved. */
     bool (*can_play)(const struct scenario *scenario);
@@ -53,5 +54,8 @@ struct cli_host {
     struct span (*module_for)(const struct guest *guest);
 };
 extern struct cli_host cli_host;
+
+/* Those of the programs that the options have given so far. */
+struct traits cli_traits(void);
 
 #endif

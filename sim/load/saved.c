@@ -50,11 +50,12 @@ static struct span take_word(struct span *rest)
 
 void saved_put_needs(FILE *out, const struct scenario *scenario)
 {
+    const struct programs *programs = programs_of(&scenario->traits);
     bool any = false;
 
-    for (uint32_t i = 0; i < programs.count; i++) {
+    for (uint32_t i = 0; i < programs->count; i++) {
         if (cli_host.programs->runs(scenario, i)) {
-            fprintf(out, "%s--program %s", any ? ", " : NEEDS, programs.commands[i].name);
+            fprintf(out, "%s--program %s", any ? ", " : NEEDS, programs->commands[i].name);
             any = true;
         }
     }
@@ -116,7 +117,7 @@ bool saved_needs_are_met(const struct scenario *scenario)
         if (span_is(word, "--program")) {
             const struct span name = take_word(&rest);
 
-            if (programs_find(name) == NULL) {
+            if (programs_find(programs_of(&scenario->traits), name) == NULL) {
                 return refuse_without(scenario, name);
             }
         }
@@ -126,9 +127,10 @@ bool saved_needs_are_met(const struct scenario *scenario)
 
 void saved_put_command(const char *file, struct text *command)
 {
+    const struct programs *programs = cli_traits().programs;
     char path[PATH_MAX];
 
-    if (programs.count == 0 || !cli_host.programs->has_saved_commands(file) ||
+    if (programs->count == 0 || !cli_host.programs->has_saved_commands(file) ||
         !find_programs(file, path)) {
         text_format(command, "%s ", cli_again("run"));
         cli_shell_word(command, file);
@@ -138,12 +140,12 @@ void saved_put_command(const char *file, struct text *command)
     cli_shell_word(command, file);
     text_str(command, " --programs ");
     cli_shell_word(command, path);
-    if (programs.memory_mib != PROGRAM_MEMORY_MIB) {
-        text_format(command, " --program-memory %llu", (unsigned long long)programs.memory_mib);
+    if (programs->memory_mib != PROGRAM_MEMORY_MIB) {
+        text_format(command, " --program-memory %llu", (unsigned long long)programs->memory_mib);
     }
-    for (uint32_t i = 0; i < programs.accepted_count; i++) {
+    for (uint32_t i = 0; i < programs->accepted_count; i++) {
         text_str(command, " --accept-unsupported ");
-        cli_shell_word(command, programs.accepted[i]);
+        cli_shell_word(command, programs->accepted[i]);
     }
     if (checker_command() != NULL) {
         text_str(command, " --check ");
@@ -190,7 +192,7 @@ static void note_luck(const struct scenario *scenario, uint64_t seed)
 
 bool saved_is_compared(const struct scenario *scenario)
 {
-    return programs.count > 0 && find_comment(scenario, SAVED_FINGERPRINT).len > 0;
+    return scenario->traits.has_commands && find_comment(scenario, SAVED_FINGERPRINT).len > 0;
 }
 
 void saved_compare(const struct scenario *scenario, const struct saved_replay *replay)

@@ -105,7 +105,9 @@ static enum err parse_as_meant(const char *path, struct span text, struct scenar
     uint32_t count;
     const struct guest *const *guests = cli_guests(&count);
     uint32_t given = guests_given_count();
-    enum err err = scenario_parse(path, text, guests, given > 0 ? given : count, scenario);
+    enum err err =
+        scenario_parse_in(&(struct scn_setting){guests, given > 0 ? given : count, cli_traits()},
+                          path, text, scenario);
     struct scenario *other = NULL;
     bool named;
 
@@ -113,7 +115,7 @@ static enum err parse_as_meant(const char *path, struct span text, struct scenar
         return err;
     }
     named = scenario_names_guest(*scenario);
-    err = scenario_parse(path, text, guests, count, &other);
+    err = cli_parse_scenario(path, text, &other);
     if (err == ERR_FORMAT && !named) {
         scenario_drop(other);
         return err;

@@ -2,23 +2,23 @@
 
 #define INIT_MARK PARTS_DATA "/.initialised"
 
-struct program_parts program_parts;
 const char *const part_words[PART_KINDS] = {"file", "file", "init", "form", "prepare"};
 
-bool parts_have_steps(void)
+bool parts_have_steps(const struct programs *programs)
 {
-    for (uint32_t i = 0; i < program_parts.count; i++) {
-        if (program_parts.at[i].kind != PART_FILE) {
+    for (uint32_t i = 0; i < programs->part_count; i++) {
+        if (programs->parts[i].kind != PART_FILE) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_replaced(const struct program_part *part, const char *process)
+static bool is_replaced(const struct programs *programs, const struct program_part *part,
+                        const char *process)
 {
-    for (uint32_t i = 0; i < program_parts.count; i++) {
-        const struct program_part *own = &program_parts.at[i];
+    for (uint32_t i = 0; i < programs->part_count; i++) {
+        const struct program_part *own = &programs->parts[i];
 
         if (own->kind == part->kind && strcmp(own->command.name, process) == 0 &&
             (part->kind >= PART_INIT ||
@@ -33,10 +33,11 @@ static bool is_replaced(const struct program_part *part, const char *process)
 static const struct program_command *next_part(const struct parts_owner *owner, enum part_kind kind,
                                                uint32_t *cursor)
 {
-    while (*cursor < program_parts.count) {
-        const struct program_part *part = &program_parts.at[(*cursor)++];
+    while (*cursor < owner->programs->part_count) {
+        const struct program_part *part = &owner->programs->parts[(*cursor)++];
         bool of_group = strcmp(part->command.name, owner->group) == 0 &&
-                        (kind != PART_FORM || owner->first) && !is_replaced(part, owner->process);
+                        (kind != PART_FORM || owner->first) &&
+                        !is_replaced(owner->programs, part, owner->process);
 
         if (part->kind == kind && (of_group || strcmp(part->command.name, owner->process) == 0)) {
             return &part->command;

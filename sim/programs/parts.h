@@ -34,20 +34,15 @@ struct program_part {
     /* Its name is that of the owner. The two words of a file are its path and its text. */
     struct program_command command;
 };
-/* The program `terrarium` sets this from its options, like `programs`. */
-struct program_parts {
-    const struct program_part *at;
-    uint32_t count;
-};
-extern struct program_parts program_parts;
 
 /* A process has its own parts, and those of its group that it does not replace. */
 struct parts_owner {
+    const struct programs *programs;
     const char *process, *group;
     bool first; /* of its group, so it runs the group's steps `prepare` and `form` */
 };
 /* Does any command have a step, or a file in {data}? */
-bool parts_have_steps(void);
+bool parts_have_steps(const struct programs *programs);
 /* Does the process run this step, or for PART_PREPARE run it or wait for it? */
 bool parts_have_step(const struct parts_owner *owner, enum part_kind kind);
 /* The command that runs the parts and then `command`, which is returned if there are none. Its

@@ -1,33 +1,48 @@
 #include "sim/programs/programs.h"
 
 #include "base/array.h"
+#include "sim/programs/parts.h"
 #include "sim/world/twin.h"
 
 #include <strings.h>
 
-struct programs programs = {.memory_mib = PROGRAM_MEMORY_MIB};
+const struct programs programs_none = {.memory_mib = PROGRAM_MEMORY_MIB};
 
-bool programs_have(enum program_kind kind)
+static bool has_kind(const struct programs *programs, enum program_kind kind)
 {
-    for (uint32_t i = 0; i < programs.count; i++) {
-        if (programs.commands[i].kind == kind) {
+    for (uint32_t i = 0; i < programs->count; i++) {
+        if (programs->commands[i].kind == kind) {
             return true;
         }
     }
     return false;
 }
 
-bool programs_are_real(void)
+struct traits programs_describe(const struct programs *programs)
 {
-    return programs_have(PROGRAM_APPLICATION) || programs_have(PROGRAM_TERRARIUM) ||
-           programs_have(PROGRAM_APACHE);
+    struct traits traits = {.programs = programs,
+                            .has_commands = programs->count > 0,
+                            .has_applications = has_kind(programs, PROGRAM_APPLICATION),
+                            .has_binaries = has_kind(programs, PROGRAM_TERRARIUM),
+                            .has_apache = has_kind(programs, PROGRAM_APACHE),
+                            .has_steps = parts_have_steps(programs),
+                            .runs_are_costly = programs->count > 0,
+                            .messages_are_opaque = programs->count > 0};
+
+    traits.has_programs = traits.has_applications || traits.has_binaries || traits.has_apache;
+    return traits;
 }
 
-const struct program_command *programs_find(struct span name)
+const struct programs *programs_of(const struct traits *traits)
 {
-    for (uint32_t i = programs.count; i-- > 0;) {
-        if (span_is(name, programs.commands[i].name)) {
-            return &programs.commands[i];
+    return traits->programs == NULL ? &programs_none : traits->programs;
+}
+
+const struct program_command *programs_find(const struct programs *programs, struct span name)
+{
+    for (uint32_t i = programs->count; i-- > 0;) {
+        if (span_is(name, programs->commands[i].name)) {
+            return &programs->commands[i];
         }
     }
     return NULL;
@@ -112,19 +127,19 @@ static char *fill_word(struct mem *mem, const char *word,
 }
 
 /* Without features=, the program gets that placeholder as it is. */
-static char *fill_features(struct guest_run *run, char *word)
+static char *fill_features(struct guest_run *run, const struct programs *programs, char *word)
 {
     struct program_placeholder table[] = {{.name = "{features}"}, {0}};
 
     if (word == NULL || strstr(word, table[0].name) == NULL) {
         return word;
     }
-    table[0].value = programs.take_features(run);
+    table[0].value = programs->take_features(run);
     return table[0].value.len == 0 ? word : fill_word(run->mem, word, table);
 }
 
-static char **fill_words(struct guest_run *run, const char *const *words,
-                         const struct program_placeholder *placeholders)
+static char **fill_words(struct guest_run *run, const struct programs *programs,
+                         const char *const *words, const struct program_placeholder *placeholders)
 {
     size_t count = 0;
     char **filled;
@@ -134,7 +149,7 @@ static char **fill_words(struct guest_run *run, const char *const *words,
     }
     filled = mem_get_zero(run->mem, (count + 1) * sizeof(*filled));
     for (size_t i = 0; filled != NULL && i < count; i++) {
-        filled[i] = fill_features(run, fill_word(run->mem, words[i], placeholders));
+        filled[i] = fill_features(run, programs, fill_word(run->mem, words[i], placeholders));
         if (filled[i] == NULL) {
             return NULL;
         }
@@ -153,11 +168,11 @@ struct sim_program *programs_prepare(struct guest_run *run, const struct program
     }
     *whole = *setup;
     whole->path = command->path;
-    whole->words = fill_words(run, command->words, placeholders);
-    whole->environment = fill_words(run, command->environment, placeholders);
+    whole->words = fill_words(run, setup->programs, command->words, placeholders);
+    whole->environment = fill_words(run, setup->programs, command->environment, placeholders);
     return whole->words == NULL || whole->environment == NULL
                ? NULL
-               : programs.make(run, sim_count_with_twins(run->sim), whole);
+               : setup->programs->make(run, sim_count_with_twins(run->sim), whole);
 }
 
 uint32_t programs_add(struct guest_run *run, const char *name,
@@ -187,10 +202,10 @@ static bool is_spelled(struct span given, const char *name)
     return given.len == strlen(name) && strncasecmp((const char *)given.at, name, given.len) == 0;
 }
 
-bool programs_accept(const char *what)
+bool programs_accept(const struct programs *programs, const char *what)
 {
-    for (uint32_t i = 0; i < programs.accepted_count; i++) {
-        const struct span given = text_trim(span_text(programs.accepted[i]));
+    for (uint32_t i = 0; i < programs->accepted_count; i++) {
+        const struct span given = text_trim(span_text(programs->accepted[i]));
 
         if (is_spelled(given, what) || is_spelled(given, programs_feature_name(what))) {
             return true;

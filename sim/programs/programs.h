@@ -1,6 +1,6 @@
 /* programs.h - unmodified programs as processes of a world (docs/simulate/programs.md).
  *
- * A scenario only names programs. Their commands come from the command line, through `programs`.
+ * A scenario only names programs. Their commands come from the command line, as a `struct programs`.
  * This folder is portable; kernel/ and tracer/ run the programs, on x86-64 Linux. */
 #ifndef SIM_PROGRAMS_PROGRAMS_H
 #define SIM_PROGRAMS_PROGRAMS_H
@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "sim/guest.h"
 #include "sim/support/quirks.h"
+#include "sim/support/traits.h"
 #include "sim/world/program.h"
 
 /* The folder of a program that contains its simulated disk. */
@@ -46,6 +47,7 @@ struct program_stalls {
     uint64_t least_us, most_us;
 };
 struct program_setup {
+    const struct programs *programs;
     const char *path;
     char *const *words, *const *environment;
     bool prints_messages; /* its standard output is not a log */
@@ -58,10 +60,12 @@ struct program_setup {
                       struct program_file files[PROGRAM_FILES_MAX]);
 };
 
-/* The program `terrarium` sets this from its options. Elsewhere it has no commands. */
+/* What the options of `terrarium` have given. It reaches a run in the traits of its scenario. */
 struct programs {
     const struct program_command *commands;
     uint32_t count;
+    const struct program_part *parts; /* see parts.h */
+    uint32_t part_count;
     uint64_t memory_mib;                        /* the limit for each process of a program */
     const char *accepted[PROGRAM_ACCEPTED_MAX]; /* the values of --accept-unsupported */
     uint32_t accepted_count;
@@ -70,17 +74,18 @@ struct programs {
                                 const struct program_setup *setup);
     struct span (*take_features)(struct guest_run *run); /* the value of {features}, or empty */
 };
-extern struct programs programs;
+extern const struct programs programs_none;
 
-bool programs_have(enum program_kind kind);
-/* False if all commands name the built-in server. */
-bool programs_are_real(void);
+/* The result points to `programs`. */
+struct traits programs_describe(const struct programs *programs);
+/* The commands of these traits; programs_none if they have none. */
+const struct programs *programs_of(const struct traits *traits);
 /* NULL if there is no such command. Of several, the last one counts. */
-const struct program_command *programs_find(struct span name);
+const struct program_command *programs_find(const struct programs *programs, struct span name);
 /* The path or name in the `what` of a struct sim_unsupported, or else all of it. */
 const char *programs_feature_name(const char *what);
 /* Has the user accepted that the model lacks it? */
-bool programs_accept(const char *what);
+bool programs_accept(const struct programs *programs, const char *what);
 struct program_placeholder {
     const char *name; /* "{hosts}"; NULL ends a table */
     struct span value;
@@ -88,8 +93,8 @@ struct program_placeholder {
      * these tables, and the results are joined with commas. Ended by NULL. */
     const struct program_placeholder *const *each;
 };
-/* The program for the process that is added next. The command replaces the first three members of
- * `setup`. Returns NULL when out of memory. */
+/* The program for the process that is added next. The command replaces the path, the words and the
+ * environment of `setup`. Returns NULL when out of memory. */
 struct sim_program *programs_prepare(struct guest_run *run, const struct program_command *command,
                                      const struct program_setup *setup,
                                      const struct program_placeholder *placeholders);

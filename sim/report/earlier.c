@@ -2,8 +2,8 @@
 
 #include "base/json.h"
 #include "command/command.h"
+#include "sim/load/host.h"
 #include "sim/load/release.h"
-#include "sim/programs/programs.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
@@ -77,7 +77,7 @@ void cli_earlier_find(const struct scenario *scenario, uint64_t seed, uint32_t j
     *earlier = (struct cli_earlier){.seeds = own.last > own.first};
     own.jobs = earlier->seeds ? jobs : 0;
     if (scenario->release != NULL || scenario->guest->old_defaults == NULL || stop_asked() ||
-        programs.count > 0) {
+        cli_traits().runs_are_costly) {
         return;
     }
     earlier->bug = finds_bug(scenario, seed);

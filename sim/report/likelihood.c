@@ -2,7 +2,6 @@
 
 #include "command/command.h"
 #include "sim/load/guests.h"
-#include "sim/programs/programs.h"
 #include "sim/search/likely/likely.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"

@@ -2,7 +2,6 @@
 #include "command/files.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
-#include "sim/programs/programs.h"
 #include "sim/report/likelihood.h"
 #include "sim/report/view/view.h"
 
@@ -37,8 +36,8 @@ static struct span module_of(const struct cli_page *page, const struct guest *gu
     if (page->module != NULL) {
         return cli_read(page->module, file) ? span_make(file->at, file->len) : span_text("");
     }
-    return cli_host.module_for == NULL || programs.count > 0 ? span_text("")
-                                                             : cli_host.module_for(guest);
+    return cli_host.module_for == NULL || cli_traits().has_commands ? span_text("")
+                                                                    : cli_host.module_for(guest);
 }
 
 bool cli_view_module(const char *path)
@@ -100,9 +99,7 @@ bool cli_view_text(const struct cli_page *page, const char *name, struct span te
     struct scenario *scenario = NULL;
     struct run *run = NULL;
     struct run_report report;
-    uint32_t count;
-    const struct guest *const *guests = cli_guests(&count);
-    bool good = view != NULL && scenario_parse(name, text, guests, count, &scenario) == ERR_OK &&
+    bool good = view != NULL && cli_parse_scenario(name, text, &scenario) == ERR_OK &&
                 (run = run_make(scenario)) != NULL;
 
     if (good) {

@@ -5,7 +5,6 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/saved.h"
-#include "sim/programs/programs.h"
 #include "sim/report/page.h"
 #include "sim/search/shrink/shrink.h"
 
@@ -24,11 +23,9 @@ static void put_comment_words(FILE *out, const char *words)
 /* NULL if it has errors. */
 static struct scenario *parse(const char *path, struct span text)
 {
-    uint32_t count;
-    const struct guest *const *guests = cli_guests(&count);
     struct scenario *scenario = NULL;
 
-    if (scenario_parse(path, text, guests, count, &scenario) != ERR_OK) {
+    if (cli_parse_scenario(path, text, &scenario) != ERR_OK) {
         scenario_drop(scenario);
         return NULL;
     }
@@ -62,7 +59,7 @@ void cli_shrunk_put_needs(struct span text, struct bytes *out)
 
 static void save_depends(const char *path, struct span text, uint64_t seed)
 {
-    struct scenario *scenario = programs.count > 0 ? parse(path, text) : NULL;
+    struct scenario *scenario = cli_traits().has_commands ? parse(path, text) : NULL;
 
     if (scenario != NULL) {
         cli_host.programs->save_depends(scenario, seed);

@@ -89,6 +89,9 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
 #define OUTPUT_ASSERTION_CHECK "program-assertion"
 #define OUTPUT_ASSERTION_HELP  "no assertion of an Antithesis SDK fails in an unmodified program"
 
+struct programs;
+/* The commands of the scenario. */
+const struct programs *guest_programs(const struct guest_run *run);
 struct program_rules;
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
 /* The value of features= in the `cluster` line, for a program; empty without that option. */

@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "sim/guest.h"
 #include "sim/support/bump.h"
+#include "sim/support/traits.h"
 
 #define SCN_FILE_MAX      (1u << 20) /* bytes of one file */
 #define SCN_LINES_MAX     20000u
@@ -292,6 +293,7 @@ struct scenario {
     const char *file;
     struct span text; /* as read */
     const struct guest *guest;
+    struct traits traits;
     const char
         *release; /* selects the defaults of the servers (sim/support/release.h); may be NULL */
     struct scn_line *lines;
@@ -313,6 +315,14 @@ struct scenario {
  * ERR_FORMAT. */
 enum err scenario_parse(const char *file, struct span text, const struct guest *const *guests,
                         uint32_t guest_count, struct scenario **scenario);
+/* The same for processes that are not all built in. The scenario keeps the traits for its runs. */
+struct scn_setting {
+    const struct guest *const *guests;
+    uint32_t guest_count;
+    struct traits traits;
+};
+enum err scenario_parse_in(const struct scn_setting *setting, const char *file, struct span text,
+                           struct scenario **scenario);
 void scenario_drop(struct scenario *scenario);
 /* True if a `cluster` line has the name of a protocol, known or not. */
 bool scenario_names_guest(const struct scenario *scenario);

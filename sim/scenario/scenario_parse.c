@@ -415,9 +415,10 @@ static enum err scenario_open(const char *file, struct scenario **scenario)
     return ERR_OK;
 }
 
-static enum err parse_once(const char *file, struct span text, const struct guest *const *guests,
-                           uint32_t guest_count, struct scenario **scenario)
+static enum err parse_once(const struct scn_setting *setting, const char *file, struct span text,
+                           struct scenario **scenario)
 {
+    const struct guest *const *guests = setting->guests;
     struct scn_parse parse = {0};
     const struct guest *named;
     struct span copy;
@@ -428,6 +429,7 @@ static enum err parse_once(const char *file, struct span text, const struct gues
     }
     parse.scenario = *scenario;
     (*scenario)->guest = guests[0];
+    (*scenario)->traits = setting->traits;
     if (scn_is_recording(text)) {
         (*scenario)->bump.mem.limit_bytes += (uint64_t)text.len * SCN_RECORDING_EXPANSION;
     }
@@ -437,7 +439,8 @@ static enum err parse_once(const char *file, struct span text, const struct gues
         scn_wrong(&parse, 1, "the file is too large: the limit is 1 MiB", (struct span){0});
     } else if (copy.at == NULL) {
         parse.failed = true;
-    } else if (split_lines(&parse, copy) && guest_named(&parse, guests, guest_count, &named)) {
+    } else if (split_lines(&parse, copy) &&
+               guest_named(&parse, guests, setting->guest_count, &named)) {
         parse_with(&parse, named == NULL ? guests[0] : named);
     }
     if (parse.failed) {
@@ -461,20 +464,21 @@ bool scenario_names_guest(const struct scenario *scenario)
     return false;
 }
 
-enum err scenario_parse(const char *file, struct span text, const struct guest *const *guests,
-                        uint32_t guest_count, struct scenario **scenario)
+enum err scenario_parse_in(const struct scn_setting *setting, const char *file, struct span text,
+                           struct scenario **scenario)
 {
-    enum err err = parse_once(file, text, guests, guest_count, scenario);
+    enum err err = parse_once(setting, file, text, scenario);
 
     if (err != ERR_FORMAT || scenario_names_guest(*scenario)) {
         return err;
     }
     /* No protocol is named: try whether the words of another guest fit. If none does, report the
      * problems for the guest that fits best. */
-    for (uint32_t i = 1; i < guest_count; i++) {
+    for (uint32_t i = 1; i < setting->guest_count; i++) {
         struct scenario *other;
 
-        err = parse_once(file, text, &guests[i], 1, &other);
+        err = parse_once(&(struct scn_setting){&setting->guests[i], 1, setting->traits}, file, text,
+                         &other);
         if (err == ERR_OK) {
             scenario_drop(*scenario);
             *scenario = other;
@@ -494,6 +498,13 @@ enum err scenario_parse(const char *file, struct span text, const struct guest *
         scenario_drop(other);
     }
     return ERR_FORMAT;
+}
+
+enum err scenario_parse(const char *file, struct span text, const struct guest *const *guests,
+                        uint32_t guest_count, struct scenario **scenario)
+{
+    return scenario_parse_in(&(struct scn_setting){.guests = guests, .guest_count = guest_count},
+                             file, text, scenario);
 }
 
 void scenario_drop(struct scenario *scenario)

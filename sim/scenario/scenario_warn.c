@@ -1,7 +1,5 @@
 #include "sim/scenario/scenario_in.h"
 
-#include "sim/programs/programs.h"
-
 /* warns about valid words that refer to nothing in this file: a role that no process can have, a
  * node that no line creates, a server that does not exist. A condition on them is always or never
  * true, whatever the servers do. The line still runs unchanged. */
@@ -9,10 +7,8 @@
 /* What an application does is known only when it runs. `sim fuzz` also adds its clients. */
 static bool has_application(const struct scenario *scenario)
 {
-    for (uint32_t i = 0; i < programs.count; i++) {
-        if (programs.commands[i].kind == PROGRAM_APPLICATION) {
-            return true;
-        }
+    if (scenario->traits.has_applications) {
+        return true;
     }
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         for (uint32_t t = 0;

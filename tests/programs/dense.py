@@ -51,6 +51,14 @@ def profiles():
     check(any(int(ms) >= 60000 for ms in re.findall(r'at \+(\d+)ms', world(8))), 'seed 8 has a long outage')
 
 
+def kinds_in_help():
+    """These clusters cannot run without a program, so naming one does not change their kinds of faults."""
+    for guest in 'programs', 'maelstrom':
+        without, given = (sim('fuzz', '--guest', guest, *words, '--help') for words in ((), node()))
+        expect(f'the help of {guest}', without, given)
+        expect_text('a kind that only programs get', without, r'\bepisode\b')
+
+
 def shapes():
     """The worlds of any cluster are valid. These servers only print, so their worlds are cheap."""
     chatter = 'sh -c "while echo leads now; do sleep 2; done"'
@@ -178,5 +186,6 @@ def loading():
         expect(f'load={load}', (result['exit'] == 1, result['workload']['acknowledged']), (code == 1, least))
 
 
-main([calibration, profiles, shapes, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling,
+main([calibration, profiles, kinds_in_help,
+      shapes, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling,
       waits, aimed_clients, loading, frequent_bug, one_fault_of_a_role])

@@ -304,11 +304,12 @@ START_TEST(except_takes_a_verb_or_names_its_kind)
     text_init(&why, room, sizeof(room));
     guest.worlds = (const char *const[]){"cluster pulse", "except delay slow", NULL};
     ck_assert(!random_template_warning(&guest, &why));
-    ck_assert(random_is_excepted(&guest, "slow-link") && random_is_excepted(&guest, "slow-disk"));
+    ck_assert(random_is_excepted(&guest, &(struct traits){0}, "slow-link") &&
+              random_is_excepted(&guest, &(struct traits){0}, "slow-disk"));
 
     guest.worlds = (const char *const[]){"cluster pulse", "except partition", NULL};
     ck_assert(random_template_warning(&guest, &why) && strstr(room, "`cut`") != NULL);
-    ck_assert(!random_is_excepted(&guest, "cut"));
+    ck_assert(!random_is_excepted(&guest, &(struct traits){0}, "cut"));
 }
 END_TEST
 

@@ -25,12 +25,12 @@ static struct program_part parts[UNMODIFIED_MAX];
 static struct unmodified_binding command_bindings[UNMODIFIED_MAX], part_bindings[UNMODIFIED_MAX];
 static const char *files[FILES_MAX + 1];
 static char given[4096];
+static struct programs programs = {
+    .commands = commands, .parts = parts, .memory_mib = PROGRAM_MEMORY_MIB};
 
 void unmodified_init(void)
 {
     cluster_set_ensemble((struct cluster_ensemble){&zookeeper_guest, zk_programs_adopt});
-    programs.commands = commands;
-    program_parts.at = parts;
 }
 
 bool unmodified_is_possible(const char *option)
@@ -73,7 +73,7 @@ const struct unmodified_binding *unmodified_binding(uint32_t nth)
     if (nth < programs.count) {
         return &command_bindings[nth];
     }
-    return nth - programs.count < program_parts.count ? &part_bindings[nth - programs.count] : NULL;
+    return nth - programs.count < programs.part_count ? &part_bindings[nth - programs.count] : NULL;
 }
 
 static bool take_command(const struct unmodified_source *source, const char *binding)
@@ -109,11 +109,11 @@ static bool take_part(const struct unmodified_source *source, const char *bindin
     if (!unmodified_parse_part(source, binding, &part)) {
         return false;
     }
-    while (at < program_parts.count && !is_same_part(&parts[at], &part)) {
+    while (at < programs.part_count && !is_same_part(&parts[at], &part)) {
         at++;
     }
-    if (at == program_parts.count || overrides(source, part_bindings[at].file)) {
-        program_parts.count += at == program_parts.count ? 1 : 0;
+    if (at == programs.part_count || overrides(source, part_bindings[at].file)) {
+        programs.part_count += at == programs.part_count ? 1 : 0;
         parts[at] = part;
         keep_binding(source, binding, &part_bindings[at]);
     }
@@ -125,7 +125,7 @@ bool unmodified_take(const struct unmodified_source *source, const char *binding
     bool is_part = binding != NULL && binding[strcspn(binding, ".= ")] == '.' &&
                    binding[0] != '.' && binding[strcspn(binding, "= ")] == '=';
 
-    if ((is_part ? program_parts.count : programs.count) == UNMODIFIED_MAX) {
+    if ((is_part ? programs.part_count : programs.count) == UNMODIFIED_MAX) {
         cli_error(source->place, "there may be at most 80 programs, and 80 files and steps");
         return false;
     }
@@ -293,7 +293,7 @@ static bool is_overridden(const struct scenario *scenario, const struct program_
     }
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         const struct scn_name *name = &scenario->names[i];
-        const struct program_command *own = programs_find(name->text);
+        const struct program_command *own = programs_find(&programs, name->text);
         bool member = of_servers ? is_zookeeper_server(scenario, name)
                                  : is_member(scenario, name, command->name);
 
@@ -321,7 +321,7 @@ static bool may_be_idle(const struct scenario *scenario, const char *name, const
 /* The owner of a part is a group, a process or an application. */
 static bool has_owner(const struct scenario *scenario, const struct program_part *part)
 {
-    const struct program_command *command = programs_find(span_text(part->command.name));
+    const struct program_command *command = programs_find(&programs, span_text(part->command.name));
     bool has = is_used(scenario, &part->command);
 
     if (scenario->guest != &zookeeper_guest) {
@@ -338,7 +338,7 @@ static bool has_owner(const struct scenario *scenario, const struct program_part
 
 static bool parts_fit(const struct scenario *scenario)
 {
-    for (uint32_t i = 0; i < program_parts.count; i++) {
+    for (uint32_t i = 0; i < programs.part_count; i++) {
         const char *name = parts[i].command.name;
         const char *why = NULL;
 
@@ -406,7 +406,8 @@ static bool can_play(const struct scenario *scenario)
     return can;
 }
 
-const struct cli_programs unmodified_programs = {.take = take,
+const struct cli_programs unmodified_programs = {.given = &programs,
+                                                 .take = take,
                                                  .take_file = take_file,
                                                  .take_memory = take_memory,
                                                  .take_accepted = take_accepted,

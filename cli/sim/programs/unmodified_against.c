@@ -44,20 +44,28 @@ static void side_play(struct side *side, uint64_t seed)
     side->wall_us = cli_wall_us() - start_us;
 }
 
-static void rival_play(struct side *side, uint64_t seed)
-{
-    const struct programs own = programs;
-    struct program_command commands[UNMODIFIED_MAX + 1] = {rival};
+/* The same scenario, with the rival in place of the servers that were given. */
+struct rival_setting {
+    struct program_command commands[UNMODIFIED_MAX + 1];
+    struct programs programs;
+    struct scenario scenario; /* shares the memory of the original, so it is never dropped */
+};
 
-    programs.commands = commands;
-    programs.count = 1;
-    for (uint32_t i = 0; i < own.count; i++) {
-        if (own.commands[i].kind == PROGRAM_APPLICATION) {
-            commands[programs.count++] = own.commands[i];
+static void rival_init(struct rival_setting *setting, const struct scenario *scenario)
+{
+    const struct programs *own = programs_of(&scenario->traits);
+
+    setting->commands[0] = rival;
+    setting->programs = *own;
+    setting->programs.commands = setting->commands;
+    setting->programs.count = 1;
+    for (uint32_t i = 0; i < own->count; i++) {
+        if (own->commands[i].kind == PROGRAM_APPLICATION) {
+            setting->commands[setting->programs.count++] = own->commands[i];
         }
     }
-    side_play(side, seed);
-    programs = own;
+    setting->scenario = *scenario;
+    setting->scenario.traits = programs_describe(&setting->programs);
 }
 
 /* ---- differences ---- */
@@ -227,11 +235,13 @@ int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t 
                        bool json)
 {
     struct side *sides = calloc(2, sizeof(*sides));
+    struct rival_setting other;
     int result = CLI_USAGE;
 
+    rival_init(&other, scenario);
     for (uint32_t i = 0; sides != NULL && i < 2; i++) {
         exchanges_init(&sides[i].exchanges);
-        sides[i].run = run_make(scenario);
+        sides[i].run = run_make(i == 0 ? scenario : &other.scenario);
     }
     if (scenario->guest != &zookeeper_guest) {
         cli_error(scenario->file, "--against supports only ZooKeeper clusters");
@@ -239,7 +249,7 @@ int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t 
         cli_error(scenario->file, "out of memory");
     } else {
         side_play(&sides[0], seed);
-        rival_play(&sides[1], seed);
+        side_play(&sides[1], seed);
         result = conclude(scenario,
                           &(struct comparison){
                               .ours = &sides[0], .theirs = &sides[1], .tolerance_us = tolerance_us},

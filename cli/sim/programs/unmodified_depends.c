@@ -124,11 +124,11 @@ uint64_t unmodified_hash(void)
     uint64_t sum = 0;
     uint64_t hash;
 
-    for (uint32_t i = 0; i < programs.count; i++) {
-        sum = hash_command(&programs.commands[i], sum);
+    for (uint32_t i = 0; i < unmodified_programs.given->count; i++) {
+        sum = hash_command(&unmodified_programs.given->commands[i], sum);
     }
-    for (uint32_t i = 0; i < program_parts.count; i++) {
-        sum = hash_command(&program_parts.at[i].command, sum);
+    for (uint32_t i = 0; i < unmodified_programs.given->part_count; i++) {
+        sum = hash_command(&unmodified_programs.given->parts[i].command, sum);
     }
     for (uint32_t i = 0; unmodified_file(i) != NULL; i++) {
         sum = file_hash(unmodified_file(i), &hash) ? hash_u64(hash, sum) : sum;
@@ -152,13 +152,13 @@ static uint64_t hash_words(const struct program_command *command)
 /* Other options may give the same commands, as the saved NAME.programs does. */
 static void commands_line(char line[FACT_BYTES])
 {
-    unsigned long long sum = programs.memory_mib;
+    unsigned long long sum = unmodified_programs.given->memory_mib;
 
-    for (uint32_t i = 0; i < programs.count; i++) {
-        sum += hash_words(&programs.commands[i]);
+    for (uint32_t i = 0; i < unmodified_programs.given->count; i++) {
+        sum += hash_words(&unmodified_programs.given->commands[i]);
     }
-    for (uint32_t i = 0; i < program_parts.count; i++) {
-        sum += hash_words(&program_parts.at[i].command);
+    for (uint32_t i = 0; i < unmodified_programs.given->part_count; i++) {
+        sum += hash_words(&unmodified_programs.given->parts[i].command);
     }
     snprintf(line, FACT_BYTES, "commands %016llx", sum);
 }
@@ -270,7 +270,7 @@ static void save_log(struct run *run)
 
 void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
 {
-    struct run *run = programs.count == 0 ? NULL : run_make(scenario);
+    struct run *run = unmodified_programs.given->count == 0 ? NULL : run_make(scenario);
     struct run_report report;
     char value[FACT_BYTES];
     char path[PATH_MAX];
@@ -319,7 +319,8 @@ static void compare_line(char *line, struct text *why)
         text_str(why,
                  "the processor could not hide RDRAND, whose random numbers a program may use");
     }
-    if (strncmp(line, "absent ", 7) == 0 && programs.count > 0 && access(line + 7, F_OK) == 0) {
+    if (strncmp(line, "absent ", 7) == 0 && unmodified_programs.given->count > 0 &&
+        access(line + 7, F_OK) == 0) {
         text_quoted(why, span_text(line + 7));
         text_str(why, " is new");
     }
@@ -327,7 +328,7 @@ static void compare_line(char *line, struct text *why)
         text_parse_hex(span_make(line + 5, 16), &saved) == ERR_OK) {
         bool exists = (line[0] == 'f' ? file_hash : folder_hash)(line + 22, &hash);
 
-        if (programs.count > 0 && (!exists || hash != saved)) {
+        if (unmodified_programs.given->count > 0 && (!exists || hash != saved)) {
             text_quoted(why, span_text(line + 22));
             text_str(why, exists ? " has changed" : " is missing");
         }

@@ -108,7 +108,7 @@ static struct tracee *launch(struct kernel *kernel, struct text *why)
         .words = kernel->setup->words,
         .host_run_folder = kernel_has_quirk(kernel, QUIRK_HOST_RUN_FOLDER),
         .untraced_access = kernel_has_quirk(kernel, QUIRK_UNTRACED_ACCESS),
-        .memory_mib = programs.memory_mib,
+        .memory_mib = kernel->setup->programs->memory_mib,
         .seed = rand_next(&kernel->entropy)};
     struct tracee *first = NULL;
     struct bytes files;

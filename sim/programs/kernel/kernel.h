@@ -11,7 +11,7 @@
 
 struct tracer;
 
-/* For programs.make. */
+/* For `make` in struct programs. */
 struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
 /* NULL while the program is down. */

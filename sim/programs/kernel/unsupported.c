@@ -57,7 +57,7 @@ int64_t unsupported_record(struct kernel *kernel, const char *what, struct sim_u
     text_str(&text, what);
     use.at_us = sim_now(kernel->run->sim);
     use.lines_before = kernel->refusals.lines;
-    if (!use.harmless && programs_accept(what)) {
+    if (!use.harmless && programs_accept(kernel->setup->programs, what)) {
         use.harmless = "--accept-unsupported names it";
     }
     if (!use.harmless && kernel->setup->prints_messages) {

@@ -2,7 +2,6 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/programs/parts.h"
 #include "sim/runner/faults/runner_fault.h"
 
 /* runner_fuzz.c - chooses the faults of a `fuzz` line and their times; runner_fault.h applies them.
@@ -158,7 +157,7 @@ static void fuzz_rate(const struct run *run, enum scn_fuzz_param feature, uint32
 /* The steps that form a cluster are spared the faults of single records. */
 static bool rates_wait(const struct run *run)
 {
-    return parts_have_steps() && run->scenario->warmup != NULL &&
+    return run->scenario->traits.has_steps && run->scenario->warmup != NULL &&
            run->scenario->warmup->time_us > 0;
 }
 

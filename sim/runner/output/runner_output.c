@@ -160,6 +160,11 @@ static void note_checked(struct run *run, const struct output_entry *entry)
     }
 }
 
+const struct programs *guest_programs(const struct guest_run *run)
+{
+    return programs_of(&((const struct run *)(const void *)run)->scenario->traits);
+}
+
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules)
 {
     const struct scenario *scenario = ((const struct run *)(const void *)run)->scenario;

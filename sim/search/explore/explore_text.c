@@ -2,7 +2,6 @@
 #include "sim/search/explore/explore_in.h"
 
 #include "base/ensure.h"
-#include "sim/programs/programs.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
 
@@ -152,7 +151,7 @@ static void write_ending(struct explore *explore, bool recovery)
             maker->write_recovery(explore->scenario, out);
         }
     }
-    if (programs_have(PROGRAM_APPLICATION)) {
+    if (explore->scenario->traits.has_applications) {
         put(out, "at +10s\n"); /* they reconnect, and finish their work */
     }
     for (uint32_t i = 0; i < explore->own_ending; i++) {
@@ -388,8 +387,9 @@ struct scenario *explore_parse(struct explore *explore, const struct explore_fau
 
     write_run(explore, faults, count, held, &explore->text);
     if (!explore->text.failed) {
-        (void)scenario_parse(explore->scenario->file, bytes_span(&explore->text),
-                             &explore->scenario->guest, 1, &scenario);
+        (void)scenario_parse_in(
+            &(struct scn_setting){&explore->scenario->guest, 1, explore->scenario->traits},
+            explore->scenario->file, bytes_span(&explore->text), &scenario);
     }
     return scenario;
 }

@@ -1,7 +1,6 @@
 /* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/programs/parts.h"
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
@@ -27,7 +26,7 @@ static bool is_late(const char *line)
 /* The option for the `cluster` line; NULL if the world needs none, or if the user has chosen. */
 static const char *watchdog_word(const struct random_ask *ask)
 {
-    if (!programs_are_real() ||
+    if (!ask->traits.has_programs ||
         (ask->base != NULL && ask->base->common_args[SCN_CLUSTER_WATCHDOG].given)) {
         return NULL;
     }
@@ -41,7 +40,7 @@ static const char *until_formed(const struct random_ask *ask)
     bool shown =
         guest->service != NULL && guest->streams_only && !random_base_acts_early(ask->base);
 
-    return parts_have_steps() && !shown ? "formed" : NULL;
+    return ask->traits.has_steps && !shown ? "formed" : NULL;
 }
 
 /* Episodes need a running service, so the other worlds make up for their share. */
@@ -60,8 +59,8 @@ static bool chooses_cold_start(const struct random_ask *ask)
 void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out)
 {
     const struct scn_line *own = ask->base == NULL ? NULL : ask->base->warmup;
-    bool spares =
-        parts_have_steps() && (ask->guest->variant != NULL || !random_base_acts_early(ask->base));
+    bool spares = ask->traits.has_steps &&
+                  (ask->guest->variant != NULL || !random_base_acts_early(ask->base));
     bool cold =
         !spares && (chooses_cold_start(ask) || (own == NULL && random_base_acts_early(ask->base)));
     struct span condition = own != NULL && (own->condition.words.len > 0 || !spares)
@@ -69,7 +68,7 @@ void random_put_warmup(const struct random_ask *ask, const char *until, struct b
                                 : span_text(until == NULL ? "" : until);
     const uint64_t time_us = own != NULL ? own->time_us : WARMUP_US;
 
-    if (programs.count == 0) {
+    if (!ask->traits.has_commands) {
         return;
     }
     draws_put(out, "warmup    ");
@@ -201,7 +200,7 @@ static void write_stalls(struct world *world)
  * step back would delay the timers of a program past the recovery time. */
 static void write_clock_repair(struct world *world)
 {
-    if (programs_are_real() && random_has(world, BIT(CLOCK_JUMP))) {
+    if (world->ask->traits.has_programs && random_has(world, BIT(CLOCK_JUMP))) {
         draws_put(world->out, "          skew everyone +1h\n");
     }
 }
@@ -252,7 +251,8 @@ static struct scenario *write_cluster(struct world *world)
         random_add_load(world);
     }
     random_take_words(world->ask, world->out); /* they may change the set of processes */
-    (void)scenario_parse("world", bytes_span(world->out), &world->ask->guest, 1, &scenario);
+    (void)scenario_parse_in(&(struct scn_setting){&world->ask->guest, 1, world->ask->traits},
+                            "world", bytes_span(world->out), &scenario);
     if (scenario != NULL && scenario->error_count == 0) {
         learn_names(world, scenario);
         learn_options(world, scenario);
@@ -371,7 +371,7 @@ static void write_ending(struct world *world)
         write_template(world, true);
     }
     run_ms += time_allowed_ms(bytes_tail(world->out, from));
-    run_ms += programs_are_real() ? settle_ms(world) : 0;
+    run_ms += world->ask->traits.has_programs ? settle_ms(world) : 0;
     (void)random_put_if(world, 0, "at +0s    end\nrun       #ms\n", &run_ms);
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "sim/support/traits.h"
 #include "sim/world/impact.h"
 
 struct calibration;
@@ -21,6 +22,7 @@ struct scenario;
 
 struct random_ask {
     const struct guest *guest;
+    struct traits traits;
     uint64_t seed;    /* above 0 */
     uint32_t profile; /* index into maker->profiles */
     uint32_t servers; /* ZooKeeper voters; 0: chosen at random from 1, 3 and 5 */
@@ -92,8 +94,9 @@ const struct random_maker *random_maker_of(const struct guest *guest);
 /* True if an `except` or `also` line of the guest's template has a word that means nothing there.
  * `why` then gets a sentence about the first one. */
 bool random_template_warning(const struct guest *guest, struct text *why);
-/* True if an `except` line of the guest's template excludes the kind of fault with this name. */
-bool random_is_excepted(const struct guest *guest, const char *kind);
+/* True if an `except` line of the guest's template, or one of the traits, excludes the kind of fault
+ * with this name. */
+bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct random_ask *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */

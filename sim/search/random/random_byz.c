@@ -1,7 +1,6 @@
 /* random_byz.c - the tactics of the Byzantine nodes of a random world, one kind of fault each. */
 #include "sim/search/random/random_byz.h"
 #include "base/array.h"
-#include "sim/programs/programs.h"
 
 #define TYPES_MAX 8u /* of messages that one tactic has separate lines for */
 
@@ -382,12 +381,13 @@ void random_write_byz(struct world *world)
     attack_end(&attack);
 }
 
-uint64_t random_byz_impossible(const struct guest *guest)
+uint64_t random_byz_impossible(const struct random_ask *ask)
 {
+    const struct guest *guest = ask->guest;
     uint64_t kinds = guest->streams_only ? BIT(ECHO) | BIT(RELAY) | BIT(LAG) : 0;
     bool layouts = guest->byzantine != NULL && guest->byzantine->layout_count > 0;
 
-    if (programs.count > 0) { /* their messages are opaque */
+    if (ask->traits.messages_are_opaque) {
         return KINDS_MUTATION & ~BIT(AMNESIA);
     }
     return kinds | (layouts ? 0 : BIT(CERTIFICATE) | BIT(IMPERSONATE));

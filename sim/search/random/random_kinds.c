@@ -1,7 +1,6 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
 #include "base/array.h"
 #include "sim/byzantine.h"
-#include "sim/programs/programs.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/kind_words.h"
@@ -170,12 +169,16 @@ bool random_template_warning(const struct guest *guest, struct text *why)
 
 /* ---- choosing ---- */
 
-static uint64_t excepted(const struct guest *guest)
+static uint64_t excepted(const struct guest *guest, const struct traits *traits)
 {
     const uint64_t forgeries = BIT(ALTER) | BIT(EQUIVOCATE) | BIT(COPY) | BIT(CERTIFICATE) |
                                BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(AMNESIA) | BIT(TWIN);
+    /* Apache does not fsync its snapshots or directories, and may hang after a disk error. */
+    const uint64_t of_disks = traits->has_apache ? BIT(POWER) | BIT(TEAR) | BIT(DISK_ERROR) |
+                                                       BIT(DISK_FULL) | BIT(SYNC_FAILS)
+                                                 : 0;
     struct span unknown;
-    uint64_t kinds = with_stronger(listed(guest, "except", UINT64_MAX, &unknown));
+    uint64_t kinds = with_stronger(listed(guest, "except", UINT64_MAX, &unknown) | of_disks);
 
     /* In a template, these words keep the wider meaning that they had before the other kinds. */
     kinds |= (kinds & BIT(LIE)) != 0 ? forgeries : 0;
@@ -184,9 +187,9 @@ static uint64_t excepted(const struct guest *guest)
     return kinds | ((kinds & BIT(CUT)) != 0 ? BIT(ROUND_CUT) : 0);
 }
 
-bool random_is_excepted(const struct guest *guest, const char *kind)
+bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind)
 {
-    uint64_t kinds = random_maker_of(guest) == &random_any ? excepted(guest) : 0;
+    uint64_t kinds = random_maker_of(guest) == &random_any ? excepted(guest, traits) : 0;
 
     for (uint32_t i = 0; i < KIND_COUNT; i++) {
         if (strcmp(random_kind_names[i], kind) == 0) {
@@ -198,7 +201,7 @@ bool random_is_excepted(const struct guest *guest, const char *kind)
 
 bool random_tests_locking(const struct random_ask *ask)
 {
-    return programs_are_real() && random_maker_of(ask->guest) == &random_any &&
+    return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
            (ask->profile == PROFILE_BYZANTINE || ask->profile == PROFILE_TWINS) &&
            guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
 }
@@ -217,17 +220,18 @@ static uint64_t possible(const struct random_ask *ask)
         !scenario_guest_has_setup(guest, "buggify")) {
         kinds |= BIT(BUGGIFY);
     }
-    kinds &= ~random_byz_impossible(guest);
+    kinds &= ~random_byz_impossible(ask);
     kinds |= ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL ? BIT(EPISODE) : 0;
     kinds |= random_tests_locking(ask) ? BIT(EPISODE) : 0;
-    kinds &= programs_are_real() ? UINT64_MAX : ~(BIT(STALL) | BIT(EPISODE));
+    kinds &= ask->traits.has_programs ? UINT64_MAX : ~(BIT(STALL) | BIT(EPISODE));
     /* Its repairs would cut the faults of the user's `fuzz` line short. */
     kinds &= random_has_own_faults(ask) ? ~BIT(SUCCESSION) : UINT64_MAX;
     kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
     kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
     kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
     kinds &= scenario_guest_has_setup(guest, "round") ? ~BIT(ROUND_CUT) : UINT64_MAX;
-    return kinds & ~excepted(guest) & (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
+    return kinds & ~excepted(guest, &ask->traits) &
+           (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
 }
 
 bool random_wants_twins(const struct random_ask *ask)
@@ -256,7 +260,7 @@ static enum world_form form_of(const struct random_ask *ask)
 
 bool random_is_dense(const struct random_ask *ask)
 {
-    return programs_are_real() && random_maker_of(ask->guest) == &random_any &&
+    return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
            form_of(ask) == FORM_DENSE;
 }
 
@@ -362,7 +366,8 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
 /* Its partitions come with resets and delays in either profile. */
 static uint64_t choose_for_locking(struct world *world, uint64_t all)
 {
-    const uint64_t links = (BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK)) & ~excepted(world->guest);
+    const uint64_t links =
+        (BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK)) & ~excepted(world->guest, &world->ask->traits);
     uint64_t kinds = BIT(EPISODE) | BIT(ROUND_CUT) | BIT(CRASH) | BIT(TWIN);
 
     draws_stream(&world->draws, 1);
@@ -400,5 +405,6 @@ void random_choose_kinds(struct world *world)
     world->kinds &= (world->ask->omit & BIT(POWER)) != 0 ? ~BIT(TEAR) : UINT64_MAX;
     /* A template excludes `event` for its crashes, which an episode does not need. */
     world->triggers = (world->ask->omit & BIT(EVENT)) == 0 &&
-                      (world->form == FORM_DENSE || (excepted(world->guest) & BIT(EVENT)) == 0);
+                      (world->form == FORM_DENSE ||
+                       (excepted(world->guest, &world->ask->traits) & BIT(EVENT)) == 0);
 }

@@ -9,7 +9,6 @@
 #include "sim/search/random/random_twins.h"
 
 #include "base/bits.h"
-#include "sim/programs/programs.h"
 #include "sim/scenario/twins.h"
 
 #define ROUNDS_MAX 6u
@@ -56,8 +55,8 @@ void random_put_twins(struct world *world, uint64_t twins)
             draws_put(world->out, "twin      ");
             random_put_name(world, i);
             draws_stream(&world->draws, STREAM_BIRTH);
-            if (programs.count > 0 && world->ask->rounds == 0 && world->form == FORM_SCATTERED &&
-                draws_one_in(&world->draws, 4)) {
+            if (world->ask->traits.has_commands && world->ask->rounds == 0 &&
+                world->form == FORM_SCATTERED && draws_one_in(&world->draws, 4)) {
                 (void)random_put_if(world, 0, " from #ms",
                                     NUMBERS(draws_between(&world->draws, 1, world->calm_ms / 2)));
             }
@@ -458,6 +457,6 @@ void random_write_twins(struct world *world)
     if (world->servers > 1) {
         write_requests(world, plan.servers.second);
         draws_stream(&world->draws, STREAM_PLAN);
-        (programs.count > 0 ? write_periods : write_schedule)(&plan);
+        (world->ask->traits.messages_are_opaque ? write_periods : write_schedule)(&plan);
     }
 }

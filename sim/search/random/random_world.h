@@ -238,7 +238,7 @@ void random_choose_faulty(struct world *world, const struct scenario *scenario);
 /* random_byz_lock.c: set `locks`, for random_choose_faulty. */
 void random_choose_lock(struct world *world);
 /* random_byz.c: the kinds that would never have an effect on this guest. */
-uint64_t random_byz_impossible(const struct guest *guest);
+uint64_t random_byz_impossible(const struct random_ask *ask);
 
 /* random.c: complete a line with the actions that end all faults, or with those that start the
  * processes that have exited because of them. */

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 #include "base/rand.h"
-#include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/verbs.h"
 
@@ -11,20 +10,15 @@
 #define CALM_US  10000000u /* see shrink.at_end */
 #define SLACK_US 3000000u  /* a slow candidate may fail so much later than the text */
 
-/* A run with unmodified programs takes seconds. */
-static bool is_costly(void)
-{
-    return programs.count > 0;
-}
-
 /* ---- running candidates ---- */
 
 static struct scenario *parse(struct shrink *shrink, struct span bytes)
 {
+    const struct scn_setting setting = {shrink->options->guests, shrink->options->guest_count,
+                                        shrink->traits};
     struct scenario *scenario = NULL;
 
-    if (scenario_parse(shrink->file, bytes, shrink->options->guests, shrink->options->guest_count,
-                       &scenario) == ERR_OK &&
+    if (scenario_parse_in(&setting, shrink->file, bytes, &scenario) == ERR_OK &&
         scenario->error_count == 0) {
         scenario->release = shrink->release;
         return scenario;
@@ -121,7 +115,7 @@ static bool fails_at_end(const struct run_report *report)
 {
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
-            return report->verdicts[i].line->kind == SCN_FINALLY && is_costly();
+            return report->verdicts[i].line->kind == SCN_FINALLY;
         }
     }
     return report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
@@ -173,10 +167,10 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
     shrink_describe(&report, signature, shrink->report);
     if (into != NULL) {
         measure(scenario, &report, into);
-        into->at_end = fails_at_end(&report);
+        into->at_end = shrink->traits.runs_are_costly && fails_at_end(&report);
         into->calm_us = report.calm_us < CALM_US ? report.calm_us : CALM_US;
         into->by_check = (report.found && !into->at_end) || report.result == RUN_DEFECT;
-        if (is_costly()) {
+        if (shrink->traits.runs_are_costly) {
             find_idle(run, &report, into->idle);
         }
         into->missed = !into->by_check && shrink_is_missed(&report);
@@ -280,7 +274,7 @@ static bool is_same_protocol(const struct shrink *shrink, const struct scenario 
 /* A run that lasts longer than this is rejected, so it need not finish. */
 static uint64_t limit_us(const struct shrink *shrink)
 {
-    if (!is_costly()) {
+    if (!shrink->traits.runs_are_costly) {
         return shrink->original.sim_us;
     }
     return (shrink->until_us < shrink->original.sim_us ? shrink->until_us
@@ -312,10 +306,11 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
                (!shrink->at_end || measured.calm_us >= shrink->calm_us);
     }
     if (same) {
-        measured.by_check = measured.by_check || is_costly();
+        measured.by_check = measured.by_check || shrink->traits.runs_are_costly;
         measure_whole(shrink, scenario, &measured);
         same = measured.misuses <= shrink->misuses &&
-               (is_costly() ? shrink->until_us : measured.size.sim_us) <= longest_us &&
+               (shrink->traits.runs_are_costly ? shrink->until_us : measured.size.sim_us) <=
+                   longest_us &&
                (!shrink->must_fit || fits(shrink, &measured.size));
     }
     same = same && shrink_controls_pass(shrink, scenario, text);
@@ -640,7 +635,7 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     if (!shrink->report->fails) {
         return false;
     }
-    if (!is_costly()) {
+    if (!shrink->traits.runs_are_costly) {
         measure_whole(shrink, scenario, &measured);
     }
     shrink->at_end = measured.at_end;
@@ -650,8 +645,8 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     shrink->misuses = measured.misuses;
     keep(shrink, &shrink->text, &measured.size);
     shrink_controls_choose(shrink, scenario,
-                           measured.by_check ||
-                               (is_costly() && !measured.missed && !measured.at_end));
+                           measured.by_check || (shrink->traits.runs_are_costly &&
+                                                 !measured.missed && !measured.at_end));
     shrink->report->frozen = measured.missed && !shrink->control && !shrink->planted;
     return true;
 }
@@ -707,7 +702,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
     shrink->spins = may_spin(scenario);
     if (first_play(shrink, scenario) && shrink->report->frozen) {
         reduce_frozen(shrink, scenario);
-    } else if (shrink->report->fails && is_costly()) {
+    } else if (shrink->report->fails && shrink->traits.runs_are_costly) {
         unroll_faults(shrink, scenario, bytes_span(bare));
         shrink_slow(shrink);
     } else if (shrink->report->fails) {
@@ -745,7 +740,7 @@ static bool finish(struct shrink *shrink, struct bytes *out)
     shrink->report->fingerprint = measured.fingerprint;
     shrink->report->seed = shrink_seed_of(last);
     shrink->report->needs_seed = shrink->report->seed != 0;
-    if (is_costly() && shrink_same(&signature, &shrink->signature)) {
+    if (shrink->traits.runs_are_costly && shrink_same(&signature, &shrink->signature)) {
         shrink_measure_rate(shrink, last);
     }
     scenario_drop(last);
@@ -761,7 +756,10 @@ static void text_again(struct shrink *shrink, struct span bare)
 enum err shrink_scenario(const struct scenario *scenario, const struct shrink_options *options,
                          struct bytes *out, struct shrink_report *report)
 {
-    struct shrink shrink = {.file = scenario->file, .release = scenario->release, .report = report};
+    struct shrink shrink = {.file = scenario->file,
+                            .release = scenario->release,
+                            .traits = scenario->traits,
+                            .report = report};
     struct scenario *copy = NULL;
     struct bytes bare;
 
@@ -780,7 +778,7 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
         shrink_all(&shrink, &bare);
     }
     report->stopped = shrink.stop;
-    if (report->fails && is_costly()) {
+    if (report->fails && shrink.traits.runs_are_costly) {
         shrink_waive_idle(&shrink);
     }
     if (report->fails && !finish(&shrink, out)) {

@@ -41,6 +41,7 @@ struct shrink_trial {
 };
 
 struct shrink {
+    struct traits traits; /* of the given scenario */
     const struct shrink_options *options;
     struct shrink_report *report;
     const char *file;

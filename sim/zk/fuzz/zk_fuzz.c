@@ -138,7 +138,7 @@ static void write_cluster(struct fuzz *fuzz)
     static const uint64_t ticks_ms[] = {200, 500, 2000};
 
     fuzz_stream(fuzz, 1);
-    fuzz->voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs();
+    fuzz->voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     if (fuzz->voters == 0) {
         fuzz->voters = fuzz_one_in(fuzz, 20) ? 1 : (fuzz_one_in(fuzz, 2) ? 3 : 5);
         if (fuzz_has(fuzz, 1ull << KIND_RARE_LOAD) && fuzz->ask->seed % 4 == 0) {
@@ -160,8 +160,8 @@ static void write_cluster(struct fuzz *fuzz)
     } else {
         fuzz->kinds &= ~(1ull << KIND_RECONFIG);
     }
-    if (programs_have(PROGRAM_APACHE)) { /* it has no short epochs, and purges only hourly */
-        struct fuzz ahead = *fuzz;       /* leaves the present stream as it is */
+    if (fuzz->ask->traits.has_apache) { /* it has no short epochs, and purges only hourly */
+        struct fuzz ahead = *fuzz;      /* leaves the present stream as it is */
 
         fuzz_print(fuzz, " snapcount=[40..1000] config=\"extendedTypesEnabled=true");
         /* Apache has no leases, so `one-holder` would keep reporting that known difference. */
@@ -380,14 +380,14 @@ static void choose_kinds(struct fuzz *fuzz)
             ? ~(KINDS_LOSS | KINDS_POWER | 1ull << KIND_SYNC_FAILS | 1ull << KIND_DISK_ERROR |
                 1ull << KIND_DISK_FULL | 1ull << KIND_RECONFIG | 1ull << KIND_ALONE)
             : UINT64_MAX;
-    if (programs_have(PROGRAM_APPLICATION)) { /* these worlds are too costly to waste */
+    if (fuzz->ask->traits.has_applications) { /* these worlds are too costly to waste */
         fuzz->kinds = profile_kinds[fuzz->ask->profile];
     }
-    fuzz->kinds &= fuzz_kinds_for_programs();
-    if (programs_have(PROGRAM_APPLICATION) && fuzz->ask->profile == ZK_FUZZ_DAMAGE) {
+    fuzz->kinds &= fuzz_kinds_for_programs(fuzz);
+    if (fuzz->ask->traits.has_applications && fuzz->ask->profile == ZK_FUZZ_DAMAGE) {
         fuzz->kinds |= 1ull << KIND_WIPE;
     }
-    if (programs_are_real() && fuzz->ask->profile == ZK_FUZZ_ALL &&
+    if (fuzz->ask->traits.has_programs && fuzz->ask->profile == ZK_FUZZ_ALL &&
         random_chooses_stalls(&fuzz->draws)) {
         fuzz->kinds |= 1ull << KIND_STALL;
     }
@@ -431,7 +431,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
 {
     struct fuzz fuzz = fuzz_begin(ask, out);
 
-    if (programs_have(PROGRAM_APPLICATION)) {
+    if (ask->traits.has_applications) {
         fuzz_write_applications(&fuzz);
         return;
     }
@@ -452,7 +452,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     fuzz_write_decay(&fuzz);
     fuzz_write_recipes(&fuzz);
     fuzz_write_mixed(&fuzz);
-    if (programs.count == 0) {
+    if (!ask->traits.has_commands) {
         fuzz_write_queries(&fuzz, fuzz.faults_ms);
     }
     fuzz_write_names(&fuzz);

@@ -163,8 +163,8 @@ static bool may_halt(const struct fuzz *fuzz)
         1ull << KIND_DISK_ERROR | 1ull << KIND_DISK_FULL | 1ull << KIND_SYNC_FAILS;
 
     return fuzz_has(fuzz, KINDS_BEHAVIOURS) ||
-           (fuzz->drawn & (1ull << KIND_MEMORY | KINDS_LOSS | (programs.count > 0 ? errors : 0))) !=
-               0;
+           (fuzz->drawn & (1ull << KIND_MEMORY | KINDS_LOSS |
+                           (fuzz->ask->traits.has_commands ? errors : 0))) != 0;
 }
 
 /* Byzantine servers stay down, while their effects on the others remain. If the honest servers may

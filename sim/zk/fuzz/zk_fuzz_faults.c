@@ -128,7 +128,7 @@ static void put_fault_words(struct fuzz *fuzz, enum kind kind, const char *words
     struct text verb;
 
     if ((kind == KIND_DISK_ERROR || kind == KIND_DISK_FULL || kind == KIND_SYNC_FAILS) &&
-        programs.count == 0 && fuzz_one_in(fuzz, 2)) {
+        !fuzz->ask->traits.has_commands && fuzz_one_in(fuzz, 2)) {
         text_init(&verb, room, sizeof(room));
         text_span(&verb, span_make(words, (size_t)(duration - words)));
         fuzz_print(fuzz, room);

@@ -2,7 +2,6 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
-#include "sim/programs/programs.h"
 #include "sim/search/random/draws.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 
@@ -163,8 +162,8 @@ bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
 
 /* The kinds that the programs of the command line allow, and the voters that they need or 0. */
-uint64_t fuzz_kinds_for_programs(void);
-uint32_t fuzz_voters_for_programs(void);
+uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz);
+uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz);
 void fuzz_write_applications(struct fuzz *fuzz);
 
 /* ---- text: zk_fuzz_put.c ---- */

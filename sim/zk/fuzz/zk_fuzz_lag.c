@@ -11,7 +11,7 @@ static bool fuzz_lags(struct fuzz *fuzz)
 {
     fuzz_stream(fuzz, LAG_STREAM);
     return (fuzz_one_in(fuzz, 2) || fuzz->observers > 0) && fuzz->voters > 1 &&
-           programs.count == 0 && fuzz_has(fuzz, 1ull << KIND_SETTINGS) &&
+           !fuzz->ask->traits.has_commands && fuzz_has(fuzz, 1ull << KIND_SETTINGS) &&
            (fuzz->drawn & KINDS_LAG) != 0;
 }
 

@@ -21,22 +21,23 @@
 /* The other kinds need hooks in the server, or its admin commands, or checks that are off. */
 #define KINDS_FOR_BINARIES (KINDS_FOR_APACHE | KINDS_POWER | KINDS_DISK | 1ull << KIND_SETTINGS)
 
-uint64_t fuzz_kinds_for_programs(void)
+uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz)
 {
-    return (programs_have(PROGRAM_APPLICATION) ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
-           (programs_have(PROGRAM_APACHE) ? KINDS_FOR_APACHE : UINT64_MAX) &
-           (programs_have(PROGRAM_TERRARIUM) ? KINDS_FOR_BINARIES : UINT64_MAX);
+    return (fuzz->ask->traits.has_applications ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
+           (fuzz->ask->traits.has_apache ? KINDS_FOR_APACHE : UINT64_MAX) &
+           (fuzz->ask->traits.has_binaries ? KINDS_FOR_BINARIES : UINT64_MAX);
 }
 
-uint32_t fuzz_voters_for_programs(void)
+uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz)
 {
-    uint32_t voters = programs_have(PROGRAM_APACHE) ? 3 : 0;
+    const struct programs *programs = programs_of(&fuzz->ask->traits);
+    uint32_t voters = fuzz->ask->traits.has_apache ? 3 : 0;
 
-    for (uint32_t i = 0; i < programs.count; i++) {
+    for (uint32_t i = 0; i < programs->count; i++) {
         uint64_t id;
 
-        if (programs.commands[i].kind != PROGRAM_APPLICATION &&
-            text_parse_u64(span_text(programs.commands[i].name + 1), &id) == ERR_OK) {
+        if (programs->commands[i].kind != PROGRAM_APPLICATION &&
+            text_parse_u64(span_text(programs->commands[i].name + 1), &id) == ERR_OK) {
             id = id < 3 ? 3 : id > 9 ? 9 : id | 1;
             voters = id > voters ? (uint32_t)id : voters;
         }
@@ -77,18 +78,19 @@ static void read_base(struct fuzz *fuzz, struct base *base)
 /* Two or three copies of a single program, or two of each. */
 static void put_copies(struct fuzz *fuzz)
 {
+    const struct programs *programs = programs_of(&fuzz->ask->traits);
     uint32_t applications = 0;
     uint64_t copies = fuzz_between(fuzz, 2, 3);
 
-    for (uint32_t i = 0; i < programs.count; i++) {
-        applications += programs.commands[i].kind == PROGRAM_APPLICATION;
+    for (uint32_t i = 0; i < programs->count; i++) {
+        applications += programs->commands[i].kind == PROGRAM_APPLICATION;
     }
-    for (uint32_t i = 0; i < programs.count; i++) {
-        for (uint64_t k = 0; programs.commands[i].kind == PROGRAM_APPLICATION &&
+    for (uint32_t i = 0; i < programs->count; i++) {
+        for (uint64_t k = 0; programs->commands[i].kind == PROGRAM_APPLICATION &&
                              k < (applications == 1 ? copies : 2);
              k++) {
             fuzz_print(fuzz, "client    c# program=", (uint64_t)++fuzz->clients);
-            fuzz_put(fuzz, programs.commands[i].name);
+            fuzz_put(fuzz, programs->commands[i].name);
             fuzz_put(fuzz, "\n");
         }
     }
@@ -186,7 +188,7 @@ static void put_ensemble_faults(struct fuzz *fuzz)
 void fuzz_write_applications(struct fuzz *fuzz)
 {
     struct base base = {.scenario = fuzz->ask->base};
-    uint32_t voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs();
+    uint32_t voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     uint64_t faults;
 
     fuzz_stream(fuzz, 1);

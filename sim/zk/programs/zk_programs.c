@@ -157,10 +157,12 @@ static struct zk_program *program_reserve(struct zk_run *zk)
                : &all->processes[sim_count(zk->run->sim)];
 }
 
-void zk_programs_print_config(struct text *text)
+void zk_programs_print_config(const struct guest_run *run, struct text *text)
 {
-    for (uint32_t i = 0; i < programs.count; i++) {
-        if (programs.commands[i].before_39) {
+    const struct programs *programs = guest_programs(run);
+
+    for (uint32_t i = 0; i < programs->count; i++) {
+        if (programs->commands[i].before_39) {
             text_str(text, "terrarium.compat=3.8\n");
             return;
         }
@@ -170,18 +172,19 @@ void zk_programs_print_config(struct text *text)
 enum err zk_programs_add_server(struct zk_run *zk, const char *name, struct span config,
                                 struct text *why)
 {
-    static const struct program_setup setup = {.folders = {[DIR_DATA] = DATA_FOLDER "/version-2/",
-                                                           [DIR_LOG] = LOG_FOLDER "/version-2/",
-                                                           [DIR_CONF] = CONF_FOLDER "/"},
-                                               .files = server_files};
+    const struct program_setup setup = {.programs = guest_programs(zk->run),
+                                        .folders = {[DIR_DATA] = DATA_FOLDER "/version-2/",
+                                                    [DIR_LOG] = LOG_FOLDER "/version-2/",
+                                                    [DIR_CONF] = CONF_FOLDER "/"},
+                                        .files = server_files};
     const struct program_placeholder placeholders[] = {
         {"{config}", span_text(CONF_FOLDER "/zoo.cfg"), NULL},
         {"{name}", span_text(name), NULL},
         {0}};
-    const struct program_command *command = programs_find(span_text(name));
+    const struct program_command *command = programs_find(setup.programs, span_text(name));
     struct zk_program *program;
 
-    command = command == NULL ? programs_find(span_text("servers")) : command;
+    command = command == NULL ? programs_find(setup.programs, span_text("servers")) : command;
     if (command == NULL || command->kind == PROGRAM_BUILTIN) {
         sim_add(zk->run->sim, name, &server_ops, config);
         return ERR_OK;
@@ -204,20 +207,22 @@ enum err zk_programs_add_server(struct zk_run *zk, const char *name, struct span
 enum err zk_programs_add_client(struct zk_run *zk, const char *name, struct span program,
                                 struct span hosts, struct text *why)
 {
-    static const struct program_setup setup = {.folders = {[DIR_DATA] = DATA_FOLDER "/"}};
+    const struct program_setup setup = {.programs = guest_programs(zk->run),
+                                        .folders = {[DIR_DATA] = DATA_FOLDER "/"}};
     const struct program_placeholder placeholders[] = {{"{hosts}", hosts, NULL},
                                                        {"{name}", span_text(name), NULL},
                                                        {"{data}", span_text(DATA_FOLDER), NULL},
                                                        {"{config}", span_text(PARTS_CONFIG), NULL},
                                                        {0}};
-    const struct program_command *command = programs_find(program);
+    const struct program_command *command = programs_find(setup.programs, program);
 
     if (command == NULL || command->kind != PROGRAM_APPLICATION) {
         text_format(why, "the program has no command; add --program %.*s=\"COMMAND {hosts}\"",
                     (int)program.len, (const char *)program.at);
         return ERR_UNKNOWN;
     }
-    command = parts_wrap(zk->run->mem, command, &(struct parts_owner){name, command->name, false});
+    command = parts_wrap(zk->run->mem, command,
+                         &(struct parts_owner){setup.programs, name, command->name, false});
     return command == NULL || zk_programs_adopt(zk->run) != ERR_OK ||
                    programs_add(zk->run, name, command, &setup, placeholders, span_text("")) ==
                        SIM_NONE

@@ -10,7 +10,7 @@
 
 /* ---- zk_programs.c ---- */
 /* Append the settings that those programs require of the other servers. */
-void zk_programs_print_config(struct text *text);
+void zk_programs_print_config(const struct guest_run *run, struct text *text);
 /* Add the next server: the built-in one, or the program that the command line has chosen. */
 enum err zk_programs_add_server(struct zk_run *zk, const char *name, struct span config,
                                 struct text *why);

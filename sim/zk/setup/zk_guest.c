@@ -334,7 +334,7 @@ static enum err build(struct guest_run *run, struct text *why)
         return ERR_FORMAT;
     }
     config_print(run->options, (int64_t)run->process_bytes, &text);
-    zk_programs_print_config(&text);
+    zk_programs_print_config(run, &text);
     common = text.len;
     for (uint32_t i = 0; i < zk->server_count; i++) {
         char name[32];
