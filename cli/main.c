@@ -4,6 +4,7 @@
 #include "cli/sim/realnet/realnet.h"
 #include "cli/testserver/testing_main.h"
 #include "sim/cmd/commands.h"
+#include "sim/layers/layers.h"
 #include "sim/load/guests.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/view/view_files.h"
@@ -37,7 +38,7 @@ static void warn_of_missing_module(void)
 static struct span module_for(const struct guest *guest)
 {
     for (uint32_t i = 0; cli_built_guests[i] != NULL; i++) {
-        if (cli_built_guests[i] == guest && strcmp(guest->name, "libraft") != 0) {
+        if (cli_built_guests[i] == layers_protocol(guest) && strcmp(guest->name, "libraft") != 0) {
             if (view_module_len == 0) {
                 warn_of_missing_module();
             }

@@ -109,6 +109,7 @@ struct guest_op {
 /* ---- a run, as the guest sees it ---- */
 struct guest;
 struct guest_byzantine;
+struct guest_layers;
 struct random_maker;
 struct scn_line;
 struct service;
@@ -476,9 +477,10 @@ struct guest {
     const struct guest_byzantine *byzantine;
     /* The conditions describe the servers that are running, so none is true while none runs. */
     bool running_conditions;
-    /* The guest that has the words for this cluster line, if they depend on its options; NULL when
-     * out of memory. Only for Terrarium's own guests; may be NULL. */
+    /* The guest with the layers that this cluster line selects; NULL when out of memory. `cluster` is
+     * NULL without such a line. Only for Terrarium's own guests; may be NULL. */
     const struct guest *(*variant)(const struct scn_line *cluster);
+    const struct guest_layers *layers; /* set by the simulator, in a guest that it has joined */
 };
 
 #endif

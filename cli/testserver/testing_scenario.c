@@ -1,5 +1,6 @@
 #include "cli/testserver/testing.h"
 #include "command/command.h"
+#include "sim/layers/layers.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/zk/zookeeper.h"
@@ -122,7 +123,7 @@ bool testing_scenario_check(struct testing *testing, bool from_file)
     if (!good || scenario->error_count > 0) {
         return false;
     }
-    if (scenario->guest != &zookeeper_guest) {
+    if (layers_protocol(scenario->guest) != &zookeeper_guest) {
         cli_error(scenario->file, "test-server runs only scenarios with \"cluster zookeeper\"");
         return false;
     }

@@ -2,6 +2,7 @@
 
 #include "sim/byzantine.h"
 #include "sim/campaign/summary.h"
+#include "sim/layers/layers.h"
 
 #include <string.h>
 
@@ -271,7 +272,7 @@ static void put_claim_verdict(const struct campaign_byzantine *sum, struct text 
     put_count(text, within.tested, "world", "worlds");
     text_str(text, " with Byzantine behaviour of up to ");
     put_count(text, within.faulty, "server.", "servers.");
-    if (campaign_guest()->variant != NULL) { /* a cluster of programs */
+    if (layers_have(campaign_guest(), LAYER_CLUSTER)) {
         put_locking(sum, text);
     }
     if (sum->without_safety == within.tested) {

@@ -15,8 +15,6 @@ extern const struct guest programs_guest;
 /* Servers that exchange Maelstrom's messages on their standard input and output. */
 extern const struct guest maelstrom_guest;
 
-/* True for those two, with any options. */
-bool cluster_is_guest(const struct guest *guest);
 /* True if the program with this name in --program runs as that process. */
 bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client);
 
@@ -27,7 +25,5 @@ struct cluster_ensemble {
     enum err (*adopt)(struct guest_run *run);
 };
 void cluster_set_ensemble(struct cluster_ensemble zookeeper);
-/* True for a cluster of programs with zookeeper=. */
-bool cluster_has_zookeeper(const struct guest *guest);
 
 #endif

@@ -1,5 +1,6 @@
 /* cluster_guest.c - the words, checks and random worlds of `cluster programs` and `cluster
- * maelstrom`. They depend on the options of that line, so each combination is its own guest. */
+ * maelstrom`. They depend on the options of that line, so each combination is its own list of layers
+ * (sim/layers/layers.h). */
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"
@@ -103,12 +104,6 @@ static bool is_maelstrom(const struct guest *guest)
     return guest->options == maelstrom_options;
 }
 
-bool cluster_is_guest(const struct guest *guest)
-{
-    return is_maelstrom(guest) || guest->options == programs_options ||
-           cluster_has_zookeeper(guest);
-}
-
 bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client)
 {
     struct span stem = process; /* the name of its group, or else "n" or "s" */
@@ -116,7 +111,7 @@ bool cluster_runs(const struct guest *guest, const char *program, struct span pr
     while (stem.len > 0 && stem.at[stem.len - 1] >= '0' && stem.at[stem.len - 1] <= '9') {
         stem.len--;
     }
-    if (!cluster_is_guest(guest) || (client ? is_maelstrom(guest) : span_is(stem, "s"))) {
+    if (!layers_have(guest, LAYER_CLUSTER) || (client ? is_maelstrom(guest) : span_is(stem, "s"))) {
         return false;
     }
     if (client || span_is(stem, "n")) {
@@ -230,7 +225,6 @@ static enum err add_servers(struct guest_run *run, struct text *why)
 {
     struct cluster_run *cluster = cluster_run(run);
     const struct cluster_group *nodes = &cluster->groups.at[0];
-    enum err err;
 
     if (cluster->maelstrom) {
         (void)groups_read((struct span){0}, 0, cluster->node_count, &cluster->groups);
@@ -240,8 +234,12 @@ static enum err add_servers(struct guest_run *run, struct text *why)
     if (cluster->workload->kind != 0) {
         service_set_servers(run, nodes->first, nodes->count);
     }
-    err = nodes->first > 0 ? ensemble_build(run, why) : ERR_OK;
-    return err == ERR_OK ? cluster_add_nodes(run, why) : err;
+    if (nodes->first > 0 && !layers_have(run->guest, LAYER_ENSEMBLE)) {
+        text_str(why, "this program has no ZooKeeper; use `terrarium sim`");
+        return ERR_UNKNOWN;
+    }
+    ENSURE(sim_count(run->sim) == nodes->first);
+    return cluster_add_nodes(run, why);
 }
 
 static enum err build(struct guest_run *run, struct text *why)
@@ -287,7 +285,7 @@ static enum err build(struct guest_run *run, struct text *why)
     }
     guest_watch_servers(run, (uint64_t)options[CLUSTER_RECOVERY].number);
     /* With a Byzantine process, ZooKeeper's checks would excuse too much. */
-    guest_set_twins(run, cluster_has_zookeeper(run->guest) ? NULL : cluster_add_twin);
+    guest_set_twins(run, layers_have(run->guest, LAYER_ENSEMBLE) ? NULL : cluster_add_twin);
     return add_servers(run, why);
 }
 
@@ -338,6 +336,15 @@ static void trace(struct guest_run *run, const struct sim_event *event)
     }
 }
 
+/* A start sets the state 0, which may be one of the ensemble. */
+static enum sim_verdict tap(struct guest_run *run, const struct sim_event *event)
+{
+    if (event->process >= cluster_run(run)->groups.at[0].first) {
+        guest_set_state(run, event->process, cluster_run(run)->running_state);
+    }
+    return SIM_GO;
+}
+
 static void finish(struct guest_run *run)
 {
     uint32_t node = guest_set_next(&cluster_run(run)->starting, 0);
@@ -373,7 +380,6 @@ static void resolve_leader(struct guest_run *run, uint32_t index, struct guest_s
     }
 }
 
-static const struct guest_role holder_role = OUTPUT_ROLE;
 static const struct guest_role leader_role = {
     "leader", false, "the server that was the last to print the text of leader=", resolve_leader};
 /* clang-format off */
@@ -385,10 +391,9 @@ static const struct guest_role leader_role = {
      "[at least {servers} of ]{WHO} decided {keys} or more keys of `agree` that were undecided " \
      "when this line was reached", output_ask_decided}
 /* clang-format on */
-static const struct guest_condition conditions[] = {OUTPUT_CONDITIONS, CLUSTER_CONDITIONS};
+static const struct guest_condition conditions[] = {CLUSTER_CONDITIONS};
 /* `stable-latency` must be last: only a set has it. */
 static const struct guest_condition maelstrom_conditions[] = {
-    OUTPUT_CONDITIONS,
     CLUSTER_CONDITIONS,
     {"messages-per-op", traffic_messages_params, 2,
      "the number of messages between nodes and services, for each operation, is {COMPARISON} "
@@ -398,7 +403,6 @@ static const struct guest_condition maelstrom_conditions[] = {
      "the {RANK} of the time until every read returns a value is {COMPARISON} {BOUND}",
      traffic_ask_stable},
 };
-static const struct guest_verb verbs[] = {OUTPUT_VERBS};
 static const struct guest_check checks[] = {
     {OUTPUT_EXIT_CHECK, OUTPUT_EXIT_HELP},
     {CLUSTER_MESSAGE_CHECK, "each line on the standard output of a Maelstrom node or a client "
@@ -423,10 +427,11 @@ static const char *const volatile_worlds[] = {
 static const struct guest *programs_variant(const struct scn_line *cluster);
 static const struct guest *maelstrom_variant(const struct scn_line *cluster);
 
-#define COMMON_MEMBERS                                                                \
-    GUEST_TABLE(verb, verbs), GUEST_TABLE(state, states), GUEST_TABLE(check, checks), \
-        .state_bytes = sizeof(struct cluster_run), .build = build, .trace = trace,    \
-        .finish = finish
+#define COMMON_MEMBERS                                                             \
+    GUEST_TABLE(state, states), GUEST_TABLE(check, checks),                        \
+        .state_bytes = sizeof(struct cluster_run), .build = build, .trace = trace, \
+        .tap_mask = 1u << SIM_AT_START, .tap = tap, .finish = finish
+
 const struct guest programs_guest = {
     .name = "programs",
     .summary = "Any replicated service, as unmodified programs (--program node=COMMAND).",
@@ -460,39 +465,58 @@ static const struct guest_byzantine claim = {.tolerates = tolerates, .sees_fault
 struct choice {
     const struct cluster_workload *workload;
     struct cluster_groups groups; /* only their names count */
+    bool has_line;                /* otherwise no option has a value, and there are no roles */
     bool leader, durable, claims, zookeeper;
 };
 struct variant {
     struct choice choice;
-    struct guest inner;
-    struct guest_role roles[4 + CLUSTER_GROUPS_MAX];
+    struct guest inner; /* of the layer LAYER_CLUSTER */
+    struct guest_role roles[3 + CLUSTER_GROUPS_MAX];
     struct service service;
     const struct guest *whole;
     struct variant *next;
 };
 
-static void variant_add_words(struct variant *variant)
+static void variant_add_roles(struct variant *variant, bool has_ensemble)
 {
     const struct choice *choice = &variant->choice;
-    struct guest *guest = &variant->inner;
     uint32_t count = 0;
 
-    if (choice->workload->kind == 0) {
-        variant->roles[count++] = holder_role;
-    }
     if (choice->leader) {
         variant->roles[count++] = leader_role;
     }
-    if (choice->zookeeper) {
-        count += ensemble_join(guest, variant->roles + count);
-        guest->worlds = zookeeper_worlds;
+    if (has_ensemble) {
+        variant->roles[count++] = ensemble_leader_role();
+        variant->roles[count++] = ensemble_role;
     }
     for (uint32_t i = 0;
          (choice->zookeeper || choice->groups.count > 1) && i < choice->groups.count; i++) {
         variant->roles[count++] = groups_role(&choice->groups, i);
     }
-    guest->roles = variant->roles;
-    guest->role_count = count;
+    variant->inner.roles = variant->roles;
+    variant->inner.role_count = count;
+}
+
+static void variant_describe(struct variant *variant, const struct guest *base)
+{
+    const struct choice *choice = &variant->choice;
+    struct guest *guest = &variant->inner;
+
+    *guest = *base;
+    guest->worlds = choice->zookeeper ? zookeeper_worlds
+                    : choice->durable ? durable_worlds
+                                      : base->worlds;
+    guest->byzantine = choice->claims ? &claim : NULL;
+    if (is_maelstrom(base) && choice->has_line && choice->workload->promise != SERVICE_EVENTUAL) {
+        guest->condition_count--;
+    }
+    if (choice->workload->kind != 0) {
+        variant->service = (struct service){.kind = choice->workload->kind,
+                                            .timeout_us = TIMEOUT_USUAL_US,
+                                            .recovery_us = RECOVERY_MOST_US};
+        guest->service = &variant->service;
+        guest->add_client = NULL;
+    }
 }
 
 static const struct guest *variant_make(struct variant *variant, const struct guest *base)
@@ -503,28 +527,20 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
                                       .custom = workload->custom,
                                       .subtracts = strcmp(workload->name, "pn-counter") == 0,
                                       .add_client = cluster_add_client};
-    struct guest *guest = &variant->inner;
+    struct layer layers[LAYER_KINDS];
+    const struct guest *joined;
+    uint32_t count;
     char room[200];
     struct text why;
 
-    *guest = *base;
-    guest->worlds = variant->choice.durable ? durable_worlds : base->worlds;
-    variant_add_words(variant);
-    if (variant->choice.claims) {
-        guest->byzantine = &claim;
-    }
-    if (is_maelstrom(base) && workload->promise != SERVICE_EVENTUAL) {
-        guest->condition_count--;
-    }
-    if (workload->kind == 0) {
-        return guest;
-    }
-    variant->service = (struct service){
-        .kind = workload->kind, .timeout_us = TIMEOUT_USUAL_US, .recovery_us = RECOVERY_MOST_US};
-    guest->service = &variant->service;
-    guest->add_client = NULL;
+    variant_describe(variant, base);
+    count = variant->choice.zookeeper && ensemble_join(&layers[0], &variant->inner) ? 1 : 0;
+    variant_add_roles(variant, count > 0);
+    layers[count++] = programs_layer(variant->choice.has_line && workload->kind == 0);
+    layers[count++] = (struct layer){.kind = LAYER_CLUSTER, .guest = &variant->inner};
     text_init(&why, room, sizeof(room));
-    return service_guest_as(guest, &form, &why);
+    joined = layers_make(layers, count, &why);
+    return joined == NULL ? NULL : service_guest_as(joined, &form, &why);
 }
 
 static bool is_same_choice(const struct choice *one, const struct choice *other)
@@ -534,9 +550,9 @@ static bool is_same_choice(const struct choice *one, const struct choice *other)
             return false;
         }
     }
-    return one->workload == other->workload && one->leader == other->leader &&
-           one->durable == other->durable && one->claims == other->claims &&
-           one->zookeeper == other->zookeeper;
+    return one->has_line == other->has_line && one->workload == other->workload &&
+           one->leader == other->leader && one->durable == other->durable &&
+           one->claims == other->claims && one->zookeeper == other->zookeeper;
 }
 
 /* A variant lasts until the program exits. */
@@ -561,11 +577,11 @@ static const struct guest *variant_get(const struct guest *base, const struct ch
 static const struct guest *variant_of(const struct guest *base, const struct scn_line *cluster,
                                       const struct cluster_workload *all, uint32_t count)
 {
-    uint32_t chosen = is_maelstrom(base) ? 1 : 0;
-    struct choice choice = {0};
+    uint32_t chosen = cluster != NULL && is_maelstrom(base) ? 1 : 0;
+    struct choice choice = {.has_line = cluster != NULL};
     struct span groups = {0};
 
-    for (uint32_t i = 0; i < cluster->token_count; i++) {
+    for (uint32_t i = 0; cluster != NULL && i < cluster->token_count; i++) {
         const struct scn_token *token = &cluster->tokens[i];
 
         if (token->kind != SCN_KEYED) {

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "sim/cluster/cluster.h"
+#include "sim/layers/layers_run.h"
 #include "sim/programs/programs.h"
 #include "sim/runner/workload.h"
 #include "sim/service/service_guest.h"
@@ -98,6 +99,11 @@ struct cluster_run {
     uint64_t second_us, second_messages; /* the start of a second, and `messages` at that time */
 };
 
+static inline struct cluster_run *cluster_run(const struct guest_run *run)
+{
+    return layers_get(run, LAYER_CLUSTER)->face.state;
+}
+
 /* ---- groups: cluster_groups.c ---- */
 
 /* `text` is the value of groups=. After a mistake, `groups` has those before it. */
@@ -114,15 +120,11 @@ struct guest_role groups_role(const struct cluster_groups *groups, uint32_t inde
 
 /* ---- the ensemble: cluster_zookeeper.c ---- */
 
-#define ENSEMBLE_LEADER "zookeeper-leader"
-
-struct cluster_run *cluster_run(const struct guest_run *run);
-/* Add the words and checks of ZooKeeper to a copy of programs_guest. Returns the number of new
- * roles, which are not added. */
-uint32_t ensemble_join(struct guest *guest, struct guest_role roles[2]);
-enum err ensemble_build(struct guest_run *run, struct text *why);
-/* Call this before each other process is added, also without an ensemble. */
-enum err ensemble_adopt(struct guest_run *run);
+/* Set the layer, and add its options to `cluster`, a copy of programs_guest. False if this program
+ * has no ZooKeeper. */
+bool ensemble_join(struct layer *layer, struct guest *cluster);
+extern const struct guest_role ensemble_role;
+struct guest_role ensemble_leader_role(void);
 
 /* ---- processes: cluster_processes.c ---- */
 

@@ -234,7 +234,7 @@ static struct sim_program *prepare(struct guest_run *run, const struct parts_own
     if (command == NULL) {
         return NULL;
     }
-    if (!cluster_has_zookeeper(run->guest) && uses_hosts(command)) {
+    if (!layers_have(run->guest, LAYER_ENSEMBLE) && uses_hosts(command)) {
         guest_warn(run, "no-ensemble",
                    span_text("a command or its file has {hosts}, which stays as it is; add "
                              "zookeeper=3 to the line `cluster programs`, or use {peers}"));
@@ -259,7 +259,7 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     if (server ? cluster->maelstrom : cluster->workload->kind != 0) {
         program = cluster_adapter(run, process, program);
     }
-    if (program == NULL || ensemble_adopt(run) != ERR_OK) {
+    if (program == NULL || layers_adopt(run) != ERR_OK) {
         return why->len > 0 ? ERR_UNKNOWN : ERR_MEMORY;
     }
     if (owner->first && parts_have_step(owner, PART_PREPARE)) {

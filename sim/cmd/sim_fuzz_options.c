@@ -6,6 +6,7 @@
 #include "sim/campaign/html.h"
 #include "sim/campaign/save.h"
 #include "sim/cmd/commands.h"
+#include "sim/layers/layers.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
@@ -351,7 +352,7 @@ static bool choose_guest(struct campaign_settings *settings)
         if (settings->ask.base->guest != campaign_guest()) {
             guests_put_first(settings->ask.base->guest);
         }
-    } else if (campaign_guest()->variant != NULL) {
+    } else if (layers_have(campaign_guest(), LAYER_CLUSTER)) {
         choose_variant(settings->ask.with);
     }
     settings->ask.guest = campaign_guest();
@@ -375,7 +376,7 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
     settings->profile = campaign_maker()->profiles[settings->ask.profile];
     if (settings->ask.traits.has_commands &&
         (settings->guided ||
-         (campaign_guest()->maker == NULL && campaign_guest()->variant == NULL))) {
+         (campaign_guest()->maker == NULL && !layers_have(campaign_guest(), LAYER_CLUSTER)))) {
         cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
                                "and cannot be combined with --guided");
         return false;
@@ -524,7 +525,7 @@ static struct traits help_traits(void)
     static const struct program_command node = {.name = "node", .kind = PROGRAM_APPLICATION};
     static const struct programs any = {.commands = &node, .count = 1};
 
-    return campaign_guest()->variant != NULL ? programs_describe(&any) : cli_traits();
+    return layers_have(campaign_guest(), LAYER_CLUSTER) ? programs_describe(&any) : cli_traits();
 }
 
 static void help_profile(FILE *out, uint32_t profile)

@@ -2,6 +2,7 @@
 #include "sim/load/guests.h"
 
 #include "command/command.h"
+#include "sim/layers/layers.h"
 #include "sim/load/file_hash.h"
 #include "sim/load/host.h"
 #include "sim/main.h"
@@ -141,7 +142,7 @@ static bool refuse(const char *path, const char *why)
     return false;
 }
 
-/* Check the guest, and replace it with the complete one if it has a service. */
+/* Check the guest, and replace it with the one that has all its layers. */
 static bool make_usable(const char *origin, const struct guest **guest)
 {
     const struct guest *complete;
@@ -154,8 +155,8 @@ static bool make_usable(const char *origin, const struct guest **guest)
     if (complete == NULL) {
         return refuse(origin, room);
     }
-    *guest = complete;
-    return true;
+    *guest = layers_select(complete, NULL);
+    return *guest != NULL || refuse(origin, "out of memory");
 }
 
 /* Older code may have a shorter struct guest; the missing fields are zeroed. */

@@ -79,9 +79,9 @@ uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t 
 /* The process `from`, which may be deaf, and its link to `to` in that direction. */
 uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint32_t to);
 
-/* ---- unmodified programs: their words, for the tables of a guest (docs/simulate/programs.md) ----
+/* ---- unmodified programs: their layer (docs/simulate/programs.md) ----
  *
- * Such a guest also declares the two checks below, and its `trace` function receives their
+ * A guest with that layer declares the two checks below, and its `trace` function receives their
  * lines as SIM_TRACE_OUTPUT. */
 #define OUTPUT_EXIT_CHECK "program-exit"
 #define OUTPUT_EXIT_HELP \
@@ -131,36 +131,9 @@ enum err output_run_input(struct guest_run *run, const struct guest_call *call);
 enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
 void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set);
 
-/* clang-format off */
-#define OUTPUT_CONDITIONS                                                                          \
-    {"printed", output_printed_params, 3,                                                          \
-     "a program in {WHO} has printed a line that contains {TEXT}[ since this line was "            \
-     "reached{again}]", output_ask_printed},                                                       \
-    {"exclusive", output_exclusive_params, 4,                                                      \
-     "at most one program[ of {by}] is between a line with {BEGIN} and a line with {END}[, not "   \
-     "counting a program that is paused or has resumed less than {grace} ago]",                    \
-     output_ask_exclusive},                                                                        \
-    {"increasing", output_increasing_params, 3,                                                    \
-     "the numbers that the programs[ of {by}] print after {TEXT} never decrease[ and never "       \
-     "repeat{strictly}]", output_ask_increasing},                                                  \
-    {"finished", output_finished_params, 3,                                                        \
-     "each id in a line like {BEGIN}[ of {by}] is also in a line like {END}", output_ask_finished},\
-    {"once", output_pattern_params, 2,                                                             \
-     "no id is in two lines like {PATTERN}[ of {by}]", output_ask_once},                           \
-    {"agree", output_pattern_params, 2,                                                            \
-     "all lines like {PATTERN}[ of {by}] have the same value for a key", output_ask_agree},         \
-    {"advanced", output_pattern_params, 2,                                                         \
-     "each program[ of {by}] has printed a line like {PATTERN} with a higher value than any "      \
-     "before this line was reached", output_ask_advanced}
-#define OUTPUT_VERBS                                                                               \
-    {"input", GUEST_ON_CLIENT, false, false, output_input_params, 1,                               \
-     "write the line {TEXT} to the standard input of the program", output_run_input},              \
-    {"signal", GUEST_ON_NONE, false, false, output_signal_params, 2,                               \
-     "send the signal {SIGNAL} to the program of {WHO}", output_run_signal}
-#define OUTPUT_ROLE                                                                                \
-    {"holder", false, "the programs that are between the two lines of an `exclusive` condition",   \
-     output_resolve_holder}
-/* clang-format on */
+struct layer;
+/* The layer with these words. The role `holder` is left out unless `with_holder` is set. */
+struct layer programs_layer(bool with_holder);
 
 /* Does the line contain the text? A leading ^ stands for the start of the line. `rest` is set to
  * what follows the text. */

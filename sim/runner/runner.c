@@ -39,6 +39,7 @@ struct run *run_make(const struct scenario *scenario)
     ENSURE(scenario->error_count == 0);
     if (run != NULL) {
         run->scenario = scenario;
+        run->face = &run->layers.at[0].face;
         bump_init(&run->bump);
     }
     if (run != NULL && scn_is_recording(scenario->text)) {
@@ -72,7 +73,7 @@ static void start_all(struct run *run)
     decisions_set_up(run);
     if (scenario->common_args[SCN_CLUSTER_START].number == 0) {
         for (uint32_t p = 0; p < run->server_count; p++) {
-            if (scenario->guest->waits == NULL || !scenario->guest->waits(&run->face, p)) {
+            if (scenario->guest->waits == NULL || !scenario->guest->waits(run->face, p)) {
                 sim_start(run->sim, p);
             }
         }
@@ -112,7 +113,7 @@ static void play_out(void *context)
     }
     run_claim_flush(run);
     if (run->scenario->guest->finish != NULL && !run->failed) {
-        run->scenario->guest->finish(&run->face);
+        run->scenario->guest->finish(run->face);
     }
     run_finish_verdicts(run);
     run_check_guest(run);
@@ -120,7 +121,7 @@ static void play_out(void *context)
 
 uint64_t guest_end_us(const struct guest_run *run)
 {
-    const struct run *whole = (const void *)((const char *)run - offsetof(struct run, face));
+    const struct run *whole = run_of(run);
     uint64_t length = run_length_us(whole) == 0 ? RUN_LIMIT_US : run_length_us(whole);
     uint64_t end_us = whole->overtime_us != 0 ? whole->overtime_us : run_time_us(whole, length);
     uint64_t limit_us = whole->options.limit_us;
@@ -134,11 +135,11 @@ static bool any_failed(const struct run *run, bool of_progress);
 static void play_overtime(struct run *run)
 {
     while (run->scenario->run == NULL && !run->interrupted && !run->ended_by_line && !run->over &&
-           sim_now(run->sim) >= guest_end_us(&run->face) &&
+           sim_now(run->sim) >= guest_end_us(run->face) &&
            sim_now(run->sim) != run->options.limit_us &&
            run_open_deadline_us(run) > sim_now(run->sim)) {
         run->overtime_us = run_open_deadline_us(run);
-        sim_run(run->sim, guest_end_us(&run->face));
+        sim_run(run->sim, guest_end_us(run->face));
     }
 }
 
@@ -148,7 +149,7 @@ static void play(struct run *run)
 
     run->playing = run->sim;
     if (!run->interrupted && !run->ended_by_line) {
-        sim_run(run->sim, guest_end_us(&run->face));
+        sim_run(run->sim, guest_end_us(run->face));
         play_overtime(run);
     }
     run->playing = NULL;
@@ -310,6 +311,9 @@ void run_reset(struct run *run, const struct run_options *options)
     bump_clear(&bump);
     bump.fill = options->fill;
     *run = (struct run){.scenario = scenario, .options = *options, .bump = bump};
+    run->face = &run->layers.at[0].face;
+    run->layers.at[0].all = &run->layers;
+    run->layers.run = run;
 }
 
 static void report_lists(struct run *run, struct run_report *report)
@@ -324,7 +328,7 @@ static void report_lists(struct run *run, struct run_report *report)
     report->op_count = run->op_count;
     report->record = run->options.record ? &run->record : NULL;
     report->assertions = run->output.assertions;
-    report->reached = run->face.reached;
+    report->reached = run->face->reached;
     run_evidence_report(run, report);
 }
 
@@ -350,7 +354,7 @@ void run_finish(struct run *run, struct run_report *report)
 {
     *report = (struct run_report){.seed = run->options.seed};
     play(run);
-    report->calm_us = run->failed ? 0 : guest_calm_us(&run->face);
+    report->calm_us = run->failed ? 0 : guest_calm_us(run->face);
     run_inspect_end(run, has_passed(run));
     run_claim_report(run, &report->claim);
     judge(run, report);
@@ -383,7 +387,7 @@ static void play_once(struct run *run, const struct run_options *options, bool r
                       struct run_report *report)
 {
     if (run_begin(run, options, report)) {
-        run->face.repeatable = repeatable;
+        run->face->repeatable = repeatable;
         run_finish(run, report);
         run_close(run);
         run_unsupported_blame(run, options, report);
@@ -438,7 +442,7 @@ void run_play(struct run *run, const struct run_options *options, struct run_rep
     uint32_t line;
 
     play_once(run, options, is_repeatable(options), report);
-    if (!run->face.repeat || run->interrupted) {
+    if (!run->face->repeat || run->interrupted) {
         return;
     }
     first = *report;

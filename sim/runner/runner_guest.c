@@ -2,11 +2,6 @@
 
 /* the functions that guests call, and recording for the plot. */
 
-static struct run *run_of(struct guest_run *face)
-{
-    return (struct run *)(void *)face;
-}
-
 void guest_say(struct guest_run *run, enum guest_level level, uint32_t process, struct span words)
 {
     guest_say_line(run, &(struct guest_line){.level = level, .process = process, .words = words});
@@ -77,7 +72,7 @@ void guest_set_state(struct guest_run *run, uint32_t process, uint32_t state)
 
 uint32_t guest_state(const struct guest_run *run, uint32_t process)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     return process < whole->process_count ? whole->processes[process].state : 0;
 }
@@ -210,7 +205,7 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     struct text text;
     struct text values;
 
-    if (!run->face.telling) {
+    if (!run->face->telling) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -229,9 +224,9 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     shown = (writes || op->label.len > 0) && !(op->routine && op->fate == GUEST_OP_OK);
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, "op=%llu fate=%d", (unsigned long long)op->tag, (int)op->fate);
-    guest_say_line(&run->face, &(struct guest_line){shown ? GUEST_SAY_CLIENT : GUEST_SAY_DETAIL,
-                                                    op->process, RUN_CODE_OPERATION, values.at,
-                                                    span_make(text.at, text.len)});
+    guest_say_line(run->face, &(struct guest_line){shown ? GUEST_SAY_CLIENT : GUEST_SAY_DETAIL,
+                                                   op->process, RUN_CODE_OPERATION, values.at,
+                                                   span_make(text.at, text.len)});
 }
 
 void guest_op_end(struct guest_run *run, uint64_t tag, enum guest_fate fate, struct span result)

@@ -2,6 +2,7 @@
 #ifndef SIM_RUNNER_RUNNER_IN_H
 #define SIM_RUNNER_RUNNER_IN_H
 
+#include "sim/layers/layers_run.h"
 #include "sim/runner/obligations.h"
 #include "sim/runner/runner.h"
 #include "sim/runner/runner_twin.h"
@@ -144,7 +145,8 @@ struct run_process {
 };
 
 struct run {
-    struct guest_run face; /* first: the part that the guest sees */
+    struct layers_run layers;
+    struct guest_run *face; /* of the lowest layer */
     const struct scenario *scenario;
     struct run_options options;
     struct bump bump; /* freed after each run */
@@ -258,6 +260,18 @@ struct run {
     struct run_situation *situations; /* by process; NULL without options.states */
     const struct scn_line *refused;   /* the line that the guest refused when the world was built */
 };
+
+static inline struct run *run_of(const struct guest_run *face)
+{
+    return layers_of(face)->run;
+}
+
+/* The process is Byzantine from now on. */
+static inline void run_add_liar(struct run *run, uint32_t process)
+{
+    guest_set_add(&run->face->liars, process);
+    layers_share(&run->layers);
+}
 
 /* ---- memory ---- */
 /* Zeroed memory for this run; NULL ends the world with a defect. */

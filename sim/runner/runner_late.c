@@ -5,11 +5,6 @@
 
 /* runner_late.c - findings about another moment or process, and checks that end undecided. */
 
-static struct run *run_of(struct guest_run *face)
-{
-    return (struct run *)(void *)face;
-}
-
 void guest_fail_at(struct guest_run *run, const char *check, uint32_t process, uint64_t at_us,
                    struct span why)
 {

@@ -13,7 +13,7 @@ static void misuse(struct run *run, const struct text *why)
 
 static void warn(struct run *run, const char *code, const struct text *why)
 {
-    guest_warn(&run->face, code, span_make(why->at, why->len));
+    guest_warn(run->face, code, span_make(why->at, why->len));
 }
 
 static void warn_undeclared(struct run *run, const char *user, const char *table,
@@ -106,10 +106,10 @@ void run_check_guest(struct run *run)
         check_progress(run);
     }
     if (guest->tap != NULL && !taps) {
-        guest_warn(&run->face, "checks-idle",
+        guest_warn(run->face, "checks-idle",
                    span_text("the guest's `tap` is never called, because its `tap_mask` is 0"));
     } else if (guest->check_count > 0 && !taps && guest->trace == NULL && guest->finish == NULL) {
-        guest_warn(&run->face, "checks-idle",
+        guest_warn(run->face, "checks-idle",
                    span_text("the guest declares checks, but has no `trace`, `tap` or `finish` "
                              "function that could evaluate them"));
     }

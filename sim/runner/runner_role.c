@@ -37,7 +37,7 @@ static void set_join(struct guest_set *set, const struct guest_set *other)
 
 void guest_servers(const struct guest_run *run, struct guest_set *set)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     *set = (struct guest_set){0};
     for (uint32_t i = 0; i < whole->server_count; i++) {
@@ -47,7 +47,7 @@ void guest_servers(const struct guest_run *run, struct guest_set *set)
 
 void guest_clients(const struct guest_run *run, struct guest_set *set)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     *set = (struct guest_set){0};
     for (uint32_t i = 0; i < whole->client_count; i++) {
@@ -59,7 +59,7 @@ void guest_clients(const struct guest_run *run, struct guest_set *set)
 
 bool guest_is_client(const struct guest_run *run, uint32_t process)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     return process < whole->process_count && whole->processes[process].client;
 }
@@ -98,7 +98,7 @@ static void resolve_rest(struct run *run, const struct run_where *where,
 {
     struct guest_set all;
 
-    guest_servers(&run->face, &all);
+    guest_servers(run->face, &all);
     run_twins_add_to(run, &all);
     for (uint32_t i = guest_set_next(&all, 0); i != SIM_NONE; i = guest_set_next(&all, i + 1)) {
         if ((named == NULL || !guest_set_has(named, i)) && i != where->self && i != where->peer) {
@@ -117,7 +117,8 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         resolve_name(run, role->index, set);
         return;
     case SCN_ROLE_GUEST:
-        run->scenario->guest->roles[role->index].resolve(&run->face, role->number, &more);
+        run->scenario->guest->roles[role->index].resolve(
+            layers_face_of(&run->layers, LAYER_ROLES, role->index), role->number, &more);
         if (guest_set_next(&more, sim_count(run->sim)) != SIM_NONE) {
             (void)run_check_range(run, "a process that a role's `resolve` adds",
                                   guest_set_next(&more, sim_count(run->sim)), sim_count(run->sim));
@@ -125,11 +126,11 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         }
         break;
     case SCN_ROLE_ALL:
-        guest_servers(&run->face, &more);
+        guest_servers(run->face, &more);
         run_twins_add_to(run, &more);
         break;
     case SCN_ROLE_CLIENTS:
-        guest_clients(&run->face, &more);
+        guest_clients(run->face, &more);
         break;
     case SCN_ROLE_EVERYONE:
     case SCN_ROLE_ANY:
@@ -141,8 +142,8 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         resolve_rest(run, where, named, &more);
         break;
     case SCN_ROLE_HONEST:
-        resolve_rest(run, &(struct run_where){.self = SIM_NONE, .peer = SIM_NONE}, &run->face.liars,
-                     &more);
+        resolve_rest(run, &(struct run_where){.self = SIM_NONE, .peer = SIM_NONE},
+                     &run->face->liars, &more);
         break;
     case SCN_ROLE_SELF:
         guest_set_add(&more, where->self);

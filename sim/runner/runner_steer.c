@@ -61,7 +61,7 @@ void run_close(struct run *run)
 
 struct guest_run *run_face(struct run *run)
 {
-    return &run->face;
+    return run->face;
 }
 
 /* ---- saving and restoring ---- */

@@ -32,7 +32,7 @@ int64_t run_identity(struct run *run, uint32_t process)
     const struct guest *guest = run->scenario->guest;
 
     process = sim_original(run->sim, process);
-    return guest->identity == NULL ? (int64_t)process : guest->identity(&run->face, process);
+    return guest->identity == NULL ? (int64_t)process : guest->identity(run->face, process);
 }
 
 static bool test_number(struct run *run, const struct scn_test *test, const struct run_where *where,
@@ -137,7 +137,7 @@ static bool tests_hold(struct run *run, const struct scn_pattern *pattern,
             struct sim_event room;
 
             holds = op != NULL && guest->about != NULL &&
-                    guest->about(&run->face, run_twins_as_original(run, event, &room), op);
+                    guest->about(run->face, run_twins_as_original(run, event, &room), op);
         } else if (pattern->trace != NULL) {
             holds = test_trace(run, pattern, test, where, event->effect);
         } else {
@@ -377,7 +377,7 @@ void run_trap_expire(struct run *run, uint32_t line_index)
 
 bool guest_awaits_line(const struct guest_run *run, struct span line)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     for (uint32_t i = 0; i < whole->trap_count; i++) {
         const struct scn_pattern *pattern = whole->traps[i].line->pattern;
@@ -463,14 +463,14 @@ static void process_event(struct run *run, const struct sim_event *event)
         return;
     }
     run_touch(run, p, event->now_us);
-    if (event->at == SIM_AT_HALT && event->effect != NULL && run->face.telling &&
+    if (event->at == SIM_AT_HALT && event->effect != NULL && run->face->telling &&
         !sim_is_program(run->sim, p)) {
         text_init(&text, room, sizeof(room));
         text_str(&text, "halts: ");
         text_span(&text, event->effect->bytes);
         run_tell_fault(run, p, RUN_CODE_HALT, NULL, span_make(text.at, text.len));
     }
-    if (event->at == SIM_AT_CRASH && run->face.telling && sim_get_finding(run->sim, &finding) &&
+    if (event->at == SIM_AT_CRASH && run->face->telling && sim_get_finding(run->sim, &finding) &&
         finding.assertion && finding.process == p) {
         run_tell_fault(run, p, RUN_CODE_ASSERTION, NULL, span_text(finding.why));
     }
@@ -508,9 +508,9 @@ static void epilogue_event(struct run *run, const struct sim_event *event)
     const struct guest *guest = run->scenario->guest;
 
     if (event->at == SIM_AT_TRACE) {
-        guest->trace(&run->face, event);
+        guest->trace(run->face, event);
     } else if ((guest->tap_mask >> event->at & 1) != 0) {
-        (void)guest->tap(&run->face, event);
+        (void)guest->tap(run->face, event);
     }
 }
 
@@ -545,7 +545,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         }
         if (shown != NULL) {
             run_count_trace(run, event->effect->id);
-            guest->trace(&run->face, shown);
+            guest->trace(run->face, shown);
         }
         run_dirty(run);
     } else if (event->at == SIM_AT_SEND) {
@@ -565,7 +565,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
             run_count(run, EVIDENCE_OBSERVED);
         }
-        verdict = sim_stronger(verdict, guest->tap(&run->face, shown));
+        verdict = sim_stronger(verdict, guest->tap(run->face, shown));
     }
     return run->trap_count == 0 ? verdict : sim_stronger(verdict, traps_ask(run, event));
 }

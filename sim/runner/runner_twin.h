@@ -7,6 +7,7 @@
 
 struct run_twins {
     uint32_t (*add_program)(struct guest_run *run, const char *name, uint32_t original);
+    struct guest_run *adding_face;
     struct guest_set initialising;
     struct guest_set born;  /* the twins that have got their files */
     struct guest_set heard; /* the faulty processes from which an honest server has received data */

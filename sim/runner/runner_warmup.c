@@ -14,7 +14,7 @@ uint64_t run_time_us(const struct run *run, uint64_t time_us)
 
 uint64_t guest_origin_us(const struct guest_run *run)
 {
-    return run_time_us((const struct run *)(const void *)run, 0);
+    return run_time_us(run_of(run), 0);
 }
 
 static void end_run(struct sim *sim, void *context, uint64_t argument)
@@ -41,12 +41,12 @@ static void end_warmup(struct sim *sim, void *context, uint64_t argument)
     run->warmup.waiting = false;
     run->warmup.origin_us = sim_now(sim);
     guest_say_line(
-        &run->face,
+        run->face,
         &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_WARMUP, NULL,
                              span_text(run->warmup.up ? "the service is up; the timed lines begin"
                                                       : "the service is not up, but the warm-up "
                                                         "is over; the timed lines begin")});
-    sim_schedule(sim, guest_end_us(&run->face), end_run, run, 0);
+    sim_schedule(sim, guest_end_us(run->face), end_run, run, 0);
     run_twins_schedule(run);
     run_fuzz_start(run);
     run_chains_start(run);
@@ -96,7 +96,7 @@ void run_warmup_progress(struct run *run)
 
 void guest_hold_warmup(struct guest_run *run, bool held)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     whole->warmup.held = held;
     run_warmup_progress(whole);

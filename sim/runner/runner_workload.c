@@ -593,7 +593,7 @@ void run_workload_finish(struct run *run)
 
 void guest_report_traffic(struct guest_run *run, struct workload_traffic traffic)
 {
-    ((struct run *)(void *)run)->traffic = traffic;
+    run_of(run)->traffic = traffic;
 }
 
 void run_workload_summarise(const struct run *run, struct workload_summary *summary)

@@ -46,7 +46,7 @@ static bool open_world(struct run *run)
 }
 
 /* Before `build`, since a guest may pass the rates on to its processes. */
-static bool set_up_buggify(struct run *run)
+static bool set_up_buggify(struct run *run, struct guest_run *face)
 {
     const struct guest *guest = run->scenario->guest;
     uint32_t *rates_ppm = run_get(run, (guest->buggify_site_count + 1) * sizeof(*rates_ppm));
@@ -57,7 +57,7 @@ static bool set_up_buggify(struct run *run)
     for (uint32_t i = 0; i < guest->buggify_site_count; i++) {
         rates_ppm[i] = scenario_buggify_ppm(run->scenario, i);
     }
-    run->face.buggify_ppm = rates_ppm;
+    face->buggify_ppm = rates_ppm;
     sim_set_buggify(run->sim, guest->buggify_sites, rates_ppm, guest->buggify_site_count);
     return true;
 }
@@ -67,12 +67,12 @@ static bool set_up_face(struct run *run)
     const struct scenario *scenario = run->scenario;
     const struct guest *guest = scenario->guest;
     const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
+    struct guest_run face;
 
     bytes_init(&run->history, &run->bump.mem);
     run->options_given = run_get(run, (guest->option_count + 1) * sizeof(*run->options_given));
-    run->face = (struct guest_run){
+    face = (struct guest_run){
         .sim = run->sim,
-        .state = run_get(run, guest->state_bytes + 16),
         .mem = &run->bump.mem,
         .seed = run->options.seed,
         .process_bytes = (uint64_t)scenario->common_args[SCN_CLUSTER_MEMORY].number << 20,
@@ -84,14 +84,15 @@ static bool set_up_face(struct run *run)
         .options = run->options_given,
         .reached = guest->probe_count == 0
                        ? NULL
-                       : run_get(run, guest->probe_count * sizeof(*run->face.reached)),
+                       : run_get(run, guest->probe_count * sizeof(*run->face->reached)),
     };
     if (run->failed) {
         return false;
     }
     run_values(run, guest->options, guest->option_count, scenario->cluster_args, &nowhere,
                run->options_given);
-    return set_up_buggify(run);
+    run->failed = !set_up_buggify(run, &face) || !layers_open(&run->layers, run, &face);
+    return !run->failed;
 }
 
 /* The clients and the twins are already added. */
@@ -124,7 +125,7 @@ static bool build_servers(struct run *run)
 
     text_init(&why, room, sizeof(room));
     run->acting = run->scenario->cluster == NULL ? 0 : run->scenario->cluster->number;
-    err = run->scenario->guest->build(&run->face, &why);
+    err = run->scenario->guest->build(run->face, &why);
     run->acting = 0;
     if (err == ERR_OK && sim_count(run->sim) > GUEST_PROCESS_MAX) {
         text_str(&why, "a run has at most 256 servers and clients together");
@@ -169,7 +170,7 @@ static bool build_clients(struct run *run)
         run_values(run, guest->client_options, guest->client_option_count,
                    line->kind == SCN_CLIENT ? line->args : no_args, &nowhere, values);
         run->client_process[run->client_count++] = sim_count(run->sim);
-        err = guest->add_client(&run->face, name, values, &why);
+        err = guest->add_client(run->face, name, values, &why);
         if (err != ERR_OK) {
             run->refused = err == ERR_MEMORY ? NULL : line;
             return run_defect(run, name, room);
@@ -315,14 +316,17 @@ static void set_up_line(struct run *run, const struct scn_line *line)
         ENSURE(line->setup->param_count <= GUEST_PARAM_MAX);
         run_values(run, line->setup->params, line->setup->param_count, line->args, &nowhere,
                    values);
-        err = line->setup->run(&run->face, &call);
+        err =
+            line->setup->run(layers_face_of(&run->layers, LAYER_SETUPS,
+                                            (uint32_t)(line->setup - run->scenario->guest->setups)),
+                             &call);
         if (err != ERR_OK) {
             run_noop_error(run, line, err);
         }
         return;
     }
     if (line->from.count == 0) {
-        guest_servers(&run->face, &set);
+        guest_servers(run->face, &set);
         run_twins_add_to(run, &set);
     } else {
         run_resolve(run, &line->from, &nowhere, NULL, &set);
@@ -423,7 +427,7 @@ bool run_set_up(struct run *run)
     run_obligations_begin(run);
     run_rounds_set_up(run);
     if (run->scenario->guest->begin != NULL) {
-        run->scenario->guest->begin(&run->face);
+        run->scenario->guest->begin(run->face);
     }
     return true;
 }

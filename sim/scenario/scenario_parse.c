@@ -1,6 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
 #include "base/ensure.h"
+#include "sim/layers/layers.h"
 
 #include <stdlib.h>
 
@@ -270,6 +271,11 @@ static void parse_with(struct scn_parse *parse, const struct guest *guest)
     struct scenario *scenario = parse->scenario;
     uint32_t head = SCN_NONE;
 
+    guest = layers_select(guest, NULL);
+    if (guest == NULL) {
+        parse->failed = true;
+        return;
+    }
     scenario->guest = guest;
     if (!cluster_first(parse)) {
         return;
@@ -390,7 +396,7 @@ static bool guest_named(struct scn_parse *parse, const struct guest *const *gues
         for (uint32_t j = 0; j < count; j++) {
             nearest_try(&near, guests[j]->name);
             if (span_is(line->tokens[1].text, guests[j]->name)) {
-                *found = guests[j]->variant == NULL ? guests[j] : guests[j]->variant(line);
+                *found = layers_select(guests[j], line);
                 parse->failed = parse->failed || *found == NULL;
                 return *found != NULL;
             }

@@ -5,12 +5,12 @@
 #include "sim/service.h"
 #include "sim/service/custom.h"
 
-/* A copy of `guest` with the clients, words, checks and random worlds of its service. The entries
+/* `guest` below a layer with the clients, words, checks and random worlds of its service. The entries
  * of the guest's own tables keep their indexes. A guest without a service, or one that is already
  * complete, is returned as it is.
  *
  * Errors: NULL if the service is invalid or memory ran out; the reason is appended to `why`.
- * Owns:   the copy lasts until the program exits, and so must `guest`. */
+ * Owns:   the result lasts until the program exits, and so must `guest`. */
 const struct guest *service_guest(const struct guest *guest, struct text *why);
 
 /* What the results of a service must satisfy. */

@@ -1,6 +1,6 @@
 /* service_in.h - internal declarations for the files of this folder.
  *
- * service_guest.c wraps a guest. A verb (service_words.c) or the workload (service_workload.c) then
+ * service_guest.c puts the layer on top of a guest. A verb (service_words.c) or the workload (service_workload.c) then
  * gives a task to a client (service_tasks.c), whose process sends the request (service_client.c).
  * The start and the end of each task go to the checks (service_checks.c). */
 #ifndef SIM_SERVICE_SERVICE_IN_H
@@ -8,6 +8,7 @@
 
 #include "base/heap.h"
 #include "sim/history/history.h"
+#include "sim/layers/layers_run.h"
 #include "sim/service.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_guest.h"
@@ -17,25 +18,26 @@
 #define SERVICE_WORKLOAD_KEYS_MAX CUSTOM_KEYS_MAX
 #define SERVICE_OPS_MAX           4u /* operations of one kind of service */
 #define SERVICE_VERBS_MAX         (SERVICE_OPS_MAX + 2u)
+#define SERVICE_RECORDS_MAX       (SERVICE_OPS_MAX + 3u)
 #define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
 /* `responsive` gives the better message, so it gets time to fail before `verified` does. */
 #define VERIFY_MARGIN_US 30000000u
 
-/* ---- the complete guest ---- */
+/* ---- the layer ---- */
 
 struct service_whole {
-    struct guest guest; /* must be first: run->guest points here */
-    const struct guest *inner;
-    struct service service; /* with the defaults filled in */
+    struct guest guest;        /* of this layer alone */
+    const struct guest *inner; /* the layers below it */
+    struct service service;    /* with the defaults filled in */
     struct service_form form;
-    size_t state_at;                   /* the offset of struct service_run in run->state */
-    struct service_whole *made_before; /* all of them are in one list */
+    struct guest_verb verbs[SERVICE_VERBS_MAX];
+    struct guest_record records[SERVICE_RECORDS_MAX];
     struct bump tables;
 };
 
 static inline const struct service_whole *service_whole(const struct guest_run *run)
 {
-    return (const struct service_whole *)(const void *)run->guest;
+    return layers_get(run, LAYER_SERVICE)->layer.setting;
 }
 
 /* ---- a run ---- */
@@ -210,7 +212,7 @@ struct service_run {
 
 static inline struct service_run *service_run(const struct guest_run *run)
 {
-    return (struct service_run *)(void *)((char *)run->state + service_whole(run)->state_at);
+    return layers_get(run, LAYER_SERVICE)->face.state;
 }
 
 /* NULL for a server. */
@@ -246,7 +248,7 @@ static inline bool service_writes(enum service_op op)
 const enum service_op *service_ops_of(const struct service_whole *whole);
 /* Set the verb of a task, and the operation of its request. */
 void service_set_verb(const struct guest_run *run, struct service_task *task, uint32_t verb);
-/* Fill the tables of `words` with the entries to append to those of a guest. `verbs` must have room
+/* Fill the tables of `words` with the entries of the layer. `verbs` must have room
  * for SERVICE_VERBS_MAX of them. */
 void service_words(const struct service_whole *whole, struct guest_verb *verbs,
                    struct guest *words);
@@ -255,7 +257,6 @@ enum err service_add_client(struct guest_run *run, const char *name,
 
 /* ---- records: service_codec.c ---- */
 
-#define SERVICE_RECORDS_MAX (SERVICE_OPS_MAX + 3u)
 /* Write the records of a kind of service, and return their number. */
 uint32_t service_records(const struct service_whole *whole, struct guest_record *records);
 extern const struct sim_shared_codec service_codec;

@@ -72,7 +72,7 @@ const char *const *service_worlds(struct service_whole *whole)
     }
     text_init(&line, room, sizeof(room));
     if (!has_line(own, "cluster")) {
-        text_format(&line, "cluster   %s", whole->guest.name);
+        text_format(&line, "cluster   %s", whole->inner->name);
         lines[count++] = take_line(whole, &line);
     }
     for (uint32_t i = 0; i < own_count; i++) {

@@ -15,16 +15,16 @@ extern const struct guest_trace_event zk_trace_events[];
 bool zk_trace_text_matches(struct span bytes, struct span text);
 extern const struct sim_trace_event zk_trace_words[];
 /* zk_roles.c */
-#define ZK_ROLES 13u
+#define ZK_ROLES 12u
 extern const struct guest_role zk_roles[];
 uint32_t zk_role_most(const struct guest_value *options, uint32_t clients, uint32_t role);
 /* Path prefixes of nodes that no operation creates: servers do, or `history` lines (/h1-8). */
 #define ZK_NODES_KNOWN "/zookeeper|/h1|/h2|/h3|/h4|/h5|/h6|/h7|/h8|/h9"
 /* zk_verbs.c, zk_verbs_ops.c, zk_recipes.c */
-#define ZK_VERBS 51u
+#define ZK_VERBS 49u
 extern const struct guest_verb zk_verbs[];
 /* zk_conditions.c, zk_asks.c */
-#define ZK_CONDITIONS 38u
+#define ZK_CONDITIONS 31u
 extern const struct guest_condition zk_conditions[];
 /* zk_history.c */
 #define ZK_SETUPS 1u

@@ -149,16 +149,16 @@ static void put_keys(void)
 int main(void)
 {
     put_scenario_words();
-    put_guest_words(&zookeeper_guest);
+    put_guest_words(layers_select(&zookeeper_guest, NULL));
 #define X(name)       \
     protocol = #name; \
     put_guest_words(&name##_guest);
     GUESTS_MAP(X)
 #undef X
     protocol = "programs";
-    put_guest_words(&programs_guest);
+    put_guest_words(layers_select(&programs_guest, NULL));
     protocol = "maelstrom";
-    put_guest_words(&maelstrom_guest);
+    put_guest_words(layers_select(&maelstrom_guest, NULL));
     put_custom_words(&custom_ids, SERVICE_UNIQUE);
     put_custom_words(&custom_kafka, SERVICE_LOGS);
     put_custom_words(&custom_txn, SERVICE_ISOLATED);

@@ -1,7 +1,6 @@
 #include "sim/help_forge.h"
 
 #include "base/array.h"
-#include "sim/runner/builtin.h"
 #include "sim/runner/runner.h"
 #include "sim/scenario/measure.h"
 
@@ -121,6 +120,7 @@ static struct scenario *parse(const struct guest *guest, const char *text)
     memcpy(forge.verbs + guest->verb_count, added_verbs, sizeof(added_verbs));
     forge.real = guest;
     forge.guest = *guest;
+    forge.guest.variant = NULL; /* which would select the real guest again */
     forge.guest.verbs = forge.verbs;
     forge.guest.verb_count += ARRAY_COUNT(added_verbs);
     forge.guest.trace = filter_trace;
@@ -291,15 +291,6 @@ static const char *kind_name(enum scn_condition_kind kind)
     return NULL;
 }
 
-/* tests/programs/words.py has the cases of the conditions on what a real program prints. */
-static bool needs_program(const struct guest_condition *condition)
-{
-    return condition->ask == output_ask_printed || condition->ask == output_ask_exclusive ||
-           condition->ask == output_ask_increasing || condition->ask == output_ask_finished ||
-           condition->ask == output_ask_once || condition->ask == output_ask_agree ||
-           condition->ask == output_ask_advanced;
-}
-
 void forge_expect_all_conditions(const struct guest *guest, const struct forge_conditions *cases,
                                  size_t count, bool built_in)
 {
@@ -310,9 +301,7 @@ void forge_expect_all_conditions(const struct guest *guest, const struct forge_c
         parsed[i] = parse_conditions(guest, &cases[i]);
     }
     for (uint32_t i = 0; i < guest->condition_count; i++) {
-        if (!needs_program(&guest->conditions[i])) {
-            expect_condition(parsed, count, SCN_IF_GUEST, i, guest->conditions[i].name);
-        }
+        expect_condition(parsed, count, SCN_IF_GUEST, i, guest->conditions[i].name);
     }
     for (enum scn_condition_kind kind = 0; built_in && kind_name(kind) != NULL; kind++) {
         const char *names = kind_name(kind);

@@ -287,6 +287,7 @@ void mouth_play(const char *text, char found[64], char why[256])
 
     snprintf(whole, sizeof(whole), "%srun 50s\n", text);
     ck_assert_uint_le(guest.verb_count + 5, sizeof(verbs) / sizeof(verbs[0]));
+    guest.variant = NULL; /* which would select the real guest again */
     memcpy(verbs, guest.verbs, guest.verb_count * sizeof(verbs[0]));
     verbs[guest.verb_count++] = (struct guest_verb){
         "say", GUEST_ON_SERVER, false, false, say_params, 5, "say {NOTE}", run_say};

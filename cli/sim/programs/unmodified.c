@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #ifdef __x86_64__
+#include "sim/layers/layers.h"
 #include "sim/programs/kernel/kernel.h"
 #include "sim/programs/tracer/tracer.h"
 #endif
@@ -225,8 +226,8 @@ static uint64_t cpu_us(void)
 
 static bool is_zookeeper_server(const struct scenario *scenario, const struct scn_name *name)
 {
-    return name->kind == SCN_NAME_SERVER && (scenario->guest == &zookeeper_guest ||
-                                             (cluster_has_zookeeper(scenario->guest) &&
+    return name->kind == SCN_NAME_SERVER && (layers_protocol(scenario->guest) == &zookeeper_guest ||
+                                             (layers_have(scenario->guest, LAYER_ENSEMBLE) &&
                                               name->text.at[0] == 's' && name->text.at[1] <= '9'));
 }
 
@@ -254,7 +255,7 @@ static bool is_used(const struct scenario *scenario, const struct program_comman
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
 
-        if (line->kind == SCN_CLIENT && scenario->guest == &zookeeper_guest &&
+        if (line->kind == SCN_CLIENT && layers_protocol(scenario->guest) == &zookeeper_guest &&
             span_is(line->args[ZK_CLIENT_PROGRAM].text, command->name)) {
             return true;
         }
@@ -288,7 +289,7 @@ static bool is_overridden(const struct scenario *scenario, const struct program_
     bool of_servers = strcmp(command->name, "servers") == 0;
 
     if (!of_servers &&
-        (!cluster_is_guest(scenario->guest) || command->kind != PROGRAM_APPLICATION)) {
+        (!layers_have(scenario->guest, LAYER_CLUSTER) || command->kind != PROGRAM_APPLICATION)) {
         return false;
     }
     for (uint32_t i = 0; i < scenario->name_count; i++) {
@@ -313,7 +314,8 @@ static bool runs(const struct scenario *scenario, uint32_t index)
  * removed a process, while the same options must still work. */
 static bool may_be_idle(const struct scenario *scenario, const char *name, const char *file)
 {
-    return (file != NULL && cluster_is_guest(scenario->guest) && strcmp(name, "client") == 0) ||
+    return (file != NULL && layers_have(scenario->guest, LAYER_CLUSTER) &&
+            strcmp(name, "client") == 0) ||
            (file != NULL && saved_has_needs(scenario)) ||
            unmodified_was_saved_with(scenario, file != NULL ? NULL : name);
 }
@@ -324,7 +326,7 @@ static bool has_owner(const struct scenario *scenario, const struct program_part
     const struct program_command *command = programs_find(&programs, span_text(part->command.name));
     bool has = is_used(scenario, &part->command);
 
-    if (scenario->guest != &zookeeper_guest) {
+    if (layers_protocol(scenario->guest) != &zookeeper_guest) {
         return has;
     }
     for (uint32_t i = 0; i < scenario->line_count; i++) {
@@ -342,7 +344,7 @@ static bool parts_fit(const struct scenario *scenario)
         const char *name = parts[i].command.name;
         const char *why = NULL;
 
-        if (parts[i].kind >= PART_FORM && !cluster_is_guest(scenario->guest)) {
+        if (parts[i].kind >= PART_FORM && !layers_have(scenario->guest, LAYER_CLUSTER)) {
             why = "this step needs `cluster programs`; add zookeeper=3 to that line for an "
                   "ensemble";
         } else if (!has_owner(scenario, &parts[i]) &&
@@ -375,7 +377,7 @@ static bool can_play(const struct scenario *scenario)
             continue;
         }
         can = false;
-        if (cluster_is_guest(scenario->guest)) {
+        if (layers_have(scenario->guest, LAYER_CLUSTER)) {
             fprintf(
                 cli_message(), "%s: --program %s has no effect, because no process runs it; %s\n",
                 scenario->file, command->name,

@@ -5,6 +5,7 @@
 #include "cli/sim/programs/exchanges.h"
 #include "command/command.h"
 #include "command/json.h"
+#include "sim/layers/layers.h"
 #include "sim/report/run.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/stop.h"
@@ -243,7 +244,7 @@ int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t 
         exchanges_init(&sides[i].exchanges);
         sides[i].run = run_make(i == 0 ? scenario : &other.scenario);
     }
-    if (scenario->guest != &zookeeper_guest) {
+    if (layers_protocol(scenario->guest) != &zookeeper_guest) {
         cli_error(scenario->file, "--against supports only ZooKeeper clusters");
     } else if (sides == NULL || sides[0].run == NULL || sides[1].run == NULL) {
         cli_error(scenario->file, "out of memory");

@@ -2,6 +2,7 @@
 #include "cli/sim/realnet/realnet.h"
 
 #include "command/command.h"
+#include "sim/layers/layers.h"
 #include "sim/scenario/verbs.h"
 #include "sim/zk/zk_guest.h"
 
@@ -82,7 +83,7 @@ bool realnet_can_play(const struct scenario *scenario, bool say)
 {
     bool can = true;
 
-    if (scenario->guest != &zookeeper_guest) {
+    if (layers_protocol(scenario->guest) != &zookeeper_guest) {
         if (say) {
             cli_error(scenario->file, "--live supports only ZooKeeper clusters");
         }

@@ -122,7 +122,7 @@ static void observe(struct run *run, const struct sim_event *event)
 {
     const struct run_where where = {.self = event->process, .peer = event->peer};
     struct run_draft *draft = &run->mutation->draft;
-    bool honest = !guest_lies(&run->face, event->process);
+    bool honest = !guest_lies(run->face, event->process);
     bool arrives = event->arrival_us != UINT64_MAX;
     bool begun = false;
 
@@ -134,7 +134,7 @@ static void observe(struct run *run, const struct sim_event *event)
             pass_on(run, lie, event);
         } else if (lie->line->lie->kind == SCN_BYZ_COPY &&
                    (!honest || run_in(run, who, &where, event->process) ||
-                    (arrives && (guest_lies(&run->face, event->peer) ||
+                    (arrives && (guest_lies(run->face, event->peer) ||
                                  run_in(run, who, &where, event->peer))))) {
             if (!begun) {
                 run_draft_begin(run, draft, event, event->bytes);
@@ -212,7 +212,7 @@ static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *
             send_extra(run, lie, draft, sim_now(run->sim) + (uint64_t)how->value)) {
             bytes_clear(&draft->bytes);
             lie->held = true;
-            guest_misbehaved(&run->face, event->process);
+            guest_misbehaved(run->face, event->process);
         }
         return false;
     }
@@ -322,7 +322,7 @@ static void set_up_line(struct run *run, const struct scn_line *line)
     if (line->pattern->who.at[0].kind == SCN_ROLE_NAME) {
         run_resolve(run, &line->pattern->who, &nowhere, NULL, &set);
         for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
-            guest_set_add(&run->face.liars, p);
+            run_add_liar(run, p);
         }
     }
 }

@@ -14,7 +14,8 @@ static bool knows_twins(const struct run *run)
 void guest_set_twins(struct guest_run *run,
                      uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original))
 {
-    ((struct run *)(void *)run)->twins.add_program = add;
+    run_of(run)->twins.add_program = add;
+    run_of(run)->twins.adding_face = run;
 }
 
 static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_event *event)
@@ -22,8 +23,8 @@ static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_ev
     struct run *run = context;
 
     (void)sim;
-    if (event->process < run->server_count && !guest_lies(&run->face, event->process) &&
-        guest_lies(&run->face, event->peer)) {
+    if (event->process < run->server_count && !guest_lies(run->face, event->process) &&
+        guest_lies(run->face, event->peer)) {
         guest_set_add(&run->twins.heard, event->peer);
     }
     return SIM_GO;
@@ -50,8 +51,7 @@ bool run_twins_build(struct run *run)
     for (uint32_t i = 0; scenario->twin_count > 0 && i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
 
-        if (line->kind == SCN_TWIN && run->twins.add_program == NULL &&
-            scenario->guest->variant != NULL) {
+        if (line->kind == SCN_TWIN && layers_have(scenario->guest, LAYER_ENSEMBLE)) {
             run->refused = line;
             return run_defect(run, "a cluster with zookeeper= cannot have twins", "");
         }
@@ -59,14 +59,14 @@ bool run_twins_build(struct run *run)
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;
             uint32_t twin = run->twins.add_program != NULL
-                                ? run->twins.add_program(&run->face, name, original)
+                                ? run->twins.add_program(run->twins.adding_face, name, original)
                                 : sim_add_twin(run->sim, name, original);
 
             if (twin == SIM_NONE) {
                 return run_defect(run, "out of memory while adding a twin", "");
             }
-            guest_set_add(&run->face.liars, original);
-            guest_set_add(&run->face.liars, twin);
+            run_add_liar(run, original);
+            run_add_liar(run, twin);
         }
     }
     return true;
@@ -146,7 +146,7 @@ static void start_twin(struct sim *sim, void *context, uint64_t line_index)
 
 void guest_set_initialising(struct guest_run *run, uint32_t process, bool initialising)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     if (initialising) {
         guest_set_add(&whole->twins.initialising, process);
@@ -211,7 +211,7 @@ void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest
     for (uint32_t i = 0; i < roles->count; i++) {
         if (roles->at[i].kind == SCN_ROLE_NAME &&
             run->scenario->names[roles->at[i].index].kind == SCN_NAME_TWIN) {
-            guest_warn(&run->face, "twin-ignored",
+            guest_warn(run->face, "twin-ignored",
                        span_text("a twin is left out of a parameter of the protocol, because the "
                                  "protocol cannot tell it from its original"));
         }
@@ -247,7 +247,7 @@ static void tell_trace(struct run *run, const struct sim_event *event)
                 text_i64(&text, (int64_t)numbers[k]);
             }
         }
-        guest_say(&run->face, GUEST_SAY_DETAIL, event->process, span_make(text.at, text.len));
+        guest_say(run->face, GUEST_SAY_DETAIL, event->process, span_make(text.at, text.len));
     }
 }
 
@@ -273,10 +273,10 @@ const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *
 
         return copy ? NULL : run_twins_as_original(run, event, room);
     }
-    if (event->at == SIM_AT_TRACE && run->face.telling) {
+    if (event->at == SIM_AT_TRACE && run->face->telling) {
         tell_trace(run, event);
     } else if (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT) {
-        guest_ops_lost(&run->face, event->process, span_text("the process crashed"));
+        guest_ops_lost(run->face, event->process, span_text("the process crashed"));
     }
     return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, room) : NULL;
 }
@@ -295,14 +295,16 @@ enum err run_twins_call(struct run *run, const struct guest_verb *verb, struct g
     enum err err;
 
     call.process = stand_in(run, call.process);
-    err = verb->run(&run->face, &call);
+    err = verb->run(
+        layers_face_of(&run->layers, LAYER_VERBS, (uint32_t)(verb - run->scenario->guest->verbs)),
+        &call);
     sim_stand_in(run->sim, SIM_NONE);
     return err;
 }
 
 void run_look(struct run *run, uint32_t process, struct guest_look *look)
 {
-    run->scenario->guest->look(&run->face, stand_in(run, process), look);
+    run->scenario->guest->look(run->face, stand_in(run, process), look);
     sim_stand_in(run->sim, SIM_NONE);
 }
 
@@ -310,5 +312,5 @@ void run_words(struct run *run, const struct sim_event *event, struct text *text
 {
     struct sim_event room;
 
-    run->scenario->guest->words(&run->face, run_twins_as_original(run, event, &room), text);
+    run->scenario->guest->words(run->face, run_twins_as_original(run, event, &room), text);
 }

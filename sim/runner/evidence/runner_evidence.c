@@ -103,7 +103,7 @@ void run_count_evaluation(struct run *run, const struct scn_line *line)
 
 void guest_check_meets(struct guest_run *run, uint32_t check, bool judged)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     struct evidence *evidence = &whole->evidence;
 
     if (check < EVIDENCE_CHECKS && judged && whole->check_off[check] == NULL &&
@@ -128,12 +128,12 @@ uint32_t run_find_check(const struct run *run, const char *name)
 
 void guest_check_counts(struct guest_run *run, uint32_t check)
 {
-    ((struct run *)(void *)run)->counted_checks |= check < EVIDENCE_CHECKS ? 1ull << check : 0;
+    run_of(run)->counted_checks |= check < EVIDENCE_CHECKS ? 1ull << check : 0;
 }
 
 void guest_count_survival(struct guest_run *run)
 {
-    ((struct run *)(void *)run)->evidence.counts[EVIDENCE_SURVIVED].all = 1;
+    run_of(run)->evidence.counts[EVIDENCE_SURVIVED].all = 1;
 }
 
 void run_count_change(struct run *run)
@@ -241,7 +241,7 @@ static bool is_damaged(const struct run *run, uint32_t process)
     }
     sim_get_disk(run->sim, process, &disk);
     return disk.lie || disk.eio || disk.full || disk.fail_sync ||
-           guest_set_count(&run->face.liars) > 0;
+           guest_set_count(&run->face->liars) > 0;
 }
 
 static bool has_excuse(const struct run *run, uint32_t process)
@@ -274,7 +274,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
                 "is down`): ",
                 run_process_name(run, process), run_process_name(run, process));
     text_quoted(&why, halt->bytes);
-    guest_warn(&run->face, RUN_EXITED, span_make(why.at, why.len));
+    guest_warn(run->face, RUN_EXITED, span_make(why.at, why.len));
 }
 
 /* ---- the end ---- */
@@ -363,7 +363,7 @@ static void count_verbs(const struct run *run, struct evidence *evidence)
 
 static void count_watched(const struct run *run, bool passed, struct evidence_count *counts)
 {
-    const bool watched = passed && run->exits.watches_servers && guest_has_watchdog(&run->face) &&
+    const bool watched = passed && run->exits.watches_servers && guest_has_watchdog(run->face) &&
                          evidence_faults(&run->evidence) > 0;
 
     counts[EVIDENCE_WATCHED].all = watched;

@@ -142,7 +142,7 @@ static void idle_finally(struct run *run, const struct scn_line *line)
 
 void guest_check_is_off(struct guest_run *run, uint32_t check, const char *why)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     if (check < SCN_CHECKS_MAX && whole->check_off[check] == NULL) {
         whole->check_off[check] = why;
@@ -151,7 +151,7 @@ void guest_check_is_off(struct guest_run *run, uint32_t check, const char *why)
 
 void guest_check_is_idle(struct guest_run *run, uint32_t check, const char *why)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     if (check < SCN_CHECKS_MAX && whole->check_off[check] == NULL) {
         whole->check_off[check] = why;
@@ -291,7 +291,7 @@ static void idle_fuzz(struct run *run, const struct scn_line *line)
     char room[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    if (run->face.seed == 0) {
+    if (run->face->seed == 0) {
         run_noop(run, line, RUN_NOOP_NO_SEEDS);
         return;
     }
@@ -337,7 +337,7 @@ void run_find_idle(struct run *run)
         return;
     }
     if (!run->any_started) {
-        guest_warn(&run->face, "nothing-ran", span_text("no server was ever started"));
+        guest_warn(run->face, "nothing-ran", span_text("no server was ever started"));
     }
     for (const struct run_every *every = run->everies; every != NULL; every = every->next) {
         idle_every(run, every);

@@ -102,7 +102,7 @@ void run_reach(struct run *run, const struct scn_line *line)
 
 void guest_option_matches(struct guest_run *run, uint32_t option)
 {
-    ((struct run *)(void *)run)->obligations.options |= 1ull << option;
+    run_of(run)->obligations.options |= 1ull << option;
 }
 
 bool run_is_sabotaged(const struct run *run, const char *name)
@@ -145,7 +145,7 @@ void run_program_works(struct run *run, uint32_t process)
 
 void guest_program_works(struct guest_run *run, uint32_t process)
 {
-    run_program_works((struct run *)(void *)run, process);
+    run_program_works(run_of(run), process);
 }
 
 static void take_impact(struct run *run, const struct run_wait *wait, enum sim_impact impact)
@@ -168,7 +168,7 @@ static bool is_last_moment(const struct run *run, const struct run_wait *wait)
 {
     return &run->scenario->lines[wait->line - 1] == run->scenario->fuzz &&
            (wait->impacts & STRETCHES) == 0 &&
-           sim_now(run->sim) + RUN_REACT_US > guest_end_us(&run->face) && sim_now(run->sim) > 0;
+           sim_now(run->sim) + RUN_REACT_US > guest_end_us(run->face) && sim_now(run->sim) > 0;
 }
 
 static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint32_t to)
@@ -267,7 +267,7 @@ void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process)
 
 void guest_await_start(struct guest_run *run, uint32_t process)
 {
-    run_await_sequel((struct run *)(void *)run, IMPACT(STARTED), process);
+    run_await_sequel(run_of(run), IMPACT(STARTED), process);
 }
 
 void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to)

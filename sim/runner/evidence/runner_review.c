@@ -272,7 +272,7 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
         has_program = has_program || (p < run->server_count && sim_is_program(run->sim, p));
         /* The clients of a service may happen to use only its other servers. */
-        if (p < run->server_count && !guest_hides(&run->face, p) &&
+        if (p < run->server_count && !guest_hides(run->face, p) &&
             (!serves || run->processes[p].exited || guest_set_has(&run->obligations.asked, p))) {
             review_program(run, line, p);
         }
@@ -352,8 +352,10 @@ static void review_workload(struct run *run, const struct scn_line *line, struct
         text_str(why, "no operation was acknowledged after the last fault; add `verify`, or "
                       "lengthen the workload");
     }
-    /* A cluster of programs may also have ZooKeeper's checks, before the two of its service. */
-    for (uint32_t i = guest->variant == NULL ? 0 : guest->check_count - 2;
+    /* A cluster of programs may also have ZooKeeper's checks, before those of its service. */
+    for (uint32_t i = layers_have(guest, LAYER_CLUSTER)
+                          ? layers_first(guest, LAYER_SERVICE, LAYER_CHECKS)
+                          : 0;
          why->len == 0 && i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
         if ((run->idle_checks >> i & 1) != 0 && strcmp(guest->checks[i].name, "responsive") != 0) {
             text_format(why, "the check %s judged nothing: %s", guest->checks[i].name,

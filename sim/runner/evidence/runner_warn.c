@@ -86,7 +86,7 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
 
 void guest_warn(struct guest_run *run, const char *code, struct span why)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     why.len = why.len < RUN_NOOP_WHY_MAX ? why.len : RUN_NOOP_WHY_MAX - 1;
     keep(whole, &(struct run_noop){.line = whole->acting, .code = code, .warning = true}, why);
@@ -137,12 +137,12 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
                             .code = code,
                             .partial = !run->over && run_is_met(run, line->number, 0)},
          span_text(why));
-    if (run->face.telling && !run->over) {
+    if (run->face->telling && !run->over) {
         text_init(&text, room, sizeof(room));
         text_format(&text, "line %u has no effect: %s", line->number, why);
         text_init(&values, value_room, sizeof(value_room));
         text_format(&values, "line=%u reason=%s", line->number, code);
-        guest_say_line(&run->face,
+        guest_say_line(run->face,
                        &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_NO_EFFECT,
                                             values.at, span_make(text.at, text.len)});
     }
@@ -154,7 +154,7 @@ static uint32_t reporting_line(const struct run *run)
     uint32_t number = run->acting;
 
     for (uint32_t i = 0;
-         number == 0 && run->face.guest->service != NULL && i < run->scenario->line_count; i++) {
+         number == 0 && run->face->guest->service != NULL && i < run->scenario->line_count; i++) {
         const struct scn_line *line = &run->scenario->lines[i];
 
         number = line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0
@@ -166,7 +166,7 @@ static uint32_t reporting_line(const struct run *run)
 
 bool guest_workload_is_optional(const struct guest_run *run)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
     const struct scn_line *line = line_at(whole, reporting_line(whole));
 
     return line != NULL && line->waived;
@@ -174,7 +174,7 @@ bool guest_workload_is_optional(const struct guest_run *run)
 
 void guest_no_effect(struct guest_run *run, const char *code, const char *why)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     run_noop_text(whole, &(struct scn_line){.kind = SCN_ACTION, .number = reporting_line(whole)},
                   code, why);

@@ -22,12 +22,12 @@ static void hurt(struct run *run, uint32_t process, bool corrupt)
 
 void guest_disk_has_failed(struct guest_run *run, uint32_t process)
 {
-    hurt((struct run *)(void *)run, process, false);
+    hurt(run_of(run), process, false);
 }
 
 void guest_file_is_read(struct guest_run *run, uint32_t process, uint64_t file)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     for (const struct corruption *it = whole->exits.lives[process].corruptions; it != NULL;
          it = it->next) {
@@ -89,7 +89,7 @@ void run_excuse_event(struct run *run, const struct sim_event *event)
     struct run_life *life = &run->exits.lives[event->process];
 
     if (event->at == SIM_AT_START) {
-        guest_file_is_read(&run->face, event->process, RUN_WHOLE_DISK);
+        guest_file_is_read(run->face, event->process, RUN_WHOLE_DISK);
     } else if (event->at == SIM_AT_PAUSE) {
         life->now.paused_us = event->now_us;
     } else if (event->at == SIM_AT_RESUME) {

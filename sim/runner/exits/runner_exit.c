@@ -40,7 +40,7 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
         run->exits.advice = advice;
         run->exits.crashed = end->crash != CRASH_NONE;
     }
-    guest_fail_by(&run->face, OUTPUT_EXIT_CHECK, end->process,
+    guest_fail_by(run->face, OUTPUT_EXIT_CHECK, end->process,
                   end->error.words[0] != 0 ? end->error.words : end->how, span_text(room));
 }
 
@@ -52,7 +52,7 @@ static void warn(struct run *run, const struct end *end, const char *what)
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s %s ", run_process_name(run, end->process), what);
     put_how(end, &why);
-    guest_warn(&run->face, RUN_EXITED, span_text(room));
+    guest_warn(run->face, RUN_EXITED, span_text(room));
 }
 
 void run_note_death(struct run *run, uint32_t process, struct span how)
@@ -91,13 +91,13 @@ static bool was_told_to_stop(const struct run *run, const struct end *end)
 static bool is_intended(struct run *run, const struct end *end)
 {
     return was_told_to_stop(run, end) || run_expects_exit(run, end->process) ||
-           guest_hides(&run->face, end->process) ||
+           guest_hides(run->face, end->process) ||
            (end->whole && end->code == 0 && is_application(run, end->process));
 }
 
 static void accept_end(struct run *run, const struct end *end)
 {
-    if (guest_hides(&run->face, end->process)) {
+    if (guest_hides(run->face, end->process)) {
         return;
     }
     if (was_told_to_stop(run, end) || run_expects_exit(run, end->process)) {
@@ -107,7 +107,7 @@ static void accept_end(struct run *run, const struct end *end)
         return;
     }
     if (end->whole && (end->crash != CRASH_NONE || evidence_faults(&run->evidence) == 0)) {
-        guest_check_is_off(&run->face, run_find_check(run, OUTPUT_EXIT_CHECK),
+        guest_check_is_off(run->face, run_find_check(run, OUTPUT_EXIT_CHECK),
                            "a program failed while the file waited for its exit");
     }
     if (end->crash != CRASH_NONE) {
@@ -271,7 +271,7 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
         memset(&life->now, 0, sizeof(life->now));
         life->abandoned = false;
         run->output.signalled.bits[process / 64] &= ~(1ull << process % 64);
-        if (run->exits.died != NULL && !guest_has_watchdog(&run->face)) {
+        if (run->exits.died != NULL && !guest_has_watchdog(run->face)) {
             run->exits.died[process].len = 0;
         }
     }
@@ -295,7 +295,7 @@ void run_warn_died(struct run *run)
         const char *name = run_process_name(run, p);
 
         if (run->exits.died[p].len == 0 || !run->processes[p].down || !run->processes[p].exited ||
-            (guest_has_watchdog(&run->face) && sim_is_program(run->sim, p))) {
+            (guest_has_watchdog(run->face) && sim_is_program(run->sim, p))) {
             continue;
         }
         text_init(&why, room, sizeof(room));
@@ -311,6 +311,6 @@ void run_warn_died(struct run *run)
                         name, name);
         }
         text_span(&why, run->exits.died[p]);
-        guest_warn(&run->face, RUN_EXITED, span_make(room, why.len));
+        guest_warn(run->face, RUN_EXITED, span_make(room, why.len));
     }
 }

@@ -50,10 +50,10 @@ static void list_uses(struct run *run, uint32_t process)
         if (!use->harmless && !is_listed_earlier(run, process, use->what)) {
             put_use(run, process, use, &text);
             text_format(&text, ", or add --accept-unsupported %s%s%s", quote, name, quote);
-            guest_warn(&run->face, "unsupported", span_make(room, text.len));
-        } else if (use->harmless && run->face.telling) {
+            guest_warn(run->face, "unsupported", span_make(room, text.len));
+        } else if (use->harmless && run->face->telling) {
             text_format(&text, "has probed in vain for %s; %s", use->what, use->harmless);
-            guest_say(&run->face, GUEST_SAY_DETAIL, process, span_make(room, text.len));
+            guest_say(run->face, GUEST_SAY_DETAIL, process, span_make(room, text.len));
         }
     }
 }

@@ -16,7 +16,7 @@ enum scn_watchdog run_watchdog(const struct run *run)
 
 bool guest_has_watchdog(const struct guest_run *run)
 {
-    return run_watchdog((const struct run *)(const void *)run) != SCN_WATCHDOG_OFF;
+    return run_watchdog(run_of(run)) != SCN_WATCHDOG_OFF;
 }
 
 int64_t run_supervisor_us(const struct run *run, uint32_t process)
@@ -85,7 +85,7 @@ void run_note_sent(struct run *run, uint32_t from, uint32_t to)
 
 uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to)
 {
-    return ((const struct run *)(const void *)run)->exits.lives[from].sent_us[to];
+    return run_of(run)->exits.lives[from].sent_us[to];
 }
 
 /* The names of a group differ only in their numbers. */
@@ -112,8 +112,8 @@ static bool whole_group_listens(const struct run *run, uint32_t process, uint32_
 static void count_judged(struct run *run, enum evidence_kind kind)
 {
     run->evidence.counts[kind].all = 1;
-    guest_check_meets(&run->face, run_find_check(run, OUTPUT_HANG_CHECK),
-                      guest_has_watchdog(&run->face));
+    guest_check_meets(run->face, run_find_check(run, OUTPUT_HANG_CHECK),
+                      guest_has_watchdog(run->face));
 }
 
 /* During its first start, a server may listen on ports that it needs only once. */
@@ -149,7 +149,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
         sim_incarnation(sim, process) != argument / GUEST_PROCESS_MAX) {
         return;
     }
-    if (!supervised && guest_disk_fails(&run->face, process)) {
+    if (!supervised && guest_disk_fails(run->face, process)) {
         sim_schedule(sim, sim_now(sim) + BACK_OFF_US, restart, run, argument);
         return;
     }
@@ -205,14 +205,13 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
 
 bool guest_must_recover(const struct guest_run *run, uint32_t process)
 {
-    return !guest_hides(run, process) &&
-           !((const struct run *)(const void *)run)->exits.lives[process].abandoned;
+    return !guest_hides(run, process) && !run_of(run)->exits.lives[process].abandoned;
 }
 
 enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     (void)values;
     for (uint32_t p = 0; p < whole->server_count; p++) {
@@ -251,7 +250,7 @@ static void report_closed_port(struct run *run, uint32_t process)
                 run_process_name(run, process), missing_port(run, process));
     scenario_print_time(&why, (int64_t)run->exits.recovery_us);
     text_str(&why, " without faults");
-    guest_fail_by(&run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
+    guest_fail_by(run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
                   span_text(room));
 }
 
@@ -266,13 +265,13 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
     }
     for (uint32_t p = 0; p < run->server_count; p++) {
         if (run->processes[p].down || uptime_us(run, p) < recovery_us ||
-            guest_hides(&run->face, p)) {
+            guest_hides(run->face, p)) {
             continue;
         }
         if (missing_port(run, p) == 0) {
             run_note_served(run, p);
-        } else if (guest_has_watchdog(&run->face) && run_faultless_us(run) >= recovery_us &&
-                   guest_calm_us(&run->face) >= recovery_us) {
+        } else if (guest_has_watchdog(run->face) && run_faultless_us(run) >= recovery_us &&
+                   guest_calm_us(run->face) >= recovery_us) {
             report_closed_port(run, p);
         }
     }
@@ -282,7 +281,7 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
 
 void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     whole->exits.watches_servers = true;
     whole->exits.recovery_us = recovery_us;
@@ -290,7 +289,7 @@ void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
 
 void guest_count_answers(struct guest_run *run)
 {
-    count_judged((struct run *)(void *)run, EVIDENCE_ANSWERED);
+    count_judged(run_of(run), EVIDENCE_ANSWERED);
 }
 
 static bool asks_recovered(const struct scenario *scenario)
@@ -310,14 +309,14 @@ void run_watchdog_begin(struct run *run)
 {
     struct run_exits *exits = &run->exits;
 
-    guest_check_counts(&run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK));
-    guest_check_counts(&run->face, run_find_check(run, OUTPUT_HANG_CHECK));
+    guest_check_counts(run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK));
+    guest_check_counts(run->face, run_find_check(run, OUTPUT_HANG_CHECK));
     exits->recovery_us = exits->watches_servers ? exits->recovery_us : RECOVERY_USUAL_US;
     exits->lives = run_get(run, run->process_count * sizeof(*exits->lives));
     for (uint32_t p = 0; exits->lives != NULL && p < run->process_count; p++) {
         exits->lives[p].sent_us = run_get(run, run->process_count * sizeof(uint64_t));
     }
-    if (guest_has_watchdog(&run->face) || run_supervisor_us(run, 0) >= 0 ||
+    if (guest_has_watchdog(run->face) || run_supervisor_us(run, 0) >= 0 ||
         asks_recovered(run->scenario)) {
         sim_schedule(run->sim, ROUND_US, look_at_servers, run, 0);
     }

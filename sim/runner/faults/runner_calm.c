@@ -4,11 +4,6 @@
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 
-static const struct run *run_of(const struct guest_run *face)
-{
-    return (const struct run *)(const void *)face;
-}
-
 static uint64_t later(uint64_t one, uint64_t other)
 {
     return one > other ? one : other;
@@ -93,8 +88,8 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
         if (guest_set_has(failed, p)) {
             continue;
         }
-        if (!works(run, p) || guest_disk_fails(&run->face, p) ||
-            guest_disk_is_slow(&run->face, p) || (down && !run->processes[p].client)) {
+        if (!works(run, p) || guest_disk_fails(run->face, p) || guest_disk_is_slow(run->face, p) ||
+            (down && !run->processes[p].client)) {
             return 0;
         }
         since_us = later(since_us, sim_glitch_us(run->sim, p));

@@ -45,7 +45,7 @@ static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fa
         return false;
     }
     if (sim_is_program(run->sim, process)) {
-        guest_refuse(&run->face, process, "nth=", "the disk of a program fails only for a time");
+        guest_refuse(run->face, process, "nth=", "the disk of a program fails only for a time");
         return true;
     }
     sim_set_glitch(run->sim, process,

@@ -29,7 +29,7 @@ enum draw_what {
 static uint64_t draw(const struct run *run, enum scn_fuzz_param feature, enum draw_what what,
                      uint64_t nth)
 {
-    return rand_keyed((nth & FUZZ_ANEW) != 0 ? run->redrawn : run->face.seed, 0x66757a7au,
+    return rand_keyed((nth & FUZZ_ANEW) != 0 ? run->redrawn : run->face->seed, 0x66757a7au,
                       (uint64_t)feature << 8 | what, nth);
 }
 
@@ -44,7 +44,7 @@ static uint64_t draw_between(const struct run *run, enum scn_fuzz_param feature,
 
 static bool fuzzing(const struct run *run)
 {
-    return run->face.seed != 0 && run->scenario->fuzz != NULL;
+    return run->face->seed != 0 && run->scenario->fuzz != NULL;
 }
 
 static const struct scn_arg *fuzz_arg(const struct run *run, enum scn_fuzz_param feature)
@@ -506,7 +506,7 @@ static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
         return;
     }
     run->quiet = true;
-    guest_say(&run->face, GUEST_SAY_FAULT, SIM_NONE,
+    guest_say(run->face, GUEST_SAY_FAULT, SIM_NONE,
               span_text("quiet period: links heal and all processes run"));
     if (run->options.unroll != NULL) {
         char room[UNROLL_LINE];
@@ -577,10 +577,11 @@ void run_redraw(struct run *run, uint64_t seed)
 
     ENSURE(run->redrawn == 0 && seed != 0);
     sim_redraw(run->sim, seed);
-    for (uint32_t i = 0; run->face.seed == 0 && run->base_links != NULL && i < count * count; i++) {
+    for (uint32_t i = 0; run->face->seed == 0 && run->base_links != NULL && i < count * count;
+         i++) {
         sim_link_vary(&run->base_links[i]);
     }
-    for (uint32_t i = 0; run->face.seed == 0 && run->base_disks != NULL && i < count; i++) {
+    for (uint32_t i = 0; run->face->seed == 0 && run->base_disks != NULL && i < count; i++) {
         sim_disk_vary(&run->base_disks[i]);
     }
     run->redrawn = seed;

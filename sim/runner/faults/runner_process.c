@@ -34,7 +34,7 @@ static void tell_process(struct run *run, uint32_t process, const struct fault *
     uint32_t state = run->processes[process].state;
     bool client = run->processes[process].client;
 
-    if (!run->face.telling) {
+    if (!run->face->telling) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -241,7 +241,7 @@ static void starve(struct run *run, const struct scn_arg *args, uint32_t process
     const struct scn_arg *left = &args[SCN_STARVE_LEFT];
 
     if (sim_is_program(run->sim, process)) {
-        guest_refuse(&run->face, process, "starve", "it needs a hook in the allocator");
+        guest_refuse(run->face, process, "starve", "it needs a hook in the allocator");
         return;
     }
     if (left->given) {

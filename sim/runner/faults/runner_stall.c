@@ -40,7 +40,7 @@ void run_stall_end(struct run *run, uint32_t process)
 
 void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     *stalls = run_is_stalling(whole, process) && !whole->over ? whole->stalls[process].now
                                                               : (struct program_stalls){0};
@@ -49,7 +49,7 @@ void guest_get_stalls(const struct guest_run *run, uint32_t process, struct prog
 void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
                          uint64_t time_us)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     struct run_stalls *stalls = &whole->stalls[process];
     struct run_story_line line = {.at_us = sim_now(run->sim)};
     struct text text;
@@ -71,7 +71,7 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
 
 bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t since_us)
 {
-    const struct run *whole = (const struct run *)(const void *)run;
+    const struct run *whole = run_of(run);
 
     return whole->stalls != NULL && whole->stalls[process].until_us > since_us;
 }

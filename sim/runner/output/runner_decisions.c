@@ -158,7 +158,7 @@ void decisions_take_line(struct run *run, uint32_t process, struct span line)
         return;
     }
     guest_set_add(&key->servers, process);
-    if (!guest_lies(&run->face, process)) {
+    if (!guest_lies(run->face, process)) {
         add_honest(run, key, process);
     }
 }
@@ -208,7 +208,7 @@ static void refuse_without_pattern(struct run *run)
 enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct guest_set *who = &values[DECIDED_WHO].set;
     const uint64_t since_us = output_reached_us(whole);
     int64_t missing =

@@ -230,7 +230,7 @@ static void take_finished(struct run *run, struct output_reader *reader,
 enum guest_truth output_ask_finished(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct output_reader like = {
         .take = take_finished, .begin = values[0].text, .end = values[1].text};
     struct output_reader *reader =
@@ -283,7 +283,7 @@ static void take_once(struct run *run, struct output_reader *reader,
 enum guest_truth output_ask_once(struct guest_run *run, const struct guest_value *values,
                                  struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct output_reader like = {.take = take_once, .begin = values[0].text};
 
     return needs(whole, like.begin, "{id}")
@@ -324,7 +324,7 @@ static void take_agree(struct run *run, struct output_reader *reader,
 enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_value *values,
                                   struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct output_reader like = {.take = take_agree, .begin = values[0].text};
 
     return needs(whole, like.begin, "{key}") && needs(whole, like.begin, "{value}")
@@ -368,7 +368,7 @@ static bool must_advance(const struct run *run, const struct guest_value *by, ui
 enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct output_reader like = {.take = take_advanced,
                                        .begin = values[0].text,
                                        .option = (int64_t)output_reached_us(whole)};

@@ -87,10 +87,10 @@ struct span run_history(const struct run *run)
 
 void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out))
 {
-    ((struct run *)(void *)run)->put_znodes = put;
+    run_of(run)->put_znodes = put;
 }
 
 bool run_put_znodes(struct run *run, struct bytes *out)
 {
-    return run->put_znodes != NULL && run->put_znodes(&run->face, out);
+    return run->put_znodes != NULL && run->put_znodes(run->face, out);
 }

@@ -84,7 +84,7 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
         text_init(&text, room, size);
         text_str(&text, "prints: ");
         run_put_printable(line, &text);
-        guest_say_line(&run->face,
+        guest_say_line(run->face,
                        &(struct guest_line){detail ? GUEST_SAY_DETAIL : GUEST_SAY_CLIENT, process,
                                             RUN_CODE_OUTPUT, NULL, span_make(room, text.len)});
         mem_put(&heap.mem, room, size);
@@ -162,12 +162,12 @@ static void note_checked(struct run *run, const struct output_entry *entry)
 
 const struct programs *guest_programs(const struct guest_run *run)
 {
-    return programs_of(&((const struct run *)(const void *)run)->scenario->traits);
+    return programs_of(&run_of(run)->scenario->traits);
 }
 
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules)
 {
-    const struct scenario *scenario = ((const struct run *)(const void *)run)->scenario;
+    const struct scenario *scenario = run_of(run)->scenario;
     const struct scn_arg *locks = &scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES];
 
     rules->quirks = quirks_of_release(scenario->release);
@@ -177,7 +177,7 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
 
 struct span guest_take_features(struct guest_run *face)
 {
-    struct run *run = (struct run *)(void *)face;
+    struct run *run = run_of(face);
 
     run->output.features_taken = true;
     return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
@@ -202,7 +202,7 @@ void run_output_add(struct run *run, const struct sim_event *event)
         run_count(run, EVIDENCE_OBSERVED);
         note_checked(run, &entry);
         decisions_take_line(run, entry.process, entry.text);
-        if (run->face.telling) {
+        if (run->face->telling) {
             tell_line(run, event->process, entry.text, entry.message);
         }
     }
@@ -317,7 +317,7 @@ uint64_t output_reached_us(const struct run *run)
 enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     struct output_reader *reader = output_reader_find(
         whole, &(struct output_reader){.take = take_printed, .begin = values[1].text}, NULL);
     const struct guest_set *who = &values[0].set;
@@ -404,7 +404,7 @@ static void take_exclusive(struct run *run, struct output_reader *reader,
 enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_value *values,
                                       struct guest_answer *answer)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     struct output_reader *reader = output_reader_find(
         whole,
         &(struct output_reader){.take = take_exclusive,
@@ -421,7 +421,7 @@ enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_
 
 void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
 
     (void)index;
     for (struct output_reader *it = whole->output.readers; it != NULL; it = it->next) {
@@ -555,8 +555,7 @@ enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest
     const struct output_reader like = {
         .take = take_increasing, .begin = values[0].text, .option = values[1].given};
 
-    return output_reader_truth(output_reader_find((struct run *)(void *)run, &like, &values[2]),
-                               answer);
+    return output_reader_truth(output_reader_find(run_of(run), &like, &values[2]), answer);
 }
 
 bool run_output_is_lasting(const struct scenario *scenario, const struct scn_condition *condition)
@@ -648,7 +647,7 @@ bool run_output_is_finished(const struct scenario *scenario, const struct scn_co
 
 void guest_refuse(struct guest_run *run, uint32_t process, const char *word, const char *why)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     char room[RUN_NOOP_WHY_MAX];
     struct text text;
 
@@ -701,12 +700,12 @@ static void signal_send(struct run *run, uint32_t process, int64_t which)
 
 void guest_terminate(struct guest_run *run, uint32_t process)
 {
-    signal_send((struct run *)(void *)run, process, 0);
+    signal_send(run_of(run), process, 0);
 }
 
 enum err output_run_signal(struct guest_run *run, const struct guest_call *call)
 {
-    struct run *whole = (struct run *)(void *)run;
+    struct run *whole = run_of(run);
     const struct scn_line *line = &whole->scenario->lines[whole->acting - 1];
     const struct guest_set *who = &call->values[0].set;
 
@@ -727,7 +726,7 @@ enum err output_run_signal(struct guest_run *run, const struct guest_call *call)
 
 void guest_set_epilogue(struct guest_run *run, bool (*step)(struct guest_run *run))
 {
-    ((struct run *)(void *)run)->output.epilogue = step;
+    run_of(run)->output.epilogue = step;
 }
 
 void run_output_epilogue(struct run *run)
@@ -739,11 +738,13 @@ void run_output_epilogue(struct run *run)
     }
     run->output.in_epilogue = true;
     while (!run->interrupted && !sim_get_finding(run->sim, &finding) &&
-           run->output.epilogue(&run->face)) {
-        bool telling = run->face.telling;
+           run->output.epilogue(run->face)) {
+        bool telling = run->face->telling;
 
-        run->face.telling = false;
+        run->face->telling = false;
+        layers_share(&run->layers);
         sim_run(run->sim, sim_now(run->sim) + EPILOGUE_STEP_US);
-        run->face.telling = telling;
+        run->face->telling = telling;
+        layers_share(&run->layers);
     }
 }

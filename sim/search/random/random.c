@@ -1,6 +1,7 @@
 /* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/layers/layers.h"
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
@@ -60,7 +61,7 @@ void random_put_warmup(const struct random_ask *ask, const char *until, struct b
 {
     const struct scn_line *own = ask->base == NULL ? NULL : ask->base->warmup;
     bool spares = ask->traits.has_steps &&
-                  (ask->guest->variant != NULL || !random_base_acts_early(ask->base));
+                  (layers_have(ask->guest, LAYER_CLUSTER) || !random_base_acts_early(ask->base));
     bool cold =
         !spares && (chooses_cold_start(ask) || (own == NULL && random_base_acts_early(ask->base)));
     struct span condition = own != NULL && (own->condition.words.len > 0 || !spares)

@@ -3,6 +3,7 @@
  *
  * No protocol survives them on a quorum, so they strike a minority that is fixed for each world. */
 #include "base/array.h"
+#include "sim/layers/layers.h"
 #include "sim/search/random/random_world.h"
 
 /* The file is chosen by number, since the generator does not know the names. The end of a file is
@@ -41,7 +42,8 @@ static void choose_victim(struct world *world)
     uint8_t order[PROCESSES_MAX];
 
     draws_stream(&world->draws, STREAM_MINORITY);
-    random_choose_servers(world, world->guest->variant == NULL ? minority : world->servers, order);
+    random_choose_servers(
+        world, layers_have(world->guest, LAYER_CLUSTER) ? world->servers : minority, order);
     world->draws = own;
     for (uint32_t i = 0; i < world->servers; i++) {
         if (random_is_node(world, order[i]) && nth-- == 0) {

@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "base/bits.h"
 #include "base/ensure.h"
+#include "sim/layers/layers.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
 #include "sim/search/random/template.h"
@@ -17,7 +18,7 @@ bool random_is_node(const struct world *world, uint32_t server)
 {
     const struct span name = world->names[server];
 
-    return world->guest->variant == NULL || (name.at[0] == 'n' && name.at[1] <= '9');
+    return !layers_have(world->guest, LAYER_CLUSTER) || (name.at[0] == 'n' && name.at[1] <= '9');
 }
 
 uint32_t random_node_count(const struct world *world)
@@ -187,7 +188,7 @@ void random_put_moment(struct world *world)
                                                   guest->trace_event_count + ARRAY_COUNT(writes));
 
     /* Programs on ZooKeeper have only the last record. ZooKeeper's events must not crowd it out. */
-    if (guest->variant != NULL && guest->trace_event_count > 0 && draws_one_in(&world->draws, 2)) {
+    if (layers_have(guest, LAYER_ENSEMBLE) && draws_one_in(&world->draws, 2)) {
         nth = draws_below(&world->draws, 2 + ARRAY_COUNT(writes));
         nth += 2ull * (guest->record_count - 1) + (nth < 2 ? 0 : guest->trace_event_count);
     }

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/rand.h"
+#include "sim/layers/layers.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/verbs.h"
 
@@ -268,7 +269,7 @@ static void keep(struct shrink *shrink, const struct shrink_text *text,
 static bool is_same_protocol(const struct shrink *shrink, const struct scenario *scenario)
 {
     return strcmp(scenario->guest->name, shrink->guest) == 0 &&
-           (scenario->guest->variant == NULL || scenario->cluster != NULL);
+           (!layers_have(scenario->guest, LAYER_CLUSTER) || scenario->cluster != NULL);
 }
 
 /* A run that lasts longer than this is rejected, so it need not finish. */

@@ -646,6 +646,5 @@ const struct guest_condition zk_conditions[] = {
     ZK_RECIPE_CONDITION,
     ZK_STORED_CONDITION,
     ZK_HAS_FILE_CONDITION,
-    OUTPUT_CONDITIONS,
 };
 _Static_assert(ARRAY_COUNT(zk_conditions) == ZK_CONDITIONS, "zk_tables.h knows how many");

@@ -172,7 +172,6 @@ const struct guest_role zk_roles[] = {
      resolve_quorum},
     {"minority", false, "the voters that are not in the role `quorum`", resolve_minority},
     {"host", true, "the server that the first (or N-th) client is connected to", resolve_host},
-    OUTPUT_ROLE,
 };
 _Static_assert(sizeof(zk_roles) / sizeof(zk_roles[0]) == ZK_ROLES, "zk_tables.h knows how many");
 
@@ -197,7 +196,8 @@ static bool members_vary(const struct guest_value *config)
 
 uint32_t zk_role_most(const struct guest_value *options, uint32_t clients, uint32_t role)
 {
-    void (*resolve)(struct guest_run *, uint32_t, struct guest_set *) = zk_roles[role].resolve;
+    void (*resolve)(struct guest_run *, uint32_t, struct guest_set *) =
+        role < ZK_ROLES ? zk_roles[role].resolve : NULL; /* the rest are of other layers */
     uint32_t twin = options[ZK_OPTION_TWIN].number != 0 ? 1 : 0;
     uint32_t voters = (uint32_t)options[ZK_OPTION_VOTERS].number + twin;
     uint32_t observers = (uint32_t)options[ZK_OPTION_OBSERVERS].number;

@@ -356,6 +356,5 @@ const struct guest_verb zk_verbs[] = {
     ZK_VERBS_SASL,
     {"admin", GUEST_ON_SERVER, false, false, PARAMS(zk_query_params),
      "execute the four-letter word or admin command {NAME}", zk_run_query},
-    OUTPUT_VERBS,
 };
 _Static_assert(ARRAY_COUNT(zk_verbs) == ZK_VERBS, "zk_tables.h knows how many");

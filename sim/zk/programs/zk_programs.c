@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/strings.h"
+#include "sim/layers/layers.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 
@@ -254,7 +255,7 @@ static void client_update(struct zk_run *zk, uint32_t process)
         client->connected = false;
         guest_say(zk->run, GUEST_SAY_ROLE, process, span_text("has no connection any more"));
     }
-    if (zk->run->guest->variant != NULL) { /* a cluster of programs has its own states */
+    if (layers_have(zk->run->guest, LAYER_CLUSTER)) { /* a cluster of programs has its own states */
         return;
     }
     output_resolve_holder(zk->run, 0, &holders);

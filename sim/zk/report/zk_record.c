@@ -89,8 +89,7 @@ void zk_record_txn(struct zk_run *zk, const struct txn *txn)
 {
     struct bytes line;
 
-    /* Below a cluster of programs, the history is that of their service. */
-    if (zk->run->recording && zk->run->guest->variant == NULL) {
+    if (zk->run->recording) {
         begin(zk, &line);
         zk_line_txn(&line, txn, UINT64_MAX);
         end(zk, &line);

@@ -7,6 +7,7 @@
 #include "protocol/recipes/recipes.h"
 #include "protocol/trace.h"
 #include "sim/byzantine.h"
+#include "sim/layers/layers.h"
 #include "sim/world/door.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_replay.h"
@@ -608,6 +609,21 @@ static const struct guest_byzantine byzantine = {
     .sturdy = (const char *const[]){"budgets", "blame", "rejoins", NULL},
 };
 
+/* Any server or client may be an unmodified program, whatever the cluster line says. */
+static const struct guest *with_programs(const struct scn_line *cluster)
+{
+    static const struct guest *joined;
+    const struct layer layers[] = {{.kind = LAYER_PROTOCOL, .guest = &zookeeper_guest},
+                                   programs_layer(true)};
+    char room[40];
+    struct text why;
+
+    (void)cluster;
+    text_init(&why, room, sizeof(room));
+    joined = joined != NULL ? joined : layers_make(layers, ARRAY_COUNT(layers), &why);
+    return joined;
+}
+
 const struct guest zookeeper_guest = {
     .name = "zookeeper",
     .summary = "ZooKeeper servers and clients that run Terrarium's production code",
@@ -657,4 +673,5 @@ const struct guest zookeeper_guest = {
     .can_be = zk_can_be,
     .streams_only = true,
     .byzantine = &byzantine,
+    .variant = with_programs,
 };

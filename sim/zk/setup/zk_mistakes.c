@@ -7,6 +7,7 @@
 #include "protocol/reason.h"
 #include "protocol/trace.h"
 #include "sim/zk/zk_guest.h"
+#include "sim/zk/zookeeper.h"
 
 #include <string.h>
 
@@ -49,7 +50,7 @@ static const char *option_of(const struct guest_run *run, struct span key)
                    {"commitLogCount", ZK_OPTION_COMMITLOG}};
 
     for (size_t i = 0; i < ARRAY_COUNT(options); i++) {
-        const struct guest_param *param = &run->guest->options[options[i].option];
+        const struct guest_param *param = &zookeeper_guest.options[options[i].option];
         const struct guest_value *value = &run->options[options[i].option];
 
         if (span_is(key, options[i].key) && value->given &&
