@@ -1,6 +1,7 @@
 #include "sim/campaign/known.h"
 
 #include "command/files.h"
+#include "sim/programs/layer/layer.h"
 
 #include <ctype.h>
 #include <stdlib.h>

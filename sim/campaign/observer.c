@@ -1,8 +1,8 @@
 #include "sim/campaign/observer.h"
 
 #include "sim/campaign/event_words.h"
+#include "sim/programs/layer/decisions.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/decisions.h"
 
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)

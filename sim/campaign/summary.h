@@ -7,6 +7,7 @@
 #include "sim/campaign/byzantine.h"
 #include "sim/campaign/hardness.h"
 #include "sim/campaign/settings.h"
+#include "sim/programs/layer/assertions.h"
 
 #define CAMPAIGN_KINDS_MAX   64u /* kinds of findings that are counted separately */
 #define CAMPAIGN_FILE_BYTES  512u

@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "sim/campaign/observer.h"
+#include "sim/programs/layer/assertions.h"
 #include "sim/runner/runner.h"
 #include "sim/search/obligations.h"
 #include "sim/search/random/random.h"

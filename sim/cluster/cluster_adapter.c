@@ -6,6 +6,7 @@
  * The adapter reads the effects of each step. Its reaction can be another step of the program. */
 #include "sim/cluster/cluster_in.h"
 
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_wire.h"

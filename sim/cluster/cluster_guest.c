@@ -5,8 +5,8 @@
 
 #include "base/array.h"
 #include "sim/byzantine.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/support/shared_codec.h"

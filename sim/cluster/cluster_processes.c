@@ -2,6 +2,7 @@
  * its steps. */
 #include "sim/cluster/cluster_in.h"
 
+#include "sim/programs/layer/layer.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "sim/byzantine.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/world/program.h"
 
 #include <errno.h>
@@ -160,7 +161,7 @@ bool folder_write(struct run *run, const char *root, struct text *why)
     write_file(&folder, "", span_text("history.jsonl"), run_history(run), 0);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&znodes, &heap.mem);
-    if (run_put_znodes(run, &znodes)) {
+    if (run_put_dump(run, &znodes)) {
         write_file(&folder, "", span_text("znodes.json"), bytes_span(&znodes), 0);
     }
     folder.error = znodes.failed ? ENOMEM : folder.error;

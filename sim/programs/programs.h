@@ -103,6 +103,13 @@ uint32_t programs_add(struct guest_run *run, const char *name,
                       const struct program_command *command, const struct program_setup *setup,
                       const struct program_placeholder *placeholders, struct span config);
 
+/* Each guest that can have programs declares these checks. */
+#define OUTPUT_EXIT_CHECK "program-exit"
+#define OUTPUT_EXIT_HELP \
+    "no process of an unmodified program crashes, and the program exits only for a reason"
+#define OUTPUT_ASSERTION_CHECK "program-assertion"
+#define OUTPUT_ASSERTION_HELP  "no assertion of an Antithesis SDK fails in an unmodified program"
+
 /* The tags of sim_ask. A probe is a connection to the program that bypasses the network. */
 #define PROGRAM_ASK_INPUT  0x7072000000000001u /* a line for its standard input */
 #define PROGRAM_ASK_SIGNAL 0x7072000000000002u /* one byte: the number of the signal */

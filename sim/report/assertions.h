@@ -4,7 +4,7 @@
 #define SIM_REPORT_ASSERTIONS_H
 
 #include "base/json.h"
-#include "sim/runner/assertions.h"
+#include "sim/programs/layer/assertions.h"
 
 #include <stdio.h>
 

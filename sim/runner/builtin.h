@@ -40,8 +40,6 @@ bool guest_workload_is_optional(const struct guest_run *run);
 void guest_option_matches(struct guest_run *run, uint32_t option);
 /* The running verb has an effect only when this process starts the next time. */
 void guest_await_start(struct guest_run *run, uint32_t process);
-/* An application has done what it is there for, such as opening a session. */
-void guest_program_works(struct guest_run *run, uint32_t process);
 /* The time from which the times of lines count: see `warmup`. */
 uint64_t guest_origin_us(const struct guest_run *run);
 /* When a timed line has last injected or repaired a fault; 0 before the first. */
@@ -79,69 +77,22 @@ uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t 
 /* The process `from`, which may be deaf, and its link to `to` in that direction. */
 uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint32_t to);
 
-/* ---- unmodified programs: their layer (docs/simulate/programs.md) ----
- *
- * A guest with that layer declares the two checks below, and its `trace` function receives their
- * lines as SIM_TRACE_OUTPUT. */
-#define OUTPUT_EXIT_CHECK "program-exit"
-#define OUTPUT_EXIT_HELP \
-    "no process of an unmodified program crashes, and the program exits only for a reason"
-#define OUTPUT_ASSERTION_CHECK "program-assertion"
-#define OUTPUT_ASSERTION_HELP  "no assertion of an Antithesis SDK fails in an unmodified program"
+/* ---- the scenario ---- */
 
-struct programs;
-/* The commands of the scenario. */
-const struct programs *guest_programs(const struct guest_run *run);
-struct program_rules;
-void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
+bool guest_has_watchdog(const struct guest_run *run);
 /* The value of features= in the `cluster` line, for a program; empty without that option. */
 struct span guest_take_features(struct guest_run *face);
 /* Would this printed line fire a trigger? */
 bool guest_awaits_line(const struct guest_run *run, struct span line);
-struct program_stalls;
-void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls);
-/* Has a thread of the program been stalled at some moment since then? */
-bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t since_us);
-/* `words` name the thread and its call. */
-void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
-                         uint64_t time_us);
-
-extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
-    output_increasing_params[3], output_finished_params[3], output_pattern_params[2],
-    output_decided_params[3], output_input_params[1], output_signal_params[2];
-enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
-                                    struct guest_answer *answer);
-enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_value *values,
-                                      struct guest_answer *answer);
-enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest_value *values,
-                                       struct guest_answer *answer);
-enum guest_truth output_ask_finished(struct guest_run *run, const struct guest_value *values,
-                                     struct guest_answer *answer);
-enum guest_truth output_ask_once(struct guest_run *run, const struct guest_value *values,
-                                 struct guest_answer *answer);
-enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_value *values,
-                                  struct guest_answer *answer);
-enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
-                                     struct guest_answer *answer);
-enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_value *values,
-                                    struct guest_answer *answer);
-/* These words belong to the runner, so their roles include twins. */
-bool output_has_params(const struct guest_param *params);
-enum err output_run_input(struct guest_run *run, const struct guest_call *call);
-enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
-void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_set *set);
-
-struct layer;
-/* The layer with these words. The role `holder` is left out unless `with_holder` is set. */
-struct layer programs_layer(bool with_holder);
-
+/* While the warm-up is held, an acknowledged operation does not end it. Its release does. */
+void guest_hold_warmup(struct guest_run *run, bool held);
 /* Does the line contain the text? A leading ^ stands for the start of the line. `rest` is set to
  * what follows the text. */
 bool run_line_contains(struct span line, struct span text, struct span *rest);
 /* Append the line with its control characters escaped, and with "..." if it does not fit. */
 void run_put_printable(struct span line, struct text *text);
-/* `put` appends the znodes as JSON for --keep and --check; it returns false if it cannot. */
-void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));
+/* `put` appends the data of the servers as JSON for --keep and --check; it returns false if it cannot. */
+void guest_set_dump(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));
 /* Call this in `build`. `add` adds the twin of a program with sim_add_program_twin, and returns its
  * number, or SIM_NONE when out of memory. */
 void guest_set_twins(struct guest_run *run,
@@ -149,8 +100,6 @@ void guest_set_twins(struct guest_run *run,
 /* Call this in `build` for a program that creates its keys in a first step, and again when that is
  * done. Its twin and `forget` then use the files of that moment. */
 void guest_set_initialising(struct guest_run *run, uint32_t process, bool initialising);
-/* Send SIGTERM to a program. Its exit is then no violation. */
-void guest_terminate(struct guest_run *run, uint32_t process);
 /* End the world without a verdict, because the line that is running cannot work. */
 void guest_refuse(struct guest_run *run, uint32_t process, const char *word, const char *why);
 /* After the verdicts of a run without a violation, pause the clients and let the world continue

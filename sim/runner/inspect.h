@@ -17,16 +17,9 @@ struct run_keeper {
  * RUN_VIOLATED or RUN_INVALID with the reason in `why`. */
 extern enum run_result (*run_checker)(struct run *run, struct text *why);
 
-struct run_printed {
-    uint64_t at_us;
-    uint32_t process;
-    struct span text;
-};
-/* The next line that a program has printed; false after the last. `*cursor` begins at 0. */
-bool run_next_printed(const struct run *run, uint32_t *cursor, struct run_printed *line);
 /* The history of the clients' operations, as for `sim check`. It may be empty. */
 struct span run_history(const struct run *run);
-/* Append the znodes as JSON. False if the protocol has none, or if no server is running. */
-bool run_put_znodes(struct run *run, struct bytes *out);
+/* Append the data of the servers as JSON. False if the protocol cannot, or if no server is running. */
+bool run_put_dump(struct run *run, struct bytes *out);
 
 #endif

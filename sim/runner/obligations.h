@@ -11,7 +11,8 @@
 #include "sim/world/program.h"
 
 /* The line as a whole is part 0. */
-#define RUN_PART_SEQUEL 1u /* of an action: see run_await_sequel */
+#define RUN_PART_SEQUEL    1u /* of an action: see run_await_sequel */
+#define RUN_PART_NAME_SEEN 1u /* of an expectation: a program has used scn_line.unnamed */
 
 #define RUN_REACT_US 20000u /* a run must continue so long after a fault */
 
@@ -31,12 +32,11 @@ struct run_obligations {
     struct run_obligation *lines; /* by line number; 0 is for what no line asks for */
     uint32_t count;
     struct run_wait *waits;
-    struct guest_set programs; /* those that have done their job */
-    struct guest_set asked;    /* the processes to which a client has sent something */
-    uint64_t options;          /* bit i: guest->options[i] has matched */
-    uint64_t wait_ended_us;    /* when a line last got the event or condition that it waited for */
-    uint64_t waited_us;        /* the same, for a line that really had to wait */
-    uint64_t fault_us;         /* when a fault last had its first impact */
+    bool features_taken;    /* a program has got those of the `cluster` line */
+    uint64_t options;       /* bit i: guest->options[i] has matched */
+    uint64_t wait_ended_us; /* when a line last got the event or condition that it waited for */
+    uint64_t waited_us;     /* the same, for a line that really had to wait */
+    uint64_t fault_us;      /* when a fault last had its first impact */
     uint64_t acknowledged_before; /* operations, before the last fault */
     uint64_t tested;              /* the impacts of the faults so far */
 };
@@ -60,8 +60,8 @@ void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process);
 void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to);
 /* The impacts that a parameter of a `link`, `disk` or `fuzz` line must have; 0 if it needs none. */
 uint64_t run_param_impacts(const struct scn_line *line, uint32_t param);
-/* A program has sent something, or has printed a line or ended as the file expects. */
-void run_program_works(struct run *run, uint32_t process);
+/* Tell the world which impacts the run waits for. */
+void run_want_impacts(struct run *run);
 /* True if a test has turned off the fault or the check with this name: see run_options.sabotage. */
 bool run_is_sabotaged(const struct run *run, const char *name);
 
@@ -71,8 +71,6 @@ void run_meet_expectation(struct run *run, const struct scn_line *line);
 /* Does each of the roles select a process now? */
 bool run_roles_filled(struct run *run, const struct scn_roles *roles,
                       const struct run_where *where);
-/* A program sends or receives a message, which may have a name that a condition is about. */
-void run_find_names(struct run *run, const struct sim_event *event);
 
 /* ---- runner_review.c ---- */
 /* Report the open obligations of a run that has passed. */

@@ -1,12 +1,14 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/ensure.h"
-#include "sim/runner/decisions.h"
+#include "sim/runner/builtin.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
 #include "sim/world/misuse.h"
 
 #include <stdlib.h>
+
+#define EPILOGUE_STEP_US 1000u
 
 /* ---- memory ---- */
 
@@ -70,7 +72,6 @@ static void start_all(struct run *run)
     const struct scenario *scenario = run->scenario;
     uint32_t client = 0;
 
-    decisions_set_up(run);
     if (scenario->common_args[SCN_CLUSTER_START].number == 0) {
         for (uint32_t p = 0; p < run->server_count; p++) {
             if (scenario->guest->waits == NULL || !scenario->guest->waits(run->face, p)) {
@@ -143,6 +144,30 @@ static void play_overtime(struct run *run)
     }
 }
 
+void guest_set_epilogue(struct guest_run *run, bool (*step)(struct guest_run *run))
+{
+    run_of(run)->epilogue = step;
+}
+
+static void play_epilogue(struct run *run)
+{
+    struct sim_finding finding;
+
+    for (uint32_t p = run->server_count; p < run->process_count; p++) {
+        sim_pause(run->sim, p);
+    }
+    run->in_epilogue = true;
+    while (!run->interrupted && !sim_get_finding(run->sim, &finding) && run->epilogue(run->face)) {
+        bool telling = run->face->telling;
+
+        run->face->telling = false;
+        layers_share(&run->layers);
+        sim_run(run->sim, sim_now(run->sim) + EPILOGUE_STEP_US);
+        run->face->telling = telling;
+        layers_share(&run->layers);
+    }
+}
+
 static void play(struct run *run)
 {
     bool recorded = run->options.record;
@@ -162,9 +187,9 @@ static void play(struct run *run)
     run->over = true;
     run_record_end(run);
     run->end_us = sim_now(run->sim);
-    if (run->output.epilogue != NULL && !run->failed && !any_failed(run, false)) {
+    if (run->epilogue != NULL && !run->failed && !any_failed(run, false)) {
         run->options.record = false;
-        run_output_epilogue(run);
+        play_epilogue(run);
         run->options.record = recorded;
     }
 }
@@ -327,7 +352,6 @@ static void report_lists(struct run *run, struct run_report *report)
     report->ops = (const struct guest_op *const *)run->ops;
     report->op_count = run->op_count;
     report->record = run->options.record ? &run->record : NULL;
-    report->assertions = run->output.assertions;
     report->reached = run->face->reached;
     run_evidence_report(run, report);
 }
@@ -370,7 +394,9 @@ void run_finish(struct run *run, struct run_report *report)
     report->fingerprint = sim_fingerprint(run->sim);
     sim_get_counts(run->sim, &report->counts);
     run_workload_summarise(run, &report->workload);
-    run_unsupported_report(run, report);
+    if (run->hooks != NULL) {
+        run->hooks->report(run, report);
+    }
     report_lists(run, report);
     report->story = run_tell_story(run, report);
 }
@@ -386,11 +412,14 @@ static bool is_repeatable(const struct run_options *options)
 static void play_once(struct run *run, const struct run_options *options, bool repeatable,
                       struct run_report *report)
 {
-    if (run_begin(run, options, report)) {
-        run->face->repeatable = repeatable;
-        run_finish(run, report);
-        run_close(run);
-        run_unsupported_blame(run, options, report);
+    if (!run_begin(run, options, report)) {
+        return;
+    }
+    run->face->repeatable = repeatable;
+    run_finish(run, report);
+    run_close(run);
+    if (run->hooks != NULL) {
+        run->hooks->reconsider(run, report);
     }
 }
 

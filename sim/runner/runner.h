@@ -9,7 +9,6 @@
 #define SIM_RUNNER_RUNNER_H
 
 #include "sim/guest.h"
-#include "sim/runner/assertions.h"
 #include "sim/runner/evidence.h"
 #include "sim/runner/story.h"
 #include "sim/runner/workload.h"
@@ -230,6 +229,7 @@ struct run_ending {
     uint64_t at_us;
 };
 
+struct assertions;
 struct run_report {
     enum run_result result;
     bool inverted;    /* a canary: it failed as it must */
@@ -288,13 +288,6 @@ const char *run_result_word(enum run_result result);
 const char *run_mark_word(enum run_mark mark);
 /* "within 2s expect converged" */
 void run_put_expectation(const struct scn_line *line, struct text *text);
-
-/* Is the condition about what programs print? The second is true for those that hold until a line
- * violates them, the third for those with placeholders, and the last for `finished`. */
-bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition);
-bool run_output_is_lasting(const struct scenario *scenario, const struct scn_condition *condition);
-bool run_output_has_ids(const struct scenario *scenario, const struct scn_condition *condition);
-bool run_output_is_finished(const struct scenario *scenario, const struct scn_condition *condition);
 
 struct run_image;
 /* `scenario` must have no errors and must outlive the run. Returns NULL when out of memory. */

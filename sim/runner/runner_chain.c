@@ -108,7 +108,6 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
     if (verdict->mark == RUN_FAILED) {
         return;
     }
-    run->has_failed_line = true;
     verdict->mark = RUN_FAILED;
     verdict->at_us = sim_now(run->sim);
     text_init(&text, verdict->why, sizeof(verdict->why));
@@ -121,7 +120,9 @@ void run_fail(struct run *run, struct run_verdict *verdict, struct span why)
     } else {
         text_span(&text, why);
     }
-    verdict->cited = run_output_cited(run, &verdict->line->condition);
+    if (run->hooks != NULL) {
+        verdict->cited = run->hooks->cited(run, &verdict->line->condition);
+    }
     tell_verdict(run, verdict, false);
     run_inspect_failure(run);
     if (run->options.stop_at_failure) {
@@ -431,6 +432,20 @@ void run_chains_start(struct run *run)
     run->booted = run->booted || !run->poll_scheduled;
 }
 
+uint64_t run_reached_us(const struct run *run)
+{
+    const struct scn_line *line = &run->scenario->lines[run->acting - 1];
+
+    for (uint32_t i = 0; i < run->chain_count; i++) {
+        const struct run_chain *chain = &run->chains[i];
+
+        if (chain->next < chain->last && run->steps[chain->next] == run->acting - 1) {
+            return chain->base_us;
+        }
+    }
+    return line->time_us == 0 || line->kind == SCN_WARMUP ? 0 : run_time_us(run, line->time_us);
+}
+
 void run_chain_fired(struct run *run, uint32_t chain_index)
 {
     struct run_chain *chain = &run->chains[chain_index];
@@ -625,7 +640,9 @@ void run_finish_verdicts(struct run *run)
         }
         if (!cut_short) {
             finish_unbound(run, verdict);
-            run_output_skip_unseen(run, verdict);
+        }
+        if (!cut_short && run->hooks != NULL) {
+            run->hooks->finish_line(run, verdict);
         }
         run_skip_checks_off(run, verdict);
     }

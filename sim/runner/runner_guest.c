@@ -1,5 +1,7 @@
 #include "sim/runner/runner_in.h"
 
+#include "sim/runner/builtin.h"
+
 /* the functions that guests call, and recording for the plot. */
 
 void guest_say(struct guest_run *run, enum guest_level level, uint32_t process, struct span words)
@@ -75,6 +77,11 @@ uint32_t guest_state(const struct guest_run *run, uint32_t process)
     const struct run *whole = run_of(run);
 
     return process < whole->process_count ? whole->processes[process].state : 0;
+}
+
+bool guest_has_watchdog(const struct guest_run *run)
+{
+    return run_of(run)->scenario->common_args[SCN_CLUSTER_WATCHDOG].number != SCN_WATCHDOG_OFF;
 }
 
 void guest_mark(struct guest_run *run, uint32_t process, struct span words)

@@ -5,6 +5,7 @@
 #include "sim/layers/layers_run.h"
 #include "sim/runner/obligations.h"
 #include "sim/runner/runner.h"
+#include "sim/runner/runner_hooks.h"
 #include "sim/runner/runner_twin.h"
 #include "sim/scenario/verbs.h"
 
@@ -91,41 +92,6 @@ struct run_later {
 #define RUN_LATER_MAX   64u
 #define RUN_INSTANT_MAX 100000u /* this many actions at one instant mean an endless loop */
 
-/* What unmodified programs have printed: runner_output.c. */
-struct run_output {
-    struct output_entry *entries;
-    uint32_t count, room;
-    struct output_reader *readers;
-    const struct output_reader *asked; /* by the last condition */
-    struct span *shown;                /* by process: its last line */
-    uint64_t printed_us;               /* of the line that has made the last `printed` true */
-    struct guest_set signalled;
-    bool (*epilogue)(struct guest_run *run);
-    bool in_epilogue;
-    bool has_program;
-    bool features_taken;           /* a program has got those of the `cluster` line */
-    struct assertions *assertions; /* NULL until a program writes one */
-    struct decisions *decisions;   /* NULL without an `agree` condition */
-    /* Of the violated check, for the story: */
-    struct run_cited cited;
-    char cause[RUN_STORY_CAUSE_BYTES], details[RUN_STORY_TEXT_BYTES];
-    bool has_culprit; /* the process of the finding comes from guest_fail_by */
-    /* What may have made a program exit or hang; NULL if nothing has. */
-    const struct sim_unsupported *suspect;
-    uint32_t suspect_process;
-};
-
-/* How programs have ended: exits/. */
-struct run_exits {
-    struct run_life *lives; /* by process; NULL without programs */
-    struct span *died;      /* by process: see run_note_death */
-    bool watches_servers;   /* see guest_watch_servers */
-    bool crashed;           /* the finding is about a crash */
-    const char *advice;     /* for a finding about an exit */
-    uint64_t recovery_us;
-    uint64_t restarted_us; /* when a server that had exited was last started again */
-};
-
 struct fault;
 struct run_backup;
 
@@ -135,12 +101,14 @@ struct run_process {
     bool down, paused;
     bool exited;    /* its last end was no crash, but its own exit */
     bool stopped;   /* for good, so scheduled restarts are ignored */
+    bool stalling;  /* by the fault `stall-threads` */
     bool disk_back; /* restore the base settings of its disk when it crashes */
     uint32_t state; /* of guest->states */
     struct sim_clock clock;
     uint64_t started_us; /* its last start */
     uint64_t touched_us; /* when a fault of it has last begun or ended, or will have ended */
     uint64_t deaf_us;    /* the same for `deaf`, which does not stop it from sending */
+    struct span death;   /* see run_note_death */
     const struct fault *crash_end; /* a crash that waits for the end of the current effect */
 };
 
@@ -238,18 +206,19 @@ struct run {
     uint64_t healed_before_us; /* just after the last `heal` of all links; 0: none */
     uint64_t redrawn;          /* the seed of run_redraw, 0 if none; and its time */
     uint64_t redrawn_us;
-    uint64_t disturbed_us;     /* when a fault began or ended last; see guest_calm_us */
-    uint64_t acted_us;         /* see guest_acted_us */
-    uint64_t slow_until_us;    /* syncs begun on a slow disk are done by this time */
-    uint64_t *link_touched_us; /* by direction; allocated with base_links */
-    struct run_output output;
-    struct run_exits exits;
-    struct run_stalls *stalls; /* by process; NULL until a line stalls threads */
-    bool has_failed_line;
+    uint64_t disturbed_us;         /* when a fault began or ended last; see guest_calm_us */
+    uint64_t acted_us;             /* see guest_acted_us */
+    uint64_t slow_until_us;        /* syncs begun on a slow disk are done by this time */
+    uint64_t *link_touched_us;     /* by direction; allocated with base_links */
+    const struct run_hooks *hooks; /* NULL if no layer has any */
+    bool has_program;              /* see sim_is_program */
+    bool (*epilogue)(struct guest_run *run);
+    bool in_epilogue;
+    uint64_t restarted_us;    /* when a server that had exited was last started again */
     struct run_fault *faults; /* for the story */
     uint32_t fault_count, fault_room;
     struct bytes history; /* only if run_is_inspected */
-    bool (*put_znodes)(struct guest_run *run, struct bytes *out);
+    bool (*put_dump)(struct guest_run *run, struct bytes *out);
     bool looked;          /* the keeper has */
     uint64_t end_us;      /* of the scenario, without an epilogue */
     uint64_t overtime_us; /* if not 0, it goes on until then because a deadline is open */
@@ -316,12 +285,6 @@ enum sim_verdict run_drop_message(struct run *run, const struct scn_line *line,
 void run_act_crashed(struct run *run, uint32_t process);
 /* A process has crashed: do what was deferred until then. */
 void run_crash_happened(struct run *run, uint32_t process);
-/* Stalled threads: runner_stall.c. */
-void run_stall_begin(struct run *run, const struct scn_arg *args, uint32_t process);
-void run_stall_end(struct run *run, uint32_t process);
-bool run_is_stalling(const struct run *run, uint32_t process);
-/* Add the last stalls of these processes to the story, or else those of any. */
-void run_tell_stalls(const struct run *run, const struct guest_set *who, struct run_story *story);
 /* Faults of disks: runner_disk.c. */
 /* Save the settings of all disks, once; false: no memory. */
 bool run_disk_remember(struct run *run);
@@ -415,6 +378,8 @@ void run_dirty(struct run *run);
 /* Evaluate the condition of a line. */
 enum guest_truth run_ask(struct run *run, const struct scn_line *line, uint32_t *process,
                          struct text *why);
+/* When the line that is being evaluated was reached. */
+uint64_t run_reached_us(const struct run *run);
 /* Does every name in the condition refer to something by now? */
 bool run_is_bound(const struct run *run, const struct scn_condition *condition);
 bool run_none_runs(const struct run *run);
@@ -556,6 +521,9 @@ void run_count_fault(struct run *run, const char *word);
 void run_count_trace(struct run *run, uint32_t kind);
 /* A server has exited by itself. Warns if nothing explains that. */
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt);
+/* The process has exited, and must be started again; run_warn_died warns otherwise. */
+void run_note_death(struct run *run, uint32_t process, struct span how);
+void run_warn_died(struct run *run);
 /* True if the file waits for the process to exit, or expects it to be down. */
 bool run_expects_exit(struct run *run, uint32_t process);
 /* The index of a check of the guest; SCN_NONE if it has no such check. */
@@ -564,37 +532,6 @@ uint32_t run_find_check(const struct run *run, const char *name);
 bool run_check_has_judged(const struct run *run, uint32_t check);
 /* The report must have its result and its claim. */
 void run_evidence_report(const struct run *run, struct run_report *report);
-
-/* ---- unmodified programs: output/ ---- */
-/* A program has printed a line, ended, paused or resumed. */
-void run_output_add(struct run *run, const struct sim_event *event);
-void run_take_assertion(struct run *run, uint32_t process, struct span line);
-/* The lines on which the result of this condition, which has just been evaluated, rests. */
-struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition);
-/* Is it a `finished` condition that has just been evaluated without any id? */
-bool run_output_nothing_begun(const struct run *run, const struct scn_condition *condition);
-/* A line about the output does not hold if no program has printed its text. */
-void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
-void run_output_epilogue(struct run *run);
-
-/* ---- the ends of programs: exits/ ---- */
-/* Call this before the start, if the world has a program. */
-void run_watchdog_begin(struct run *run);
-/* A program has started, ended, paused or resumed. */
-void run_take_life_event(struct run *run, const struct sim_event *event);
-void run_take_crash(struct run *run, uint32_t process, const struct effect *trace);
-/* The process has exited, and must be started again; run_warn_died warns otherwise. */
-void run_note_death(struct run *run, uint32_t process, struct span how);
-void run_warn_died(struct run *run);
-void run_note_sent(struct run *run, uint32_t from, uint32_t to);
-/* A server has shown that its start is complete. */
-void run_note_served(struct run *run, uint32_t process);
-/* The first fault follows: learn on which ports the servers must listen afterwards. */
-void run_note_ports(struct run *run);
-/* A fault has changed the file with this number, or may have removed any. */
-#define RUN_WHOLE_DISK UINT64_MAX
-void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power);
-void run_note_power_loss(struct run *run, uint32_t process);
 
 /* ---- runner_story.c ---- */
 /* A fault of a line, or one of the `fuzz` line with this word, begins now. */
@@ -611,15 +548,6 @@ void run_inspect_failure(struct run *run);
 /* After the last event: call the checker if the run has passed so far, and then the keeper. */
 void run_inspect_end(struct run *run, bool passed);
 
-/* ---- runner_unsupported.c ---- */
-/* After the verdict, while the world is open: list what the programs have missed. */
-void run_unsupported_report(struct run *run, const struct run_report *report);
-/* For an exit or a hang before any fault. Returns true if the model may be the cause. */
-bool run_tell_refusals(const struct run *run, const struct run_report *report,
-                       const struct guest_set *who, struct run_story *story);
-/* After run_close: withdraw the verdict if a missing feature has caused it. */
-void run_unsupported_blame(struct run *run, const struct run_options *options,
-                           struct run_report *report);
 static inline bool run_leaves_out(const struct run *run, const struct scn_action *action)
 {
     return run->options.without_faults && action->fault != NULL && scn_breaks(action->fault->fault);

@@ -1,28 +1,14 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 
-/* runner_late.c - findings about another moment or process, and checks that end undecided. */
+/* runner_late.c - findings about another moment, and checks that end undecided. */
 
 void guest_fail_at(struct guest_run *run, const char *check, uint32_t process, uint64_t at_us,
                    struct span why)
 {
     run_of(run)->dated = (struct sim_finding){.check = check, .at_us = at_us, .process = process};
     guest_fail(run, check, why);
-}
-
-void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, const char *cause,
-                   struct span why)
-{
-    struct run_output *output = &run_of(run)->output;
-
-    if (sim_get_finding(run->sim, &(struct sim_finding){0})) {
-        return;
-    }
-    guest_fail_at(run, check, process, sim_now(run->sim), why);
-    output->has_culprit = sim_get_finding(run->sim, &(struct sim_finding){0});
-    run_put_cause(cause, output->cause);
 }
 
 void run_date_finding(const struct run *run, struct sim_finding *finding)

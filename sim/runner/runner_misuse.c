@@ -1,6 +1,7 @@
 #include "sim/runner/runner_in.h"
 
 #include "base/nearest.h"
+#include "sim/runner/builtin.h"
 #include "sim/world/misuse.h"
 
 /* Mistakes of a guest in its use of sim/guest.h. A mistake that only makes the simulator ignore
@@ -122,4 +123,16 @@ void run_check_guest(struct run *run)
                     run_process_name(run, stray.from), stray.to, run->process_count - 1);
         warn(run, "no-such-process", &why);
     }
+}
+
+void guest_refuse(struct guest_run *run, uint32_t process, const char *word, const char *why)
+{
+    struct run *whole = run_of(run);
+    char room[RUN_NOOP_WHY_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_format(&text, "line %u: \"%s\" is not supported for %s, because %s", whole->acting, word,
+                run_process_name(whole, process), why);
+    sim_misuse(run->sim, process, MISUSE_PROGRAM, span_make(room, text.len));
 }

@@ -2,6 +2,7 @@
 
 #include "base/bits.h"
 #include "sim/runner/builtin.h"
+#include "sim/scenario/param_limits.h"
 
 /* ---- sets ---- */
 
@@ -256,7 +257,7 @@ void run_values(struct run *run, const struct guest_param *params, uint32_t coun
         }
         if (params[i].kind == GUEST_ROLE) {
             run_resolve(run, &arg->roles, where, NULL, &value->set);
-            if (!output_has_params(params)) {
+            if ((params[i].flags & PARAM_WITH_TWINS) == 0) {
                 run_twins_hide(run, &arg->roles, &value->set);
             }
         } else if (params[i].kind == GUEST_OP) {

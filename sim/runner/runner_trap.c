@@ -1,6 +1,5 @@
 #include "sim/runner/runner_in.h"
 
-#include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/program.h"
 
@@ -475,31 +474,8 @@ static void process_event(struct run *run, const struct sim_event *event)
         run_tell_fault(run, p, RUN_CODE_ASSERTION, NULL, span_text(finding.why));
     }
     if (sim_is_program(run->sim, p)) {
-        run_output_add(run, event);
-        run_take_life_event(run, event);
+        run->hooks->life(run, event);
     }
-}
-
-/* Returns true if the event is only for the runner. */
-static bool program_event(struct run *run, const struct sim_event *event)
-{
-    const bool own = event->at == SIM_AT_TRACE && sim_is_program(run->sim, event->process);
-
-    if (own && event->effect->id == PROGRAM_TRACE_CRASH) {
-        run_take_crash(run, event->process, event->effect);
-        return true;
-    }
-    if (own && event->effect->id == PROGRAM_TRACE_ASSERTION) {
-        run_take_assertion(run, event->process, event->effect->bytes);
-        return true;
-    }
-    if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
-        run_find_names(run, event);
-    }
-    if (event->at == SIM_AT_SEND) {
-        run_note_sent(run, event->process, event->peer);
-    }
-    return false;
 }
 
 /* Only the guest sees what happens after the verdicts. */
@@ -524,7 +500,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
 
     (void)sim;
     if (run->over) {
-        if (run->output.in_epilogue) {
+        if (run->in_epilogue) {
             epilogue_event(run, event);
         }
         return SIM_GO;
@@ -532,7 +508,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (run->later_count > 0 && event->effect != NULL) {
         run_later_do(run, false);
     }
-    if (run->output.has_program && program_event(run, event)) {
+    if (run->has_program && run->hooks->intercept(run, event)) {
         return SIM_GO;
     }
     shown = run_twins_mask(run, event, &room);
@@ -540,9 +516,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (event->at == SIM_AT_TRACE && guest->trace == NULL) {
         run_lacks_trace(run);
     } else if (event->at == SIM_AT_TRACE) {
-        if (sim_is_output(run->sim, event)) {
-            run_output_add(run, event);
-        }
+
         if (shown != NULL) {
             run_count_trace(run, event->effect->id);
             guest->trace(run->face, shown);
@@ -596,7 +570,7 @@ void run_taps_add(struct run *run)
             mask |= 1u << SIM_AT_STEPPED;
         }
     }
-    if (run->options.record || run->output.has_program) {
+    if (run->options.record || run->has_program) {
         mask |= 1u << SIM_AT_SEND;
     }
     sim_add_tap(run->sim, mask, tap, run);

@@ -3,7 +3,6 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
 

@@ -92,6 +92,12 @@ static bool set_up_face(struct run *run)
     run_values(run, guest->options, guest->option_count, scenario->cluster_args, &nowhere,
                run->options_given);
     run->failed = !set_up_buggify(run, &face) || !layers_open(&run->layers, run, &face);
+    for (uint32_t i = 0; !run->failed && i < run->layers.count; i++) {
+        const struct run_hooks *hooks = run->layers.at[i].layer.hooks;
+
+        ENSURE(hooks == NULL || run->hooks == NULL);
+        run->hooks = hooks == NULL ? run->hooks : hooks;
+    }
     return !run->failed;
 }
 
@@ -411,10 +417,11 @@ bool run_set_up(struct run *run)
     run_byz_set_up(run);
     run_chains_make(run);
     for (uint32_t p = 0; p < run->process_count; p++) {
-        run->output.has_program = run->output.has_program || sim_is_program(run->sim, p);
+        run->has_program = run->has_program || sim_is_program(run->sim, p);
     }
-    if (run->output.has_program) {
-        run_watchdog_begin(run);
+    if (run->has_program) {
+        ENSURE(run->hooks != NULL);
+        run->hooks->set_up(run);
     }
     if (run->failed) {
         return run_defect(run, "out of memory", "");

@@ -14,6 +14,11 @@
 #define RUN_STORY_CAUSE_BYTES 160u
 #define RUN_STORY_QUOTE       ", after the line: " /* in `what`, before a line that is also cited */
 
+#define RUN_BLAME_SERVERS   "servers"
+#define RUN_BLAME_CLIENTS   "clients"
+#define RUN_BLAME_SCENARIO  "scenario"
+#define RUN_ADVICE_RECOVERY "the option recovery= of the `cluster` line allows a slower recovery"
+
 struct run_story_line {
     uint64_t at_us;
     char process[32]; /* empty for a fault that names its own processes */
@@ -30,7 +35,7 @@ struct run_story {
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
     char features[FEATURES_BYTES];      /* of the `cluster` line; may be empty */
     uint64_t at_us;
-    char blame[12];   /* "servers", "clients" or "scenario"; empty if that is unknown */
+    char blame[12];   /* one of RUN_BLAME_*; empty if that is unknown */
     char advice[240]; /* what would excuse the failure; may be empty */
     uint32_t earlier_faults, fault_count, stall_count, refusal_count, line_count;
     struct run_story_line refusals[RUN_STORY_REFUSALS]; /* the last ones of the model of Linux */
@@ -39,8 +44,5 @@ struct run_story {
     struct run_story_line
         lines[RUN_STORY_LINES]; /* those around the cited ones, or the last ones */
 };
-
-/* Turn an error message into the `cause` of a story. */
-void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES]);
 
 #endif

@@ -19,6 +19,8 @@
 
 /* An option of the cluster that counts as applied only after guest_option_matches. */
 #define PARAM_MATCHED (1u << 20)
+/* A role that keeps its twins, which the words of a protocol never get. */
+#define PARAM_WITH_TWINS (1u << 21)
 
 /* Remove the next word from a PARAM_INTEGERS list, and return it. It is empty at the end. */
 static inline struct span param_next_word(struct span *list)

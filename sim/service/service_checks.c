@@ -2,7 +2,6 @@
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 
 /* service_checks.c - records the history, and runs the check `linearizable`.
  *

@@ -5,7 +5,8 @@
  * So an answer counts only if that server has sent something to the client. */
 #include "sim/service/service_in.h"
 
-#include "sim/runner/exits.h"
+#include "sim/programs/layer/layer.h"
+#include "sim/runner/builtin.h"
 #include "sim/scenario/scenario.h"
 
 /* Before the faults, a server may still be starting, or joining the cluster. */

@@ -1,8 +1,8 @@
 /* service_progress.c - the check `responsive`, and the condition `progressed`. */
 #include "sim/service/service_in.h"
 
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/program.h"
 

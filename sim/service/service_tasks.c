@@ -2,8 +2,8 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/service/service_wire.h"
 #include "sim/world/misuse.h"
 

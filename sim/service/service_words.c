@@ -3,7 +3,6 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/scenario/param_limits.h"
 
 #include <stdlib.h>

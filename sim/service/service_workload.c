@@ -3,7 +3,6 @@
 #include "base/ensure.h"
 #include "base/rand.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 #include "sim/world/program.h"
 
 /* service_workload.c - the operations that clients choose by themselves: those of a `workload`

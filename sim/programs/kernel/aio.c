@@ -5,7 +5,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
-#include "sim/runner/exits.h"
+#include "sim/programs/layer/layer.h"
 
 #include <fcntl.h>
 #include <linux/aio_abi.h>

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/pipe/processor.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/misuse.h"
 

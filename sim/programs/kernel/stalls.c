@@ -5,6 +5,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 
 #include <sys/syscall.h>

@@ -6,7 +6,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
-#include "sim/runner/exits.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/world/cached.h"
 
 #include <sys/syscall.h>

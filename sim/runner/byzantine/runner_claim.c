@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/decisions.h"
 #include "sim/world/faults.h"
 
 void guest_misbehaved(struct guest_run *run, uint32_t process)
@@ -186,8 +185,7 @@ void run_claim_report(struct run *run, struct run_claim *claim)
                                 .honest_stopped = count_honest(run, true),
                                 .misdeeds = run->misdeeds,
                                 .honest_traces = run->honest_traces,
-                                .processes = run->face->liars,
-                                .decided = decisions_count(run)};
+                                .processes = run->face->liars};
     for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
         claim->twins_heard = claim->twins_heard || run_twins_are_heard(run, twin);
     }

@@ -2,7 +2,6 @@
 #include "sim/runner/runner_in.h"
 
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 
 /* ---- sums ---- */
 
@@ -160,8 +159,8 @@ void run_count_fault(struct run *run, const char *word)
 
         fault = verb == NULL ? SCN_END : verb->fault;
     }
-    if (run->output.has_program && evidence_faults(&run->evidence) == 0) {
-        run_note_ports(run);
+    if (run->has_program && evidence_faults(&run->evidence) == 0) {
+        run->hooks->first_fault(run);
     }
     run_count_change(run);
     run->evidence.faults[fault] +=
@@ -251,6 +250,12 @@ static bool has_excuse(const struct run *run, uint32_t process)
                                          !run_link_is_well(run, &(struct guest_set){0})));
 }
 
+void run_note_death(struct run *run, uint32_t process, struct span how)
+{
+    run->processes[process].death =
+        how.len == 0 ? span_text("no message") : bump_copy(&run->bump, how);
+}
+
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
     char room[RUN_NOOP_WHY_MAX];
@@ -277,6 +282,36 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
     guest_warn(run->face, RUN_EXITED, span_make(why.at, why.len));
 }
 
+void run_warn_died(struct run *run)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        const char *name = run_process_name(run, p);
+
+        if (run->processes[p].death.len == 0 || !run->processes[p].down ||
+            !run->processes[p].exited ||
+            (guest_has_watchdog(run->face) && sim_is_program(run->sim, p))) {
+            continue;
+        }
+        text_init(&why, room, sizeof(room));
+        if (run->processes[p].client) {
+            text_format(&why,
+                        "%s gave up; if a supervisor restarts it, add supervisor=1s to its "
+                        "`client` line; it ended with ",
+                        name);
+        } else {
+            text_format(&why,
+                        "%s has exited, and stayed down; start it again, or expect `%s is down`; "
+                        "it ended with ",
+                        name, name);
+        }
+        text_span(&why, run->processes[p].death);
+        guest_warn(run->face, RUN_EXITED, span_make(room, why.len));
+    }
+}
+
 /* ---- the end ---- */
 
 /* Checks that see nothing of the honest processes cannot fail. */
@@ -294,7 +329,7 @@ static bool has_talked(const struct run *run)
     struct sim_counts counts;
 
     if (run->sim == NULL || run->server_count < 2 || run->scenario->guest->record_count == 0 ||
-        run->output.has_program || evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0) {
+        run->has_program || evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0) {
         return true;
     }
     sim_get_counts(run->sim, &counts);
@@ -361,16 +396,6 @@ static void count_verbs(const struct run *run, struct evidence *evidence)
     }
 }
 
-static void count_watched(const struct run *run, bool passed, struct evidence_count *counts)
-{
-    const bool watched = passed && run->exits.watches_servers && guest_has_watchdog(run->face) &&
-                         evidence_faults(&run->evidence) > 0;
-
-    counts[EVIDENCE_WATCHED].all = watched;
-    counts[EVIDENCE_PORTS_KNOWN].all &= watched;
-    counts[EVIDENCE_ANSWERED].all &= watched;
-}
-
 void run_evidence_report(const struct run *run, struct run_report *report)
 {
     struct evidence_count *counts = report->evidence.counts;
@@ -381,7 +406,6 @@ void run_evidence_report(const struct run *run, struct run_report *report)
     report->evidence = run->evidence;
     count_whole_run(run, &report->evidence);
     count_verbs(run, &report->evidence);
-    count_watched(run, passed, counts);
     checked = !passed || run_checks_had_input(run->scenario->guest, report);
     for (uint32_t i = 0; i < run->verdict_count; i++) {
         enum run_mark mark = run->verdicts[i].mark;

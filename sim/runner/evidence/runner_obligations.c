@@ -105,6 +105,14 @@ void guest_option_matches(struct guest_run *run, uint32_t option)
     run_of(run)->obligations.options |= 1ull << option;
 }
 
+struct span guest_take_features(struct guest_run *face)
+{
+    struct run *run = run_of(face);
+
+    run->obligations.features_taken = true;
+    return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
+}
+
 bool run_is_sabotaged(const struct run *run, const char *name)
 {
     return run->options.sabotage != NULL && strcmp(run->options.sabotage, name) == 0;
@@ -114,38 +122,15 @@ bool run_is_sabotaged(const struct run *run, const char *name)
 
 static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint32_t to);
 
-static void want_impacts(struct run *run)
+void run_want_impacts(struct run *run)
 {
     uint64_t wanted = 0;
 
     for (const struct run_wait *wait = run->obligations.waits; wait != NULL; wait = wait->next) {
         wanted |= wait->place_count > 0 ? wait->impacts : 0;
     }
-    for (uint32_t p = 0; run->output.has_program && p < run->process_count; p++) {
-        if (sim_is_program(run->sim, p) && !guest_set_has(&run->obligations.programs, p)) {
-            wanted |= IMPACT(SENT);
-        }
-    }
+    wanted |= run->has_program ? run->hooks->wanted_impacts(run) : 0;
     sim_want_impacts(run->sim, (struct sim_impacts){wanted, on_impact, run});
-}
-
-void run_program_works(struct run *run, uint32_t process)
-{
-    if (!sim_is_program(run->sim, process) || guest_set_has(&run->obligations.programs, process)) {
-        return;
-    }
-    guest_set_add(&run->obligations.programs, process);
-    want_impacts(run);
-    /* A service is up with its first acknowledged operation. Otherwise the clients decide. */
-    if (run->scenario->guest->service == NULL &&
-        (run->processes[process].client || run->client_count == 0)) {
-        run_warmup_progress(run);
-    }
-}
-
-void guest_program_works(struct guest_run *run, uint32_t process)
-{
-    run_program_works(run_of(run), process);
 }
 
 static void take_impact(struct run *run, const struct run_wait *wait, enum sim_impact impact)
@@ -179,13 +164,8 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     if (run->over) {
         return;
     }
-    if (impact == SIM_IMPACT_SENT && run->processes[from].client) {
-        guest_set_add(&run->obligations.asked, to);
-    }
-    /* ZooKeeper knows better than the network whether its client has got a session. */
-    if (impact == SIM_IMPACT_SENT && (run->scenario->guest->maker == NULL ||
-                                      !run->processes[from].client || run->processes[to].client)) {
-        run_program_works(run, from);
+    if (run->has_program) {
+        run->hooks->impact(run, impact, from, to);
     }
     for (struct run_wait **at = &run->obligations.waits; *at != NULL;) {
         const struct run_wait *wait = *at;
@@ -200,7 +180,7 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
         }
     }
     if (changed) {
-        want_impacts(run);
+        run_want_impacts(run);
     }
 }
 
@@ -240,7 +220,7 @@ static void wait_set(struct run *run, struct run_wait *wait, uint32_t from, uint
         *place = on;
         wait->place_count = on ? wait->place_count + 1 : wait->place_count - 1;
         if (wait->place_count == (on ? 1 : 0)) {
-            want_impacts(run);
+            run_want_impacts(run);
         }
     }
 }
@@ -331,7 +311,7 @@ void run_obligations_begin(struct run *run)
             }
         }
     }
-    want_impacts(run);
+    run_want_impacts(run);
 }
 
 bool run_has_tested(const struct run *run, uint64_t impacts, const char *word)

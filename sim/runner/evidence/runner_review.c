@@ -1,7 +1,6 @@
 /* runner_review.c - reports the obligations that are still open at the end of a run. */
 #include "sim/runner/runner_in.h"
 
-#include "base/hash.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/param_limits.h"
 
@@ -218,26 +217,18 @@ static void review_param(struct run *run, const struct scn_line *line, uint32_t 
     report(run, line, param + 1, "no-impact", &why);
 }
 
-static void review_program(struct run *run, const struct scn_line *line, uint32_t process)
+static void review_client(struct run *run, const struct scn_line *line, uint32_t process)
 {
     const char *name = run_process_name(run, process);
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
     text_init(&why, room, sizeof(room));
-    if (sim_is_program(run->sim, process) && !guest_set_has(&run->obligations.programs, process)) {
-        text_format(&why,
-                    "the program of %s never %s, and printed no line that the file checks; check "
-                    "its command, or use `sim run --trace messages` to see its output",
-                    name,
-                    run->scenario->guest->maker != NULL && run->processes[process].client
-                        ? "got a session"
-                        : "sent a message");
-        /* The numbers of processes differ between random worlds, but their names do not. */
-        report(run, line, (uint32_t)hash_bytes(span_text(name), 0) | 1u << 31, "program-idle",
-               &why);
-    } else if (line->kind == SCN_CLIENT && !run->options.generated &&
-               sim_incarnation(run->sim, process) == 0) {
+    if (run->has_program && run->hooks->review_process(run, line, process)) {
+        return;
+    }
+    if (line->kind == SCN_CLIENT && !run->options.generated &&
+        sim_incarnation(run->sim, process) == 0) {
         text_format(&why, "the run ended before %s was started", name);
         report(run, line, 0, "not-reached", &why);
     } else if (line->kind == SCN_CLIENT && !sim_is_program(run->sim, process) &&
@@ -262,7 +253,6 @@ static bool has_option(const struct scn_line *line, const char *name)
 static void review_cluster(struct run *run, const struct scn_line *line)
 {
     const struct guest *guest = run->scenario->guest;
-    bool serves = guest->service != NULL && evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0;
     bool has_builtin = false;
     bool has_program = false;
     char room[RUN_NOOP_WHY_MAX];
@@ -271,10 +261,8 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     for (uint32_t p = 0; p < run->process_count; p++) {
         has_builtin = has_builtin || (p < run->server_count && !sim_is_program(run->sim, p));
         has_program = has_program || (p < run->server_count && sim_is_program(run->sim, p));
-        /* The clients of a service may happen to use only its other servers. */
-        if (p < run->server_count && !guest_hides(run->face, p) &&
-            (!serves || run->processes[p].exited || guest_set_has(&run->obligations.asked, p))) {
-            review_program(run, line, p);
+        if (p < run->server_count && run->has_program) {
+            (void)run->hooks->review_process(run, line, p);
         }
     }
     for (uint32_t i = 0; i < guest->option_count; i++) {
@@ -288,13 +276,14 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     if ((run->scenario->common_args[SCN_CLUSTER_SUPERVISOR].given && !has_program) ||
         ((run->scenario->common_args[SCN_CLUSTER_WATCHDOG].given ||
           run->scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES].given) &&
-         !run->output.has_program)) {
+         !run->has_program)) {
         text_init(&why, room, sizeof(room));
         text_str(&why,
                  "supervisor=, watchdog= and lock-switches= apply only to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
-    if (run->scenario->common_args[SCN_CLUSTER_FEATURES].given && !run->output.features_taken) {
+    if (run->scenario->common_args[SCN_CLUSTER_FEATURES].given &&
+        !run->obligations.features_taken) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "features= has no effect, because no command of a program has {features}");
         report(run, line, GUEST_PARAM_MAX + 2, "ignored-option", &why);
@@ -317,7 +306,7 @@ static void review_warmup(struct run *run, const struct scn_line *line, struct t
                     (int)line->condition.words.len, (const char *)line->condition.words.at);
     } else {
         text_format(why, "the service was never up: %s",
-                    run->scenario->guest->service != NULL || !run->output.has_program
+                    run->scenario->guest->service != NULL || !run->has_program
                         ? "no operation was acknowledged"
                         : "no program connected, or printed a line that the file checks");
     }
@@ -478,9 +467,9 @@ void run_review(struct run *run)
         if (name->kind == SCN_NAME_CLIENT) {
             const struct scn_line *line = &scenario->lines[name->line - 1];
 
-            review_program(
-                run, line->kind == SCN_CLIENT ? line : &(struct scn_line){.kind = SCN_CLUSTER},
-                run->client_process[client++]);
+            review_client(run,
+                          line->kind == SCN_CLIENT ? line : &(struct scn_line){.kind = SCN_CLUSTER},
+                          run->client_process[client++]);
         }
     }
 }

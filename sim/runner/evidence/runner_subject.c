@@ -3,8 +3,6 @@
 
 #include "sim/runner/builtin.h"
 
-#define NAME_SEEN 1u /* a part of the line: a program has used scn_line.unnamed */
-
 static const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
 
 bool run_roles_filled(struct run *run, const struct scn_roles *roles, const struct run_where *where)
@@ -67,13 +65,8 @@ static bool awaits_outcome(const struct run *run, const struct scn_line *line)
            (op == NULL || op->fate == GUEST_OP_OPEN);
 }
 
-static bool asks_output(const struct run *run, const struct scn_condition *condition)
-{
-    return run->scenario->guest->conditions[condition->index].ask == output_ask_printed;
-}
-
-/* A condition of the guest is false for a server that is down, whatever its state. So is `printed`
- * for one that is no program. True if the line names processes, and all of them are like that. */
+/* A condition of the guest is false for a server that is down, whatever its state. True if
+ * the line names processes, and all of them are like that. */
 static bool is_false_anyway(struct run *run, const struct scn_condition *condition)
 {
     const struct guest_condition *found = &run->scenario->guest->conditions[condition->index];
@@ -83,8 +76,7 @@ static bool is_false_anyway(struct run *run, const struct scn_condition *conditi
     for (uint32_t i = 0; i < found->param_count; i++) {
         run_resolve(run, &condition->args[i].roles, &nowhere, NULL, &set);
         for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
-            if (asks_output(run, condition) ? sim_is_program(run->sim, p)
-                                            : !run->processes[p].down || run->processes[p].client) {
+            if (!run->processes[p].down || run->processes[p].client) {
                 return false;
             }
             any = true;
@@ -97,6 +89,7 @@ static bool is_false_anyway(struct run *run, const struct scn_condition *conditi
 static const char *find_lack(struct run *run, const struct scn_line *line)
 {
     const struct scn_condition *condition = &line->condition;
+    const char *lack = NULL;
 
     if (condition->kind == SCN_IF_FATE && awaits_outcome(run, line)) {
         return "the operation never ended, so it could not fail; expect that it is acknowledged, "
@@ -108,22 +101,13 @@ static const char *find_lack(struct run *run, const struct scn_line *line)
     }
     if (condition->kind == SCN_IF_GUEST && condition->negated != (line->kind == SCN_NEVER) &&
         is_false_anyway(run, condition)) {
-        return asks_output(run, condition)
-                   ? "only an unmodified program can print"
-                   : "the server was down, so the condition could not be true";
+        lack = "the server was down, so the condition could not be true";
     }
-    if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
-        run_output_is_lasting(run->scenario, condition)) {
-        return "this condition holds until it fails, so `within` does not wait; use `always`";
+    lack = run->hooks == NULL ? lack : run->hooks->lacks(run, line, lack);
+    if (lack != NULL) {
+        return lack;
     }
-    if (condition->kind == SCN_IF_GUEST && line->kind == SCN_WITHIN && !condition->negated &&
-        asks_output(run, condition) && run->output.printed_us < run->obligations.fault_us) {
-        return "the text was last printed before a fault; add `again` to wait for a new line";
-    }
-    if (run_output_nothing_begun(run, condition)) {
-        return "no program had printed a line that begins an id; check the first pattern";
-    }
-    if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN)) {
+    if (line->unnamed.len > 0 && !run_is_met(run, line->number, RUN_PART_NAME_SEEN)) {
         return "no program has sent or received the name in this condition; check its spelling";
     }
     if (scn_is_lasting(line) && line->kind != SCN_SOMETIMES && !run_has_subject(run, condition)) {
@@ -142,19 +126,5 @@ void run_meet_expectation(struct run *run, const struct scn_line *line)
     it->lacks = find_lack(run, line);
     if (it->lacks == NULL) {
         run_meet(run, line->number, 0);
-    }
-}
-
-void run_find_names(struct run *run, const struct sim_event *event)
-{
-    struct span rest;
-
-    for (uint32_t i = 0; sim_is_program(run->sim, event->process) && i < run->verdict_count; i++) {
-        const struct scn_line *line = run->verdicts[i].line;
-
-        if (line->unnamed.len > 0 && !run_is_met(run, line->number, NAME_SEEN) &&
-            run_line_contains(event->bytes, line->unnamed, &rest)) {
-            run_meet(run, line->number, NAME_SEEN);
-        }
     }
 }

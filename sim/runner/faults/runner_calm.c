@@ -67,7 +67,7 @@ bool guest_disk_fails(const struct guest_run *run, uint32_t process)
 static bool runs(const struct run *run, uint32_t process)
 {
     return !run->processes[process].paused && !run->processes[process].clock.frozen &&
-           !disk_stalls(run, process) && !run_is_stalling(run, process);
+           !disk_stalls(run, process) && !run->processes[process].stalling;
 }
 
 static bool works(const struct run *run, uint32_t process)
@@ -99,7 +99,7 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
 
 uint64_t guest_calm_us(struct guest_run *run)
 {
-    return calm_us(run_of(run), run_of(run)->exits.restarted_us, true, &(struct guest_set){0});
+    return calm_us(run_of(run), run_of(run)->restarted_us, true, &(struct guest_set){0});
 }
 
 uint64_t run_faultless_us(const struct run *run)
@@ -111,7 +111,7 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
 {
     const struct run *whole = run_of(run);
     const struct sim_clock *first = NULL;
-    uint64_t since_us = whole->exits.restarted_us;
+    uint64_t since_us = whole->restarted_us;
 
     for (uint32_t p = 0; p < whole->server_count; p++) {
         if (guest_set_has(failed, p)) {

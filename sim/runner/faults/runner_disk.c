@@ -10,6 +10,13 @@
 
 #define DAMAGE_SECTOR 512u /* default number of bytes to corrupt */
 
+static void note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power)
+{
+    if (run->has_program) {
+        run->hooks->corruption(run, process, file, awaits_power);
+    }
+}
+
 /* ---- settings ---- */
 
 bool run_disk_remember(struct run *run)
@@ -86,7 +93,7 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         disk.lie = on || base->lie;
         if (on) {
             run_await_sequel(run, IMPACT(POWERED_OFF), process);
-            run_note_corruption(run, process, RUN_WHOLE_DISK, true);
+            note_corruption(run, process, RUN_WHOLE_DISK, true);
         }
         break;
     case SCN_FAIL_FSYNC:
@@ -256,7 +263,7 @@ static void damage(struct run *run, const struct fault *fault, uint32_t process)
     }
     err = damage_file(run, fault, process, &file);
     if (err == ERR_OK) {
-        run_note_corruption(run, process, number, false);
+        note_corruption(run, process, number, false);
     } else {
         fault_noop(run, fault, err == ERR_MISSING ? RUN_NOOP_NO_RECORD : RUN_NOOP_SHORT_FILE);
     }
@@ -331,7 +338,7 @@ static void restore(struct run *run, const struct fault *fault, uint32_t process
         fault_noop(run, fault, RUN_NOOP_NO_BACKUP);
     } else {
         load_files(run, run->backups[process], process);
-        run_note_corruption(run, process, RUN_WHOLE_DISK, false);
+        note_corruption(run, process, RUN_WHOLE_DISK, false);
     }
 }
 
@@ -370,7 +377,7 @@ static void change_files(struct run *run, const struct fault *fault, uint32_t pr
 
     if (fault->verb->fault == SCN_WIPE) {
         sim_disk_wipe(run->sim, process, false);
-        run_note_corruption(run, process, RUN_WHOLE_DISK, false);
+        note_corruption(run, process, RUN_WHOLE_DISK, false);
     } else if (fault->verb->fault == SCN_RESTORE) {
         restore(run, fault, process);
     } else {

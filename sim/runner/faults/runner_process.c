@@ -122,8 +122,8 @@ static void crash_prepare(struct run *run, const struct fault *fault, uint32_t p
         return;
     }
     *kind = how->given && how->number == 1 ? SIM_POWER : SIM_KILL;
-    if (*kind == SIM_POWER || disk->given) {
-        run_note_power_loss(run, process);
+    if (run->has_program && (*kind == SIM_POWER || disk->given)) {
+        run->hooks->power_loss(run, process);
     }
     if (!disk->given) {
         return;
@@ -167,6 +167,13 @@ static void start_again(struct run *run, uint32_t process)
     }
 }
 
+static void stall_end(struct run *run, uint32_t process)
+{
+    if (run->processes[process].stalling) {
+        run->hooks->stall(run, NULL, process);
+    }
+}
+
 static void process_end(struct run *run, const struct fault *fault, uint32_t process)
 {
     switch (fault->verb->fault) {
@@ -178,7 +185,7 @@ static void process_end(struct run *run, const struct fault *fault, uint32_t pro
         sim_resume(run->sim, process);
         return;
     case SCN_STALL_THREADS:
-        run_stall_end(run, process);
+        stall_end(run, process);
         return;
     case SCN_DEAF:
         sim_deafen(run->sim, process, false);
@@ -276,10 +283,10 @@ static void process_act(struct run *run, const struct fault *fault, uint32_t pro
     case SCN_RESUME:
         sim_resume(run->sim, process);
         sim_deafen(run->sim, process, false);
-        run_stall_end(run, process);
+        stall_end(run, process);
         return;
     case SCN_STALL_THREADS:
-        run_stall_begin(run, fault->args, process);
+        run->hooks->stall(run, fault, process);
         return;
     case SCN_DEAF:
         sim_deafen(run->sim, process, true);
@@ -327,7 +334,7 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
         return RUN_NOOP_UP;
     }
     if (fault == SCN_RESUME && !run->processes[process].paused && !sim_is_deaf(run->sim, process) &&
-        !run_is_stalling(run, process)) {
+        !run->processes[process].stalling) {
         return RUN_NOOP_NOT_PAUSED;
     }
     if (fault == SCN_STALL_THREADS && !sim_is_program(run->sim, process)) {

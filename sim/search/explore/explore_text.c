@@ -2,6 +2,7 @@
 #include "sim/search/explore/explore_in.h"
 
 #include "base/ensure.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
 

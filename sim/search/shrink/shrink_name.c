@@ -1,5 +1,7 @@
 #include "sim/search/shrink/shrink_in.h"
 
+#include "sim/programs/layer/layer.h"
+
 /* shrink_name.c - names the way in which a run failed, so that two failures can be compared. */
 
 #define DIGITS "0123456789"

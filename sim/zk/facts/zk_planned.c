@@ -1,5 +1,6 @@
 #include "sim/zk/facts/zk_planned.h"
 
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 
 /* Tags of the requests to servers. Operations of clients count from 1 and never reach them. */

@@ -1,5 +1,6 @@
 /* zk_txns.c - keeps the ledger: the transactions that servers propose, log, commit and apply. */
 #include "base/ensure.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/facts/zk_facts.h"
 

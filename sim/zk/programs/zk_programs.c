@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/strings.h"
 #include "sim/layers/layers.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 

@@ -25,7 +25,7 @@ void zk_record_end(struct zk_run *zk);
 /* zk_timeline.c: called before the trace event has any other effect */
 void zk_timeline_trace(struct zk_run *zk, const struct sim_event *event);
 
-/* zk_znodes.c: for guest_set_znodes. */
+/* zk_znodes.c: for guest_set_dump. */
 bool zk_put_znodes(struct guest_run *run, struct bytes *out);
 
 #endif

@@ -8,6 +8,7 @@
 #include "protocol/trace.h"
 #include "sim/byzantine.h"
 #include "sim/layers/layers.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/world/door.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_replay.h"
@@ -577,7 +578,7 @@ static void begin(struct guest_run *run)
 {
     zk_programs_begin(run->state);
     zk_replay_begin(run);
-    guest_set_znodes(run, zk_put_znodes);
+    guest_set_dump(run, zk_put_znodes);
 }
 
 /* ---- states ---- */

@@ -1,9 +1,11 @@
 /* output.h - the log of what unmodified programs print, and the conditions that read it. */
-#ifndef SIM_RUNNER_OUTPUT_OUTPUT_H
-#define SIM_RUNNER_OUTPUT_OUTPUT_H
+#ifndef SIM_PROGRAMS_LAYER_OUTPUT_H
+#define SIM_PROGRAMS_LAYER_OUTPUT_H
 
 #include "base/map.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/runner_in.h"
+#include "sim/scenario/param_limits.h"
 
 /* A line, or a change in the life of a program. */
 struct output_entry {
@@ -44,10 +46,64 @@ struct output_reader {
     } processes[];
 };
 
-#define OUTPUT_BY_PARAM                                         \
-    {                                                           \
-        .name = "by", .kind = GUEST_ROLE, .flags = GUEST_KEYED, \
-        .help = "only these programs count"                     \
+/* What the programs have printed. */
+struct run_output {
+    struct output_entry *entries;
+    uint32_t count, room;
+    struct output_reader *readers;
+    const struct output_reader *asked; /* by the last condition */
+    struct span *shown;                /* by process: its last line */
+    uint64_t printed_us;               /* of the line that has made the last `printed` true */
+    struct guest_set signalled;
+    struct assertions *assertions; /* NULL until a program writes one */
+    struct decisions *decisions;   /* NULL without an `agree` condition */
+    /* Of the violated check, for the story: */
+    struct run_cited cited;
+    char cause[RUN_STORY_CAUSE_BYTES], details[RUN_STORY_TEXT_BYTES];
+    bool has_culprit; /* the process of the finding comes from guest_fail_by */
+    /* What may have made a program exit or hang; NULL if nothing has. */
+    const struct sim_unsupported *suspect;
+    uint32_t suspect_process;
+};
+
+struct run_output *output_of(const struct run *run);
+
+/* A program has printed a line, ended, paused or resumed. */
+void run_output_add(struct run *run, const struct sim_event *event);
+void run_take_assertion(struct run *run, uint32_t process, struct span line);
+/* The lines on which the result of this condition, which has just been evaluated, rests. */
+struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition);
+/* See struct run_hooks. */
+const char *run_output_lacks(struct run *run, const struct scn_line *line, const char *usual);
+/* A line about the output does not hold if no program has printed its text. */
+void run_output_skip_unseen(struct run *run, struct run_verdict *verdict);
+
+/* The words, for layer.c. */
+extern const struct guest_param output_printed_params[3], output_exclusive_params[4],
+    output_increasing_params[3], output_finished_params[3], output_pattern_params[2],
+    output_input_params[1], output_signal_params[2];
+enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
+                                    struct guest_answer *answer);
+enum guest_truth output_ask_exclusive(struct guest_run *run, const struct guest_value *values,
+                                      struct guest_answer *answer);
+enum guest_truth output_ask_increasing(struct guest_run *run, const struct guest_value *values,
+                                       struct guest_answer *answer);
+enum guest_truth output_ask_finished(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer);
+enum guest_truth output_ask_once(struct guest_run *run, const struct guest_value *values,
+                                 struct guest_answer *answer);
+enum guest_truth output_ask_agree(struct guest_run *run, const struct guest_value *values,
+                                  struct guest_answer *answer);
+enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_value *values,
+                                     struct guest_answer *answer);
+
+enum err output_run_input(struct guest_run *run, const struct guest_call *call);
+enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
+
+#define OUTPUT_BY_PARAM                                                            \
+    {                                                                              \
+        .name = "by", .kind = GUEST_ROLE, .flags = GUEST_KEYED | PARAM_WITH_TWINS, \
+        .help = "only these programs count"                                        \
     }
 
 /* The reader with the same arguments as `like`, up to date; NULL when out of memory. `by` is the
@@ -56,13 +112,11 @@ struct output_reader *output_reader_find(struct run *run, const struct output_re
                                          const struct guest_value *by);
 enum guest_truth output_reader_truth(const struct output_reader *reader,
                                      struct guest_answer *answer);
-/* When the line that is being evaluated was reached. */
-uint64_t output_reached_us(const struct run *run);
 /* The decimal or hexadecimal number at the start of `rest`, after blanks, = and :. */
 bool output_read_number(struct span rest, struct output_number *number);
 int output_compare_numbers(const struct output_number *one, const struct output_number *other);
 
-/* ---- runner_error.c ---- */
+/* ---- error.c ---- */
 struct output_error {
     struct run_cited cited;
     char words[RUN_STORY_TEXT_BYTES]; /* empty if the program has given no reason */
@@ -76,13 +130,13 @@ uint32_t output_last_error(const struct run *run, uint32_t process);
 const struct sim_unsupported *output_find_named(const struct run *run, uint32_t number,
                                                 const struct sim_refusals *refusals);
 
-/* ---- runner_quote.c ---- */
+/* ---- quote.c ---- */
 /* Set the lines of the story: the cited ones with their neighbours, or else the last ones of `who`.
  * If `id` is not empty, they end soon after its last mention. */
 void output_quote(const struct run *run, struct run_cited cited, const struct guest_set *who,
                   struct span id, struct run_story *story);
 
-/* ---- runner_ids.c ---- */
+/* ---- ids.c ---- */
 /* Does the line match a pattern of `finished`, `once`, `agree` or `advanced`? */
 bool output_matches(struct span line, struct span pattern);
 struct output_match {

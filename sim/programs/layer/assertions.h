@@ -1,7 +1,7 @@
 /* assertions.h - which assertions of the Antithesis SDKs the programs have declared and reached, in
  * one run or in all runs of a search (docs/simulate/findings.md). */
-#ifndef SIM_RUNNER_ASSERTIONS_H
-#define SIM_RUNNER_ASSERTIONS_H
+#ifndef SIM_PROGRAMS_LAYER_ASSERTIONS_H
+#define SIM_PROGRAMS_LAYER_ASSERTIONS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -2,7 +2,7 @@
 #include "sim/runner/inspect.h"
 
 #include "sim/runner/builtin.h"
-#include "sim/runner/output/output.h"
+#include "sim/runner/runner_in.h"
 #include "sim/world/misuse.h"
 
 enum run_result (*run_checker)(struct run *run, struct text *why);
@@ -67,30 +67,17 @@ void run_inspect_end(struct run *run, bool passed)
     }
 }
 
-bool run_next_printed(const struct run *run, uint32_t *cursor, struct run_printed *line)
-{
-    while (*cursor < run->output.count) {
-        const struct output_entry *entry = &run->output.entries[(*cursor)++];
-
-        if (entry->at == SIM_AT_TRACE) {
-            *line = (struct run_printed){entry->at_us, entry->process, entry->text};
-            return true;
-        }
-    }
-    return false;
-}
-
 struct span run_history(const struct run *run)
 {
     return bytes_span(&run->history);
 }
 
-void guest_set_znodes(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out))
+void guest_set_dump(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out))
 {
-    run_of(run)->put_znodes = put;
+    run_of(run)->put_dump = put;
 }
 
-bool run_put_znodes(struct run *run, struct bytes *out)
+bool run_put_dump(struct run *run, struct bytes *out)
 {
-    return run->put_znodes != NULL && run->put_znodes(run->face, out);
+    return run->put_dump != NULL && run->put_dump(run->face, out);
 }

@@ -1,8 +1,8 @@
-/* runner_quote.c - chooses the few printed lines that the story of a finding shows. */
-#include "sim/runner/output/output.h"
+/* quote.c - chooses the few printed lines that the story of a finding shows. */
+#include "sim/programs/layer/output.h"
 
+#include "sim/programs/layer/decisions.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/decisions.h"
 
 #define LINES_AFTER_ID 2u
 #define LINES_AFTER    5u /* a cited line: the top of a stack trace */
@@ -17,7 +17,7 @@ struct choice {
 /* False if the line adds nothing, or if there is no room. */
 static bool choose(const struct run *run, struct choice *choice, uint32_t number, bool cited)
 {
-    const struct output_entry *entry = &run->output.entries[number - 1];
+    const struct output_entry *entry = &output_of(run)->entries[number - 1];
     uint32_t at = 0;
 
     while (at < choice->count && choice->lines[at] < number) {
@@ -37,8 +37,8 @@ static bool choose(const struct run *run, struct choice *choice, uint32_t number
 static void choose_near(const struct run *run, struct choice *choice, uint32_t process,
                         uint32_t number, int step, uint32_t count)
 {
-    for (; count > 0 && number > 0 && number <= run->output.count; number += (uint32_t)step) {
-        if (run->output.entries[number - 1].process == process &&
+    for (; count > 0 && number > 0 && number <= output_of(run)->count; number += (uint32_t)step) {
+        if (output_of(run)->entries[number - 1].process == process &&
             choose(run, choice, number, false)) {
             count--;
         }
@@ -48,17 +48,17 @@ static void choose_near(const struct run *run, struct choice *choice, uint32_t p
 /* A lost job is noticed long after it was last seen, so the story shows the lines around that. */
 static uint32_t find_end(const struct run *run, const struct guest_set *who, struct span id)
 {
-    uint32_t end = run->output.count;
+    uint32_t end = output_of(run)->count;
     uint32_t later = 0;
 
     while (id.len > 0 && end > 0 &&
-           !run_line_contains(run->output.entries[end - 1].text, id, &(struct span){0})) {
+           !run_line_contains(output_of(run)->entries[end - 1].text, id, &(struct span){0})) {
         end--;
     }
-    for (; end > 0 && end < run->output.count && later < LINES_AFTER_ID; end++) {
-        later += guest_set_has(who, run->output.entries[end].process) ? 1 : 0;
+    for (; end > 0 && end < output_of(run)->count && later < LINES_AFTER_ID; end++) {
+        later += guest_set_has(who, output_of(run)->entries[end].process) ? 1 : 0;
     }
-    return end == 0 ? run->output.count : end;
+    return end == 0 ? output_of(run)->count : end;
 }
 
 static void choose_neighbours(const struct run *run, struct choice *choice)
@@ -66,11 +66,11 @@ static void choose_neighbours(const struct run *run, struct choice *choice)
     const struct choice cited = *choice;
     const uint32_t last = cited.lines[cited.count - 1];
 
-    choose_near(run, choice, run->output.entries[last - 1].process, last, 1, LINES_AFTER);
+    choose_near(run, choice, output_of(run)->entries[last - 1].process, last, 1, LINES_AFTER);
     for (uint32_t i = cited.count; i > 0; i--) {
         const uint32_t number = cited.lines[i - 1];
 
-        choose_near(run, choice, run->output.entries[number - 1].process, number, -1,
+        choose_near(run, choice, output_of(run)->entries[number - 1].process, number, -1,
                     (RUN_STORY_LINES - choice->count) / i);
     }
 }
@@ -110,7 +110,7 @@ void output_quote(const struct run *run, struct run_cited cited, const struct gu
     }
     for (uint32_t i = 0; i < choice.count; i++) {
         const uint32_t number = choice.lines[i];
-        const struct output_entry *entry = &run->output.entries[number - 1];
+        const struct output_entry *entry = &output_of(run)->entries[number - 1];
         struct run_story_line *line = &story->lines[story->line_count++];
         const bool tab = entry->text.len > 0 && entry->text.at[0] == '\t';
         struct text text;

@@ -1,8 +1,7 @@
-/* runner_stall.c - the fault `stall-threads`. The model of Linux chooses the single stalls. */
-#include "sim/runner/runner_in.h"
+#include "sim/programs/layer/stall.h"
 
-#include "sim/programs/programs.h"
-#include "sim/runner/builtin.h"
+#include "sim/programs/layer/layer.h"
+#include "sim/runner/faults/runner_fault.h"
 
 struct run_stalls {
     struct program_stalls now;
@@ -11,46 +10,57 @@ struct run_stalls {
     struct run_story_line last[RUN_STORY_STALLS];
 };
 
-bool run_is_stalling(const struct run *run, uint32_t process)
+static void stall_begin(struct run *run, const struct scn_arg *args, uint32_t process)
 {
-    return run->stalls != NULL && run->stalls[process].now.rate_ppm > 0;
-}
+    struct run_stalls **all = stalls_of(run);
 
-void run_stall_begin(struct run *run, const struct scn_arg *args, uint32_t process)
-{
-    if (run->stalls == NULL) {
-        run->stalls = run_get(run, run->process_count * sizeof(*run->stalls));
+    if (*all == NULL) {
+        *all = run_get(run, run->process_count * sizeof(**all));
     }
-    if (run->stalls != NULL) {
-        run->stalls[process].now =
+    if (*all != NULL) {
+        (*all)[process].now =
             (struct program_stalls){.rate_ppm = (uint64_t)args[SCN_STALL_RATE].number,
                                     .least_us = (uint64_t)args[SCN_STALL_TIME].number,
                                     .most_us = (uint64_t)args[SCN_STALL_TIME].number_high};
+        run->processes[process].stalling = args[SCN_STALL_RATE].number > 0;
     }
 }
 
-void run_stall_end(struct run *run, uint32_t process)
+void run_stall(struct run *run, const struct fault *fault, uint32_t process)
 {
-    if (run_is_stalling(run, process)) {
-        run->stalls[process].now.rate_ppm = 0;
-        sim_report_impact(run->sim, SIM_IMPACT_RESUMED, process, process);
-        sim_ask(run->sim, process, PROGRAM_ASK_WAKE, (struct span){0});
+    if (fault != NULL) {
+        stall_begin(run, fault->args, process);
+        return;
     }
+    ENSURE(run->processes[process].stalling);
+    run->processes[process].stalling = false;
+    sim_report_impact(run->sim, SIM_IMPACT_RESUMED, process, process);
+    sim_ask(run->sim, process, PROGRAM_ASK_WAKE, (struct span){0});
 }
 
 void guest_get_stalls(const struct guest_run *run, uint32_t process, struct program_stalls *stalls)
 {
     const struct run *whole = run_of(run);
 
-    *stalls = run_is_stalling(whole, process) && !whole->over ? whole->stalls[process].now
-                                                              : (struct program_stalls){0};
+    *stalls = whole->processes[process].stalling && !whole->over ? (*stalls_of(whole))[process].now
+                                                                 : (struct program_stalls){0};
+}
+
+static bool has_failed_line(const struct run *run)
+{
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        if (run->verdicts[i].mark == RUN_FAILED) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
                          uint64_t time_us)
 {
     struct run *whole = run_of(run);
-    struct run_stalls *stalls = &whole->stalls[process];
+    struct run_stalls *stalls = &(*stalls_of(whole))[process];
     struct run_story_line line = {.at_us = sim_now(run->sim)};
     struct text text;
 
@@ -64,7 +74,7 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
     text_format(&text, "%s for ", words);
     scenario_print_time(&text, (int64_t)(time_us < 10000 ? time_us : time_us / 1000 * 1000));
     guest_say(run, GUEST_SAY_DETAIL, process, span_text(line.text));
-    if (!whole->has_failed_line) {
+    if (!has_failed_line(whole)) {
         stalls->last[stalls->count++ % RUN_STORY_STALLS] = line;
     }
 }
@@ -73,7 +83,8 @@ bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t s
 {
     const struct run *whole = run_of(run);
 
-    return whole->stalls != NULL && whole->stalls[process].until_us > since_us;
+    return whole->hooks != NULL && *stalls_of(whole) != NULL &&
+           (*stalls_of(whole))[process].until_us > since_us;
 }
 
 static void keep_if_late(const struct run_story_line *line, struct run_story *story)
@@ -94,8 +105,8 @@ static void keep_if_late(const struct run_story_line *line, struct run_story *st
 
 static void tell_of(const struct run *run, const struct guest_set *who, struct run_story *story)
 {
-    for (uint32_t p = 0; run->stalls != NULL && p < run->process_count; p++) {
-        const struct run_stalls *stalls = &run->stalls[p];
+    for (uint32_t p = 0; *stalls_of(run) != NULL && p < run->process_count; p++) {
+        const struct run_stalls *stalls = &(*stalls_of(run))[p];
 
         for (uint32_t i = 0; i < stalls->count && i < RUN_STORY_STALLS; i++) {
             if ((who == NULL || guest_set_has(who, p)) && stalls->last[i].at_us <= story->at_us) {

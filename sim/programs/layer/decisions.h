@@ -1,7 +1,7 @@
 /* decisions.h - the decisions of unmodified servers: the lines that match the first `agree` pattern
  * of the scenario. See docs/simulate/bft.md. */
-#ifndef SIM_RUNNER_DECISIONS_H
-#define SIM_RUNNER_DECISIONS_H
+#ifndef SIM_PROGRAMS_LAYER_DECISIONS_H
+#define SIM_PROGRAMS_LAYER_DECISIONS_H
 
 #include "sim/runner/runner.h"
 

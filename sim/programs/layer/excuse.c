@@ -1,6 +1,6 @@
-/* runner_excuse.c - follows the disk errors and the corruption that a program has really met, since
+/* excuse.c - follows the disk errors and the corruption that a program has really met, since
  * only those can explain its end. */
-#include "sim/runner/exits/exits_in.h"
+#include "sim/programs/layer/exits.h"
 
 #define SOON_US 10000000u
 
@@ -13,7 +13,7 @@ struct corruption {
 
 static void hurt(struct run *run, uint32_t process, bool corrupt)
 {
-    struct run_life *life = &run->exits.lives[process];
+    struct run_life *life = &exits_of(run)->lives[process];
 
     life->now.hurt = true;
     life->now.corrupt = life->now.corrupt || corrupt;
@@ -29,7 +29,7 @@ void guest_file_is_read(struct guest_run *run, uint32_t process, uint64_t file)
 {
     struct run *whole = run_of(run);
 
-    for (const struct corruption *it = whole->exits.lives[process].corruptions; it != NULL;
+    for (const struct corruption *it = exits_of(whole)->lives[process].corruptions; it != NULL;
          it = it->next) {
         if (it->file == file && !it->awaits_power &&
             it->incarnation < sim_incarnation(run->sim, process)) {
@@ -44,7 +44,7 @@ void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool 
         sim_is_program(run->sim, process) ? run_get(run, sizeof(*corruption)) : NULL;
 
     if (corruption != NULL) {
-        struct run_life *life = &run->exits.lives[process];
+        struct run_life *life = &exits_of(run)->lives[process];
 
         *corruption = (struct corruption){life->corruptions, file,
                                           sim_incarnation(run->sim, process), awaits_power};
@@ -55,7 +55,7 @@ void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool 
 void run_note_power_loss(struct run *run, uint32_t process)
 {
     if (sim_is_program(run->sim, process)) {
-        for (struct corruption *it = run->exits.lives[process].corruptions; it != NULL;
+        for (struct corruption *it = exits_of(run)->lives[process].corruptions; it != NULL;
              it = it->next) {
             it->awaits_power = false;
         }
@@ -64,7 +64,7 @@ void run_note_power_loss(struct run *run, uint32_t process)
 
 bool run_disk_explains(const struct run *run, uint32_t process)
 {
-    const struct run_life *life = &run->exits.lives[process];
+    const struct run_life *life = &exits_of(run)->lives[process];
 
     return life->now.hurt && sim_now(run->sim) <= life->now.hurt_us + SOON_US;
 }
@@ -72,7 +72,7 @@ bool run_disk_explains(const struct run *run, uint32_t process)
 /* Missing files cannot be read. They count at each start, until the program has got over them. */
 static void forget_missing_files(struct run *run, uint32_t process)
 {
-    struct corruption **at = &run->exits.lives[process].corruptions;
+    struct corruption **at = &exits_of(run)->lives[process].corruptions;
 
     while (*at != NULL) {
         if ((*at)->file == RUN_WHOLE_DISK && !(*at)->awaits_power &&
@@ -86,7 +86,7 @@ static void forget_missing_files(struct run *run, uint32_t process)
 
 void run_excuse_event(struct run *run, const struct sim_event *event)
 {
-    struct run_life *life = &run->exits.lives[event->process];
+    struct run_life *life = &exits_of(run)->lives[event->process];
 
     if (event->at == SIM_AT_START) {
         guest_file_is_read(run->face, event->process, RUN_WHOLE_DISK);

@@ -1,10 +1,12 @@
-/* runner_assertions.c - reads the JSON lines that the Antithesis SDKs write for assertions. */
-#include "sim/runner/output/output.h"
+/* assertions.c - reads the JSON lines that the Antithesis SDKs write for assertions. */
+#include "sim/programs/layer/output.h"
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "sim/programs/layer/assertions.h"
+#include "sim/programs/layer/jobs.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/exits.h"
 
 #define MESSAGE_BYTES 120u
 
@@ -87,7 +89,7 @@ static void report(struct run *run, uint32_t process, const struct json_value *a
     struct text text;
 
     if (first && details.kind == JSON_MAP && text_trim(details.text).len > 0) {
-        text_init(&text, run->output.details, sizeof(run->output.details));
+        text_init(&text, output_of(run)->details, sizeof(output_of(run)->details));
         text_char(&text, '{');
         run_put_printable(details.text, &text);
         text_char(&text, '}');
@@ -98,7 +100,7 @@ static void report(struct run *run, uint32_t process, const struct json_value *a
     put_location(assertion, &text);
     guest_fail_by(run->face, OUTPUT_ASSERTION_CHECK, process, "", span_text(room));
     if (first) { /* the message is a constant, so its numbers are a part of its identity */
-        text_init(&text, run->output.cause, sizeof(run->output.cause));
+        text_init(&text, output_of(run)->cause, sizeof(output_of(run)->cause));
         put_name(assertion, &text);
     }
 }
@@ -118,14 +120,14 @@ static void take_assertion(struct run *run, uint32_t process, const struct json_
     char room[RUN_STORY_TEXT_BYTES];
     struct text text;
 
-    if (run->output.assertions == NULL &&
-        (run->output.assertions = run_get(run, sizeof(*run->output.assertions))) == NULL) {
+    if (output_of(run)->assertions == NULL &&
+        (output_of(run)->assertions = run_get(run, sizeof(*output_of(run)->assertions))) == NULL) {
         return;
     }
     text_init(&text, room, sizeof(room));
     put_name(assertion, &text);
     put_location(assertion, &text);
-    assertions_add(run->output.assertions, one, room);
+    assertions_add(output_of(run)->assertions, one, room);
     if (!hit) {
         return;
     }

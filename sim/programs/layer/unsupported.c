@@ -1,8 +1,8 @@
-/* runner_unsupported.c - reports what unmodified programs have used and the simulator lacks.
+/* unsupported.c - reports what unmodified programs have used and the simulator lacks.
  *
  * Such a call fails, and most programs then fall back. If a program exits or hangs because of it,
  * and does so without faults too, the run says nothing about the program, and has no verdict. */
-#include "sim/runner/exits/exits_in.h"
+#include "sim/programs/layer/exits.h"
 
 #include "sim/programs/symptoms.h"
 #include "sim/world/misuse.h"
@@ -87,9 +87,8 @@ static bool is_unresponsive(const struct run *run, const struct run_report *repo
 /* An exit with an error after a fault is no violation by itself. */
 static bool has_given_up(const struct run *run, const struct run_report *report, uint32_t process)
 {
-    return run->exits.died != NULL && run->exits.died[process].len > 0 &&
-           evidence_faults(&run->evidence) > 0 && !report->found &&
-           report->harm <= RUN_HARM_LIVENESS;
+    return run->processes[process].death.len > 0 && evidence_faults(&run->evidence) > 0 &&
+           !report->found && report->harm <= RUN_HARM_LIVENESS;
 }
 
 /* Without an error that names it, only a feature that every real machine has can be the cause. A
@@ -111,7 +110,7 @@ static const struct sim_unsupported *find_unnamed(const struct run *run, uint32_
 
 static void find_suspect(struct run *run, const struct run_report *report, bool named)
 {
-    for (uint32_t p = 0; p < run->process_count && run->output.suspect == NULL; p++) {
+    for (uint32_t p = 0; p < run->process_count && output_of(run)->suspect == NULL; p++) {
         const bool ended =
             (has_exited(report) && report->finding.process == p) || has_given_up(run, report, p);
 
@@ -119,12 +118,12 @@ static void find_suspect(struct run *run, const struct run_report *report, bool 
             (!ended && !has_hung(report) && !is_unresponsive(run, report))) {
             continue;
         }
-        run->output.suspect_process = p;
-        run->output.suspect = named ? output_find_named(run,
-                                                        ended ? run->exits.lives[p].error_line
-                                                              : output_last_error(run, p),
-                                                        refusals_of(run, p))
-                                    : find_unnamed(run, p, ended);
+        output_of(run)->suspect_process = p;
+        output_of(run)->suspect =
+            named ? output_find_named(
+                        run, ended ? exits_of(run)->lives[p].error_line : output_last_error(run, p),
+                        refusals_of(run, p))
+                  : find_unnamed(run, p, ended);
     }
 }
 
@@ -186,20 +185,20 @@ static bool has_got_on(const struct run *run)
     return false;
 }
 
-static bool fails_without_faults(const struct run *run, const struct run_options *options)
+static bool fails_without_faults(const struct run *run)
 {
     struct run *calm = run_make(run->scenario);
     struct run_report report;
     bool fails = false;
 
     if (calm != NULL && run_begin(calm,
-                                  &(struct run_options){.seed = options->seed,
+                                  &(struct run_options){.seed = run->options.seed,
                                                         .stop_at_failure = true,
-                                                        .limit_us = options->limit_us,
+                                                        .limit_us = run->options.limit_us,
                                                         .without_faults = true},
                                   &report)) {
         run_finish(calm, &report);
-        fails = calm->output.suspect != NULL && evidence_faults(&calm->evidence) == 0 &&
+        fails = output_of(calm)->suspect != NULL && evidence_faults(&calm->evidence) == 0 &&
                 (has_exited(&report) || !has_got_on(calm));
         run_close(calm);
     }
@@ -207,18 +206,16 @@ static bool fails_without_faults(const struct run *run, const struct run_options
     return fails;
 }
 
-void run_unsupported_blame(struct run *run, const struct run_options *options,
-                           struct run_report *report)
+void run_unsupported_blame(struct run *run, struct run_report *report)
 {
-    const struct sim_unsupported *use = run->output.suspect;
-    const uint32_t process = run->output.suspect_process;
+    const struct sim_unsupported *use = output_of(run)->suspect;
+    const uint32_t process = output_of(run)->suspect_process;
     const struct sim_finding exit = report->finding;
     const bool exited = has_exited(report);
     const bool gave_up = use != NULL && has_given_up(run, report, process);
     struct text why;
 
-    if (use == NULL ||
-        (evidence_faults(&run->evidence) > 0 && !fails_without_faults(run, options))) {
+    if (use == NULL || (evidence_faults(&run->evidence) > 0 && !fails_without_faults(run))) {
         return;
     }
     report->result = RUN_INVALID;
@@ -233,7 +230,7 @@ void run_unsupported_blame(struct run *run, const struct run_options *options,
     text_str(&why, ". After that, ");
     if (gave_up) {
         text_str(&why, "it has ended with ");
-        text_span(&why, run->exits.died[process]);
+        text_span(&why, run->processes[process].death);
     } else {
         text_str(&why, exited ? exit.why : "the run has made no progress");
     }

@@ -1,35 +1,22 @@
-/* runner_output.c - keeps the lines that unmodified programs print, and judges them. */
-#include "sim/runner/output/output.h"
+/* output.c - keeps the lines that unmodified programs print, and judges them. */
+#include "sim/programs/layer/output.h"
 
 #include "base/array.h"
+#include "sim/programs/layer/decisions.h"
+#include "sim/programs/layer/exits.h"
+#include "sim/programs/layer/jobs.h"
 #include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/decisions.h"
 #include "sim/support/quirks.h"
 #include "sim/world/misuse.h"
 
 #include <ctype.h>
 
-#define SHOWN_BYTES      300u
-#define EPILOGUE_STEP_US 1000u
+#define SHOWN_BYTES 300u
 
 #define FRACTION_ONE 1000000000000000000 /* 18 decimals; further ones are ignored */
 
 /* ---- the log ---- */
-
-bool run_line_contains(struct span line, struct span text, struct span *rest)
-{
-    bool anchored = text.len > 0 && text.at[0] == '^';
-
-    text = anchored ? span_make(text.at + 1, text.len - 1) : text;
-    for (size_t at = 0; at + text.len <= line.len && (at == 0 || !anchored); at++) {
-        if (span_equal(span_make(line.at + at, text.len), text)) {
-            *rest = span_make(line.at + at + text.len, line.len - at - text.len);
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_digit(uint8_t byte)
 {
@@ -52,24 +39,10 @@ static bool is_alike(struct span one, struct span other)
     }
 }
 
-void run_put_printable(struct span line, struct text *text)
-{
-    while (line.len > 0 && text->len + 8 < text->room) {
-        size_t size = text_utf8_size(line);
-        bool control = size == 0 || line.at[0] < ' ' || line.at[0] == 0x7f ||
-                       (line.at[0] == 0xc2 && line.at[1] < 0xa0);
-
-        size = control ? 1 : size;
-        (control ? text_quoted : text_span)(text, span_make(line.at, size));
-        line = span_make(line.at + size, line.len - size);
-    }
-    text_str(text, line.len > 0 ? "..." : "");
-}
-
 /* The log of a server and the rounds of a loop would hide the rest of the timeline. */
 static void tell_line(struct run *run, uint32_t process, struct span line, bool message)
 {
-    struct span *shown = &run->output.shown[process];
+    struct span *shown = &output_of(run)->shown[process];
     bool detail =
         message || !run->processes[process].client || line.len == 0 || is_alike(line, *shown);
     size_t size = run->options.trace == SIM_TRACE_FULL ? 4 * line.len + SHOWN_BYTES : SHOWN_BYTES;
@@ -95,14 +68,6 @@ static bool has_patterns(const struct guest_condition *condition)
 {
     return condition->ask == output_ask_finished || condition->ask == output_ask_once ||
            condition->ask == output_ask_agree || condition->ask == output_ask_advanced;
-}
-
-bool output_has_params(const struct guest_param *params)
-{
-    return params == output_printed_params || params == output_exclusive_params ||
-           params == output_increasing_params || params == output_finished_params ||
-           params == output_pattern_params || params == output_signal_params ||
-           params == output_decided_params;
 }
 
 bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition)
@@ -151,7 +116,7 @@ static void note_checked(struct run *run, const struct output_entry *entry)
 {
     const bool alone = run->client_count == 0;
 
-    if ((alone || !guest_set_has(&run->obligations.programs, entry->process)) &&
+    if ((alone || !guest_set_has(&jobs_of(run)->done, entry->process)) &&
         is_checked(run->scenario, entry->text)) {
         run_program_works(run, entry->process);
         if (alone) {
@@ -175,17 +140,9 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
         locks->given ? locks->number != 0 : !quirks_have(rules->quirks, QUIRK_NO_LOCK_SWITCHES);
 }
 
-struct span guest_take_features(struct guest_run *face)
-{
-    struct run *run = run_of(face);
-
-    run->output.features_taken = true;
-    return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
-}
-
 void run_output_add(struct run *run, const struct sim_event *event)
 {
-    struct run_output *output = &run->output;
+    struct run_output *output = output_of(run);
     struct output_entry entry = {event->at, event->process, event->now_us, {0}, false};
 
     if (output->shown == NULL) {
@@ -214,8 +171,8 @@ void run_output_add(struct run *run, const struct sim_event *event)
 
 static void reader_update(struct run *run, struct output_reader *reader)
 {
-    for (; reader->cursor < run->output.count; reader->cursor++) {
-        const struct output_entry *entry = &run->output.entries[reader->cursor];
+    for (; reader->cursor < output_of(run)->count; reader->cursor++) {
+        const struct output_entry *entry = &output_of(run)->entries[reader->cursor];
 
         if (!guest_set_has(&reader->others, entry->process)) {
             reader->take(run, reader, entry);
@@ -226,7 +183,7 @@ static void reader_update(struct run *run, struct output_reader *reader)
 struct output_reader *output_reader_find(struct run *run, const struct output_reader *like,
                                          const struct guest_value *by)
 {
-    struct output_reader *reader = run->output.readers;
+    struct output_reader *reader = output_of(run)->readers;
     struct guest_set others = {0};
 
     for (uint32_t i = 0; by != NULL && by->given && i < ARRAY_COUNT(others.bits); i++) {
@@ -248,18 +205,18 @@ struct output_reader *output_reader_find(struct run *run, const struct output_re
         map_init(&reader->ids, &run->bump.mem, 0);
         reader->begin = bump_copy(&run->bump, like->begin);
         reader->end = bump_copy(&run->bump, like->end);
-        reader->next = run->output.readers;
-        run->output.readers = reader;
+        reader->next = output_of(run)->readers;
+        output_of(run)->readers = reader;
     }
     reader_update(run, reader);
-    run->output.asked = reader;
+    output_of(run)->asked = reader;
     return reader;
 }
 
 struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition)
 {
-    return run_reads_output(run->scenario, condition) && run->output.asked != NULL
-               ? run->output.asked->cited
+    return run_reads_output(run->scenario, condition) && output_of(run)->asked != NULL
+               ? output_of(run)->asked->cited
                : (struct run_cited){0};
 }
 
@@ -281,7 +238,7 @@ enum guest_truth output_reader_truth(const struct output_reader *reader,
 /* ---- printed ---- */
 
 const struct guest_param output_printed_params[3] = {
-    {.name = "WHO", .kind = GUEST_ROLE},
+    {.name = "WHO", .kind = GUEST_ROLE, .flags = PARAM_WITH_TWINS},
     {.name = "TEXT", .kind = GUEST_TEXT},
     {.name = "again", .kind = GUEST_FLAG, .help = "only lines since this line was reached count"},
 };
@@ -300,20 +257,6 @@ static void take_printed(struct run *run, struct output_reader *reader,
     }
 }
 
-uint64_t output_reached_us(const struct run *run)
-{
-    const struct scn_line *line = &run->scenario->lines[run->acting - 1];
-
-    for (uint32_t i = 0; i < run->chain_count; i++) {
-        const struct run_chain *chain = &run->chains[i];
-
-        if (chain->next < chain->last && run->steps[chain->next] == run->acting - 1) {
-            return chain->base_us;
-        }
-    }
-    return line->time_us == 0 || line->kind == SCN_WARMUP ? 0 : run_time_us(run, line->time_us);
-}
-
 enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer)
 {
@@ -321,7 +264,7 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
     struct output_reader *reader = output_reader_find(
         whole, &(struct output_reader){.take = take_printed, .begin = values[1].text}, NULL);
     const struct guest_set *who = &values[0].set;
-    uint64_t from_us = values[2].given ? output_reached_us(whole) + 1 : 0;
+    uint64_t from_us = values[2].given ? run_reached_us(whole) + 1 : 0;
 
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (reader != NULL && reader->processes[p].matched &&
@@ -334,7 +277,7 @@ enum guest_truth output_ask_printed(struct guest_run *run, const struct guest_va
         reader->cited.lines[0] =
             answer->process == SIM_NONE ? 0 : reader->processes[answer->process].line;
     }
-    whole->output.printed_us = from_us;
+    output_of(whole)->printed_us = from_us;
     text_format(answer->why, "%s has printed it",
                 answer->process == SIM_NONE ? "none of them"
                                             : run_process_name(whole, answer->process));
@@ -424,7 +367,7 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
     struct run *whole = run_of(run);
 
     (void)index;
-    for (struct output_reader *it = whole->output.readers; it != NULL; it = it->next) {
+    for (struct output_reader *it = output_of(whole)->readers; it != NULL; it = it->next) {
         reader_update(whole, it);
         for (uint32_t p = 0; it->take == take_exclusive && p < whole->process_count; p++) {
             if (it->processes[p].matched) {
@@ -610,9 +553,9 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
         return;
     }
     text_init(&why, room, sizeof(room));
-    run->output.asked = NULL;
+    output_of(run)->asked = NULL;
     (void)run_ask(run, verdict->line, &process, &why);
-    reader = run->output.asked;
+    reader = output_of(run)->asked;
     if (reader != NULL && reader->seen) {
         warn_few(run, verdict->line, reader);
     } else if (reader != NULL) {
@@ -625,10 +568,58 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
     }
 }
 
-bool run_output_nothing_begun(const struct run *run, const struct scn_condition *condition)
+/* True if the line names processes, and none of them is a program. */
+static bool names_no_program(struct run *run, const struct scn_roles *roles)
 {
-    return run_output_is_finished(run->scenario, condition) &&
-           (run->output.asked == NULL || !run->output.asked->seen);
+    struct guest_set set;
+
+    run_resolve(run, roles, &(struct run_where){.self = SIM_NONE, .peer = SIM_NONE}, NULL, &set);
+    for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
+        if (sim_is_program(run->sim, p)) {
+            return false;
+        }
+    }
+    return guest_set_count(&set) > 0;
+}
+
+/* Unlike other conditions, `printed` can be true for a server that is down. */
+static const char *printed_lacks(struct run *run, const struct scn_line *line)
+{
+    const struct scn_condition *condition = &line->condition;
+
+    if (condition->negated != (line->kind == SCN_NEVER) &&
+        names_no_program(run, &condition->args[0].roles)) {
+        return "only an unmodified program can print";
+    }
+    if (line->kind == SCN_WITHIN && !condition->negated &&
+        output_of(run)->printed_us < run->obligations.fault_us) {
+        return "the text was last printed before a fault; add `again` to wait for a new line";
+    }
+    return NULL;
+}
+
+const char *run_output_lacks(struct run *run, const struct scn_line *line, const char *usual)
+{
+    const struct scn_condition *condition = &line->condition;
+
+    if (!run_reads_output(run->scenario, condition)) {
+        return usual;
+    }
+    if (run->scenario->guest->conditions[condition->index].ask == output_ask_printed) {
+        return printed_lacks(run, line);
+    }
+    if (usual != NULL) {
+        return usual;
+    }
+    if (line->kind == SCN_WITHIN && !condition->negated &&
+        run_output_is_lasting(run->scenario, condition)) {
+        return "this condition holds until it fails, so `within` does not wait; use `always`";
+    }
+    if (run_output_is_finished(run->scenario, condition) &&
+        (output_of(run)->asked == NULL || !output_of(run)->asked->seen)) {
+        return "no program had printed a line that begins an id; check the first pattern";
+    }
+    return NULL;
 }
 
 bool run_output_has_ids(const struct scenario *scenario, const struct scn_condition *condition)
@@ -644,18 +635,6 @@ bool run_output_is_finished(const struct scenario *scenario, const struct scn_co
 }
 
 /* ---- input and signals ---- */
-
-void guest_refuse(struct guest_run *run, uint32_t process, const char *word, const char *why)
-{
-    struct run *whole = run_of(run);
-    char room[RUN_NOOP_WHY_MAX];
-    struct text text;
-
-    text_init(&text, room, sizeof(room));
-    text_format(&text, "line %u: \"%s\" is not supported for %s, because %s", whole->acting, word,
-                run_process_name(whole, process), why);
-    sim_misuse(run->sim, process, MISUSE_PROGRAM, span_make(room, text.len));
-}
 
 static bool needs_program(struct guest_run *run, uint32_t process, const char *word)
 {
@@ -682,7 +661,7 @@ static const struct {
 } signals[] = {{"receives SIGTERM", 15}, {"receives SIGINT", 2},   {"receives SIGHUP", 1},
                {"receives SIGQUIT", 3},  {"receives SIGUSR1", 10}, {"receives SIGUSR2", 12}};
 const struct guest_param output_signal_params[2] = {
-    {.name = "WHO", .kind = GUEST_ROLE},
+    {.name = "WHO", .kind = GUEST_ROLE, .flags = PARAM_WITH_TWINS},
     {.name = "SIGNAL",
      .kind = GUEST_CHOICE,
      .flags = GUEST_OPTIONAL,
@@ -692,7 +671,7 @@ const struct guest_param output_signal_params[2] = {
 
 static void signal_send(struct run *run, uint32_t process, int64_t which)
 {
-    guest_set_add(&run->output.signalled, process);
+    guest_set_add(&output_of(run)->signalled, process);
     run_disturb(run);
     run_tell_fault(run, process, RUN_CODE_FAULT, "kind=signal", span_text(signals[which].words));
     sim_ask(run->sim, process, PROGRAM_ASK_SIGNAL, span_make(&signals[which].number, 1));
@@ -722,29 +701,17 @@ enum err output_run_signal(struct guest_run *run, const struct guest_call *call)
     return ERR_OK;
 }
 
-/* ---- the end of the run ---- */
+/* ---- for --keep and --check ---- */
 
-void guest_set_epilogue(struct guest_run *run, bool (*step)(struct guest_run *run))
+bool run_next_printed(const struct run *run, uint32_t *cursor, struct run_printed *line)
 {
-    run_of(run)->output.epilogue = step;
-}
+    while (run->hooks != NULL && *cursor < output_of(run)->count) {
+        const struct output_entry *entry = &output_of(run)->entries[(*cursor)++];
 
-void run_output_epilogue(struct run *run)
-{
-    struct sim_finding finding;
-
-    for (uint32_t p = run->server_count; p < run->process_count; p++) {
-        sim_pause(run->sim, p);
+        if (entry->at == SIM_AT_TRACE) {
+            *line = (struct run_printed){entry->at_us, entry->process, entry->text};
+            return true;
+        }
     }
-    run->output.in_epilogue = true;
-    while (!run->interrupted && !sim_get_finding(run->sim, &finding) &&
-           run->output.epilogue(run->face)) {
-        bool telling = run->face->telling;
-
-        run->face->telling = false;
-        layers_share(&run->layers);
-        sim_run(run->sim, sim_now(run->sim) + EPILOGUE_STEP_US);
-        run->face->telling = telling;
-        layers_share(&run->layers);
-    }
+    return false;
 }

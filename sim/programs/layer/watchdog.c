@@ -1,6 +1,8 @@
-/* runner_watchdog.c - starts programs again after they have exited, and checks that each server is
+/* watchdog.c - starts programs again after they have exited, and checks that each server is
  * back after the faults. */
-#include "sim/runner/exits/exits_in.h"
+#include "sim/programs/layer/exits.h"
+
+#include "sim/runner/builtin.h"
 
 #define RECOVERY_USUAL_US  30000000u
 #define BACK_OFF_US        250000u
@@ -12,11 +14,6 @@
 enum scn_watchdog run_watchdog(const struct run *run)
 {
     return (enum scn_watchdog)run->scenario->common_args[SCN_CLUSTER_WATCHDOG].number;
-}
-
-bool guest_has_watchdog(const struct guest_run *run)
-{
-    return run_watchdog(run_of(run)) != SCN_WATCHDOG_OFF;
 }
 
 int64_t run_supervisor_us(const struct run *run, uint32_t process)
@@ -49,7 +46,7 @@ static uint64_t uptime_us(const struct run *run, uint32_t process)
 /* 0 if the server listens on all its ports. */
 static uint32_t missing_port(const struct run *run, uint32_t process)
 {
-    const struct run_life *life = &run->exits.lives[process];
+    const struct run_life *life = &exits_of(run)->lives[process];
 
     for (uint32_t i = 0; i < life->port_count; i++) {
         if (!sim_is_listening(run->sim, process, life->ports[i])) {
@@ -61,18 +58,18 @@ static uint32_t missing_port(const struct run *run, uint32_t process)
 
 void run_note_served(struct run *run, uint32_t process)
 {
-    run->exits.lives[process].now.has_served = true;
-    run->exits.lives[process].failed_starts = 0;
+    exits_of(run)->lives[process].now.has_served = true;
+    exits_of(run)->lives[process].failed_starts = 0;
 }
 
 bool run_has_served(const struct run *run, uint32_t process)
 {
-    return run->exits.lives[process].now.has_served;
+    return exits_of(run)->lives[process].now.has_served;
 }
 
 void run_note_sent(struct run *run, uint32_t from, uint32_t to)
 {
-    struct run_life *life = &run->exits.lives[from];
+    struct run_life *life = &exits_of(run)->lives[from];
 
     if (to >= run->process_count) {
         return;
@@ -85,7 +82,7 @@ void run_note_sent(struct run *run, uint32_t from, uint32_t to)
 
 uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to)
 {
-    return run_of(run)->exits.lives[from].sent_us[to];
+    return exits_of(run_of(run))->lives[from].sent_us[to];
 }
 
 /* The names of a group differ only in their numbers. */
@@ -119,11 +116,11 @@ static void count_judged(struct run *run, enum evidence_kind kind)
 /* During its first start, a server may listen on ports that it needs only once. */
 void run_note_ports(struct run *run)
 {
-    if (!run->exits.watches_servers || (run->scenario->warmup != NULL && !run->warmup.up)) {
+    if (!exits_of(run)->watches_servers || (run->scenario->warmup != NULL && !run->warmup.up)) {
         return;
     }
     for (uint32_t p = 0; p < run->server_count; p++) {
-        struct run_life *life = &run->exits.lives[p];
+        struct run_life *life = &exits_of(run)->lives[p];
         uint32_t port;
 
         life->port_count = 0;
@@ -156,7 +153,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     run_tell_fault(run, process, RUN_CODE_FAULT, "kind=start",
                    span_text(supervised ? "start by its supervisor" : "start by the watchdog"));
     if (!run->processes[process].client) {
-        run->exits.restarted_us = sim_now(sim);
+        run->restarted_us = sim_now(sim);
     }
     run_twins_prepare(run, process);
     sim_start(sim, process);
@@ -165,16 +162,16 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
 /* Did this attempt begin after the whole recovery time without faults? */
 static bool is_overdue(const struct run *run, uint32_t process)
 {
-    const uint64_t recovery_us = run->exits.recovery_us;
+    const uint64_t recovery_us = exits_of(run)->recovery_us;
 
     return run->processes[process].started_us >=
-               run->exits.lives[process].failing_us + recovery_us &&
+               exits_of(run)->lives[process].failing_us + recovery_us &&
            run_faultless_us(run) >= recovery_us + uptime_us(run, process);
 }
 
 bool run_restart(struct run *run, uint32_t process, bool failed_start)
 {
-    struct run_life *life = &run->exits.lives[process];
+    struct run_life *life = &exits_of(run)->lives[process];
     int64_t delay_us = run_supervisor_us(run, process);
 
     if (failed_start && life->failed_starts == 0) {
@@ -205,7 +202,7 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
 
 bool guest_must_recover(const struct guest_run *run, uint32_t process)
 {
-    return !guest_hides(run, process) && !run_of(run)->exits.lives[process].abandoned;
+    return !guest_hides(run, process) && !exits_of(run_of(run))->lives[process].abandoned;
 }
 
 enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_value *values,
@@ -215,7 +212,7 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
 
     (void)values;
     for (uint32_t p = 0; p < whole->server_count; p++) {
-        const struct run_life *life = &whole->exits.lives[p];
+        const struct run_life *life = &exits_of(whole)->lives[p];
         const char *name = run_process_name(whole, p);
 
         if (!guest_must_recover(run, p)) {
@@ -248,7 +245,7 @@ static void report_closed_port(struct run *run, uint32_t process)
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s runs, but does not listen on port %u again after ",
                 run_process_name(run, process), missing_port(run, process));
-    scenario_print_time(&why, (int64_t)run->exits.recovery_us);
+    scenario_print_time(&why, (int64_t)exits_of(run)->recovery_us);
     text_str(&why, " without faults");
     guest_fail_by(run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
                   span_text(room));
@@ -258,7 +255,7 @@ static void report_closed_port(struct run *run, uint32_t process)
 static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
 {
     struct run *run = context;
-    const uint64_t recovery_us = run->exits.recovery_us;
+    const uint64_t recovery_us = exits_of(run)->recovery_us;
 
     if (run->over) {
         return;
@@ -283,8 +280,8 @@ void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
 {
     struct run *whole = run_of(run);
 
-    whole->exits.watches_servers = true;
-    whole->exits.recovery_us = recovery_us;
+    exits_of(whole)->watches_servers = true;
+    exits_of(whole)->recovery_us = recovery_us;
 }
 
 void guest_count_answers(struct guest_run *run)
@@ -307,7 +304,7 @@ static bool asks_recovered(const struct scenario *scenario)
 
 void run_watchdog_begin(struct run *run)
 {
-    struct run_exits *exits = &run->exits;
+    struct run_exits *exits = exits_of(run);
 
     guest_check_counts(run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK));
     guest_check_counts(run->face, run_find_check(run, OUTPUT_HANG_CHECK));
@@ -320,4 +317,15 @@ void run_watchdog_begin(struct run *run)
         asks_recovered(run->scenario)) {
         sim_schedule(run->sim, ROUND_US, look_at_servers, run, 0);
     }
+}
+
+void run_watchdog_count(struct run *run, bool passed)
+{
+    struct evidence_count *counts = run->evidence.counts;
+    const bool watched = passed && exits_of(run)->watches_servers &&
+                         guest_has_watchdog(run->face) && evidence_faults(&run->evidence) > 0;
+
+    counts[EVIDENCE_WATCHED].all = watched;
+    counts[EVIDENCE_PORTS_KNOWN].all &= watched;
+    counts[EVIDENCE_ANSWERED].all &= watched;
 }

@@ -1,6 +1,9 @@
-/* runner_exit.c - the one rule for the end of an unmodified program, or of one of its processes.
+/* exit.c - the one rule for the end of an unmodified program, or of one of its processes.
  * docs/simulate/exits.md has the same table. */
-#include "sim/runner/exits/exits_in.h"
+#include "sim/programs/layer/exits.h"
+
+#include "sim/programs/layer/jobs.h"
+#include "sim/runner/builtin.h"
 
 /* A supervised program may fail for so long after the last fault without a warning. */
 #define SUPERVISED_GRACE_US 10000000u
@@ -36,9 +39,9 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
                 run_process_name(run, end->process), verb);
     put_how(end, &why);
     if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
-        run->output.cited = end->error.cited;
-        run->exits.advice = advice;
-        run->exits.crashed = end->crash != CRASH_NONE;
+        output_of(run)->cited = end->error.cited;
+        exits_of(run)->advice = advice;
+        exits_of(run)->crashed = end->crash != CRASH_NONE;
     }
     guest_fail_by(run->face, OUTPUT_EXIT_CHECK, end->process,
                   end->error.words[0] != 0 ? end->error.words : end->how, span_text(room));
@@ -53,17 +56,6 @@ static void warn(struct run *run, const struct end *end, const char *what)
     text_format(&why, "%s %s ", run_process_name(run, end->process), what);
     put_how(end, &why);
     guest_warn(run->face, RUN_EXITED, span_text(room));
-}
-
-void run_note_death(struct run *run, uint32_t process, struct span how)
-{
-    if (run->exits.died == NULL) {
-        run->exits.died = run_get(run, run->process_count * sizeof(*run->exits.died));
-    }
-    if (run->exits.died != NULL) {
-        run->exits.died[process] =
-            how.len == 0 ? span_text("no message") : bump_copy(&run->bump, how);
-    }
 }
 
 static void note_death(struct run *run, const struct end *end)
@@ -85,7 +77,7 @@ static bool is_application(const struct run *run, uint32_t process)
 
 static bool was_told_to_stop(const struct run *run, const struct end *end)
 {
-    return guest_set_has(&run->output.signalled, end->process) && end->crash == CRASH_NONE;
+    return guest_set_has(&output_of(run)->signalled, end->process) && end->crash == CRASH_NONE;
 }
 
 static bool is_intended(struct run *run, const struct end *end)
@@ -138,7 +130,7 @@ static bool follows_disk_fault(struct run *run, const struct end *end)
 /* Unlike a disk error, corruption does not end. So a program may refuse its files for good. */
 static void excuse(struct run *run, const struct end *end)
 {
-    struct run_life *life = &run->exits.lives[end->process];
+    struct run_life *life = &exits_of(run)->lives[end->process];
 
     if (end->whole) {
         life->abandoned = !run_restart(run, end->process, life->now.corrupt);
@@ -234,7 +226,7 @@ static void judge(struct run *run, struct end *end, struct span symptom)
     if (end->code != 0 || !end->whole) {
         output_find_error(run, end->process, symptom, end->crash != CRASH_NONE, &end->error);
     }
-    run->exits.lives[end->process].error_line =
+    exits_of(run)->lives[end->process].error_line =
         end->crash == CRASH_MEMORY ? 0 : end->error.cited.lines[end->error.cited.lines[0] == 0];
     text_init(&text, room, sizeof(room));
     text_str(&text, end->whole ? "halts: " : "one of its processes fails: ");
@@ -249,7 +241,7 @@ static void judge(struct run *run, struct end *end, struct span symptom)
 
 void run_take_crash(struct run *run, uint32_t process, const struct effect *trace)
 {
-    struct run_life *life = &run->exits.lives[process];
+    struct run_life *life = &exits_of(run)->lives[process];
     struct end end = {.process = process,
                       .code = trace->CRASH_CODE,
                       .crash = (enum program_crash)trace->CRASH_KIND};
@@ -265,14 +257,14 @@ void run_take_crash(struct run *run, uint32_t process, const struct effect *trac
 void run_take_life_event(struct run *run, const struct sim_event *event)
 {
     const uint32_t process = event->process;
-    struct run_life *life = &run->exits.lives[process];
+    struct run_life *life = &exits_of(run)->lives[process];
 
     if (event->at == SIM_AT_START) {
         memset(&life->now, 0, sizeof(life->now));
         life->abandoned = false;
-        run->output.signalled.bits[process / 64] &= ~(1ull << process % 64);
-        if (run->exits.died != NULL && !guest_has_watchdog(run->face)) {
-            run->exits.died[process].len = 0;
+        output_of(run)->signalled.bits[process / 64] &= ~(1ull << process % 64);
+        if (!guest_has_watchdog(run->face)) {
+            run->processes[process].death.len = 0;
         }
     }
     run_excuse_event(run, event);
@@ -283,34 +275,5 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
                           .whole = true};
 
         judge(run, &end, life->now.symptom);
-    }
-}
-
-void run_warn_died(struct run *run)
-{
-    char room[RUN_NOOP_WHY_MAX];
-    struct text why;
-
-    for (uint32_t p = 0; run->exits.died != NULL && p < run->process_count; p++) {
-        const char *name = run_process_name(run, p);
-
-        if (run->exits.died[p].len == 0 || !run->processes[p].down || !run->processes[p].exited ||
-            (guest_has_watchdog(run->face) && sim_is_program(run->sim, p))) {
-            continue;
-        }
-        text_init(&why, room, sizeof(room));
-        if (run->processes[p].client) {
-            text_format(&why,
-                        "%s gave up; if a supervisor restarts it, add supervisor=1s to its "
-                        "`client` line; it ended with ",
-                        name);
-        } else {
-            text_format(&why,
-                        "%s has exited, and stayed down; start it again, or expect `%s is down`; "
-                        "it ended with ",
-                        name, name);
-        }
-        text_span(&why, run->exits.died[p]);
-        guest_warn(run->face, RUN_EXITED, span_make(room, why.len));
     }
 }

@@ -1,5 +1,5 @@
-/* runner_error.c - finds the line in which a program says why it ends. */
-#include "sim/runner/output/output.h"
+/* error.c - finds the line in which a program says why it ends. */
+#include "sim/programs/layer/output.h"
 
 #include "sim/programs/programs.h"
 #include "sim/programs/symptoms.h"
@@ -23,8 +23,8 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
     struct span next = {0};
     uint32_t best = 0;
 
-    for (uint32_t i = run->output.count; i-- > 0;) {
-        const struct output_entry *entry = &run->output.entries[i];
+    for (uint32_t i = output_of(run)->count; i-- > 0;) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
         enum symptom_rank rank;
 
         if (entry->at_us + within_us < sim_now(run->sim) ||
@@ -47,9 +47,9 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
 /* 0 if the program has redirected that line. */
 static uint32_t find_symptom(const struct run *run, uint32_t process, struct span symptom)
 {
-    for (uint32_t i = run->output.count;
-         i-- > 0 && run->output.entries[i].at_us >= run->processes[process].started_us;) {
-        const struct output_entry *entry = &run->output.entries[i];
+    for (uint32_t i = output_of(run)->count;
+         i-- > 0 && output_of(run)->entries[i].at_us >= run->processes[process].started_us;) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
 
         if (is_log_line(entry, process) && entry->text.len >= symptom.len &&
             memcmp(entry->text.at, symptom.at, symptom.len) == 0) {
@@ -72,11 +72,11 @@ static uint32_t find_line(const struct run *run, uint32_t process, bool crashed)
 /* The first later line of the same program that is indented, or that is not. */
 static uint32_t find_below(const struct run *run, uint32_t number, bool indented)
 {
-    for (uint32_t i = number; i < run->output.count; i++) {
-        const struct output_entry *entry = &run->output.entries[i];
+    for (uint32_t i = number; i < output_of(run)->count; i++) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
 
-        if (is_log_line(entry, run->output.entries[number - 1].process) && entry->text.len > 0 &&
-            (entry->text.at[0] == ' ') == indented) {
+        if (is_log_line(entry, output_of(run)->entries[number - 1].process) &&
+            entry->text.len > 0 && (entry->text.at[0] == ' ') == indented) {
             return i + 1;
         }
     }
@@ -88,7 +88,7 @@ void output_find_error(const struct run *run, uint32_t process, struct span symp
 {
     const uint32_t first =
         symptom.len > 0 ? find_symptom(run, process, symptom) : find_line(run, process, crashed);
-    const struct span line = first == 0 ? symptom : run->output.entries[first - 1].text;
+    const struct span line = first == 0 ? symptom : output_of(run)->entries[first - 1].text;
     const bool race = symptom_of(line) == SYMPTOM_GO_RACE; /* only its function tells it apart */
     const uint32_t second =
         first != 0 && (race || symptom_is_heading(line)) ? find_below(run, first, race) : 0;
@@ -103,7 +103,7 @@ void output_find_error(const struct run *run, uint32_t process, struct span symp
         text_str(&words, second == 0 ? "" : " ");
     }
     if (second != 0) {
-        symptom_put_message(run->output.entries[second - 1].text, &words);
+        symptom_put_message(output_of(run)->entries[second - 1].text, &words);
     }
 }
 
@@ -111,8 +111,8 @@ void output_find_error(const struct run *run, uint32_t process, struct span symp
 
 uint32_t output_last_error(const struct run *run, uint32_t process)
 {
-    for (uint32_t i = run->output.count; i-- > 0;) {
-        const struct output_entry *entry = &run->output.entries[i];
+    for (uint32_t i = output_of(run)->count; i-- > 0;) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
 
         if (is_log_line(entry, process) && symptom_rank(entry->text, span_text("")) >= RANK_ERROR) {
             return i + 1;
@@ -145,9 +145,9 @@ typedef bool line_test(struct span line, const struct sim_unsupported *use);
 static bool error_passes(const struct run *run, uint32_t number, line_test *test,
                          const struct sim_unsupported *use)
 {
-    const struct output_entry *first = &run->output.entries[number - 1];
+    const struct output_entry *first = &output_of(run)->entries[number - 1];
 
-    for (uint32_t i = 0; i < ERROR_LINES_MAX && number + i <= run->output.count &&
+    for (uint32_t i = 0; i < ERROR_LINES_MAX && number + i <= output_of(run)->count &&
                          first[i].at_us <= first->at_us + PLAIN_US;
          i++) {
         if (is_log_line(&first[i], first->process) && !symptom_is_warning(first[i].text) &&
@@ -162,7 +162,7 @@ static bool error_passes(const struct run *run, uint32_t number, line_test *test
 static bool statement_names(const struct run *run, uint32_t number,
                             const struct sim_unsupported *use)
 {
-    const struct output_entry *message = &run->output.entries[number - 1];
+    const struct output_entry *message = &output_of(run)->entries[number - 1];
 
     for (uint32_t back = 1; !use->harmless && back <= 2 && back < number; back++) {
         const struct output_entry *entry = message - back;

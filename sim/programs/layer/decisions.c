@@ -1,10 +1,10 @@
-/* runner_decisions.c - follows which server has decided which key, for the condition `decided`, and
+/* decisions.c - follows which server has decided which key, for the condition `decided`, and
  * counts the lone decisions. */
-#include "sim/runner/decisions.h"
+#include "sim/programs/layer/decisions.h"
 
 #include "base/hash.h"
+#include "sim/programs/layer/output.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/output/output.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/world/misuse.h"
 
@@ -49,7 +49,7 @@ struct span decisions_pattern(const struct scenario *scenario)
  * others. A message counts as if it had been sent at its arrival. */
 static uint64_t *heard_by(const struct run *run, uint32_t listener)
 {
-    return run->output.decisions->heard_us + (size_t)listener * run->process_count;
+    return output_of(run)->decisions->heard_us + (size_t)listener * run->process_count;
 }
 
 static enum sim_verdict on_receive(void *context, struct sim *sim, const struct sim_event *event)
@@ -103,7 +103,7 @@ void decisions_set_up(struct run *run)
     if (decisions != NULL) {
         decisions->pattern = pattern;
         map_init(&decisions->keys, &run->bump.mem, 0);
-        run->output.decisions = decisions;
+        output_of(run)->decisions = decisions;
         sim_add_tap(run->sim, 1u << SIM_AT_RECEIVE, on_receive, run);
     }
 }
@@ -111,7 +111,7 @@ void decisions_set_up(struct run *run)
 /* NULL when out of memory. */
 static struct decided_key *key_named(struct run *run, struct span name)
 {
-    struct decisions *decisions = run->output.decisions;
+    struct decisions *decisions = output_of(run)->decisions;
     struct decided_key *key = map_find(&decisions->keys, hash_bytes(name, 0));
 
     if (key != NULL) {
@@ -129,7 +129,7 @@ static struct decided_key *key_named(struct run *run, struct span name)
 
 static void add_honest(struct run *run, struct decided_key *key, uint32_t server)
 {
-    struct run_decided *count = &run->output.decisions->count;
+    struct run_decided *count = &output_of(run)->decisions->count;
     struct decision *decision = run_get(run, sizeof(*decision));
 
     if (key->honest == NULL) {
@@ -149,8 +149,8 @@ void decisions_take_line(struct run *run, uint32_t process, struct span line)
     struct decided_key *key;
     struct output_match match;
 
-    if (run->output.decisions == NULL || run->processes[process].client ||
-        !output_match(line, run->output.decisions->pattern, &match)) {
+    if (output_of(run)->decisions == NULL || run->processes[process].client ||
+        !output_match(line, output_of(run)->decisions->pattern, &match)) {
         return;
     }
     key = key_named(run, match.key);
@@ -165,7 +165,8 @@ void decisions_take_line(struct run *run, uint32_t process, struct span line)
 
 struct run_decided decisions_count(const struct run *run)
 {
-    return run->output.decisions == NULL ? (struct run_decided){0} : run->output.decisions->count;
+    return output_of(run)->decisions == NULL ? (struct run_decided){0}
+                                             : output_of(run)->decisions->count;
 }
 
 /* ---- the condition ---- */
@@ -176,7 +177,7 @@ enum {
     DECIDED_KEYS
 };
 const struct guest_param output_decided_params[3] = {
-    [DECIDED_WHO] = {.name = "WHO", .kind = GUEST_ROLE},
+    [DECIDED_WHO] = {.name = "WHO", .kind = GUEST_ROLE, .flags = PARAM_WITH_TWINS},
     [DECIDED_SERVERS] = {"servers", GUEST_NUMBER, GUEST_KEYED | PARAM_LIMITED, "1..128", NULL,
                          "so many of them are enough (default: all)"},
     [DECIDED_KEYS] = {"keys", GUEST_NUMBER, GUEST_KEYED | PARAM_LIMITED, "1..1000", "1",
@@ -185,7 +186,7 @@ const struct guest_param output_decided_params[3] = {
 
 static bool has_decided(const struct run *run, uint32_t server, uint64_t since_us, int64_t keys)
 {
-    for (const struct decided_key *key = run->output.decisions->newest;
+    for (const struct decided_key *key = output_of(run)->decisions->newest;
          key != NULL && key->first_us > since_us && keys > 0; key = key->earlier) {
         keys -= guest_set_has(&key->servers, server) ? 1 : 0;
     }
@@ -210,12 +211,12 @@ enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_va
 {
     struct run *whole = run_of(run);
     const struct guest_set *who = &values[DECIDED_WHO].set;
-    const uint64_t since_us = output_reached_us(whole);
+    const uint64_t since_us = run_reached_us(whole);
     int64_t missing =
         values[DECIDED_SERVERS].given ? values[DECIDED_SERVERS].number : guest_set_count(who);
     struct guest_set behind = {0};
 
-    if (whole->output.decisions == NULL) {
+    if (output_of(whole)->decisions == NULL) {
         refuse_without_pattern(whole);
         return GUEST_NOT_YET;
     }

@@ -1,8 +1,8 @@
-/* runner_ids.c - the conditions `finished`, `once`, `agree` and `advanced`, which follow the ids,
+/* ids.c - the conditions `finished`, `once`, `agree` and `advanced`, which follow the ids,
  * keys and values in printed lines.
  *
  * In their patterns, {NAME} stands for one word, and a blank for any number of blanks. */
-#include "sim/runner/output/output.h"
+#include "sim/programs/layer/output.h"
 
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
@@ -369,14 +369,13 @@ enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_v
                                      struct guest_answer *answer)
 {
     struct run *whole = run_of(run);
-    const struct output_reader like = {.take = take_advanced,
-                                       .begin = values[0].text,
-                                       .option = (int64_t)output_reached_us(whole)};
+    const struct output_reader like = {
+        .take = take_advanced, .begin = values[0].text, .option = (int64_t)run_reached_us(whole)};
     const struct output_reader *reader =
         needs(whole, like.begin, "{value}") ? output_reader_find(whole, &like, &values[1]) : NULL;
     bool any = false;
 
-    if (!whole->output.has_program) {
+    if (!whole->has_program) {
         guest_refuse(run, 0, "advanced", "only a --program prints lines");
     }
     for (uint32_t p = 0; reader != NULL && p < whole->process_count; p++) {

@@ -1,0 +1,252 @@
+#include "sim/programs/layer/blame.h"
+
+#include "sim/programs/layer/exits.h"
+#include "sim/programs/layer/stall.h"
+#include "sim/programs/symptoms.h"
+#include "sim/runner/builtin.h"
+
+#define INVOLVED_MAX   4u
+#define ID_BYTES_LEAST 4u /* longer than the usual name of a process */
+
+/* ---- the programs involved ---- */
+
+static bool is_name_byte(char byte)
+{
+    return (byte >= '0' && byte <= '9') || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
+           byte == '_';
+}
+
+static bool names(const char *words, const char *name)
+{
+    for (const char *at = strstr(words, name); at != NULL; at = strstr(at + 1, name)) {
+        if ((at == words || !is_name_byte(at[-1])) && !is_name_byte(at[strlen(name)])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Those that the failure names. The checks of a service name its clients, but judge its servers. */
+static struct guest_set involved(const struct run *run, const struct run_found *found)
+{
+    bool of_servers = run->scenario->guest->service != NULL;
+    struct guest_set named = {0};
+    struct guest_set all = {0};
+
+    if (output_of(run)->has_culprit) {
+        guest_set_add(&named, found->process);
+        return named;
+    }
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        if (!sim_is_program(run->sim, p) || (of_servers && run->processes[p].client)) {
+            continue;
+        }
+        if (guest_set_count(&all) < INVOLVED_MAX) {
+            guest_set_add(&all, p);
+        }
+        if ((p == found->process || names(found->why, run_process_name(run, p))) &&
+            guest_set_count(&named) < INVOLVED_MAX) {
+            guest_set_add(&named, p);
+        }
+    }
+    /* Any server may be the reason why a client waits. */
+    return guest_set_count(&named) > 0 && strcmp(found->check, "responsive") != 0 ? named : all;
+}
+
+/* The first word of the message that looks like an id, such as job-17; empty if there is none. */
+static struct span find_id(const char *why)
+{
+    for (size_t len; *why != 0; why += len + strspn(why + len, " ,;:()")) {
+        len = strcspn(why, " ,;:()");
+        if (len >= ID_BYTES_LEAST && strcspn(why, "0123456789") < len &&
+            (*why < '0' || *why > '9')) {
+            return span_make(why, len);
+        }
+    }
+    return (struct span){0};
+}
+
+/* ---- blame ---- */
+
+static const char *party_of(const struct run *run, const struct guest_set *who)
+{
+    uint32_t clients = 0;
+
+    for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
+        clients += run->processes[p].client ? 1 : 0;
+    }
+    return clients == 0                      ? RUN_BLAME_SERVERS
+           : clients == guest_set_count(who) ? RUN_BLAME_CLIENTS
+                                             : "";
+}
+
+/* A client may only be reporting the bug of a server, unless ZooKeeper's checks vouch for those. */
+static const char *witness_of(const struct run *run, const struct guest_set *who)
+{
+    const char *party = guest_set_count(who) == 0 ? "" : party_of(run, who);
+
+    return strcmp(party, RUN_BLAME_CLIENTS) == 0 && run->scenario->guest->maker == NULL ? ""
+                                                                                        : party;
+}
+
+/* Two holders are nobody's bug if one of them could not run. */
+static bool was_paused(const struct run *run, const struct guest_set *who, uint64_t at_us)
+{
+    struct guest_set paused = {0};
+
+    for (uint32_t i = 0; i < output_of(run)->count && output_of(run)->entries[i].at_us < at_us;
+         i++) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
+
+        if (entry->at == SIM_AT_PAUSE && guest_set_has(who, entry->process)) {
+            guest_set_add(&paused, entry->process);
+        } else if (entry->at != SIM_AT_TRACE) {
+            paused.bits[entry->process / 64] &= ~(1ull << entry->process % 64);
+        }
+    }
+    return guest_set_count(&paused) > 0;
+}
+
+static void advise(struct run_story *story, const char *advice)
+{
+    struct text text;
+
+    text_init(&text, story->advice, sizeof(story->advice));
+    text_str(&text, advice);
+}
+
+/* The next two functions return NULL if the runner's own blame and advice stand. */
+
+static const char *blame_line(struct run *run, const struct scn_line *line,
+                              const struct guest_set *who, struct run_story *story)
+{
+    const struct scn_condition *condition = &line->condition;
+
+    if (condition->words.len == 0 || line->kind == SCN_WHEN) {
+        return NULL;
+    }
+    if (strstr(story->what, OUTPUT_CLIENT_IS_BUSY) != NULL) {
+        return RUN_BLAME_CLIENTS;
+    }
+    if (!run_reads_output(run->scenario, condition)) {
+        return NULL;
+    }
+    if (run->scenario->guest->conditions[condition->index].ask == output_ask_exclusive &&
+        was_paused(run, who, story->at_us)) {
+        advise(story, "a paused program cannot give up what it holds; the option grace= of "
+                      "`exclusive` excuses that, and `increasing` checks a fencing token");
+        return RUN_BLAME_SCENARIO;
+    }
+    return witness_of(run, who);
+}
+
+static const char *blame_check(const struct run *run, const struct run_found *found,
+                               const struct guest_set *who, struct run_story *story)
+{
+    if (strcmp(found->check, RUN_CHECKER) == 0 ||
+        strcmp(found->check, OUTPUT_ASSERTION_CHECK) == 0) {
+        advise(story, "");
+        return witness_of(run, who);
+    }
+    if (strcmp(found->check, OUTPUT_EXIT_CHECK) == 0) {
+        advise(story, exits_of(run)->advice);
+        return exits_of(run)->crashed || evidence_faults(&run->evidence) > 0 ? party_of(run, who)
+                                                                             : "";
+    }
+    if (output_of(run)->has_culprit && run->processes[found->process].client) {
+        advise(story, "a client program must reply within timeout_ms, if only with an error");
+        return RUN_BLAME_CLIENTS;
+    }
+    if (strcmp(found->check, OUTPUT_HANG_CHECK) == 0) {
+        advise(story, RUN_ADVICE_RECOVERY);
+    } else if (story->advice[0] == 0 && run->scenario->guest->service != NULL &&
+               run->server_count < run->process_count &&
+               sim_is_program(run->sim, run->process_count - 1)) {
+        advise(story, "this assumes that the client program reports each outcome truly");
+    }
+    return NULL;
+}
+
+/* ---- the cause ---- */
+
+static bool follows_ids(const struct run *run, const struct run_found *found)
+{
+    return found->line == 0 ? strcmp(found->check, RUN_CHECKER) == 0
+                            : run_output_is_finished(
+                                  run->scenario, &run->scenario->lines[found->line - 1].condition);
+}
+
+static struct run_cited cited_by(const struct run *run, const struct run_found *found)
+{
+    if (output_of(run)->has_culprit) {
+        return output_of(run)->cited;
+    }
+    return found->line == 0 || run->verdict_of[found->line - 1] == SCN_NONE
+               ? (struct run_cited){0}
+               : run->verdicts[run->verdict_of[found->line - 1]].cited;
+}
+
+/* Of the conditions, only `printed` matches lines that may say different things. */
+static void tell_cause(const struct run *run, const struct run_found *found,
+                       struct run_story *story)
+{
+    const struct scenario *scenario = run->scenario;
+    const uint32_t number = cited_by(run, found).lines[0];
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text message;
+
+    if (output_of(run)->has_culprit) {
+        memcpy(story->cause, output_of(run)->cause, sizeof(story->cause));
+        memcpy(story->details, output_of(run)->details, sizeof(story->details));
+    } else if (number != 0 &&
+               scenario->guest->conditions[scenario->lines[found->line - 1].condition.index].ask ==
+                   output_ask_printed) {
+        text_init(&message, room, sizeof(room));
+        symptom_put_message(output_of(run)->entries[number - 1].text, &message);
+        run_put_cause(room, story->cause);
+    }
+}
+
+void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES])
+{
+    char room[RUN_STORY_TEXT_BYTES];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    symptom_put_without_numbers(span_text(words), &text);
+    text_init(&text, cause, RUN_STORY_CAUSE_BYTES);
+    run_put_printable(span_text(room), &text);
+}
+
+void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, const char *cause,
+                   struct span why)
+{
+    struct run_output *output = output_of(run_of(run));
+
+    if (sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        return;
+    }
+    guest_fail_at(run, check, process, sim_now(run->sim), why);
+    output->has_culprit = sim_get_finding(run->sim, &(struct sim_finding){0});
+    run_put_cause(cause, output->cause);
+}
+
+void blame_tell(struct run *run, const struct run_report *report, const struct run_found *found,
+                struct run_story *story)
+{
+    const struct guest_set who = involved(run, found);
+    const char *blame;
+    struct text text;
+
+    run_tell_stalls(run, &who, story);
+    tell_cause(run, found, story);
+    output_quote(run, cited_by(run, found), &who,
+                 follows_ids(run, found) ? find_id(found->why) : (struct span){0}, story);
+    blame = found->line == 0 ? blame_check(run, found, &who, story)
+                             : blame_line(run, &run->scenario->lines[found->line - 1], &who, story);
+    blame = run_tell_refusals(run, report, &who, story) ? "" : blame;
+    if (blame != NULL) {
+        text_init(&text, story->blame, sizeof(story->blame));
+        text_str(&text, blame);
+    }
+}

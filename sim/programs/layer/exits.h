@@ -1,0 +1,84 @@
+/* exits.h - how the programs have ended, and which of them must be back. */
+#ifndef SIM_PROGRAMS_LAYER_EXITS_H
+#define SIM_PROGRAMS_LAYER_EXITS_H
+
+#include "sim/programs/layer/layer.h"
+#include "sim/programs/layer/output.h"
+#include "sim/programs/programs.h"
+
+#define LIFE_PORTS_MAX 8u
+
+/* What the runner knows about the program of one process. */
+struct run_life {
+    struct {                      /* cleared at each start */
+        bool has_served;          /* see run_note_served */
+        bool hurt;                /* by a disk error or by corruption */
+        bool corrupt;             /* by the latter */
+        uint64_t hurt_us;         /* when that last happened, plus the pauses since then */
+        uint64_t paused_us;       /* when its last pause began */
+        enum program_crash crash; /* of its first process, which is about to end */
+        struct span symptom;      /* the line that has shown that; may be empty */
+    } now;
+    uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
+    struct corruption *corruptions;
+    uint32_t failed_starts;         /* in a row */
+    uint64_t failing_us;            /* when the first of those began */
+    uint64_t longest_failure_us;    /* how long such a start has lasted */
+    bool abandoned;                 /* it keeps refusing corrupt files */
+    uint16_t ports[LIFE_PORTS_MAX]; /* on which it must listen again */
+    uint32_t port_count;
+    uint64_t *sent_us; /* by process; see guest_sent_us */
+};
+
+/* How programs have ended. */
+struct run_exits {
+    struct run_life *lives; /* by process; NULL without programs */
+    bool watches_servers;   /* see guest_watch_servers */
+    bool crashed;           /* the finding is about a crash */
+    const char *advice;     /* for a finding about an exit */
+    uint64_t recovery_us;
+};
+
+struct run_exits *exits_of(const struct run *run);
+
+/* Call this before the start, if the world has a program. */
+void run_watchdog_begin(struct run *run);
+/* Complete the evidence about the watchdog. */
+void run_watchdog_count(struct run *run, bool passed);
+/* A program has started, ended, paused or resumed. */
+void run_take_life_event(struct run *run, const struct sim_event *event);
+void run_take_crash(struct run *run, uint32_t process, const struct effect *trace);
+void run_note_sent(struct run *run, uint32_t from, uint32_t to);
+/* A server has shown that its start is complete. */
+void run_note_served(struct run *run, uint32_t process);
+/* The first fault follows: learn on which ports the servers must listen afterwards. */
+void run_note_ports(struct run *run);
+/* See `corruption` and `power_loss` in struct run_hooks. */
+void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power);
+void run_note_power_loss(struct run *run, uint32_t process);
+
+/* ---- unsupported.c ---- */
+/* After the verdict, while the world is open: list what the programs have missed. */
+void run_unsupported_report(struct run *run, const struct run_report *report);
+/* For an exit or a hang before any fault. Returns true if the model may be the cause. */
+bool run_tell_refusals(const struct run *run, const struct run_report *report,
+                       const struct guest_set *who, struct run_story *story);
+/* After run_close: withdraw the verdict if a missing feature has caused it. */
+void run_unsupported_blame(struct run *run, struct run_report *report);
+
+/* ---- excuse.c ---- */
+void run_excuse_event(struct run *run, const struct sim_event *event);
+/* Has the program met a disk error or corruption so recently that this explains its end? */
+bool run_disk_explains(const struct run *run, uint32_t process);
+
+/* ---- watchdog.c ---- */
+enum scn_watchdog run_watchdog(const struct run *run);
+/* The delay of supervisor=; -1 if the process has none. */
+int64_t run_supervisor_us(const struct run *run, uint32_t process);
+/* Has the program got through its start? */
+bool run_has_served(const struct run *run, uint32_t process);
+/* The program has exited. Let its supervisor or the watchdog start it again. Returns false instead
+ * if it still cannot start although the recovery time has passed. */
+bool run_restart(struct run *run, uint32_t process, bool failed_start);
+
+#endif

@@ -1,0 +1,158 @@
+#include "sim/programs/layer/layer.h"
+
+#include "sim/programs/layer/assertions.h"
+#include "sim/programs/layer/blame.h"
+#include "sim/programs/layer/decisions.h"
+#include "sim/programs/layer/exits.h"
+#include "sim/programs/layer/jobs.h"
+#include "sim/programs/layer/stall.h"
+
+/* ---- the state ---- */
+
+struct programs_run {
+    struct run_output output;
+    struct run_exits exits;
+    struct run_jobs jobs;
+    struct run_stalls *stalls;
+};
+
+static struct programs_run *state_of(const struct run *run)
+{
+    return layers_get(run->face, LAYER_PROGRAMS)->face.state;
+}
+
+struct run_output *output_of(const struct run *run)
+{
+    return &state_of(run)->output;
+}
+
+struct run_exits *exits_of(const struct run *run)
+{
+    return &state_of(run)->exits;
+}
+
+struct run_jobs *jobs_of(const struct run *run)
+{
+    return &state_of(run)->jobs;
+}
+
+struct run_stalls **stalls_of(const struct run *run)
+{
+    return &state_of(run)->stalls;
+}
+
+/* ---- hooks ---- */
+
+static bool intercept(struct run *run, const struct sim_event *event)
+{
+    const bool own = event->at == SIM_AT_TRACE && sim_is_program(run->sim, event->process);
+
+    if (own && event->effect->id == PROGRAM_TRACE_CRASH) {
+        run_take_crash(run, event->process, event->effect);
+        return true;
+    }
+    if (own && event->effect->id == PROGRAM_TRACE_ASSERTION) {
+        run_take_assertion(run, event->process, event->effect->bytes);
+        return true;
+    }
+    if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
+        jobs_find_names(run, event);
+    }
+    if (event->at == SIM_AT_SEND) {
+        run_note_sent(run, event->process, event->peer);
+    }
+    if (sim_is_output(run->sim, event)) {
+        run_output_add(run, event);
+    }
+    return false;
+}
+
+static void life(struct run *run, const struct sim_event *event)
+{
+    run_output_add(run, event);
+    run_take_life_event(run, event);
+}
+
+static void report(struct run *run, struct run_report *report)
+{
+    report->claim.decided = decisions_count(run);
+    report->assertions = output_of(run)->assertions;
+    run_unsupported_report(run, report);
+    run_watchdog_count(run, report->result == RUN_GOOD && !report->inverted);
+}
+
+static const struct run_hooks hooks = {
+    .set_up = run_watchdog_begin,
+    .intercept = intercept,
+    .life = life,
+    .wanted_impacts = jobs_wanted_impacts,
+    .impact = jobs_take_impact,
+    .first_fault = run_note_ports,
+    .stall = run_stall,
+    .corruption = run_note_corruption,
+    .power_loss = run_note_power_loss,
+    .review_process = jobs_review,
+    .lacks = run_output_lacks,
+    .cited = run_output_cited,
+    .finish_line = run_output_skip_unseen,
+    .report = report,
+    .tell = blame_tell,
+    .reconsider = run_unsupported_blame,
+};
+
+/* ---- the guest ---- */
+
+static void begin(struct guest_run *run)
+{
+    decisions_set_up(run_of(run));
+}
+
+static const struct guest_condition conditions[] = {
+    {"printed", output_printed_params, 3,
+     "a program in {WHO} has printed a line that contains {TEXT}[ since this line was "
+     "reached{again}]",
+     output_ask_printed},
+    {"exclusive", output_exclusive_params, 4,
+     "at most one program[ of {by}] is between a line with {BEGIN} and a line with {END}[, not "
+     "counting a program that is paused or has resumed less than {grace} ago]",
+     output_ask_exclusive},
+    {"increasing", output_increasing_params, 3,
+     "the numbers that the programs[ of {by}] print after {TEXT} never decrease[ and never "
+     "repeat{strictly}]",
+     output_ask_increasing},
+    {"finished", output_finished_params, 3,
+     "each id in a line like {BEGIN}[ of {by}] is also in a line like {END}", output_ask_finished},
+    {"once", output_pattern_params, 2, "no id is in two lines like {PATTERN}[ of {by}]",
+     output_ask_once},
+    {"agree", output_pattern_params, 2,
+     "all lines like {PATTERN}[ of {by}] have the same value for a key", output_ask_agree},
+    {"advanced", output_pattern_params, 2,
+     "each program[ of {by}] has printed a line like {PATTERN} with a higher value than any "
+     "before this line was reached",
+     output_ask_advanced},
+};
+
+static const struct guest_verb verbs[] = {
+    {"input", GUEST_ON_CLIENT, false, false, output_input_params, 1,
+     "write the line {TEXT} to the standard input of the program", output_run_input},
+    {"signal", GUEST_ON_NONE, false, false, output_signal_params, 2,
+     "send the signal {SIGNAL} to the program of {WHO}", output_run_signal},
+};
+
+static const struct guest_role roles[] = {
+    {"holder", false, "the programs that are between the two lines of an `exclusive` condition",
+     output_resolve_holder},
+};
+
+#define COMMON_MEMBERS                                                                \
+    .name = "programs", GUEST_TABLE(condition, conditions), GUEST_TABLE(verb, verbs), \
+    .state_bytes = sizeof(struct programs_run), .begin = begin
+
+struct layer programs_layer(bool with_holder)
+{
+    static const struct guest plain = {COMMON_MEMBERS};
+    static const struct guest holding = {COMMON_MEMBERS, GUEST_TABLE(role, roles)};
+
+    return (struct layer){
+        .kind = LAYER_PROGRAMS, .guest = with_holder ? &holding : &plain, .hooks = &hooks};
+}
