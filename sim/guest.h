@@ -477,8 +477,8 @@ struct guest {
     const struct guest_byzantine *byzantine;
     /* The conditions describe the servers that are running, so none is true while none runs. */
     bool running_conditions;
-    /* The guest with the layers that this cluster line selects; NULL when out of memory. `cluster` is
-     * NULL without such a line. Only for Terrarium's own guests; may be NULL. */
+    /* The guest with the layers that this cluster line selects; NULL when out of memory. `cluster`
+     * is NULL without such a line. Only for Terrarium's own guests; may be NULL. */
     const struct guest *(*variant)(const struct scn_line *cluster);
     const struct guest_layers *layers; /* set by the simulator, in a guest that it has joined */
 };

@@ -1,6 +1,6 @@
 /* cluster_guest.c - the words, checks and random worlds of `cluster programs` and `cluster
- * maelstrom`. They depend on the options of that line, so each combination is its own list of layers
- * (sim/layers/layers.h). */
+ * maelstrom`. They depend on the options of that line, so each combination is its own list of
+ * layers (sim/layers/layers.h). */
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"

@@ -1,8 +1,8 @@
 /* cluster_zookeeper.c - the layer below `cluster programs zookeeper=N`: a ZooKeeper ensemble.
  *
  * The ZooKeeper guest runs unchanged. Being the lowest layer, it finds its servers at the start of
- * the processes, and its states and checks at the start of their tables. All other processes are its
- * applications, so the layer leaves out the words of ZooKeeper's own clients. */
+ * the processes, and its states and checks at the start of their tables. All other processes are
+ * its applications, so the layer leaves out the words of ZooKeeper's own clients. */
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"

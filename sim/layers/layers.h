@@ -28,10 +28,10 @@ enum layer_kind {
 };
 
 /* The tables that are joined. The lowest layer keeps its indexes. */
-#define LAYER_TABLE_MAP(X)                                                                         \
-    X(VERBS, verb)                                                                                 \
-    X(SETUPS, setup) X(CONDITIONS, condition) X(CHECKS, check) X(RECORDS, record) X(STATES, state) \
-        X(ROLES, role)
+#define LAYER_TABLE_MAP(X) \
+    X(VERBS, verb)         \
+    X(SETUPS, setup)       \
+    X(CONDITIONS, condition) X(CHECKS, check) X(RECORDS, record) X(STATES, state) X(ROLES, role)
 enum layer_table {
 #define X(name, one) LAYER_##name,
     LAYER_TABLE_MAP(X)
@@ -43,8 +43,9 @@ struct layer {
     enum layer_kind kind;
     const struct guest *guest;
     const void *setting; /* for the layer's own use */
-    /* Lower layers see neither the events nor the faults of the processes that this one adds, except
-     * for trace events. Its words must differ from theirs; otherwise the lower word is kept. */
+    /* Lower layers see neither the events nor the faults of the processes that this one adds,
+     * except for trace events. Its words must differ from theirs; otherwise the lower word is
+     * kept. */
     bool hides;
     bool unrecorded; /* its clients have no part in the history of the run */
     /* The functions may be NULL. This one is called before any layer's `build`. */

@@ -206,7 +206,8 @@ static void finish(struct guest_run *run)
 
 /* ---- descriptions ---- */
 
-/* Only the lowest layer has identities. A process that is hidden from it must equal none of them. */
+/* Only the lowest layer has identities. A process that is hidden from it must equal none of
+ * them. */
 static int64_t identity(const struct guest_run *run, uint32_t process)
 {
     const struct layers_run *all = layers_of(run);

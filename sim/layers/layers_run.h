@@ -1,8 +1,8 @@
 /* layers_run.h - the layers of a guest during one run.
  *
- * Each layer has its own `struct guest_run`, its face, with its own state and options. The functions
- * here accept any face of the run. A process belongs to the layer that has added it, and the joined
- * guest passes calls on by these rules:
+ * Each layer has its own `struct guest_run`, its face, with its own state and options. The
+ * functions here accept any face of the run. A process belongs to the layer that has added it, and
+ * the joined guest passes calls on by these rules:
  *
  *     build, begin    every layer, from the bottom up
  *     finish          every layer, from the top down
@@ -34,8 +34,8 @@ struct layers_run {
     uint8_t owners[GUEST_PROCESS_MAX];      /* the position of the layer of each process */
 };
 
-/* Give each layer of like->guest a copy of `like`, with its own zeroed state from like->mem. Returns
- * false when out of memory. */
+/* Give each layer of like->guest a copy of `like`, with its own zeroed state from like->mem.
+ * Returns false when out of memory. */
 bool layers_open(struct layers_run *all, struct run *run, const struct guest_run *like);
 /* The runner and the lowest layer change `liars` and `telling` in the lowest face. This copies them
  * to the others. */

@@ -1,7 +1,7 @@
 /* programs.h - unmodified programs as processes of a world (docs/simulate/programs.md).
  *
- * A scenario only names programs. Their commands come from the command line, as a `struct programs`.
- * This folder is portable; kernel/ and tracer/ run the programs, on x86-64 Linux. */
+ * A scenario only names programs. Their commands come from the command line, as a `struct
+ * programs`. This folder is portable; kernel/ and tracer/ run the programs, on x86-64 Linux. */
 #ifndef SIM_PROGRAMS_PROGRAMS_H
 #define SIM_PROGRAMS_PROGRAMS_H
 

@@ -91,7 +91,8 @@ void guest_hold_warmup(struct guest_run *run, bool held);
 bool run_line_contains(struct span line, struct span text, struct span *rest);
 /* Append the line with its control characters escaped, and with "..." if it does not fit. */
 void run_put_printable(struct span line, struct text *text);
-/* `put` appends the data of the servers as JSON for --keep and --check; it returns false if it cannot. */
+/* `put` appends the data of the servers as JSON for --keep and --check; it returns false if it
+ * cannot. */
 void guest_set_dump(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));
 /* Call this in `build`. `add` adds the twin of a program with sim_add_program_twin, and returns its
  * number, or SIM_NONE when out of memory. */

@@ -42,6 +42,12 @@ struct evidence_count {
     uint64_t late; /* of these, after the last fault of their run had begun or ended */
 };
 
+static inline void evidence_count_join(struct evidence_count *sum, struct evidence_count more)
+{
+    sum->all += more.all;
+    sum->late += more.late;
+}
+
 /* The operations of a service that have one verb. */
 #define EVIDENCE_VERBS 4u
 struct evidence_verb {
@@ -54,7 +60,7 @@ struct evidence {
     struct evidence_count counts[EVIDENCE_KINDS];
     uint64_t faults[EVIDENCE_FAULTS]; /* the number of times that each kind has hit a process */
     uint64_t traced;                  /* bit i: guest->trace_events[i] has occurred */
-    /* The opportunities of each check: see sim/checks_off.h. */
+    /* The opportunities of each check: see sim/runner/evidence/runner_checks.h. */
     struct evidence_count judged[EVIDENCE_CHECKS];
     uint64_t excused[EVIDENCE_CHECKS];
     uint64_t off[EVIDENCE_CHECKS]; /* the runs in which the check was off */

@@ -19,7 +19,8 @@ extern enum run_result (*run_checker)(struct run *run, struct text *why);
 
 /* The history of the clients' operations, as for `sim check`. It may be empty. */
 struct span run_history(const struct run *run);
-/* Append the data of the servers as JSON. False if the protocol cannot, or if no server is running. */
+/* Append the data of the servers as JSON. False if the protocol cannot, or if no server is
+ * running. */
 bool run_put_dump(struct run *run, struct bytes *out);
 
 #endif

@@ -1,8 +1,8 @@
 /* runner_hooks.h - where a layer can take part in a run, beyond the functions of its guest.
  *
  * The runner knows nothing about the inside of an unmodified program. It calls these hooks instead,
- * which the layer in sim/programs/layer/ implements. At most one layer of a run has hooks, and it has
- * all of them. `run->hooks` is NULL without such a layer. */
+ * which the layer in sim/programs/layer/ implements. At most one layer of a run has hooks, and it
+ * has all of them. `run->hooks` is NULL without such a layer. */
 #ifndef SIM_RUNNER_RUNNER_HOOKS_H
 #define SIM_RUNNER_RUNNER_HOOKS_H
 

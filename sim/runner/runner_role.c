@@ -1,8 +1,8 @@
-#include "sim/runner/runner_in.h"
+#include "sim/runner/runner_role.h"
 
 #include "base/bits.h"
-#include "sim/runner/builtin.h"
-#include "sim/scenario/param_limits.h"
+#include "sim/runner/runner_misuse.h"
+#include "sim/world/twin.h"
 
 /* ---- sets ---- */
 
@@ -91,6 +91,13 @@ static void resolve_name(struct run *run, uint32_t name, struct guest_set *set)
     case SCN_NAME_OP:
     case SCN_NAME_LOST:
         return;
+    }
+}
+
+void run_twins_add_to(const struct run *run, struct guest_set *set)
+{
+    for (uint32_t i = 0; i < run->scenario->twin_count && i < run->process_count; i++) {
+        guest_set_add(set, run->process_count - 1 - i);
     }
 }
 
@@ -199,71 +206,23 @@ void run_set_text(const struct run *run, const struct guest_set *set, struct tex
     }
 }
 
-/* ---- values ---- */
-
-static bool has_round(struct span text)
+bool run_roles_filled(struct run *run, const struct scn_roles *roles, const struct run_where *where)
 {
-    const uint8_t *at = text.at;
-    const uint8_t *end = text.at + text.len;
+    struct guest_set set;
 
-    while (at != end && (at = memchr(at, '$', (size_t)(end - at))) != NULL) {
-        at++;
-        if (at != end && *at == 'n') {
-            return true;
+    for (uint32_t i = 0; i < roles->count; i++) {
+        run_resolve(run, &(struct scn_roles){&roles->at[i], 1}, where, NULL, &set);
+        if (guest_set_count(&set) == 0) {
+            return false;
         }
     }
-    return false;
+    return true;
 }
 
-/* The text with each $n replaced. */
-struct span run_with_round(struct run *run, struct span text, uint64_t round)
+int64_t run_identity(struct run *run, uint32_t process)
 {
-    struct bytes out;
-    char room[24];
-    struct text number;
+    const struct guest *guest = run->scenario->guest;
 
-    if (round == 0 || !has_round(text)) {
-        return text;
-    }
-    text_init(&number, room, sizeof(room));
-    text_u64(&number, round);
-    bytes_init(&out, &run->bump.mem);
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.at[i] == '$' && i + 1 < text.len && text.at[i + 1] == 'n') {
-            bytes_raw(&out, room, number.len);
-            i++;
-        } else {
-            bytes_u8(&out, text.at[i]);
-        }
-    }
-    return out.failed ? text : bytes_span(&out);
-}
-
-void run_values(struct run *run, const struct guest_param *params, uint32_t count,
-                const struct scn_arg *args, const struct run_where *where,
-                struct guest_value *values)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        const struct scn_arg *arg = &args[i];
-        struct guest_value *value = &values[i];
-
-        value->given = arg->given;
-        value->number = arg->number;
-        value->number_high = arg->number_high;
-        value->text = arg->text;
-        value->op = NULL;
-        if (!arg->given) {
-            continue;
-        }
-        if (params[i].kind == GUEST_ROLE) {
-            run_resolve(run, &arg->roles, where, NULL, &value->set);
-            if ((params[i].flags & PARAM_WITH_TWINS) == 0) {
-                run_twins_hide(run, &arg->roles, &value->set);
-            }
-        } else if (params[i].kind == GUEST_OP) {
-            value->op = run->bound_op[arg->name];
-        } else if (params[i].kind == GUEST_TEXT || params[i].kind == GUEST_WORD) {
-            value->text = run_with_round(run, arg->text, where->round);
-        }
-    }
+    process = sim_original(run->sim, process);
+    return guest->identity == NULL ? (int64_t)process : guest->identity(run->face, process);
 }

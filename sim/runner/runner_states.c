@@ -1,9 +1,4 @@
-/* runner_states.c - the abstract states of a run, which guide the fuzzer (docs/simulate/guided.md).
- *
- * An abstract state combines the state of a process, its most recent fault and the number of
- * waiting client operations. It leaves out times and the identity of the process, so that two runs
- * reach different abstract states only if something different happens in them. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/runner_states.h"
 
 #include "base/hash.h"
 

@@ -276,6 +276,12 @@ struct scn_line {
     struct span unnamed;
 };
 
+/* True for a line that waits for the timed line above it, or for its own time. */
+static inline bool scn_is_timed(const struct scn_line *line)
+{
+    return line->kind >= SCN_AT && line->kind <= SCN_WITHIN;
+}
+
 /* True for an expectation that is evaluated after every change. */
 static inline bool scn_is_lasting(const struct scn_line *line)
 {

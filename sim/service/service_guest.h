@@ -5,9 +5,9 @@
 #include "sim/service.h"
 #include "sim/service/custom.h"
 
-/* `guest` below a layer with the clients, words, checks and random worlds of its service. The entries
- * of the guest's own tables keep their indexes. A guest without a service, or one that is already
- * complete, is returned as it is.
+/* `guest` below a layer with the clients, words, checks and random worlds of its service. The
+ * entries of the guest's own tables keep their indexes. A guest without a service, or one that is
+ * already complete, is returned as it is.
  *
  * Errors: NULL if the service is invalid or memory ran out; the reason is appended to `why`.
  * Owns:   the result lasts until the program exits, and so must `guest`. */

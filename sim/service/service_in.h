@@ -1,8 +1,9 @@
 /* service_in.h - internal declarations for the files of this folder.
  *
- * service_guest.c puts the layer on top of a guest. A verb (service_words.c) or the workload (service_workload.c) then
- * gives a task to a client (service_tasks.c), whose process sends the request (service_client.c).
- * The start and the end of each task go to the checks (service_checks.c). */
+ * service_guest.c puts the layer on top of a guest. A verb (service_words.c) or the workload
+ * (service_workload.c) then gives a task to a client (service_tasks.c), whose process sends the
+ * request (service_client.c). The start and the end of each task go to the checks
+ * (service_checks.c). */
 #ifndef SIM_SERVICE_SERVICE_IN_H
 #define SIM_SERVICE_SERVICE_IN_H
 

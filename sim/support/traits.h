@@ -8,8 +8,8 @@
 struct programs;
 
 struct traits {
-    /* The commands of --program (sim/programs/programs.h); may be NULL. Only the code that starts or
-     * names programs reads them. */
+    /* The commands of --program (sim/programs/programs.h); may be NULL. Only the code that starts
+     * or names programs reads them. */
     const struct programs *programs;
     bool has_commands;        /* even if they only choose the built-in server */
     bool has_programs;        /* some process is an unmodified program */

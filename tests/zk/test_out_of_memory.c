@@ -1,5 +1,5 @@
 /* A run in which any allocation of the runner or of the checks fails has no verdict. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/run.h"
 #include "sim/world/world.h"
 #include "sim/zk/zookeeper.h"
 

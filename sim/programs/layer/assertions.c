@@ -1,12 +1,14 @@
 /* assertions.c - reads the JSON lines that the Antithesis SDKs write for assertions. */
-#include "sim/programs/layer/output.h"
+#include "sim/programs/layer/assertions.h"
 
 #include "base/hash.h"
 #include "base/json.h"
-#include "sim/programs/layer/assertions.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/layer.h"
+#include "sim/programs/layer/output.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_checks.h"
+#include "sim/runner/evidence/runner_evidence.h"
 
 #define MESSAGE_BYTES 120u
 

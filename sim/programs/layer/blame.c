@@ -4,6 +4,8 @@
 #include "sim/programs/layer/stall.h"
 #include "sim/programs/symptoms.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/world/program.h"
 
 #define INVOLVED_MAX   4u
 #define ID_BYTES_LEAST 4u /* longer than the usual name of a process */
@@ -150,8 +152,8 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
     }
     if (strcmp(found->check, OUTPUT_EXIT_CHECK) == 0) {
         advise(story, exits_of(run)->advice);
-        return exits_of(run)->crashed || evidence_faults(&run->evidence) > 0 ? party_of(run, who)
-                                                                             : "";
+        return exits_of(run)->crashed || evidence_faults(run_evidence(run)) > 0 ? party_of(run, who)
+                                                                                : "";
     }
     if (output_of(run)->has_culprit && run->processes[found->process].client) {
         advise(story, "a client program must reply within timeout_ms, if only with an error");

@@ -4,7 +4,8 @@
 
 #include "base/hash.h"
 #include "sim/programs/layer/output.h"
-#include "sim/runner/builtin.h"
+#include "sim/runner/lines/runner_chain.h"
+#include "sim/runner/runner_role.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/world/misuse.h"
 

@@ -2,6 +2,9 @@
  * only those can explain its end. */
 #include "sim/programs/layer/exits.h"
 
+#include "sim/runner/runner_hooks.h"
+#include "sim/world/program.h"
+
 #define SOON_US 10000000u
 
 struct corruption {

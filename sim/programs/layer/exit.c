@@ -4,6 +4,11 @@
 
 #include "sim/programs/layer/jobs.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_checks.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/review/runner_exits.h"
 
 /* A supervised program may fail for so long after the last fault without a warning. */
 #define SUPERVISED_GRACE_US 10000000u
@@ -98,7 +103,7 @@ static void accept_end(struct run *run, const struct end *end)
     if (was_told_to_stop(run, end) || (end->whole && end->code == 0)) {
         return;
     }
-    if (end->whole && (end->crash != CRASH_NONE || evidence_faults(&run->evidence) == 0)) {
+    if (end->whole && (end->crash != CRASH_NONE || evidence_faults(run_evidence(run)) == 0)) {
         guest_check_is_off(run->face, run_find_check(run, OUTPUT_EXIT_CHECK),
                            "a program failed while the file waited for its exit");
     }
@@ -112,7 +117,7 @@ static void accept_end(struct run *run, const struct end *end)
 
 static bool fails_before_faults(struct run *run, const struct end *end)
 {
-    return end->code != 0 && end->crash == CRASH_NONE && evidence_faults(&run->evidence) == 0;
+    return end->code != 0 && end->crash == CRASH_NONE && evidence_faults(run_evidence(run)) == 0;
 }
 
 static void report_error(struct run *run, const struct end *end)
@@ -176,7 +181,7 @@ static void question(struct run *run, const struct end *end)
     const uint32_t process = end->process;
 
     if (run_supervisor_us(run, process) >= 0) {
-        if (run->processes[process].started_us > run->disturbed_us &&
+        if (run->processes[process].started_us > run_disturbed_us(run) &&
             run_faultless_us(run) > SUPERVISED_GRACE_US) {
             warn(run, end, "keeps failing although all faults have ended, now with");
         }

@@ -6,7 +6,9 @@
 
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/lines/runner_chain.h"
 #include "sim/world/misuse.h"
+#include "sim/world/program.h"
 
 #define WORD_BYTES  256u /* a longer word matches no placeholder, which keeps matching linear */
 #define SHOWN_BYTES 64u

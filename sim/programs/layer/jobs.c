@@ -3,6 +3,11 @@
 #include "base/hash.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/lines/runner_warmup.h"
+#include "sim/world/program.h"
 
 void run_program_works(struct run *run, uint32_t process)
 {
@@ -63,7 +68,7 @@ void jobs_take_impact(struct run *run, enum sim_impact impact, uint32_t from, ui
 static bool may_idle(const struct run *run, uint32_t server)
 {
     const bool serves = run->scenario->guest->service != NULL &&
-                        evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) > 0;
+                        evidence_all(run_evidence(run), EVIDENCE_ACKNOWLEDGED) > 0;
 
     return guest_hides(run->face, server) || (serves && !run->processes[server].exited &&
                                               !guest_set_has(&jobs_of(run)->asked, server));

@@ -2,7 +2,8 @@
 #ifndef SIM_PROGRAMS_LAYER_JOBS_H
 #define SIM_PROGRAMS_LAYER_JOBS_H
 
-#include "sim/runner/runner_in.h"
+#include "sim/runner/run.h"
+#include "sim/world/impact.h"
 
 struct run_jobs {
     struct guest_set done;

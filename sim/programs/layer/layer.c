@@ -6,6 +6,8 @@
 #include "sim/programs/layer/exits.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/stall.h"
+#include "sim/runner/runner_hooks.h"
+#include "sim/world/program.h"
 
 /* ---- the state ---- */
 

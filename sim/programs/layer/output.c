@@ -7,8 +7,17 @@
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/programs.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/lines/runner_ask.h"
+#include "sim/runner/lines/runner_chain.h"
+#include "sim/runner/runner_role.h"
 #include "sim/support/quirks.h"
 #include "sim/world/misuse.h"
+#include "sim/world/program.h"
 
 #include <ctype.h>
 
@@ -592,7 +601,7 @@ static const char *printed_lacks(struct run *run, const struct scn_line *line)
         return "only an unmodified program can print";
     }
     if (line->kind == SCN_WITHIN && !condition->negated &&
-        output_of(run)->printed_us < run->obligations.fault_us) {
+        output_of(run)->printed_us < run_marks(run)->fault_us) {
         return "the text was last printed before a fault; add `again` to wait for a new line";
     }
     return NULL;

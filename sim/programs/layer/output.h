@@ -4,7 +4,7 @@
 
 #include "base/map.h"
 #include "sim/programs/layer/layer.h"
-#include "sim/runner/runner_in.h"
+#include "sim/runner/run.h"
 #include "sim/scenario/param_limits.h"
 
 /* A line, or a change in the life of a program. */

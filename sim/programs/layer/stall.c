@@ -1,7 +1,9 @@
 #include "sim/programs/layer/stall.h"
 
+#include "base/ensure.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/faults/runner_fault.h"
+#include "sim/world/impact.h"
 
 struct run_stalls {
     struct program_stalls now;

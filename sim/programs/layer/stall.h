@@ -2,7 +2,7 @@
 #ifndef SIM_PROGRAMS_LAYER_STALL_H
 #define SIM_PROGRAMS_LAYER_STALL_H
 
-#include "sim/runner/runner_in.h"
+#include "sim/runner/run.h"
 
 struct run_stalls;
 /* Where the layer keeps an entry for each process; that is NULL until a line stalls threads. */

@@ -5,6 +5,7 @@
 #include "sim/programs/layer/exits.h"
 
 #include "sim/programs/symptoms.h"
+#include "sim/runner/evidence/runner_evidence.h"
 #include "sim/world/misuse.h"
 
 static const struct sim_refusals *refusals_of(const struct run *run, uint32_t process)
@@ -81,13 +82,13 @@ static bool is_unresponsive(const struct run *run, const struct run_report *repo
 {
     return (has_violated(report, "responsive") || has_hung(report)) &&
            run->scenario->guest->service != NULL &&
-           evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED) == 0;
+           evidence_all(run_evidence(run), EVIDENCE_ACKNOWLEDGED) == 0;
 }
 
 /* An exit with an error after a fault is no violation by itself. */
 static bool has_given_up(const struct run *run, const struct run_report *report, uint32_t process)
 {
-    return run->processes[process].death.len > 0 && evidence_faults(&run->evidence) > 0 &&
+    return run->processes[process].death.len > 0 && evidence_faults(run_evidence(run)) > 0 &&
            !report->found && report->harm <= RUN_HARM_LIVENESS;
 }
 
@@ -198,7 +199,7 @@ static bool fails_without_faults(const struct run *run)
                                                         .without_faults = true},
                                   &report)) {
         run_finish(calm, &report);
-        fails = output_of(calm)->suspect != NULL && evidence_faults(&calm->evidence) == 0 &&
+        fails = output_of(calm)->suspect != NULL && evidence_faults(run_evidence(calm)) == 0 &&
                 (has_exited(&report) || !has_got_on(calm));
         run_close(calm);
     }
@@ -215,7 +216,7 @@ void run_unsupported_blame(struct run *run, struct run_report *report)
     const bool gave_up = use != NULL && has_given_up(run, report, process);
     struct text why;
 
-    if (use == NULL || (evidence_faults(&run->evidence) > 0 && !fails_without_faults(run))) {
+    if (use == NULL || (evidence_faults(run_evidence(run)) > 0 && !fails_without_faults(run))) {
         return;
     }
     report->result = RUN_INVALID;

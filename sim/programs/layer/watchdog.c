@@ -3,6 +3,12 @@
 #include "sim/programs/layer/exits.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_checks.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/faults/runner_birth.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/lines/runner_chain.h"
 
 #define RECOVERY_USUAL_US  30000000u
 #define BACK_OFF_US        250000u
@@ -108,7 +114,7 @@ static bool whole_group_listens(const struct run *run, uint32_t process, uint32_
 
 static void count_judged(struct run *run, enum evidence_kind kind)
 {
-    run->evidence.counts[kind].all = 1;
+    run_evidence(run)->counts[kind].all = 1;
     guest_check_meets(run->face, run_find_check(run, OUTPUT_HANG_CHECK),
                       guest_has_watchdog(run->face));
 }
@@ -116,7 +122,7 @@ static void count_judged(struct run *run, enum evidence_kind kind)
 /* During its first start, a server may listen on ports that it needs only once. */
 void run_note_ports(struct run *run)
 {
-    if (!exits_of(run)->watches_servers || (run->scenario->warmup != NULL && !run->warmup.up)) {
+    if (!exits_of(run)->watches_servers || (run->scenario->warmup != NULL && !run->is_up)) {
         return;
     }
     for (uint32_t p = 0; p < run->server_count; p++) {
@@ -153,7 +159,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     run_tell_fault(run, process, RUN_CODE_FAULT, "kind=start",
                    span_text(supervised ? "start by its supervisor" : "start by the watchdog"));
     if (!run->processes[process].client) {
-        run->restarted_us = sim_now(sim);
+        run_note_restart(run);
     }
     run_twins_prepare(run, process);
     sim_start(sim, process);
@@ -321,9 +327,9 @@ void run_watchdog_begin(struct run *run)
 
 void run_watchdog_count(struct run *run, bool passed)
 {
-    struct evidence_count *counts = run->evidence.counts;
+    struct evidence_count *counts = run_evidence(run)->counts;
     const bool watched = passed && exits_of(run)->watches_servers &&
-                         guest_has_watchdog(run->face) && evidence_faults(&run->evidence) > 0;
+                         guest_has_watchdog(run->face) && evidence_faults(run_evidence(run)) > 0;
 
     counts[EVIDENCE_WATCHED].all = watched;
     counts[EVIDENCE_PORTS_KNOWN].all &= watched;

@@ -1,17 +1,20 @@
-/* runner_byz.c - carries out `byz` lines. A Byzantine node is a correct process whose outgoing
- * records are altered, part by part and differently for each receiver. It follows the protocol
- * otherwise, so its altered messages are not rejected at once.
- *
- * The lines apply in the order of the file. A line can make extra datagrams, which only the lines
- * below it apply to, so that no line feeds itself. */
 #include "sim/runner/byzantine/runner_byz.h"
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/byzantine/runner_byz_in.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/faults/runner_disk.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/runner_match.h"
+#include "sim/runner/runner_role.h"
 #include "sim/world/faults.h"
+#include "sim/world/twin.h"
 
 #define EXTRAS_MAX      20000u /* in one run; honest nodes may respond to each with several more */
 #define EXTRA_BYTES_MAX (64u << 20)
+
+RUN_STRUCT_SIZE(lies);
 
 /* ---- extra datagrams ---- */
 
@@ -22,9 +25,9 @@ static void extra_due(struct sim *sim, void *context, uint64_t argument)
 
     (void)argument;
     if (!run->over) {
-        run->mutation->extra = extra;
+        run->lies->mutation->extra = extra;
         sim_inject(sim, extra->process, extra->peer, extra->bytes);
-        run->mutation->extra = NULL;
+        run->lies->mutation->extra = NULL;
     }
 }
 
@@ -32,7 +35,7 @@ static void extra_due(struct sim *sim, void *context, uint64_t argument)
 static bool send_extra(struct run *run, struct run_byz *lie, struct run_draft *draft,
                        uint64_t due_us)
 {
-    struct run_mutation *mutation = run->mutation;
+    struct run_mutation *mutation = run->lies->mutation;
     struct run_extra *extra;
 
     if (mutation->extra_count >= EXTRAS_MAX || mutation->extra_bytes >= EXTRA_BYTES_MAX) {
@@ -78,7 +81,7 @@ static bool is_active(const struct run *run, const struct run_byz *lie)
 
 static void clear_note(struct run *run)
 {
-    struct run_alteration *note = &run->mutation->note;
+    struct run_alteration *note = &run->lies->mutation->note;
 
     note->path[0] = 0;
     note->original[0] = 0;
@@ -91,7 +94,7 @@ static void clear_note(struct run *run)
 static void pass_on(struct run *run, struct run_byz *lie, const struct sim_event *event)
 {
     const struct scn_byz *how = lie->line->lie;
-    struct run_draft *draft = &run->mutation->other;
+    struct run_draft *draft = &run->lies->mutation->other;
     uint32_t first = how->kind == SCN_BYZ_ECHO ? event->process : 0;
     uint32_t end = how->kind == SCN_BYZ_ECHO ? first + 1 : run->server_count;
     struct sim_event reply = *event;
@@ -121,13 +124,13 @@ static void pass_on(struct run *run, struct run_byz *lie, const struct sim_event
 static void observe(struct run *run, const struct sim_event *event)
 {
     const struct run_where where = {.self = event->process, .peer = event->peer};
-    struct run_draft *draft = &run->mutation->draft;
+    struct run_draft *draft = &run->lies->mutation->draft;
     bool honest = !guest_lies(run->face, event->process);
     bool arrives = event->arrival_us != UINT64_MAX;
     bool begun = false;
 
-    for (uint32_t i = 0; i < run->byz_count; i++) {
-        struct run_byz *lie = &run->lies[i];
+    for (uint32_t i = 0; i < run->lies->count; i++) {
+        struct run_byz *lie = &run->lies->at[i];
         const struct scn_roles *who = &lie->line->pattern->who;
 
         if (scn_byz_responds(lie->line->lie) && honest && arrives && is_active(run, lie)) {
@@ -231,7 +234,7 @@ static bool adds_message(const struct scn_byz *how, const struct sim_event *even
 static bool add_message(struct run *run, struct run_byz *lie, const struct sim_event *event,
                         struct run_draft *draft)
 {
-    struct run_draft *other = &run->mutation->other;
+    struct run_draft *other = &run->lies->mutation->other;
 
     run_draft_seal(run, draft);
     run_draft_begin(run, other, event, bytes_span(&draft->bytes));
@@ -253,11 +256,11 @@ static bool add_message(struct run *run, struct run_byz *lie, const struct sim_e
 /* Apply the lines from `first` on. True if one has matched, and mutation->draft has the result. */
 static bool apply(struct run *run, const struct sim_event *event, uint32_t first, bool second)
 {
-    struct run_draft *draft = &run->mutation->draft;
+    struct run_draft *draft = &run->lies->mutation->draft;
     bool begun = false;
 
-    for (uint32_t i = first; i < run->byz_count; i++) {
-        struct run_byz *lie = &run->lies[i];
+    for (uint32_t i = first; i < run->lies->count; i++) {
+        struct run_byz *lie = &run->lies->at[i];
         const struct scn_byz *how = lie->line->lie;
         bool adds = adds_message(how, event);
 
@@ -279,15 +282,16 @@ static bool apply(struct run *run, const struct sim_event *event, uint32_t first
 
 enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
 {
-    struct run_mutation *mutation = run->mutation;
+    struct run_mutation *mutation = run->lies->mutation;
     const struct run_extra *extra = mutation->extra;
     struct run_draft *draft = &mutation->draft;
     uint32_t first = 0;
 
+    ENSURE(run->lies->count > 0);
     if (extra != NULL) {
         mutation->note = extra->note;
         run_byz_report(run, extra->lie, event);
-        first = (uint32_t)(extra->lie - run->lies) + 1;
+        first = (uint32_t)(extra->lie - run->lies->at) + 1;
     } else {
         observe(run, event);
     }
@@ -312,7 +316,7 @@ enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
 static void set_up_line(struct run *run, const struct scn_line *line)
 {
     const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
-    struct run_byz *lie = &run->lies[run->byz_count++];
+    struct run_byz *lie = &run->lies->at[run->lies->count++];
     struct guest_set set;
 
     lie->line = line;
@@ -338,18 +342,32 @@ void run_byz_set_up(struct run *run)
     if (count == 0) {
         return;
     }
-    run->lies = run_get(run, count * sizeof(*run->lies));
-    run->mutation = run_get(run, sizeof(*run->mutation));
-    if (run->lies == NULL || run->mutation == NULL) {
+    run->lies->at = run_get(run, count * sizeof(*run->lies->at));
+    run->lies->mutation = run_get(run, sizeof(*run->lies->mutation));
+    if (run->lies->at == NULL || run->lies->mutation == NULL) {
         return;
     }
-    run_draft_init(run, &run->mutation->draft);
-    run_draft_init(run, &run->mutation->other);
-    bytes_init(&run->mutation->spare, &run->bump.mem);
-    bytes_init(&run->mutation->value, &run->bump.mem);
+    run_draft_init(run, &run->lies->mutation->draft);
+    run_draft_init(run, &run->lies->mutation->other);
+    bytes_init(&run->lies->mutation->spare, &run->bump.mem);
+    bytes_init(&run->lies->mutation->value, &run->bump.mem);
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         if (scenario->lines[i].kind == SCN_BYZ && !scenario->lines[i].lost) {
             set_up_line(run, &scenario->lines[i]);
+        }
+    }
+}
+
+bool run_has_lies(const struct run *run)
+{
+    return run->lies->count > 0;
+}
+
+void run_byz_idle(struct run *run)
+{
+    for (uint32_t i = 0; i < run->lies->count; i++) {
+        if (run->lies->at[i].told == 0 && !run->lies->at[i].held) {
+            run_noop(run, run->lies->at[i].line, RUN_NOOP_NO_MESSAGE);
         }
     }
 }

@@ -1,87 +1,21 @@
-/* runner_byz.h - internal declarations for the files that carry out `byz` lines. */
+/* runner_byz.h - carries out `byz` lines.
+ *
+ * A Byzantine node is a correct process whose outgoing records are altered, part by part and
+ * differently for each receiver. It follows the protocol otherwise, so its altered messages are not
+ * rejected at once.
+ *
+ * The lines apply in the order of the file. A line can make extra datagrams, which only the lines
+ * below it apply to, so that no line feeds itself. */
 #ifndef SIM_RUNNER_BYZANTINE_RUNNER_BYZ_H
 #define SIM_RUNNER_BYZANTINE_RUNNER_BYZ_H
 
-#include "sim/runner/runner_in.h"
-#include "sim/support/parts.h"
-#include "sim/world/twin.h"
+#include "sim/runner/run.h"
 
-#define LIE_KEPT_BYTES 65536u /* longer records and parts are not kept for a replay or a copy */
-
-/* The first part that a line has altered in a record, for the timeline. Each text may be empty. */
-struct run_alteration {
-    char path[64], original[96], altered[96];
-};
-
-/* A record while it is being altered. */
-struct run_draft {
-    const struct guest_record *record; /* NULL if the guest does not declare it */
-    const char *name;
-    uint32_t process, peer;
-    struct bytes bytes; /* as it would be sent, except for the edits in `text` */
-    struct bytes text;  /* the form in which parts are edited: JSON, or a copy of `bytes` */
-    struct parts parts; /* of `text` */
-    bool open;          /* `text` and `parts` are valid */
-    bool json;
-    bool edited; /* `text` has changes that are neither signed nor in `bytes` */
-};
-
-/* A datagram that a line has made, and that only the lines below it apply to. */
-struct run_extra {
-    struct run *run;
-    struct run_byz *lie;
-    uint32_t process, peer;
-    struct span bytes;
-    struct run_alteration note;
-};
-
-struct run_mutation {
-    struct run_draft draft; /* the record that is being sent */
-    struct run_draft other; /* one that is sent in addition */
-    struct bytes spare, value;
-    const struct run_extra *extra; /* being sent now; otherwise NULL */
-    uint32_t extra_count;
-    uint64_t extra_bytes;
-    struct run_alteration note; /* of the current line */
-};
-
-/* ---- runner_byz_report.c ---- */
-/* Count that the line has acted on the event's record, and add mutation->note to the timeline. */
-void run_byz_report(struct run *run, struct run_byz *lie, const struct sim_event *event);
-
-/* ---- the parts of a record: runner_byz_parts.c ---- */
-void run_draft_init(struct run *run, struct run_draft *draft);
-/* Start again with `bytes`, which are of the type of the event's record. */
-void run_draft_begin(struct run *run, struct run_draft *draft, const struct sim_event *event,
-                     struct span bytes);
-/* Have the guest sign the edits, and move them into draft->bytes. */
-void run_draft_seal(struct run *run, struct run_draft *draft);
-/* Note that draft->bytes, which was sealed, has been changed directly and must be signed again. */
-void run_draft_touch(struct run *run, struct run_draft *draft);
-/* Carry out `set`, `copy`, `drop`, `repeat` or `fill`. False if there was nothing to alter. */
-bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_byz *lie);
-/* Name draft->process as the author. */
-void run_draft_adopt(struct run *run, struct run_draft *draft);
-/* Keep the parts that a `copy` line may use later. */
-void run_draft_remember(struct run_draft *draft, const struct guest *guest, struct run_byz *lie);
-
-/* ---- single values: runner_byz_value.c ---- */
-/* Append the new content of a part whose content is `old`. False if the line cannot alter it. */
-bool run_byz_value(struct run *run, const struct run_draft *draft, const struct scn_byz *how,
-                   struct span old, struct bytes *out);
-/* The same for a part that is to name a process. */
-void run_byz_name(struct run *run, const struct run_draft *draft, uint32_t process, struct span old,
-                  struct bytes *out);
-/* Add `amount` to a big-endian number, or to 0 if `old` is NULL, and append it in `len` bytes. */
-void run_byz_number(const uint8_t *old, size_t len, int64_t amount, struct bytes *out);
-/* Describe the content of a part for run_alteration. */
-void run_byz_show(const struct run_draft *draft, bool scalar, struct span content, char *room,
-                  size_t size);
-
-/* ---- raw bytes: runner_byz_bytes.c ---- */
-/* These return false if the record stays as it is. */
-bool run_byz_noise(const struct run_byz *lie, struct bytes *bytes);
-bool run_byz_swap(const struct scn_byz *how, struct bytes *bytes);
-bool run_byz_replay(struct run_byz *lie, const struct sim_event *event, struct bytes *bytes);
+void run_byz_set_up(struct run *run);
+bool run_has_lies(const struct run *run);
+/* A record is about to be sent: apply the `byz` lines to it. There must be some. */
+enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event);
+/* At the end of a run, report the lines that have altered nothing. */
+void run_byz_idle(struct run *run);
 
 #endif

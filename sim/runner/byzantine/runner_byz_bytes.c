@@ -1,5 +1,5 @@
 /* runner_byz_bytes.c - the alterations that treat a record as raw bytes. */
-#include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz_in.h"
 
 #include "base/rand.h"
 

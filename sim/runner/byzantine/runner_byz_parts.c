@@ -1,5 +1,8 @@
 /* runner_byz_parts.c - alters the parts of a record, and has the guest sign the result. */
-#include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz_in.h"
+
+#include "sim/runner/runner_match.h"
+#include "sim/world/twin.h"
 
 #define EDITED_BYTES_MAX (16u << 20) /* `fill` and `copy` do not grow a record beyond this */
 
@@ -101,7 +104,7 @@ static struct span content_of(const struct run_draft *draft, uint32_t index)
 /* Copy the text from *done up to the part, and then mutation->value in its place. */
 static void replace(struct run *run, const struct run_draft *draft, uint32_t index, size_t *done)
 {
-    struct run_mutation *mutation = run->mutation;
+    struct run_mutation *mutation = run->lies->mutation;
     const struct part *part = parts_at(&draft->parts, index);
     struct run_alteration *note = &mutation->note;
     struct text path;
@@ -121,7 +124,7 @@ static void replace(struct run *run, const struct run_draft *draft, uint32_t ind
 
 static void finish_edit(struct run *run, struct run_draft *draft, size_t done)
 {
-    struct bytes *spare = &run->mutation->spare;
+    struct bytes *spare = &run->lies->mutation->spare;
 
     bytes_raw(spare, draft->text.at + done, draft->text.len - done);
     exchange(&draft->text, spare);
@@ -284,7 +287,7 @@ static bool put_content(struct run *run, const struct run_draft *draft, const st
 
 bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_byz *lie)
 {
-    struct run_mutation *mutation = run->mutation;
+    struct run_mutation *mutation = run->lies->mutation;
     size_t done = 0;
     bool any = false;
 
@@ -327,7 +330,7 @@ static uint32_t find_author(const struct parts *parts)
 
 void run_draft_adopt(struct run *run, struct run_draft *draft)
 {
-    struct run_mutation *mutation = run->mutation;
+    struct run_mutation *mutation = run->lies->mutation;
     uint32_t author;
     size_t done = 0;
 

@@ -1,8 +1,11 @@
 /* runner_byz_report.c - reports in the timeline what the Byzantine nodes do. */
-#include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz_in.h"
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_hit.h"
 
 #define LIE_TOLD 3u /* altered messages per line that the timeline shows */
 
@@ -76,7 +79,7 @@ static void put_values(struct text *values, const struct scn_byz *how,
 static void say(struct run *run, const struct run_byz *lie, const struct sim_event *event)
 {
     const struct scn_byz *how = lie->line->lie;
-    const struct run_alteration *note = &run->mutation->note;
+    const struct run_alteration *note = &run->lies->mutation->note;
     const char *to = run_process_name(run, event->peer);
     char room[320];
     char value_room[1024];

@@ -1,7 +1,9 @@
 /* runner_byz_value.c - computes the new content of one part of a record, in binary or as JSON. */
-#include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/byzantine/runner_byz_in.h"
 
 #include "base/json.h"
+#include "sim/runner/runner_role.h"
+#include "sim/world/twin.h"
 
 /* ---- binary ---- */
 

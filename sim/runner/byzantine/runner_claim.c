@@ -1,23 +1,25 @@
-/* runner_claim.c - the guest's claim to tolerate Byzantine nodes: which nodes are faulty, which of
- * their events the guest may see, and which violations they excuse. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/byzantine/runner_claim.h"
 
 #include "base/hash.h"
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/byzantine/runner_round.h"
+#include "sim/runner/byzantine/runner_twin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/runner_role.h"
 #include "sim/world/faults.h"
+
+struct run_faulty {
+    uint64_t misdeeds; /* calls of guest_misbehaved */
+    uint64_t honest_traces;
+};
+RUN_STRUCT_SIZE(faulty);
 
 void guest_misbehaved(struct guest_run *run, uint32_t process)
 {
     run_add_liar(run_of(run), process);
-    run_of(run)->misdeeds++;
+    run_of(run)->faulty->misdeeds++;
     sim_set_expendable(run->sim, process, guest_hides(run, process));
-}
-
-bool guest_hides(const struct guest_run *run, uint32_t process)
-{
-    return guest_lies(run, process) && guest_has_claim(run->guest) &&
-           !guest_is_client(run, process);
 }
 
 /* ---- faulty and honest servers ---- */
@@ -88,7 +90,7 @@ static void note_trace(struct run *run, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
 
-    run->honest_traces += guest_lies(run->face, event->process) ? 0 : 1;
+    run->faulty->honest_traces += guest_lies(run->face, event->process) ? 0 : 1;
     if (run->options.conduct != NULL && event->process < GUEST_PROCESS_MAX) {
         uint64_t hash = hash_bytes(effect->bytes, effect->id);
 
@@ -99,20 +101,12 @@ static void note_trace(struct run *run, const struct sim_event *event)
 
 bool run_shows(struct run *run, const struct sim_event *event)
 {
-    bool ends = event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT;
-
     if (event->at == SIM_AT_TRACE) {
         note_trace(run, event);
-    } else if (event->at != SIM_AT_START && !ends) {
+    } else if (event->at != SIM_AT_START && event->at != SIM_AT_CRASH && event->at != SIM_AT_HALT) {
         return true;
     }
-    if (!guest_hides(run->face, event->process) || run->scenario->guest->byzantine->sees_faulty) {
-        return true;
-    }
-    if (ends) {
-        guest_ops_lost(run->face, event->process, span_text("the process crashed"));
-    }
-    return false;
+    return !guest_hides(run->face, event->process) || run->scenario->guest->byzantine->sees_faulty;
 }
 
 void run_claim_begin(struct run *run)
@@ -183,8 +177,8 @@ void run_claim_report(struct run *run, struct run_claim *claim)
                                 .faulty = faulty,
                                 .tolerated = count_tolerated(run),
                                 .honest_stopped = count_honest(run, true),
-                                .misdeeds = run->misdeeds,
-                                .honest_traces = run->honest_traces,
+                                .misdeeds = run->faulty->misdeeds,
+                                .honest_traces = run->faulty->honest_traces,
                                 .processes = run->face->liars};
     for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
         claim->twins_heard = claim->twins_heard || run_twins_are_heard(run, twin);

@@ -1,9 +1,17 @@
-/* runner_harm.c - keeps every check that a run with Byzantine nodes has violated, and ranks the
- * violations by the harm that they report. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/byzantine/runner_harm.h"
 
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/byzantine/runner_claim.h"
+#include "sim/runner/evidence/runner_checks.h"
+#include "sim/runner/evidence/runner_obligations.h"
+
+struct run_harms {
+    struct sim_finding *violations; /* see struct run_report; NULL until there is one */
+    uint32_t violation_count;
+    struct sim_finding dated; /* the time and process of guest_fail_at; check NULL: none */
+};
+RUN_STRUCT_SIZE(harms);
 
 static bool is_listed(const char *const *names, const char *check)
 {
@@ -34,32 +42,94 @@ static enum run_harm harm_of_check(const struct guest *guest, const char *check)
                                                                    : RUN_HARM_SAFETY;
 }
 
-const struct sim_finding *run_violation_find(const struct run *run, const char *check)
+/* NULL if the check has not been violated yet. */
+static const struct sim_finding *run_violation_find(const struct run *run, const char *check)
 {
-    for (uint32_t i = 0; i < run->violation_count; i++) {
-        if (strcmp(run->violations[i].check, check) == 0) {
-            return &run->violations[i];
+    for (uint32_t i = 0; i < run->harms->violation_count; i++) {
+        if (strcmp(run->harms->violations[i].check, check) == 0) {
+            return &run->harms->violations[i];
         }
     }
     return NULL;
 }
 
-void run_violation_keep(struct run *run, const char *check, struct span why)
+static void run_violation_keep(struct run *run, const char *check, struct span why)
 {
     uint32_t room = run->scenario->guest->check_count;
     struct sim_finding *kept;
     struct text text;
 
-    if (run->violations == NULL) {
-        run->violations = run_get(run, room * sizeof(*run->violations));
+    if (run->harms->violations == NULL) {
+        run->harms->violations = run_get(run, room * sizeof(*run->harms->violations));
     }
-    if (run->violations == NULL || run->violation_count == room) {
+    if (run->harms->violations == NULL || run->harms->violation_count == room) {
         return;
     }
-    kept = &run->violations[run->violation_count++];
+    kept = &run->harms->violations[run->harms->violation_count++];
     *kept = (struct sim_finding){.check = check, .at_us = sim_now(run->sim), .process = SIM_NONE};
     text_init(&text, kept->why, sizeof(kept->why));
     text_span(&text, why);
+}
+
+/* The world continues after a violation that Byzantine nodes excuse, since other checks may still
+ * fail. A canary ends at the violation that it expects. */
+void guest_fail(struct guest_run *run, const char *check, struct span why)
+{
+    struct run *whole = run_of(run);
+    const struct scn_line *must = whole->scenario->must;
+    char room[400];
+    char value_room[80];
+    struct text text;
+    struct text values;
+
+    if (run_violation_find(whole, check) != NULL || run_is_sabotaged(whole, check)) {
+        return;
+    }
+    if (run->telling) {
+        text_init(&text, room, sizeof(room));
+        text_str(&text, "VIOLATED: ");
+        text_str(&text, check);
+        text_str(&text, ": ");
+        text_span(&text, why);
+        text_init(&values, value_room, sizeof(value_room));
+        text_format(&values, "check=%s", check);
+        guest_say_line(run, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_VIOLATED,
+                                                 values.at, span_make(text.at, text.len)});
+    }
+    run_check_name(whole, "call of guest_fail", check);
+    if ((must == NULL || !span_is(must->target, check)) && run_excused(whole, check)) {
+        run_violation_keep(whole, check, why);
+    } else {
+        sim_fail(whole->sim, check, why);
+    }
+}
+
+void guest_accuse(struct guest_run *run, const char *check, uint32_t process, const char *what,
+                  uint64_t number, const char *than, uint32_t other)
+{
+    char room[240];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_str(&text, sim_name(run->sim, process));
+    text_str(&text, what);
+    text_u64(&text, number);
+    text_str(&text, than);
+    text_str(&text, other == SIM_NONE ? "" : sim_name(run->sim, other));
+    guest_fail(run, check, span_make(text.at, text.len));
+}
+
+void guest_fail_at(struct guest_run *run, const char *check, uint32_t process, uint64_t at_us,
+                   struct span why)
+{
+    run_of(run)->harms->dated =
+        (struct sim_finding){.check = check, .at_us = at_us, .process = process};
+    guest_fail(run, check, why);
+}
+
+bool run_has_violations(const struct run *run)
+{
+    return run->harms->violation_count > 0;
 }
 
 bool run_asks_progress(const struct run *run, const struct run_verdict *verdict)
@@ -122,14 +192,23 @@ static void choose_cause(struct run *run, struct run_report *report, enum run_ha
 {
     enum run_harm worst = of_lines == RUN_HARM_NONE ? RUN_HARM_NONE : RUN_HARM_RISK;
 
-    for (uint32_t i = 0; i < run->violation_count; i++) {
-        enum run_harm harm = harm_of_check(run->scenario->guest, run->violations[i].check);
+    for (uint32_t i = 0; i < run->harms->violation_count; i++) {
+        enum run_harm harm = harm_of_check(run->scenario->guest, run->harms->violations[i].check);
 
         if (harm > worst) {
             worst = harm;
             report->found = true;
-            report->finding = run->violations[i];
+            report->finding = run->harms->violations[i];
         }
+    }
+}
+
+/* If the finding came from guest_fail_at, give it that time and process. */
+static void date_finding(const struct run *run, struct sim_finding *finding)
+{
+    if (run->harms->dated.check != NULL && finding->check == run->harms->dated.check) {
+        finding->at_us = run->harms->dated.at_us;
+        finding->process = run->harms->dated.process;
     }
 }
 
@@ -148,9 +227,10 @@ void run_harm_judge(struct run *run, struct run_report *report)
                        : harm_of_check(run->scenario->guest, report->finding.check);
     }
     report->harm = of_cause > of_lines ? of_cause : of_lines;
-    for (uint32_t i = 0; report->found && i < run->violation_count; i++) {
-        fail_lines_of(run, &run->violations[i]);
+    for (uint32_t i = 0; report->found && i < run->harms->violation_count; i++) {
+        fail_lines_of(run, &run->harms->violations[i]);
     }
-    report->violations = run->violations;
-    report->violation_count = run->violation_count;
+    report->violations = run->harms->violations;
+    report->violation_count = run->harms->violation_count;
+    date_finding(run, &report->finding);
 }

@@ -1,9 +1,15 @@
-/* runner_round.c - applies `round` lines: partitions that hold only for some messages. A message
- * is judged by its own round, whatever round its sender or its receiver is in. */
+#include "sim/runner/byzantine/runner_round.h"
+
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/runner_in.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/faults/runner_link.h"
+#include "sim/runner/runner_match.h"
 #include "sim/scenario/twins.h"
+#include "sim/world/twin.h"
 
 struct run_rounds {
     struct run *run;
@@ -57,7 +63,7 @@ static bool round_of(const struct guest *guest, const struct sim_event *event, i
 static bool is_active(const struct run *run, const struct scn_round *round, uint64_t now_us)
 {
     return now_us >= round->from_us && (round->until_us == 0 || now_us < round->until_us) &&
-           round->from_us >= run->healed_before_us;
+           round->from_us >= run_healed_before_us(run);
 }
 
 static bool is_listed(struct run *run, const struct scn_round *round, const struct sim_event *event)
@@ -115,7 +121,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
             tell(run, rounds->at[i].line, event, number);
         }
         rounds->at[i].dropped = true;
-        run->obligations.tested |= IMPACT(LOST);
+        run_mark_tested(run, IMPACT(LOST));
         run_disturb(run);
         run_touch_link(run, event->process, event->peer);
         run_hit(run, event->process, "drop");

@@ -1,8 +1,21 @@
-/* runner_twin.c - adds the twins of a scenario to its world, and hides them from the guest. A
- * guest's tables have no row for a twin, so no function of the guest gets a twin's number. */
+#include "sim/runner/byzantine/runner_twin.h"
+
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
-#include "sim/runner/runner_in.h"
+#include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/faults/runner_birth.h"
+#include "sim/runner/faults/runner_disk.h"
+#include "sim/runner/runner_match.h"
+#include "sim/world/program.h"
+#include "sim/world/twin.h"
+
+struct run_twins {
+    uint32_t (*add_program)(struct guest_run *run, const char *name, uint32_t original);
+    struct guest_run *adding_face;
+    struct guest_set initialising; /* see guest_set_initialising */
+    struct guest_set heard; /* the faulty processes from which an honest server has received data */
+};
+RUN_STRUCT_SIZE(twins);
 
 static bool knows_twins(const struct run *run)
 {
@@ -14,8 +27,8 @@ static bool knows_twins(const struct run *run)
 void guest_set_twins(struct guest_run *run,
                      uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original))
 {
-    run_of(run)->twins.add_program = add;
-    run_of(run)->twins.adding_face = run;
+    run_of(run)->twins->add_program = add;
+    run_of(run)->twins->adding_face = run;
 }
 
 static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_event *event)
@@ -25,15 +38,20 @@ static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_ev
     (void)sim;
     if (event->process < run->server_count && !guest_lies(run->face, event->process) &&
         guest_lies(run->face, event->peer)) {
-        guest_set_add(&run->twins.heard, event->peer);
+        guest_set_add(&run->twins->heard, event->peer);
     }
     return SIM_GO;
 }
 
+bool run_twins_are_programs(const struct run *run)
+{
+    return run->twins->add_program != NULL;
+}
+
 bool run_twins_are_heard(const struct run *run, uint32_t twin)
 {
-    return guest_set_has(&run->twins.heard, twin) &&
-           guest_set_has(&run->twins.heard, sim_original(run->sim, twin));
+    return guest_set_has(&run->twins->heard, twin) &&
+           guest_set_has(&run->twins->heard, sim_original(run->sim, twin));
 }
 
 uint32_t run_twin_of_line(const struct run *run, const struct scn_line *line)
@@ -58,8 +76,8 @@ bool run_twins_build(struct run *run)
         if (line->kind == SCN_TWIN) {
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;
-            uint32_t twin = run->twins.add_program != NULL
-                                ? run->twins.add_program(run->twins.adding_face, name, original)
+            uint32_t twin = run->twins->add_program != NULL
+                                ? run->twins->add_program(run->twins->adding_face, name, original)
                                 : sim_add_twin(run->sim, name, original);
 
             if (twin == SIM_NONE) {
@@ -72,70 +90,14 @@ bool run_twins_build(struct run *run)
     return true;
 }
 
-static bool has_file(const struct sim *sim, uint32_t process, const struct file_view *wanted)
-{
-    struct file_view file;
-
-    for (uint32_t i = 0; sim_file_at(sim, process, i, &file); i++) {
-        if (file.dir == wanted->dir && span_equal(file.name, wanted->name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The guest has prepared only the disk of the original. */
-static void copy_files(struct run *run, uint32_t original, uint32_t twin)
-{
-    struct file_view file;
-
-    for (uint32_t i = 0; sim_file_at(run->sim, original, i, &file); i++) {
-        if (has_file(run->sim, twin, &file)) {
-            continue;
-        }
-        if (sim_file_put(run->sim, twin, file.dir, file.name, file.bytes) != ERR_OK) {
-            run->failed = true;
-        } else if (sim_is_program(run->sim, twin)) {
-            const struct sim_file_status status =
-                sim_file_get_status(run->sim, original, file.dir, file.name);
-
-            sim_file_put_status(run->sim, twin, &file, &status);
-        }
-    }
-}
-
-static void tell_twin(struct run *run, uint32_t original, uint32_t twin)
-{
-    const char *name = run_process_name(run, original);
-    char room[120];
-    char value_room[60];
-    struct text text;
-    struct text values;
-
-    text_init(&text, room, sizeof(room));
-    text_format(&text, "is a twin: it runs with the identity of %s", name);
-    text_init(&values, value_room, sizeof(value_room));
-    text_format(&values, "kind=twin args=\"%s\"", name);
-    run_tell_fault(run, twin, RUN_CODE_FAULT, values.at, span_make(text.at, text.len));
-}
-
-void run_twins_prepare(struct run *run, uint32_t process)
-{
-    if (sim_is_twin(run->sim, process) && !guest_set_has(&run->twins.born, process)) {
-        guest_set_add(&run->twins.born, process);
-        copy_files(run, sim_original(run->sim, process), process);
-        tell_twin(run, sim_original(run->sim, process), process);
-    }
-}
-
 static void start_twin(struct sim *sim, void *context, uint64_t line_index)
 {
     struct run *run = context;
     const struct scn_line *line = &run->scenario->lines[line_index];
     const uint32_t twin = run_twin_of_line(run, line);
 
-    if (run->over || guest_set_has(&run->twins.born, twin) ||
-        guest_set_has(&run->twins.initialising, sim_original(sim, twin))) {
+    if (run->over || run->processes[twin].born ||
+        guest_set_has(&run->twins->initialising, sim_original(sim, twin))) {
         return;
     }
     run_twins_prepare(run, twin);
@@ -144,25 +106,32 @@ static void start_twin(struct sim *sim, void *context, uint64_t line_index)
     }
 }
 
+void run_twins_keep_first(struct run *run, uint32_t process)
+{
+    if ((run_has_lies(run) || run->scenario->twin_count > 0) && sim_is_program(run->sim, process) &&
+        !guest_set_has(&run->twins->initialising, process)) {
+        run_disk_keep_first(run, process);
+    }
+}
+
 void guest_set_initialising(struct guest_run *run, uint32_t process, bool initialising)
 {
     struct run *whole = run_of(run);
 
     if (initialising) {
-        guest_set_add(&whole->twins.initialising, process);
+        guest_set_add(&whole->twins->initialising, process);
         return;
     }
-    whole->twins.initialising.bits[process / 64] &= ~(1ull << process % 64);
-    run_disk_keep_first(whole, process);
+    whole->twins->initialising.bits[process / 64] &= ~(1ull << process % 64);
+    run_twins_keep_first(whole, process);
     for (uint32_t i = 0; whole->scenario->twin_count > 0 && i < whole->scenario->line_count; i++) {
         const struct scn_line *line = &whole->scenario->lines[i];
         const uint32_t twin = line->kind == SCN_TWIN ? run_twin_of_line(whole, line) : SIM_NONE;
 
         if (sim_original(run->sim, twin) == process && !sim_is_up(run->sim, twin) &&
             (line->time_us == 0 || run_time_us(whole, line->time_us) <= sim_now(run->sim))) {
-            guest_set_add(&whole->twins.born, twin);
             run_disk_forget(whole, twin);
-            tell_twin(whole, process, twin);
+            run_twin_is_born(whole, twin);
             sim_start(run->sim, twin);
         }
     }
@@ -175,7 +144,7 @@ void run_twins_start(struct run *run)
             start_twin(run->sim, run, i);
         }
     }
-    if (run->scenario->twin_count > 0 && run->twins.add_program != NULL) {
+    if (run->scenario->twin_count > 0 && run->twins->add_program != NULL) {
         sim_add_tap(run->sim, 1u << SIM_AT_RECEIVE, hear, run);
     }
 }
@@ -192,13 +161,6 @@ void run_twins_schedule(struct run *run)
 }
 
 /* ---- what the guest sees ---- */
-
-void run_twins_add_to(const struct run *run, struct guest_set *set)
-{
-    for (uint32_t i = 0; i < run->scenario->twin_count && i < run->process_count; i++) {
-        guest_set_add(set, run->process_count - 1 - i);
-    }
-}
 
 void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest_set *set)
 {
@@ -251,15 +213,6 @@ static void tell_trace(struct run *run, const struct sim_event *event)
     }
 }
 
-const struct sim_event *run_twins_as_original(const struct run *run, const struct sim_event *event,
-                                              struct sim_event *room)
-{
-    *room = *event;
-    room->process = sim_original(run->sim, event->process);
-    room->peer = sim_original(run->sim, event->peer);
-    return room;
-}
-
 const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *event,
                                        struct sim_event *room)
 {
@@ -275,8 +228,6 @@ const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *
     }
     if (event->at == SIM_AT_TRACE && run->face->telling) {
         tell_trace(run, event);
-    } else if (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT) {
-        guest_ops_lost(run->face, event->process, span_text("the process crashed"));
     }
     return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, room) : NULL;
 }

@@ -1,7 +1,11 @@
-/* runner_obligations.c - records which obligations are met, and waits for the impacts of faults. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/evidence/runner_obligations.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_checks.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/runner_hooks.h"
+#include "sim/runner/runner_role.h"
 #include "sim/world/foresee.h"
 
 #define STRETCHES (IMPACT(DELAYED) | IMPACT(SYNCED)) /* in a set-up line, these are no faults */
@@ -15,6 +19,14 @@ struct run_wait {
     uint32_t place_count;
     bool places[]; /* by from * process_count + to */
 };
+
+struct run_obligations {
+    struct run_obligation *lines; /* by line number; 0 is for what no line asks for */
+    uint32_t count;
+    struct run_wait *waits;
+    struct run_marks marks;
+};
+RUN_STRUCT_SIZE(obligations);
 
 /* ---- what each word must do ---- */
 
@@ -58,7 +70,7 @@ uint64_t run_param_impacts(const struct scn_line *line, uint32_t param)
 
 void run_obligations_make(struct run *run)
 {
-    struct run_obligations *all = &run->obligations;
+    struct run_obligations *all = run->obligations;
 
     all->lines = run_get(run, (run->scenario->line_count + 1) * sizeof(*all->lines));
     all->count = all->lines == NULL ? 0 : run->scenario->line_count + 1;
@@ -66,7 +78,7 @@ void run_obligations_make(struct run *run)
 
 struct run_obligation *run_obligation_of(const struct run *run, uint32_t line)
 {
-    return line < run->obligations.count ? &run->obligations.lines[line] : NULL;
+    return line < run->obligations->count ? &run->obligations->lines[line] : NULL;
 }
 
 bool run_is_met(const struct run *run, uint32_t line, uint32_t part)
@@ -85,8 +97,8 @@ void run_meet(struct run *run, uint32_t line, uint32_t part)
     }
     it->met |= 1ull << part;
     it->since_us = part == 0 ? sim_now(run->sim) : it->since_us;
-    for (uint32_t i = 0; part == 0 && i < run->noop_count; i++) {
-        run->noops[i].partial = run->noops[i].partial || run->noops[i].line == line;
+    if (part == 0) {
+        run_warnings_make_partial(run, line);
     }
 }
 
@@ -102,15 +114,33 @@ void run_reach(struct run *run, const struct scn_line *line)
 
 void guest_option_matches(struct guest_run *run, uint32_t option)
 {
-    run_of(run)->obligations.options |= 1ull << option;
+    run_of(run)->obligations->marks.options |= 1ull << option;
 }
 
 struct span guest_take_features(struct guest_run *face)
 {
     struct run *run = run_of(face);
 
-    run->obligations.features_taken = true;
+    run->obligations->marks.features_taken = true;
     return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
+}
+
+const struct run_marks *run_marks(const struct run *run)
+{
+    return &run->obligations->marks;
+}
+
+void run_mark_wait_end(struct run *run, bool waited)
+{
+    struct run_marks *marks = &run->obligations->marks;
+
+    marks->wait_ended_us = sim_now(run->sim);
+    marks->waited_us = waited ? marks->wait_ended_us : marks->waited_us;
+}
+
+void run_mark_tested(struct run *run, uint64_t impacts)
+{
+    run->obligations->marks.tested |= impacts;
 }
 
 bool run_is_sabotaged(const struct run *run, const char *name)
@@ -126,7 +156,7 @@ void run_want_impacts(struct run *run)
 {
     uint64_t wanted = 0;
 
-    for (const struct run_wait *wait = run->obligations.waits; wait != NULL; wait = wait->next) {
+    for (const struct run_wait *wait = run->obligations->waits; wait != NULL; wait = wait->next) {
         wanted |= wait->place_count > 0 ? wait->impacts : 0;
     }
     wanted |= run->has_program ? run->hooks->wanted_impacts(run) : 0;
@@ -139,11 +169,12 @@ static void take_impact(struct run *run, const struct run_wait *wait, enum sim_i
 
     run_meet(run, wait->line, wait->part);
     if (fault != 0) {
-        run->obligations.fault_us = sim_now(run->sim);
-        run->obligations.acknowledged_before = evidence_all(&run->evidence, EVIDENCE_ACKNOWLEDGED);
+        run->obligations->marks.fault_us = sim_now(run->sim);
+        run->obligations->marks.acknowledged_before =
+            evidence_all(run_evidence(run), EVIDENCE_ACKNOWLEDGED);
     }
-    run->obligations.tested |= fault;
-    if (fault != 0 && wait->of_action && run->warmup.up) {
+    run->obligations->marks.tested |= fault;
+    if (fault != 0 && wait->of_action && run->is_up) {
         run_meet(run, run->scenario->warmup->number, 0);
     }
 }
@@ -167,7 +198,7 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
     if (run->has_program) {
         run->hooks->impact(run, impact, from, to);
     }
-    for (struct run_wait **at = &run->obligations.waits; *at != NULL;) {
+    for (struct run_wait **at = &run->obligations->waits; *at != NULL;) {
         const struct run_wait *wait = *at;
 
         if ((wait->impacts >> impact & 1) != 0 && wait->places[from * run->process_count + to] &&
@@ -187,7 +218,7 @@ static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint
 /* NULL if the part is met already, or if memory ran out. */
 static struct run_wait *wait_for(struct run *run, uint32_t line, uint32_t part, uint64_t impacts)
 {
-    struct run_wait *wait = run->obligations.waits;
+    struct run_wait *wait = run->obligations->waits;
     const uint64_t of_life = IMPACT(UNREAD) - IMPACT(KILLED);
 
     if (run->options.outside != NULL && (impacts & of_life) == 0) {
@@ -205,9 +236,9 @@ static struct run_wait *wait_for(struct run *run, uint32_t line, uint32_t part, 
     wait = run_get(run, sizeof(*wait) + (size_t)run->process_count * run->process_count);
     if (wait != NULL) {
         *wait = (struct run_wait){
-            .next = run->obligations.waits, .line = line, .part = part, .impacts = impacts};
-        run->obligations.waits = wait;
-        run->obligations.lines[line].awaited |= part == 0 ? impacts : 0;
+            .next = run->obligations->waits, .line = line, .part = part, .impacts = impacts};
+        run->obligations->waits = wait;
+        run->obligations->lines[line].awaited |= part == 0 ? impacts : 0;
     }
     return wait;
 }
@@ -240,7 +271,7 @@ void run_await_sequel(struct run *run, uint64_t impacts, uint32_t process)
     struct run_wait *wait = wait_for(run, run->acting, RUN_PART_SEQUEL, impacts);
 
     if (wait != NULL) {
-        run->obligations.lines[run->acting].sequel = impacts;
+        run->obligations->lines[run->acting].sequel = impacts;
         wait_set(run, wait, process, process, true);
     }
 }
@@ -252,7 +283,7 @@ void guest_await_start(struct guest_run *run, uint32_t process)
 
 void run_await_end(struct run *run, uint32_t line, uint64_t impacts, uint32_t from, uint32_t to)
 {
-    for (struct run_wait *wait = run->obligations.waits; wait != NULL; wait = wait->next) {
+    for (struct run_wait *wait = run->obligations->waits; wait != NULL; wait = wait->next) {
         if (wait->of_action && (wait->line == line || (wait->impacts & impacts) != 0)) {
             wait_set(run, wait, from, to, false);
         }
@@ -332,7 +363,7 @@ bool run_has_tested(const struct run *run, uint64_t impacts, const char *word)
             return true;
         }
     }
-    return (run->obligations.tested & impacts) != 0;
+    return (run->obligations->marks.tested & impacts) != 0;
 }
 
 bool run_has_met(const struct run *run, uint32_t line_index)

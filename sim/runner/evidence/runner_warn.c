@@ -1,11 +1,84 @@
-#include "sim/runner/runner_in.h"
+#include "sim/runner/evidence/runner_warn.h"
 
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_obligations.h"
 
-/* The warnings of a run: lines that had no effect, and what a guest reports with guest_warn. None
- * of them changes the verdict, but `sim run --strict` fails for each. */
+struct run_warnings {
+    struct run_noop noops[RUN_NOOPS_MAX];
+    uint32_t noop_count;
+    uint64_t noop_times; /* including repetitions */
+};
+RUN_STRUCT_SIZE(warnings);
+
+/* ---- which lines the user has asked for ---- */
+
+static bool is_same_line(const struct scn_line *one, const struct scn_line *other)
+{
+    if (one->kind != other->kind || one->token_count != other->token_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < one->token_count; i++) {
+        if (!span_equal(one->tokens[i].text, other->tokens[i].text) ||
+            !span_equal(one->tokens[i].key, other->tokens[i].key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Is this timed line or expectation in every world, because the guest's template has it? */
+static bool run_is_of_template(const struct run *run, const struct scn_line *line)
+{
+    const struct span whole = run->scenario->text;
+    const uint8_t *at = line->token_count == 0 ? NULL : line->tokens[0].text.at;
+
+    for (const char *const *it = run->scenario->guest->worlds;
+         at != NULL && line->kind >= SCN_AT && it != NULL && *it != NULL; it++) {
+        size_t len = strlen(*it);
+
+        if (len < (size_t)(whole.at + whole.len - at) && memcmp(at, *it, len) == 0 &&
+            at[len] == '\n') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The generator adds words to these lines. */
+static bool is_extended_line(const struct scenario *base, const struct scn_line *own,
+                             const struct scn_line *line)
+{
+    if (own->kind != line->kind) {
+        return false;
+    }
+    if (line->kind == SCN_SETUP) {
+        return base->guest->service != NULL && own->setup == line->setup;
+    }
+    return line->kind == SCN_CLUSTER || line->kind == SCN_FUZZ || line->kind == SCN_WARMUP;
+}
+
+/* In a random world: the number of the equal line in options.base, RUN_ASKED_ELSEWHERE for a line
+ * that the user's options have caused, or 0 if the generator has made it up. */
+static uint32_t run_origin(const struct run *run, const struct scn_line *line)
+{
+    const struct scenario *base = run->options.base;
+
+    for (uint32_t i = 0; base != NULL && line->token_count > 0 && i < base->line_count; i++) {
+        const struct scn_line *own = &base->lines[i];
+
+        if (is_same_line(own, line) || is_extended_line(base, own, line)) {
+            return own->number;
+        }
+    }
+    return line->kind == SCN_CLUSTER || line->kind == SCN_CLIENT || line->kind == SCN_WARMUP ||
+                   run_is_of_template(run, line)
+               ? RUN_ASKED_ELSEWHERE
+               : 0;
+}
+
+/* ---- adding warnings ---- */
 
 static const struct scn_line *line_at(const struct run *run, uint32_t number)
 {
@@ -16,12 +89,12 @@ static const struct scn_line *line_at(const struct run *run, uint32_t number)
 /* A full list gives up an optional entry, which could otherwise hide one that fails --strict. */
 static struct run_noop *free_entry(struct run *run)
 {
-    if (run->noop_count < RUN_NOOPS_MAX) {
-        return &run->noops[run->noop_count++];
+    if (run->warnings->noop_count < RUN_NOOPS_MAX) {
+        return &run->warnings->noops[run->warnings->noop_count++];
     }
     for (uint32_t i = RUN_NOOPS_MAX; i-- > 0;) {
-        if (run->noops[i].optional) {
-            return &run->noops[i];
+        if (run->warnings->noops[i].optional) {
+            return &run->warnings->noops[i];
         }
     }
     return NULL;
@@ -58,8 +131,8 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
         (run->options.generated && origin == 0 && !like->warning)) {
         return;
     }
-    for (uint32_t i = 0; i < run->noop_count; i++) {
-        noop = &run->noops[i];
+    for (uint32_t i = 0; i < run->warnings->noop_count; i++) {
+        noop = &run->warnings->noops[i];
         if (noop->line == like->line && noop->part == like->part &&
             strcmp(noop->code, like->code) == 0 && (!like->warning || span_is(why, noop->why))) {
             noop->times++;
@@ -100,7 +173,7 @@ void run_warn(struct run *run, const struct scn_line *line, const char *code, co
 
 void run_note_effect(struct run *run, const struct scn_line *line, uint64_t before)
 {
-    if (run->noop_times == before) {
+    if (run->warnings->noop_times == before) {
         run_meet(run, line->number, 0);
     }
 }
@@ -130,7 +203,7 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
     struct text text;
     struct text values;
 
-    run->noop_times++;
+    run->warnings->noop_times++;
     keep(run,
          &(struct run_noop){.line = line->number,
                             .part = part,
@@ -197,4 +270,85 @@ void run_noop(struct run *run, const struct scn_line *line, enum run_noop_reason
 void run_noop_error(struct run *run, const struct scn_line *line, enum err err)
 {
     run_noop_text(run, line, "error", err_text(err));
+}
+
+void run_put_ended(const struct run *run, const char *what, struct text *text)
+{
+    text_str(text, "the run ended at ");
+    scenario_print_time(text, (int64_t)(run->over ? run->end_us : sim_now(run->sim)));
+    text_format(text, ", before %s; %s", what,
+                run->ended_by_line ? "an `end` action stopped it" : RUN_MORE_TIME);
+}
+
+void run_noop_ended(struct run *run, const struct scn_line *line, const char *code,
+                    const char *what)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    run_put_ended(run, what, &text);
+    run_noop_text(run, line, code, room);
+}
+
+/* ---- the warnings so far ---- */
+
+const struct run_noop *run_warnings(const struct run *run, uint32_t *count)
+{
+    *count = run->warnings->noop_count;
+    return run->warnings->noops;
+}
+
+uint64_t run_noop_times(const struct run *run)
+{
+    return run->warnings->noop_times;
+}
+
+void run_warnings_clear(struct run *run)
+{
+    run->warnings->noop_count = 0;
+}
+
+bool run_is_reported(const struct run *run, uint32_t line)
+{
+    for (uint32_t i = 0; i < run->warnings->noop_count; i++) {
+        if (run->warnings->noops[i].line == line && run->warnings->noops[i].part == 0 &&
+            !run->warnings->noops[i].partial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool run_is_left_to_others(const struct run *run, const struct scn_line *line)
+{
+    for (uint32_t i = 0; run->options.generated && i < run->warnings->noop_count; i++) {
+        const struct run_noop *noop = &run->warnings->noops[i];
+
+        if (noop->line == line->number && !noop->partial &&
+            (!noop->warning || strcmp(noop->code, "check-off") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void run_warnings_make_partial(struct run *run, uint32_t line)
+{
+    for (uint32_t i = 0; i < run->warnings->noop_count; i++) {
+        run->warnings->noops[i].partial =
+            run->warnings->noops[i].partial || run->warnings->noops[i].line == line;
+    }
+}
+
+void run_waive_idle_turns(struct run *run)
+{
+    for (uint32_t i = 0; i < run->warnings->noop_count; i++) {
+        struct run_noop *noop = &run->warnings->noops[i];
+
+        if (noop->partial && !noop->warning && run_obligation_of(run, noop->line) != NULL &&
+            noop->line > 0 && run->scenario->lines[noop->line - 1].block != NULL) {
+            noop->optional = true;
+        }
+    }
 }

@@ -2,11 +2,12 @@
 #ifndef SIM_RUNNER_FAULTS_FAULTS_IN_H
 #define SIM_RUNNER_FAULTS_FAULTS_IN_H
 
+#include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/runner_fault.h"
-#include "sim/runner/runner_in.h"
 
 /* ---- runner_hit.c ---- */
-/* Notify the guest that the fault is about to hit the process. `first` is true for the first one. */
+/* Notify the guest that the fault is about to hit the process. `first` is true for the first
+ * one. */
 void fault_hit(struct run *run, const struct fault *fault, uint32_t process, const char *word,
                bool first);
 /* Report that the fault's line has no effect. A random fault may well have none. */

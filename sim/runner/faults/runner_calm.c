@@ -1,8 +1,16 @@
-/* runner_calm.c - since when the world, a process or a link has been free of faults. */
-#include "sim/runner/runner_in.h"
+#include "sim/runner/faults/runner_calm.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/faults/runner_disk.h"
+#include "sim/runner/faults/runner_link.h"
 #include "sim/world/faults.h"
+#include "sim/world/program.h"
+
+struct run_calm {
+    uint64_t disturbed_us, acted_us, restarted_us, slow_until_us; /* see the header */
+};
+RUN_STRUCT_SIZE(calm);
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
@@ -11,7 +19,7 @@ static uint64_t later(uint64_t one, uint64_t other)
 
 void run_disturb(struct run *run)
 {
-    run->disturbed_us = sim_now(run->sim);
+    run->calm->disturbed_us = sim_now(run->sim);
     run_count_change(run);
 }
 
@@ -20,48 +28,61 @@ void run_touch(struct run *run, uint32_t process, uint64_t until_us)
     run->processes[process].touched_us = later(run->processes[process].touched_us, until_us);
 }
 
-void run_touch_link(struct run *run, uint32_t from, uint32_t to)
+void run_note_acted(struct run *run)
 {
-    if (from < run->process_count && to < run->process_count && run_link_remember(run)) {
-        run->link_touched_us[from * run->process_count + to] = sim_now(run->sim);
-    }
+    run->calm->acted_us = sim_now(run->sim);
+}
+
+void run_note_restart(struct run *run)
+{
+    run->calm->restarted_us = sim_now(run->sim);
+}
+
+void run_note_slow_until(struct run *run, uint64_t until_us)
+{
+    run->calm->slow_until_us = later(run->calm->slow_until_us, until_us);
+}
+
+uint64_t run_disturbed_us(const struct run *run)
+{
+    return run->calm->disturbed_us;
 }
 
 static bool disk_stalls(const struct run *run, uint32_t process)
 {
+    const struct sim_disk *base = run_base_disk(run, process);
     struct sim_disk disk;
 
-    if (run->base_disks == NULL) {
+    if (base == NULL) {
         return false;
     }
     sim_get_disk(run->sim, process, &disk);
-    return disk.stall != run->base_disks[process].stall ||
-           disk.stall_dirs != run->base_disks[process].stall_dirs;
+    return disk.stall != base->stall || disk.stall_dirs != base->stall_dirs;
 }
 
 bool guest_disk_is_slow(const struct guest_run *run, uint32_t process)
 {
-    const struct sim_disk *bases = run_of(run)->base_disks;
+    const struct sim_disk *base = run_base_disk(run_of(run), process);
     struct sim_disk disk;
 
-    if (bases == NULL) {
+    if (base == NULL) {
         return false;
     }
     sim_get_disk(run->sim, process, &disk);
-    return disk.sync_max_us > bases[process].sync_max_us;
+    return disk.sync_max_us > base->sync_max_us;
 }
 
 bool guest_disk_fails(const struct guest_run *run, uint32_t process)
 {
-    const struct sim_disk *bases = run_of(run)->base_disks;
+    const struct sim_disk *base = run_base_disk(run_of(run), process);
     struct sim_disk disk;
 
-    if (bases == NULL) {
+    if (base == NULL) {
         return false;
     }
     sim_get_disk(run->sim, process, &disk);
-    return disk.lie != bases[process].lie || disk.eio != bases[process].eio ||
-           disk.full != bases[process].full || disk.fail_sync != bases[process].fail_sync;
+    return disk.lie != base->lie || disk.eio != base->eio || disk.full != base->full ||
+           disk.fail_sync != base->fail_sync;
 }
 
 static bool runs(const struct run *run, uint32_t process)
@@ -81,7 +102,7 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
 {
     uint64_t now_us = sim_now(run->sim);
 
-    since_us = later(since_us, later(run->disturbed_us, run->slow_until_us));
+    since_us = later(since_us, later(run->calm->disturbed_us, run->calm->slow_until_us));
     for (uint32_t p = 0; p < run->process_count; p++) {
         bool down = run->processes[p].down && (exits_count || !run->processes[p].exited);
 
@@ -99,7 +120,7 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
 
 uint64_t guest_calm_us(struct guest_run *run)
 {
-    return calm_us(run_of(run), run_of(run)->restarted_us, true, &(struct guest_set){0});
+    return calm_us(run_of(run), run_of(run)->calm->restarted_us, true, &(struct guest_set){0});
 }
 
 uint64_t run_faultless_us(const struct run *run)
@@ -111,7 +132,7 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
 {
     const struct run *whole = run_of(run);
     const struct sim_clock *first = NULL;
-    uint64_t since_us = whole->restarted_us;
+    uint64_t since_us = whole->calm->restarted_us;
 
     for (uint32_t p = 0; p < whole->server_count; p++) {
         if (guest_set_has(failed, p)) {
@@ -128,7 +149,7 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
 
 uint64_t guest_acted_us(const struct guest_run *run)
 {
-    return run_of(run)->acted_us;
+    return run_of(run)->calm->acted_us;
 }
 
 bool guest_is_paused(const struct guest_run *run, uint32_t process)
@@ -156,23 +177,23 @@ uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
 static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)
 {
     uint64_t since_us = later(sim_mishap_us(run->sim, from, to), sim_broken_us(run->sim, from, to));
-    uint32_t at = from * run->process_count + to;
+    const struct sim_link *base = run_base_link(run, from, to);
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
     if (link.cut || link.stall) {
         return GUEST_UNWELL;
     }
-    if (run->base_links == NULL) {
+    if (base == NULL) {
         return since_us;
     }
-    if (link.delay_max_us > run->base_links[at].delay_max_us ||
-        link.kib_s != run->base_links[at].kib_s) {
+    if (link.delay_max_us > base->delay_max_us || link.kib_s != base->kib_s) {
         return GUEST_UNWELL;
     }
-    return run->link_touched_us[at] == 0 ? since_us
-                                         : later(later(since_us, run->link_touched_us[at]),
-                                                 sim_delivered_us(run->sim, from, to));
+    return run_link_touched_us(run, from, to) == 0
+               ? since_us
+               : later(later(since_us, run_link_touched_us(run, from, to)),
+                       sim_delivered_us(run->sim, from, to));
 }
 
 uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t other)

@@ -1,14 +1,25 @@
-#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_disk.h"
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/runner_hooks.h"
+#include "sim/runner/runner_match.h"
 #include "sim/world/faults.h"
 #include "sim/world/program.h"
-
-/* disk faults. Lasting faults change single settings, which afterwards return to their values from
- * before the first fault. Corruption changes files at once, without notifying the process. */
+#include "sim/world/twin.h"
 
 #define DAMAGE_SECTOR 512u /* default number of bytes to corrupt */
+
+struct run_disks {
+    /* Each is by process, and NULL until it is needed. */
+    struct sim_disk *bases;
+    struct run_backup **backups, **first_files;
+};
+RUN_STRUCT_SIZE(disks);
 
 static void note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power)
 {
@@ -21,14 +32,20 @@ static void note_corruption(struct run *run, uint32_t process, uint64_t file, bo
 
 bool run_disk_remember(struct run *run)
 {
-    if (run->base_disks != NULL) {
+    if (run->disks->bases != NULL) {
         return true;
     }
-    run->base_disks = run_get(run, run->process_count * sizeof(*run->base_disks));
-    for (uint32_t i = 0; run->base_disks != NULL && i < run->process_count; i++) {
-        sim_get_disk(run->sim, i, &run->base_disks[i]);
+    run->disks->bases = run_get(run, run->process_count * sizeof(*run->disks->bases));
+    for (uint32_t i = 0; run->disks->bases != NULL && i < run->process_count; i++) {
+        sim_get_disk(run->sim, i, &run->disks->bases[i]);
     }
-    return run->base_disks != NULL;
+    return run->disks->bases != NULL;
+}
+
+struct sim_disk *run_base_disk(const struct run *run, uint32_t process)
+{
+    ENSURE(process < run->process_count);
+    return run->disks->bases == NULL ? NULL : &run->disks->bases[process];
 }
 
 /* A directory on a shared device cannot stall alone: the whole device stalls. */
@@ -78,12 +95,12 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
     if (disk_set_glitch(run, process, fault, args, on) || !run_disk_remember(run)) {
         return;
     }
-    base = &run->base_disks[process];
+    base = &run->disks->bases[process];
     sim_get_disk(run->sim, process, &disk);
     if (disk.sync_max_us > base->sync_max_us) {
         uint64_t done_us = sim_now(run->sim) + disk.sync_max_us; /* a sync may have just begun */
 
-        run->slow_until_us = run->slow_until_us < done_us ? done_us : run->slow_until_us;
+        run_note_slow_until(run, done_us);
         run_touch(run, process, done_us);
     } else if (disk.eio || disk.full || disk.fail_sync || disk.stall || disk.stall_dirs != 0) {
         run_touch(run, process, sim_now(run->sim));
@@ -327,27 +344,25 @@ static void load_files(struct run *run, const struct run_backup *copy, uint32_t 
 
 static void backup(struct run *run, uint32_t process)
 {
-    if (save_files(run, &run->backups, process) > 0) {
+    if (save_files(run, &run->disks->backups, process) > 0) {
         sim_report_impact(run->sim, SIM_IMPACT_SAVED, process, process);
     }
 }
 
 static void restore(struct run *run, const struct fault *fault, uint32_t process)
 {
-    if (run->backups == NULL || run->backups[process] == NULL) {
+    if (run->disks->backups == NULL || run->disks->backups[process] == NULL) {
         fault_noop(run, fault, RUN_NOOP_NO_BACKUP);
     } else {
-        load_files(run, run->backups[process], process);
+        load_files(run, run->disks->backups[process], process);
         note_corruption(run, process, RUN_WHOLE_DISK, false);
     }
 }
 
 void run_disk_keep_first(struct run *run, uint32_t process)
 {
-    if ((run->byz_count > 0 || run->scenario->twin_count > 0) &&
-        sim_is_program(run->sim, process) && !guest_set_has(&run->twins.initialising, process) &&
-        (run->first_files == NULL || run->first_files[process] == NULL)) {
-        (void)save_files(run, &run->first_files, process);
+    if ((run->disks->first_files == NULL || run->disks->first_files[process] == NULL)) {
+        (void)save_files(run, &run->disks->first_files, process);
     }
 }
 
@@ -355,7 +370,8 @@ void run_disk_forget(struct run *run, uint32_t process)
 {
     const uint32_t original = sim_original(run->sim, process);
 
-    load_files(run, run->first_files == NULL ? NULL : run->first_files[original], process);
+    load_files(run, run->disks->first_files == NULL ? NULL : run->disks->first_files[original],
+               process);
 }
 
 static uint64_t hash_files(const struct run *run, uint32_t process)

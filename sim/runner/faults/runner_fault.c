@@ -1,6 +1,8 @@
-#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_fault.h"
 
 #include "base/ensure.h"
+#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/runner_role.h"
 
 static bool is_of_links(const struct scn_verb *verb)
 {

@@ -42,6 +42,8 @@ bool fault_print(const struct run *run, const struct fault *fault, struct text *
  * after its effect. */
 enum sim_verdict fault_crash_in_step(struct run *run, const struct fault *fault, uint32_t process,
                                      bool before);
+/* Call this when a process has crashed, in either way. */
+void run_crash_happened(struct run *run, uint32_t process);
 
 /* Does the fault of links apply from one process to the other? */
 bool fault_covers(const struct fault *fault, uint32_t from, uint32_t to);

@@ -1,5 +1,12 @@
-/* runner_hit.c - tells the timeline, the evidence and the guest about a fault. */
+#include "sim/runner/faults/runner_hit.h"
+
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/faults_in.h"
+#include "sim/runner/runner_record.h"
+#include "sim/runner/runner_states.h"
+#include "sim/world/twin.h"
 
 void run_tell_fault(struct run *run, uint32_t process, const char *code, const char *values,
                     struct span words)

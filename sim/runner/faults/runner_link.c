@@ -1,52 +1,78 @@
-#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_link.h"
 
+#include "base/ensure.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/evidence/runner_warn.h"
+#include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/faults/runner_log.h"
+#include "sim/runner/runner_record.h"
+#include "sim/runner/runner_role.h"
 #include "sim/world/faults.h"
 
-/* network faults, each of which changes single fields of one direction of a link. When a fault ends
- * or is healed, the field returns to its value from before the first fault. Cuts and holds are
- * counted: if two overlap, the link works again when both are over. `heal` ends a fault
- * permanently, so its scheduled end does not affect later faults. */
+/* From one process to another. */
+struct direction {
+    struct sim_link base; /* without faults */
+    uint32_t cuts, holds; /* that are active */
+    uint32_t healed_by;   /* the number of its last heal */
+    uint64_t touched_us;  /* when a fault last began or ended here */
+};
 
-static uint32_t *cut_depth(const struct run *run, uint32_t from, uint32_t to)
+struct run_links {
+    struct direction *directions; /* process_count squared; NULL until a fault changes a link */
+    uint32_t heals;
+    uint64_t healed_before_us; /* just after the last `heal` of all links; 0: none */
+};
+RUN_STRUCT_SIZE(links);
+
+static struct direction *direction_of(const struct run *run, uint32_t from, uint32_t to)
 {
-    return &run->cut_depth[from * run->process_count + to];
+    ENSURE(from < run->process_count);
+    ENSURE(to < run->process_count);
+    return &run->links->directions[from * run->process_count + to];
 }
 
-static uint32_t *hold_depth(const struct run *run, uint32_t from, uint32_t to)
+struct sim_link *run_base_link(const struct run *run, uint32_t from, uint32_t to)
 {
-    return cut_depth(run, from, to) + (size_t)run->process_count * run->process_count;
+    return run->links->directions == NULL ? NULL : &direction_of(run, from, to)->base;
 }
 
-static uint32_t *healed_by(const struct run *run, uint32_t from, uint32_t to)
+uint64_t run_link_touched_us(const struct run *run, uint32_t from, uint32_t to)
 {
-    return hold_depth(run, from, to) + (size_t)run->process_count * run->process_count;
+    return run->links->directions == NULL ? 0 : direction_of(run, from, to)->touched_us;
 }
 
-static struct sim_link *base_link(struct run *run, uint32_t from, uint32_t to)
+uint64_t run_healed_before_us(const struct run *run)
 {
-    return &run->base_links[from * run->process_count + to];
+    return run->links->healed_before_us;
 }
 
 bool run_link_remember(struct run *run)
 {
     uint32_t count = run->process_count;
 
-    if (run->base_links != NULL) {
+    if (run->links->directions != NULL) {
         return true;
     }
-    run->base_links = run_get(run, (size_t)count * count * sizeof(*run->base_links));
-    run->cut_depth = run_get(run, 3 * (size_t)count * count * sizeof(*run->cut_depth));
-    run->link_touched_us = run_get(run, (size_t)count * count * sizeof(*run->link_touched_us));
-    if (run->base_links == NULL || run->cut_depth == NULL || run->link_touched_us == NULL) {
-        run->base_links = NULL;
+    run->links->directions = run_get(run, (size_t)count * count * sizeof(struct direction));
+    if (run->links->directions == NULL) {
         return false;
     }
     for (uint32_t from = 0; from < count; from++) {
         for (uint32_t to = 0; to < count; to++) {
-            sim_get_link(run->sim, from, to, base_link(run, from, to));
+            sim_get_link(run->sim, from, to, run_base_link(run, from, to));
         }
     }
     return true;
+}
+
+void run_touch_link(struct run *run, uint32_t from, uint32_t to)
+{
+    if (from < run->process_count && to < run->process_count && run_link_remember(run)) {
+        direction_of(run, from, to)->touched_us = sim_now(run->sim);
+    }
 }
 
 /* The one number that a fault changes; NULL: it changes something else. */
@@ -74,7 +100,7 @@ static uint32_t *link_rate(struct sim_link *link, enum scn_fault fault)
 
 static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
 {
-    const struct sim_link *base = &run->base_links[from * run->process_count + to];
+    const struct sim_link *base = &direction_of(run, from, to)->base;
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
@@ -90,7 +116,7 @@ static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
 /* Includes the faults that delay nothing. */
 static bool link_has_fault(const struct run *run, uint32_t from, uint32_t to)
 {
-    const struct sim_link *base = &run->base_links[from * run->process_count + to];
+    const struct sim_link *base = &direction_of(run, from, to)->base;
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
@@ -125,12 +151,12 @@ static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault
     case SCN_PARTITION:
     case SCN_ISOLATE:
         link.cut = true;
-        (*cut_depth(run, from, to))++;
+        direction_of(run, from, to)->cuts++;
         run_record_cut(run, from, to, true);
         break;
     case SCN_HOLD:
         link.stall = true;
-        (*hold_depth(run, from, to))++;
+        direction_of(run, from, to)->holds++;
         break;
     case SCN_DELAY:
         if (args[0].number == link.delay_min_us && args[0].number_high == link.delay_max_us) {
@@ -167,8 +193,8 @@ static void stragglers_end(struct run *run, struct sim_stragglers *stragglers)
 {
     uint64_t last_us = sim_now(run->sim) + stragglers->max_us;
 
-    if (stragglers->rate_ppm != 0 && run->slow_until_us < last_us) {
-        run->slow_until_us = last_us;
+    if (stragglers->rate_ppm != 0) {
+        run_note_slow_until(run, last_us);
     }
     *stragglers = (struct sim_stragglers){0};
 }
@@ -193,7 +219,7 @@ static void stragglers_apply(struct run *run, uint32_t from, uint32_t to, const 
 
 static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fault fault)
 {
-    struct sim_link before = *base_link(run, from, to);
+    struct sim_link before = direction_of(run, from, to)->base;
     struct sim_link link;
     uint32_t *rate = link_rate(&link, fault);
 
@@ -202,14 +228,14 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
     case SCN_CUT:
     case SCN_PARTITION:
     case SCN_ISOLATE:
-        if (*cut_depth(run, from, to) > 0 && --*cut_depth(run, from, to) > 0) {
+        if (direction_of(run, from, to)->cuts > 0 && --direction_of(run, from, to)->cuts > 0) {
             return;
         }
         link.cut = before.cut;
         run_record_cut(run, from, to, false);
         break;
     case SCN_HOLD:
-        if (*hold_depth(run, from, to) > 0 && --*hold_depth(run, from, to) > 0) {
+        if (direction_of(run, from, to)->holds > 0 && --direction_of(run, from, to)->holds > 0) {
             return;
         }
         link.stall = before.stall;
@@ -236,9 +262,9 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
         link = before;
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE));
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY));
-        *cut_depth(run, from, to) = 0;
-        *hold_depth(run, from, to) = 0;
-        *healed_by(run, from, to) = ++run->link_serial;
+        direction_of(run, from, to)->cuts = 0;
+        direction_of(run, from, to)->holds = 0;
+        direction_of(run, from, to)->healed_by = ++run->links->heals;
         run_record_cut(run, from, to, false);
         break;
     default:
@@ -292,7 +318,8 @@ bool run_link_splits(struct run *run, const struct scn_action *action, uint32_t 
 /* Does the fault still apply to this direction? */
 static bool lasts(const struct run *run, const struct fault *fault, uint32_t from, uint32_t to)
 {
-    return fault_covers(fault, from, to) && *healed_by(run, from, to) <= fault->heals_before;
+    return fault_covers(fault, from, to) &&
+           direction_of(run, from, to)->healed_by <= fault->heals_before;
 }
 
 bool fault_link_is_healed(const struct run *run, const struct fault *fault)
@@ -504,7 +531,7 @@ bool fault_link_begin(struct run *run, struct fault *fault)
     if (!run_link_remember(run)) {
         return false;
     }
-    fault->heals_before = run->link_serial;
+    fault->heals_before = run->links->heals;
     if (fault->line != NULL) {
         scope_warn(run, fault->line, fault);
     }
@@ -516,7 +543,7 @@ bool fault_link_begin(struct run *run, struct fault *fault)
         return false;
     }
     if (kind == SCN_HEAL && fault->group_count == 0) {
-        run->healed_before_us = sim_now(run->sim) + 1;
+        run->links->healed_before_us = sim_now(run->sim) + 1;
     }
     if (kind == SCN_BREAK) {
         link_break(run, fault);
@@ -546,7 +573,7 @@ enum sim_verdict run_drop_message(struct run *run, const struct scn_line *line,
 
 bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
 {
-    for (uint32_t from = 0; run->base_links != NULL && from < run->process_count; from++) {
+    for (uint32_t from = 0; run->links->directions != NULL && from < run->process_count; from++) {
         for (uint32_t to = 0; to < run->process_count; to++) {
             if (from != to && link_is_unwell(run, from, to) && !guest_set_has(ignored, from) &&
                 !guest_set_has(ignored, to)) {

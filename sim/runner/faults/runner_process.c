@@ -4,6 +4,15 @@
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/faults/runner_birth.h"
+#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_disk.h"
+#include "sim/runner/faults/runner_fault.h"
+#include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/faults/runner_log.h"
+#include "sim/runner/runner_hooks.h"
 #include "sim/world/program.h"
 
 /* ---- reports ---- */
@@ -84,8 +93,8 @@ static void crash_disk_back(struct sim *sim, void *context, uint64_t argument)
     uint32_t process = (uint32_t)argument;
 
     sim_get_disk(sim, process, &disk);
-    disk.keep_ppm = run->base_disks[process].keep_ppm;
-    disk.tear_ppm = run->base_disks[process].tear_ppm;
+    disk.keep_ppm = run_base_disk(run, process)->keep_ppm;
+    disk.tear_ppm = run_base_disk(run, process)->tear_ppm;
     sim_set_disk(sim, process, &disk);
 }
 
@@ -389,7 +398,7 @@ enum sim_verdict fault_crash_in_step(struct run *run, const struct fault *fault,
 
     tell_process(run, process, fault);
     run_note_fault(run, fault->line, NULL, process);
-    run->acted_us = sim_now(run->sim);
+    run_note_acted(run);
     run_disturb(run);
     fault_await(run, fault, process, process);
     if (fault->verb->fault != SCN_RESTART) {

@@ -94,8 +94,8 @@ const struct random_maker *random_maker_of(const struct guest *guest);
 /* True if an `except` or `also` line of the guest's template has a word that means nothing there.
  * `why` then gets a sentence about the first one. */
 bool random_template_warning(const struct guest *guest, struct text *why);
-/* True if an `except` line of the guest's template, or one of the traits, excludes the kind of fault
- * with this name. */
+/* True if an `except` line of the guest's template, or one of the traits, excludes the kind of
+ * fault with this name. */
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct random_ask *ask);

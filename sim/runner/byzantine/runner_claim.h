@@ -1,0 +1,19 @@
+/* runner_claim.h - the guest's claim to tolerate Byzantine nodes: which nodes are faulty, which of
+ * their events the guest may see, and which violations they excuse. */
+#ifndef SIM_RUNNER_BYZANTINE_RUNNER_CLAIM_H
+#define SIM_RUNNER_BYZANTINE_RUNNER_CLAIM_H
+
+#include "sim/runner/run.h"
+
+void run_claim_begin(struct run *run);
+/* At the end of a run, show the checks the trace events that still wait for a disk. */
+void run_claim_flush(struct run *run);
+/* True if more servers are Byzantine than the guest tolerates. Byzantine clients do not count. */
+bool run_is_beyond_claim(struct run *run);
+/* True if there are enough Byzantine servers to break this check. */
+bool run_excused(struct run *run, const char *check);
+/* Call this once for each event. False if the guest must not see it. */
+bool run_shows(struct run *run, const struct sim_event *event);
+void run_claim_report(struct run *run, struct run_claim *claim);
+
+#endif

@@ -1,0 +1,15 @@
+/* runner_record.h - the timeline of a run, and the data for its plot. Neither changes the run. */
+#ifndef SIM_RUNNER_RUNNER_RECORD_H
+#define SIM_RUNNER_RUNNER_RECORD_H
+
+#include "sim/runner/run.h"
+
+void run_record_state(struct run *run, uint32_t process, uint32_t state);
+void run_record_arrow(struct run *run, const struct sim_event *event);
+void run_record_tick(struct run *run, uint32_t process, enum guest_level level, struct span words);
+void run_record_cut(struct run *run, uint32_t from, uint32_t to, bool cut);
+void run_record_end(struct run *run);
+/* NULL unless options.record is set. */
+const struct run_record *run_get_record(const struct run *run);
+
+#endif
