@@ -1,5 +1,5 @@
 /* measure.h - conditions that compare a measurement of the workload with a bound, such as
- * `write-gap <= 1s of w1`. sim/runner/runner_workload.c evaluates them. */
+ * `write-gap <= 1s of w1`. sim/runner/lines/runner_workload.c evaluates them. */
 #ifndef SIM_SCENARIO_MEASURE_H
 #define SIM_SCENARIO_MEASURE_H
 

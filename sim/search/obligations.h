@@ -1,4 +1,5 @@
-/* obligations.h - the obligations that no run of a search has met (sim/runner/obligations.h).
+/* obligations.h - the obligations that no run of a search has met
+ * (sim/runner/evidence/runner_obligations.h).
  *
  * Random faults may leave a line without effect in some runs, so a search keeps only what is open
  * in all of them. */
