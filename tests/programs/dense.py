@@ -143,7 +143,8 @@ def own_fuzz_line():
         expect_text('the line', text, r'fuzz +pause=1 pause-for=40s delay=3ms sync=')
         Path('world.scn').write_text(text)
         timeline = sim('run', 'world.scn', *node(), '--seed', seed)
-        paused, resumed = (float(re.search(rf'([\d.]+) +n\d +{word}', timeline)[1]) for word in ('pause', 'resume'))
+        paused, resumed = (float(re.search(rf'([\d.]+) +n\d +{word}', timeline)[1])
+                           for word in ('pause', 'end of pause'))
         expect('the pause', round(resumed - paused, 3), 40)
 
 
