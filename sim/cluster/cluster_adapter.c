@@ -302,6 +302,9 @@ static void take_effects(struct adapter *adapter, uint32_t from)
 {
     struct fx *fx = adapter->fx;
 
+    if (fx->count == from) { /* the list may still be NULL */
+        return;
+    }
     bytes_clear(&adapter->effects);
     bytes_raw(&adapter->effects, fx->list + from, (fx->count - from) * sizeof(*fx->list));
     fx->count = from;
