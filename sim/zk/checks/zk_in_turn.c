@@ -123,6 +123,40 @@ static uint64_t attempt_link_well_us(const struct zk_run *zk, const struct zk_cl
                : now_us;
 }
 
+/* The time that a fault adds to a round trip between two servers; 0 if their link is not slow. */
+static uint64_t slow_round_trip_us(const struct zk_run *zk, uint32_t one, uint32_t other)
+{
+    struct sim_link there, back;
+
+    if (one == other || guest_link_well_us(zk->run, one, other) != GUEST_UNWELL) {
+        return 0;
+    }
+    sim_get_link(zk->run->sim, one, other, &there);
+    sim_get_link(zk->run->sim, other, one, &back);
+    return there.cut || there.stall ? 0 : (uint64_t)there.delay_max_us + back.delay_max_us;
+}
+
+/* Until when links that are still slow may hold up an abandoned attempt on its way from `server` to
+ * the leader; or 0. */
+static uint64_t attempt_forwarded_us(const struct zk_run *zk, const struct zk_client *client,
+                                     uint32_t server, uint32_t leader)
+{
+    const struct zk_session *session = zk_session_find(zk, client->session);
+    uint32_t upstream = zk->servers[server].synced_by;
+    uint64_t now_us = sim_now(zk->run->sim);
+    uint64_t slow_us;
+
+    if (session == NULL || (session->sent_to >> server & 1) == 0 || server == client->server ||
+        server == leader || leader == SIM_NONE || !zk_is_server(zk, upstream)) {
+        return 0;
+    }
+    slow_us = slow_round_trip_us(zk, server, upstream) + slow_round_trip_us(zk, upstream, leader);
+    if (slow_us == 0) {
+        return 0;
+    }
+    return client->state_us + slow_us < now_us ? client->state_us + slow_us : now_us;
+}
+
 /* When the last fault ended that may have held up an attempt of the client at any server. */
 static uint64_t attempts_well_us(const struct zk_run *zk, const struct zk_client *client)
 {
@@ -131,6 +165,7 @@ static uint64_t attempts_well_us(const struct zk_run *zk, const struct zk_client
     for (uint32_t p = 0; p < zk->server_count; p++) {
         uint32_t leader = zk_leader_of(zk, p);
         uint64_t since_us[] = {attempt_link_well_us(zk, client, p),
+                               attempt_forwarded_us(zk, client, p, leader),
                                guest_process_well_us(zk->run, p),
                                leader == SIM_NONE ? 0 : guest_link_well_us(zk->run, p, leader)};
 
