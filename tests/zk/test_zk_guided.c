@@ -4,6 +4,7 @@
 #include "sim/runner/runner.h"
 #include "sim/search/guided/estimate.h"
 #include "sim/search/guided/search.h"
+#include "sim/search/random/random_part.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 
@@ -85,12 +86,14 @@ START_TEST(each_rarity_enables_its_kind_and_has_variants)
 
             /* A calm world would replace the other features. */
             genome.edits[0] = (struct draws_edit){.stream = 11, .nth = 4, .value = UINT64_MAX};
-            genome.edits[1] = (struct draws_edit){.stream = rarity->stream, .nth = rarity->nth};
+            genome.edits[1] =
+                (struct draws_edit){.stream = rarity->choice->stream, .nth = rarity->nth};
             own = genome_ask(&genome, &ask, &script, NULL);
             enabled += (zk_fuzz.kinds_of(&own) & rarity->kinds) == rarity->kinds ? 1 : 0;
             (void)genome_write(&genome, &ask, &text, NULL);
             genome.edits[2] = genome.edits[1];
-            genome.edits[1] = (struct draws_edit){.stream = rarity->details[0], .tail = true};
+            genome.edits[1] =
+                (struct draws_edit){.stream = rarity->details[0]->stream, .tail = true};
             genome.edit_count = 3;
             (void)genome_write(&genome, &ask, &again, NULL);
             varied += same_texts() ? 0 : 1;

@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "sim/search/random/random_part.h"
 
 #define TRIES 12u
 /* Generators use the streams below this number for the cluster, its settings and the workload, and
@@ -142,7 +143,8 @@ static const struct draws_choice *some_choice(struct mutator *mutator)
 static bool has_rarity(const struct draws_log *log, const struct random_rarity *rarity)
 {
     for (uint32_t i = 0; i < log->count; i++) {
-        if (log->choices[i].stream == rarity->stream && log->choices[i].nth == rarity->nth) {
+        if (log->choices[i].stream == rarity->choice->stream &&
+            log->choices[i].nth == rarity->nth) {
             return log->choices[i].value == 0;
         }
     }
@@ -153,10 +155,10 @@ static bool has_rarity(const struct draws_log *log, const struct random_rarity *
 static void copy_rarity(struct genome *to, const struct genome *from,
                         const struct random_rarity *rarity)
 {
-    for (uint32_t i = 0; i < 2 && rarity->details[i] != 0; i++) {
-        copy_stream(to, from, rarity->details[i]);
+    for (uint32_t i = 0; i < 2 && rarity->details[i] != NULL; i++) {
+        copy_stream(to, from, rarity->details[i]->stream);
     }
-    add_edit(to, (struct draws_edit){.stream = rarity->stream, .nth = rarity->nth});
+    add_edit(to, (struct draws_edit){.stream = rarity->choice->stream, .nth = rarity->nth});
 }
 
 /* ---- mutations ---- */
@@ -215,7 +217,7 @@ static void mutate_redraw(struct mutator *mutator, struct genome *genome)
     genome->edit_count = 0;
     copy_parts(&mutator->log, genome, &mutator->genome, salt, 2);
     if (maker->rarity_count > 0) {
-        copy_stream(genome, &mutator->genome, maker->rarities[0].stream);
+        copy_stream(genome, &mutator->genome, maker->rarities[0].choice->stream);
     }
     copy_rarities(mutator, genome, &mutator->genome);
 }

@@ -4,12 +4,6 @@
 #include "base/strings.h"
 #include "base/text.h"
 
-void draws_stream(struct draws *draws, uint64_t stream)
-{
-    draws->stream = stream;
-    draws->nth = 0;
-}
-
 static uint64_t draws_below_scripted(struct draws *draws, uint64_t bound)
 {
     const struct draws_script *script = draws->script;

@@ -1,7 +1,6 @@
 /* draws.h - the random choices of one random world, and lines of its scenario file.
  *
- * Each part of a world has its own random stream, so that a change in one part does not affect the
- * others. */
+ * Values come from numbered streams, which belong to the parts of a world (random_part.h). */
 #ifndef SIM_SEARCH_RANDOM_DRAWS_H
 #define SIM_SEARCH_RANDOM_DRAWS_H
 
@@ -37,14 +36,15 @@ struct draws_script {
     struct draws_log *log; /* every choice is appended to it; may be NULL */
 };
 
+struct random_part;
 struct draws {
+    const struct random_part *parts; /* the table of the generator */
     uint64_t seed;
     uint64_t kind; /* the kind of world */
     uint64_t stream;
     uint64_t nth;                      /* index of the next value in the stream */
     const struct draws_script *script; /* NULL: all values come from the seed */
 };
-void draws_stream(struct draws *draws, uint64_t stream);
 uint64_t draws_below(struct draws *draws, uint64_t bound);
 uint64_t draws_between(struct draws *draws, uint64_t low, uint64_t high); /* both included */
 bool draws_one_in(struct draws *draws, uint64_t count);

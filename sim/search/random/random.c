@@ -1,6 +1,5 @@
 /* random.c - writes a random world for any protocol: the guest's template, faults, and repairs. */
 #include "base/ensure.h"
-#include "base/rand.h"
 #include "sim/layers/layers.h"
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario.h"
@@ -12,6 +11,20 @@
 #define WORLD_LIMIT_MS 120000u     /* time allowed for the expectations after the faults */
 #define WARMUP_US      120000000u
 #define COLD_ONE_IN    10u /* worlds with faults during the first start of programs */
+
+static void write_buggify(void *context);
+
+static const struct random_part parts[PART_COUNT] = {
+#define X(id, text, ...) {.name = text, __VA_ARGS__},
+    PART_MAP(X)
+#undef X
+};
+
+static struct draws draws_of(const struct random_ask *ask)
+{
+    return (struct draws){
+        .parts = parts, .seed = ask->seed, .kind = WORLD_KIND, .script = ask->script};
+}
 
 /* ---- the protocol's own lines ---- */
 
@@ -47,7 +60,8 @@ static const char *until_formed(const struct random_ask *ask)
 /* Episodes need a running service, so the other worlds make up for their share. */
 static bool chooses_cold_start(const struct random_ask *ask)
 {
-    const uint64_t draw = rand_keyed(ask->seed, WORLD_KIND, 0, UINT64_MAX) % COLD_ONE_IN;
+    const struct draws draws = draws_of(ask);
+    const uint64_t draw = random_part_fixed(&draws, PART_COLD_START, 0) % COLD_ONE_IN;
     struct random_ask next = *ask;
 
     next.seed++;
@@ -107,7 +121,7 @@ static void choose_calm(struct world *world)
 {
     uint32_t tries = random_is_one_wave(world) ? 4 : 1;
 
-    draws_stream(&world->draws, 4);
+    random_part_enter(&world->draws, PART_DURATION);
     for (uint32_t i = 0; i < tries; i++) {
         uint64_t calm_ms = choose_length(world);
 
@@ -122,7 +136,7 @@ static void write_template(struct world *world, bool late)
     for (uint32_t i = 0; guest->worlds[i] != NULL; i++) {
         const char *line = guest->worlds[i];
 
-        draws_stream(&world->draws, 1000 + i);
+        random_part_enter_variant(&world->draws, PART_TEMPLATE, i % TEMPLATE_STREAMS);
         if (is_late(line) != late || strncmp(line, "run ", 4) == 0 ||
             random_lists_kinds(guest, line) || random_base_replaces(world->ask->base, line)) {
             continue;
@@ -170,13 +184,14 @@ static void learn_names(struct world *world, struct scenario *scenario)
 
 /* Enable a random subset of the guest's buggify sites, unless the template has set their rate. The
  * rates are low, since a site stays enabled while liveness is checked. */
-static void write_buggify(struct world *world, const struct scenario *scenario)
+static void write_buggify(void *context)
 {
+    struct world *world = context;
     const struct guest *guest = world->guest;
 
-    for (uint32_t i = 0; random_has(world, BIT(BUGGIFY)) && i < guest->buggify_site_count; i++) {
-        draws_stream(&world->draws, 5u << 16 | i);
-        if (draws_one_in(&world->draws, 2) && scenario_buggify_ppm(scenario, i) == 0) {
+    for (uint32_t i = 0; i < guest->buggify_site_count; i++) {
+        random_part_enter_variant(&world->draws, PART_BUGGIFY, i);
+        if (draws_one_in(&world->draws, 2) && scenario_buggify_ppm(world->scenario, i) == 0) {
             draws_put(world->out, "buggify   ");
             draws_put(world->out, guest->buggify_sites[i]);
             random_put(world, " [1|5|25]%\n");
@@ -188,12 +203,12 @@ static void write_buggify(struct world *world, const struct scenario *scenario)
 static void write_stalls(struct world *world)
 {
     if (!random_has(world, BIT(STALL)) ||
-        !(random_is_busy(world) || random_chooses_stalls(&world->draws))) {
+        !(random_is_busy(world) || random_chooses_stalls(&world->draws, PART_STALLS))) {
         return;
     }
-    random_put_stalls(&world->draws, "all", world->calm_ms, world->out);
+    random_put_stalls(&world->draws, PART_STALLS, "all", world->calm_ms, world->out);
     if (world->processes > world->servers && world->guest->service == NULL) {
-        random_put_stalls(&world->draws, "clients", world->calm_ms, world->out);
+        random_put_stalls(&world->draws, PART_STALLS, "clients", world->calm_ms, world->out);
     }
 }
 
@@ -208,10 +223,7 @@ static void write_clock_repair(struct world *world)
 
 static struct world begin(const struct random_ask *ask, struct bytes *out)
 {
-    struct world world = {.ask = ask,
-                          .guest = ask->guest,
-                          .draws = {.seed = ask->seed, .kind = WORLD_KIND, .script = ask->script},
-                          .out = out};
+    struct world world = {.ask = ask, .guest = ask->guest, .draws = draws_of(ask), .out = out};
 
     ENSURE(ask->seed != 0 && ask->profile < PROFILES && ask->guest->worlds != NULL);
     if (ask->rounds == 0) {
@@ -258,8 +270,9 @@ static struct scenario *write_cluster(struct world *world)
         learn_names(world, scenario);
         learn_options(world, scenario);
     }
+    world->scenario = scenario;
     if (world->servers > 0) {
-        random_choose_faulty(world, scenario);
+        random_choose_faulty(world);
     }
     return scenario;
 }
@@ -297,21 +310,26 @@ static uint64_t time_allowed_ms(struct span lines)
     return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
 }
 
-static void write_scattered(struct world *world, const struct scenario *scenario)
+static uint32_t properties_of(const struct world *world)
 {
-    write_buggify(world, scenario);
-    if (!world->locks) {
-        random_write_twins(world);
+    return (world->sparse ? WORLD_SPARSE : 0u) | (random_is_one_wave(world) ? WORLD_ONE_WAVE : 0u) |
+           (world->triggers ? WORLD_TRIGGERS : 0u) | (world->locks ? WORLD_LOCKS : 0u) |
+           (world->servers > 1 ? WORLD_SEVERAL_SERVERS : 0u) |
+           (world->processes > 1 ? WORLD_SEVERAL_PROCESSES : 0u);
+}
+
+static void write_scattered(struct world *world)
+{
+    const struct random_part_world view = {.context = world,
+                                           .draws = &world->draws,
+                                           .out = world->out,
+                                           .kinds = world->kinds,
+                                           .drawn = world->drawn,
+                                           .properties = properties_of(world)};
+
+    for (uint32_t part = 0; part < PART_COUNT; part++) {
+        random_part_write(&view, part);
     }
-    random_write_faults(world);
-    if ((world->drawn & BIT(SUCCESSION)) == 0) {
-        random_write_network(world);
-    }
-    random_write_succession(world);
-    random_write_membership(world);
-    random_write_events(world);
-    random_write_damage(world);
-    random_write_byz(world);
 }
 
 void random_put_repairs(struct world *world)
@@ -338,12 +356,12 @@ void random_put_restarts(struct world *world)
 }
 
 /* The faults and their repairs. The lines of the ending continue the last sequence. */
-static void write_faults(struct world *world, const struct scenario *scenario)
+static void write_faults(struct world *world)
 {
     if (world->ask->rounds > 0) {
         random_write_schedule(world);
     } else if (world->form == FORM_SCATTERED) {
-        write_scattered(world, scenario);
+        write_scattered(world);
     }
     write_stalls(world);
     random_fit_own_faults(world);
@@ -384,7 +402,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     random_put_warmup(ask, until_formed(ask), out);
     random_write_rates(&world);
     if (world.servers > 0) { /* otherwise the caller reports the invalid lines */
-        write_faults(&world, scenario);
+        write_faults(&world);
     }
     write_ending(&world);
     scenario_drop(scenario);
@@ -410,6 +428,8 @@ const struct random_maker random_any = {
     .purposes = purposes,
     .usual = PROFILE_ALL,
     .kinds = random_kind_names,
+    .parts = parts,
+    .part_count = PART_COUNT,
     .kinds_of = kinds_of,
     .write = write_world,
     .behaviours = KINDS_LIES,
@@ -424,6 +444,7 @@ const struct random_maker *random_maker_of(const struct guest *guest)
 /* A calibration run keeps all features, so that it sees the events of each. */
 static void choose_features(const struct random_ask *ask, struct bytes *out)
 {
+    const struct draws draws = draws_of(ask);
     char room[FEATURES_BYTES + sizeof("features=")];
     struct feature_list list;
     struct text word;
@@ -434,7 +455,7 @@ static void choose_features(const struct random_ask *ask, struct bytes *out)
     }
     text_init(&word, room, sizeof(room));
     text_str(&word, "features=");
-    feature_list_put(&list, rand_keyed(ask->seed, WORLD_KIND, 1, UINT64_MAX), &word);
+    feature_list_put(&list, random_part_fixed(&draws, PART_FEATURES, 0), &word);
     (void)random_add_words("cluster", room, out);
 }
 

@@ -18,6 +18,7 @@
 struct calibration;
 struct draws_script;
 struct guest;
+struct random_part;
 struct scenario;
 
 struct random_ask {
@@ -43,11 +44,11 @@ struct random_ask {
 
 /* A feature that few worlds have. Guided search enables several of them in one world. */
 struct random_rarity {
-    uint64_t stream; /* the feature is enabled if choice `nth` of this stream is 0 */
+    const struct random_part *choice; /* the feature is enabled if its value `nth` is 0 */
     uint32_t nth;
-    uint32_t weight;     /* how often to try it, relative to the others */
-    uint64_t kinds;      /* the kinds of faults that it enables, if any */
-    uint64_t details[2]; /* the streams that choose its variant; 0: none */
+    uint32_t weight;                      /* how often to try it, relative to the others */
+    uint64_t kinds;                       /* the kinds of faults that it enables, if any */
+    const struct random_part *details[2]; /* the parts that choose its details; or NULL */
 };
 
 /* What a profile is for. Some world of a search must have a fault with one of these impacts
@@ -70,6 +71,8 @@ struct random_maker {
     const struct random_purpose *purposes; /* by profile */
     uint32_t usual;                        /* index of the default profile */
     const char *const *kinds; /* fault names, ended by NULL; bit i of a set stands for name i */
+    const struct random_part *parts;
+    uint32_t part_count;
     uint64_t (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
     /* Write the world into `out` (cleared first) as a scenario file, to be run with the same
      * seed. */
@@ -110,11 +113,14 @@ uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
 void random_put_base(const struct scenario *base, bool late, struct bytes *out);
 /* Append the `warmup` line of a world with programs; `until` is its condition, or NULL. */
 void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out);
-/* Does this world have stalled threads, if its profile allows them? */
+/* Does this world have stalled threads, if its profile allows them? `part` is the generator's row
+ * for stalls, with a variant for this choice and one for each role. */
+#define RANDOM_STALL_VARIANTS 3u
 struct draws;
-bool random_chooses_stalls(const struct draws *draws);
+bool random_chooses_stalls(const struct draws *draws, uint32_t part);
 /* Append a `stall-threads` line for the role `all` or `clients`. It ends at `calm_ms`. */
-void random_put_stalls(struct draws *draws, const char *role, uint64_t calm_ms, struct bytes *out);
+void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t calm_ms,
+                       struct bytes *out);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have
  * optional triggers (`fuzz triggers=optional`). */
 void random_write(const struct random_ask *ask, struct bytes *out);

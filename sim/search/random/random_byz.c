@@ -350,8 +350,9 @@ static const struct {
     {KIND_AMNESIA, 3, put_amnesia},
 };
 
-void random_write_byz(struct world *world)
+void random_write_byz(void *context)
 {
+    struct world *world = context;
     struct attack attack;
 
     if (!random_has(world, KINDS_MUTATION) && !world->locks) {
@@ -370,7 +371,7 @@ void random_write_byz(struct world *world)
     for (uint32_t i = 0; i < ARRAY_COUNT(tactics); i++) {
         uint64_t count;
 
-        draws_stream(&world->draws, 100 + tactics[i].kind);
+        random_part_enter_variant(&world->draws, PART_TACTICS, tactics[i].kind);
         count = draws_spread(&world->draws, 1, tactics[i].most);
         while (random_has(world, 1ull << tactics[i].kind) && count-- > 0) {
             struct tactic tactic = tactic_begin(&attack);

@@ -49,7 +49,7 @@ void random_choose_lock(struct world *world)
     const uint64_t exploits = BIT(EQUIVOCATE) | BIT(CERTIFICATE) | BIT(COPY) | BIT(AMNESIA);
     const struct guest *guest = world->guest;
 
-    draws_stream(&world->draws, 11);
+    random_part_enter(&world->draws, PART_LOCK_CHOICE);
     world->locks = (world->drawn & (BIT(ROUND_CUT) | BIT(TWIN))) == BIT(ROUND_CUT) &&
                    (world->drawn & exploits) != 0 && scn_has_rounds(guest) &&
                    !guest->streams_only && world->servers >= world->faulty_count + 3 &&
@@ -79,7 +79,7 @@ void attack_write_lock(struct attack *attack)
     uint32_t hidden;
     uint32_t alone;
 
-    draws_stream(draws, 12);
+    random_part_enter(draws, PART_LOCK);
     attack->round = draws_one_in(draws, 6) ? 1 : 0;
     missed = find_phase(&tactic, draws_one_in(draws, 3) ? 1 : 0);
     hidden = find_phase(&tactic, last_phases[draws_below(draws, sizeof(last_phases))]);

@@ -6,7 +6,7 @@
 
 /* ---- the Byzantine nodes ---- */
 
-static uint32_t tolerated(const struct world *world, const struct scenario *scenario)
+static uint32_t tolerated(const struct world *world)
 {
     const struct guest *guest = world->guest;
     size_t size = (guest->option_count + 1) * sizeof(struct guest_value);
@@ -17,27 +17,27 @@ static uint32_t tolerated(const struct world *world, const struct scenario *scen
     if (options == NULL) {
         return 0;
     }
-    scenario_cluster_values(scenario, options);
-    count = guest->byzantine->tolerates(options, scenario->server_count);
+    scenario_cluster_values(world->scenario, options);
+    count = guest->byzantine->tolerates(options, world->scenario->server_count);
     mem_put(world->out->mem, options, size);
     return count;
 }
 
 /* Most protocols rotate their leader, beginning with one of the first servers, and a Byzantine
  * leader can do the most harm. So half of the worlds take consecutive servers from there. */
-void random_choose_faulty(struct world *world, const struct scenario *scenario)
+void random_choose_faulty(struct world *world)
 {
-    uint64_t count = tolerated(world, scenario);
+    uint64_t count = tolerated(world);
     uint64_t first;
 
     world->tolerated = (uint32_t)count;
-    draws_stream(&world->draws, 3);
+    random_part_enter(&world->draws, PART_FAULTY_COUNT);
     count = count == 0 ? 1 : count;
     count = draws_one_in(&world->draws, 3) ? draws_between(&world->draws, 1, count) : count;
     count = world->ask->faulty > 0 ? world->ask->faulty : count;
     count = count < world->servers ? count : world->servers;
     world->faulty_count = (uint32_t)(count < SCN_ROLES_MAX ? count : SCN_ROLES_MAX);
-    draws_stream(&world->draws, 9);
+    random_part_enter(&world->draws, PART_FAULTY_SERVERS);
     first = draws_below(&world->draws, 4);
     random_choose_servers(world, world->faulty_count, world->faulty);
     for (uint32_t i = 0; first < 2 && i < world->servers; i++) {
@@ -94,7 +94,6 @@ void attack_begin(struct attack *attack, struct world *world)
     for (uint32_t i = 0; i < world->faulty_count; i++) {
         attack->faulty |= 1ull << world->faulty[i];
     }
-    draws_stream(&world->draws, 10);
     attack->victims = choose_victims(attack);
     attack->round = choose_round(&world->draws);
     attack->lasts = draws_one_in(&world->draws, 2) && guest_has_claim(world->guest);

@@ -41,7 +41,7 @@ static void choose_victim(struct world *world)
     struct draws own = world->draws;
     uint8_t order[PROCESSES_MAX];
 
-    draws_stream(&world->draws, STREAM_MINORITY);
+    random_part_enter(&world->draws, PART_MINORITY);
     random_choose_servers(
         world, layers_have(world->guest, LAYER_CLUSTER) ? world->servers : minority, order);
     world->draws = own;
@@ -77,9 +77,11 @@ static void put_loss(struct world *world, uint64_t at_ms)
     }
 }
 
-void random_write_damage(struct world *world)
+void random_write_damage(void *context)
 {
-    if (random_has(world, KINDS_DAMAGE) && minority_of(world) > 0) {
-        random_repeat(world, STREAM_DAMAGE, 6, put_loss);
+    struct world *world = context;
+
+    if (minority_of(world) > 0) {
+        random_repeat(world, PART_DAMAGE, put_loss);
     }
 }

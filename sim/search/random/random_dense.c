@@ -15,17 +15,6 @@
 #define SETTLE_MS         1000u
 #define LENGTH_MAX_MS     110000u /* in which episodes begin, even if a failover is slow */
 #define OWN_WRITE_MS      250u    /* assumed for the workload of the user's file */
-#define EPISODES_MAX      150u    /* their names must fit into a scenario */
-
-enum {
-    STREAM_DENSE_KINDS = 500,
-    STREAM_DENSE_PLAN,
-    STREAM_DENSE_WORKLOAD,
-    STREAM_DENSE_LOAD,
-    STREAM_DENSE_SURVIVAL,
-    STREAM_DENSE_RESTART,
-    STREAM_DENSE_EPISODE, /* and those above it */
-};
 
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
 #define KINDS_DENSE                                                                   \
@@ -50,7 +39,7 @@ uint64_t random_dense_kinds(struct world *world, uint64_t all)
 {
     uint64_t kinds = BIT(EPISODE) | BIT(EVENT) | (random_is_busy(world) ? BIT(STALL) : 0);
 
-    draws_stream(&world->draws, STREAM_DENSE_KINDS);
+    random_part_enter(&world->draws, PART_DENSE_KINDS);
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
         const uint64_t eighths = (KINDS_OUTAGE >> kind & 1) != 0 ? 7 : 5;
 
@@ -87,7 +76,7 @@ static struct plan plan_of(struct world *world)
     struct plan plan = {.failover_ms =
                             measured_ms(world) == 0 ? FAILOVER_FIXED_MS : measured_ms(world)};
 
-    draws_stream(&world->draws, STREAM_DENSE_PLAN);
+    random_part_enter(&world->draws, PART_DENSE_PLAN);
     plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
     plan.operations = pace_of(world);
     plan.length_ms = plan.failover_ms * 1200 / (plan.operations + 25);
@@ -116,7 +105,7 @@ void random_write_dense_workload(struct world *world, const char *line)
     const bool fixed = world->form == FORM_CALIBRATION;
     uint64_t clients;
 
-    draws_stream(&world->draws, STREAM_DENSE_WORKLOAD);
+    random_part_enter(&world->draws, PART_DENSE_WORKLOAD);
     clients = random_is_busy(world) || draws_one_in(&world->draws, 6)
                   ? draws_between(&world->draws, 4, 6)
                   : 3;
@@ -147,7 +136,7 @@ void random_add_load(struct world *world)
     char room[24];
     struct text word;
 
-    draws_stream(&world->draws, STREAM_DENSE_LOAD);
+    random_part_enter(&world->draws, PART_DENSE_LOAD);
     if (!may_add_writes(world) || (world->form == FORM_DENSE &&
                                    (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
         return;
@@ -204,7 +193,7 @@ void random_write_episodes(struct world *world)
     (void)random_put_if(world, 0, "at #ms\n", &from_ms);
     series.open_at = world->out->len;
     for (uint32_t i = 0; i < EPISODES_MAX && series.expected_ms < plan.length_ms; i++) {
-        draws_stream(&world->draws, STREAM_DENSE_EPISODE + i);
+        random_part_enter_variant(&world->draws, PART_EPISODES, i);
         if (locking) {
             series_put_locking_episode(&series);
         } else {
@@ -231,7 +220,7 @@ void random_write_survival(struct world *world)
 
     if (world->survives > 0 && !random_tests_locking(world->ask) && has_endless_workload(world) &&
         random_has(world, BIT(CRASH) | BIT(CUT))) {
-        draws_stream(&world->draws, STREAM_DENSE_SURVIVAL);
+        random_part_enter(&world->draws, PART_SURVIVAL);
         series_put_survival(&series);
     }
 }
@@ -239,7 +228,7 @@ void random_write_survival(struct world *world)
 /* The first reads may have come from memory. */
 bool random_write_restart(struct world *world)
 {
-    draws_stream(&world->draws, STREAM_DENSE_RESTART);
+    random_part_enter(&world->draws, PART_RESTART);
     return world->guest->service != NULL && draws_one_in(&world->draws, 2) &&
            random_put_if(world, BIT(CRASH), "at +0s    crash all<power> for [5ms..200ms]\n", NULL);
 }

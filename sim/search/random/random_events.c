@@ -197,25 +197,32 @@ static void put_burst(struct world *world, uint64_t at_ms)
     }
 }
 
-void random_write_events(struct world *world)
+void random_write_storm(void *context)
 {
-    draws_stream(&world->draws, 9);
-    if (random_has(world, BIT(BURST)) && world->sparse && !draws_one_in(&world->draws, 3)) {
+    struct world *world = context;
+
+    if (world->sparse && !draws_one_in(&world->draws, 3)) {
         put_full_storm(world);
-    } else if (random_has(world, BIT(BURST))) {
-        random_repeat(world, STREAM_BURSTS, 6, put_burst);
+    } else {
+        random_repeat(world, PART_BURSTS, put_burst);
     }
-    if (world->sparse) {
-        return;
-    }
-    if (random_has(world, BIT(CRASH)) && random_has(world, BIT(CLOCK_JUMP))) {
-        random_repeat(world, STREAM_REBOOTS, 1, put_reboot);
-    }
-    if (world->triggers && random_has(world, BIT(TEAR))) {
-        random_repeat(world, STREAM_TORN, 4, put_torn);
-    }
-    draws_stream(&world->draws, 8);
-    if (world->triggers && draws_one_in(&world->draws, 2)) {
-        random_repeat(world, STREAM_TRIGGERS, 4, put_triggered);
+}
+
+void random_write_reboot(void *context)
+{
+    random_repeat(context, PART_REBOOT, put_reboot);
+}
+
+void random_write_torn_writes(void *context)
+{
+    random_repeat(context, PART_TORN_WRITES, put_torn);
+}
+
+void random_write_triggers(void *context)
+{
+    struct world *world = context;
+
+    if (draws_one_in(&world->draws, 2)) {
+        random_repeat(world, PART_TRIGGERED_FAULTS, put_triggered);
     }
 }

@@ -93,20 +93,22 @@ static void put_event(struct world *world, uint64_t at_ms)
     draws_put(world->out, "\n");
 }
 
-void random_write_faults(struct world *world)
+void random_write_faults(void *context)
 {
-    for (uint32_t kind = 0; !world->sparse && kind < KIND_LIE; kind++) {
+    struct world *world = context;
+
+    for (uint32_t kind = 0; kind < KIND_LIE; kind++) {
         uint64_t count;
 
-        draws_stream(&world->draws, 100 + kind);
+        random_part_enter_variant(&world->draws, PART_FAULTS, kind);
         if ((world->kinds >> kind & 1) == 0) {
             continue;
         }
-        count = draws_spread(&world->draws, 1, 8);
+        count = draws_spread(&world->draws, 1, world->draws.parts[PART_FAULTS].items);
         for (uint64_t i = 1; i <= count; i++) {
             uint64_t at_ms;
 
-            draws_stream(&world->draws, (100 + kind) << 8 | i); /* so that one can be omitted */
+            random_part_enter_item(&world->draws, PART_FAULTS, kind, i);
             at_ms = draws_between(&world->draws, 1, world->calm_ms);
             at_ms -= at_ms == world->calm_ms ? 1 : 0;
             if (kind == KIND_EVENT) {
@@ -137,7 +139,7 @@ static void put_parameter(struct world *world, uint64_t kind, const char *words)
 
 void random_write_fuzz_line(struct world *world)
 {
-    draws_stream(&world->draws, 2);
+    random_part_enter(&world->draws, PART_RATES);
     if (world->form == FORM_CALIBRATION) {
         draws_put(world->out, "fuzz      delay=200us..2ms sync=200us..4ms\n");
         return;

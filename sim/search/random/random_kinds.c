@@ -271,7 +271,7 @@ static uint64_t choose_later_kinds(struct world *world, uint64_t all)
     bool damage = world->ask->profile == PROFILE_DAMAGE;
     uint64_t kinds = 0;
 
-    draws_stream(&world->draws, 6);
+    random_part_enter(&world->draws, PART_LATER_KINDS);
     for (uint32_t kind = KIND_BUGGIFY; kind < KIND_STALL; kind++) {
         bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && !damage;
 
@@ -304,7 +304,7 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
     uint64_t kinds = 0;
     uint64_t count;
 
-    draws_stream(&world->draws, 8);
+    random_part_enter(&world->draws, PART_BEHAVIOURS);
     count = draws_between(&world->draws, 1, 5);
     for (uint64_t i = 0; i < count; i++) {
         uint64_t chosen = 0;
@@ -332,7 +332,7 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
     uint64_t kinds = 0;
     uint64_t keep;
 
-    draws_stream(&world->draws, 1);
+    random_part_enter(&world->draws, PART_KINDS);
     keep = draws_between(&world->draws, 1, 4);
     for (uint32_t kind = 0; kind < KIND_BUGGIFY; kind++) {
         kinds |= draws_below(&world->draws, 6) < keep ? 1ull << kind : 0;
@@ -345,7 +345,7 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
         kinds = (kinds & ~KINDS_LIES & ~BIT(ROUND_CUT)) | choose_behaviours(world, all);
     }
     kinds |= (kinds & BIT(TEAR)) != 0 ? BIT(POWER) & all : 0;
-    draws_stream(&world->draws, 7);
+    random_part_enter(&world->draws, PART_SPARSE);
     world->sparse =
         (kinds & (KINDS_STRAGGLE | BIT(BURST))) != 0 && draws_below(&world->draws, 5) < 2;
     kinds = world->sparse ? make_sparse(world, kinds, all) : kinds;
@@ -357,7 +357,7 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
     } else {
         kinds &= ~BIT(SUCCESSION);
     }
-    if ((all & BIT(STALL)) != 0 && random_chooses_stalls(&world->draws)) {
+    if ((all & BIT(STALL)) != 0 && random_chooses_stalls(&world->draws, PART_STALLS)) {
         kinds |= BIT(STALL);
     }
     return kinds;
@@ -370,7 +370,7 @@ static uint64_t choose_for_locking(struct world *world, uint64_t all)
         (BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK)) & ~excepted(world->guest, &world->ask->traits);
     uint64_t kinds = BIT(EPISODE) | BIT(ROUND_CUT) | BIT(CRASH) | BIT(TWIN);
 
-    draws_stream(&world->draws, 1);
+    random_part_enter(&world->draws, PART_KINDS);
     kinds |= draws_one_in(&world->draws, 2) ? BIT(POWER) : 0;
     if ((all & BIT(AMNESIA)) != 0 && draws_one_in(&world->draws, 3)) {
         kinds |= BIT(AMNESIA);

@@ -5,7 +5,6 @@
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
 
-#define REIGNS_MAX 12u
 #define RESTORE_MS 10000u /* for adding all servers again */
 
 const char *random_leading_role(const struct guest *guest)
@@ -55,20 +54,17 @@ static void put_reign(struct world *world, uint64_t reign, uint64_t *last)
     *last = reign;
 }
 
-void random_write_succession(struct world *world)
+void random_write_succession(void *context)
 {
+    struct world *world = context;
     uint64_t last = 0;
 
-    if (!random_has(world, BIT(SUCCESSION)) || world->servers < 2) {
-        return;
-    }
-    draws_stream(&world->draws, 10);
     world->focus = span_text(random_leading_role(world->guest));
     random_put_at(
         world, draws_one_in(&world->draws, 2) ? 0 : draws_below(&world->draws, world->calm_ms / 2));
     draws_put(world->out, "\n");
     for (uint64_t reign = 1; reign <= REIGNS_MAX; reign++) {
-        draws_stream(&world->draws, 10u << 8 | reign);
+        random_part_enter_item(&world->draws, PART_SUCCESSION, 0, reign);
         put_reign(world, reign, &last);
     }
 }
@@ -116,14 +112,15 @@ static void put_changes(struct world *world, uint64_t at_ms)
 
 /* The expectations after the faults may need every server. A request can be lost or refused while
  * another change is in progress, so each is repeated. */
-void random_write_membership(struct world *world)
+void random_write_membership(void *context)
 {
+    struct world *world = context;
     const char *verbs[2];
 
-    if (!random_has(world, BIT(MEMBERSHIP)) || !random_membership_verbs(world->guest, verbs)) {
+    if (!random_membership_verbs(world->guest, verbs)) {
         return;
     }
-    random_repeat(world, STREAM_MEMBERS, 8, put_changes);
+    random_repeat(world, PART_MEMBERSHIP, put_changes);
     random_await(world, world->calm_ms + RESTORE_MS);
     for (uint64_t server = 0; server < world->servers; server++) {
         choose_coordinator(world);

@@ -188,21 +188,22 @@ static void put_late_copies(struct world *world, uint64_t at_ms)
     put_wave(world, BIT(LATE_COPY), at_ms);
 }
 
-void random_write_network(struct world *world)
+void random_write_partitions(void *context)
 {
-    if (random_has(world, BIT(CUT)) && world->servers > 1 && !world->sparse) {
-        random_repeat(world, STREAM_PARTITIONS, 4, put_partition);
-    }
-    if (world->processes > 1 && random_is_one_wave(world)) {
-        random_repeat(world, STREAM_STRAGGLERS, 1, put_stragglers);
-    }
-    if (world->processes < 2 || world->sparse) {
-        return;
-    }
-    if ((world->drawn & BIT(STRAGGLER)) != 0) {
-        random_repeat(world, STREAM_STRAGGLERS, 3, put_stragglers);
-    }
-    if ((world->drawn & BIT(LATE_COPY)) != 0) {
-        random_repeat(world, STREAM_LATE_COPIES, 3, put_late_copies);
-    }
+    random_repeat(context, PART_PARTITIONS, put_partition);
+}
+
+void random_write_wave(void *context)
+{
+    random_repeat(context, PART_WAVE, put_stragglers);
+}
+
+void random_write_stragglers(void *context)
+{
+    random_repeat(context, PART_STRAGGLERS, put_stragglers);
+}
+
+void random_write_late_copies(void *context)
+{
+    random_repeat(context, PART_LATE_COPIES, put_late_copies);
 }

@@ -242,14 +242,14 @@ const struct random_row *random_choose_row(struct world *world, const struct ran
     return rows;
 }
 
-void random_repeat(struct world *world, enum random_stream stream, uint64_t most, random_fault *put)
+void random_repeat(struct world *world, enum part_id part, random_fault *put)
 {
     uint64_t count;
 
-    draws_stream(&world->draws, stream);
-    count = draws_spread(&world->draws, 1, most);
+    random_part_enter(&world->draws, part);
+    count = draws_spread(&world->draws, 1, world->draws.parts[part].items);
     for (uint64_t i = 1; i <= count; i++) {
-        draws_stream(&world->draws, (uint64_t)stream << 8 | i);
+        random_part_enter_item(&world->draws, part, 0, i);
         put(world, draws_between(&world->draws, 1, world->calm_ms - 1));
     }
 }

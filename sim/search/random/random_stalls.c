@@ -1,18 +1,18 @@
 /* random_stalls.c - stalled threads, for all worlds with programs. */
 #include "base/array.h"
 #include "sim/search/random/random_in.h"
+#include "sim/search/random/random_part.h"
 
-#define STALLS_STREAM 0x7374u
-
-bool random_chooses_stalls(const struct draws *draws)
+bool random_chooses_stalls(const struct draws *draws, uint32_t part)
 {
     struct draws own = *draws;
 
-    draws_stream(&own, STALLS_STREAM);
+    random_part_enter(&own, part);
     return draws_below(&own, 5) < 2;
 }
 
-void random_put_stalls(struct draws *draws, const char *role, uint64_t calm_ms, struct bytes *out)
+void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t calm_ms,
+                       struct bytes *out)
 {
     /* Longer stalls are rarer, so that the programs still get work done. Go and Python take the
      * processor from a thread only after 5 to 20 ms. A lease of an application cannot survive the
@@ -24,7 +24,7 @@ void random_put_stalls(struct draws *draws, const char *role, uint64_t calm_ms, 
     const bool clients = strcmp(role, "clients") == 0;
     uint64_t from_ms;
 
-    draws_stream(draws, STALLS_STREAM + 1 + clients);
+    random_part_enter_variant(draws, part, clients ? 2 : 1);
     from_ms = draws_one_in(draws, 4) ? draws_below(draws, calm_ms) : 0;
     draws_put(out, "at ");
     draws_put_u64(out, from_ms);

@@ -11,15 +11,6 @@
 #include "base/bits.h"
 #include "sim/scenario/twins.h"
 
-#define ROUNDS_MAX 6u
-
-enum {
-    STREAM_PLAN = 400,
-    STREAM_CLIENTS,
-    STREAM_ROUND, /* and those above it */
-    STREAM_BIRTH = 399
-};
-
 struct plan {
     struct world *world;
     struct twins_side servers; /* those that lines may name, and their twins */
@@ -54,7 +45,7 @@ void random_put_twins(struct world *world, uint64_t twins)
         if ((twins >> i & 1) != 0) {
             draws_put(world->out, "twin      ");
             random_put_name(world, i);
-            draws_stream(&world->draws, STREAM_BIRTH);
+            random_part_enter(&world->draws, PART_TWIN_BIRTH);
             if (world->ask->traits.has_commands && world->ask->rounds == 0 &&
                 world->form == FORM_SCATTERED && draws_one_in(&world->draws, 4)) {
                 (void)random_put_if(world, 0, " from #ms",
@@ -323,7 +314,7 @@ static void write_requests(struct world *world, uint64_t twins)
     uint64_t clients;
     uint64_t some;
 
-    draws_stream(&world->draws, STREAM_CLIENTS);
+    random_part_enter(&world->draws, PART_TWIN_REQUESTS);
     if (count == 0 || twins == 0 || !random_has(world, BIT(TWIN)) || world->guest->streams_only) {
         return;
     }
@@ -353,7 +344,7 @@ static void write_schedule(struct plan *plan)
     for (uint64_t i = 0; i < count; i++) {
         bool splits;
 
-        draws_stream(&world->draws, STREAM_ROUND + i);
+        random_part_enter_variant(&world->draws, PART_TWIN_ROUNDS, i);
         plan->when = (struct twins_when){
             .numbered = plan->numbered && style > 0, .low = first + i, .high = first + i};
         if (i + 1 == count && !draws_one_in(&world->draws, 3)) { /* for the next leaders, too */
@@ -410,7 +401,7 @@ static void write_periods(struct plan *plan)
         struct twins_side sides[2];
         uint64_t length_ms = world->calm_ms - from_ms;
 
-        draws_stream(&world->draws, STREAM_ROUND + i);
+        random_part_enter_variant(&world->draws, PART_TWIN_ROUNDS, i);
         if (i + 1 < count && !by_rounds) {
             length_ms = draws_between(&world->draws, 1, 2 * length_ms / (count - i + 1) + 1);
         }
@@ -434,8 +425,9 @@ static void write_periods(struct plan *plan)
     }
 }
 
-void random_write_twins(struct world *world)
+void random_write_twins(void *context)
 {
+    struct world *world = context;
     uint32_t listed = world->servers < TWINS_SERVERS_MAX ? world->servers : TWINS_SERVERS_MAX;
     struct plan plan = {.world = world,
                         .servers.first = (1ull << listed) - 1,
@@ -443,9 +435,6 @@ void random_write_twins(struct world *world)
                         .numbered = scn_has_rounds(world->guest)};
     uint64_t twins = 0;
 
-    if ((world->drawn & (BIT(TWIN) | BIT(ROUND_CUT))) == 0) {
-        return;
-    }
     for (uint32_t i = 0; (world->drawn & BIT(TWIN)) != 0 && i < world->faulty_count; i++) {
         twins |= 1ull << world->faulty[i];
     }
@@ -456,7 +445,7 @@ void random_write_twins(struct world *world)
     }
     if (world->servers > 1) {
         write_requests(world, plan.servers.second);
-        draws_stream(&world->draws, STREAM_PLAN);
+        random_part_enter(&world->draws, PART_TWINS);
         (world->ask->traits.messages_are_opaque ? write_periods : write_schedule)(&plan);
     }
 }

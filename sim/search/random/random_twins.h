@@ -13,7 +13,7 @@ struct twins_when {
 };
 
 /* ---- random_twins.c ---- */
-void random_write_twins(struct world *world);
+void random_write_twins(void *context);
 /* Give each copy the requests of clients in another order, so that they propose different values.
  * This treats both copies alike. */
 void random_put_shuffle(struct world *world, uint64_t twins);

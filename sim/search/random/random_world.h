@@ -8,6 +8,7 @@
 
 #include "sim/guest.h"
 #include "sim/search/random/random_in.h"
+#include "sim/search/random/random_table.h"
 
 #define KIND_MAP(X)                                                          \
     X(CRASH, "crash")                                                        \
@@ -110,8 +111,9 @@ struct world {
     const struct guest *guest;
     struct draws draws;
     struct bytes *out;
-    uint64_t kinds, drawn; /* fault kinds in use; and before `omit` was applied */
-    bool triggers;         /* faults may wait for events: the kind `event` was not ruled out */
+    const struct scenario *scenario; /* the lines before the faults */
+    uint64_t kinds, drawn;           /* fault kinds in use; and before `omit` was applied */
+    bool triggers;       /* faults may wait for events: the kind `event` was not ruled out */
     bool sparse;         /* it has only one wave or only bursts, which other faults would disturb */
     uint64_t calm_ms;    /* when the faults end */
     uint64_t arrived_ms; /* when the last straggler has arrived */
@@ -213,28 +215,14 @@ struct random_row {
 const struct random_row *random_choose_row(struct world *world, const struct random_row *rows,
                                            uint32_t count);
 
-/* Call `put` for 1 to `most` faults, each with a random stream of its own and a time before the
- * calm. `stream` identifies the caller. */
+/* Call `put` for one or more items of the part, each in its own stream and with a time before the
+ * calm. */
 typedef void random_fault(struct world *world, uint64_t at_ms);
-enum random_stream {
-    STREAM_PARTITIONS = 200,
-    STREAM_STRAGGLERS,
-    STREAM_LATE_COPIES,
-    STREAM_TRIGGERS,
-    STREAM_TORN,
-    STREAM_BURSTS,
-    STREAM_REBOOTS,
-    STREAM_DAMAGE,
-    STREAM_MINORITY,
-    STREAM_MEMBERS,
-};
-void random_repeat(struct world *world, enum random_stream stream, uint64_t most,
-                   random_fault *put);
+void random_repeat(struct world *world, enum part_id part, random_fault *put);
 
 /* ---- Byzantine nodes ---- */
-struct scenario;
-/* random_byz_put.c: set `faulty`. `scenario` has the lines of the template. */
-void random_choose_faulty(struct world *world, const struct scenario *scenario);
+/* random_byz_put.c: set `faulty`. */
+void random_choose_faulty(struct world *world);
 /* random_byz_lock.c: set `locks`, for random_choose_faulty. */
 void random_choose_lock(struct world *world);
 /* random_byz.c: the kinds that would never have an effect on this guest. */
@@ -247,14 +235,23 @@ void random_put_restarts(struct world *world);
 
 /* ---- the parts that write faults ---- */
 void random_write_fuzz_line(struct world *world); /* random_faults.c: the `fuzz` line */
-void random_write_faults(struct world *world);    /* random_faults.c: independent faults */
-void random_write_byz(struct world *world);       /* random_byz.c */
-void random_write_network(struct world *world);   /* random_network.c */
-void random_write_events(struct world *world);    /* random_events.c */
-void random_write_damage(struct world *world);    /* random_damage.c */
+/* The sections of random_table.h. Their context is the world. */
+void random_write_faults(void *context); /* random_faults.c: independent faults */
+void random_write_byz(void *context);    /* random_byz.c */
+void random_write_damage(void *context); /* random_damage.c */
+/* random_network.c */
+void random_write_partitions(void *context);
+void random_write_wave(void *context);
+void random_write_stragglers(void *context);
+void random_write_late_copies(void *context);
+/* random_events.c */
+void random_write_storm(void *context);
+void random_write_reboot(void *context);
+void random_write_torn_writes(void *context);
+void random_write_triggers(void *context);
 /* random_leaders.c */
-void random_write_succession(struct world *world);
-void random_write_membership(struct world *world);
+void random_write_succession(void *context);
+void random_write_membership(void *context);
 /* The role that leads: `leader`, or else the first one. NULL if the guest has no role. */
 const char *random_leading_role(const struct guest *guest);
 /* Print a partition into two halves, in which the server order[0] reaches both. It needs three

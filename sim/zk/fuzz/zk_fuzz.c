@@ -2,7 +2,6 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
-#include "base/rand.h"
 #include "base/text.h"
 
 static const char *const profile_names[ZK_FUZZ_PROFILES + 1] = {
@@ -11,8 +10,7 @@ static const char *const profile_names[ZK_FUZZ_PROFILES + 1] = {
     [ZK_FUZZ_DAMAGE] = "damage", [ZK_FUZZ_ALL] = "all",         [ZK_FUZZ_BYZANTINE] = "byzantine",
     [ZK_FUZZ_SASL] = "sasl",     [ZK_FUZZ_PROFILES] = NULL};
 
-#define FUZZ_KIND    0x7a6b66757a7aull
-#define FUZZ_CLIENTS 4u
+#define FUZZ_KIND 0x7a6b66757a7aull
 
 static const char *const kind_names[] = {
 #define X(name, text) text,
@@ -38,11 +36,6 @@ static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
 };
 
 /* ---- random numbers ---- */
-
-void fuzz_stream(struct fuzz *fuzz, uint64_t stream)
-{
-    draws_stream(&fuzz->draws, stream);
-}
 
 uint64_t fuzz_below(struct fuzz *fuzz, uint64_t bound)
 {
@@ -133,11 +126,11 @@ static void put_config(struct fuzz *fuzz)
     fuzz_put_sasl_users(fuzz);
 }
 
-static void write_cluster(struct fuzz *fuzz)
+static void write_cluster(void *context)
 {
     static const uint64_t ticks_ms[] = {200, 500, 2000};
+    struct fuzz *fuzz = context;
 
-    fuzz_stream(fuzz, 1);
     fuzz->voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     if (fuzz->voters == 0) {
         fuzz->voters = fuzz_one_in(fuzz, 20) ? 1 : (fuzz_one_in(fuzz, 2) ? 3 : 5);
@@ -197,7 +190,7 @@ void fuzz_put_honest(struct fuzz *fuzz, const char *between)
 /* A third of the clients start with a random xid, or just before their xids wrap around. */
 static void put_first_xid(struct fuzz *fuzz, uint64_t client)
 {
-    uint64_t draw = rand_keyed(fuzz->ask->seed, FUZZ_KIND, 2, UINT64_MAX - client);
+    uint64_t draw = random_part_fixed(&fuzz->draws, PART_FIRST_XIDS, client);
     uint64_t number = draw >> 33;
 
     switch (draw % 9) {
@@ -218,7 +211,7 @@ static void put_first_xid(struct fuzz *fuzz, uint64_t client)
 void fuzz_put_pings(struct fuzz *fuzz, uint64_t client)
 {
     static const char *const timers[] = {"", "", " pings=c", " pings=kazoo", " pings=rust"};
-    uint64_t draw = rand_keyed(fuzz->ask->seed, FUZZ_KIND, 19, UINT64_MAX - client);
+    uint64_t draw = random_part_fixed(&fuzz->draws, PART_PINGS, client);
 
     fuzz_put(fuzz, fuzz_is_byzantine_world(fuzz) ? "" : timers[draw % ARRAY_COUNT(timers)]);
 }
@@ -227,9 +220,10 @@ void fuzz_put_pings(struct fuzz *fuzz, uint64_t client)
 #define KINDS_WITH_CLIENTS \
     (1ull << KIND_LIE_REPLY | 1ull << KIND_FALSE_SESSION | 1ull << KIND_EQUIVOCATE)
 
-static void write_clients(struct fuzz *fuzz)
+static void write_clients(void *context)
 {
-    fuzz_stream(fuzz, 2);
+    struct fuzz *fuzz = context;
+
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, FUZZ_CLIENTS);
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms reopen=yes", i, fuzz_spread(fuzz, 1000, 12000));
@@ -247,6 +241,7 @@ static void write_clients(struct fuzz *fuzz)
         fuzz_put_pressure_client(fuzz, i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? "\n" : " order=shuffle\n");
     }
+    random_put_warmup(fuzz->ask, "leader ready", fuzz->out);
 }
 
 /* Print " name=N" if `wanted`. The caller generates N in either case, so that omitting a kind of
@@ -265,13 +260,13 @@ static void put_time_range(struct fuzz *fuzz, uint64_t most_us)
     fuzz_print(fuzz, "#us..#us", fuzz_spread(fuzz, 50, 500), high_us);
 }
 
-static void write_fuzz_line(struct fuzz *fuzz)
+static void write_rates(void *context)
 {
+    struct fuzz *fuzz = context;
     bool power = (fuzz_has(fuzz, 1ull << KIND_POWER) && fuzz_has(fuzz, KINDS_CRASH)) ||
                  fuzz_keeps_parts(fuzz);
     bool some;
 
-    fuzz_stream(fuzz, 3);
     fuzz_put(fuzz, "fuzz      delay=");
     put_time_range(fuzz, 20000);
     some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_CUT | 1ull << KIND_BREAK);
@@ -293,6 +288,50 @@ static void write_fuzz_line(struct fuzz *fuzz)
     put_parameter(fuzz, some, "disk      read=#us\n", fuzz_spread(fuzz, 200, 20000));
 }
 
+static void write_queries(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    fuzz_write_queries(fuzz, fuzz->faults_ms);
+}
+
+static void write_stalls(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    random_put_stalls(&fuzz->draws, PART_STALLS, "all", fuzz->faults_ms, fuzz->out);
+}
+
+/* ---- the parts ---- */
+
+static const struct random_part parts[PART_COUNT] = {
+#define X(id, text, ...) {.name = text, __VA_ARGS__},
+    PART_MAP(X)
+#undef X
+};
+
+static uint32_t properties_of(const struct fuzz *fuzz)
+{
+    return (fuzz->voters > 1 ? FUZZ_SEVERAL_VOTERS : 0u) | (fuzz->joiners > 0 ? FUZZ_JOINERS : 0u) |
+           (fuzz->weighted ? FUZZ_WEIGHTS : 0u) |
+           (fuzz->ask->traits.has_commands ? FUZZ_COMMANDS : 0u);
+}
+
+/* The section `cluster` decides the properties and removes kinds, so each gets a new view. */
+void fuzz_write_part(struct fuzz *fuzz, enum part_id part)
+{
+    const struct random_part_world view = {.context = fuzz,
+                                           .draws = &fuzz->draws,
+                                           .out = fuzz->out,
+                                           .kinds = fuzz->kinds,
+                                           .drawn = fuzz->drawn,
+                                           .properties = properties_of(fuzz)};
+
+    random_part_write(&view, part);
+}
+
+/* ---- the kinds of faults ---- */
+
 #define FRAGILE (1ull << KIND_SYNC_LIES | 1ull << KIND_SYNC_FAILS)
 
 /* Omitting disk wipes or power loss also omits the faults that depend on them. */
@@ -310,22 +349,49 @@ static uint64_t with_dependent(uint64_t omit)
 /* These are not faults, so all profiles have them, except for the fixed Byzantine worlds. */
 #define KINDS_EVERYWHERE (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_PRESSURE)
 
+/* Each makes one choice of the part `rare-kinds`, in this order. */
+enum rare {
+    RARE_SETTINGS,
+    RARE_LOAD,
+    RARE_ALONE,
+    RARE_DECAY,
+    RARE_CALM,
+    RARE_NAMES,
+    RARE_PLANNED,
+    RARE_HOLDER,
+    RARE_PRESSURE,
+    RARE_COUNT
+};
+
+static const struct {
+    enum kind kind;
+    uint32_t one_in;
+    bool inverted;     /* one world in `one_in` lacks it */
+    uint64_t excludes; /* kinds of earlier rows */
+} rares[RARE_COUNT] = {
+    [RARE_SETTINGS] = {KIND_SETTINGS, .one_in = 2},
+    [RARE_LOAD] = {KIND_RARE_LOAD, .one_in = 8},
+    [RARE_ALONE] = {KIND_ALONE, .one_in = 40},
+    [RARE_DECAY] = {KIND_DECAY, .one_in = 12},
+    [RARE_CALM] = {KIND_CALM, .one_in = 2},
+    [RARE_NAMES] = {KIND_NAMES, .one_in = 8},
+    [RARE_PLANNED] = {KIND_PLANNED, .one_in = 6},
+    [RARE_HOLDER] = {KIND_HOLDER, .one_in = 4, .inverted = true},
+    /* The large values of rare loads would take thousands of round trips. */
+    [RARE_PRESSURE] = {KIND_PRESSURE, .one_in = 4, .excludes = 1ull << KIND_RARE_LOAD},
+};
+
 /* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
 static uint64_t rare_kinds(struct fuzz *fuzz)
 {
-    uint64_t kinds = 0;
+    uint64_t kinds = fuzz->ask->profile == ZK_FUZZ_DAMAGE ? 1ull << KIND_DECAY : 0;
 
-    fuzz_stream(fuzz, 11);
-    kinds |= fuzz_one_in(fuzz, 2) ? 1ull << KIND_SETTINGS : 0;
-    kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RARE_LOAD : 0;
-    kinds |= fuzz_one_in(fuzz, 40) ? 1ull << KIND_ALONE : 0;
-    kinds |= fuzz_one_in(fuzz, 12) || fuzz->ask->profile == ZK_FUZZ_DAMAGE ? 1ull << KIND_DECAY : 0;
-    kinds |= fuzz_one_in(fuzz, 2) ? 1ull << KIND_CALM : 0;
-    kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_NAMES : 0;
-    kinds |= fuzz_one_in(fuzz, 6) ? 1ull << KIND_PLANNED : 0;
-    kinds |= fuzz_one_in(fuzz, 4) ? 0 : 1ull << KIND_HOLDER;
-    /* The large values of rare loads would take thousands of round trips. */
-    kinds |= fuzz_one_in(fuzz, 4) && (kinds >> KIND_RARE_LOAD & 1) == 0 ? 1ull << KIND_PRESSURE : 0;
+    random_part_enter(&fuzz->draws, PART_RARE_KINDS);
+    for (uint32_t i = 0; i < RARE_COUNT; i++) {
+        const bool chosen = fuzz_one_in(fuzz, rares[i].one_in) != rares[i].inverted;
+
+        kinds |= chosen && (kinds & rares[i].excludes) == 0 ? 1ull << rares[i].kind : 0;
+    }
     kinds |= fuzz_chooses_sasl(fuzz) ? 1ull << KIND_SASL : 0;
     return kinds & (profile_kinds[fuzz->ask->profile] |
                     (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
@@ -338,7 +404,7 @@ static void choose_kinds(struct fuzz *fuzz)
     uint64_t omit = 0;
     uint64_t keep;
 
-    fuzz_stream(fuzz, 5);
+    random_part_enter(&fuzz->draws, PART_KINDS);
     fuzz->faults_ms = fuzz_spread(fuzz, 5000, 30000);
     fuzz->kinds = profile_kinds[fuzz->ask->profile] & ~KINDS_RARE;
     if (fuzz_has(fuzz, KINDS_LIES)) {
@@ -388,7 +454,7 @@ static void choose_kinds(struct fuzz *fuzz)
         fuzz->kinds |= 1ull << KIND_WIPE;
     }
     if (fuzz->ask->traits.has_programs && fuzz->ask->profile == ZK_FUZZ_ALL &&
-        random_chooses_stalls(&fuzz->draws)) {
+        random_chooses_stalls(&fuzz->draws, PART_STALLS)) {
         fuzz->kinds |= 1ull << KIND_STALL;
     }
     if (fuzz->ask->servers > 5) { /* no calm theme has so many */
@@ -413,9 +479,10 @@ static void choose_kinds(struct fuzz *fuzz)
 
 static struct fuzz fuzz_begin(const struct random_ask *ask, struct bytes *out)
 {
-    struct fuzz fuzz = {.ask = ask,
-                        .out = out,
-                        .draws = {.seed = ask->seed, .kind = FUZZ_KIND, .script = ask->script}};
+    struct fuzz fuzz = {
+        .ask = ask,
+        .out = out,
+        .draws = {.parts = parts, .seed = ask->seed, .kind = FUZZ_KIND, .script = ask->script}};
 
     ENSURE(ask->seed != 0 && ask->profile < ZK_FUZZ_PROFILES);
     choose_kinds(&fuzz);
@@ -439,50 +506,31 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
         fuzz_write_calm(&fuzz);
         return;
     }
-    write_cluster(&fuzz);
-    write_clients(&fuzz);
-    random_put_warmup(ask, "leader ready", out);
-    write_fuzz_line(&fuzz);
-    fuzz_write_devices(&fuzz);
-    fuzz_write_sasl(&fuzz);
-    fuzz_write_peer_login(&fuzz);
-    fuzz_write_load(&fuzz);
-    fuzz_write_rare_load(&fuzz);
-    fuzz_write_alone(&fuzz);
-    fuzz_write_decay(&fuzz);
-    fuzz_write_recipes(&fuzz);
-    fuzz_write_mixed(&fuzz);
-    if (!ask->traits.has_commands) {
-        fuzz_write_queries(&fuzz, fuzz.faults_ms);
+    for (uint32_t part = 0; part < PART_COUNT; part++) {
+        fuzz_write_part(&fuzz, (enum part_id)part);
     }
-    fuzz_write_names(&fuzz);
-    fuzz_write_joiners(&fuzz);
-    fuzz_write_planned(&fuzz);
-    fuzz_write_faults(&fuzz);
-    if (fuzz_has(&fuzz, 1ull << KIND_STALL)) {
-        random_put_stalls(&fuzz.draws, "all", fuzz.faults_ms, out);
-    }
-    fuzz_write_cut_holder(&fuzz);
-    fuzz_write_pressure(&fuzz);
-    fuzz_write_lag(&fuzz);
-    fuzz_write_byz(&fuzz);
-    fuzz_write_end(&fuzz);
 }
 
 static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL};
 
+#define ROW(name) (&parts[PART_##name])
+
 /* The choices of rare_kinds, fuzz_chooses_sasl, fuzz_write_recipes and fuzz_write_mixed. */
 static const struct random_rarity rarities[] = {
-    {11, 0, 12, 1ull << KIND_SETTINGS, {12}},
-    {11, 1, 5, 1ull << KIND_RARE_LOAD, {13, 16}},
-    {11, 2, 1, 1ull << KIND_ALONE, {14}},
-    {11, 3, 2, 1ull << KIND_DECAY, {15}},
-    {11, 4, 8, 1ull << KIND_CALM, {17}},
-    {11, 5, 1, 1ull << KIND_NAMES, {18}},
-    {11, 6, 1, 1ull << KIND_PLANNED, {100 + KIND_PLANNED}},
-    {90, 0, 2, 1ull << KIND_SASL, {93, 91}},
-    {7, 0, 1, 0, {7}},
-    {60, 0, 3, 0, {61}},
+    {ROW(RARE_KINDS), RARE_SETTINGS, .weight = 12, 1ull << KIND_SETTINGS, {ROW(SETTINGS)}},
+    {ROW(RARE_KINDS),
+     RARE_LOAD,
+     .weight = 5,
+     1ull << KIND_RARE_LOAD,
+     {ROW(RARE_LOAD), ROW(RARE_WORKLOAD)}},
+    {ROW(RARE_KINDS), RARE_ALONE, .weight = 1, 1ull << KIND_ALONE, {ROW(ALONE)}},
+    {ROW(RARE_KINDS), RARE_DECAY, .weight = 2, 1ull << KIND_DECAY, {ROW(DECAY)}},
+    {ROW(RARE_KINDS), RARE_CALM, .weight = 8, 1ull << KIND_CALM, {ROW(THEME)}},
+    {ROW(RARE_KINDS), RARE_NAMES, .weight = 1, 1ull << KIND_NAMES, {ROW(NAMES)}},
+    {ROW(RARE_KINDS), RARE_PLANNED, .weight = 1, 1ull << KIND_PLANNED, {ROW(PLANNED)}},
+    {ROW(SASL_CHOICE), .weight = 2, 1ull << KIND_SASL, {ROW(SASL), ROW(SASL_SETTINGS)}},
+    {ROW(RECIPES), .weight = 1, .details = {ROW(RECIPES)}},
+    {ROW(MIXED), .weight = 3, .details = {ROW(MIXED_FEATURES)}},
 };
 
 static const struct random_purpose purposes[ZK_FUZZ_PROFILES] = {
@@ -495,6 +543,8 @@ const struct random_maker zk_fuzz = {
     .purposes = purposes,
     .usual = ZK_FUZZ_ALL,
     .kinds = kind_names,
+    .parts = parts,
+    .part_count = PART_COUNT,
     .kinds_of = kinds_of,
     .write = write_world,
     .guards = guards,

@@ -226,9 +226,10 @@ static void put_line(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
 /* ---- twins ---- */
 
 /* Some servers see one twin, the others the other one; sometimes only for a while. */
-static void write_twin(struct fuzz *fuzz)
+void fuzz_write_twin(void *context)
 {
-    fuzz_stream(fuzz, 100 + KIND_TWIN);
+    struct fuzz *fuzz = context;
+
     for (uint64_t i = 1; i <= fuzz_servers(fuzz); i++) {
         if (i == fuzz->liar || fuzz_one_in(fuzz, 2)) {
             continue;
@@ -247,11 +248,11 @@ static void write_twin(struct fuzz *fuzz)
 
 /* ---- a client ---- */
 
-static void write_bad_client(struct fuzz *fuzz)
+void fuzz_write_bad_client(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t client = (uint64_t)fuzz->clients + 1;
 
-    fuzz_stream(fuzz, 100 + KIND_BAD_CLIENT);
     fuzz_print(fuzz, "client    c# reopen=yes order=shuffle\n", client);
     fuzz_print(fuzz, "byz       c# on any noise #", client, fuzz_below(fuzz, 1000000));
     fuzz_print(fuzz, " #ppm until #ms\n", fuzz_spread(fuzz, 10000, 500000), fuzz->faults_ms);
@@ -279,7 +280,7 @@ void fuzz_choose_behaviours(struct fuzz *fuzz)
     uint64_t from = KINDS_BEHAVIOURS;
     uint64_t who;
 
-    fuzz_stream(fuzz, 90);
+    random_part_enter(&fuzz->draws, PART_BEHAVIOURS);
     fuzz->kinds &= ~KINDS_LIES & ~(1ull << KIND_RECONFIG);
     fuzz->kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RECONFIG : 0;
     who = fuzz_below(fuzz, 10);
@@ -311,7 +312,7 @@ void fuzz_choose_faulty(struct fuzz *fuzz)
         fuzz->voters = 5;
     }
     fuzz->observers |= (uint32_t)(fuzz->drawn >> KIND_FAULTY_OBSERVER & 1);
-    draws_stream(&draws, 91);
+    random_part_enter(&draws, PART_FAULTY_SERVERS);
     /* The voter with the largest id is the first leader. */
     fuzz->liar = draws_between(&draws, 1, fuzz->voters);
     if (draws_below(&draws, 8) < ((fuzz->drawn & KINDS_OF_LEADERS) != 0 ? 7u : 2u)) {
@@ -330,7 +331,7 @@ static void write_behaviour(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
     bool scheme = (KINDS_SCHEMES >> kind & 1) != 0;
     uint64_t count;
 
-    fuzz_stream(fuzz, (100 + kind) << 8 | faulty);
+    random_part_enter_item(&fuzz->draws, PART_FORGERIES, kind, faulty);
     count = fuzz_spread(fuzz, 1, scheme ? 2 : 6);
     for (uint64_t i = 0; i < count; i++) {
         if (scheme) {
@@ -341,11 +342,12 @@ static void write_behaviour(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
     }
 }
 
-void fuzz_write_byz(struct fuzz *fuzz)
+void fuzz_write_forgeries(void *context)
 {
+    struct fuzz *fuzz = context;
+
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-        if (!fuzz_has(fuzz, 1ull << kind & KINDS_BEHAVIOURS) || kind == KIND_TWIN ||
-            kind == KIND_BAD_CLIENT) {
+        if (!fuzz_has(fuzz, 1ull << kind & KINDS_FORGED)) {
             continue;
         }
         for (uint64_t id = 1; id <= fuzz_servers(fuzz); id++) {
@@ -353,11 +355,5 @@ void fuzz_write_byz(struct fuzz *fuzz)
                 write_behaviour(fuzz, (enum kind)kind, id);
             }
         }
-    }
-    if (fuzz_has(fuzz, 1ull << KIND_TWIN)) {
-        write_twin(fuzz);
-    }
-    if (fuzz_has(fuzz, 1ull << KIND_BAD_CLIENT)) {
-        write_bad_client(fuzz);
     }
 }

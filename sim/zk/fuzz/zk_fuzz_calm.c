@@ -313,7 +313,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
     struct bytes text;
     struct fuzz own;
 
-    fuzz_stream(fuzz, 17);
+    random_part_enter(&fuzz->draws, PART_THEME);
     fuzz->tick_ms = ticks_ms[fuzz_below(fuzz, ARRAY_COUNT(ticks_ms))];
     fuzz->voters = voters[fuzz_below(fuzz, ARRAY_COUNT(voters))];
     fuzz->voters = asked != 0 ? asked : fuzz->voters;

@@ -1,15 +1,13 @@
 /* zk_fuzz_devices.c - worlds in which dataDir and dataLogDir are on separate devices. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define DEVICES_STREAM 80u
-
 /* One world in three has separate devices. If its disks can stall, each device also stalls
  * alone. */
-void fuzz_write_devices(struct fuzz *fuzz)
+void fuzz_write_devices(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t count;
 
-    fuzz_stream(fuzz, DEVICES_STREAM);
     if (!fuzz_one_in(fuzz, 3)) {
         return;
     }

@@ -143,7 +143,7 @@ static void put_repairs(struct fuzz *fuzz)
  * queued ones would take minutes. */
 static void put_slow_disks(struct fuzz *fuzz)
 {
-    fuzz_stream(fuzz, 9);
+    random_part_enter(&fuzz->draws, PART_SLOW_DISKS);
     for (uint64_t server = 1; server <= fuzz_servers(fuzz); server++) {
         uint64_t low_ms = fuzz_between(fuzz, 50, 100);
         uint64_t high_ms = fuzz_between(fuzz, 100, 200);
@@ -184,11 +184,11 @@ static void put_faulty_end(struct fuzz *fuzz)
     }
 }
 
-void fuzz_write_end(struct fuzz *fuzz)
+void fuzz_write_end(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t idle_ms;
 
-    fuzz_stream(fuzz, 8);
     if (fuzz_is_byzantine_world(fuzz)) { /* the effects of forged messages may come late */
         idle_ms = fuzz_one_in(fuzz, 2) ? fuzz_between(fuzz, 10000, 60000) : 0;
     } else {
@@ -204,7 +204,7 @@ void fuzz_write_end(struct fuzz *fuzz)
                fuzz->faults_ms + 6000);
     put_faulty_end(fuzz);
     put_slow_disks(fuzz);
-    fuzz_stream(fuzz, 10);
+    random_part_enter(&fuzz->draws, PART_EXPECTATIONS);
     if (fuzz->joiners == 0 && fuzz->liar == 0 && fuzz->voters > 1 && fuzz_one_in(fuzz, 2) &&
         !fuzz->weighted && !fuzz_has(fuzz, 1ull << KIND_DECAY)) {
         put_core_end(fuzz);

@@ -508,30 +508,31 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
 }
 
 /* The number of faults differs by kind. */
-void fuzz_write_faults(struct fuzz *fuzz)
+void fuzz_write_faults(void *context)
 {
+    struct fuzz *fuzz = context;
     const uint64_t few = 1ull << KIND_SITE | 1ull << KIND_MEMORY | KINDS_LOSS;
 
     for (uint32_t kind = 0; kind < KIND_STALL; kind++) {
         uint64_t count;
 
-        fuzz_stream(fuzz, 100 + kind);
-        if ((fuzz->drawn & 1ull << kind & ~(1ull << KIND_POWER) & ~KINDS_LIES & ~KINDS_RARE) == 0) {
+        if ((fuzz->drawn & 1ull << kind & KINDS_TIMED) == 0) {
             continue;
         }
-        count = fuzz_spread(fuzz, 1, few >> kind & 1 ? 3 : 12);
+        random_part_enter_variant(&fuzz->draws, PART_FAULTS, kind);
+        count = fuzz_spread(fuzz, 1, few >> kind & 1 ? 3 : FUZZ_FAULTS_MOST);
         /* If a disk ignored fsync twice, later files could survive while earlier ones are lost, and
          * no file would reveal that. */
         count = kind == KIND_SYNC_LIES ? 1 : count;
         for (uint64_t i = 0; i < count; i++) {
             uint64_t at_ms;
 
-            fuzz_stream(fuzz, (100 + kind) << 8 | (i + 1)); /* so that one can be left out */
+            random_part_enter_item(&fuzz->draws, PART_FAULTS, kind, i + 1);
             at_ms = fuzz_between(fuzz, 100, fuzz->faults_ms);
             if (fuzz_has(fuzz, 1ull << kind)) {
                 put_fault(fuzz, (enum kind)kind, at_ms);
             }
-            fuzz_stream(fuzz, (200 + kind) << 8 | (i + 1));
+            random_part_enter_item(&fuzz->draws, PART_NEAR_REQUESTS, kind, i + 1);
             fuzz_write_requests_near(fuzz, at_ms);
         }
     }

@@ -2,8 +2,8 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
-#include "sim/search/random/draws.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
+#include "sim/zk/fuzz/zk_fuzz_table.h"
 
 /* Kinds of faults; a profile is a set of them, and each world leaves some out. */
 #define KIND_MAP(X)                                                                           \
@@ -148,9 +148,6 @@ struct fuzz {
 };
 
 /* ---- random numbers: zk_fuzz.c ---- */
-/* Each part of a world has its own random stream, so that changing one part does not affect the
- * others. */
-void fuzz_stream(struct fuzz *fuzz, uint64_t stream);
 uint64_t fuzz_below(struct fuzz *fuzz, uint64_t bound);
 uint64_t fuzz_between(struct fuzz *fuzz, uint64_t low, uint64_t high); /* both included */
 bool fuzz_one_in(struct fuzz *fuzz, uint64_t count);
@@ -198,6 +195,9 @@ void fuzz_put_pings(struct fuzz *fuzz, uint64_t client);
 void fuzz_put_honest(struct fuzz *fuzz, const char *between);
 
 /* ---- parts of a world: zk_fuzz_load.c, zk_fuzz_faults.c, zk_fuzz_byz.c, zk_fuzz_end.c ---- */
+/* Write a section of zk_fuzz_table.h, if the world meets its conditions. The functions with a
+ * `context`, which is the `struct fuzz`, are called only in this way. */
+void fuzz_write_part(struct fuzz *fuzz, enum part_id part);
 /* An operation for a client: a verb with its arguments. */
 void fuzz_put_operation(struct fuzz *fuzz, uint64_t client);
 /* Print extra zoo.cfg lines, each after its separator: zk_fuzz_settings.c. */
@@ -211,12 +211,12 @@ size_t fuzz_find(const struct bytes *text, size_t from, struct span part);
 bool fuzz_sets_long_watches(struct fuzz *fuzz);
 /* Print the cluster options that the world's rare load needs. */
 void fuzz_put_workload(struct fuzz *fuzz);
-void fuzz_write_load(struct fuzz *fuzz);
+void fuzz_write_load(void *context);
 /* For some faults, a few requests in quick succession that are in progress at `at_ms`. */
 void fuzz_write_requests_near(struct fuzz *fuzz, uint64_t at_ms);
-void fuzz_write_rare_load(struct fuzz *fuzz);
-void fuzz_write_alone(struct fuzz *fuzz);
-void fuzz_write_decay(struct fuzz *fuzz);
+void fuzz_write_rare_load(void *context);
+void fuzz_write_alone(void *context);
+void fuzz_write_decay(void *context);
 /* A whole world in which little happens: zk_fuzz_calm.c. */
 void fuzz_write_calm(struct fuzz *fuzz);
 /* Print the world of a theme with settings, and perhaps with one more fault: zk_fuzz_vary.c. A
@@ -227,11 +227,11 @@ void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms);
 /* The same at a given event, such as "on any starts". */
 void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment);
 /* A client with an ephemeral node that can no longer send: zk_fuzz_stranded.c. */
-void fuzz_write_cut_holder(struct fuzz *fuzz);
+void fuzz_write_cut_holder(void *context);
 /* A new client must be able to write. `core` is its servers, as in "s1,s2"; NULL for all. */
 void fuzz_put_last_write(struct fuzz *fuzz, const char *core);
 /* Separate devices for dataDir and dataLogDir: zk_fuzz_devices.c. */
-void fuzz_write_devices(struct fuzz *fuzz);
+void fuzz_write_devices(void *context);
 void fuzz_write_calm_stall(struct fuzz *fuzz);
 /* Calm worlds that fork the history: a member is wiped and the rest continue; three servers are
  * scaled to one and back to three: zk_fuzz_fork.c. */
@@ -264,11 +264,11 @@ void fuzz_write_flapping(struct fuzz *fuzz);
  * client line, and the timeline. fuzz_write_readers is a calm world. */
 void fuzz_put_pressure_settings(struct fuzz *fuzz);
 void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client);
-void fuzz_write_pressure(struct fuzz *fuzz);
+void fuzz_write_pressure(void *context);
 void fuzz_write_readers(struct fuzz *fuzz);
 /* Lag files: zk_fuzz_lag.c. The parts of an ordinary world are zoo.cfg lines and the timeline. */
 void fuzz_put_lag_settings(struct fuzz *fuzz);
-void fuzz_write_lag(struct fuzz *fuzz);
+void fuzz_write_lag(void *context);
 /* A fault while a lag file is written. */
 void fuzz_put_lag_fault(struct fuzz *fuzz);
 /* Calm worlds in which one server waits for another: zk_fuzz_links.c. */
@@ -293,28 +293,28 @@ void fuzz_put_ensemble(struct fuzz *fuzz);
 /* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_print. */
 void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in);
 /* In some worlds, rounds of random requests on a few znodes: zk_fuzz_mixed.c. */
-void fuzz_write_mixed(struct fuzz *fuzz);
+void fuzz_write_mixed(void *context);
 void fuzz_write_mixed_rounds(struct fuzz *fuzz, uint64_t rounds, uint64_t period_ms);
 /* In some worlds, four-letter words and admin commands until that time: zk_fuzz_planned.c. */
 void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms);
 bool fuzz_has_recipes(struct fuzz *fuzz);
-void fuzz_write_recipes(struct fuzz *fuzz);
-void fuzz_write_names(struct fuzz *fuzz);
+void fuzz_write_recipes(void *context);
+void fuzz_write_names(void *context);
 /* SASL: zk_fuzz_sasl.c. The parts are zoo.cfg lines, options of the cluster line, an option of a
  * client line, and the timeline. */
 bool fuzz_chooses_sasl(struct fuzz *fuzz);
 void fuzz_put_sasl_settings(struct fuzz *fuzz);
 void fuzz_put_sasl_users(struct fuzz *fuzz);
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client);
-void fuzz_write_sasl(struct fuzz *fuzz);
+void fuzz_write_sasl(void *context);
 /* Intruders among the servers, and restarts that switch quorum SASL on: zk_fuzz_peer_login.c. */
-void fuzz_write_peer_login(struct fuzz *fuzz);
-void fuzz_write_planned(struct fuzz *fuzz);
+void fuzz_write_peer_login(void *context);
+void fuzz_write_planned(void *context);
 /* The lines of a calm world that follow its cluster and clients: zk_fuzz_planned.c. */
 void fuzz_write_planned_rounds(struct fuzz *fuzz);
-void fuzz_write_joiners(struct fuzz *fuzz);
-void fuzz_write_faults(struct fuzz *fuzz);
-void fuzz_write_end(struct fuzz *fuzz);
+void fuzz_write_joiners(void *context);
+void fuzz_write_faults(void *context);
+void fuzz_write_end(void *context);
 /* See random_maker.write_recovery. */
 void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out);
 /* If the server refuses to start with its files, it gets an empty disk. */
@@ -329,7 +329,9 @@ static inline bool fuzz_keeps_parts(const struct fuzz *fuzz)
 void fuzz_choose_behaviours(struct fuzz *fuzz);
 /* Choose the Byzantine servers, and add voters or an observer if they need that. */
 void fuzz_choose_faulty(struct fuzz *fuzz);
-void fuzz_write_byz(struct fuzz *fuzz);
+void fuzz_write_forgeries(void *context);
+void fuzz_write_twin(void *context);
+void fuzz_write_bad_client(void *context);
 /* One behaviour of a kind in KINDS_SCHEMES, by the server `faulty`: zk_fuzz_schemes.c. */
 void fuzz_put_scheme(struct fuzz *fuzz, enum kind kind, uint64_t faulty);
 

@@ -2,14 +2,12 @@
  * leader has little memory for that. So its packets go through lag files. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define LAG_STREAM 140000u /* and the next two */
-
 #define KINDS_LAG \
     (1ull << KIND_HOLD | 1ull << KIND_NARROW | 1ull << KIND_PAUSE | 1ull << KIND_SLOW_LINK)
 
 static bool fuzz_lags(struct fuzz *fuzz)
 {
-    fuzz_stream(fuzz, LAG_STREAM);
+    random_part_enter(&fuzz->draws, PART_LAG_SETTINGS);
     return (fuzz_one_in(fuzz, 2) || fuzz->observers > 0) && fuzz->voters > 1 &&
            !fuzz->ask->traits.has_commands && fuzz_has(fuzz, 1ull << KIND_SETTINGS) &&
            (fuzz->drawn & KINDS_LAG) != 0;
@@ -32,7 +30,7 @@ void fuzz_put_lag_fault(struct fuzz *fuzz)
     static const char *const full_disks[] = {
         "full self nth=1 for 4s", "full self nth=[1..9] for 4s", "full self for [5..2000]ms"};
 
-    fuzz_stream(fuzz, LAG_STREAM + 2);
+    random_part_enter(&fuzz->draws, PART_LAG_FAULT);
     if (!fuzz_one_in(fuzz, 4) && (fuzz->drawn >> KIND_DISK_FULL & 1) != 0) {
         if (fuzz_has(fuzz, 1ull << KIND_DISK_FULL)) {
             fuzz_print(fuzz, "at 0s\nbefore any appends lag.* until #ms", fuzz->faults_ms);
@@ -46,7 +44,7 @@ void fuzz_put_lag_fault(struct fuzz *fuzz)
 }
 
 /* c80 writes at another server. c81 holds a lock at the one that lags, and syncs and writes there. */
-void fuzz_write_lag(struct fuzz *fuzz)
+void fuzz_write_lag(void *context)
 {
     static const struct {
         enum kind kind;
@@ -55,6 +53,7 @@ void fuzz_write_lag(struct fuzz *fuzz)
                   {KIND_NARROW, "narrow all -> s# [100..800] for [1000..3000]ms\n"},
                   {KIND_PAUSE, "pause s# for [300..2000]ms\n"},
                   {KIND_SLOW_LINK, "delay all -> s# [100..200]ms..[200..600]ms for 2s\n"}};
+    struct fuzz *fuzz = context;
     uint64_t server;
     uint64_t cause;
     uint64_t at_ms;
@@ -63,7 +62,7 @@ void fuzz_write_lag(struct fuzz *fuzz)
     if (!fuzz_lags(fuzz)) {
         return;
     }
-    fuzz_stream(fuzz, LAG_STREAM + 1);
+    random_part_enter(&fuzz->draws, PART_LAG);
     server = fuzz->observers > 0 ? fuzz->voters + 1 : fuzz_between(fuzz, 1, fuzz->voters - 1);
     for (cause = fuzz_below(fuzz, 4); (fuzz->drawn >> causes[cause].kind & 1) == 0;) {
         cause = (cause + 1) % 4;

@@ -143,7 +143,7 @@ static void put_owners(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
 
-    fuzz_stream(fuzz, 19);
+    random_part_enter(&fuzz->draws, PART_OWNERS);
     for (uint64_t client = 1; client <= fuzz->clients; client++) {
         if (!fuzz_one_in(fuzz, 3)) {
             fuzz_print(fuzz, "every #ms until #ms c# create /own# -e\n",
@@ -153,11 +153,11 @@ static void put_owners(struct fuzz *fuzz)
     fuzz->draws = outer;
 }
 
-void fuzz_write_load(struct fuzz *fuzz)
+void fuzz_write_load(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t big;
 
-    fuzz_stream(fuzz, 4);
     for (uint64_t i = 0; i < FUZZ_NODES / 2; i++) {
         fuzz_print(fuzz, "at 1ms    c1 create /x# \"0\"\n", i);
     }
@@ -255,12 +255,14 @@ static void put_recipe(struct fuzz *fuzz, uint64_t client, uint64_t recipe)
  * would never finish. */
 bool fuzz_has_recipes(struct fuzz *fuzz)
 {
-    fuzz_stream(fuzz, 7);
+    random_part_enter(&fuzz->draws, PART_RECIPES);
     return fuzz_one_in(fuzz, 3) && !fuzz->short_epochs;
 }
 
-void fuzz_write_recipes(struct fuzz *fuzz)
+void fuzz_write_recipes(void *context)
 {
+    struct fuzz *fuzz = context;
+
     if (!fuzz_has_recipes(fuzz)) {
         return;
     }
@@ -292,9 +294,10 @@ void fuzz_write_recipes(struct fuzz *fuzz)
     }
 }
 
-void fuzz_write_joiners(struct fuzz *fuzz)
+void fuzz_write_joiners(void *context)
 {
-    fuzz_stream(fuzz, 6);
+    struct fuzz *fuzz = context;
+
     for (uint64_t i = fuzz_servers(fuzz) - fuzz->joiners; i < fuzz_servers(fuzz); i++) {
         fuzz_print(fuzz, "at #ms start s#\n", fuzz_between(fuzz, 0, 2000), i + 1);
     }

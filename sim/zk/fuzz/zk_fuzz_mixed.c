@@ -6,8 +6,6 @@
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define MIXED_STREAM 60u
-
 enum feature {
     EPHEMERALS = 1,
     SEQUENCES = 2,
@@ -431,22 +429,22 @@ void fuzz_write_mixed_rounds(struct fuzz *fuzz, uint64_t rounds, uint64_t period
 {
     struct mix mix = {.fuzz = fuzz};
 
-    fuzz_stream(fuzz, MIXED_STREAM + 1);
+    random_part_enter(&fuzz->draws, PART_MIXED_FEATURES);
     for (uint32_t feature = 1; feature <= QUOTAS; feature *= 2) {
         mix.features |= fuzz_one_in(fuzz, feature >= ACLS ? 3 : 2) ? feature : 0;
     }
     for (uint64_t round = 1; round <= rounds; round++) {
-        fuzz_stream(fuzz, MIXED_STREAM << 8 | round);
+        random_part_enter_item(&fuzz->draws, PART_MIXED, 0, round);
         put_round(&mix, 500 + (round - 1) * period_ms);
     }
 }
 
 /* The checks of these requests are off with Byzantine nodes. */
-void fuzz_write_mixed(struct fuzz *fuzz)
+void fuzz_write_mixed(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t rounds;
 
-    fuzz_stream(fuzz, MIXED_STREAM);
     if (!fuzz_one_in(fuzz, 3) || fuzz_is_byzantine_world(fuzz)) {
         return;
     }

@@ -15,14 +15,11 @@ static const char *const dns_faults[] = {
 };
 #define DNS_FAULTS (sizeof(dns_faults) / sizeof(dns_faults[0]))
 
-void fuzz_write_names(struct fuzz *fuzz)
+void fuzz_write_names(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t count;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_NAMES)) {
-        return;
-    }
-    fuzz_stream(fuzz, 18);
     count = fuzz_between(fuzz, 1, 6);
     for (uint64_t i = 0; i < count; i++) {
         fuzz_print(fuzz, "at #ms ", fuzz_below(fuzz, fuzz->faults_ms));

@@ -4,8 +4,6 @@
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define PEER_LOGIN_STREAM 95u
-
 #define KEYS(learner, server)                                                        \
     "config=\"quorum.auth.enableSasl=true\\nquorum.auth.learnerRequireSasl=" learner \
     "\\nquorum.auth.serverRequireSasl=" server "\"\n"
@@ -58,14 +56,10 @@ static void write_switch_on(struct fuzz *fuzz)
     }
 }
 
-void fuzz_write_peer_login(struct fuzz *fuzz)
+void fuzz_write_peer_login(void *context)
 {
-    /* With reconfiguration, a server starts from the zoo.cfg that it has rewritten itself. */
-    if (!fuzz_has(fuzz, 1ull << KIND_SASL) || !fuzz_has(fuzz, 1ull << KIND_CRASH) ||
-        fuzz_has(fuzz, 1ull << KIND_ALONE) || fuzz->voters == 1 || fuzz->joiners > 0) {
-        return;
-    }
-    fuzz_stream(fuzz, PEER_LOGIN_STREAM);
+    struct fuzz *fuzz = context;
+
     if (fuzz->peers_log_in) {
         write_intruder(fuzz);
     } else if (fuzz_one_in(fuzz, 2)) {

@@ -3,8 +3,7 @@
 #include "sim/zk/facts/zk_planned.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define ROUND_MS       8000u
-#define QUERIES_STREAM 62u
+#define ROUND_MS 8000u
 
 /* ---- among other faults ---- */
 
@@ -37,20 +36,17 @@ static void put_hand_over(struct fuzz *fuzz, uint64_t at_ms)
     }
 }
 
-void fuzz_write_planned(struct fuzz *fuzz)
+void fuzz_write_planned(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t count;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_PLANNED)) {
-        return;
-    }
-    fuzz_stream(fuzz, 100 + KIND_PLANNED);
-    count = fuzz_between(fuzz, 1, 6);
+    count = fuzz_between(fuzz, 1, FUZZ_PLANNED_MOST);
     for (uint64_t i = 0; i < count; i++) {
         uint64_t at_ms;
         uint64_t what;
 
-        fuzz_stream(fuzz, (100 + KIND_PLANNED) << 8 | (i + 1));
+        random_part_enter_item(&fuzz->draws, PART_PLANNED, 0, i + 1);
         at_ms = fuzz_between(fuzz, 100, fuzz->faults_ms);
         what = fuzz_below(fuzz, 4);
         if (what == 0) {
@@ -77,7 +73,7 @@ void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms)
     if (fuzz_is_byzantine_world(fuzz)) {
         return;
     }
-    fuzz_stream(fuzz, QUERIES_STREAM);
+    random_part_enter(&fuzz->draws, PART_QUERIES);
     for (size_t i = 0; i < names.len; i++) {
         count += names.at[i] == '|' ? 1 : 0;
     }

@@ -2,8 +2,6 @@
  * and calm worlds with mixes of clients at a small memory budget. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define PRESSURE_STREAM 130000u
-
 /* ---- ordinary worlds ---- */
 
 /* With these limits, the replies of the usual workload are large. */
@@ -12,7 +10,7 @@ void fuzz_put_pressure_settings(struct fuzz *fuzz)
     struct draws outer = fuzz->draws;
 
     if (fuzz_has(fuzz, 1ull << KIND_PRESSURE)) {
-        fuzz_stream(fuzz, PRESSURE_STREAM);
+        random_part_enter(&fuzz->draws, PART_PRESSURE_SETTINGS);
         fuzz_print(fuzz, "\\nterrarium.sendQueueBytes=#", fuzz_spread(fuzz, 16, 2000));
         fuzz_print(fuzz, "\\nterrarium.unreadBytes=#", fuzz_spread(fuzz, 100, 30000));
         fuzz_print(fuzz, "\\nterrarium.peerQueueBytes=#", fuzz_spread(fuzz, 16, 4000));
@@ -26,7 +24,7 @@ void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client)
 {
     struct draws outer = fuzz->draws;
 
-    fuzz_stream(fuzz, PRESSURE_STREAM + 10 + client);
+    random_part_enter_variant(&fuzz->draws, PART_PRESSURE_CLIENTS, client - 1);
     if (fuzz_has(fuzz, 1ull << KIND_PRESSURE) && !fuzz_one_in(fuzz, 5)) {
         fuzz_print(fuzz, " socket=#", fuzz_spread(fuzz, 16, 1000));
         /* The last write of c1 has a deadline, and would wait behind its backlog. */
@@ -38,7 +36,7 @@ void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client)
 }
 
 /* Bursts of output, and faults at the moments when a connection begins to wait. */
-void fuzz_write_pressure(struct fuzz *fuzz)
+void fuzz_write_pressure(void *context)
 {
     static const char *const bursts[] = {
         "get /p times=[2..12]",
@@ -48,11 +46,8 @@ void fuzz_write_pressure(struct fuzz *fuzz)
         "addwatch /p -r",
         "set /p \"$n,\" bytes=[1..600] times=[1..8]",
     };
+    struct fuzz *fuzz = context;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_PRESSURE)) {
-        return;
-    }
-    fuzz_stream(fuzz, PRESSURE_STREAM + 1);
     fuzz_print(fuzz, "at 1ms    c1 create /p \"0\" bytes=[1..600]\n");
     for (uint64_t left = fuzz_between(fuzz, 1, 4); left > 0; left--) {
         uint64_t deaf_ms;

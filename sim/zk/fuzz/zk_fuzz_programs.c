@@ -5,9 +5,6 @@
 #include "sim/programs/programs.h"
 #include "sim/scenario/scenario.h"
 
-#define FAULTS_MOST        6u
-#define LOST_MESSAGES_MOST 6u
-
 /* ---- what the programs can take ---- */
 
 /* Faults of clocks are missing, because no lease survives them. */
@@ -172,11 +169,11 @@ static void put_lost_message(struct fuzz *fuzz, const struct base *base)
 
 static void put_ensemble_faults(struct fuzz *fuzz)
 {
-    fuzz_stream(fuzz, 300);
+    random_part_enter(&fuzz->draws, PART_ENSEMBLE_PAUSE);
     if (fuzz_one_in(fuzz, 6) && fuzz_has(fuzz, 1ull << KIND_PAUSE)) {
         fuzz_print(fuzz, "at #ms pause all for [1..20]s\n", fuzz_between(fuzz, 1, fuzz->faults_ms));
     }
-    fuzz_stream(fuzz, 301);
+    random_part_enter(&fuzz->draws, PART_ENSEMBLE_WIPE);
     if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_WIPE)) {
         fuzz_print(fuzz,
                    "at #ms allow-fork\n          crash all\n          wipe all\n"
@@ -191,7 +188,7 @@ void fuzz_write_applications(struct fuzz *fuzz)
     uint32_t voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     uint64_t faults;
 
-    fuzz_stream(fuzz, 1);
+    random_part_enter(&fuzz->draws, PART_APPLICATIONS);
     fuzz->faults_ms = fuzz_between(fuzz, 20, 45) * 1000;
     fuzz->voters = voters == 0 ? 3 : voters;
     if (base.scenario != NULL && base.scenario->cluster != NULL) {
@@ -208,17 +205,17 @@ void fuzz_write_applications(struct fuzz *fuzz)
     if (!base.has_fuzz) {
         fuzz_print(fuzz, "fuzz      delay=[50..500]us..[600..20000]us\n");
     }
-    faults = fuzz_between(fuzz, 2, FAULTS_MOST);
+    faults = fuzz_between(fuzz, 2, APPLICATION_FAULTS_MOST);
     for (uint64_t i = 0; i < faults; i++) {
-        fuzz_stream(fuzz, 200 + i);
+        random_part_enter_variant(&fuzz->draws, PART_APPLICATION_FAULTS, i);
         put_fault(fuzz, &base);
     }
     put_ensemble_faults(fuzz);
     if (fuzz_has(fuzz, 1ull << KIND_STALL)) {
-        random_put_stalls(&fuzz->draws, "clients", fuzz->faults_ms, fuzz->out);
+        random_put_stalls(&fuzz->draws, PART_STALLS, "clients", fuzz->faults_ms, fuzz->out);
     }
     for (uint64_t i = 0; i < LOST_MESSAGES_MOST; i++) {
-        fuzz_stream(fuzz, 310 + i);
+        random_part_enter_variant(&fuzz->draws, PART_LOST_MESSAGES, i);
         if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_BREAK)) {
             put_lost_message(fuzz, &base);
         }

@@ -89,7 +89,7 @@ static uint64_t workload_of(struct fuzz *fuzz)
     struct draws outer = fuzz->draws;
     uint64_t row;
 
-    fuzz_stream(fuzz, 16);
+    random_part_enter(&fuzz->draws, PART_RARE_WORKLOAD);
     row = fuzz_below(fuzz, WORKLOADS);
     fuzz->draws = outer;
     while (!workload_fits(fuzz, row)) {
@@ -112,15 +112,12 @@ void fuzz_put_workload(struct fuzz *fuzz)
 }
 
 /* One client of the world has one of these workloads. */
-void fuzz_write_rare_load(struct fuzz *fuzz)
+void fuzz_write_rare_load(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t times;
     uint64_t row;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_RARE_LOAD)) {
-        return;
-    }
-    fuzz_stream(fuzz, 13);
     row = workload_of(fuzz);
     /* One round of large values already fills the buffers, and costs as much as several worlds. */
     times = fuzz_between(fuzz, 1, workloads[row].cluster[0] == '\0' ? 4 : 2);
@@ -136,15 +133,12 @@ void fuzz_write_rare_load(struct fuzz *fuzz)
 /* ---- a formerly standalone server ---- */
 
 /* The server joins an ensemble that lacks its data, so it may have the only copy. */
-void fuzz_write_alone(struct fuzz *fuzz)
+void fuzz_write_alone(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t server;
     uint64_t last;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_ALONE)) {
-        return;
-    }
-    fuzz_stream(fuzz, 14);
     server = fuzz_between(fuzz, 1, fuzz->voters);
     last = fuzz_between(fuzz, 1, 20);
     fuzz_print(fuzz, "history   s# zxid=0:#\n", server, last);
@@ -197,15 +191,12 @@ static void put_decay(struct fuzz *fuzz, uint64_t server)
 /* The same minority repeatedly loses part of its acknowledged data, even if the other servers do
  * not have that data yet. An intact copy of each committed transaction always remains. A server
  * that has not finished its first start is spared: without syncedZxid it refuses corrupt files. */
-void fuzz_write_decay(struct fuzz *fuzz)
+void fuzz_write_decay(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t servers;
     uint64_t first;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_DECAY) || fuzz->voters == 1 || fuzz->weighted) {
-        return; /* with weights a single server may be more than a minority */
-    }
-    fuzz_stream(fuzz, 15);
     servers = fuzz_between(fuzz, 1, (fuzz->voters - 1) / 2);
     first = fuzz_below(fuzz, fuzz->voters);
     for (uint64_t i = 0; i < servers; i++) {

@@ -5,8 +5,7 @@
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define SASL_STREAM 90u /* and the next three */
-#define VISITOR     21u /* the number of a client whose logins may fail */
+#define VISITOR 21u /* the number of a client whose logins may fail */
 
 /* Some names are prefixes of others. Only admin can be a super user. */
 static const char *const users[] = {"alice:secret-1", "al:secret-2", "bob:secret-3",
@@ -41,18 +40,9 @@ static const char *const operations[] = {
     "whoami",
 };
 
-/* Continue with another stream, and return the state to restore afterwards. */
-static struct draws enter_stream(struct fuzz *fuzz, uint64_t stream)
-{
-    struct draws outer = fuzz->draws;
-
-    fuzz_stream(fuzz, stream);
-    return outer;
-}
-
 bool fuzz_chooses_sasl(struct fuzz *fuzz)
 {
-    fuzz_stream(fuzz, SASL_STREAM);
+    random_part_enter(&fuzz->draws, PART_SASL_CHOICE);
     return fuzz_one_in(fuzz, 6) || fuzz->ask->profile == ZK_FUZZ_SASL;
 }
 
@@ -62,12 +52,12 @@ void fuzz_put_sasl_settings(struct fuzz *fuzz)
         "\\nsessionRequireClientSASLAuth=true",
         "\\nenforce.auth.enabled=true\\nenforce.auth.schemes=sasl"};
     static const char *const supers[] = {"", "\\nsuperUser=admin", "\\nsuperUser.ops=admin"};
-    struct draws outer;
+    const struct draws outer = fuzz->draws;
 
     if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
         return;
     }
-    outer = enter_stream(fuzz, SASL_STREAM + 1);
+    random_part_enter(&fuzz->draws, PART_SASL_SETTINGS);
     fuzz_put(fuzz, FUZZ_PICK(fuzz, supers));
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nletAnySaslUserDoX=anyuser" : "");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\\nallowSaslFailedClients=true" : "");
@@ -92,12 +82,12 @@ void fuzz_put_sasl_users(struct fuzz *fuzz)
 
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
 {
-    struct draws outer;
+    const struct draws outer = fuzz->draws;
 
     if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
         return;
     }
-    outer = enter_stream(fuzz, (SASL_STREAM + 2) << 8 | client);
+    random_part_enter_item(&fuzz->draws, PART_SASL_LOGINS, 0, client);
     if (!fuzz_one_in(fuzz, 3) || (fuzz->needs_login && client != VISITOR)) {
         fuzz_put(fuzz, " login=");
         fuzz_put(fuzz, FUZZ_PICK(fuzz, users));
@@ -167,14 +157,11 @@ static void put_change(struct fuzz *fuzz, uint64_t client)
     fuzz_print(fuzz, "c# reopen\n", client);
 }
 
-void fuzz_write_sasl(struct fuzz *fuzz)
+void fuzz_write_sasl(void *context)
 {
+    struct fuzz *fuzz = context;
     uint64_t changes;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
-        return;
-    }
-    fuzz_stream(fuzz, SASL_STREAM + 3);
     fuzz_print(fuzz, "client    c# timeout=#ms reopen=yes order=shuffle", (uint64_t)VISITOR,
                fuzz_spread(fuzz, 1000, 12000));
     fuzz_put_sasl_login(fuzz, VISITOR);

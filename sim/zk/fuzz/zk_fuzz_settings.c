@@ -130,7 +130,7 @@ void fuzz_put_settings(struct fuzz *fuzz)
     uint64_t before = SETTINGS;
     uint32_t chosen = 0;
 
-    fuzz_stream(fuzz, 12);
+    random_part_enter(&fuzz->draws, PART_SETTINGS);
     count = fuzz_spread(fuzz, 1, 10);
     for (uint64_t i = 0; i < count; i++) {
         bool for_observers = i == 0 && fuzz_one_in(fuzz, 2) && fuzz->observers > 0;

@@ -6,8 +6,6 @@
 
 #include <inttypes.h>
 
-#define SPELLING_STREAM 22u
-
 /* The texts are escaped for a scenario file. Keys stay intact, so that a search finds them. */
 static const struct spelling {
     const char *before, *between, *after;
@@ -59,7 +57,7 @@ void fuzz_respell_settings(struct fuzz *fuzz, size_t from)
     struct draws outer = fuzz->draws;
     struct bytes lines;
 
-    fuzz_stream(fuzz, SPELLING_STREAM);
+    random_part_enter(&fuzz->draws, PART_SPELLING);
     bytes_init(&lines, fuzz->out->mem);
     if (fuzz_one_in(fuzz, 4) && fuzz_has(fuzz, 1ull << KIND_SETTINGS) && !fuzz->out->failed) {
         /* This is the default. The rewrite must remove the line, and keep a comment before it. */

@@ -137,15 +137,13 @@ void fuzz_write_holder(struct fuzz *fuzz)
 }
 
 /* Servers go on sending it events, so only the lease makes it time out before its session ends. */
-void fuzz_write_cut_holder(struct fuzz *fuzz)
+void fuzz_write_cut_holder(void *context)
 {
     static const char *const cuts[] = {"cut c90 -> all\n", "cut c90 -> all\n", "isolate c90\n"};
     static const char *const timers[] = {"", " pings=c", " pings=kazoo"}; /* Rust's has no bound */
 
-    if (!fuzz_has(fuzz, 1ull << KIND_HOLDER)) {
-        return;
-    }
-    fuzz_stream(fuzz, 20);
+    struct fuzz *fuzz = context;
+
     fuzz_print(fuzz, "client    c90 timeout=[1000..4000]ms order=shuffle");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, timers));
     fuzz_put_sasl_login(fuzz, 90);

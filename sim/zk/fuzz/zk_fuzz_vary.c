@@ -108,11 +108,11 @@ void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragil
     }
     put_relaxed(fuzz, theme, end + 1);
     fuzz->faults_ms = FAULTS_MS;
-    fuzz_stream(fuzz, 21);
+    random_part_enter(&fuzz->draws, PART_THEME_FAULT);
     if (fuzz_has(fuzz, 1ull << KIND_EVENT)) {
         fuzz_put_event(fuzz, fuzz_spread(fuzz, 1, 8000));
     }
-    fuzz_write_cut_holder(fuzz);
+    fuzz_write_part(fuzz, PART_HOLDER);
     if (has_text(theme, 0, end, "lagMemoryBytes")) {
         fuzz_put_lag_fault(fuzz);
     }

@@ -1,0 +1,62 @@
+/* random_part.h - the engine of both generators: a world is made of named parts.
+ *
+ * Each generator has one table of parts (random_table.h, sim/zk/fuzz/zk_fuzz_table.h). A row names
+ * the random streams of its part, and code can reach a stream only through a row. So a change in
+ * one part does not affect the others, and the choices of two parts are independent.
+ *
+ * A row with `write` is a section of an ordinary world. The sections appear in the order of the
+ * table, each if the world meets the conditions in its row. The other rows make choices for the
+ * whole world or inside a section, and their code enters the stream itself. */
+#ifndef SIM_SEARCH_RANDOM_RANDOM_PART_H
+#define SIM_SEARCH_RANDOM_RANDOM_PART_H
+
+#include "sim/search/random/draws.h"
+
+#define RANDOM_ITEM_BITS 8u
+#define RANDOM_ITEMS_MAX ((1u << RANDOM_ITEM_BITS) - 1)
+
+struct random_part {
+    const char *name;
+
+    /* Variant v has the stream `stream + v`, and its item i has `(stream + v) << 8 | i`. Seeds and
+     * the corpus files of guided search depend on these numbers. */
+    uint64_t stream;
+    uint32_t variants;  /* one for each client, round, ...; 0: only variant 0 */
+    uint64_t per_kind;  /* or one for each of these kinds of faults */
+    uint32_t items;     /* the most faults of a variant, each of which can be omitted alone */
+    bool fixed;         /* it uses only random_part_fixed */
+    const char *shares; /* a part with the same stream; no world may depend on both */
+
+    uint64_t needs;     /* the world has all these kinds of faults, */
+    uint64_t needs_any; /* and one of these, unless there are none, */
+    uint64_t excludes;  /* and none of these */
+    bool despite_omit;  /* omitted kinds count too, so that its other choices stay the same */
+    uint32_t when;      /* the world has all these properties of its generator, */
+    uint32_t unless;    /* and none of these */
+    /* Gets random_part_world.context. A part with one variant is already in its stream. */
+    void (*write)(void *context);
+};
+
+/* What the engine knows of a world. */
+struct random_part_world {
+    void *context;
+    struct draws *draws;
+    const struct bytes *out;
+    uint64_t kinds, drawn; /* after and before some were omitted */
+    uint32_t properties;
+};
+
+/* Continue at the start of a stream of draws->parts[part]. Items count from 1. */
+void random_part_enter(struct draws *draws, uint32_t part);
+void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t variant);
+void random_part_enter_item(struct draws *draws, uint32_t part, uint64_t variant, uint64_t item);
+/* 64 random bits that depend only on the seed, so that guided search cannot edit them. They come
+ * from the far end of the stream, which no other kind of part reaches. */
+uint64_t random_part_fixed(const struct draws *draws, uint32_t part, uint64_t nth);
+
+/* Write a section, if the world meets its conditions. Other parts write nothing. */
+void random_part_write(const struct random_part_world *world, uint32_t part);
+
+bool random_part_has_variant(const struct random_part *part, uint64_t variant);
+
+#endif
