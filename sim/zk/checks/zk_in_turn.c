@@ -3,7 +3,7 @@
  *
  * Exempt: syncLimit and two ticks after a fault on the client's path. A client that is told to
  * leave, exceeds a limit or lacks a required login. A connection that an earlier attempt of the
- * client may take over. */
+ * client may take over, or that its server had when it was synchronised by SNAP. */
 #include "base/array.h"
 #include "protocol/admin/admin.h"
 #include "protocol/client/client.h"
@@ -101,6 +101,15 @@ static bool expired_by_fault(struct zk_run *zk, const struct zk_client *client)
     const struct zk_session *session = zk_session_find(zk, client->session);
 
     return session != NULL && zk_sessions_was_unheard(zk, session);
+}
+
+/* A learner that receives a snapshot disconnects the clients that it has kept. */
+static bool lost_to_snapshot(const struct zk_run *zk, const struct zk_client *client)
+{
+    const struct zk_server *server = &zk->servers[client->server];
+
+    return server->role != ROLE_LEADING && server->synced && server->mode == SYNC_SNAP &&
+           client->state_us <= server->role_us;
 }
 
 /* Like guest_link_well_us. Over a link that is still slow, an attempt that the client abandoned
@@ -210,7 +219,7 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
     if (!zk_clients_is_loss(zk, client, effect) || !zk_must_keep_client(zk, client) ||
         asked_too_much(zk, client) || zk_flow_has_evicted(zk, client) ||
         zk_planned_disconnects(zk, client) || expired_by_fault(zk, client) ||
-        zk_identity_is_refused(zk, client) ||
+        lost_to_snapshot(zk, client) || zk_identity_is_refused(zk, client) ||
         (!zk->config.leader_serves && zk->servers[client->server].role == ROLE_LEADING)) {
         return;
     }
