@@ -1,6 +1,10 @@
-/* The tables of parts of both generators: each part has random streams of its own. */
+/* The tables of parts of both generators: each part has random streams of its own, and is
+ * independent of the others. */
+#include "base/array.h"
+#include "sim/help_pulse.h"
 #include "sim/search/random/random_part.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
+#include "sim/zk/zookeeper.h"
 
 #include <check.h>
 #include <string.h>
@@ -72,13 +76,105 @@ START_TEST(variants_and_items_count_as_streams)
 }
 END_TEST
 
+/* ---- pairs ---- */
+
+#define SEEDS    4000u
+#define FEATURES 128u /* the kinds of faults, and then the sections */
+
+struct pairs {
+    uint32_t worlds[FEATURES][FEATURES];
+};
+
+static void count_world(struct pairs *pairs, uint64_t kinds, uint64_t sections)
+{
+    uint32_t present[FEATURES];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < FEATURES; i++) {
+        if (((i < 64 ? kinds : sections) >> i % 64 & 1) != 0) {
+            present[count++] = i;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t j = 0; j <= i; j++) {
+            pairs->worlds[present[i]][present[j]]++;
+        }
+    }
+}
+
+static void count_pairs(struct random_ask ask, bool apart, struct pairs *pairs)
+{
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    memset(pairs, 0, sizeof(*pairs));
+    for (ask.seed = 1; ask.seed <= SEEDS; ask.seed++) {
+        struct random_part_audit audit = {.apart = apart};
+        const struct draws_script script = {.base = ask.seed, .audit = &audit};
+
+        ask.script = &script;
+        random_write(&ask, &text);
+        count_world(pairs, random_maker_of(ask.guest)->kinds_of(&ask), audit.written);
+    }
+    bytes_drop(&text);
+}
+
+static const char *name_of(const struct random_maker *maker, uint32_t feature)
+{
+    return feature < 64 ? maker->kinds[feature] : maker->parts[feature - 64].name;
+}
+
+static const char *const profiles[] = {"all", "byzantine"};
+
+/* Parts need and exclude each other, so the product of their frequencies predicts nothing. The
+ * reference is the same generator with streams that are certain to be unrelated. */
+START_TEST(pairs_occur_as_often_as_chance_predicts)
+{
+    static const char *const lines[] = {"cluster pulse servers=[4..5]", "client c1", NULL};
+    static struct pairs found;
+    static struct pairs expected;
+    struct guest guest = pulse_guest;
+    struct random_ask ask = {.guest = _i % 2 == 0 ? &zookeeper_guest : &guest};
+    const struct random_maker *maker = makers[_i % 2];
+    uint32_t frequent = 0;
+
+    guest.worlds = lines;
+    while (strcmp(maker->profiles[ask.profile], profiles[_i / 2]) != 0) {
+        ask.profile++;
+    }
+
+    count_pairs(ask, false, &found);
+    count_pairs(ask, true, &expected);
+
+    for (uint32_t i = 0; i < FEATURES; i++) {
+        for (uint32_t j = 0; j <= i; j++) {
+            const int64_t one = found.worlds[i][j];
+            const int64_t other = expected.worlds[i][j];
+
+            /* The variance of the difference is below the sum, so this allows for 4.5 sigma. */
+            if ((one - other) * (one - other) > 20 * (one + other)) {
+                ck_abort_msg("%d worlds have %s and %s, instead of about %d", (int)one,
+                             name_of(maker, i), name_of(maker, j), (int)other);
+            }
+            frequent += i >= 64 && other >= 100 ? 1 : 0;
+        }
+    }
+    ck_assert_uint_gt(frequent, 50);
+}
+END_TEST
+
 Suite *suite_zk_parts(void)
 {
     Suite *suite = suite_create("zk_parts");
     TCase *tcase = tcase_create("parts");
 
-    tcase_add_loop_test(tcase, parts_share_no_name_and_only_declared_streams, 0, 2);
+    tcase_add_loop_test(tcase, parts_share_no_name_and_only_declared_streams, 0,
+                        ARRAY_COUNT(makers));
     tcase_add_test(tcase, variants_and_items_count_as_streams);
+    tcase_add_loop_test(tcase, pairs_occur_as_often_as_chance_predicts, 0,
+                        ARRAY_COUNT(makers) * ARRAY_COUNT(profiles));
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -33,7 +33,8 @@ struct draws_script {
     uint64_t base;                  /* replaces the seed for values without an edit */
     const struct draws_edit *edits; /* of several that apply to a value, the last one counts */
     uint32_t edit_count;
-    struct draws_log *log; /* every choice is appended to it; may be NULL */
+    struct draws_log *log;           /* every choice is appended to it; may be NULL */
+    struct random_part_audit *audit; /* may be NULL */
 };
 
 struct random_part;

@@ -11,6 +11,11 @@ bool random_part_has_variant(const struct random_part *part, uint64_t variant)
     return variant == 0 || variant < part->variants;
 }
 
+static struct random_part_audit *audit_of(const struct draws *draws)
+{
+    return draws->script == NULL ? NULL : draws->script->audit;
+}
+
 /* ---- streams ---- */
 
 /* Item 0 stands for the variant itself. */
@@ -36,9 +41,11 @@ void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t vari
 void random_part_enter_item(struct draws *draws, uint32_t part, uint64_t variant, uint64_t item)
 {
     const struct random_part *row = &draws->parts[part];
+    const struct random_part_audit *audit = audit_of(draws);
 
     ENSURE(!row->fixed);
     draws->stream = stream_of(row, variant, item);
+    draws->stream |= audit != NULL && audit->apart ? (uint64_t)part << 32 : 0;
     draws->nth = 0;
 }
 
@@ -65,6 +72,8 @@ static bool belongs_in(const struct random_part *part, const struct random_part_
 void random_part_write(const struct random_part_world *world, uint32_t part)
 {
     const struct random_part *row = &world->draws->parts[part];
+    struct random_part_audit *audit = audit_of(world->draws);
+    const size_t len = world->out->len;
 
     if (row->write == NULL || !belongs_in(row, world)) {
         return;
@@ -73,4 +82,8 @@ void random_part_write(const struct random_part_world *world, uint32_t part)
         random_part_enter(world->draws, part);
     }
     row->write(world->context);
+    if (audit != NULL && world->out->len > len) {
+        ENSURE(part < 64);
+        audit->written |= 1ull << part;
+    }
 }

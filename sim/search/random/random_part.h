@@ -46,6 +46,12 @@ struct random_part_world {
     uint32_t properties;
 };
 
+/* For testing that the parts are independent: see draws_script. */
+struct random_part_audit {
+    bool apart;       /* give every part other values than all the others, whatever its row says */
+    uint64_t written; /* gets a bit for each section that has written a line */
+};
+
 /* Continue at the start of a stream of draws->parts[part]. Items count from 1. */
 void random_part_enter(struct draws *draws, uint32_t part);
 void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t variant);

@@ -48,8 +48,13 @@ enum {
       .unless = WORLD_SPARSE, .write = random_write_reboot)                                        \
     X(TORN_WRITES, "torn-writes", .stream = 204, .items = 4, .needs = BIT(TEAR),                   \
       .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE, .write = random_write_torn_writes)           \
-    X(TRIGGERS, "triggers", .stream = 8, .shares = "behaviours",                                   \
-      .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE, .write = random_write_triggers)              \
+    X(TRIGGERS, "triggers", .stream = 8, .shares = "behaviours", .excludes = KINDS_LIES,           \
+      .despite_omit = true, .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
+      .write = random_write_triggers)                                                              \
+    /* The same for the worlds that depend on `behaviours`. */                                     \
+    X(BYZANTINE_TRIGGERS, "byzantine-triggers", .stream = 13, .needs_any = KINDS_LIES,             \
+      .despite_omit = true, .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
+      .write = random_write_triggers)                                                              \
     X(DAMAGE, "damage", .stream = 207, .items = 6, .needs_any = KINDS_DAMAGE,                      \
       .write = random_write_damage)                                                                \
     X(ATTACK, "attack", .stream = 10, .shares = "succession", .write = random_write_byz)           \
