@@ -16,103 +16,103 @@
 #define CONFIG_SNAP_COUNT 100000 /* at this default, large trees are saved less often: store.h */
 
 /* X(field, "key", default, min, max). Times are in the unit that the field's name gives. */
-#define CONFIG_NUMBER_MAP(X)                                                                     \
-    /* time */                                                                                   \
-    X(tick_ms, "tickTime", 3000, 1, 3600000)                                                     \
-    X(init_ticks, "initLimit", 0, 0, 1000000)                                                    \
-    X(sync_ticks, "syncLimit", 0, 0, 1000000)                                                    \
-    X(connect_ticks, "connectToLearnerMasterLimit", 0, 0, 1000000) /* 0: initLimit */            \
-    X(min_session_ms, "minSessionTimeout", -1, -1, INT32_MAX)      /* resolved: 2 ticks */       \
-    X(max_session_ms, "maxSessionTimeout", -1, -1, INT32_MAX)      /* resolved: 20 ticks */      \
-    /* ports */                                                                                  \
-    X(client_port, "clientPort", 0, 0, 65535) /* 0: none */                                      \
-    X(secure_client_port, "secureClientPort", 0, 0, 65535)                                       \
-    X(observer_master_port, "observerMasterPort", 0, 0, 65535)                                   \
-    X(client_backlog, "clientPortListenBacklog", -1, -1, 65535)                                  \
-    X(client_conns_per_host_max, "maxClientCnxns", 60, -1, INT32_MAX) /* <= 0: no limit */       \
-    X(conns_max, "maxCnxns", 0, 0, INT32_MAX) /* 0: only Terrarium's limit */                    \
-    X(sessionless_conn_ms, "nio.sessionlessCnxnTimeout", 10000, 1, INT32_MAX)                    \
-    /* election */                                                                               \
-    X(election_algorithm, "electionAlg", 3, 3, 3)                                                \
-    X(connect_ms, "cnxTimeout", 5000, 1, INT32_MAX)                                              \
-    X(election_opening_ms, "quorumCnxnTimeoutMs", -1, -1,                                        \
-      INT32_MAX) /* <= 0: tickTime*syncLimit */                                                  \
-    X(election_bind_tries, "electionPortBindRetry", 3, 0, INT32_MAX) /* 0: forever */            \
-    X(notification_min_ms, "fastleader.minNotificationInterval", 200, 1, INT32_MAX)              \
-    X(notification_max_ms, "fastleader.maxNotificationInterval", 60000, 1, INT32_MAX)            \
-    X(leader_epoch_wait_ms, "leader.maxTimeToWaitForEpoch", 1000, -1, INT32_MAX)                 \
-    X(leader_connect_delay_ms, "leaderConnectDelayDuringRetryMs", 100, 0, INT32_MAX)             \
-    X(observer_reconnect_ms, "observer.reconnectDelayMs", 0, 0, INT32_MAX)                       \
-    X(observer_election_ms, "observer.election.DelayMs", 200, 0, INT32_MAX)                      \
-    X(quorum_cnxn_threads, "quorum.cnxn.threads.size", 20, 1, INT32_MAX)                         \
-    X(reachability_check_ms, "multiAddress.reachabilityCheckTimeoutMs", 1000, 1, INT32_MAX)      \
-    /* broadcast and synchronisation */                                                          \
-    X(outstanding_max, "globalOutstandingLimit", 1000, 1, INT32_MAX)                             \
-    X(commit_log_count, "commitLogCount", 500, 1, 1000000)                                       \
-    X(snap_syncs_max, "leader.maxConcurrentSnapSyncs", 10, 1, INT32_MAX)                         \
-    X(diff_syncs_max, "leader.maxConcurrentDiffSyncs", 100, 1, INT32_MAX)                        \
-    X(observer_master_bytes, "observerMaster.sizeLimit", 33554432, 1, INT64_MAX)                 \
-    X(batch_max, "maxBatchSize", 1000, 1, INT32_MAX)                                             \
-    X(flush_delay_ms, "flushDelay", 0, 0, INT32_MAX)                                             \
-    X(write_queue_poll_ms, "maxWriteQueuePollTime", -1, -1, INT32_MAX)                           \
-    /* storage */                                                                                \
-    X(snap_count, "snapCount", CONFIG_SNAP_COUNT, 0, INT64_MAX)          /* raised to 2 */       \
-    X(snap_size_kib, "snapSizeLimitInKb", 4194304, INT64_MIN, INT64_MAX) /* <= 0: off */         \
-    X(prealloc_kib, "preAllocSize", 65536, 0, 4194304)                                           \
-    X(log_size_kib, "txnLogSizeLimitInKb", -1, -1, INT64_MAX)                                    \
-    X(sync_warning_ms, "fsync.warningthresholdms", 1000, 0, INT64_MAX)                           \
-    X(purge_retain, "autopurge.snapRetainCount", 3, 0, INT32_MAX) /* raised to 3 */              \
-    X(purge_hours, "autopurge.purgeInterval", 0, -1, INT32_MAX)   /* resolved: purge_ms */       \
-    /* requests */                                                                               \
-    X(frame_max, "jute.maxbuffer", 1048575, 1024, INT32_MAX)                                     \
-    X(frame_extra, "jute.maxbuffer.extrasize", -1, -1, INT32_MAX) /* resolved: frame_max */      \
-    X(throttle_requests, "request_throttle_max_requests", 0, 0, INT32_MAX)                       \
-    X(throttle_stall_ms, "request_throttle_stall_time", 100, 0, INT32_MAX)                       \
-    X(throttled_op_wait_ms, "throttled_op_wait_time", 0, 0, INT32_MAX)                           \
-    X(large_request_bytes, "largeRequestThreshold", -1, -1, INT32_MAX)                           \
-    X(large_requests_bytes, "largeRequestMaxBytes", 104857600, 1, INT32_MAX)                     \
-    X(container_check_ms, "znode.container.checkIntervalMs", 60000, 1, INT32_MAX)                \
-    X(container_per_minute, "znode.container.maxPerMinute", 10000, 1, INT32_MAX)                 \
-    X(container_unused_ms, "znode.container.maxNeverUsedIntervalMs", 0, 0, INT64_MAX)            \
-    X(response_cache, "maxResponseCacheSize", 400, 0, INT32_MAX)                                 \
-    X(children_cache, "maxGetChildrenResponseCacheSize", 400, 0, INT32_MAX)                      \
-    X(throttle_shutdown_ms, "request_throttler.shutdownTimeout", 10000, 0, INT32_MAX)            \
-    X(handshakes_max, "netty.server.outstandingHandshake.limit", -1, -1, INT32_MAX)              \
-    X(ack_log_count, "leader.ackLoggingFrequency", 1000, 1, INT32_MAX)                           \
-    /* administration */                                                                         \
-    X(admin_port, "admin.serverPort", 8080, 0, 65535)                                            \
-    X(admin_idle_ms, "admin.idleTimeout", 30000, 0, INT32_MAX)                                   \
-    X(admin_http_version, "admin.httpVersion", 11, 9, 20)                                        \
-    X(admin_rate_us, "admin.rateLimiterIntervalInMS", 300000, 0, INT64_MAX) /* really us */      \
-    X(metrics_port, "metricsProvider.httpPort", 7000, 0, 65535)                                  \
-    X(metrics_tls_port, "metricsProvider.httpsPort", -1, -1, 65535) /* none */                   \
-    X(metrics_workers, "metricsProvider.numWorkerThreads", 1, 0, INT32_MAX)                      \
-    X(metrics_queue, "metricsProvider.maxQueueSize", 1000000, 1, INT32_MAX)                      \
-    X(metrics_shutdown_ms, "metricsProvider.workerShutdownTimeoutMs", 1000, 0, INT32_MAX)        \
-    X(pause_warn_ms, "jvm.pause.warn-threshold.ms", 10000, 0, INT64_MAX)                         \
-    X(pause_info_ms, "jvm.pause.info-threshold.ms", 1000, 0, INT64_MAX)                          \
-    X(pause_sleep_ms, "jvm.pause.sleep.time.ms", 500, 1, INT64_MAX)                              \
-    /* Terrarium's own limits */                                                                 \
-    X(accepted_max, "terrarium.maxConnections", 60000, 1, 1000000)                               \
-    X(sessions_max, "terrarium.maxSessions", 1000000, 1, 100000000)                              \
-    X(learners_max, "terrarium.maxLearners", 256, 1, 65536)                                      \
-    X(session_requests_max, "terrarium.maxSessionRequests", 1000, 1, 1000000)                    \
-    X(send_queue_bytes, "terrarium.sendQueueBytes", 1048576, 16, 1073741824) /* then pause */    \
-    X(send_limit_bytes, "terrarium.sendLimitBytes", 268435456, 1048576,                          \
-      INT64_MAX)                                                           /* then close */      \
-    X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */      \
-    X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX) /* resolved: see budget.h */       \
-    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
-    X(flight_bytes, "terrarium.flightBytes", 0, 0, INT64_MAX) /* see budget.h */                 \
-    X(lag_memory_bytes, "terrarium.lagMemoryBytes", 0, 0, INT64_MAX / 2)   /* see budget.h */    \
-    X(lag_file_bytes, "terrarium.lagFileBytes", 17179869184, 0, INT64_MAX) /* zab_lag.c */       \
-    X(peer_queue_bytes, "terrarium.peerQueueBytes", 65536, 16, 1073741824) /* zab_link.h */      \
-    X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000)          /* idle */            \
-    X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                      \
-    X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                               \
-    X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                  \
-    X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */ \
-    X(silence_ms, "terrarium.electionSilenceMs", 5000, 100, INT32_MAX)                           \
+#define CONFIG_NUMBER_MAP(X)                                                                      \
+    /* time */                                                                                    \
+    X(tick_ms, "tickTime", 3000, 1, 3600000)                                                      \
+    X(init_ticks, "initLimit", 0, 0, 1000000)                                                     \
+    X(sync_ticks, "syncLimit", 0, 0, 1000000)                                                     \
+    X(connect_ticks, "connectToLearnerMasterLimit", 0, 0, 1000000) /* 0: initLimit */             \
+    X(min_session_ms, "minSessionTimeout", -1, -1, INT32_MAX)      /* resolved: 2 ticks */        \
+    X(max_session_ms, "maxSessionTimeout", -1, -1, INT32_MAX)      /* resolved: 20 ticks */       \
+    /* ports */                                                                                   \
+    X(client_port, "clientPort", 0, 0, 65535) /* 0: none */                                       \
+    X(secure_client_port, "secureClientPort", 0, 0, 65535)                                        \
+    X(observer_master_port, "observerMasterPort", 0, 0, 65535)                                    \
+    X(client_backlog, "clientPortListenBacklog", -1, -1, 65535)                                   \
+    X(client_conns_per_host_max, "maxClientCnxns", 60, -1, INT32_MAX) /* <= 0: no limit */        \
+    X(conns_max, "maxCnxns", 0, 0, INT32_MAX) /* 0: only Terrarium's limit */                     \
+    X(sessionless_conn_ms, "nio.sessionlessCnxnTimeout", 10000, 1, INT32_MAX)                     \
+    /* election */                                                                                \
+    X(election_algorithm, "electionAlg", 3, 3, 3)                                                 \
+    X(connect_ms, "cnxTimeout", 5000, 1, INT32_MAX)                                               \
+    X(election_opening_ms, "quorumCnxnTimeoutMs", -1, -1,                                         \
+      INT32_MAX) /* <= 0: tickTime*syncLimit */                                                   \
+    X(election_bind_tries, "electionPortBindRetry", 3, 0, INT32_MAX) /* 0: forever */             \
+    X(notification_min_ms, "fastleader.minNotificationInterval", 200, 1, INT32_MAX)               \
+    X(notification_max_ms, "fastleader.maxNotificationInterval", 60000, 1, INT32_MAX)             \
+    X(leader_epoch_wait_ms, "leader.maxTimeToWaitForEpoch", 1000, -1, INT32_MAX)                  \
+    X(leader_connect_delay_ms, "leaderConnectDelayDuringRetryMs", 100, 0, INT32_MAX)              \
+    X(observer_reconnect_ms, "observer.reconnectDelayMs", 0, 0, INT32_MAX)                        \
+    X(observer_election_ms, "observer.election.DelayMs", 200, 0, INT32_MAX)                       \
+    X(quorum_cnxn_threads, "quorum.cnxn.threads.size", 20, 1, INT32_MAX)                          \
+    X(reachability_check_ms, "multiAddress.reachabilityCheckTimeoutMs", 1000, 1, INT32_MAX)       \
+    /* broadcast and synchronisation */                                                           \
+    X(outstanding_max, "globalOutstandingLimit", 1000, 1, INT32_MAX)                              \
+    X(commit_log_count, "commitLogCount", 500, 1, 1000000)                                        \
+    X(snap_syncs_max, "leader.maxConcurrentSnapSyncs", 10, 1, INT32_MAX)                          \
+    X(diff_syncs_max, "leader.maxConcurrentDiffSyncs", 100, 1, INT32_MAX)                         \
+    X(observer_master_bytes, "observerMaster.sizeLimit", 33554432, 1, INT64_MAX)                  \
+    X(batch_max, "maxBatchSize", 1000, 1, INT32_MAX)                                              \
+    X(flush_delay_ms, "flushDelay", 0, 0, INT32_MAX)                                              \
+    X(write_queue_poll_ms, "maxWriteQueuePollTime", -1, -1, INT32_MAX)                            \
+    /* storage */                                                                                 \
+    X(snap_count, "snapCount", CONFIG_SNAP_COUNT, 0, INT64_MAX)          /* raised to 2 */        \
+    X(snap_size_kib, "snapSizeLimitInKb", 4194304, INT64_MIN, INT64_MAX) /* <= 0: off */          \
+    X(prealloc_kib, "preAllocSize", 65536, 0, 4194304)                                            \
+    X(log_size_kib, "txnLogSizeLimitInKb", -1, -1, INT64_MAX)                                     \
+    X(sync_warning_ms, "fsync.warningthresholdms", 1000, 0, INT64_MAX)                            \
+    X(purge_retain, "autopurge.snapRetainCount", 3, 0, INT32_MAX) /* raised to 3 */               \
+    X(purge_hours, "autopurge.purgeInterval", 0, -1, INT32_MAX)   /* resolved: purge_ms */        \
+    /* requests */                                                                                \
+    X(frame_max, "jute.maxbuffer", 1048575, 1024, INT32_MAX)                                      \
+    X(frame_extra, "jute.maxbuffer.extrasize", -1, -1, INT32_MAX) /* resolved: frame_max */       \
+    X(throttle_requests, "request_throttle_max_requests", 0, 0, INT32_MAX)                        \
+    X(throttle_stall_ms, "request_throttle_stall_time", 100, 0, INT32_MAX)                        \
+    X(throttled_op_wait_ms, "throttled_op_wait_time", 0, 0, INT32_MAX)                            \
+    X(large_request_bytes, "largeRequestThreshold", -1, -1, INT32_MAX)                            \
+    X(large_requests_bytes, "largeRequestMaxBytes", 104857600, 1, INT32_MAX)                      \
+    X(container_check_ms, "znode.container.checkIntervalMs", 60000, 1, INT32_MAX)                 \
+    X(container_per_minute, "znode.container.maxPerMinute", 10000, 1, INT32_MAX)                  \
+    X(container_unused_ms, "znode.container.maxNeverUsedIntervalMs", 0, 0, INT64_MAX)             \
+    X(response_cache, "maxResponseCacheSize", 400, 0, INT32_MAX)                                  \
+    X(children_cache, "maxGetChildrenResponseCacheSize", 400, 0, INT32_MAX)                       \
+    X(throttle_shutdown_ms, "request_throttler.shutdownTimeout", 10000, 0, INT32_MAX)             \
+    X(handshakes_max, "netty.server.outstandingHandshake.limit", -1, -1, INT32_MAX)               \
+    X(ack_log_count, "leader.ackLoggingFrequency", 1000, 1, INT32_MAX)                            \
+    /* administration */                                                                          \
+    X(admin_port, "admin.serverPort", 8080, 0, 65535)                                             \
+    X(admin_idle_ms, "admin.idleTimeout", 30000, 0, INT32_MAX)                                    \
+    X(admin_http_version, "admin.httpVersion", 11, 9, 20)                                         \
+    X(admin_rate_us, "admin.rateLimiterIntervalInMS", 300000, 0, INT64_MAX) /* really us */       \
+    X(metrics_port, "metricsProvider.httpPort", 7000, 0, 65535)                                   \
+    X(metrics_tls_port, "metricsProvider.httpsPort", -1, -1, 65535) /* none */                    \
+    X(metrics_workers, "metricsProvider.numWorkerThreads", 1, 0, INT32_MAX)                       \
+    X(metrics_queue, "metricsProvider.maxQueueSize", 1000000, 1, INT32_MAX)                       \
+    X(metrics_shutdown_ms, "metricsProvider.workerShutdownTimeoutMs", 1000, 0, INT32_MAX)         \
+    X(pause_warn_ms, "jvm.pause.warn-threshold.ms", 10000, 0, INT64_MAX)                          \
+    X(pause_info_ms, "jvm.pause.info-threshold.ms", 1000, 0, INT64_MAX)                           \
+    X(pause_sleep_ms, "jvm.pause.sleep.time.ms", 500, 1, INT64_MAX)                               \
+    /* Terrarium's own limits */                                                                  \
+    X(accepted_max, "terrarium.maxConnections", 60000, 1, 1000000)                                \
+    X(sessions_max, "terrarium.maxSessions", 1000000, 1, 100000000)                               \
+    X(learners_max, "terrarium.maxLearners", 256, 1, 65536)                                       \
+    X(session_requests_max, "terrarium.maxSessionRequests", 1000, 1, 1000000)                     \
+    X(send_queue_bytes, "terrarium.sendQueueBytes", 1048576, 16, 1073741824) /* then pause */     \
+    X(send_limit_bytes, "terrarium.sendLimitBytes", 268435456, 1048576,                           \
+      INT64_MAX)                                                           /* then close */       \
+    X(history_bytes, "terrarium.historyBytes", 67108864, 65536, INT64_MAX) /* commit log */       \
+    X(buffer_bytes, "terrarium.bufferBytes", 0, 0, INT64_MAX)        /* resolved: see budget.h */ \
+    X(unread_bytes, "terrarium.unreadBytes", 0, 0, INT64_MAX)        /* see budget.h */           \
+    X(flight_bytes, "terrarium.flightBytes", 0, 0, INT64_MAX)        /* see budget.h */           \
+    X(lag_memory_bytes, "terrarium.lagMemoryBytes", 0, 0, INT64_MAX) /* see budget.h */           \
+    X(lag_file_bytes, "terrarium.lagFileBytes", 17179869184, 0, INT64_MAX) /* zab_lag.c */        \
+    X(peer_queue_bytes, "terrarium.peerQueueBytes", 65536, 16, 1073741824) /* zab_link.h */       \
+    X(proposals_max, "terrarium.maxProposals", 16384, 1, 1000000)          /* idle */             \
+    X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                       \
+    X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                                \
+    X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                   \
+    X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */  \
+    X(silence_ms, "terrarium.electionSilenceMs", 5000, 100, INT32_MAX)                            \
     X(settle_ms, "terrarium.electionSettleMs", 200, 0, 60000)
 
 /* X(field, "key", default). Values are true/false or yes/no, case-insensitive. As in Apache,

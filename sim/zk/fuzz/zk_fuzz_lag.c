@@ -43,7 +43,7 @@ void fuzz_put_lag_fault(struct fuzz *fuzz)
     }
 }
 
-/* c80 writes at another server. c81 holds a lock at the one that lags, and syncs and writes there. */
+/* c80 writes at another server. c81 holds a lock, syncs and writes at the one that lags. */
 void fuzz_write_lag(void *context)
 {
     static const struct {
