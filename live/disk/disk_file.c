@@ -16,6 +16,8 @@
 
 /* Start writeback of a snapshot after this many bytes, so that its final sync is short. */
 #define DISK_PUSH_BYTES (8u << 20)
+/* Temporary files grow under load, and an fsync of the log waits for the writeback in progress. */
+#define DISK_SCRATCH_PUSH_BYTES (256u << 10)
 
 enum err disk_err(int number)
 {
@@ -311,7 +313,8 @@ static int disk_append(struct disk_lane *lane, const struct disk_job *job)
     open->last_len = job->len;
     if (lane->prealloc == 0) {
         open->unwritten += job->len;
-        if (open->unwritten >= DISK_PUSH_BYTES) {
+        if (open->unwritten >=
+            (job->dir == DISK_SCRATCH ? DISK_SCRATCH_PUSH_BYTES : DISK_PUSH_BYTES)) {
             sync_file_range(open->fd, (off_t)(open->end - open->unwritten), (off_t)open->unwritten,
                             SYNC_FILE_RANGE_WRITE);
             open->unwritten = 0;

@@ -8,7 +8,8 @@
 #define APPEND_LEAST_BYTES (UINT64_C(128) << 10)
 #define APPEND_MOST_BYTES  (UINT64_C(8) << 20)
 #define READ_BYTES         (UINT64_C(1) << 20)
-#define FILE_BYTES         (UINT64_C(32) << 20)
+/* Removing a larger file delays the log, if the file system discards the blocks that it frees. */
+#define FILE_BYTES (UINT64_C(2) << 20)
 
 static uint64_t queue_least(uint64_t a, uint64_t b)
 {
