@@ -249,7 +249,8 @@ static struct disk_open *disk_open(struct disk_lane *lane, const char *path)
  * syncs write no metadata. Errors are ignored: then the log simply grows. */
 static void disk_write_zeros(struct disk_open *open, uint64_t to)
 {
-    static const _Alignas(DISK_BLOCK) uint8_t zeros[65536];
+    /* Not const, which would store it in the program file. */
+    static _Alignas(DISK_BLOCK) uint8_t zeros[65536];
     uint64_t from = open->padded > open->end ? open->padded : open->end;
 
     if (open->direct) { /* whole blocks; `padded` is past the block that contains the end */
