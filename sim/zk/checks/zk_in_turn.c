@@ -135,7 +135,8 @@ static uint64_t attempt_link_well_us(const struct zk_run *zk, const struct zk_cl
 /* The time that a fault adds to a round trip between two servers; 0 if their link is not slow. */
 static uint64_t slow_round_trip_us(const struct zk_run *zk, uint32_t one, uint32_t other)
 {
-    struct sim_link there, back;
+    struct sim_link there;
+    struct sim_link back;
 
     if (one == other || guest_link_well_us(zk->run, one, other) != GUEST_UNWELL) {
         return 0;
