@@ -10,7 +10,7 @@
 
 static const struct sim_refusals *refusals_of(const struct run *run, uint32_t process)
 {
-    static const struct sim_refusals none;
+    static struct sim_refusals none; /* not const, which would store it in the program file */
     const struct sim_program *program = sim_get_program(run->sim, process);
 
     return program == NULL || program->refusals == NULL ? &none : program->refusals;

@@ -3,11 +3,21 @@
 #ifndef SIM_REPORT_VIEW_VIEW_FILES_H
 #define SIM_REPORT_VIEW_VIEW_FILES_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "base/bytes.h"
 
-extern const uint8_t view_files_before[], view_files_between[], view_files_after[];
-extern const size_t view_files_before_len, view_files_between_len, view_files_after_len;
+enum view_part {
+    VIEW_PART_BEFORE,
+    VIEW_PART_BETWEEN,
+    VIEW_PART_AFTER,
+    VIEW_PARTS
+};
+
+/* Append a part of the page. The simulator library has no zlib, and stores plain text. `terrarium`
+ * has its own definition, so the linker leaves that text out. */
+void view_files_put(enum view_part part, struct bytes *out);
+
+/* Only in `terrarium`: */
+extern const struct span view_files_gzipped[VIEW_PARTS];
 extern const uint8_t view_module[];  /* WebAssembly, gzipped */
 extern const size_t view_module_len; /* 0: there is none */
 

@@ -86,11 +86,11 @@ static void put_packed(struct bytes *out, struct span plain, view_pack *pack)
 
 void view_page(struct span recording, struct span module, view_pack *pack, struct bytes *out)
 {
-    bytes_raw(out, view_files_before, view_files_before_len);
+    view_files_put(VIEW_PART_BEFORE, out);
     put_packed(out, recording, pack);
-    bytes_raw(out, view_files_between, view_files_between_len);
+    view_files_put(VIEW_PART_BETWEEN, out);
     if (module.len > 0) {
         put_packed(out, module, pack);
     }
-    bytes_raw(out, view_files_after, view_files_after_len);
+    view_files_put(VIEW_PART_AFTER, out);
 }
