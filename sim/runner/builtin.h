@@ -89,6 +89,8 @@ void guest_hold_warmup(struct guest_run *run, bool held);
 /* Does the line contain the text? A leading ^ stands for the start of the line. `rest` is set to
  * what follows the text. */
 bool run_line_contains(struct span line, struct span text, struct span *rest);
+/* Remove the escape codes of terminals, such as colours, in place. Returns the new length. */
+size_t run_strip_escapes(uint8_t *line, size_t len);
 /* Append the line with its control characters escaped, and with "..." if it does not fit. */
 void run_put_printable(struct span line, struct text *text);
 /* `put` appends the data of the servers as JSON for --keep and --check; it returns false if it

@@ -1,6 +1,8 @@
 /* runner_text.c - searches and quotes the lines that processes print. */
 #include "sim/runner/builtin.h"
 
+#define ESCAPE 0x1bu
+
 bool run_line_contains(struct span line, struct span text, struct span *rest)
 {
     bool anchored = text.len > 0 && text.at[0] == '^';
@@ -13,6 +15,39 @@ bool run_line_contains(struct span line, struct span text, struct span *rest)
         }
     }
     return false;
+}
+
+/* The length of the sequence at the start of `rest`, which begins with ESC. Source: ECMA-48. */
+static size_t escape_length(struct span rest)
+{
+    const uint8_t kind = rest.len > 1 ? rest.at[1] : 0;
+    const uint8_t lowest_final = kind == '[' ? '@' : '0';
+    size_t len = kind == '[' || kind == ']' ? 2 : 1;
+
+    if (kind == ']') { /* a title or link, which ends with BEL or with another sequence */
+        while (len < rest.len && rest.at[len] != '\a' && rest.at[len] != ESCAPE) {
+            len++;
+        }
+        return len + (len < rest.len && rest.at[len] == '\a' ? 1 : 0);
+    }
+    while (len < rest.len && rest.at[len] >= ' ' && rest.at[len] < lowest_final) {
+        len++;
+    }
+    return len + (len < rest.len && rest.at[len] >= lowest_final && rest.at[len] <= '~' ? 1 : 0);
+}
+
+size_t run_strip_escapes(uint8_t *line, size_t len)
+{
+    size_t kept = 0;
+
+    for (size_t at = 0; at < len;) {
+        if (line[at] == ESCAPE) {
+            at += escape_length(span_make(line + at, len - at));
+        } else {
+            line[kept++] = line[at++];
+        }
+    }
+    return kept;
 }
 
 void run_put_printable(struct span line, struct text *text)

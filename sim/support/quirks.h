@@ -21,8 +21,15 @@
     X(NO_DEFAULT_VARIABLES, "0.5")    /* no variables for sanitizers, Go and assertions are set */ \
     X(NO_ASSERTION_FILES, "0.5")      /* the assertions that a program writes are not read */      \
     X(HOST_RUN_FOLDER, "0.5")         /* programs see the host's /run and /sys */                  \
-    X(SMALL_PROC, "0.5")      /* /proc has few files, and Linux answers most calls on it */        \
-    X(UNTRACED_ACCESS, "0.5") /* Linux answers the call `access` */
+    X(SMALL_PROC, "0.5")          /* /proc has few files, and Linux answers most calls on it */    \
+    X(UNTRACED_ACCESS, "0.5")     /* Linux answers the call `access` */                            \
+    X(TERMINAL_LOGS, "0.6")       /* loggers see a terminal, and lines keep their escape codes */  \
+    X(BUFFERED_ASSERTIONS, "0.6") /* the C library buffers the file for assertions */              \
+    X(NO_REBOOT, "0.6")           /* the uptime survives a power loss, and boot_id no kill */      \
+    X(ANY_TORN_LENGTH, "0.6")     /* a torn file can end after any sector */                       \
+    X(READABLE_LOST_PAGES, "0.6") /* the pages that a failed fsync has lost never give EIO */      \
+    X(LENIENT_AIO, "0.6")         /* RWF_NOWAIT, AIO's fsync and io_getevents differ from Linux */ \
+    X(CLEAN_SPLITS, "0.6")        /* `sim maelstrom` has no overlapping majorities */
 
 enum quirk {
 #define X(name, until) QUIRK_##name,

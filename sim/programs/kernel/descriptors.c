@@ -222,7 +222,6 @@ HANDLER(fcntl)
     return command == F_GETFL ? object->flags : CALL_PASSES;
 }
 
-/* The output looks like a terminal, because programs would otherwise buffer their lines. */
 static int64_t ioctl_terminal(struct thread *thread, uint32_t request)
 {
     static const uint8_t settings[TERMIOS_BYTES];
@@ -246,10 +245,11 @@ HANDLER(ioctl)
 {
     struct object *object = descriptor_find(thread, arg_int(thread, 0));
     uint32_t request = (uint32_t)arg(thread, 1);
+    const bool terminal = output_is_terminal(thread, arg_int(thread, 0));
     int number = 0;
 
-    if (object == NULL || object->kind == OBJECT_FILE || object->kind == OBJECT_PROC ||
-        request == FIOCLEX || request == FIONCLEX) {
+    if (object == NULL || (object->kind == OBJECT_FILE && !terminal) ||
+        object->kind == OBJECT_PROC || request == FIOCLEX || request == FIONCLEX) {
         return CALL_PASSES;
     }
     if (request == FIOASYNC) {
@@ -262,7 +262,7 @@ HANDLER(ioctl)
         set_nonblocking(object, number != 0);
         return 0;
     }
-    if (object->kind == OBJECT_OUTPUT && !object->piped) {
+    if (terminal) {
         return ioctl_terminal(thread, request);
     }
     if (object->socket != NULL) {

@@ -172,8 +172,6 @@ static void kernel_boot(struct kernel *kernel)
         struct object *output = object_make(kernel, OBJECT_OUTPUT, O_WRONLY);
 
         output->count = (uint64_t)descriptor;
-        output->piped =
-            kernel->setup->has_pipes && !kernel_has_quirk(kernel, QUIRK_TERMINAL_OUTPUT);
         descriptor_set(kernel, process, descriptor, output);
     }
 }

@@ -82,7 +82,6 @@ struct object {
     uint64_t reads;              /* EVENT: how many of its changes were reads; PROC */
     struct timer timer;          /* TIMER */
     const struct kernel *kernel; /* SIGNALS */
-    bool piped;                  /* OUTPUT: it looks like a pipe instead of a terminal */
     struct node *node;           /* FILE */
     bool has_assertions;         /* FILE: see output_is_for_assertions */
     uint64_t failures_seen;      /* FILE: of fsyncs */
@@ -200,6 +199,11 @@ struct kernel {
     const struct program_setup *setup;
     struct program_rules rules;
     struct sim_refusals refusals;
+    struct {                /* of the machine, which outlasts a kill */
+        uint64_t number;    /* counted from 1 */
+        uint64_t seed;      /* of boot_id */
+        uint64_t origin_us; /* the world's monotonic time minus that of the machine; it may wrap */
+    } boot;
     /* The rest belongs to one incarnation. */
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
@@ -459,10 +463,6 @@ static inline size_t object_unread(const struct object *object)
 {
     return object->in.len - object->in_from;
 }
-static inline bool object_is_pipe(const struct object *object)
-{
-    return object->kind == OBJECT_PIPE || object->piped;
-}
 /* NULL if Linux handles the descriptor, or if it is not open. */
 struct object *descriptor_find(const struct thread *thread, int descriptor);
 bool descriptor_is_open(const struct thread *thread, int descriptor);
@@ -503,6 +503,8 @@ int64_t pipe_send(struct thread *thread, struct object *object, const struct tra
 void pipe_close(struct kernel *kernel, struct object *object);
 /* fcntl with F_GETPIPE_SZ or F_SETPIPE_SZ. */
 int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
+/* Does the descriptor look like a terminal to the thread? Any other output looks like a pipe. */
+bool output_is_terminal(const struct thread *thread, int descriptor);
 void output_write(struct thread *thread, struct object *object, struct span bytes);
 /* Call this before any other write, which may have errors or assertions. `object` may be NULL. */
 void output_overhear(struct thread *thread, struct object *object, const struct transfer *transfer);

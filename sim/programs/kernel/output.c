@@ -1,8 +1,10 @@
 /* output.c - turns what a program prints, and the assertions that it writes, into lines. */
+#define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "sim/runner/builtin.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #define LINE_BYTES       (4u << 20)   /* the rest of a longer line is dropped */
@@ -10,18 +12,60 @@
 #define BUSY_WRITES_MAX  150000u
 #define LESS_OUTPUT      "lower its log level, or send its output to /dev/null"
 
+/* ---- terminals ----
+ *
+ * The C library and Python flush each line only to a terminal, and a server never exits to flush
+ * the rest. But many loggers choose another format there. So only an output that may be buffered
+ * looks like a terminal. */
+
+/* Go's linker puts a note with the build ID (type 4, owner "Go") into the first page. */
+static bool runs_go(const struct thread *thread)
+{
+    static const char note[] = "\4\0\0\0Go\0";
+    char start[4096];
+    const size_t len = tracee_read_proc(thread->tracee, "exe", start, sizeof(start));
+
+    return memmem(start, len, note, sizeof(note)) != NULL;
+}
+
+bool output_is_terminal(const struct thread *thread, int descriptor)
+{
+    const struct object *object = descriptor_find(thread, descriptor);
+    const struct kernel *kernel;
+
+    if (object == NULL) {
+        return false;
+    }
+    kernel = thread->kernel;
+    if (object->has_assertions) { /* the SDK for C++ never flushes */
+        return (object->flags & O_ACCMODE) == O_WRONLY &&
+               !kernel_has_quirk(kernel, QUIRK_BUFFERED_ASSERTIONS);
+    }
+    if (object->kind != OBJECT_OUTPUT ||
+        (kernel->setup->has_pipes && !kernel_has_quirk(kernel, QUIRK_TERMINAL_OUTPUT))) {
+        return false;
+    }
+    return kernel_has_quirk(kernel, QUIRK_TERMINAL_LOGS) ||
+           (descriptor != STDERR_FILENO && !runs_go(thread));
+}
+
+/* ---- lines ---- */
+
 static void output_end_line(struct kernel *kernel, struct object *object)
 {
+    const bool is_message = object->count == STDOUT_FILENO && kernel->setup->prints_messages;
     struct span line = bytes_span(&object->in);
 
+    if (!is_message && !kernel_has_quirk(kernel, QUIRK_TERMINAL_LOGS)) {
+        line.len = run_strip_escapes(object->in.at, line.len);
+    }
     line.len -= line.len > 0 && line.at[line.len - 1] == '\r' ? 1 : 0;
     fx_trace(kernel->fx, object->has_assertions ? PROGRAM_TRACE_ASSERTION : SIM_TRACE_OUTPUT,
              object->count, 0, 0, line);
     kernel->refusals.lines++;
     if (!kernel_has_quirk(kernel, QUIRK_LINES_ARE_PLAIN_EFFECTS)) {
         kernel->triggered = kernel->triggered || guest_awaits_line(kernel->run, line);
-        kernel->idle_lines +=
-            object->count == STDOUT_FILENO && kernel->setup->prints_messages ? 0 : 1;
+        kernel->idle_lines += is_message ? 0 : 1;
     }
     bytes_clear(&object->in);
 }

@@ -21,16 +21,26 @@
 
 /* ---- reading ---- */
 
-static int64_t stat_object(const struct thread *thread, const struct object *object, uint64_t at)
+static void stat_terminal(struct stat *status)
+{
+    status->st_mode = S_IFCHR | (status->st_mode & ~(mode_t)S_IFMT);
+    status->st_rdev = makedev(136, 0);
+}
+
+static int64_t stat_object(const struct thread *thread, const struct object *object, bool terminal,
+                           uint64_t at)
 {
     struct stat status = {.st_mode = 0600, .st_nlink = 1, .st_blksize = BLOCK_BYTES};
 
-    if (object->socket != NULL || object_is_pipe(object)) {
+    if (terminal) {
+        stat_terminal(&status);
+    } else if (object->socket != NULL || object->kind == OBJECT_PIPE ||
+               object->kind == OBJECT_OUTPUT) {
         status.st_mode |= object->socket != NULL ? S_IFSOCK : S_IFIFO;
         status.st_ino = object->inode;
-    } else if (object->kind == OBJECT_OUTPUT || object->kind == OBJECT_RANDOM) {
+    } else if (object->kind == OBJECT_RANDOM) {
         status.st_mode |= S_IFCHR;
-        status.st_rdev = object->kind == OBJECT_RANDOM ? makedev(1, 9) : makedev(136, 0);
+        status.st_rdev = makedev(1, 9);
     }
     return thread_put(thread, at, &status, sizeof(status));
 }
@@ -74,8 +84,12 @@ static void stat_other(const struct kernel *kernel, struct stat *status)
     status->st_ctim = status->st_mtim;
 }
 
-static int64_t stat_into(struct thread *thread, const struct object *object, uint64_t at)
+/* `descriptor` belongs to `owner`, and is -1 if the call names a path. */
+static int64_t stat_into(struct thread *thread, const struct thread *owner, int descriptor,
+                         uint64_t at)
 {
+    const struct object *object = descriptor_find(owner, descriptor);
+    const bool terminal = output_is_terminal(owner, descriptor);
     const struct node *node;
     struct stat status;
     int64_t result;
@@ -84,7 +98,7 @@ static int64_t stat_into(struct thread *thread, const struct object *object, uin
         return proc_stat(thread, proc_path(object), at);
     }
     if (object != NULL && object->kind != OBJECT_FILE) {
-        return stat_object(thread, object, at);
+        return stat_object(thread, object, terminal, at);
     }
     result = tracee_execute(thread->tracee);
     if (result != 0 || !tracee_read(thread->tracee, at, &status, sizeof(status))) {
@@ -95,6 +109,9 @@ static int64_t stat_into(struct thread *thread, const struct object *object, uin
         stat_node(node, &status);
     } else {
         stat_other(thread->kernel, &status);
+    }
+    if (terminal) {
+        stat_terminal(&status);
     }
     return thread_put(thread, at, &status, sizeof(status));
 }
@@ -115,11 +132,11 @@ static int64_t stat_path(struct thread *thread, struct path path, uint64_t at)
 
     if (kernel_has_quirk(thread->kernel, QUIRK_SMALL_PROC) ||
         !place_find_in_proc(thread, path, &place)) {
-        return stat_into(thread, NULL, at);
+        return stat_into(thread, thread, -1, at);
     }
     node = proc_find(thread, place.path);
     if (node.kind == PROC_LINK && path.follows) { /* to something without a path */
-        return stat_into(thread, proc_object(&node), at);
+        return stat_into(thread, node.owner, node.descriptor, at);
     }
     return node.kind == PROC_MISSING ? proc_access(thread, &place, F_OK)
                                      : proc_stat(thread, place.path, at);
@@ -138,7 +155,7 @@ HANDLER(fstat)
     const int descriptor = arg_int(thread, 0);
     const uint64_t status_at = arg(thread, 1);
 
-    return stat_into(thread, descriptor_find(thread, descriptor), status_at);
+    return stat_into(thread, thread, descriptor, status_at);
 }
 
 HANDLER(newfstatat)
@@ -148,8 +165,9 @@ HANDLER(newfstatat)
     const struct path path = path_in_folder(thread, 0, (flags & AT_SYMLINK_NOFOLLOW) == 0);
     const struct object *object = descriptor_find(thread, path.folder);
 
-    if (object != NULL && object->kind != OBJECT_FILE && path_is_descriptor(thread, path, flags)) {
-        return stat_into(thread, object, status_at);
+    if (object != NULL && (object->kind != OBJECT_FILE || object->has_assertions) &&
+        path_is_descriptor(thread, path, flags)) {
+        return stat_into(thread, thread, path.folder, status_at);
     }
     return stat_path(thread, path, status_at);
 }

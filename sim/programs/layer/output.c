@@ -600,6 +600,10 @@ static const char *printed_lacks(struct run *run, const struct scn_line *line)
         names_no_program(run, &condition->args[0].roles)) {
         return "only an unmodified program can print";
     }
+    if (run_line_contains(condition->args[1].text, span_text("\x1b"), &(struct span){0}) &&
+        !quirks_have(quirks_of_release(run->scenario->release), QUIRK_TERMINAL_LOGS)) {
+        return "printed lines lose their escape codes; remove those from the text";
+    }
     if (line->kind == SCN_WITHIN && !condition->negated &&
         output_of(run)->printed_us < run_marks(run)->fault_us) {
         return "the text was last printed before a fault; add `again` to wait for a new line";

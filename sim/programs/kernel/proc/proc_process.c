@@ -142,7 +142,9 @@ static void write_descriptor(const struct proc_node *node, FILE *out)
 
     if (object == NULL || object->kind == OBJECT_FILE) {
         write_real_link(node, out);
-    } else if (object->socket != NULL || object_is_pipe(object)) {
+    } else if (object->socket != NULL || object->kind == OBJECT_PIPE ||
+               (object->kind == OBJECT_OUTPUT &&
+                !output_is_terminal(node->owner, node->descriptor))) {
         fprintf(out, "%s:[%u]", object->socket != NULL ? "socket" : "pipe", object->inode);
     } else {
         fputs(object->kind == OBJECT_PROC ? proc_path(object) : names[object->kind], out);
