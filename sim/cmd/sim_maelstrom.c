@@ -10,6 +10,7 @@
 #include "sim/cmd/maelstrom.h"
 #include "sim/load/release.h"
 #include "sim/load/scenarios.h"
+#include "sim/support/quirks.h"
 
 #include <inttypes.h>
 
@@ -60,30 +61,84 @@ static void put_cluster(const struct maelstrom_test *test, struct text *out)
     }
 }
 
-/* The faults take turns, and each hits a minority and a single node in turn. A partition spares the
- * clients. It is optional, because nodes need not talk to each other. */
-static void put_nemesis(const struct maelstrom_test *test, struct text *out)
+/* One fault of the nemesis. A partition spares the clients. It is optional, because nodes need not
+ * talk to each other. */
+struct turn {
+    enum maelstrom_nemesis fault;
+    uint64_t number, at_ms, for_ms;
+};
+
+static void put_group(const struct maelstrom_test *test, const struct turn *turn, uint64_t count,
+                      struct text *out)
 {
     static const char *const verbs[] = {
         [NEMESIS_PARTITION] = "partition", [NEMESIS_KILL] = "crash", [NEMESIS_PAUSE] = "pause"};
+    const bool splits = turn->fault == NEMESIS_PARTITION;
+    const uint64_t start = rand_scale(rand_keyed(test->seed, turn->number, 0, 0), test->nodes);
+
+    text_format(out, "at %" PRIu64 "ms %s {", turn->at_ms, verbs[turn->fault]);
+    for (uint64_t j = 0; j < count; j++) {
+        text_format(out, "%sn%" PRIu64, j == 0 ? "" : ", ",
+                    test->first + (start + j) % test->nodes);
+    }
+    text_format(out, "}%s for %" PRIu64 "ms%s\n", splits ? " | rest" : "", turn->for_ms,
+                splits ? " optional" : "");
+}
+
+/* The nodes form a random ring, and each keeps just enough neighbours for a majority. Three nodes
+ * would keep all, so they form a chain. Source: jepsen.nemesis/majorities-ring. */
+static void put_ring(const struct maelstrom_test *test, const struct turn *turn, struct text *out)
+{
+    const uint64_t reach = (test->nodes / 2 + 1) / 2;
+    const uint64_t farthest = test->nodes == 3 ? 2 : test->nodes - reach - 1;
+    uint64_t ring[GUEST_PROCESS_MAX] = {0};
+
+    for (uint64_t i = 0; i < test->nodes; i++) {
+        const uint64_t place = rand_scale(rand_keyed(test->seed, turn->number, 1, i), i + 1);
+
+        ring[i] = ring[place];
+        ring[place] = test->first + i;
+    }
+    for (uint64_t i = 0; i + reach + 1 < test->nodes; i++) {
+        text_format(out, "at %" PRIu64 "ms cut n%" PRIu64 " <-> {", turn->at_ms, ring[i]);
+        for (uint64_t step = reach + 1; step <= farthest && i + step < test->nodes; step++) {
+            text_format(out, "%sn%" PRIu64, step == reach + 1 ? "" : ", ", ring[i + step]);
+        }
+        text_format(out, "} for %" PRIu64 "ms optional\n", turn->for_ms);
+    }
+}
+
+/* The faults take turns, and each hits a minority and a single node in turn. Partitions have the
+ * ring as a third shape. The seed chooses their first shape, because a short test has only two. */
+static void put_nemesis(const struct maelstrom_test *test, struct text *out)
+{
+    enum {
+        MINORITY,
+        RING,
+        SINGLE,
+        SHAPES
+    };
+    const bool has_rings =
+        test->nodes > 2 && !quirks_have(quirks_of_release(cli_release()), QUIRK_CLEAN_SPLITS);
     const uint64_t longest_ms = test->seconds * 1000 / (test->fault_count + 1);
     const uint64_t period_ms =
         test->interval_us / 1000 < longest_ms ? test->interval_us / 1000 : longest_ms;
 
     for (uint64_t i = 0; test->fault_count > 0 && (i + 1) * period_ms <= test->seconds * 1000;
          i++) {
-        const enum maelstrom_nemesis fault = test->faults[i % test->fault_count];
-        const uint64_t start = rand_scale(rand_keyed(test->seed, i, 0, 0), test->nodes);
-        const uint64_t count =
-            i / test->fault_count % 2 == 0 && test->nodes > 1 ? test->nodes / 2 : 1;
+        const struct turn turn = {test->faults[i % test->fault_count], i,
+                                  i * period_ms + period_ms / 4, period_ms * 3 / 4};
+        const uint64_t round = i / test->fault_count;
+        uint64_t shape = round % 2 == 0 ? MINORITY : SINGLE;
 
-        text_format(out, "at %" PRIu64 "ms %s {", i * period_ms + period_ms / 4, verbs[fault]);
-        for (uint64_t j = 0; j < count; j++) {
-            text_format(out, "%sn%" PRIu64, j == 0 ? "" : ", ",
-                        test->first + (start + j) % test->nodes);
+        if (has_rings && turn.fault == NEMESIS_PARTITION) {
+            shape = (round + test->seed - 1) % SHAPES;
         }
-        text_format(out, "}%s for %" PRIu64 "ms%s\n", fault == NEMESIS_PARTITION ? " | rest" : "",
-                    period_ms * 3 / 4, fault == NEMESIS_PARTITION ? " optional" : "");
+        if (shape == RING) {
+            put_ring(test, &turn, out);
+        } else {
+            put_group(test, &turn, shape == MINORITY && test->nodes > 1 ? test->nodes / 2 : 1, out);
+        }
     }
 }
 
@@ -153,7 +208,7 @@ static int run_test(const struct maelstrom_test *test, const char *program, stru
 /* Like Maelstrom, this stops at the first failure. */
 static int run_tests(struct maelstrom_test *test, const char *arguments)
 {
-    static char room[1u << 17];
+    static char room[SCN_FILE_MAX];
     char program[2 * COMMAND_BYTES];
     struct text text;
     int result = CLI_OK;

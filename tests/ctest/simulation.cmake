@@ -125,6 +125,8 @@ programs_test(hangs simulation 15 hangs.py)
 programs_test(dense simulation 30 dense.py)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
+programs_test(outputs simulation 3 outputs.py colours terminals assertions)
+programs_test(outputs.logrus programs 40 outputs.py logrus)
 programs_test(assertions.sdks programs 120 groups.py go_sdk python_sdk rust_sdk)
 programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops own_preload resumed incidental_calls clock
               print_triggers random_device)
@@ -148,7 +150,7 @@ programs_test(systems simulation 20 systems.py files mistakes steps prepare_step
               ensemble_worlds)
 programs_test(systems.sizes simulation 1 databases.py sizes)
 programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options pipes json_values latencies
-              shapes nemeses histories worlds)
+              shapes nemeses rings histories worlds)
 programs_test(starter install 40 starters.py redirection kazoo)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)

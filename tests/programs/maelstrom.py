@@ -207,6 +207,23 @@ def nemeses():
     test('g-counter --nemesis kill --availability 0.999', code=1)
 
 
+def rings():
+    """Each node reaches a majority, but no node of a large ring reaches all. Old releases have only clean splits."""
+    for count in (3, 4, 5, 6, 7, 25, 64):
+        words = 'maelstrom', '--print', '--nemesis', 'partition', '--node-count', count, '--time-limit', 20
+        reached = {f'n{i}': {f'n{k}' for k in range(count)} for i in range(count)}
+        for one, others in re.findall(r'at 12500ms cut (n\d+) <-> {(.*)} for', sim(*words)):
+            for other in others.split(', '):
+                reached[one].remove(other)
+                reached[other].remove(one)
+        sizes = sorted(len(nodes) for nodes in reached.values())
+        check(count // 2 < sizes[0] <= count // 2 + 2 and (sizes == [2, 2, 3] or sizes[-1] < count), f'{reached}')
+        expect('different majorities', len({frozenset(nodes) for nodes in reached.values()}), count)
+        check(' cut ' not in sim(*words, '--release', '0.6'), 'release 0.6 has a ring')
+    output = test('g-counter --node-count 5 --nemesis partition --seed 2', 'once', code=1)
+    expect_text('a ring that loses messages', output, r'cut n\d <-> ')
+
+
 def histories():
     output = test(f'{COMMITTED} --history txn.edn')
     check('note:' not in output, output)
@@ -226,5 +243,5 @@ def worlds():
                   f'node={PYTHON} -IS {NODE} {workload}', '--seeds', '1..200' if LONG else '1..3'))
 
 
-main([correct, wrong, names, services, traffic, options, pipes, json_values, latencies, shapes, nemeses,
+main([correct, wrong, names, services, traffic, options, pipes, json_values, latencies, shapes, nemeses, rings,
       histories, worlds])
