@@ -526,6 +526,7 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
                                       .add_verb = workload->add,
                                       .custom = workload->custom,
                                       .subtracts = strcmp(workload->name, "pn-counter") == 0,
+                                      .repeats = strcmp(workload->name, "broadcast") == 0,
                                       .add_client = cluster_add_client};
     struct layer layers[LAYER_KINDS];
     const struct guest *joined;

@@ -133,6 +133,21 @@ static void report_lost(struct guest_run *run, const struct service_task *read,
     guest_fail(run, CHECK, span_make(room, why.len));
 }
 
+/* Why the current read must not list the value, or NULL. */
+static const char *why_wrong(const struct guest_run *run, const struct service_added *added)
+{
+    if (added == NULL) {
+        return "which no client has sent";
+    }
+    if (added->possible == 0) {
+        return "although it was refused";
+    }
+    if (added->seen_by == service_run(run)->eventual.reads && !service_whole(run)->form.repeats) {
+        return "which appears twice in one read";
+    }
+    return NULL;
+}
+
 /* False after a violation. */
 static bool mark_seen(struct guest_run *run, const struct service_task *read,
                       const struct history_reply *reply)
@@ -143,12 +158,12 @@ static bool mark_seen(struct guest_run *run, const struct service_task *read,
 
     for (uint32_t i = 0; i < reply->value_count; i++) {
         struct service_added *added = map_find(&all->by_value, (uint64_t)reply->values[i]);
+        const char *wrong = why_wrong(run, added);
 
-        if (added == NULL || added->possible == 0) {
+        if (wrong != NULL) {
             text_init(&why, room, sizeof(room));
             text_format(&why, "%s returns %lld, %s", service_server_name(run, read->replier),
-                        (long long)reply->values[i],
-                        added == NULL ? "which no client has sent" : "although it was refused");
+                        (long long)reply->values[i], wrong);
             guest_fail(run, CHECK, span_make(room, why.len));
             return false;
         }

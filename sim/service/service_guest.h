@@ -29,6 +29,7 @@ struct service_form {
     const char *add_verb; /* replaces the word "add"; may be NULL */
     const struct custom_workload *custom;
     bool subtracts; /* with SERVICE_SUMS: the workload has negative adds */
+    bool repeats;   /* with SERVICE_EVENTUAL: a read may list a value more than once */
     /* Replaces sim_add with service_client_ops; may be NULL. */
     enum err (*add_client)(struct guest_run *run, const char *name, struct text *why);
 };

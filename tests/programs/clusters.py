@@ -47,6 +47,7 @@ def mistakes():
             ('echo', 'silent', 1, 'VIOLATED responsive'),
             ('g-set', 'selfish', 1, r'VIOLATED eventual.* still lacks \d+, which was acknowledged'),
             ('g-set', 'invents', 1, 'VIOLATED eventual.* returns 7, which no client has sent'),
+            ('g-set', 'twice', 1, r'VIOLATED eventual.* returns \d+, which appears twice in one read'),
             ('g-set', 'text', 1, 'VIOLATED messages.* should have a list of integers in "value"'),
             ('lin-kv', 'cached', 1, 'VIOLATED linearizable'),
             ('lin-kv', 'nobody', 1, 'VIOLATED messages.* has no node or client as its dest'),

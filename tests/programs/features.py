@@ -62,7 +62,9 @@ def mistakes():
     for command in ('run',), ('fuzz', '--seeds', '1..2'):
         expect_text('no placeholder', sim(*command, 'base.scn', *unused, code=(2, 3)), 'features= has no effect')
     Path('base.scn').write_text('cluster programs nodes=1\nwithin 1s expect printed n1 "uses {features}"\n')
-    sim('run', 'base.scn', *NODE, '--strict')
+    sim('run', 'base.scn', *NODE)
+    for command in ('run',), ('fuzz', '--seeds', '1..2'):
+        expect_text('no option', sim(*command, 'base.scn', *NODE, '--strict', code=(2, 3)), 'add features= to')
 
 
 main([subsets, finding, mistakes])

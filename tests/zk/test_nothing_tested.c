@@ -114,6 +114,8 @@ static const struct row rows[] = {
     {"no-action", 5, HEAD "every 100ms\nrun 1s\n"},
     {DOUBTED, 5, HEAD "at +0s drop\n"},
     {DOUBTED, 6, HEAD "on s1 appends\n  drop\n"},
+    {"spared", 6, HEAD "before s3 sends any to s1\n  partition s3 | rest for 100ms\nrun 9s\n"},
+    {CLEAN, 0, HEAD "before s3 sends any to s1\n  partition s3 | {rest, peer} for 1s\nrun 9s\n"},
     {"no-link", 5, HEAD "at +0s cut s1 <-> s1\nrun 1s\n"},
     {"no-link", 5, HEAD "at +0s isolate everyone\nrun 1s\n"},
     {"no-role", 5, HEAD "at +0s reroute s1 -> s2 deposed\nrun 1s\n"},

@@ -42,6 +42,36 @@ static struct fault fault_of(const struct scn_line *line, const struct run_where
     return fault;
 }
 
+static bool has_rest(const struct scn_action *action)
+{
+    for (uint32_t i = 0; i < action->group_count; i++) {
+        for (uint32_t k = 0; k < action->groups[i].count; k++) {
+            if (action->groups[i].at[k].kind == SCN_ROLE_REST) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* `rest` leaves out the processes of the event, and a server in no group keeps all its links. */
+static void warn_spared(struct run *run, const struct scn_line *line, uint32_t process,
+                        const struct guest_set *named)
+{
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    if (process == SIM_NONE || run->processes[process].client || guest_set_has(named, process)) {
+        return;
+    }
+    text_init(&why, room, sizeof(room));
+    text_format(&why,
+                "the partition spares %s, because `rest` leaves out the processes of the event; "
+                "name it in a group, as in {rest, self} or {rest, peer}",
+                run_process_name(run, process));
+    run_warn(run, line, "spared", room);
+}
+
 /* False if a group has no process. */
 static bool resolve(struct run *run, struct fault *fault, const struct run_where *where)
 {
@@ -60,6 +90,11 @@ static bool resolve(struct run *run, struct fault *fault, const struct run_where
     if (of_processes && action->groups[0].count > 1 &&
         !run_roles_filled(run, &action->groups[0], where)) {
         run_noop(run, fault->line, RUN_NOOP_NO_ROLE);
+    }
+    if (action->fault->fault == SCN_PARTITION && has_rest(action) &&
+        run_is_required(run, fault->line)) {
+        warn_spared(run, fault->line, where->self, &named);
+        warn_spared(run, fault->line, where->peer, &named);
     }
     if (action->fault->fault == SCN_REROUTE) {
         run_resolve(run, &action->args[0].roles, where, NULL, &fault->instead);

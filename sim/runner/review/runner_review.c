@@ -210,6 +210,11 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         text_str(&why, "features= has no effect, because no command of a program has {features}");
         report(run, line, GUEST_PARAM_MAX + 2, "ignored-option", &why);
     }
+    if (!run->scenario->common_args[SCN_CLUSTER_FEATURES].given && run_marks(run)->features_taken) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "a program gets {features} as it is; add features= to the `cluster` line");
+        report(run, line, GUEST_PARAM_MAX + 2, "no-features", &why);
+    }
     if (has_option(line, "memory") && !has_builtin) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "memory= does not apply to unmodified programs");

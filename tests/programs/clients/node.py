@@ -18,7 +18,8 @@ def answer(body):
         for peer in peers if MISTAKE != 'selfish' else []:
             send(peer, {'type': 'replicate', 'element': body['element']})
     if body['type'] == 'read':
-        return {'value': 'all' if MISTAKE == 'text' else sorted(elements) + [7] * (MISTAKE == 'invents')}
+        values = sorted(elements) * (2 if MISTAKE == 'twice' else 1) + [7] * (MISTAKE == 'invents')
+        return {'value': 'all' if MISTAKE == 'text' else values}
     return {}
 
 
