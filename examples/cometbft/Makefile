@@ -9,7 +9,7 @@ FUZZ = $(TERRARIUM) sim fuzz bft.scn --with nodes=$(NODES) --program node="./nod
 test: cometbft found/keys
 	$(FUZZ) --profile twins --strict --seeds 1..60
 fork: cometbft found/keys
-	$(FUZZ) --profile twins --faulty 2 --omit episode --seeds 1..4
+	$(FUZZ) --profile twins --faulty 2 --omit episode --seeds 1..8
 
 cometbft:
 	GOBIN="$$PWD" go install -trimpath $(MODULE)/cmd/cometbft@$(VERSION)

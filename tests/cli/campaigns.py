@@ -124,7 +124,7 @@ def exit_codes():
 def verdicts_agree():
     """`sim run` passes a printed world that `sim fuzz` has passed, even if a trigger never occurred."""
     for options in ['--guest paxos', '--profile crash --servers 3']:
-        done = sim(f'fuzz {options} -j 1 --seeds 1..12 --json')
+        done = sim(f'fuzz {options} -j 1 --seeds 1..40 --json')
         worlds = [json.loads(line) for line in done.stdout.splitlines()[:-1]]
         waiting = [world['seed'] for world in worlds if world.get('untriggered')]
         verify_run('untriggered faults are counted', waiting and summary(done)['untriggered'] == len(waiting), done)

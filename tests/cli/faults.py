@@ -2,6 +2,7 @@
 """Tests the table of fault verbs against the manual, and `--omit VERB` against random worlds. usage: faults.py BUILD"""
 import collections
 import functools
+import itertools
 import re
 import subprocess
 import sys
@@ -17,6 +18,7 @@ ACTION = re.compile(rf'^(?:at \S+|every \S+(?: until \S+)?)? +({"|".join(VERBS)}
 WITHOUT_KIND = {'heal', 'start', 'resume', 'repair', 'end', 'restart', 'stop'}
 # ZooKeeper's themes and rare features bring their own faults, whatever else is omitted.
 THEMES = ('calm', 'rare-load', 'pressure', 'holder', 'planned', 'sasl', 'alone', 'decay')
+ONLY_IN_THEMES = {'reroute'}
 
 
 def fuzz(options, seed, omit):
@@ -34,7 +36,7 @@ def count_verbs(options, seed, omit=()):
 def check_omit(options, themes=()):
     found = {verb for seed in SEEDS for verb in count_verbs(options, seed)}
     verify(len(found) > 10, options, 'has only', found)
-    for verb in sorted(found):
+    for verb in sorted(found - ONLY_IN_THEMES):
         done = fuzz(options, 1, [verb])
         kinds = (verb,) if done.returncode == 0 else tuple(re.findall(r'`(\S+)`', done.stderr)[1:])
         verify(done.returncode in (0, 2) and 'nearest' not in done.stderr, verb, done.stderr)
@@ -42,7 +44,8 @@ def check_omit(options, themes=()):
         if not kinds or (verb == 'lose' and '--guest' in options):  # there, the kind `lose` drops datagrams
             continue
         others = tuple(theme for theme in themes if theme not in kinds)
-        seeds = [seed for seed in SEEDS if count_verbs(options, seed)[verb]][:20]
+        having = (seed for seed in SEEDS if count_verbs(options, seed)[verb] and count_verbs(options, seed, others)[verb])
+        seeds = list(itertools.islice(having, 20))
         before = sum(count_verbs(options, seed, others)[verb] for seed in seeds)
         after = sum(count_verbs(options, seed, others + kinds)[verb] for seed in seeds)
         print(*options, f'{verb}: {before} actions, and {after} with --omit {",".join(kinds)}')

@@ -38,7 +38,14 @@ expect 0 'l2: take the lock as soon as it is free (called w1)' explain "$with" "
 expect 0 '40 worlds, 0 findings' fuzz "$with" --seeds 1..40
 expect 1 'violates one-holder' fuzz "$with" --with bug=forgets --findings 1 --save found --jobs 1
 expect 1 'VIOLATED' run "$with" found/one-holder-*.scn
-expect 0 ' lines of 5 left' shrink "$with" found/one-holder-*.scn
+cat >forgets.scn <<'END'
+cluster   lease bug=forgets
+every 400ms l2 take
+every 1s  l3 take
+whenever  optional l1 sends any
+          crash self for 1ms
+END
+expect 0 ' lines of 5 left' shrink "$with" forgets.scn
 changed 's/self.question = self.random.getrandbits(50)/import os; self.question = int.from_bytes(os.urandom(5), "big")/'
 expect 4 'NOT DETERMINISTIC .* at 2.000000 s' twice "$with" "$scenario"
 changed 's/self.say("left")/self.say("letf")/'

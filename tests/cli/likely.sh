@@ -4,13 +4,17 @@
 # shellcheck source=tests/cli/help_sim.sh
 . "$(dirname "$0")/help_sim.sh"
 
-expect 1 'violates' fuzz --guest twophase --with forget=vote --seeds 100..500 --findings 1 --save found --view
-for page in found/*.html; do
-    [ -f "$page" ] || complain 'no page of the finding'
-    page=${page%-world.html}
-    [ -f "${page%.html}.scn" ] || complain 'no file beside the page'
+# If a violation is certain from the start of its world, there is nothing to estimate.
+for first in 1 1001 2001 3001 4001 5001 6001 7001; do
+    rm -rf found
+    expect 1 'violates' fuzz --guest twophase --with forget=vote --seeds $first..$((first + 999)) --findings 1 --save found --view
+    for page in found/*.html; do
+        [ -f "$page" ] || complain 'no page of the finding'
+        page=${page%-world.html}
+        [ -f "${page%.html}.scn" ] || complain 'no file beside the page'
+    done
+    ! unpack found/*-world.html | grep -q '^"likelihood":' || break
 done
-
 unpack found/*-world.html | grep -q '^"likelihood":' || complain 'the page of the world does not say when it became likely'
 
 grep -v '^must' "$source/scenarios/guests/canary/paxos_world_forgets_promise.scn" >paxos.scn

@@ -204,8 +204,11 @@ def merges():
     idle = [summary(f'--profile sasl --omit sasl --seeds {seed}..{seed}', f'{seed}.json') for seed in (1, 2)]
     verify(all(it['obligations']['open'] for it in idle), 'open obligations', idle)
     expect('fuzz --merge --strict 1.json 2.json', 2, 'the profile sasl tested nothing')
-    has_open = {bool(summary(f'--profile damage --seeds {seed}..{seed}', f'{seed}.json')['obligations']['open']): seed
-                for seed in range(1, 16)}
+    has_open = {}
+    for seed in range(1, 201):
+        has_open[bool(summary(f'--profile damage --seeds {seed}..{seed}', f'{seed}.json')['obligations']['open'])] = seed
+        if len(has_open) == 2:
+            break
     verify(len(has_open) == 2, 'worlds with and without damage', has_open)
     expect('fuzz --merge --strict ' + ' '.join(f'{seed}.json' for seed in has_open.values()), 0)
 

@@ -49,7 +49,7 @@ unpack small.html | grep -q '^"finding":{"check":"recovery"' || complain 'the pa
 unpack small.html | grep -q '"text":"# Shrunk from lost.scn' || complain 'the page has another text than the file'
 
 # This world crashes t2 after each message. Shrinking must not try restarts without a delay, which take minutes.
-expect 1 'saved: storm/atomic-57.scn$' fuzz --guest twophase --with forget=vote --seeds 57 --save storm
+expect 0 'lines of [0-9]* left.* violates atomic' shrink "$source/tests/cli/crash_storm.scn" -o storm.scn
 
 # Of many seeds the first that fails, whatever is printed.
 grep -v '^must' "$source/scenarios/guests/canary/paxos_world_forgets_promise.scn" >paxos.scn

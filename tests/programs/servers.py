@@ -2,6 +2,7 @@
 """Tests the real server and Apache ZooKeeper in the simulator. usage: servers.py PROGRAM [CHECK...]"""
 import json
 import os
+import re
 import sys
 from pathlib import Path
 
@@ -101,17 +102,31 @@ def shut_out():
     expect_text('an Apache leader', sim('run', scenario, '--program', f's3={APACHE_39}', code=1), 's2 is not serving')
 
 
-def mixed_worlds():
-    """In world 62, Apache is killed between its log and its currentEpoch, and cannot start (ZOOKEEPER-2354).
+def halts_behind_its_log(world, at, *words):
+    """Is the first exit that of a server whose currentEpoch is older than its log (ZOOKEEPER-2354)?"""
+    Path('world.scn').write_text(re.sub(r'(?m)^run .*', f'run {int(at) + 2}s', world))
+    timeline = sim('run', 'world.scn', *words, code=1)
+    server = re.search(r'(\w+) +halts', timeline)
+    loads = re.findall(rf'{server[1]} +loads its data up to zxid (\d+):\d+, epoch (\d+)', timeline[:server.start()])
+    return bool(loads) and int(loads[-1][0]) > int(loads[-1][1])
 
-    In world 116, a stalled leader sends the proposal for a request only after its client has reconnected.
-    """
+
+def saved_mixed_worlds():
+    sim('run', SCENARIOS / 'stalled_proposal.scn', '--program', f's3={APACHE_39}')
+    check(halts_behind_its_log((SCENARIOS / 'epoch_behind_log.scn').read_text(), 4.4, '--program', f's1={APACHE_39}'),
+          'the known exit of Apache is not recognised')
+
+
+def mixed_worlds():
     for server, seeds in (('s1', '51..100'), ('s3', '101..150')):
-        output = sim('fuzz', '--program', f'{server}={APACHE_39}', '--plain', '--seeds', seeds, code=(0, 1))
-        print(output)
-        expect_text('the summary', output, ': 50 worlds')
-        found = {line for line in output.splitlines() if line.startswith('seed ')}
-        expect('unexplained findings', found - {'seed 62 violates halted'}, set())
+        apache = '--program', f'{server}={APACHE_39}'
+        *results, summary = objects(sim('fuzz', *apache, '--plain', '--json', '--seeds', seeds, code=(0, 1)))
+        expect('the worlds', summary['seeds'], 50)
+        for result in (result for result in results if result['exit'] != 0):
+            world = sim('fuzz', *apache, '--print', '--seeds', result['seed'])
+            check(result.get('check') == 'halted'
+                  and halts_behind_its_log(world, result['story']['at'], *apache, '--seed', result['seed']),
+                  f'an unexplained finding: {result}')
 
 
 def drivers():
@@ -145,4 +160,4 @@ def against():
 
 
 main([failover, worlds, shutdown, read_back, planted, two_holders, checks_on, lost_write, shut_out,
-      mixed_worlds, against_release, against])
+      saved_mixed_worlds, mixed_worlds, against_release, against])

@@ -1,5 +1,6 @@
 /* Each generated world must be a valid, reproducible scenario file that runs to completion. */
 #include "sim/runner/runner.h"
+#include "sim/search/random/draws.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
@@ -154,7 +155,7 @@ START_TEST(profiles_have_their_faults_and_no_others)
     for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
         bool some = false;
 
-        for (uint64_t seed = 1; seed <= 300; seed++) {
+        for (uint64_t seed = 1; seed <= (some ? 300 : 5000); seed++) {
             struct random_ask ask = {.seed = seed, .profile = rows[row].profile};
 
             write_world(&ask, &worlds.text);
@@ -225,7 +226,6 @@ END_TEST
 START_TEST(probes_have_names_and_are_reached)
 {
     struct worlds worlds;
-    struct random_ask ask = {.seed = 3, .profile = ZK_FUZZ_QUIET, .servers = 3};
     struct run_options options = {.seed = 3};
     struct run_report report;
     struct scenario *scenario;
@@ -236,8 +236,8 @@ START_TEST(probes_have_names_and_are_reached)
     ck_assert_uint_ge(zookeeper_guest.probe_count, 150);
     ck_assert_uint_lt(zookeeper_guest.probe_count, 1000);
     begin(&worlds);
-    write_world(&ask, &worlds.text);
-    scenario = parse(&worlds, ask.seed);
+    draws_put(&worlds.text, "cluster zookeeper voters=3\nclient c1\nat 1s c1 create /a\nrun 2s\n");
+    scenario = parse(&worlds, options.seed);
     run = run_make(scenario);
     run_play(run, &options, &report);
     for (uint32_t i = 0; i < zookeeper_guest.probe_count; i++) {
