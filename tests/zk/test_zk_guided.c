@@ -4,6 +4,7 @@
 #include "sim/runner/runner.h"
 #include "sim/search/guided/estimate.h"
 #include "sim/search/guided/search.h"
+#include "sim/search/random/kind_words.h"
 #include "sim/search/random/random_part.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
@@ -71,6 +72,20 @@ START_TEST(the_last_edit_that_applies_decides_a_value)
 }
 END_TEST
 
+/* A calm world would replace the other features. */
+static struct draws_edit not_calm(void)
+{
+    const uint64_t calm = kind_word_find(zk_fuzz.kinds, span_text("calm"));
+    const struct random_rarity *rarity = zk_fuzz.rarities;
+
+    while (rarity->kinds != calm) {
+        rarity++;
+        ck_assert(rarity < zk_fuzz.rarities + zk_fuzz.rarity_count);
+    }
+    return (struct draws_edit){
+        .stream = random_part_stream(rarity->choice), .nth = rarity->nth, .value = UINT64_MAX};
+}
+
 /* The table of rare features must name the choices that the generator makes. */
 START_TEST(each_rarity_enables_its_kind_and_has_variants)
 {
@@ -84,16 +99,15 @@ START_TEST(each_rarity_enables_its_kind_and_has_variants)
             struct draws_script script;
             struct random_ask own;
 
-            /* A calm world would replace the other features. */
-            genome.edits[0] = (struct draws_edit){.stream = 11, .nth = 4, .value = UINT64_MAX};
-            genome.edits[1] =
-                (struct draws_edit){.stream = rarity->choice->stream, .nth = rarity->nth};
+            genome.edits[0] = not_calm();
+            genome.edits[1] = (struct draws_edit){.stream = random_part_stream(rarity->choice),
+                                                  .nth = rarity->nth};
             own = genome_ask(&genome, &ask, &script, NULL);
             enabled += (zk_fuzz.kinds_of(&own) & rarity->kinds) == rarity->kinds ? 1 : 0;
             (void)genome_write(&genome, &ask, &text, NULL);
             genome.edits[2] = genome.edits[1];
             genome.edits[1] =
-                (struct draws_edit){.stream = rarity->details[0]->stream, .tail = true};
+                (struct draws_edit){.stream = random_part_stream(rarity->details[0]), .tail = true};
             genome.edit_count = 3;
             (void)genome_write(&genome, &ask, &again, NULL);
             varied += same_texts() ? 0 : 1;
@@ -161,6 +175,18 @@ START_TEST(an_untidy_file_means_the_same)
         "");
     genome_print(&file, &text);
     draws_put(&again, HEAD "value 5 6 7\ntail 8 9 18446744073709551615\nend\n");
+    ck_assert(same_texts());
+}
+END_TEST
+
+/* Release 0.6 numbered the streams by hand. */
+START_TEST(a_file_with_unknown_streams_gives_the_world_of_its_base)
+{
+    struct genome_file file;
+
+    ck_assert_str_eq(parse(span_text(HEAD "value 11 0 0\ntail 1 0 4711\nend\n"), &file), "");
+    (void)genome_write(&file.genome, &ask, &text, NULL);
+    (void)genome_write(&(struct genome){.seed = 3, .base = 4}, &ask, &again, NULL);
     ck_assert(same_texts());
 }
 END_TEST
@@ -371,6 +397,7 @@ Suite *suite_zk_guided(void)
     tcase_add_test(tcase, each_rarity_enables_its_kind_and_has_variants);
     tcase_add_test(tcase, every_mutation_changes_worlds_and_keeps_them_valid);
     tcase_add_test(tcase, an_untidy_file_means_the_same);
+    tcase_add_test(tcase, a_file_with_unknown_streams_gives_the_world_of_its_base);
     tcase_add_test(tcase, a_wrong_file_gets_its_line_and_cause);
     tcase_add_test(tcase, the_minimal_worlds_are_cheap_and_have_every_feature);
     tcase_add_test(tcase, parents_have_rare_features_and_low_costs);

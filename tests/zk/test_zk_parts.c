@@ -7,72 +7,61 @@
 #include "sim/zk/zookeeper.h"
 
 #include <check.h>
+#include <signal.h>
 #include <string.h>
 
 static const struct random_maker *const makers[] = {&zk_fuzz, &random_any};
 
-static bool has_variant_at(const struct random_part *part, uint64_t stream)
+static uint64_t stream_of(const struct random_part *parts, uint32_t part, uint64_t variant,
+                          uint64_t item)
 {
-    return stream >= part->stream && random_part_has_variant(part, stream - part->stream);
+    struct draws draws = {.parts = parts};
+
+    random_part_enter_item(&draws, part, variant, item);
+    return draws.stream;
 }
 
-static bool has_stream(const struct random_part *part, uint64_t stream)
+START_TEST(a_stream_depends_on_the_name_and_not_on_the_row)
 {
-    const uint64_t item = stream & RANDOM_ITEMS_MAX;
+    const struct random_part before[] = {{.name = "storm"}, {.name = "wave"}};
+    const struct random_part after[] = {{.name = "new"}, {.name = "wave"}, {.name = "storm"}};
 
-    return has_variant_at(part, stream) ||
-           (item >= 1 && item <= part->items && has_variant_at(part, stream >> RANDOM_ITEM_BITS));
-}
-
-static bool overlap(const struct random_part *one, const struct random_part *other)
-{
-    bool found = false;
-
-    for (uint64_t variant = 0; variant < 64 || variant < one->variants; variant++) {
-        const uint64_t stream = one->stream + variant;
-
-        for (uint64_t item = 0; random_part_has_variant(one, variant) && item <= one->items;
-             item++) {
-            found |= has_stream(other, item == 0 ? stream : stream << RANDOM_ITEM_BITS | item);
-        }
-    }
-    return found && one->fixed == other->fixed;
-}
-
-static bool names_as_sharing(const struct random_part *one, const struct random_part *other)
-{
-    return one->shares != NULL && strcmp(one->shares, other->name) == 0;
-}
-
-START_TEST(parts_share_no_name_and_only_declared_streams)
-{
-    const struct random_maker *maker = makers[_i];
-
-    for (uint32_t i = 0; i < maker->part_count; i++) {
-        const struct random_part *one = &maker->parts[i];
-
-        ck_assert_uint_le(one->items, RANDOM_ITEMS_MAX);
-        for (const struct random_part *other = maker->parts; other < one; other++) {
-            const bool declared = names_as_sharing(one, other) || names_as_sharing(other, one);
-
-            ck_assert_str_ne(one->name, other->name);
-            ck_assert_msg(overlap(one, other) == declared, "%s and %s %s", one->name, other->name,
-                          declared ? "share no stream" : "share a stream");
-        }
-    }
+    ck_assert_uint_eq(stream_of(before, 0, 0, 0), stream_of(after, 2, 0, 0));
+    ck_assert_uint_ne(stream_of(before, 0, 0, 0), stream_of(after, 0, 0, 0));
+    ck_assert_uint_eq(stream_of(before, 1, 0, 0), random_part_stream(&after[1]));
 }
 END_TEST
 
-START_TEST(variants_and_items_count_as_streams)
+START_TEST(each_variant_and_item_has_a_stream_of_its_own)
 {
-    const struct random_part part = {.stream = 100, .per_kind = 0x5, .items = 3};
+    const struct random_part parts[] = {{.name = "a", .variants = 300, .items = RANDOM_ITEMS_MAX},
+                                        {.name = "b", .items = 1}};
+    uint64_t last = 0;
 
-    ck_assert(overlap(&part, &(struct random_part){.stream = 102}));
-    ck_assert(overlap(&part, &(struct random_part){.stream = 98, .variants = 3}));
-    ck_assert(overlap(&part, &(struct random_part){.stream = 102 << 8 | 3}));
-    ck_assert(overlap(&(struct random_part){.stream = 102 << 8 | 3}, &part));
-    ck_assert(!overlap(&part, &(struct random_part){.stream = 101}));
-    ck_assert(!overlap(&part, &(struct random_part){.stream = 102 << 8 | 4}));
+    for (uint64_t variant = 0; variant < parts[0].variants; variant++) {
+        const uint64_t family = random_part_family(stream_of(parts, 0, variant, 0));
+
+        ck_assert_uint_ne(family, random_part_family(last));
+        for (uint64_t item = 0; item <= parts[0].items; item++) {
+            const uint64_t stream = stream_of(parts, 0, variant, item);
+
+            if (stream <= last || random_part_family(stream) != family ||
+                random_part_is_main(stream)) {
+                ck_abort_msg("item %d of variant %d", (int)item, (int)variant);
+            }
+            last = stream;
+        }
+    }
+    ck_assert(random_part_is_main(stream_of(parts, 1, 0, 0)));
+    ck_assert(!random_part_is_main(stream_of(parts, 1, 0, 1)));
+}
+END_TEST
+
+START_TEST(two_parts_with_one_name_abort)
+{
+    const struct random_part parts[] = {{.name = "storm"}, {.name = "wave"}, {.name = "storm"}};
+
+    random_part_ensure_unique(parts, ARRAY_COUNT(parts));
 }
 END_TEST
 
@@ -102,7 +91,8 @@ static void count_world(struct pairs *pairs, uint64_t kinds, uint64_t sections)
     }
 }
 
-static void count_pairs(struct random_ask ask, bool apart, struct pairs *pairs)
+static void count_pairs(struct random_ask ask, enum random_part_streams streams,
+                        struct pairs *pairs)
 {
     struct mem_heap heap;
     struct bytes text;
@@ -111,7 +101,7 @@ static void count_pairs(struct random_ask ask, bool apart, struct pairs *pairs)
     bytes_init(&text, &heap.mem);
     memset(pairs, 0, sizeof(*pairs));
     for (ask.seed = 1; ask.seed <= SEEDS; ask.seed++) {
-        struct random_part_audit audit = {.apart = apart};
+        struct random_part_audit audit = {.streams = streams};
         const struct draws_script script = {.base = ask.seed, .audit = &audit};
 
         ask.script = &script;
@@ -128,40 +118,53 @@ static const char *name_of(const struct random_maker *maker, uint32_t feature)
 
 static const char *const profiles[] = {"all", "byzantine"};
 
+static struct random_ask ask_of(int index)
+{
+    static const char *const lines[] = {"cluster pulse servers=[4..5]", "client c1", NULL};
+    static struct guest guest;
+    struct random_ask ask = {.guest = index % 2 == 0 ? &zookeeper_guest : &guest};
+
+    guest = pulse_guest;
+    guest.worlds = lines;
+    while (strcmp(makers[index % 2]->profiles[ask.profile], profiles[index / 2]) != 0) {
+        ask.profile++;
+    }
+    return ask;
+}
+
+/* The variance of the difference is below the sum, so this allows for 4.5 sigma. */
+static bool differ(int64_t one, int64_t other)
+{
+    return (one - other) * (one - other) > 20 * (one + other);
+}
+
 /* Parts need and exclude each other, so the product of their frequencies predicts nothing. The
  * reference is the same generator with streams that are certain to be unrelated. */
 START_TEST(pairs_occur_as_often_as_chance_predicts)
 {
-    static const char *const lines[] = {"cluster pulse servers=[4..5]", "client c1", NULL};
     static struct pairs found;
     static struct pairs expected;
-    struct guest guest = pulse_guest;
-    struct random_ask ask = {.guest = _i % 2 == 0 ? &zookeeper_guest : &guest};
+    static struct pairs planted;
     const struct random_maker *maker = makers[_i % 2];
     uint32_t frequent = 0;
+    uint32_t noticed = 0;
 
-    guest.worlds = lines;
-    while (strcmp(maker->profiles[ask.profile], profiles[_i / 2]) != 0) {
-        ask.profile++;
-    }
-
-    count_pairs(ask, false, &found);
-    count_pairs(ask, true, &expected);
+    count_pairs(ask_of(_i), STREAMS_BY_NAME, &found);
+    count_pairs(ask_of(_i), STREAMS_BY_ROW, &expected);
+    count_pairs(ask_of(_i), STREAMS_SHARED, &planted);
 
     for (uint32_t i = 0; i < FEATURES; i++) {
         for (uint32_t j = 0; j <= i; j++) {
-            const int64_t one = found.worlds[i][j];
-            const int64_t other = expected.worlds[i][j];
-
-            /* The variance of the difference is below the sum, so this allows for 4.5 sigma. */
-            if ((one - other) * (one - other) > 20 * (one + other)) {
-                ck_abort_msg("%d worlds have %s and %s, instead of about %d", (int)one,
-                             name_of(maker, i), name_of(maker, j), (int)other);
+            if (differ(found.worlds[i][j], expected.worlds[i][j])) {
+                ck_abort_msg("%u worlds have %s and %s, instead of about %u", found.worlds[i][j],
+                             name_of(maker, i), name_of(maker, j), expected.worlds[i][j]);
             }
-            frequent += i >= 64 && other >= 100 ? 1 : 0;
+            frequent += i >= 64 && expected.worlds[i][j] >= 100 ? 1 : 0;
+            noticed += differ(planted.worlds[i][j], expected.worlds[i][j]) ? 1 : 0;
         }
     }
     ck_assert_uint_gt(frequent, 50);
+    ck_assert_uint_gt(noticed, 0);
 }
 END_TEST
 
@@ -170,9 +173,10 @@ Suite *suite_zk_parts(void)
     Suite *suite = suite_create("zk_parts");
     TCase *tcase = tcase_create("parts");
 
-    tcase_add_loop_test(tcase, parts_share_no_name_and_only_declared_streams, 0,
-                        ARRAY_COUNT(makers));
-    tcase_add_test(tcase, variants_and_items_count_as_streams);
+    tcase_set_timeout(tcase, 300);
+    tcase_add_test(tcase, a_stream_depends_on_the_name_and_not_on_the_row);
+    tcase_add_test(tcase, each_variant_and_item_has_a_stream_of_its_own);
+    tcase_add_test_raise_signal(tcase, two_parts_with_one_name_abort, SIGABRT);
     tcase_add_loop_test(tcase, pairs_occur_as_often_as_chance_predicts, 0,
                         ARRAY_COUNT(makers) * ARRAY_COUNT(profiles));
     suite_add_tcase(suite, tcase);

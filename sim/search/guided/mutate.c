@@ -4,11 +4,8 @@
 #include "base/hash.h"
 #include "sim/search/random/random_part.h"
 
-#define TRIES 12u
-/* Generators use the streams below this number for the cluster, its settings and the workload, and
- * most of the others for one fault each. */
-#define STREAMS_SETUP 100u
-#define TIME_BOUND    1000u /* a choice from a range of this size is probably a time in ms */
+#define TRIES      12u
+#define TIME_BOUND 1000u /* a choice from a range of this size is probably a time in ms */
 
 const char *mutation_name(enum mutation mutation)
 {
@@ -109,12 +106,6 @@ static void prune(struct genome *genome, const struct draws_log *log)
 
 /* ---- choices ---- */
 
-/* The streams of a kind of fault, such as 103 and 103 << 8 | 1, belong to one part. */
-static uint64_t part_of(uint64_t stream)
-{
-    return stream >> 8 >= STREAMS_SETUP ? stream >> 8 : stream;
-}
-
 /* A random choice of a random stream. The log is not empty. */
 static const struct draws_choice *some_choice(struct mutator *mutator)
 {
@@ -124,7 +115,7 @@ static const struct draws_choice *some_choice(struct mutator *mutator)
     uint64_t sum = 0;
 
     for (uint32_t i = 0; i < log->count; i++) {
-        uint64_t weight = log->choices[i].stream < STREAMS_SETUP ? 4 : 1;
+        uint64_t weight = random_part_is_main(log->choices[i].stream) ? 4 : 1;
 
         if (log->choices[i].nth == 0) {
             sum += weight;
@@ -142,9 +133,10 @@ static const struct draws_choice *some_choice(struct mutator *mutator)
 
 static bool has_rarity(const struct draws_log *log, const struct random_rarity *rarity)
 {
+    const uint64_t stream = random_part_stream(rarity->choice);
+
     for (uint32_t i = 0; i < log->count; i++) {
-        if (log->choices[i].stream == rarity->choice->stream &&
-            log->choices[i].nth == rarity->nth) {
+        if (log->choices[i].stream == stream && log->choices[i].nth == rarity->nth) {
             return log->choices[i].value == 0;
         }
     }
@@ -156,9 +148,10 @@ static void copy_rarity(struct genome *to, const struct genome *from,
                         const struct random_rarity *rarity)
 {
     for (uint32_t i = 0; i < 2 && rarity->details[i] != NULL; i++) {
-        copy_stream(to, from, rarity->details[i]->stream);
+        copy_stream(to, from, random_part_stream(rarity->details[i]));
     }
-    add_edit(to, (struct draws_edit){.stream = rarity->choice->stream, .nth = rarity->nth});
+    add_edit(to,
+             (struct draws_edit){.stream = random_part_stream(rarity->choice), .nth = rarity->nth});
 }
 
 /* ---- mutations ---- */
@@ -188,7 +181,7 @@ static void copy_parts(const struct draws_log *log, struct genome *to, const str
     for (uint32_t i = 0; i < log->count; i++) {
         const struct draws_choice *choice = &log->choices[i];
 
-        if (choice->nth == 0 && hash_u64(part_of(choice->stream), salt) % one_in == 0) {
+        if (choice->nth == 0 && hash_u64(random_part_family(choice->stream), salt) % one_in == 0) {
             copy_stream(to, from, choice->stream);
         }
     }
@@ -217,7 +210,7 @@ static void mutate_redraw(struct mutator *mutator, struct genome *genome)
     genome->edit_count = 0;
     copy_parts(&mutator->log, genome, &mutator->genome, salt, 2);
     if (maker->rarity_count > 0) {
-        copy_stream(genome, &mutator->genome, maker->rarities[0].choice->stream);
+        copy_stream(genome, &mutator->genome, random_part_stream(maker->rarities[0].choice));
     }
     copy_rarities(mutator, genome, &mutator->genome);
 }

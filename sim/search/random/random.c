@@ -15,7 +15,7 @@
 static void write_buggify(void *context);
 
 static const struct random_part parts[PART_COUNT] = {
-#define X(id, text, ...) {.name = text, __VA_ARGS__},
+#define X(id, ...) {.name = __VA_ARGS__},
     PART_MAP(X)
 #undef X
 };
@@ -466,6 +466,7 @@ void random_write(const struct random_ask *ask, struct bytes *out)
     struct text words;
 
     ENSURE(maker != NULL);
+    random_part_ensure_unique(maker->parts, maker->part_count);
     bytes_clear(out);
     maker->write(ask, out);
     if (watchdog_word(ask) != NULL) {

@@ -3,7 +3,6 @@
  *
  * No protocol survives them on a quorum, so they strike a minority that is fixed for each world. */
 #include "base/array.h"
-#include "sim/layers/layers.h"
 #include "sim/search/random/random_world.h"
 
 /* The file is chosen by number, since the generator does not know the names. The end of a file is
@@ -36,14 +35,12 @@ static uint32_t minority_of(const struct world *world)
 /* Set the focus to a server of the world's minority. */
 static void choose_victim(struct world *world)
 {
-    uint32_t minority = minority_of(world);
-    uint64_t nth = draws_below(&world->draws, minority);
+    uint64_t nth = draws_below(&world->draws, minority_of(world));
     struct draws own = world->draws;
     uint8_t order[PROCESSES_MAX];
 
     random_part_enter(&world->draws, PART_MINORITY);
-    random_choose_servers(
-        world, layers_have(world->guest, LAYER_CLUSTER) ? world->servers : minority, order);
+    random_choose_servers(world, world->servers, order);
     world->draws = own;
     for (uint32_t i = 0; i < world->servers; i++) {
         if (random_is_node(world, order[i]) && nth-- == 0) {

@@ -264,22 +264,16 @@ bool random_is_dense(const struct random_ask *ask)
            form_of(ask) == FORM_DENSE;
 }
 
-/* The kinds from KIND_BUGGIFY on. Lost data is rare in the profile `all`, since a server that has
- * lost its data takes no part in finding other bugs. */
-static uint64_t choose_later_kinds(struct world *world, uint64_t all)
+/* In how many of six worlds is the kind? Lost data is rare in the profile `all`, since a server that
+ * has lost its data takes no part in finding other bugs. */
+static uint64_t sixths_of(const struct world *world, uint32_t kind, uint64_t usual)
 {
-    bool damage = world->ask->profile == PROFILE_DAMAGE;
-    uint64_t kinds = 0;
+    const bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && world->ask->profile != PROFILE_DAMAGE;
 
-    random_part_enter(&world->draws, PART_LATER_KINDS);
-    for (uint32_t kind = KIND_BUGGIFY; kind < KIND_STALL; kind++) {
-        bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && !damage;
-
-        kinds |=
-            draws_one_in(&world->draws, rare || kind == KIND_SUCCESSION ? 6 : 2) ? 1ull << kind : 0;
+    if (kind < KIND_BUGGIFY) {
+        return usual;
     }
-    kinds |= damage && (kinds & all & KINDS_DAMAGE) == 0 ? KINDS_DAMAGE : 0;
-    return kinds & all;
+    return rare || kind == KIND_SUCCESSION ? 1 : 3;
 }
 
 /* A sparse world has either one wave or bursts, and the kinds that they build on. */
@@ -328,22 +322,28 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
 /* Some worlds have few kinds of faults, others many, and one in sixteen has none. */
 static uint64_t choose_scattered(struct world *world, uint64_t all)
 {
-    uint64_t first = all & (BIT(BUGGIFY) - 1);
+    const uint64_t basic = all & (BIT(LIE) - 1);
+    const uint64_t own = KINDS_LIES | BIT(ROUND_CUT) | BIT(STALL) | BIT(EPISODE);
     uint64_t kinds = 0;
-    uint64_t keep;
+    uint64_t usual;
+    bool none;
 
     random_part_enter(&world->draws, PART_KINDS);
-    keep = draws_between(&world->draws, 1, 4);
-    for (uint32_t kind = 0; kind < KIND_BUGGIFY; kind++) {
-        kinds |= draws_below(&world->draws, 6) < keep ? 1ull << kind : 0;
+    none = draws_one_in(&world->draws, 16);
+    usual = draws_between(&world->draws, 1, 4);
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        if ((own >> kind & 1) == 0 &&
+            draws_below(&world->draws, 6) < sixths_of(world, kind, usual)) {
+            kinds |= all & 1ull << kind;
+        }
     }
-    kinds = (kinds & first & ~(BIT(POWER) | BIT(TEAR))) == 0 ? first : kinds & first;
-    if (draws_one_in(&world->draws, 16)) {
-        kinds = 0;
-    } else {
-        kinds |= choose_later_kinds(world, all);
-        kinds = (kinds & ~KINDS_LIES & ~BIT(ROUND_CUT)) | choose_behaviours(world, all);
+    if ((kinds & basic & ~(BIT(POWER) | BIT(TEAR))) == 0 && (all & KINDS_LIES) == 0) {
+        kinds |= basic;
     }
+    if (world->ask->profile == PROFILE_DAMAGE && (kinds & KINDS_DAMAGE) == 0) {
+        kinds |= all & KINDS_DAMAGE;
+    }
+    kinds = none ? 0 : kinds | choose_behaviours(world, all);
     kinds |= (kinds & BIT(TEAR)) != 0 ? BIT(POWER) & all : 0;
     random_part_enter(&world->draws, PART_SPARSE);
     world->sparse =

@@ -1,9 +1,29 @@
 #include "sim/search/random/random_part.h"
 
 #include "base/ensure.h"
+#include "base/hash.h"
 #include "base/rand.h"
 
-bool random_part_has_variant(const struct random_part *part, uint64_t variant)
+static struct random_part_audit *audit_of(const struct draws *draws)
+{
+    return draws->script == NULL ? NULL : draws->script->audit;
+}
+
+/* ---- streams ----
+ *
+ * From its highest bit on, the number of a stream has the hash of the part's name, the variant plus
+ * one (0 for a part without variants), and the item (0 for the variant itself). */
+
+#define PLACE_BITS   32u /* the variant and the item */
+#define PLACE_MASK   ((1ull << PLACE_BITS) - 1)
+#define VARIANTS_MAX (PLACE_MASK >> RANDOM_ITEM_BITS)
+
+static bool has_variants(const struct random_part *part)
+{
+    return part->variants != 0 || part->per_kind != 0;
+}
+
+static bool has_variant(const struct random_part *part, uint64_t variant)
 {
     if (part->per_kind != 0) {
         return variant < 64 && (part->per_kind >> variant & 1) != 0;
@@ -11,21 +31,56 @@ bool random_part_has_variant(const struct random_part *part, uint64_t variant)
     return variant == 0 || variant < part->variants;
 }
 
-static struct random_part_audit *audit_of(const struct draws *draws)
+static uint64_t place_of(const struct random_part *part, uint64_t variant, uint64_t item)
 {
-    return draws->script == NULL ? NULL : draws->script->audit;
+    ENSURE(has_variant(part, variant));
+    ENSURE(item <= part->items);
+    return (has_variants(part) ? variant + 1 : 0) << RANDOM_ITEM_BITS | item;
 }
 
-/* ---- streams ---- */
-
-/* Item 0 stands for the variant itself. */
-static uint64_t stream_of(const struct random_part *part, uint64_t variant, uint64_t item)
+uint64_t random_part_stream(const struct random_part *part)
 {
-    const uint64_t stream = part->stream + variant;
+    return hash_bytes(span_text(part->name), 0) & ~PLACE_MASK;
+}
 
-    ENSURE(random_part_has_variant(part, variant));
-    ENSURE(item <= part->items);
-    return item == 0 ? stream : stream << RANDOM_ITEM_BITS | item;
+bool random_part_is_main(uint64_t stream)
+{
+    return (stream & PLACE_MASK) == 0;
+}
+
+uint64_t random_part_family(uint64_t stream)
+{
+    return stream >> RANDOM_ITEM_BITS;
+}
+
+void random_part_ensure_unique(const struct random_part *parts, uint32_t count)
+{
+    uint64_t streams[RANDOM_PARTS_MAX];
+
+    ENSURE(count <= RANDOM_PARTS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        ENSURE(parts[i].variants <= VARIANTS_MAX);
+        ENSURE(parts[i].items <= RANDOM_ITEMS_MAX);
+        streams[i] = random_part_stream(&parts[i]);
+        for (uint32_t j = 0; j < i; j++) {
+            ENSURE(streams[j] != streams[i]);
+        }
+    }
+}
+
+static uint64_t main_stream_of(const struct draws *draws, uint32_t part)
+{
+    const struct random_part_audit *audit = audit_of(draws);
+
+    switch (audit == NULL ? STREAMS_BY_NAME : audit->streams) {
+    case STREAMS_BY_NAME:
+        return random_part_stream(&draws->parts[part]);
+    case STREAMS_BY_ROW:
+        return (uint64_t)part << PLACE_BITS;
+    case STREAMS_SHARED:
+        return 0;
+    }
+    UNREACHABLE();
 }
 
 void random_part_enter(struct draws *draws, uint32_t part)
@@ -41,20 +96,16 @@ void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t vari
 void random_part_enter_item(struct draws *draws, uint32_t part, uint64_t variant, uint64_t item)
 {
     const struct random_part *row = &draws->parts[part];
-    const struct random_part_audit *audit = audit_of(draws);
 
     ENSURE(!row->fixed);
-    draws->stream = stream_of(row, variant, item);
-    draws->stream |= audit != NULL && audit->apart ? (uint64_t)part << 32 : 0;
+    draws->stream = main_stream_of(draws, part) | place_of(row, variant, item);
     draws->nth = 0;
 }
 
 uint64_t random_part_fixed(const struct draws *draws, uint32_t part, uint64_t nth)
 {
-    const struct random_part *row = &draws->parts[part];
-
-    ENSURE(row->fixed);
-    return rand_keyed(draws->seed, draws->kind, stream_of(row, 0, 0), UINT64_MAX - nth);
+    ENSURE(draws->parts[part].fixed);
+    return rand_keyed(draws->seed, draws->kind, main_stream_of(draws, part), nth);
 }
 
 /* ---- sections ---- */
@@ -78,7 +129,7 @@ void random_part_write(const struct random_part_world *world, uint32_t part)
     if (row->write == NULL || !belongs_in(row, world)) {
         return;
     }
-    if (row->variants == 0 && row->per_kind == 0) {
+    if (!has_variants(row)) {
         random_part_enter(world->draws, part);
     }
     row->write(world->context);

@@ -1,8 +1,8 @@
 /* random_part.h - the engine of both generators: a world is made of named parts.
  *
- * Each generator has one table of parts (random_table.h, sim/zk/fuzz/zk_fuzz_table.h). A row names
- * the random streams of its part, and code can reach a stream only through a row. So a change in
- * one part does not affect the others, and the choices of two parts are independent.
+ * Each generator has one table of parts (random_table.h, sim/zk/fuzz/zk_fuzz_table.h). The random
+ * streams of a part are derived from its name, and code can reach a stream only through a row. So a
+ * change in one part does not affect the others, and the choices of two parts are independent.
  *
  * A row with `write` is a section of an ordinary world. The sections appear in the order of the
  * table, each if the world meets the conditions in its row. The other rows make choices for the
@@ -12,20 +12,18 @@
 
 #include "sim/search/random/draws.h"
 
+#define RANDOM_PARTS_MAX 128u
 #define RANDOM_ITEM_BITS 8u
 #define RANDOM_ITEMS_MAX ((1u << RANDOM_ITEM_BITS) - 1)
 
 struct random_part {
-    const char *name;
+    const char *name; /* unique; the worlds of seeds and of corpus files depend on it */
 
-    /* Variant v has the stream `stream + v`, and its item i has `(stream + v) << 8 | i`. Seeds and
-     * the corpus files of guided search depend on these numbers. */
-    uint64_t stream;
-    uint32_t variants;  /* one for each client, round, ...; 0: only variant 0 */
-    uint64_t per_kind;  /* or one for each of these kinds of faults */
-    uint32_t items;     /* the most faults of a variant, each of which can be omitted alone */
-    bool fixed;         /* it uses only random_part_fixed */
-    const char *shares; /* a part with the same stream; no world may depend on both */
+    /* Each variant has a stream of its own, and so has each of its items. */
+    uint32_t variants; /* one for each client, round, ...; 0: only variant 0 */
+    uint64_t per_kind; /* or one for each of these kinds of faults */
+    uint32_t items;    /* the most faults of a variant, each of which can be omitted alone */
+    bool fixed;        /* it uses only random_part_fixed */
 
     uint64_t needs;     /* the world has all these kinds of faults, */
     uint64_t needs_any; /* and one of these, unless there are none, */
@@ -47,8 +45,13 @@ struct random_part_world {
 };
 
 /* For testing that the parts are independent: see draws_script. */
+enum random_part_streams {
+    STREAMS_BY_NAME,
+    STREAMS_BY_ROW, /* the parts are certain to differ */
+    STREAMS_SHARED  /* all have the same, which a test must notice */
+};
 struct random_part_audit {
-    bool apart;       /* give every part other values than all the others, whatever its row says */
+    enum random_part_streams streams;
     uint64_t written; /* gets a bit for each section that has written a line */
 };
 
@@ -56,13 +59,20 @@ struct random_part_audit {
 void random_part_enter(struct draws *draws, uint32_t part);
 void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t variant);
 void random_part_enter_item(struct draws *draws, uint32_t part, uint64_t variant, uint64_t item);
-/* 64 random bits that depend only on the seed, so that guided search cannot edit them. They come
- * from the far end of the stream, which no other kind of part reaches. */
+/* 64 random bits that depend only on the seed, so that guided search cannot edit them. */
 uint64_t random_part_fixed(const struct draws *draws, uint32_t part, uint64_t nth);
 
 /* Write a section, if the world meets its conditions. Other parts write nothing. */
 void random_part_write(const struct random_part_world *world, uint32_t part);
 
-bool random_part_has_variant(const struct random_part *part, uint64_t variant);
+/* Assert that no two parts have the same name, or names with the same hash. */
+void random_part_ensure_unique(const struct random_part *parts, uint32_t count);
+/* The main stream of a part without variants. */
+uint64_t random_part_stream(const struct random_part *part);
+/* Is it such a stream? Those decide the cluster, its settings and its workload, and the number of
+ * faults. Most of the others decide one fault each. */
+bool random_part_is_main(uint64_t stream);
+/* A number that the stream of a variant has in common only with those of its items. */
+uint64_t random_part_family(uint64_t stream);
 
 #endif

@@ -22,74 +22,64 @@ enum {
 /* clang-format off */
 #define PART_MAP(X)                                                                                \
     /* the sections of a scattered world */                                                        \
-    X(BUGGIFY, "buggify", .stream = 5u << 16, .variants = GUEST_BUGGIFY_MAX,                       \
-      .needs = BIT(BUGGIFY), .write = write_buggify)                                               \
-    X(TWINS, "twins", .stream = 400, .needs_any = BIT(TWIN) | BIT(ROUND_CUT),                      \
-      .despite_omit = true, .unless = WORLD_LOCKS, .write = random_write_twins)                    \
-    X(FAULTS, "faults", .stream = 100, .per_kind = BIT(LIE) - 1, .items = 8,                       \
-      .unless = WORLD_SPARSE, .write = random_write_faults)                                        \
-    X(PARTITIONS, "partitions", .stream = 200, .items = 4, .needs = BIT(CUT),                      \
-      .when = WORLD_SEVERAL_SERVERS, .unless = WORLD_SPARSE, .write = random_write_partitions)     \
-    X(WAVE, "wave", .stream = 201, .items = 1, .shares = "stragglers",                             \
-      .excludes = BIT(SUCCESSION), .despite_omit = true,                                           \
+    X(BUGGIFY, "buggify", .variants = GUEST_BUGGIFY_MAX, .needs = BIT(BUGGIFY),                    \
+      .write = write_buggify)                                                                      \
+    X(TWINS, "twins", .needs_any = BIT(TWIN) | BIT(ROUND_CUT), .despite_omit = true,               \
+      .unless = WORLD_LOCKS, .write = random_write_twins)                                          \
+    X(FAULTS, "faults", .per_kind = BIT(LIE) - 1, .items = 8, .unless = WORLD_SPARSE,              \
+      .write = random_write_faults)                                                                \
+    X(PARTITIONS, "partitions", .items = 4, .needs = BIT(CUT), .when = WORLD_SEVERAL_SERVERS,      \
+      .unless = WORLD_SPARSE, .write = random_write_partitions)                                    \
+    X(WAVE, "wave", .items = 1, .excludes = BIT(SUCCESSION), .despite_omit = true,                 \
       .when = WORLD_SEVERAL_PROCESSES | WORLD_ONE_WAVE, .write = random_write_wave)                \
-    X(STRAGGLERS, "stragglers", .stream = 201, .items = 3, .needs = BIT(STRAGGLER),                \
-      .despite_omit = true, .when = WORLD_SEVERAL_PROCESSES, .unless = WORLD_SPARSE,               \
-      .write = random_write_stragglers)                                                            \
-    X(LATE_COPIES, "late-copies", .stream = 202, .items = 3, .needs = BIT(LATE_COPY),              \
-      .despite_omit = true, .when = WORLD_SEVERAL_PROCESSES, .unless = WORLD_SPARSE,               \
-      .write = random_write_late_copies)                                                           \
-    X(SUCCESSION, "succession", .stream = 10, .items = REIGNS_MAX, .needs = BIT(SUCCESSION),       \
+    X(STRAGGLERS, "stragglers", .items = 3, .needs = BIT(STRAGGLER), .despite_omit = true,         \
+      .when = WORLD_SEVERAL_PROCESSES, .unless = WORLD_SPARSE, .write = random_write_stragglers)   \
+    X(LATE_COPIES, "late-copies", .items = 3, .needs = BIT(LATE_COPY), .despite_omit = true,       \
+      .when = WORLD_SEVERAL_PROCESSES, .unless = WORLD_SPARSE, .write = random_write_late_copies)  \
+    X(SUCCESSION, "succession", .items = REIGNS_MAX, .needs = BIT(SUCCESSION),                     \
       .when = WORLD_SEVERAL_SERVERS, .write = random_write_succession)                             \
-    X(MEMBERSHIP, "membership", .stream = 209, .items = 8, .needs = BIT(MEMBERSHIP),               \
+    X(MEMBERSHIP, "membership", .items = 8, .needs = BIT(MEMBERSHIP),                              \
       .write = random_write_membership)                                                            \
-    X(STORM, "storm", .stream = 9, .needs = BIT(BURST), .write = random_write_storm)               \
-    X(REBOOT, "reboot", .stream = 206, .items = 1, .needs = BIT(CRASH) | BIT(CLOCK_JUMP),          \
-      .unless = WORLD_SPARSE, .write = random_write_reboot)                                        \
-    X(TORN_WRITES, "torn-writes", .stream = 204, .items = 4, .needs = BIT(TEAR),                   \
-      .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE, .write = random_write_torn_writes)           \
-    X(TRIGGERS, "triggers", .stream = 8, .shares = "behaviours", .excludes = KINDS_LIES,           \
-      .despite_omit = true, .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
+    X(STORM, "storm", .needs = BIT(BURST), .write = random_write_storm)                            \
+    X(REBOOT, "reboot", .items = 1, .needs = BIT(CRASH) | BIT(CLOCK_JUMP), .unless = WORLD_SPARSE, \
+      .write = random_write_reboot)                                                                \
+    X(TORN_WRITES, "torn-writes", .items = 4, .needs = BIT(TEAR), .when = WORLD_TRIGGERS,          \
+      .unless = WORLD_SPARSE, .write = random_write_torn_writes)                                   \
+    X(TRIGGERS, "triggers", .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
       .write = random_write_triggers)                                                              \
-    /* The same for the worlds that depend on `behaviours`. */                                     \
-    X(BYZANTINE_TRIGGERS, "byzantine-triggers", .stream = 13, .needs_any = KINDS_LIES,             \
-      .despite_omit = true, .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
-      .write = random_write_triggers)                                                              \
-    X(DAMAGE, "damage", .stream = 207, .items = 6, .needs_any = KINDS_DAMAGE,                      \
-      .write = random_write_damage)                                                                \
-    X(ATTACK, "attack", .stream = 10, .shares = "succession", .write = random_write_byz)           \
+    X(DAMAGE, "damage", .items = 6, .needs_any = KINDS_DAMAGE, .write = random_write_damage)       \
+    X(ATTACK, "attack", .write = random_write_byz)                                                 \
     /* choices inside those sections */                                                            \
-    X(TWIN_BIRTH, "twin-birth", .stream = 399)                                                     \
-    X(TWIN_REQUESTS, "twin-requests", .stream = 401)                                               \
-    X(TWIN_ROUNDS, "twin-rounds", .stream = 402, .variants = ROUNDS_MAX)                           \
-    X(BURSTS, "bursts", .stream = 205, .items = 6)                                                 \
-    X(TRIGGERED_FAULTS, "triggered-faults", .stream = 203, .items = 4)                             \
-    X(MINORITY, "minority", .stream = 208)                                                         \
-    X(LOCK, "lock", .stream = 12)                                                                  \
-    X(TACTICS, "tactics", .stream = 100, .per_kind = KINDS_MUTATION)                               \
+    X(TWIN_BIRTH, "twin-birth")                                                                    \
+    X(TWIN_REQUESTS, "twin-requests")                                                              \
+    X(TWIN_ROUNDS, "twin-rounds", .variants = ROUNDS_MAX)                                          \
+    X(BURSTS, "bursts", .items = 6)                                                                \
+    X(TRIGGERED_FAULTS, "triggered-faults", .items = 4)                                            \
+    X(MINORITY, "minority")                                                                        \
+    X(LOCK, "lock")                                                                                \
+    X(TACTICS, "tactics", .per_kind = KINDS_MUTATION)                                              \
     /* the kinds of faults */                                                                      \
-    X(KINDS, "kinds", .stream = 1)                                                                 \
-    X(LATER_KINDS, "later-kinds", .stream = 6)                                                     \
-    X(SPARSE, "sparse", .stream = 7)                                                               \
-    X(BEHAVIOURS, "behaviours", .stream = 8)                                                       \
+    X(KINDS, "kinds")                                                                              \
+    X(SPARSE, "sparse")                                                                            \
+    X(BEHAVIOURS, "behaviours")                                                                    \
     /* every form of world */                                                                      \
-    X(COLD_START, "cold-start", .stream = 0, .fixed = true)                                        \
-    X(FEATURES, "features", .stream = 1, .fixed = true)                                            \
-    X(RATES, "rates", .stream = 2)                                                                 \
-    X(DURATION, "duration", .stream = 4)                                                           \
-    X(TEMPLATE, "template", .stream = 1000, .variants = TEMPLATE_STREAMS)                          \
-    X(FAULTY_COUNT, "faulty-count", .stream = 3)                                                   \
-    X(FAULTY_SERVERS, "faulty-servers", .stream = 9, .shares = "storm")                            \
-    X(LOCK_CHOICE, "lock-choice", .stream = 11)                                                    \
-    X(STALLS, "stalls", .stream = 0x7374, .variants = RANDOM_STALL_VARIANTS)                       \
+    X(COLD_START, "cold-start", .fixed = true)                                                     \
+    X(FEATURES, "features", .fixed = true)                                                         \
+    X(RATES, "rates")                                                                              \
+    X(DURATION, "duration")                                                                        \
+    X(TEMPLATE, "template", .variants = TEMPLATE_STREAMS)                                          \
+    X(FAULTY_COUNT, "faulty-count")                                                                \
+    X(FAULTY_SERVERS, "faulty-servers")                                                            \
+    X(LOCK_CHOICE, "lock-choice")                                                                  \
+    X(STALLS, "stalls", .variants = RANDOM_STALL_VARIANTS)                                         \
     /* dense worlds */                                                                             \
-    X(DENSE_KINDS, "dense-kinds", .stream = 500)                                                   \
-    X(DENSE_PLAN, "dense-plan", .stream = 501)                                                     \
-    X(DENSE_WORKLOAD, "dense-workload", .stream = 502)                                             \
-    X(DENSE_LOAD, "dense-load", .stream = 503)                                                     \
-    X(SURVIVAL, "survival", .stream = 504)                                                         \
-    X(RESTART, "restart", .stream = 505)                                                           \
-    X(EPISODES, "episodes", .stream = 506, .variants = EPISODES_MAX)
+    X(DENSE_KINDS, "dense-kinds")                                                                  \
+    X(DENSE_PLAN, "dense-plan")                                                                    \
+    X(DENSE_WORKLOAD, "dense-workload")                                                            \
+    X(DENSE_LOAD, "dense-load")                                                                    \
+    X(SURVIVAL, "survival")                                                                        \
+    X(RESTART, "restart")                                                                          \
+    X(EPISODES, "episodes", .variants = EPISODES_MAX)
 /* clang-format on */
 
 enum part_id {

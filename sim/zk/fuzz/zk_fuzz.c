@@ -305,7 +305,7 @@ static void write_stalls(void *context)
 /* ---- the parts ---- */
 
 static const struct random_part parts[PART_COUNT] = {
-#define X(id, text, ...) {.name = text, __VA_ARGS__},
+#define X(id, ...) {.name = __VA_ARGS__},
     PART_MAP(X)
 #undef X
 };
