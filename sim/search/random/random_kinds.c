@@ -264,8 +264,8 @@ bool random_is_dense(const struct random_ask *ask)
            form_of(ask) == FORM_DENSE;
 }
 
-/* In how many of six worlds is the kind? Lost data is rare in the profile `all`, since a server that
- * has lost its data takes no part in finding other bugs. */
+/* In how many of six worlds is the kind? Lost data is rare in the profile `all`, since a server
+ * that has lost its data takes no part in finding other bugs. */
 static uint64_t sixths_of(const struct world *world, uint32_t kind, uint64_t usual)
 {
     const bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && world->ask->profile != PROFILE_DAMAGE;
