@@ -1,4 +1,4 @@
-/* cached.h - the rules of a program's disk (program.h) for mappings and links. */
+/* cached.h - the rules of a program's disk (program.h) that only its kernel needs. */
 #ifndef SIM_WORLD_CACHED_H
 #define SIM_WORLD_CACHED_H
 
@@ -8,6 +8,17 @@
  * mode of a symbolic link or socket includes its type, and a link's target follows its status. */
 #define SIM_SET_LINK 3u
 
+#define SIM_PAGE_BYTES 4096u
+
+/* The choices in which machines or releases differ. */
+struct sim_cache_rules {
+    bool any_torn_length; /* a torn file can end after any sector */
+    bool lost_pages_fail; /* see sim_file_readable_end */
+};
+void sim_disk_set_rules(struct sim *sim, uint32_t process, struct sim_cache_rules rules);
+/* How often the machine has lost its page cache. */
+uint64_t sim_disk_power_losses(struct sim *sim, uint32_t process);
+
 /* Like an FX_APPEND to the file with that number, if it exists. Since the program has made this
  * write long ago, no tap can prevent it, and a program that is being killed may still report it. */
 void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, uint64_t offset,
@@ -16,5 +27,9 @@ void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, u
  * Returns the bytes that may have changed, and moves `from` to the first of them. */
 struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, uint64_t *from,
                            uint64_t end);
+/* With `lost_pages_fail`, an evicted page that the disk never got cannot be read, until it is
+ * written or cut off, or the machine reboots. Returns the start of the first such page that ends
+ * after `from`, or UINT64_MAX. */
+uint64_t sim_file_readable_end(struct sim *sim, uint32_t process, uint64_t number, uint64_t from);
 
 #endif

@@ -18,6 +18,7 @@
 #include "base/ring.h"
 #include "sim/sim.h"
 #include "sim/world/arena.h"
+#include "sim/world/cached.h"
 #include "sim/world/faults.h"
 #include "sim/world/impact.h"
 #include "sim/world/misuse.h"
@@ -269,6 +270,8 @@ struct sim_inode {
     /* After a failed fsync: the cached bytes XOR those of the disk; else NULL. */
     uint8_t *stale;
     uint64_t stale_from, stale_end; /* the first byte that is not zero, and the allocated size */
+    uint8_t *unreadable;            /* 1 for each such page (sim_file_readable_end); may be NULL */
+    uint64_t unreadable_count;      /* the allocated size */
     /* A hard link is only a name. It holds the file that has its content and status, even after
      * that file has lost its own name. NULL for other files. */
     struct sim_file *original;
@@ -278,7 +281,9 @@ struct sim_inode {
 };
 
 struct sim_cache {
-    bool posix;                      /* sim_disk_allow_posix */
+    bool posix; /* sim_disk_allow_posix */
+    struct sim_cache_rules rules;
+    uint64_t power_losses;
     struct sim_file *roots[DEVICES]; /* the folder "./" of each enum file_dir */
     struct ring changes[DEVICES];    /* of entries and status, not durable yet; oldest first */
     uint64_t serial;                 /* the number of changes so far */

@@ -94,9 +94,9 @@ function(programs_test name group seconds file)
                  COMMAND ${prefix} ${python} -B tests/programs/${file} build/terrarium ${arg_UNPARSED_ARGUMENTS})
 endfunction()
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
-              clock_faults)
+              clock_faults reboots)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
-              bypasses limits mappings links)
+              bypasses limits mappings links torn_lengths lost_pages writes_without_waiting)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage

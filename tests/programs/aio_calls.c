@@ -4,7 +4,9 @@
 
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/time.h>
 #include <sys/uio.h>
 
 #define BLOCK(command, file, ...) \
@@ -74,6 +76,22 @@ static void test_batch(int file)
     SHOW(submit(sync));
 }
 
+static void ignore(int number)
+{
+    (void)number;
+}
+
+/* The timer repeats, because its first signal may come before the wait. */
+static void test_signals(int file)
+{
+    SHOW(sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore}, NULL));
+    SHOW(submit(BLOCK(PWRITE, file, BYTES("x", 1, 0))));
+    SHOW(setitimer(ITIMER_REAL, &(struct itimerval){{0, 20000}, {0, 20000}}, NULL));
+    SHOW(collect(2, 4, 20000));
+    SHOW(collect(1, 4, 20000));
+    SHOW(setitimer(ITIMER_REAL, &(struct itimerval){0}, NULL));
+}
+
 static void test_errors(int file)
 {
     SHOW(RAW(io_setup, 8, &context));
@@ -83,6 +101,7 @@ static void test_errors(int file)
     SHOW(submit(BLOCK(NOOP, file)));
     SHOW(submit(BLOCK(FSYNC, 99)));
     SHOW(submit(BLOCK(FSYNC, file, .aio_nbytes = 1)));
+    SHOW(submit(BLOCK(FSYNC, file, .aio_rw_flags = RWF_DSYNC)));
     SHOW(submit(BLOCK(FSYNC, file, .aio_flags = IOCB_FLAG_RESFD, .aio_resfd = file)));
     SHOW(submit(BLOCK(PWRITE, file, BYTES("x", 1, -1))));
     SHOW(submit(BLOCK(PWRITE, open("a", O_RDONLY), BYTES("x", 1, 0))));
@@ -99,6 +118,7 @@ int main(int count, char **words)
     SHOW(RAW(io_setup, 8, &context));
     test_transfers(file);
     test_errors(file);
+    test_signals(file);
     test_batch(file);
     puts("done");
 }

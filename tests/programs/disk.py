@@ -218,6 +218,57 @@ def failed_fsyncs():
         "do print(*(attempt(os.fsync, file) for file in (one, os.open('a', 0), other, other)))"), ['EIO', '0 0 EIO 0'])
 
 
+def torn_lengths():
+    """ext4 and XFS leave a length that the file has had, or the end of a page of an append."""
+    files = {'grown': ("os.truncate('grown', 65536); put('grown', 'x' * 1000, 16384)", {1000, 65536}),
+             'appended': ("put('appended', 'x' * 1500, 1000); put('appended', 'x' * 9000, 2500)",
+                          {1000, 2500, 4096, 8192, 11500}),
+             'holed': ("put('holed', 'x' * 4100, 16384)", {1000, 20480, 20484}),
+             'cut': ("os.truncate('cut', 700); put('cut', 'x' * 1000, 700)", {1000, 700, 1700})}
+    code = ''.join(f"if os.path.exists('{name}'): print('{name}', os.path.getsize('{name}'))\n"
+                   f"put('{name}'); os.truncate('{name}', 0); save('{name}', 'o' * 1000)\n" for name in files)
+    code += '\n'.join(calls for calls, _ in files.values())
+    for rules, words, exact in ('linux', (), True), ('posix', (), False), ('linux', ('--release', '0.6'), False):
+        lines = results(code, *[POWER] * (25 if exact else 8), setup=f'disk c1 rules={rules} keep=0% tear=100%\n',
+                        words=('--seed', 1, *words))
+        found = {name: {int(line.split()[1]) for line in lines if line.startswith(name)} for name in files}
+        expect(f'only possible lengths with {rules} {words}: {found}',
+               all(found[name] <= lengths for name, (_, lengths) in files.items()), exact)
+        check(all(len(lengths) > 1 for lengths in found.values()), f'nothing varies: {found}')
+
+
+def lost_pages():
+    """Dropped pages that the disk never got give zeros or EIO. That lasts until a write or a reboot."""
+    code = '''def look():
+    file = os.open('a', 0)
+    print(*(each if each == 'EIO' else len(each or '') for each in (attempt(os.read, file, 9999) for _ in range(2))))
+if os.listdir(): look()'''
+    lines = ("do save('a', 'old'); put('a', 'x' * 12000, 3)", 'fail-fsync c1 for 1500ms', "do attempt(sync, 'a')",
+             "do os.posix_fadvise(os.open('a', 0), 0, 0, os.POSIX_FADV_DONTNEED); look()", KILL,
+             "do put('a', 'x' * 4096, 4096); look(); sync('a')", POWER)
+    zeros, errors = ('9999 2004',) * 4, ('4096 EIO', '4096 EIO', '8192 EIO', '9999 2004')
+    expect('the outcomes', {tuple(results(code, *lines, words=('--seed', seed))) for seed in range(1, 5)},
+           {zeros, errors})
+    expect('release 0.6', {tuple(results(code, *lines, words=('--seed', seed, '--release', '0.6')))
+                           for seed in range(1, 5)}, {zeros})
+
+
+def writes_without_waiting():
+    """ext4 refuses RWF_NOWAIT for the page cache, and for a direct write that needs new blocks."""
+    code = '''import mmap, struct
+save('a', 'x' * 4096)
+page, context, event = mmap.mmap(-1, 4096), ctypes.c_long(0), (ctypes.c_long * 4)()
+libc.syscall(206, 1, ctypes.byref(context))  # io_setup, and below io_submit and io_getevents
+for flag, offset in (0, 0), (os.O_DIRECT, 0), (os.O_DIRECT, 4096):
+    block = struct.pack('12xIH2xI3Q16x', os.RWF_NOWAIT, 1, os.open('a', os.O_WRONLY | flag),
+                        ctypes.addressof(ctypes.c_char.from_buffer(page)), 4096, offset)
+    libc.syscall(209, context, ctypes.c_long(1), ctypes.byref(ctypes.c_char_p(block)))
+    libc.syscall(208, context, ctypes.c_long(1), ctypes.c_long(1), event, None)
+    print(errno.errorcode.get(-event[2], event[2]))'''
+    expect('the results', results(code), ['ENOTSUP', '4096', 'EAGAIN'])
+    expect('release 0.6', results(code, words=('--release', '0.6')), ['4096'] * 3)
+
+
 def full_disk():
     code = '''def write(name, offset, count):
     return attempt(os.pwrite, os.open(name, os.O_WRONLY), b'x' * count, offset)
@@ -344,4 +395,4 @@ def rename_without_fsync():
 
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
-      mappings, links, retried_fsync, rename_without_fsync])
+      mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync])

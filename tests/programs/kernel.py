@@ -197,6 +197,32 @@ def clock_faults():
     expect('the wall clock', printed(output), ['first 1', 'second 103'])
 
 
+def reboots():
+    """A power loss is a reboot. A kill is none."""
+    command = script('''import time
+start = time.monotonic()
+time.sleep(1)
+boot = [line.split()[1] for line in open("/proc/stat") if "btime" in line][0]
+print(start, time.monotonic() - start, float(open("/proc/uptime").read().split()[0]), time.time() - int(boot),
+      time.time() % 10000, open("/proc/sys/kernel/random/boot_id").read().strip())
+time.sleep(999)''')
+    lines = ('at 100s crash c1 for 1s\nat 200s crash c1 power for 1s\nat 300s crash c1 for 1s\n'
+             'at 400s crash c1 disk=keep for 1s\nrun 500s')
+
+    def starts(*words):
+        rows = [line.split() for line in printed(play(lines, command, '--trace', 'messages', *words))]
+        for row, wall in zip(rows, (1, 102, 202, 302, 402)):
+            start, slept, uptime, since_boot, now = map(float, row[:5])
+            expect('a sleep, and the wall clock', (round(slept), round(now)), (1, wall))
+            check(abs(uptime - start - 1) < 0.1 and abs(since_boot - uptime) < 1.1, f'the uptime differs: {row}')
+        ids = [row[5] for row in rows]
+        steps = [float(row[0]) - float(before[0]) for before, row in zip(rows, rows[1:])]
+        return [ids.index(each) for each in ids], [round(step) if step > 0 else 'back' for step in steps]
+
+    expect('boot_id and the clock', starts(), ([0, 0, 2, 2, 4], [101, 'back', 100, 'back']))
+    expect('release 0.6', starts('--release', '0.6'), ([0, 1, 2, 3, 4], [101, 100, 100, 100]))
+
+
 def wall_deadlines():
     """Only a deadline that is a time of day moves when the wall clock jumps."""
     execute('cc', '-O1', '-pthread', '-o', 'deadlines', HERE / 'deadlines.c')
@@ -264,5 +290,5 @@ print("locked")
 
 main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user, cpu_time,
       racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
-      errors, disk_faults, clock_faults, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks,
+      errors, disk_faults, clock_faults, reboots, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks,
       message_calls, aio_calls])

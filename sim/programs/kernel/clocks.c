@@ -4,6 +4,9 @@
  * move when the wall clock jumps. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/hash.h"
+#include "sim/world/cached.h"
+
 #include <sys/time.h>
 #include <time.h>
 
@@ -13,6 +16,7 @@
 #define NAP_STEP_NS  250000u
 #define FREE_READS   1000u /* in one turn; a thread that needs more is waiting for the clock */
 #define SECONDS_MAX  4000000000u
+#define BOOT_US      10000000u /* from a reboot until the program starts, and up to twice as long */
 
 /* Source: Linux include/linux/posix-timers_types.h. A negative clock is ~id << 3 | these bits. */
 #define CPU_CLOCK_OF_THREAD 4
@@ -42,9 +46,30 @@ static void clocks_jump(struct kernel *kernel, int64_t jump_ns)
     timers_jump(kernel, jump_ns);
 }
 
+/* The world's monotonic clock never goes back, so the machine keeps its distance from that. At the
+ * first start, the machine has been up for long. */
+void clocks_boot(struct kernel *kernel, const struct input *in)
+{
+    const uint64_t number = sim_disk_power_losses(kernel->run->sim, kernel->number) + 1;
+
+    if (kernel_has_quirk(kernel, QUIRK_NO_REBOOT)) {
+        kernel->boot.seed = in->boot.seed;
+    } else if (kernel->boot.number != number) {
+        kernel->boot.number = number;
+        kernel->boot.seed = in->boot.seed;
+        kernel->boot.origin_us =
+            number == 1 ? 0 : in->mono_us - (BOOT_US + hash_u64(in->boot.seed, 0) % BOOT_US);
+    }
+}
+
+uint64_t clocks_world_us(const struct kernel *kernel, uint64_t time_ns)
+{
+    return time_ns == NEVER ? WAKE_NEVER : (time_ns + 999) / 1000 + kernel->boot.origin_us;
+}
+
 void clocks_set(struct kernel *kernel, const struct input *in)
 {
-    const uint64_t mono_ns = in->mono_us * 1000;
+    const uint64_t mono_ns = (in->mono_us - kernel->boot.origin_us) * 1000;
     const int64_t jump_ns = in->wall_ms * 1000000 - (int64_t)mono_ns - kernel->wall_ns;
     struct sim_timing timing;
 

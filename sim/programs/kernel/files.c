@@ -8,11 +8,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define WRITE_BYTES_MAX  (256u << 20)
-#define COMPARED_BYTES   4096u /* direct writes repeat the start of their first block */
-#define CACHE_PAGE_BYTES 4096u
-#define SETTABLE_FLAGS   (O_APPEND | O_DIRECT)
-#define ZEROS_BYTES      (1u << 20) /* in one write */
+#define WRITE_BYTES_MAX (256u << 20)
+#define COMPARED_BYTES  4096u /* direct writes repeat the start of their first block */
+#define SETTABLE_FLAGS  (O_APPEND | O_DIRECT)
+#define ZEROS_BYTES     (1u << 20) /* in one write */
 
 struct object *file_find(const struct thread *thread, int descriptor)
 {
@@ -61,7 +60,8 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
     size_t same = 0;
     ssize_t len;
 
-    if (most == 0 || file->node->status.stale || !list_empty(&file->node->watched)) {
+    if (most == 0 || file->node->status.stale || file->node->evicted ||
+        !list_empty(&file->node->watched)) {
         return 0;
     }
     if (file->reader < 0) { /* the program may have opened it only for writing */
@@ -149,6 +149,11 @@ static int64_t file_write(struct thread *thread, struct object *file,
     if ((file->flags & O_DIRECT) != 0 && !transfer_is_aligned(transfer, offset)) {
         return -EINVAL;
     }
+    /* ext4 would wait for the page cache, or for new blocks. Source: Linux fs/ext4/file.c. */
+    if ((transfer->file_flags & O_NONBLOCK) != 0 && !kernel_has_quirk(kernel, QUIRK_LENIENT_AIO) &&
+        ((file->flags & O_DIRECT) == 0 || offset + len > volume_space(node))) {
+        return (file->flags & O_DIRECT) == 0 ? -EOPNOTSUPP : -EAGAIN;
+    }
     if (volume_is_full(kernel, node)) {
         const size_t fitting = file_fitting_bytes(kernel, node, offset, len);
 
@@ -164,9 +169,55 @@ static int64_t file_write(struct thread *thread, struct object *file,
     return file_write_at(thread, file, transfer, offset, len);
 }
 
+/* The simulated disk gets the changes of a step only at its end. */
+static bool has_pending_changes(const struct kernel *kernel)
+{
+    for (uint32_t i = 0; i < kernel->fx->count; i++) {
+        if (kernel->fx->list[i].kind == FX_APPEND || kernel->fx->list[i].kind == FX_TRUNCATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A read is short before a page that cannot be read, and fails at that page. */
+static int64_t file_read_evicted(struct thread *thread, struct object *file,
+                                 const struct transfer *transfer, uint64_t offset)
+{
+    struct kernel *kernel = thread->kernel;
+    const uint64_t end =
+        sim_file_readable_end(kernel->run->sim, kernel->number, file->node->status.number, offset);
+    uint8_t *bytes;
+    ssize_t len;
+
+    if (offset >= file->node->status.length || end >= offset + transfer->len ||
+        (file->flags & O_ACCMODE) == O_WRONLY) {
+        return CALL_PASSES;
+    }
+    if (has_pending_changes(kernel) && !kernel->frozen) { /* one of them may replace that page */
+        thread->state = THREAD_DISK;
+        thread->deadline_ns = kernel->limit_ns + CALL_NS;
+        return CALL_WAITS;
+    }
+    if (end <= offset) {
+        volume_note_error(kernel, SIM_IMPACT_IO_FAILED);
+        return -EIO;
+    }
+    bytes = kernel_scratch(kernel, end - offset);
+    len = transfer->offset < 0 ? read(file->copy, bytes, end - offset)
+                               : pread(file->copy, bytes, end - offset, transfer->offset);
+    if (len < 0) {
+        return -errno;
+    }
+    return tracee_scatter(thread->tracee, transfer->parts, transfer->count, bytes, (size_t)len)
+               ? len
+               : -EFAULT;
+}
+
 static int64_t file_read(struct thread *thread, struct object *file,
                          const struct transfer *transfer)
 {
+    const bool direct = (file->flags & O_DIRECT) != 0;
     int64_t result = volume_check(thread, file->node, false);
     uint64_t offset;
 
@@ -174,7 +225,7 @@ static int64_t file_read(struct thread *thread, struct object *file,
         return result;
     }
     volume_note_read(thread->kernel, file->node);
-    if ((file->flags & O_DIRECT) == 0) {
+    if (!direct && !file->node->evicted) {
         return CALL_PASSES;
     }
     result = file_borrow(thread, file, transfer->descriptor);
@@ -182,10 +233,10 @@ static int64_t file_read(struct thread *thread, struct object *file,
         return result;
     }
     offset = transfer_offset(file, transfer);
-    if (offset < file->node->status.length && !transfer_is_aligned(transfer, offset)) {
+    if (direct && offset < file->node->status.length && !transfer_is_aligned(transfer, offset)) {
         return -EINVAL;
     }
-    return CALL_PASSES;
+    return file->node->evicted ? file_read_evicted(thread, file, transfer, offset) : CALL_PASSES;
 }
 
 int64_t files_check_read(struct thread *thread, int descriptor)
@@ -316,24 +367,12 @@ HANDLER(syncfs)
     return files_sync_all(thread, file->node);
 }
 
-/* The simulated disk gets the changes of a step only at its end. */
-static bool has_pending_changes(const struct kernel *kernel)
-{
-    for (uint32_t i = 0; i < kernel->fx->count; i++) {
-        if (kernel->fx->list[i].kind == FX_APPEND || kernel->fx->list[i].kind == FX_TRUNCATE) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* POSIX_FADV_DONTNEED. Linux keeps the pages that are mapped, or only partly in the range. */
-static int64_t file_evict(struct kernel *kernel, const struct node *node, uint64_t from,
-                          uint64_t len)
+static int64_t file_evict(struct kernel *kernel, struct node *node, uint64_t from, uint64_t len)
 {
     const uint64_t end = len == 0 || from + len >= node->status.length
                              ? UINT64_MAX
-                             : (from + len) / CACHE_PAGE_BYTES * CACHE_PAGE_BYTES;
+                             : (from + len) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
     char path[PATH_BYTES];
     struct span bytes;
     bool written;
@@ -342,11 +381,12 @@ static int64_t file_evict(struct kernel *kernel, const struct node *node, uint64
     if (node->name[0] == 0 || !list_empty(&node->watched) || has_pending_changes(kernel)) {
         return 0;
     }
-    from = (from + CACHE_PAGE_BYTES - 1) / CACHE_PAGE_BYTES * CACHE_PAGE_BYTES;
+    from = (from + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
     bytes = sim_file_evict(kernel->run->sim, kernel->number, node->status.number, &from, end);
     if (bytes.len == 0) {
         return 0;
     }
+    node->evicted = kernel->volume->lost_pages_fail;
     (void)volume_path(kernel, node, path);
     fd = openat(kernel->volume->root, path + 1, O_WRONLY | O_CLOEXEC);
     written = fd >= 0 && pwrite(fd, bytes.at, bytes.len, (off_t)from) == (ssize_t)bytes.len;

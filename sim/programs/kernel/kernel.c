@@ -75,7 +75,6 @@ static void kernel_reset(struct kernel *kernel, uint64_t seed)
     }
     map_init(&kernel->connections, &kernel->heap.mem, 0);
     bytes_init(&kernel->scratch, &kernel->heap.mem);
-    kernel->seed = seed;
     rand_init(&kernel->entropy, seed);
     rand_init(&kernel->schedule, ~seed);
     kernel->switch_one_in = switch_odds[rand_below(&kernel->schedule, ARRAY_COUNT(switch_odds))];
@@ -199,6 +198,7 @@ static void kernel_step(struct sim_program *program, const struct input *in, str
 
     if (in->kind == IN_BOOT) {
         kernel_reset(kernel, in->boot.seed);
+        clocks_boot(kernel, in);
     }
     if (kernel->over) {
         return;

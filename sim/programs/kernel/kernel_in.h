@@ -202,14 +202,13 @@ struct kernel {
     struct {                /* of the machine, which outlasts a kill */
         uint64_t number;    /* counted from 1 */
         uint64_t seed;      /* of boot_id */
-        uint64_t origin_us; /* the world's monotonic time minus that of the machine; it may wrap */
+        uint64_t origin_us; /* the world's monotonic time minus that of the machine */
     } boot;
     /* The rest belongs to one incarnation. */
     struct tracer *tracer; /* NULL while it is down */
     struct fx *fx;
     struct mem_heap heap;
     struct list processes, threads, objects, epolls, timers, signalfds, aio_contexts;
-    uint64_t seed;
     uint32_t last_inode;
     struct volume *volume;  /* volume.h */
     struct thread *current; /* the last thread that has run; may be NULL */
@@ -226,7 +225,7 @@ struct kernel {
     struct program_stalls stalls;
     uint64_t now_ns, limit_ns; /* monotonic */
     uint64_t lead_ns;          /* the program has seen a clock that is so far ahead of now_ns */
-    uint64_t step_us;          /* the world's monotonic time, which lags behind now_ns */
+    uint64_t step_us;          /* the world's monotonic time at this step */
     int64_t wall_ns;           /* the wall clock minus now_ns */
     uint64_t serial;           /* the last number for a connection, port, tag or futex wait */
     uint64_t busy_stops;
@@ -413,6 +412,10 @@ int64_t signals_broken_pipe(struct thread *thread, int flags);
 bool signals_are_readable(const struct object *object);
 
 /* ---- clocks.c ---- */
+/* Call this at each start. After a power loss, the monotonic clock begins again. */
+void clocks_boot(struct kernel *kernel, const struct input *in);
+/* A time of the machine's monotonic clock, or NEVER, for fx_wake. */
+uint64_t clocks_world_us(const struct kernel *kernel, uint64_t time_ns);
 void clocks_set(struct kernel *kernel, const struct input *in);
 /* Before and after a thread runs: let it read the clock, and learn how often it has. */
 void clocks_lend(const struct thread *thread, struct tracer_shared *shared);

@@ -421,7 +421,7 @@ void schedule_run(struct kernel *kernel)
             ready = 0;
         }
         if (ready == 0) {
-            fx_wake(kernel->fx, next_ns == NEVER ? WAKE_NEVER : (next_ns + 999) / 1000);
+            fx_wake(kernel->fx, clocks_world_us(kernel, next_ns));
             return;
         }
         thread = schedule_choose(kernel, ready);

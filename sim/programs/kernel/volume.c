@@ -115,6 +115,9 @@ static void volume_load(struct kernel *kernel, struct bytes *files, const struct
     node_set_name(node, view->dir, view->name, false);
     node->status = sim_file_get_status(kernel->run->sim, kernel->number, view->dir, view->name);
     node->stored = view->size;
+    node->evicted = kernel->volume->lost_pages_fail &&
+                    sim_file_readable_end(kernel->run->sim, kernel->number, node->status.number,
+                                          0) != UINT64_MAX;
     node->original = map_find(&kernel->volume->by_inode, node->status.number);
     if (node->original == NULL) { /* until volume_attach, that map has the numbers of the disk */
         node_set_inode(kernel->volume, node, node->status.number);
@@ -144,6 +147,13 @@ void volume_boot(struct kernel *kernel, struct bytes *files)
     list_init(&volume->watched);
     map_init(&volume->by_inode, &kernel->heap.mem, 0);
     volume->last_number = sim_disk_mount(sim, kernel->number);
+    volume->lost_pages_fail = !kernel_has_quirk(kernel, QUIRK_READABLE_LOST_PAGES) &&
+                              kernel->run->seed != 0 &&
+                              hash_u64(~kernel->run->seed, kernel->number) % 2 == 0;
+    sim_disk_set_rules(
+        sim, kernel->number,
+        (struct sim_cache_rules){.any_torn_length = kernel_has_quirk(kernel, QUIRK_ANY_TORN_LENGTH),
+                                 .lost_pages_fail = volume->lost_pages_fail});
     volume->fills_blocks =
         kernel->run->seed != 0 && hash_u64(kernel->run->seed, kernel->number) % 2 == 0;
     for (uint32_t dir = 0; dir <= DIR_CONF; dir++) {

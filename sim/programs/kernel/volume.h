@@ -28,6 +28,7 @@ struct node {
     uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
     uint32_t users;
     uint64_t failures; /* of fsyncs */
+    bool evicted;      /* it may have pages that cannot be read */
     /* Once it has had a writable shared mapping: */
     struct list watched; /* in volume->watched */
     int reader;          /* a descriptor of the simulator */
@@ -42,8 +43,9 @@ struct volume {
     uint64_t collect_ns; /* when the watched nodes are compared next */
     struct map by_inode;
     uint64_t last_number;
-    bool fills_blocks; /* as on ext4, a full disk takes the rest of a file's last block */
-    bool mapped;       /* a data file has had a shared mapping */
+    bool fills_blocks;    /* as on ext4, a full disk takes the rest of a file's last block */
+    bool lost_pages_fail; /* sim_cache_rules */
+    bool mapped;          /* a data file has had a shared mapping */
 };
 
 /* ---- places.c ---- */

@@ -5,7 +5,6 @@
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
-#include "sim/world/cached.h"
 
 /* With its defaults, Linux has written data back after about 30 s (vm.dirty_expire_centisecs), and
  * ext4 has committed directory changes after 5 s. POSIX promises neither. */
@@ -61,6 +60,13 @@ static void stale_free(struct sim *sim, struct sim_inode *inode)
     inode->stale_end = 0;
 }
 
+static void unreadable_free(struct sim *sim, struct sim_inode *inode)
+{
+    sim_put(sim, inode->unreadable, inode->unreadable_count);
+    inode->unreadable = NULL;
+    inode->unreadable_count = 0;
+}
+
 void sim_inode_free(struct sim *sim, struct sim_inode *inode)
 {
     if (inode->original != NULL) {
@@ -68,6 +74,7 @@ void sim_inode_free(struct sim *sim, struct sim_inode *inode)
         sim_file_free(sim, inode->original);
     }
     stale_free(sim, inode);
+    unreadable_free(sim, inode);
     sim_put(sim, inode, sizeof(*inode));
 }
 
@@ -123,6 +130,16 @@ void sim_disk_allow_posix(struct sim *sim, uint32_t process, bool allowed)
     if (sim_is_program(sim, process)) {
         sim_cache_of(sim, &sim->processes[process]->disk)->posix = allowed;
     }
+}
+
+void sim_disk_set_rules(struct sim *sim, uint32_t process, struct sim_cache_rules rules)
+{
+    sim_cache_of(sim, &sim->processes[process]->disk)->rules = rules;
+}
+
+uint64_t sim_disk_power_losses(struct sim *sim, uint32_t process)
+{
+    return sim_cache_of(sim, &sim->processes[process]->disk)->power_losses;
 }
 
 enum sim_disk_state sim_disk_state(const struct sim *sim, uint32_t process, enum file_dir dir)
@@ -271,6 +288,65 @@ void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file 
     stale_trim(sim, inode);
 }
 
+/* Does the disk have nothing but zeros in this page, unlike the cache? */
+static bool page_is_lost(const struct sim_file *file, uint64_t page)
+{
+    const struct sim_inode *inode = file->inode;
+    bool differs = false;
+
+    for (uint64_t at = page * SIM_PAGE_BYTES; at < (page + 1) * SIM_PAGE_BYTES && at < file->size;
+         at++) {
+        const uint8_t stale = at < inode->stale_end ? inode->stale[at] : 0;
+
+        if (file->at[at] != stale) {
+            return false;
+        }
+        differs = differs || stale != 0;
+    }
+    return differs;
+}
+
+static void unreadable_mark(struct sim *sim, struct sim_file *file, uint64_t from, uint64_t end)
+{
+    struct sim_inode *inode = file->inode;
+    const uint64_t count = (end + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES;
+
+    if (count > inode->unreadable_count) {
+        uint8_t *grown = sim_get_zero(sim, count);
+
+        if (inode->unreadable != NULL) {
+            memcpy(grown, inode->unreadable, inode->unreadable_count);
+        }
+        unreadable_free(sim, inode);
+        inode->unreadable = grown;
+        inode->unreadable_count = count;
+    }
+    for (uint64_t page = from / SIM_PAGE_BYTES; page < count; page++) {
+        inode->unreadable[page] |= page_is_lost(file, page) ? 1 : 0;
+    }
+}
+
+static void unreadable_clear(struct sim_inode *inode, uint64_t from, uint64_t end)
+{
+    for (uint64_t page = from / SIM_PAGE_BYTES;
+         page < inode->unreadable_count && page * SIM_PAGE_BYTES < end; page++) {
+        inode->unreadable[page] = 0;
+    }
+}
+
+uint64_t sim_file_readable_end(struct sim *sim, uint32_t process, uint64_t number, uint64_t from)
+{
+    const struct sim_file *file = cache_find_number(&sim->processes[process]->disk, number);
+
+    for (uint64_t page = from / SIM_PAGE_BYTES;
+         file != NULL && page < file->inode->unreadable_count; page++) {
+        if (file->inode->unreadable[page] != 0) {
+            return page * SIM_PAGE_BYTES;
+        }
+    }
+    return UINT64_MAX;
+}
+
 /* Any other change makes even an fdatasync commit the journal. */
 static bool cache_only_overwrites(const struct sim_file *file)
 {
@@ -323,6 +399,7 @@ static void cache_write(struct sim *sim, struct sim_file *file, const struct eff
 
     ENSURE(effect->bytes.len > 0);
     file->length = effect->length;
+    unreadable_clear(file->inode, effect->offset, end);
     if (effect->offset < size) {
         cache_record(sim, file, effect->offset, (end < size ? end : size) - effect->offset)
             ->overwrites = true;
@@ -342,6 +419,7 @@ static void cache_truncate(struct sim *sim, struct sim_file *file, uint64_t size
         (void)cache_record(sim, file, file->size, 0);
         return;
     }
+    unreadable_clear(file->inode, size, UINT64_MAX);
     cache_record(sim, file, size, file->size - size)->truncates = true;
     file->size = size;
 }
@@ -492,6 +570,9 @@ struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, u
     if (*from >= end) {
         return (struct span){0};
     }
+    if (sim->processes[process]->disk.cache->rules.lost_pages_fail) {
+        unreadable_mark(sim, file, *from, end);
+    }
     stale_take(sim, file->inode, *from, end - *from, file->at + *from);
     return span_make(file->at + *from, end - *from);
 }
@@ -515,6 +596,7 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
     (void)sim_cache_of(sim, disk);
     cache_write_back_names(sim, disk);
     if (kind == SIM_POWER) {
+        disk->cache->power_losses++;
         sim_entries_lose(sim, p);
     }
     for (uint32_t i = 0; i < disk->count; i++) {
@@ -524,6 +606,7 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         cache_write_back(sim, disk, file);
         if (kind == SIM_POWER) {
             stale_lose(sim, file);
+            unreadable_free(sim, file->inode);
         }
     }
 }

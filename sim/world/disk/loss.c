@@ -21,7 +21,8 @@ struct loss_redo {
     bool truncates;
     uint64_t offset;
     uint64_t len;
-    uint8_t *bytes; /* of an append */
+    uint8_t *bytes;  /* of an append */
+    uint64_t length; /* of a program's file after it */
     int64_t modified_ns;
 };
 
@@ -186,7 +187,28 @@ static void loss_redo_sectors(struct sim *sim, struct sim_file *file, const stru
     }
 }
 
-/* The same for all writes to a file of a program. Nothing survives a lost truncation, because the
+/* The least length that covers the data that has survived. `length` is the one before `redos`.
+ *
+ * ext4 and XFS journal the length of an ftruncate or fallocate before any later data. For an append
+ * they record the end of the last page that was written back, but no more than the file's length at
+ * that time. Source: Linux, mpage_map_and_submit_extent and xfs_new_eof. */
+static uint64_t loss_least_length(const struct sim_file *file, uint64_t length,
+                                  const struct loss_redo *redos, uint64_t count)
+{
+    uint64_t end = file->size;
+
+    while (end > length && file->at[end - 1] == 0) { /* a hole is never written back */
+        end--;
+    }
+    for (uint64_t i = 0; i < count && length < end; i++) {
+        const uint64_t page_end = (end + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
+
+        length = redos[i].len > 0 && page_end < redos[i].length ? page_end : redos[i].length;
+    }
+    return length;
+}
+
+/* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost truncation, because the
  * later data went to other blocks. */
 static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct sim_file *file,
                             const struct loss_redo *redos, uint64_t count)
@@ -194,7 +216,8 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, loss_key(file));
     bool keep = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
     bool tear = !keep && sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), p->disk.set.tear_ppm);
-    bool cut = false;
+    uint64_t length = file->durable_length > file->size ? file->durable_length : file->size;
+    uint64_t uncut = 0; /* the first write after the last truncation that is kept */
     uint64_t done = 0;
 
     for (; done < count && (keep || tear); done++) {
@@ -204,7 +227,8 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
             break;
         }
         if (redo->truncates) {
-            cut = true;
+            uncut = done + 1;
+            length = redo->offset;
             sim_file_resize(sim, file, file->size < redo->offset ? file->size : redo->offset);
         } else if (keep) {
             loss_write(sim, file, redo, 0, redo->len);
@@ -213,7 +237,12 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
         }
     }
     if (done < count || (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
-        file->length = cut ? 0 : file->durable_length;
+        if (p->disk.cache->posix || p->disk.cache->rules.any_torn_length) {
+            file->length = uncut > 0 ? 0 : file->durable_length;
+        } else {
+            file->length = loss_least_length(file, length, redos + uncut, done - uncut);
+            sim_file_resize(sim, file, file->size < file->length ? file->size : file->length);
+        }
         sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
     }
     file->durable_length = file->length;
@@ -246,6 +275,7 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
         *redo = (struct loss_redo){.truncates = write->truncates,
                                    .offset = write->offset,
                                    .len = write->len,
+                                   .length = write->length,
                                    .modified_ns = write->modified_ns};
         if (!write->truncates && write->len > 0) {
             redo->bytes = sim_get(sim, write->len);

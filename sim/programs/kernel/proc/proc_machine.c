@@ -85,7 +85,7 @@ static void write_boot_id(const struct proc_node *node, FILE *out)
 {
     struct rand source;
 
-    rand_init(&source, node->kernel->seed + 1);
+    rand_init(&source, node->kernel->boot.seed + 1);
     put_uuid(&source, out);
 }
 
