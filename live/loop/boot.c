@@ -12,6 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* A multiple of the largest folio, which Linux drops only as a whole. */
+#define LIVE_EVICT_BYTES (2u << 20)
+
 struct live_files {
     struct live *live;
     struct file_view *views;
@@ -148,30 +151,94 @@ static bool live_has_directory(struct live_files *files, const char *path)
            live_complain(files, path);
 }
 
-/* After a failed fsync, Linux keeps the unwritten pages readable and marks them as clean. If the
- * last process died before it could repair its log, this one must not take them for durable. */
-static void live_evict_last_log(DIR *stream, const char *prefix)
+/* Fills `bytes`, unless the file ends. Returns their number, or -1 with errno. */
+static ssize_t live_read_part(int fd, uint8_t *bytes, off_t offset)
 {
+    ssize_t done = 0;
+    ssize_t part = 1;
+
+    while (done < LIVE_EVICT_BYTES && (part > 0 || (part < 0 && errno == EINTR))) {
+        part = pread(fd, bytes + done, LIVE_EVICT_BYTES - (size_t)done, offset + done);
+        done += part > 0 ? part : 0;
+    }
+    return part < 0 ? -1 : done;
+}
+
+/* Linux would read a page that is only partly written. Zeros at the end of a log are padding. */
+static bool live_rewrite_part(struct live_files *files, const char *path, uint8_t *bytes,
+                              size_t len, off_t offset)
+{
+    const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    const size_t whole = (len + page - 1) / page * page;
+    const int fd = open(path, O_WRONLY | O_CLOEXEC);
+    bool good;
+
+    live_log(files->live, "WARN",
+             "%s: the disk cannot read data that was in the page cache, probably after a failed "
+             "fsync; writing it again",
+             path);
+    memset(bytes + len, 0, whole - len);
+    errno = fd < 0 ? errno : ENOSPC; /* for a short write */
+    good = (fd >= 0 && pwrite(fd, bytes, whole, offset) == (ssize_t)whole && fdatasync(fd) == 0) ||
+           live_complain(files, path);
+    if (fd >= 0) {
+        close(fd);
+    }
+    return good;
+}
+
+/* After a failed fsync, Linux keeps the unwritten pages readable and marks them as clean. If the
+ * last process died before it could repair its log, this one must not take them for durable.
+ *
+ * Once dropped, they read as zeros, which is a torn write, or fail with EIO until a remount. The
+ * same error can hide acknowledged data, so such pages get back the bytes that the cache had. */
+static bool live_evict(struct live_files *files, const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    ssize_t len = LIVE_EVICT_BYTES;
+    bool good = true;
+    uint8_t *cached;
+
+    if (fd < 0) {
+        return true; /* the listing reports it */
+    }
+    cached = live_need(files->live, malloc(2 * (size_t)LIVE_EVICT_BYTES));
+    for (off_t offset = 0; good && len == LIVE_EVICT_BYTES; offset += LIVE_EVICT_BYTES) {
+        len = live_read_part(fd, cached, offset);
+        if (len < 0 && errno == EIO) {
+            live_log(files->live, "WARN",
+                     "%s: a part of it cannot be read; if an fsync has failed since the file "
+                     "system was mounted, mount it again or reboot",
+                     path);
+        }
+        (void)posix_fadvise(fd, offset, len == LIVE_EVICT_BYTES ? len : 0, POSIX_FADV_DONTNEED);
+        if (len > 0 && live_read_part(fd, cached + LIVE_EVICT_BYTES, offset) < 0) {
+            good = live_rewrite_part(files, path, cached, (size_t)len, offset);
+        }
+    }
+    free(cached);
+    close(fd);
+    return good;
+}
+
+static bool live_evict_last_log(struct live_files *files, DIR *stream, const char *directory)
+{
+    const char *prefix = files->live->options->log_prefix;
     const size_t len = strlen(prefix);
     uint64_t highest = 0;
     uint64_t number;
-    char last[sizeof(((struct dirent *)NULL)->d_name)] = "";
-    int fd;
+    char last[1024] = "";
 
     for (const struct dirent *entry; (entry = readdir(stream)) != NULL;) {
         if (strncmp(entry->d_name, prefix, len) == 0 &&
             text_parse_hex(span_text(entry->d_name + len), &number) == ERR_OK &&
             number >= highest) {
             highest = number;
-            snprintf(last, sizeof last, "%s", entry->d_name);
+            snprintf(last, sizeof last, "%s/%s", directory, entry->d_name);
         }
     }
     rewinddir(stream);
-    fd = last[0] == 0 ? -1 : openat(dirfd(stream), last, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd >= 0) { /* otherwise the listing reports it */
-        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-        close(fd);
-    }
+    return last[0] == 0 || live_evict(files, last);
 }
 
 static bool live_list_directory(struct live_files *files, enum file_dir dir, const char *path)
@@ -195,7 +262,7 @@ static bool live_list_directory(struct live_files *files, enum file_dir dir, con
         return false;
     }
     if (dir == DIR_LOG && files->live->options->log_prefix != NULL) {
-        live_evict_last_log(stream, files->live->options->log_prefix);
+        good = live_evict_last_log(files, stream, path);
     }
     while (good && (entry = readdir(stream)) != NULL) {
         good = !live_wants(files->live, dir, entry->d_name) ||

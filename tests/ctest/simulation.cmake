@@ -144,7 +144,7 @@ program_test(cli.obligations simulation 15 - COMMAND ${python} tests/cli/obligat
 set(matrix ${python} -B tests/matrix/matrix.py build/terrarium build/tests/list_words)
 terrarium_test(matrix simulation 30 COMMAND ${matrix})
 terrarium_test(matrix.long programs 150 COMMAND ${long} ${matrix})
-programs_test(servers simulation 25 servers.py failover worlds shutdown read_back planted two_holders checks_on)
+programs_test(servers simulation 25 servers.py failover lost_pages worlds shutdown read_back planted two_holders checks_on)
 programs_test(services simulation 20 clusters.py workloads mistakes topologies broadcast kinds failed_restart placeholders)
 programs_test(systems simulation 20 systems.py files mistakes steps prepare_step spared_steps own_random_faults groups findings ensemble
               ensemble_worlds)

@@ -74,6 +74,13 @@ def lost_write():
     sim('run', scenario, '--program', f'servers={APACHE_39}')
 
 
+def lost_pages():
+    """The seeds must cover both outcomes: zeros need no repair."""
+    command = 'run', SCENARIOS / 'lost_pages.scn', *BINARY, '--trace', 'messages', '--seed'
+    repairs = {'writing it again' in sim(*command, seed) for seed in range(1, 5)}
+    expect('the outcomes', repairs, {False, True})
+
+
 def two_holders():
     """Apache's follower goes on answering behind a partition. A paused holder is nobody's fault."""
     scenario, apache = SCENARIOS / 'two_holders.scn', ('--program', 'servers=apache')
@@ -159,5 +166,5 @@ def against():
             expect(f'{scenario} with {driver}', worse(scenario, driver, timeout_ms, code=0), [])
 
 
-main([failover, worlds, shutdown, read_back, planted, two_holders, checks_on, lost_write, shut_out,
+main([failover, lost_pages, worlds, shutdown, read_back, planted, two_holders, checks_on, lost_write, shut_out,
       saved_mixed_worlds, mixed_worlds, against_release, against])
