@@ -52,9 +52,9 @@ def lines():
     echo(say('c1 input "a"', 'c1 input "b"') + 'within 1s expect printed c1 "a" again', 1)
     echo(say('c1 input "stay"', 'c2 input "go on"') + 'on clients as P prints "go"\n  crash P\n'
          'finally expect c2 is down\nfinally expect printed c1 "stay"', 0, '--strict')
-    output = echo(say(r'c1 input "<b>\x1b[2J \xc3\xa9 \xff"'), 0, '--view', 'run.html', '--plot', 'run.svg')
-    expect('control characters', printed(output), [r'<b>\x1b[2J é \xff'])
-    check('<b>\x1b' not in Path('run.html').read_text(errors='replace'), 'the page has raw output')
+    output = echo(say(r'c1 input "<b>\x07\x1b[2J \xc3\xa9 \xff"'), 0, '--view', 'run.html', '--plot', 'run.svg')
+    expect('control characters', printed(output), [r'<b>\x07 é \xff'])
+    check('<b>\x07' not in Path('run.html').read_text(errors='replace'), 'the page has raw output')
     echo(say('c1 input "hello"'), 0, '--view', 'run.json')
     check('prints: hello' in json.dumps(json.loads(Path('run.json').read_text())), 'the recording lacks the output')
     expect_text('explain', sim('explain', 'test.scn'), 'standard input')
