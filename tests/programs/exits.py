@@ -135,7 +135,7 @@ def error_lines():
             ('echo "error: an old one"; sleep 1; echo "the lease is over"', 'lease'),
             ('echo "an old line"; sleep 1', '^exit code N$'),
             ("""echo '{"level":"fatal","ts":1,"msg":"no WAL","error":"EOF"}'; echo bye""", '^no WAL: EOF$'),
-            (r"printf 'error: \033[2J\007\n'", r'^error: \\x07')):
+            (r"printf 'error: \033[2J\007x\n'", r'^error: \\x07')):
         ends('finding', '', shell(text + '; exit 1'), ['server'], cause=cause)
 
 
