@@ -493,6 +493,30 @@ void sim_flow_tell_drained(struct sim *sim, struct sim_conn *conn, uint32_t side
     arrive_check_drained(sim, conn, side);
 }
 
+bool sim_get_inflow(struct sim *sim, uint32_t process, uint32_t number, struct sim_inflow *inflow)
+{
+    struct sim_conn *conn;
+    uint32_t side;
+    const struct sim_end *peer;
+    const struct sim_flow *flow;
+
+    if (sim_end_find(sim, sim->processes[process], number, &conn, &side) == NULL) {
+        return false;
+    }
+    peer = &conn->ends[1 - side];
+    flow = &conn->flows[1 - side];
+    *inflow = (struct sim_inflow){.peer = peer->process,
+                                  .peer_conn = peer->number,
+                                  .peer_open = peer->open,
+                                  .peer_closed = peer->closed,
+                                  .dialed_us = conn->dial_us,
+                                  .sent = flow->sent,
+                                  .taken = flow->taken,
+                                  .offered_mono_us = flow->offered_mono_us,
+                                  .taken_mono_us = flow->taken_mono_us};
+    return true;
+}
+
 void sim_flow_took(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64_t taken)
 {
     struct sim_flow *flow = &conn->flows[side];
@@ -501,6 +525,8 @@ void sim_flow_took(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64
 
     flow->taken += taken < offered ? taken : offered;
     flow->offered = flow->arrived;
+    flow->offered_mono_us = sim->processes[receiver->process]->step_mono_us;
+    flow->taken_mono_us = taken > 0 ? flow->offered_mono_us : flow->taken_mono_us;
     if (taken > 0 && taken < offered && !receiver->offering &&
         sim->processes[receiver->process]->wake_due_us <= sim->now_us) {
         /* The receiver consumed only a part, and wants to continue at once. */

@@ -9,6 +9,7 @@
  * drift remains. While the clocks stand still, base_us does not change, and the wall clock makes up
  * for that time later. */
 #include "base/ensure.h"
+#include "sim/world/faults.h"
 #include "sim/world/world.h"
 
 #define CLOCK_MILLION 1000000
@@ -81,7 +82,10 @@ void sim_set_clock(struct sim *sim, uint32_t process, const struct sim_clock *cl
     jumps = clock->offset_ms != p->clock.offset_ms || (p->clock.frozen && !clock->frozen);
     if (p->clock.frozen) {
         p->frozen_us += (int64_t)clock_passed(p, sim->now_us);
+        p->thawed_us = sim->now_us;
     }
+    p->slowest_ppm = clock->rate_ppm < p->slowest_ppm ? clock->rate_ppm : p->slowest_ppm;
+    p->fastest_ppm = clock->rate_ppm > p->fastest_ppm ? clock->rate_ppm : p->fastest_ppm;
     if (!clock->frozen) {
         p->base_wall_us += p->frozen_us;
         p->frozen_us = 0;
@@ -114,6 +118,15 @@ void sim_get_timing(const struct sim *sim, uint32_t process, struct sim_timing *
                                   .rate_set_us = p->rate_set_us,
                                   .input_delay_us = p->input_delay_us,
                                   .suspended = !sim_takes_input(p) || p->finishing};
+}
+
+struct sim_drift sim_get_drift(const struct sim *sim, uint32_t process)
+{
+    const struct sim_process *p = sim->processes[process];
+
+    return (struct sim_drift){.slowest_ppm = p->slowest_ppm,
+                              .fastest_ppm = p->fastest_ppm,
+                              .frozen_us = p->clock.frozen ? sim->now_us : p->thawed_us};
 }
 
 uint64_t sim_mono_us(const struct sim *sim, uint32_t process)

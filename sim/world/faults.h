@@ -29,6 +29,34 @@ uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
  * whether it was then delivered, held back or discarded. The count wraps around. */
 uint32_t sim_link_uses(struct sim *sim, uint32_t from, uint32_t to);
 
+/* ---- what a process has been given, for checks that verify its decisions ---- */
+
+/* Its monotonic clock in its last step. The effects of that step may have waited for the disk. */
+uint64_t sim_step_mono_us(const struct sim *sim, uint32_t process);
+/* When it was last told that a file operation has failed; 0: never. */
+uint64_t sim_disk_error_us(const struct sim *sim, uint32_t process);
+
+/* The worst that its clocks have done so far. */
+struct sim_drift {
+    int32_t slowest_ppm, fastest_ppm; /* the extremes of rate_ppm, including 0 */
+    uint64_t frozen_us;               /* the last time at which they were frozen; 0: never */
+};
+struct sim_drift sim_get_drift(const struct sim *sim, uint32_t process);
+
+/* The direction of a connection that leads to a process. */
+struct sim_inflow {
+    uint32_t peer, peer_conn; /* the sender, and its number for the connection */
+    bool peer_open;           /* the sender still uses the connection */
+    bool peer_closed;         /* it has closed the connection itself */
+    uint64_t dialed_us;       /* tells apart connections with the same number */
+    uint64_t sent, taken;     /* bytes in total; the process has consumed `taken` */
+    /* The monotonic clock of the process when it was last offered bytes, and when it last consumed
+     * some; 0: never. */
+    uint64_t offered_mono_us, taken_mono_us;
+};
+/* False if the process has no connection with this number, or if it is a real process. */
+bool sim_get_inflow(struct sim *sim, uint32_t process, uint32_t number, struct sim_inflow *inflow);
+
 /* ---- one failing disk operation ----
  *
  * A lasting fault soon fails the log too, and the restart hides how the first error was handled. */

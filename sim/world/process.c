@@ -119,6 +119,11 @@ void sim_feed(struct sim *sim, struct sim_process *p, const struct input *in)
     ENSURE(sim->stepping == NULL); /* steps share sim->fx, so they cannot nest */
     sim->counts.events++;
     sim->counts.inputs++;
+    p->step_mono_us = in->mono_us;
+    if ((in->kind == IN_DONE && in->done.err != ERR_OK) ||
+        (in->kind == IN_DATA && in->data.err != ERR_OK)) {
+        p->disk_error_us = sim->now_us;
+    }
     sim_mix(sim, (uint32_t)in->kind, p->index, process_content(in));
     if (sim_traces(sim, SIM_TRACE_FULL)) {
         sim_trace_input(sim, p, in);
@@ -165,6 +170,16 @@ void sim_step(struct sim *sim, struct sim_process *p, struct input *in, struct s
     if (__builtin_expect(sim_watched(sim, SIM_AT_STEPPED), 0)) {
         (void)process_tell(sim, SIM_AT_STEPPED, p->index);
     }
+}
+
+uint64_t sim_step_mono_us(const struct sim *sim, uint32_t process)
+{
+    return sim->processes[process]->step_mono_us;
+}
+
+uint64_t sim_disk_error_us(const struct sim *sim, uint32_t process)
+{
+    return sim->processes[process]->disk_error_us;
 }
 
 void sim_give(struct sim *sim, struct sim_process *p, struct input *in, bool of_sync)

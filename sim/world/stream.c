@@ -545,6 +545,7 @@ void sim_stream_close(struct sim *sim, struct sim_process *p, uint32_t number, b
     }
     peer = conn->ends[1 - side].process;
     reached = conn->ends[1 - side].open;
+    end->closed = true;
     if (abort && end->tcp.used) {
         sim_tcp_abort(conn, side);
     }

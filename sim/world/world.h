@@ -115,7 +115,8 @@ struct sim_flow {
     uint64_t start;   /* position of at[0] */
     uint64_t taken;   /* consumed by the receiver */
     uint64_t offered; /* the receiver has read up to here, but may wait for the rest of a frame */
-    uint64_t arrived; /* offered to the receiver */
+    uint64_t offered_mono_us, taken_mono_us; /* see struct sim_inflow */
+    uint64_t arrived;                        /* offered to the receiver */
     uint64_t sent;
     uint64_t cut;          /* start of the next record for the codec */
     bool tell_drained;     /* the sender requested an IN_DRAINED */
@@ -158,6 +159,7 @@ struct sim_end {
     bool open;     /* in use by the process */
     bool usable;   /* IN_OPENED was given */
     bool throttled;
+    bool closed;   /* by its process, and not by a crash or the network */
     bool vanished; /* gone silently: a peer that sends to it eventually gets a reset */
     bool offering; /* a SCHEDULED_OFFER is scheduled */
     struct sim_tcp tcp;
@@ -359,8 +361,11 @@ struct sim_process {
     int64_t base_wall_us;
     int64_t frozen_us; /* how much the wall clock lags because it stood still */
     struct sim_clock clock;
-    uint64_t rate_set_us;    /* sim_timing */
-    uint64_t input_delay_us; /* sim_timing */
+    int32_t slowest_ppm, fastest_ppm;     /* of all rates so far */
+    uint64_t thawed_us;                   /* when the clocks last ceased to stand still */
+    uint64_t rate_set_us;                 /* sim_timing */
+    uint64_t input_delay_us;              /* sim_timing */
+    uint64_t step_mono_us, disk_error_us; /* see faults.h */
     struct sim_reader reader;
     uint64_t read_us;    /* sim_read_us */
     uint64_t reading_us; /* sim_reading_us, up to the last bytes that it got */
