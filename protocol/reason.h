@@ -1,4 +1,4 @@
-/* reason.h - why a server leaves its role, drops a peer, ends an election or halts.
+/* reason.h - why a server leaves its role, drops a peer or a client, ends an election or halts.
  *
  * X(NAME, "code", "sentence") declares each reason once. The code is stable: scenario files and
  * scripts may rely on it. The sentence is for people, and may be reworded. A trace event or FX_HALT
@@ -234,6 +234,46 @@
     X(ELECTED_COMPLETES_QUORUM, "elected-completes-quorum",                                        \
       "this leader needs only this server to complete its quorum")                                 \
     X(ELECTED_BY_RECONFIG, "elected-by-reconfig", "a reconfiguration designated this leader")      \
+    /* Why a session expires (TRACE_SESSION_EXPIRED). */                                           \
+    X(SESSION_TIMEOUT, "session-timeout",                                                          \
+      "the leader has received no heartbeat within the session timeout")                           \
+    X(LOCAL_SESSION_TIMEOUT, "local-session-timeout",                                              \
+      "the server of this local session has received no heartbeat within the session timeout")     \
+    /* Why a server closes a connection to its client port (TRACE_DISCONNECTS). */                 \
+    X(WORD_ANSWERED, "word-answered", "the four-letter word has been answered")                    \
+    X(SESSION_REFUSED, "session-refused", "the server cannot give this client a session")          \
+    X(CLIENT_CLOSED, "client-closed", "the client has closed the connection")                      \
+    X(CLIENT_MALFORMED, "client-malformed", "the client sent a malformed request")                 \
+    X(CLIENT_REJECTED, "client-rejected",                                                          \
+      "the client has failed to authenticate, or has sent an unknown operation")                   \
+    X(REQUEST_TOO_LONG, "request-too-long", "a request exceeds jute.maxbuffer")                    \
+    X(REQUEST_TOO_LARGE, "request-too-large", "a large request exceeds largeRequestMaxBytes")      \
+    X(CLIENT_IDLE, "client-idle", "the client has sent nothing within its session timeout")        \
+    X(CLIENT_FROZEN, "client-frozen", "the client is frozen, and other clients need its memory")   \
+    X(CLIENT_MEMORY, "client-memory", "the connection has reached a hard limit of memory")         \
+    X(CLIENT_SHED, "client-shed", "the server was told to shed connections or to shut down")       \
+    X(CLIENT_RECONNECTED, "client-reconnected",                                                    \
+      "a new connection to this server presents the same session")                                 \
+    X(SESSION_MOVED, "session-moved", "the session has moved to another connection")               \
+    X(SESSION_ENDED, "session-ended", "the session has expired or was closed")                     \
+    X(HEARTBEATS_UNCONFIRMED, "heartbeats-unconfirmed",                                            \
+      "the client's heartbeats were not confirmed in time")                                        \
+    /* The same, at a server that has left its role. RESTORE and STORAGE_FAILED occur too. */      \
+    X(CLIENTS_NOT_KEPT, "clients-not-kept",                                                        \
+      "the server has left its role, and cannot keep its clients")                                 \
+    X(LISTING_INTERRUPTED, "listing-interrupted",                                                  \
+      "the server has left its role while it listed children for the client")                      \
+    X(NO_LEADER, "no-leader", "the server has not joined a leader within a tick")                  \
+    X(CUT_OFF, "cut-off", "the server cannot rejoin its leader, which a quorum still follows")     \
+    X(SYNCED_BY_SNAP, "synced-by-snap", "a snapshot from the leader replaces the server's tree")   \
+    X(SYNCED_BY_TRUNC, "synced-by-trunc",                                                          \
+      "the leader truncates transactions that may concern the client")                             \
+    X(WRITES_UNKNOWN, "writes-unknown",                                                            \
+      "the server cannot tell which of the client's writes the leader has")                        \
+    X(LEADER_DOES_NOT_SERVE, "leader-does-not-serve",                                              \
+      "the server has become the leader, and leaderServes=no")                                     \
+    X(READ_ONLY_BEGINS, "read-only-begins", "the server enters read-only mode")                    \
+    X(READ_ONLY_ENDS, "read-only-ends", "the server leaves read-only mode")                        \
     /* Why a server halts (FX_HALT). The simulator uses the text of OUT_OF_MEMORY too. */          \
     X(OUT_OF_MEMORY, "out-of-memory", "out of memory")                                             \
     X(ELECTION_PORT_BIND, "election-port-bind", "the election port cannot be bound")

@@ -5,7 +5,7 @@
  * "c", "bytes") names the fields; "" means unused. All code that prints trace events uses this
  * table, so a new event needs no new printing code. Fields named zxid, epoch, session and hash
  * print in hexadecimal. `hash` is hash_bytes(txn bytes, 0). reason_of (reason.h) decodes the `why`
- * of RETIRED, PEER_REFUSED, PEER_FAULTY, PEER_LOGIN and ELECTED. */
+ * of RETIRED, PEER_REFUSED, PEER_FAULTY, PEER_LOGIN, ELECTED, SESSION_EXPIRED and DISCONNECTS. */
 #ifndef PROTOCOL_TRACE_H
 #define PROTOCOL_TRACE_H
 
@@ -48,7 +48,7 @@
     X(DISK_ERROR, "disk-error", "err", "", "", "file")                                             \
     /* sessions and watches at a server */                                                         \
     X(SESSION_OPENED, "session-opened", "session", "timeout", "zxid", "")                          \
-    X(SESSION_EXPIRED, "session-expired", "session", "", "", "") /* leader decided */              \
+    X(SESSION_EXPIRED, "session-expired", "session", "", "", "why")                                \
     X(SESSION_CLOSED, "session-closed", "session", "ephemerals", "zxid", "")                       \
     X(SESSION_UPGRADED, "session-upgraded", "session", "timeout", "zxid",                          \
       "") /* a local one became global */                                                          \
@@ -100,7 +100,8 @@
     X(SASL_ACLS, "sasl-acls", "nodes", "", "", "") /* the data has them, but nobody can log in */  \
     X(WAITS, "waits", "session", "for", "", "") /* a connection begins to wait: enum wait_cause */ \
     X(LAGS, "lags", "peer", "ms", "txns", "")   /* a learner is behind; 0 ms: it has caught up */  \
-    X(SPILLS, "spills", "peer", "bytes", "", "") /* the packets for a learner go to a lag file */
+    X(SPILLS, "spills", "peer", "bytes", "", "") /* the packets for a learner go to a lag file */  \
+    X(DISCONNECTS, "disconnects", "session", "conn", "", "why") /* closes a client's connection */
 
 enum trace_kind {
     TRACE_NONE = 0,

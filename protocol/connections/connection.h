@@ -176,7 +176,7 @@ struct conn_lease {
 struct conn_failover {
     bool input_pending;    /* the client has sent bytes that were not taken */
     bool held_uncommitted; /* the held output contains replies that may still be rolled back */
-    bool close_pending;    /* the connection is closed as soon as the held output is sent */
+    enum reason close_why; /* if set, the connection is closed when the held output is sent */
 };
 
 /* connections_stats.c: the four-letter word crst resets these. */

@@ -165,14 +165,14 @@ void connections_set_outstanding(struct connections *connections, uint32_t outst
     connections->options.request_bytes_max = request_bytes_max;
 }
 
-void connections_drop_all(struct connections *connections, struct fx *fx)
+void connections_drop_all(struct connections *connections, enum reason why, struct fx *fx)
 {
     connections_failover_end(connections);
     while (!list_empty(&connections->table.all)) {
         struct connection *connection =
             LIST_ITEM(connections->table.all.next, struct connection, link);
 
-        conn_close(connections, connection, !connection->failover.held_uncommitted, fx);
+        conn_close(connections, connection, why, !connection->failover.held_uncommitted, fx);
     }
     ENSURE(connections->table.count == 0);
     connections_submitted_clear(connections);
@@ -237,7 +237,7 @@ static void connections_close_session(struct connections *connections,
     connection = connections_find_session(connections, header->client_id);
     /* Expired, or closed through another server. Its own close may still wait for a sync ahead. */
     if (connection != NULL && connection->phase != CONN_LEAVING) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_ENDED, true, fx);
     }
 }
 

@@ -59,6 +59,7 @@
 #include "protocol/config/config.h"
 #include "protocol/connections/report.h"
 #include "protocol/metrics.h"
+#include "protocol/reason.h"
 #include "protocol/request/request.h"
 #include "protocol/request/session.h"
 #include "protocol/trace.h"
@@ -160,17 +161,19 @@ void connections_set_outstanding(struct connections *connections, uint32_t outst
                                  uint64_t request_bytes_max);
 /* The role is lost: close every connection, forget watches and waiting requests, serve nothing
  * until the next connections_serve. */
-void connections_drop_all(struct connections *connections, struct fx *fx);
+void connections_drop_all(struct connections *connections, enum reason why, struct fx *fx);
 
 /* The role is lost, but a new leader is expected soon, so the clients stay connected
  * (connections_keep.c). Keep calling connections_on_applied for each transaction, and finally call
  * connections_serve or connections_drop_all. A connection is closed when 2/3 of its session timeout
  * have passed since its last confirmed heartbeat. */
 void connections_keep(struct connections *connections, uint64_t now_us, struct fx *fx);
-/* While clients are kept: applied transactions may have been rolled back, or (`all`) the log no
- * longer shows what happened. Closes the affected connections. Does nothing while clients are
- * served. */
-void connections_refute(struct connections *connections, bool all, struct fx *fx);
+/* While clients are kept: applied transactions may have been rolled back (REASON_SYNCED_BY_TRUNC),
+ * or, for any other reason, the log no longer shows what happened. Closes the affected connections.
+ * Does nothing while clients are served. */
+void connections_refute(struct connections *connections, enum reason why, struct fx *fx);
+/* Name the reason for which the connection `conn` is about to be closed. `session` may be 0. */
+void conn_trace_close(uint32_t conn, int64_t session, enum reason why, struct fx *fx);
 /* A disk error may have discarded the effects of the step that confirmed held output. Closes the
  * connections that have such output, without sending it. */
 void connections_discard_held(struct connections *connections, struct fx *fx);

@@ -3,6 +3,8 @@
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
+#include <string.h>
+
 #define EVICT_TRACE_US 10000000u /* between two log lines */
 
 /* The memory that closing the connection would free. */
@@ -38,7 +40,8 @@ void conn_evict(struct connections *connections, struct connection *connection, 
         unread->closed_traced = unread->closed;
         unread->trace_us = connections->now_us + EVICT_TRACE_US;
     }
-    conn_refuse(connections, connection, fx);
+    conn_refuse(connections, connection,
+                strcmp(why, CUT_FROZEN) == 0 ? REASON_CLIENT_FROZEN : REASON_CLIENT_MEMORY, fx);
 }
 
 /* Neither side has moved a byte for 2/3 T. A client that runs would time out now anyway. */

@@ -45,10 +45,11 @@ void conn_failover_defer_input(struct connection *connection, struct span input,
     }
 }
 
-void conn_failover_defer_close(struct connections *connections, struct connection *connection)
+void conn_failover_defer_close(struct connections *connections, struct connection *connection,
+                               enum reason why)
 {
     ENSURE(connections->failover.active);
-    connection->failover.close_pending = true;
+    connection->failover.close_why = why;
     connection->failover.held_uncommitted = true;
 }
 

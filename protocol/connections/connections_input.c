@@ -43,13 +43,13 @@ static void conn_auth(struct connections *connections, struct connection *connec
 
     if (wire_request_decode(OP_AUTH, record, &op) != ERR_OK) {
         conn_turn_away(connections, connection, AWAY_MALFORMED, 0, wire_empty(), fx);
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_CLIENT_MALFORMED, fx);
         return;
     }
     code = conn_auth_add(connections, connection, &op);
     if (code == ZK_BADARGUMENTS) { /* no reply: AUTHFAILED would stop it trying other servers */
         fx_trace(fx, TRACE_WRONG_ENSEMBLE, (uint64_t)connection->session.id, 0, 0, op.data);
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_CLIENT_REJECTED, true, fx);
         return;
     }
     reply_header(out, header->xid, 0, code);
@@ -142,7 +142,7 @@ static void conn_request(struct connections *connections, struct connection *con
     ENSURE(connection->phase == CONN_OPEN);
     if (wire_request_header_take(&frame, &header) != ERR_OK) {
         conn_turn_away(connections, connection, AWAY_MALFORMED, 0, wire_empty(), fx);
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_CLIENT_MALFORMED, fx);
         return;
     }
     class = conn_classify(header.type);
@@ -262,13 +262,13 @@ static size_t conn_take(struct connections *connections, struct connection *conn
                            connections->serving && !connections->draining ? AWAY_LEADER
                                                                           : AWAY_NOT_SERVING,
                            0, wire_empty(), fx);
-            conn_close(connections, connection, false, fx);
+            conn_close(connections, connection, REASON_SESSION_REFUSED, false, fx);
             break;
         }
         err = wire_frame_next(rest, connections->options.frame_max, &frame, &used);
         if ((err == ERR_OK || err == ERR_SHORT) &&
             !conn_flow_admit_large(connections, connection, rest, fx)) {
-            conn_refuse(connections, connection, fx);
+            conn_refuse(connections, connection, REASON_REQUEST_TOO_LARGE, fx);
             break;
         }
         if (err == ERR_SHORT) {
@@ -277,7 +277,7 @@ static size_t conn_take(struct connections *connections, struct connection *conn
         }
         if (err != ERR_OK) {
             conn_turn_away_frame(connections, connection, rest, fx);
-            conn_refuse(connections, connection, fx);
+            conn_refuse(connections, connection, REASON_REQUEST_TOO_LONG, fx);
             break;
         }
         if (taken >= fetched && used < rest.len) {
@@ -302,6 +302,7 @@ void connections_on_bytes(struct connections *connections, const struct input *i
 
     connections->now_us = in->mono_us;
     if (connection == NULL) { /* closed in a step that a disk error cut short */
+        conn_trace_close(in->bytes.conn, 0, REASON_STORAGE_FAILED, fx);
         fx_close(fx, in->bytes.conn, false);
         return;
     }

@@ -328,7 +328,8 @@ void connections_failover_report(const struct connections *connections, struct f
 /* Leave `input` with the driver, which offers it again when the server serves. */
 void conn_failover_defer_input(struct connection *connection, struct span input, struct fx *fx);
 /* Close the connection when the failover is over and its held output is sent. */
-void conn_failover_defer_close(struct connections *connections, struct connection *connection);
+void conn_failover_defer_close(struct connections *connections, struct connection *connection,
+                               enum reason why);
 /* During a failover, note that the connection depends on a transaction that may be rolled back. */
 void conn_failover_mark_uncommitted(const struct connections *connections,
                                     struct connection *connection);
@@ -347,15 +348,16 @@ void conn_set_phase(struct connection *connection, enum conn_phase phase);
 enum err conn_index_session(struct connections *connections, struct connection *connection);
 /* The connection is not idle at this moment. */
 void conn_mark_active(const struct connections *connections, struct connection *connection);
-/* Close the connection and forget it. With `flush`, pending output is still delivered, except for
- * a long backlog, and held output without a lease. */
-void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
-                    struct fx *fx);
+/* Close the connection and forget it, and name `why` in the trace. With `flush`, pending output is
+ * still delivered, except for a long backlog, and held output without a lease. */
+void conn_close_now(struct connections *connections, struct connection *connection, enum reason why,
+                    bool flush, struct fx *fx);
 /* The same, but during a failover a close with `flush` waits until the output is confirmed. */
-void conn_close(struct connections *connections, struct connection *connection, bool flush,
-                struct fx *fx);
+void conn_close(struct connections *connections, struct connection *connection, enum reason why,
+                bool flush, struct fx *fx);
 /* Abort the connection for exceeding a limit or sending a malformed frame, and count it. */
-void conn_refuse(struct connections *connections, struct connection *connection, struct fx *fx);
+void conn_refuse(struct connections *connections, struct connection *connection, enum reason why,
+                 struct fx *fx);
 /* Abort the connection because its session has moved to another connection. */
 void conn_close_moved(struct connections *connections, struct connection *connection,
                       struct fx *fx);
@@ -493,7 +495,8 @@ void connections_answer_session(struct connections *connections,
 
 /* ---- connections_keep.c ---- */
 /* Abort a connection that cannot be kept any longer, and count it. */
-void conn_keep_lose(struct connections *connections, struct connection *connection, struct fx *fx);
+void conn_keep_lose(struct connections *connections, struct connection *connection, enum reason why,
+                    struct fx *fx);
 /* The server serves again. */
 void conn_keep_end(struct connections *connections, struct fx *fx);
 

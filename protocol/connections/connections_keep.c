@@ -14,10 +14,24 @@
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 
-void conn_keep_lose(struct connections *connections, struct connection *connection, struct fx *fx)
+void conn_keep_lose(struct connections *connections, struct connection *connection, enum reason why,
+                    struct fx *fx)
 {
     connections_failover_count_lost(connections);
-    conn_close(connections, connection, false, fx);
+    conn_close(connections, connection, why, false, fx);
+}
+
+/* Returns why the connection cannot be kept, or REASON_NONE. */
+static enum reason keep_try(struct connections *connections, struct connection *connection)
+{
+    if (connection->session.superseded) {
+        return REASON_SESSION_MOVED;
+    }
+    /* The rest of a listing would have to come from a tree that may be replaced. */
+    if (conn_held_awaits_listing(connections, connection)) {
+        return REASON_LISTING_INTERRUPTED;
+    }
+    return conn_lease_keep(connections, connection) ? REASON_NONE : REASON_HEARTBEATS_UNCONFIRMED;
 }
 
 void connections_keep(struct connections *connections, uint64_t now_us, struct fx *fx)
@@ -30,15 +44,15 @@ void connections_keep(struct connections *connections, uint64_t now_us, struct f
     connections->now_us = now_us;
     while (link != &connections->table.all) {
         struct connection *connection = LIST_ITEM(link, struct connection, link);
+        enum reason why;
 
         link = link->next;
         if (connection->phase == CONN_FRESH) {
             continue;
         }
-        /* The rest of a listing would have to come from a tree that may be replaced. */
-        if (connection->session.superseded || conn_held_awaits_listing(connections, connection) ||
-            !conn_lease_keep(connections, connection)) {
-            conn_close(connections, connection, !connection->lease.waits, fx);
+        why = keep_try(connections, connection);
+        if (why != REASON_NONE) {
+            conn_close(connections, connection, why, !connection->lease.waits, fx);
             lost++;
         } else {
             kept++;
@@ -58,8 +72,9 @@ void connections_keep(struct connections *connections, uint64_t now_us, struct f
 
 /* ---- without a leader ---- */
 
-void connections_refute(struct connections *connections, bool all, struct fx *fx)
+void connections_refute(struct connections *connections, enum reason why, struct fx *fx)
 {
+    const bool all = why != REASON_SYNCED_BY_TRUNC;
     struct list *link = connections->table.all.next;
 
     while (connections->failover.active && link != &connections->table.all) {
@@ -67,7 +82,7 @@ void connections_refute(struct connections *connections, bool all, struct fx *fx
 
         link = link->next;
         if (connection->phase != CONN_FRESH && (all || connection->failover.held_uncommitted)) {
-            conn_keep_lose(connections, connection, fx);
+            conn_keep_lose(connections, connection, why, fx);
         }
     }
 }
@@ -81,7 +96,7 @@ void connections_discard_held(struct connections *connections, struct fx *fx)
 
         link = link->next;
         if (connection->held.bytes > 0) {
-            conn_close(connections, connection, false, fx);
+            conn_close(connections, connection, REASON_STORAGE_FAILED, false, fx);
         }
     }
 }
@@ -129,8 +144,11 @@ static void keep_release(struct connections *connections, struct connection *con
     struct conn_failover failover = conn_failover_take(connection);
 
     conn_mark_active(connections, connection); /* it may have sent data that is still unread */
-    if (failover.close_pending || connections->role.turns_away) {
-        conn_close(connections, connection, true, fx);
+    if (failover.close_why == REASON_NONE && connections->role.turns_away) {
+        failover.close_why = REASON_LEADER_DOES_NOT_SERVE;
+    }
+    if (failover.close_why != REASON_NONE) {
+        conn_close(connections, connection, failover.close_why, true, fx);
         return;
     }
     conn_lease_resume(connections, connection);

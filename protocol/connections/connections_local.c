@@ -128,7 +128,7 @@ void connections_end_local(struct connections *connections, int64_t session, str
 
     connections_forget_local(connections, session, fx);
     if (connection != NULL && connection->session.local) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_ENDED, true, fx);
     }
 }
 

@@ -68,7 +68,7 @@ static void login_fail(struct connections *connections, struct connection *conne
     ENSURE(!result->has_token);
     login_report(connections, connection, result, stays, fx);
     if (temporary) { /* clients give up after AUTHFAILED, but reconnect after this */
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_CLIENT_REJECTED, fx);
         return;
     }
     if (connections->options.metrics != NULL) {
@@ -180,7 +180,7 @@ void conn_login(struct connections *connections, struct connection *connection,
         login_reply(connections, connection, ZK_OK, &unconfigured, fx);
     } else if (wire_request_decode(OP_SASL, record, &op) != ERR_OK) {
         conn_turn_away(connections, connection, AWAY_MALFORMED, 0, wire_empty(), fx);
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_CLIENT_MALFORMED, fx);
     } else {
         login_answer(connections, connection, login_step(connections, connection, op.data, fx), fx);
     }

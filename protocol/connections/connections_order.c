@@ -9,7 +9,7 @@ static bool conn_enqueue(struct connections *connections, struct connection *con
                          const struct conn_item *item, struct span bytes, struct fx *fx)
 {
     if (conn_queue_push(connections, connection, item, bytes) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return false;
     }
     conn_flow_queue_grew(connections, connection, fx);
@@ -162,6 +162,9 @@ void conn_flush(struct connections *connections, struct connection *connection, 
            (!conn_is_blocked(connection) || connection->queue.sent_writes > 0) &&
            (item = conn_item_at(connection, 0)) != NULL) {
         bool last = item->last;
+        enum reason why = item->header.type == OP_CLOSE_SESSION && item->code == ZK_OK
+                              ? REASON_SESSION_ENDED
+                              : REASON_CLIENT_REJECTED;
 
         /* The close after a last reply, such as AUTHFAILED, would discard it if it were held. */
         if ((last && !connections->failover.active &&
@@ -174,7 +177,7 @@ void conn_flush(struct connections *connections, struct connection *connection, 
         }
         conn_queue_pop(connections, connection);
         if (last) {
-            conn_close(connections, connection, true, fx);
+            conn_close(connections, connection, why, true, fx);
             return;
         }
     }
@@ -262,7 +265,7 @@ static void conn_answer_write(struct connections *connections, struct connection
     }
     conn_queue_pop(connections, connection);
     if (last) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_ENDED, true, fx);
         return;
     }
     conn_flush(connections, connection, fx);

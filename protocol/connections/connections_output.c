@@ -10,7 +10,7 @@ static void conn_append_held(struct connections *connections, struct connection 
     if (connection->held.copied_bytes + bytes.len > connections->options.held_bytes_max) {
         conn_evict(connections, connection, CUT_SEND_LIMIT, fx);
     } else if (conn_held_append(connections, connection, bytes) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
     } else {
         conn_unread_rank(connections, connection);
     }
@@ -115,7 +115,7 @@ void conn_send_shared(struct connections *connections, struct connection *connec
     conn_append_held(connections, connection, span_make(frame.at, at), fx);
     if (connection->phase != CONN_DEAD &&
         conn_held_append_value(connections, connection, value) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
     }
     if (connection->phase != CONN_DEAD) {
         conn_append_held(connections, connection, span_make(frame.at + at, frame.len - at), fx);

@@ -46,7 +46,7 @@ static void conn_reject(struct connections *connections, struct connection *conn
     reply_connected(out, 0, 0, conn_read_only(connections, connection));
     conn_send(connections, connection, bytes_span(out), fx);
     if (connection->phase != CONN_DEAD) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_REFUSED, true, fx);
     }
 }
 
@@ -88,7 +88,7 @@ static void conn_begin_local(struct connections *connections, struct connection 
     if (conn_local_begin(connections, connection, fx)) {
         conn_open(connections, connection, fx);
     } else {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_SESSION_REFUSED, fx);
     }
 }
 
@@ -97,7 +97,7 @@ static void conn_begin(struct connections *connections, struct connection *conne
 {
     connection->session.id = session_ids_next(connections->role.ids);
     if (conn_index_session(connections, connection) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return;
     }
     conn_join(connections, connection, fx);
@@ -111,7 +111,7 @@ static void conn_renew(struct connections *connections, struct connection *conne
     metrics_count(connections->options.metrics, METRIC_CONNS_RENEWED, 1);
     if (other != NULL) {
         /* before the password check, as observed in Apache */
-        conn_close(connections, other, true, fx);
+        conn_close(connections, other, REASON_CLIENT_RECONNECTED, true, fx);
     }
     if (!session_password_is(connect->session, connect->password)) {
         conn_reject(connections, connection, connect->session, fx);
@@ -120,7 +120,7 @@ static void conn_renew(struct connections *connections, struct connection *conne
     connection->session.renewing = true;
     connection->session.id = connect->session;
     if (conn_index_session(connections, connection) != ERR_OK) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return;
     }
     if (!connections->role.read_only) {
@@ -166,13 +166,13 @@ void conn_connect(struct connections *connections, struct connection *connection
     metrics_count(connections->options.metrics, METRIC_CONNECT_REQUESTS, 1);
     if (wire_connect_decode(frame, &connect) != ERR_OK) {
         conn_turn_away(connections, connection, AWAY_MALFORMED, 0, wire_empty(), fx);
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_CLIENT_MALFORMED, fx);
         return;
     }
     if (connections->role.read_only && conn_not_for_read_only(connections, &connect)) {
         conn_turn_away(connections, connection, AWAY_READ_ONLY, (uint64_t)connect.session,
                        wire_empty(), fx);
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_REFUSED, true, fx);
         return;
     }
     if (connect.last_zxid > connections->zxid && connect.last_zxid > connections->role.epoch_zxid) {
@@ -180,7 +180,7 @@ void conn_connect(struct connections *connections, struct connection *connection
          * missing here was never committed; a read-only server may show such data.) Source: Apache
          * Leader.startZkServer. */
         conn_turn_away_future(connections, connection, connect.last_zxid, fx);
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_REFUSED, true, fx);
         return;
     }
     conn_set_phase(connection, CONN_JOINING);
@@ -249,7 +249,7 @@ void connections_answer_session(struct connections *connections,
         return;
     }
     if (header->type == OP_ERROR) {
-        conn_close(connections, connection, false, fx);
+        conn_close(connections, connection, REASON_SESSION_REFUSED, false, fx);
         return;
     }
     fx_trace(fx, TRACE_SESSION_OPENED, (uint64_t)connection->session.id,

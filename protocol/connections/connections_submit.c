@@ -42,7 +42,7 @@ void conn_submit(struct connections *connections, struct connection *connection,
     ENSURE(connection->phase != CONN_DEAD);
     entry = ring_push(&connections->submitted.requests);
     if (entry == NULL) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return;
     }
     entry->request = *request;
@@ -77,7 +77,7 @@ void conn_submit_sync(struct connections *connections, struct connection *connec
 
     ENSURE(connection->queue.open_syncs > 0);
     if (sync == NULL) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return;
     }
     *sync = (struct conn_sync){.conn = connection->conn, .serial = connection->serial};

@@ -154,6 +154,7 @@ void connections_on_opened(struct connections *connections, const struct input *
     }
     connections->table.refused++;
     metrics_count(connections->options.metrics, METRIC_CONNS_REJECTED, 1);
+    conn_trace_close(in->opened.conn, 0, REASON_SESSION_REFUSED, fx);
     fx_close(fx, in->opened.conn, true);
 }
 
@@ -182,8 +183,15 @@ static void conn_unlink(struct connections *connections, struct connection *conn
     connections->table.count--;
 }
 
-void conn_close_now(struct connections *connections, struct connection *connection, bool flush,
-                    struct fx *fx)
+void conn_trace_close(uint32_t conn, int64_t session, enum reason why, struct fx *fx)
+{
+    if (!fx->unchecked) { /* a server may close thousands of connections in one step */
+        fx_trace(fx, TRACE_DISCONNECTS, (uint64_t)session, conn, 0, reason_text(why));
+    }
+}
+
+void conn_close_now(struct connections *connections, struct connection *connection, enum reason why,
+                    bool flush, struct fx *fx)
 {
     /* A client that works through a backlog would learn too late that it is disconnected. */
     flush = flush && !(connection->phase == CONN_OPEN && connection->unread.blocked);
@@ -195,33 +203,35 @@ void conn_close_now(struct connections *connections, struct connection *connecti
                             conn_held_take(connections, connection, UINT64_MAX, fx), fx);
         }
     }
+    conn_trace_close(connection->conn, connection->session.id, why, fx);
     fx_close(fx, connection->conn, !flush);
     conn_unlink(connections, connection);
 }
 
-void conn_close(struct connections *connections, struct connection *connection, bool flush,
-                struct fx *fx)
+void conn_close(struct connections *connections, struct connection *connection, enum reason why,
+                bool flush, struct fx *fx)
 {
     ENSURE(connection->phase != CONN_DEAD);
     if (flush && connections->failover.active) {
-        conn_failover_defer_close(connections, connection);
+        conn_failover_defer_close(connections, connection, why);
         conn_set_phase(connection, CONN_LEAVING);
         return;
     }
-    conn_close_now(connections, connection, flush, fx);
+    conn_close_now(connections, connection, why, flush, fx);
 }
 
-void conn_refuse(struct connections *connections, struct connection *connection, struct fx *fx)
+void conn_refuse(struct connections *connections, struct connection *connection, enum reason why,
+                 struct fx *fx)
 {
     connections->table.refused++;
-    conn_close(connections, connection, false, fx);
+    conn_close(connections, connection, why, false, fx);
 }
 
 void conn_close_moved(struct connections *connections, struct connection *connection, struct fx *fx)
 {
     conn_turn_away(connections, connection, AWAY_MOVED, (uint64_t)connection->session.id,
                    wire_empty(), fx);
-    conn_close(connections, connection, false, fx);
+    conn_close(connections, connection, REASON_SESSION_MOVED, false, fx);
 }
 
 void connections_on_closed(struct connections *connections, uint32_t conn)
@@ -270,7 +280,7 @@ static void connections_close_idle(struct connections *connections, struct fx *f
             bool orderly = connection->phase == CONN_FRESH && connection->report == NULL;
 
             metrics_count(connections->options.metrics, METRIC_CONNS_EXPIRED, 1);
-            conn_close_now(connections, connection, orderly, fx);
+            conn_close_now(connections, connection, REASON_CLIENT_IDLE, orderly, fx);
         }
     }
 }
@@ -311,7 +321,7 @@ void conn_shed_answered(struct connections *connections, struct connection *conn
 {
     if (connection->shed && connection->phase == CONN_OPEN && connection->flow.stall == 0 &&
         conn_is_answered(connection)) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_CLIENT_SHED, true, fx);
     }
 }
 
@@ -333,7 +343,7 @@ uint64_t connections_shed(struct connections *connections, uint32_t percentage, 
         count++;
         if (conn_is_answered(connection) &&
             connection->active_us + SHED_QUIET_US <= connections->now_us) {
-            conn_close(connections, connection, true, fx);
+            conn_close(connections, connection, REASON_CLIENT_SHED, true, fx);
         } else {
             connection->shed = true;
         }

@@ -27,7 +27,7 @@ void connections_on_drained(struct connections *connections, const struct input 
     /* A tool such as nc ends its side after a four-letter word, and still reads the response. */
     if (in->drained.ended && connection->report == NULL) {
         metrics_count(connections->options.metrics, METRIC_CONNS_DROPPED, 1);
-        conn_close(connections, connection, false, fx);
+        conn_close(connections, connection, REASON_CLIENT_CLOSED, false, fx);
         return;
     }
     sent = conn_flow_received(connection, in->drained.received, 0) && connection->flow.stall != 0;
@@ -73,7 +73,7 @@ void connections_on_unconfirmed(struct connections *connections, int64_t session
 
     ENSURE(connections->serving);
     if (connection != NULL && conn_lease_refused(connections, connection)) {
-        conn_close(connections, connection, true, fx);
+        conn_close(connections, connection, REASON_SESSION_ENDED, true, fx);
     }
 }
 
@@ -88,10 +88,10 @@ void connections_check_leases(struct connections *connections, struct fx *fx)
         struct connection *connection = LIST_ITEM(overdue.next, struct connection, lease.link);
 
         if (connections->failover.active) {
-            conn_keep_lose(connections, connection, fx);
+            conn_keep_lose(connections, connection, REASON_HEARTBEATS_UNCONFIRMED, fx);
         } else {
             conn_lease_report_overdue(connections, connection, fx);
-            conn_close(connections, connection, false, fx);
+            conn_close(connections, connection, REASON_HEARTBEATS_UNCONFIRMED, false, fx);
         }
         ENSURE(list_empty(&connection->lease.link));
     }

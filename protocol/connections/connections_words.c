@@ -29,7 +29,7 @@ static enum connections_word word_answer(struct connections *connections,
         conn_unread_sent(connections, connection, out->len, fx);
     } else {
         conn_stats_sent(connections, connection);
-        conn_close_now(connections, connection, true, fx);
+        conn_close_now(connections, connection, REASON_WORD_ANSWERED, true, fx);
     }
     return WORD_ANSWERED;
 }
@@ -47,7 +47,7 @@ enum connections_word conn_word(struct connections *connections, struct connecti
     memcpy(connection->word, input.at, sizeof(connection->word));
     connection->report = report_make(connections->mem);
     if (connection->report == NULL) {
-        conn_refuse(connections, connection, fx);
+        conn_refuse(connections, connection, REASON_OUT_OF_MEMORY, fx);
         return WORD_ANSWERED;
     }
     return word_answer(connections, connection, input, fx);

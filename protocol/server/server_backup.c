@@ -355,7 +355,7 @@ bool server_backup_install(struct server *server, struct fx *fx, const struct in
         return false;
     }
     if (connections_are_kept(server->connections)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_RESTORE);
     }
     store_await_tree(server->store);
     tree_drop(server->tree);

@@ -21,9 +21,9 @@ void server_begin_locals(struct server *server)
     }
 }
 
-void server_drop_clients(struct server *server, struct fx *fx)
+void server_drop_clients(struct server *server, struct fx *fx, enum reason why)
 {
-    connections_drop_all(server->connections, fx);
+    connections_drop_all(server->connections, why, fx);
     if (server->kept_locals) {
         session_tracker_drop(&server->locals);
         server->kept_locals = false;
@@ -40,7 +40,8 @@ void server_expire_locals(struct server *server, struct fx *fx, const struct inp
     for (uint32_t i = 0;
          i < SERVER_EXPIRE_MAX && session_tracker_expire(&server->locals, in->mono_us, &session);
          i++) {
-        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0, span_make(NULL, 0));
+        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0,
+                 reason_text(REASON_LOCAL_SESSION_TIMEOUT));
         metrics_count(&server->metrics, METRIC_SESSIONS_EXPIRED, 1);
         connections_end_local(server->connections, session, fx);
     }
@@ -83,7 +84,7 @@ void server_try_read_only(struct server *server, struct fx *fx, const struct inp
         session_ids_seen(&server->ids, session); /* the wall clock may have gone back */
     }
     if (connections_are_kept(server->connections)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_READ_ONLY_BEGINS);
     }
     role.zxid = tree_zxid(server->tree);
     server_begin_locals(server);
@@ -99,7 +100,7 @@ void server_end_read_only(struct server *server, struct fx *fx)
 {
     server->read_only_at_us = WAKE_NEVER;
     if (server->phase == SERVER_READ_ONLY) {
-        connections_drop_all(server->connections, fx);
+        connections_drop_all(server->connections, REASON_READ_ONLY_ENDS, fx);
         session_tracker_drop(&server->locals);
         server_go(server, SERVER_SEARCHING);
     }

@@ -293,7 +293,7 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     if (!authority && !server->learner.keeps_clients && server->kept_locals &&
         epoch == server->kept_epoch) {
         /* The leader may still receive old writes of local sessions, and cannot reject them. */
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_WRITES_UNKNOWN);
     }
     session_ids_begin(&server->ids, tree_zxid(server->tree));
     while (tree_next_session(server->tree, &walk, &session, &timeout_ms)) {
@@ -321,7 +321,7 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
                     (role.keeps || server->config.confirm_heartbeats);
     /* Without confirmations, kept clients cannot get a new lease. */
     if (!role.confirms || !server_may_resume(server, authority)) {
-        connections_refute(server->connections, true, fx);
+        connections_refute(server->connections, REASON_WRITES_UNKNOWN, fx);
     }
     if (connections_serve(server->connections, &role, fx) != ERR_OK) {
         fx_halt(fx, 1, reason_text(REASON_OUT_OF_MEMORY));
@@ -360,7 +360,7 @@ static void server_unserve(struct server *server, struct fx *fx, const struct in
 {
     store_set_serving(server->store, false);
     if (!server_may_keep(server)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_CLIENTS_NOT_KEPT);
     } else if (server_is_serving(server)) {
         server->kept_locals = server_has_locals(server);
         server->kept_epoch = store_current_epoch(server->store);
@@ -534,7 +534,10 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
     zab_leader_discard_held(&server->leader);
     zab_leader_discard_held(&server->observer_master.leader);
     for (uint64_t i = 0; i < ring_count(&server->unsure_closes); i++) {
-        fx_close(fx, *(const uint32_t *)ring_at(&server->unsure_closes, i), true);
+        uint32_t conn = *(const uint32_t *)ring_at(&server->unsure_closes, i);
+
+        conn_trace_close(conn, 0, REASON_STORAGE_FAILED, fx);
+        fx_close(fx, conn, true);
     }
     if (server->role != ROLE_LOADING) {
         server_leave(server, fx, in, why);
@@ -545,7 +548,7 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
     fx_unlisten(fx, LISTENER_QUORUM);
     fx_unlisten(fx, LISTENER_OBSERVERS);
     if (connections_are_kept(server->connections)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_STORAGE_FAILED);
     }
     server->next_leader = -1;
     server_go(server, SERVER_READING);
@@ -658,12 +661,12 @@ static bool server_is_cut_off(const struct server *server)
 static void server_release_clients(struct server *server, struct fx *fx, const struct input *in)
 {
     if (server_is_cut_off(server)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_CUT_OFF);
     } else if (in->mono_us < server->kept_until_us) {
         fx_wake(fx, server->kept_until_us);
     } else if (server->role != ROLE_LOOKING || server->kept_leader != -1 ||
                !election_hears_quorum(&server->election)) {
-        server_drop_clients(server, fx);
+        server_drop_clients(server, fx, REASON_NO_LEADER);
     }
 }
 

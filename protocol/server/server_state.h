@@ -222,7 +222,7 @@ static inline bool server_has_locals(const struct server *server)
 /* Start or continue tracking local sessions, and make them known to prep, if it exists. */
 void server_begin_locals(struct server *server);
 /* Disconnect all clients and end the kept local sessions. */
-void server_drop_clients(struct server *server, struct fx *fx);
+void server_drop_clients(struct server *server, struct fx *fx, enum reason why);
 /* Close the local sessions that have expired. */
 void server_expire_locals(struct server *server, struct fx *fx, const struct input *in);
 /* At the start of an election: schedule read-only mode in case no leader is found. */

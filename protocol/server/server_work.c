@@ -314,9 +314,9 @@ void server_on_learner_bytes(struct server *server, struct fx *fx, const struct 
         server_count_unlogged(server, fx, used);
         if (server->learner.phase == LEARNER_STREAM) {
             ring_clear(&server->digests); /* the tree was replaced */
-            connections_refute(server->connections, true, fx);
+            connections_refute(server->connections, REASON_SYNCED_BY_SNAP, fx);
         } else if (server->learner.phase == LEARNER_TRUNCATE) {
-            connections_refute(server->connections, false, fx);
+            connections_refute(server->connections, REASON_SYNCED_BY_TRUNC, fx);
         }
         if (event.kind != ZAB_NOTHING) {
             server_on_learner_event(server, fx, in, &event);
@@ -487,7 +487,8 @@ static void server_expire(struct server *server, struct fx *fx, const struct inp
          count++) {
         struct request request = request_close_session(session);
 
-        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0, span_make(NULL, 0));
+        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0,
+                 reason_text(REASON_SESSION_TIMEOUT));
         metrics_count(&server->metrics, METRIC_SESSIONS_EXPIRED, 1);
         server_execute(server, fx, in, &request);
         if (prep_pending(server->prep) + count * SESSION_CHANGES > most) {

@@ -133,7 +133,7 @@ void pipe_go_read_only(struct pipe *pipe)
                                     .zxid = tree_zxid(pipe->tree)};
 
     pipe_begin_step(pipe);
-    connections_drop_all(pipe->connections, &pipe->fx);
+    connections_drop_all(pipe->connections, REASON_CLIENTS_NOT_KEPT, &pipe->fx);
     pipe_forget(pipe, &pipe->tracker);
     pipe_forget(pipe, &pipe->locals);
     pipe->has_locals = true;
@@ -407,7 +407,8 @@ void pipe_lead_again(struct pipe *pipe)
 void pipe_refute(struct pipe *pipe, bool all)
 {
     pipe_begin_step(pipe);
-    connections_refute(pipe->connections, all, &pipe->fx);
+    connections_refute(pipe->connections, all ? REASON_SYNCED_BY_SNAP : REASON_SYNCED_BY_TRUNC,
+                       &pipe->fx);
     for (uint32_t i = 0; i < pipe->fx.count; i++) {
         pipe_effect(pipe, &pipe->fx.list[i]);
     }

@@ -239,7 +239,7 @@ START_TEST(test_four_letter_words)
     pipe_expect_nothing(pipe, 1);
 
     fx_clear(&pipe->fx);
-    connections_drop_all(pipe->connections, &pipe->fx);
+    connections_drop_all(pipe->connections, REASON_CLIENTS_NOT_KEPT, &pipe->fx);
     pipe_open(pipe, 2);
     pipe_feed(pipe, 2, span_text("ruok"));
     ck_assert(span_is(bytes_span(&pipe->conns[2].out), "imok"));

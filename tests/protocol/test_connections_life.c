@@ -263,7 +263,7 @@ START_TEST(test_watches_die_with_their_connection)
     ck_assert_uint_eq(counts.connections, 1);
     pipe_call_create(pipe, 1, "/b", 0);
     fx_clear(&pipe->fx);
-    connections_drop_all(pipe->connections, &pipe->fx);
+    connections_drop_all(pipe->connections, REASON_CLIENTS_NOT_KEPT, &pipe->fx);
     connections_get_counts(pipe->connections, &counts);
     ck_assert_uint_eq(counts.watches, 0);
     ck_assert_uint_eq(counts.connections, 0);

@@ -540,6 +540,16 @@ static void tell_session(struct timeline *timeline)
     }
 }
 
+static void tell_disconnects(struct timeline *timeline)
+{
+    if (timeline->effect->a != 0) {
+        put_session(timeline, "closes the connection of session ");
+        put(timeline, ": ");
+        text_span(&timeline->text, timeline->effect->bytes);
+        say(timeline, GUEST_SAY_DETAIL);
+    }
+}
+
 static void tell_upgraded(struct timeline *timeline)
 {
     put_session(timeline, "upgrades local session ");
@@ -777,6 +787,9 @@ static void tell_data(struct timeline *timeline)
         return;
     case TRACE_DIGEST_MISMATCH:
         tell_digest_mismatch(timeline);
+        return;
+    case TRACE_DISCONNECTS:
+        tell_disconnects(timeline);
         return;
     case TRACE_SESSION_UPGRADED:
         tell_upgraded(timeline);

@@ -106,7 +106,8 @@ void zk_config_warn(struct guest_run *run)
 const char *zk_trace_text_code(uint32_t kind, uint32_t index)
 {
     bool has_reason = kind == TRACE_RETIRED || kind == TRACE_PEER_REFUSED ||
-                      kind == TRACE_ELECTED || kind == TRACE_PEER_LOGIN;
+                      kind == TRACE_ELECTED || kind == TRACE_PEER_LOGIN ||
+                      kind == TRACE_SESSION_EXPIRED || kind == TRACE_DISCONNECTS;
 
     return has_reason && index + 1 < REASON_COUNT ? reason_code((enum reason)(index + 1)) : NULL;
 }
