@@ -2,8 +2,9 @@
  * event promptly, and answers a sync only in the newest epoch.
  *
  * The deadline runs only while the client's path has no fault (zk_path.c). It is longer by the
- * delays of links and disks, by waits for memory that other clients hold, and by a hand-over
- * without a successor. It does not run while the client is slow to read, or is beyond its lease. */
+ * delays of links and disks, by work in slices, by waits for memory that other clients hold, and by
+ * a hand-over without a successor. It does not run while the client is slow to read, or is beyond
+ * its lease. */
 #include "base/ensure.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
@@ -35,6 +36,7 @@ static struct service_run *service_run_of(const struct zk_run *zk)
 
 struct service_client {
     struct memory_waits memory_waits; /* of its server, at the first pending request */
+    uint64_t names_most; /* znodes of its server while it has listed children; 0: it has not */
 };
 
 static struct service_client *service_client_of(const struct zk_run *zk,
@@ -149,6 +151,27 @@ static uint64_t restoring_us(const struct zk_run *zk, const struct zk_client *cl
            WORK_GAP_US;
 }
 
+static uint64_t node_count(const struct zk_run *zk, uint32_t process)
+{
+    struct server_view view;
+
+    return zk_is_server(zk, process) && zk_view(zk, process, &view) && view.tree != NULL
+               ? tree_node_count(view.tree)
+               : 0;
+}
+
+/* The time of the slices in which a server has listed children for this client, and for those that
+ * were ahead of it. A list has at most as many names as the tree has znodes. */
+static uint64_t listing_us(const struct zk_run *zk, const struct zk_client *client)
+{
+    const struct service_client *service = service_client_of(zk, client);
+    uint64_t done = memory_waits(zk, client->server).slices - service->memory_waits.slices;
+    uint64_t names = later(service->names_most, node_count(zk, client->server));
+    uint64_t needed = zk->client_count * names * 2u * WORK_NAME / (uint64_t)zk->config.step_work;
+
+    return service->names_most == 0 ? 0 : (done < needed ? done : needed) * WORK_GAP_US;
+}
+
 /* Has the client waited longer since `waits_us` than a healthy server needs? A slow client's time
  * does not count while it has something to read; `reading_us` is its total before the wait. */
 static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us,
@@ -173,9 +196,9 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
     since_us = later(since_us, hand_over_end_us(zk, client));
     since_us += later(sim_reading_us(zk->run->sim, client->process), reading_us) - reading_us;
     return since_us < now_us &&
-           now_us - since_us > ANSWER_US + slow_us +
-                                   zk_slowness_us(zk, client->process, client->server) +
-                                   shared_budget_us(zk, client) + restoring_us(zk, client);
+           now_us - since_us >
+               ANSWER_US + slow_us + zk_slowness_us(zk, client->process, client->server) +
+                   shared_budget_us(zk, client) + restoring_us(zk, client) + listing_us(zk, client);
 }
 
 /* Requests are answered in order, so a client with many pending requests must keep receiving
@@ -225,6 +248,11 @@ static void on_request(struct zk_run *zk, const struct zk_client *client, const 
     service_run_of(zk)->has_asked = true;
     if (client->waits == 1) {
         service_client_of(zk, client)->memory_waits = memory_waits(zk, client->server);
+        service_client_of(zk, client)->names_most = 0;
+    }
+    if (op->op == OP_GET_CHILDREN || op->op == OP_GET_CHILDREN2) {
+        service_client_of(zk, client)->names_most =
+            later(service_client_of(zk, client)->names_most, node_count(zk, client->server));
     }
     /* A correct server of an older epoch never answers, so check_sync does not see this. */
     if (op->op == OP_SYNC && zk_is_server(zk, client->server) &&
