@@ -4,9 +4,10 @@
  * before its session can expire. A server that cannot join its leader releases its clients within a
  * tick.
  *
- * Exempt: the limits of the guarantee, which are a paused process, a late delivery, and a clock
- * that is frozen or drifts. Also a client that closes its session, or knows of no ephemeral
- * node. */
+ * Exempt from the rule about the client: the limits of the guarantee, which are a paused process, a
+ * late delivery, and a clock that is frozen or drifts. Also a client that closes its session, or
+ * knows of no ephemeral node. The rule about the servers' silence before an expiry only excuses a
+ * sender with a frozen clock. */
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
@@ -17,6 +18,7 @@
 
 /* The bounds within which the guarantee holds (docs/internals/session.md, "One lock holder"). */
 #define DRIFT_MAX_PPM 10000
+#define MILLION       1000000
 #define DELAY_MAX_US  1000000u
 #define DELAY_SHARE   16u /* of the session timeout */
 
@@ -49,7 +51,16 @@ static struct leases_client *leases_client_of(const struct zk_run *zk,
     return zk_client_state(zk, ZK_FAMILY_LEASES, client);
 }
 
+/* The last record that a server has sent to a session before its client closed it. */
+struct leases_send {
+    uint64_t at_us; /* 0: none, or the time of its step is not known */
+    uint32_t server;
+    int64_t applied;     /* by that server */
+    int32_t slowest_ppm; /* of its clock until then */
+};
+
 struct leases_session {
+    struct leases_send last;
     bool unaware; /* its client was connected when it expired, without an excuse */
 };
 
@@ -199,6 +210,71 @@ static void check_sent(struct zk_run *zk, uint32_t process, const struct zk_sess
     zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
 }
 
+/* A frozen clock makes a lease endless. A suspended server has waited for its disk after the step,
+ * which is a delivery delay. */
+static void record_send(struct zk_run *zk, uint32_t process, const struct zk_session *session,
+                        const struct zk_client *client)
+{
+    struct sim_drift drift = sim_get_drift(zk->run->sim, process);
+    struct sim_timing timing;
+    bool known;
+
+    sim_get_timing(zk->run->sim, process, &timing);
+    known = !timing.suspended &&
+            zk_is_well_for(zk, drift.frozen_us, config_us(zk_client_timeout_ms(zk, client)));
+    leases_session_of(zk, session)->last =
+        (struct leases_send){.at_us = known ? sim_now(zk->run->sim) : 0,
+                             .server = process,
+                             .applied = zk->servers[process].applied,
+                             .slowest_ppm = drift.slowest_ppm};
+}
+
+/* The least time between the last record for an owner and the expiry; 0 if there is none. The
+ * sender's clock measures the lease, and that of a leader the session timeout. With correct clocks,
+ * the difference exceeds the client's own timeout. */
+static uint64_t least_silence_us(const struct zk_run *zk, const struct zk_session *session)
+{
+    const struct leases_send *last = &leases_session_of(zk, session)->last;
+    uint64_t timeout_us = config_us(zk->clients[session->client].timeout_ms);
+    uint64_t margin_us = timeout_us / DELAY_SHARE;
+    uint64_t lease_us = timeout_us / 3u - (margin_us < DELAY_MAX_US ? margin_us : DELAY_MAX_US);
+    uint64_t expiry_us = timeout_us;
+
+    if (last->at_us == 0 || !zk->config.confirm_heartbeats || !zk_is_modelled(zk) ||
+        !is_owner(zk, session, last->applied)) {
+        return 0;
+    }
+    lease_us = lease_us * MILLION / (uint64_t)(MILLION + last->slowest_ppm);
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        uint64_t own_us =
+            timeout_us * MILLION / (uint64_t)(MILLION + sim_get_drift(zk->run->sim, p).fastest_ppm);
+
+        expiry_us = own_us < expiry_us ? own_us : expiry_us;
+    }
+    return expiry_us > lease_us ? expiry_us - lease_us : 0;
+}
+
+/* The servers' half of the guarantee, which holds whatever the client does. */
+static void check_silence(struct zk_run *zk, const struct zk_session *session)
+{
+    const struct leases_send *last = &leases_session_of(zk, session)->last;
+    uint64_t silence_us = sim_now(zk->run->sim) - last->at_us;
+    uint64_t least_us = least_silence_us(zk, session);
+    char room[ZK_WORDS_MAX];
+    struct text text;
+
+    if (silence_us < least_us) {
+        text_init(&text, room, sizeof(room));
+        text_str(&text, "session ");
+        zk_text_session(zk, &text, session->id);
+        text_format(&text,
+                    " has expired %" PRIu64 " ms after %s has last sent to it, although a lease "
+                    "ends at least %" PRIu64 " ms before the expiry",
+                    silence_us / 1000u, sim_name(zk->run->sim, last->server), least_us / 1000u);
+        zk_fail(zk, ZK_CHECK_CLIENT_NOTIFIED, &text);
+    }
+}
+
 static void on_send(struct zk_run *zk, const struct sim_event *event)
 {
     struct map *sessions = &leases_run_of(zk)->sessions;
@@ -220,6 +296,9 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
     session = zk_session_find(zk, (int64_t)(uintptr_t)map_find(sessions, key));
     if (session != NULL) {
         check_sent(zk, event->process, session, client, event->record->name);
+    }
+    if (session != NULL && !session->closing) {
+        record_send(zk, event->process, session, client);
     }
 }
 
@@ -289,9 +368,10 @@ static void on_expiry(struct zk_run *zk, const struct zk_session *session)
     client = &zk->clients[session->client];
     judged = client->session == session->id && must_have_noticed(zk, session);
     if (is_owner(zk, session, session->closed_zxid)) {
-        zk_meets(zk, ZK_CHECK_CLIENT_NOTIFIED, judged);
+        zk_meets(zk, ZK_CHECK_CLIENT_NOTIFIED, judged || least_silence_us(zk, session) != 0);
     }
     if (!judged || client->state != CLIENT_CONNECTED) {
+        check_silence(zk, session);
         return;
     }
     leases_session_of(zk, session)->unaware = true;
