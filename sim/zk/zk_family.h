@@ -94,6 +94,8 @@ struct zk_family {
     zk_trace_hook *on_trace[TRACE_COUNT], *after_trace[TRACE_COUNT];
     /* A record is sent between servers, or on the client port by or to a simulated client. */
     zk_event_hook *on_peer_send, *on_client_port, *after_client_port;
+    /* A process is about to learn that a connection to the client port has ended. */
+    zk_event_hook *on_closed;
     /* The client sends a record that shows life for its session. */
     void (*on_heartbeat)(struct zk_run *zk, const struct zk_client *client,
                          const struct zk_session *session);
@@ -120,6 +122,7 @@ struct zk_family {
     ONE(on_peer_send)                      \
     ONE(on_client_port)                    \
     ONE(after_client_port)                 \
+    ONE(on_closed)                         \
     ONE(on_heartbeat)                      \
     ONE(on_start)                          \
     ONE(on_halt)                           \

@@ -122,6 +122,7 @@ struct zk_server {
     bool may_lose;   /* a fault may have corrupted or removed its durable data */
 
     uint64_t exit_by_us;       /* deadline of its planned stop; 0 if none is in progress */
+    uint32_t sheds;            /* requests to shed connections that it has not answered yet */
     uint64_t hand_over_us;     /* when it was last told to hand over or to stop; 0: never */
     struct span member_config; /* saved while `configure` has made it a standalone server */
 };
@@ -143,6 +144,17 @@ enum zk_watch {
     ZK_WATCH_RECURSIVE = 16
 };
 
+/* The connection on which a client has last sent CONNECT. */
+struct zk_conn {
+    bool greeted;   /* there is one */
+    bool simulated; /* otherwise it is a real one, without `number` and `dialed_us` */
+    bool accepted;  /* the server has responded with a session */
+    uint32_t server;
+    uint32_t number; /* at the server */
+    uint64_t dialed_us, greeted_us;
+    int64_t session; /* of the CONNECT, and then of the response */
+};
+
 struct zk_client {
     uint32_t process;
     enum client_state state;
@@ -155,6 +167,7 @@ struct zk_client {
     int64_t session;     /* 0 none yet */
     uint32_t server;     /* process that it is connected to, or tries to be; SIM_NONE */
     uint32_t served_by;  /* process that it was connected to last */
+    struct zk_conn conn;
     int64_t seen_zxid;   /* highest zxid that it has received in this session */
     uint32_t timeout_ms; /* of its session */
     int32_t first_xid;

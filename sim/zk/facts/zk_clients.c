@@ -20,10 +20,9 @@ static struct zk_session *session_put(struct zk_run *zk, int64_t id)
 
 static void record_opened(struct zk_run *zk, uint32_t process, int64_t id)
 {
-    struct zk_session *session =
-        zk_is_server(zk, process) && zk->servers[process].read_only ? session_put(zk, id) : NULL;
+    struct zk_session *session = zk_is_server(zk, process) ? session_put(zk, id) : NULL;
 
-    if (session != NULL) {
+    if (session != NULL && zk->servers[process].read_only) {
         session->read_only = true;
     }
 }
@@ -34,6 +33,13 @@ static void record_expired(struct zk_run *zk, int64_t id)
 
     if (session != NULL) {
         session->expired = true;
+    }
+}
+
+void zk_clients_proposed(struct zk_run *zk, const struct zk_txn *txn)
+{
+    if (txn->type == OP_CREATE_SESSION) {
+        (void)session_put(zk, txn->session);
     }
 }
 

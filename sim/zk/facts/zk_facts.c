@@ -45,7 +45,7 @@ bool zk_facts_is_of_txn(uint32_t kind)
 
 static bool has_proper_source(const struct zk_run *zk, uint32_t process, uint32_t kind)
 {
-    if (kind < TRACE_SESSION_OPENED || kind == TRACE_OVERWRITES) {
+    if (kind < TRACE_SESSION_OPENED || kind == TRACE_OVERWRITES || kind == TRACE_DISCONNECTS) {
         return zk_is_server(zk, process);
     }
     if ((kind >= TRACE_CLIENT_STATE && kind <= TRACE_EVENT) ||
@@ -97,6 +97,7 @@ static void follow_send(struct zk_run *zk, const struct sim_event *event)
         ZK_FAMILIES_CALL(zk, on_peer_send, (zk, event));
     } else if (!zk->has_door) {
         ZK_FAMILIES_CALL(zk, on_client_port, (zk, event));
+        zk_conns_send(zk, event);
         zk_clients_send(zk, event);
         ZK_FAMILIES_CALL(zk, after_client_port, (zk, event));
     }
@@ -136,6 +137,8 @@ void zk_facts_event(struct zk_run *zk, const struct sim_event *event)
     } else if (event->at == SIM_AT_ANSWER) {
         zk_planned_on_answer(zk, event);
         zk_clients_answer(zk, event);
+    } else if (event->at == SIM_AT_CLOSED && event->port == ZK_PORT_CLIENT && !zk->has_door) {
+        ZK_FAMILIES_CALL(zk, on_closed, (zk, event));
     } else if (event->at == SIM_AT_REPLACE) {
         ZK_FAMILIES_CALL(zk, on_replace, (zk, event));
     } else if (event->at == SIM_AT_START) {

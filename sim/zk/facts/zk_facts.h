@@ -6,6 +6,7 @@
 #ifndef SIM_ZK_FACTS_ZK_FACTS_H
 #define SIM_ZK_FACTS_ZK_FACTS_H
 
+#include "sim/world/faults.h"
 #include "sim/zk/zk_family.h"
 
 /* ---- zk_facts.c ---- */
@@ -19,7 +20,7 @@ void zk_facts_trace(struct zk_run *zk, const struct sim_event *event);
 /* The other events that it needs, as bits by enum sim_at. */
 #define ZK_FACTS_EVENTS                                                                  \
     (1u << SIM_AT_ANSWER | 1u << SIM_AT_START | 1u << SIM_AT_CRASH | 1u << SIM_AT_HALT | \
-     1u << SIM_AT_SEND | 1u << SIM_AT_REPLACE)
+     1u << SIM_AT_SEND | 1u << SIM_AT_REPLACE | 1u << SIM_AT_CLOSED)
 void zk_facts_event(struct zk_run *zk, const struct sim_event *event);
 /* A fault of this name has hit the process. */
 void zk_facts_fault(struct zk_run *zk, uint32_t process, const char *fault);
@@ -44,6 +45,8 @@ bool zk_servers_installs(const struct zk_run *zk, uint32_t process, const struct
 /* ---- zk_txns.c ---- */
 void zk_txns_record(struct zk_run *zk, uint32_t process, const struct effect *effect);
 void zk_txns_conclude(struct zk_run *zk, uint32_t process, const struct effect *effect);
+/* Is it the move marker of a client that has reconnected (docs/internals/session.md)? */
+bool zk_txns_is_marker(const struct zk_txn *txn);
 /* Apache has two encodings of a multi that has failed. */
 bool zk_txns_may_vary(const struct zk_run *zk, const struct zk_txn *txn);
 /* A server has a transaction whose proposal was never reported. */
@@ -62,6 +65,8 @@ void zk_clients_send(struct zk_run *zk, const struct sim_event *event);
 void zk_clients_answer(struct zk_run *zk, const struct sim_event *event);
 /* A client has died: its open requests will not be answered. */
 void zk_clients_down(struct zk_run *zk, uint32_t process);
+/* A transaction is proposed: know the session that it opens. */
+void zk_clients_proposed(struct zk_run *zk, const struct zk_txn *txn);
 /* A transaction is committed: track the session that it opens or closes. */
 void zk_clients_committed(struct zk_run *zk, const struct zk_txn *txn);
 /* The server that a TRACE_CLIENT_STATE names; SIM_NONE if there is none. */

@@ -33,6 +33,9 @@ static bool planned_ask(struct guest_run *run, const struct guest_call *call, ui
     if (tag == TAG_HAND_OVER || tag == TAG_SHUTDOWN) {
         ((struct zk_run *)run->state)->servers[call->process].hand_over_us = sim_now(run->sim);
     }
+    if (tag == TAG_SHED) {
+        ((struct zk_run *)run->state)->servers[call->process].sheds++;
+    }
     sim_ask(run->sim, call->process, tag, request);
     return true;
 }
@@ -133,6 +136,7 @@ void zk_planned_on_answer(struct zk_run *zk, const struct sim_event *event)
     if (event->effect->b == TAG_SHUTDOWN) {
         shutdown_exit(zk, event->process, "exits: the shutdown is complete");
     } else if (event->effect->b == TAG_SHED) {
+        zk->servers[event->process].sheds--;
         for (uint32_t i = 0; i < zk->client_count; i++) {
             /* Also for a client that is connecting: the server's reply may be on its way. */
             zk->clients[i].shed_by |= UINT64_C(1) << event->process;
@@ -142,6 +146,8 @@ void zk_planned_on_answer(struct zk_run *zk, const struct sim_event *event)
 
 bool zk_planned_disconnects(const struct zk_run *zk, const struct zk_client *client)
 {
-    return (client->shed_by >> client->server & 1) != 0 ||
-           zk->servers[client->server].exit_by_us != 0;
+    const struct zk_server *server = &zk->servers[client->conn.server];
+
+    return (client->shed_by >> client->conn.server & 1) != 0 || server->sheds > 0 ||
+           server->exit_by_us != 0;
 }

@@ -121,6 +121,7 @@ void zk_servers_down(struct zk_run *zk, uint32_t process)
 
     zk->servers[process].down_us = sim_now(zk->run->sim);
     server->exit_by_us = 0;
+    server->sheds = 0;
     server->died_unsettled = server->syncing || server->role == ROLE_LOADING;
     server->role = ROLE_LOADING;
     server->serving = false;

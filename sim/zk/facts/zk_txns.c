@@ -131,6 +131,15 @@ static void record_proposal(struct zk_run *zk, uint32_t process, const struct ef
                            .proposer = process,
                            .digest_from = SIM_NONE};
     txn_describe(zk, txn, process);
+    zk_clients_proposed(zk, txn);
+}
+
+bool zk_txns_is_marker(const struct zk_txn *txn)
+{
+    struct txn decoded;
+
+    return txn->type == OP_ERROR && txn_decode(txn->bytes, &decoded) == ERR_OK &&
+           decoded.error == SESSION_MOVE_CODE;
 }
 
 /* Source: Apache DataTree.processTxn, which relabels the parts before a DIFF encodes them. */
