@@ -219,7 +219,8 @@ struct zk_ask {
     int64_t session, zxid;
     int32_t xid;
     uint64_t sent_us;
-    struct span result; /* data, names or created path as text: see zk_results.c */
+    uint64_t arrived_us; /* at an unmodified server, the last on its way; 0: at none */
+    struct span result;  /* data, names or created path as text: see zk_results.c */
     struct zk_stat stat;
     bool has_stat;
     struct zk_call *call; /* for the oracle; NULL: not an operation of the servers */

@@ -24,6 +24,7 @@ struct zk_txn {
     bool has_digest;
     bool committed;
     bool late;         /* proposed after its client had come back on another connection */
+    bool held_up;      /* a stall of its leader may have delayed only the proposal */
     bool refused;      /* an error, or a multi of errors: it changes nothing */
     struct span bytes; /* as proposed; empty if unknown */
     uint64_t committed_us;

@@ -40,6 +40,7 @@ struct zk_observed {
 
 struct zk_program {
     enum program_kind kind; /* of a server */
+    bool disk_unknown;      /* a fault has made its files a poor witness */
     /* The epochs of which it has told others. Only these must survive a crash. */
     int64_t accepted_told, current_told;
     struct zk_observed now;
@@ -48,7 +49,7 @@ struct zk_program {
 struct zk_programs {
     struct zk_program *processes; /* NULL if the run has no program */
     bool has_server, has_apache, has_client;
-    bool disks_unknown;          /* a fault has made the files of a program a poor witness */
+    bool disks_unknown;          /* of any program */
     struct history_txn proposal; /* while its trace event is being handled */
     struct map sessions;         /* by the connection of a server */
     struct tree_result result;

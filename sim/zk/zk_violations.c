@@ -33,6 +33,16 @@ static bool are_programs(const struct zk_run *zk, uint32_t from, uint32_t count)
     return true;
 }
 
+static bool are_all_apache(const struct zk_run *zk)
+{
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        if (zk->programs.processes[p].kind != PROGRAM_APACHE) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
 {
     const uint64_t of_memory = BIT(VOTE_TRUTH) | BIT(EXPIRY) | BIT(IN_TURN) | BIT(LEADER_KEPT) |
@@ -40,8 +50,8 @@ const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
                                BIT(UPKEEP) | BIT(CLIENT_NOTIFIED) | BIT(CLIENTS_RELEASED) |
                                BIT(BUDGETS) | BIT(HISTORY_KEPT) | BIT(BLAME) | BIT(REJOINS) |
                                BIT(IDENTITY) | BIT(PEER_IDENTITY) | BIT(FLOW_CONTROL);
-    const uint64_t of_disks = BIT(EPOCHS) | BIT(ACK_DURABLE) | BIT(RECOVERY) | BIT(COMMIT_DURABLE) |
-                              BIT(COMMITTED_QUORUM);
+    const uint64_t of_disks =
+        BIT(EPOCHS) | BIT(ACK_DURABLE) | BIT(COMMIT_DURABLE) | BIT(COMMITTED_QUORUM);
     const uint64_t of_clients = BIT(ACKNOWLEDGED) | BIT(SESSION_ORDER) | BIT(WATCH_ORDER) |
                                 BIT(WATCH_ONCE) | BIT(EXPIRY) | BIT(IN_TURN) | BIT(ANSWERED) |
                                 BIT(SYNC) | BIT(ONE_HOLDER) | BIT(REGISTRY) | BIT(EXACTLY_ONCE) |
@@ -60,7 +70,8 @@ const char *zk_check_needs_builtin(const struct zk_run *zk, enum zk_check check)
         return "it follows only built-in clients; for the output of a program, use `exclusive` or "
                "`increasing`";
     }
-    if (zk->programs.has_apache && ((of_disks | BIT(SYNC) | BIT(REFUSALS)) >> check & 1) != 0) {
+    if (zk->programs.has_apache && (((of_disks | BIT(SYNC) | BIT(REFUSALS)) >> check & 1) != 0 ||
+                                    (check == ZK_CHECK_RECOVERY && are_all_apache(zk)))) {
         return "Apache ZooKeeper does not give this guarantee";
     }
     if (zk->programs.disks_unknown && (of_disks >> check & 1) != 0) {

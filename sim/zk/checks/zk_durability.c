@@ -7,7 +7,7 @@
  * having it.
  *
  * Exempt: forceSync=no, and observers that store nothing. For `recovery`, a disk that was wiped or
- * forgiven. */
+ * forgiven, an Apache server, and an unmodified server whose files a fault has corrupted. */
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
 
@@ -17,6 +17,7 @@ struct durability_server {
     uint32_t log_place;   /* index of its newest log in its directory, when last looked up */
     bool raised;          /* currentEpoch was raised in the current role */
     int64_t current_with; /* last zxid on disk at that time */
+    int64_t led;          /* last zxid that it has logged, if it led then; otherwise 0 */
 };
 
 static struct durability_server *durability_server_of(const struct zk_run *zk, uint32_t process)
@@ -98,6 +99,10 @@ static void check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool wr
 
 static void on_logged(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
+    enum server_role role = zk->servers[process].role;
+
+    durability_server_of(zk, process)->led =
+        role == ROLE_LEADING || role == ROLE_STANDALONE ? (int64_t)effect->a : 0;
     check_log(zk, process, (int64_t)effect->a, true);
 }
 
@@ -291,16 +296,32 @@ static void check_intact(struct zk_run *zk, uint32_t process, const struct serve
     }
 }
 
-static void after_recovered(struct zk_run *zk, uint32_t process, const struct effect *effect)
+/* Apache acknowledges some transactions before it logs them. An unmodified server that notices a
+ * corruption makes up for it, which its packets do not show. */
+static bool keeps_promises(const struct zk_run *zk, uint32_t process)
 {
-    int64_t zxid = (int64_t)effect->a;
+    return !sim_is_program(zk->run->sim, process) ||
+           (zk->programs.processes[process].kind != PROGRAM_APACHE &&
+            !zk->programs.processes[process].disk_unknown);
+}
+
+static void check_promised(struct zk_run *zk, uint32_t process, int64_t zxid)
+{
     const struct zk_server *server = &zk->servers[process];
-    struct server_view view;
     char room[ZK_WORDS_MAX];
     struct text text;
 
-    check_log(zk, process, zxid, false);
-    if (server->promised != 0 || server->had_all) {
+    if (!keeps_promises(zk, process)) {
+        if (server->promised != 0) {
+            zk_meets(zk, ZK_CHECK_RECOVERY, false);
+        }
+        return;
+    }
+    /* An unmodified leader has promised only what it has committed, and not its whole log. */
+    if (sim_is_program(zk->run->sim, process) && server->promised != 0 &&
+        !zk_ledger_contains(&zk->ledger, zxid, durability_server_of(zk, process)->led)) {
+        zk_meets(zk, ZK_CHECK_RECOVERY, false);
+    } else if (server->promised != 0 || server->had_all) {
         zk_meets(zk, ZK_CHECK_RECOVERY,
                  server->promised != 0 ||
                      (!server->may_lose && !sim_is_program(zk->run->sim, process) &&
@@ -315,6 +336,15 @@ static void after_recovered(struct zk_run *zk, uint32_t process, const struct ef
         zk_text_zxid(&text, zxid);
         zk_fail(zk, ZK_CHECK_RECOVERY, &text);
     }
+}
+
+static void after_recovered(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    struct server_view view;
+
+    check_log(zk, process, (int64_t)effect->a, false);
+    check_promised(zk, process, (int64_t)effect->a);
+    durability_server_of(zk, process)->led = 0;
     check_kept(zk, process);
     if (zk_view(zk, process, &view)) {
         check_intact(zk, process, &view);

@@ -4,8 +4,8 @@
  * of its own committed transaction. No write of a session is committed after the session's end, or
  * from a connection that its client has replaced.
  *
- * Exempt: writes that were refused, and the late proposal of a leader whose threads were
- * stalled. */
+ * Exempt: writes that were refused, and the late proposal of a stalled leader that had the request
+ * before the client reconnected. */
 #include "sim/zk/checks/zk_checks.h"
 
 /* ---- the state that clients observe ---- */
@@ -132,7 +132,11 @@ static void on_commit(struct zk_run *zk, const struct zk_session *session, const
         zk_text_zxid(&text, session->closed_zxid);
         zk_fail(zk, ZK_CHECK_SESSION_END, &text);
     }
-    if (txn->late && !txn->refused && session->opened_zxid != 0) {
+    if (!txn->late || txn->refused || session->opened_zxid == 0) {
+        return;
+    }
+    zk_meets(zk, ZK_CHECK_SESSION_ORDER, !txn->held_up);
+    if (!txn->held_up) {
         text_init(&text, room, sizeof(room));
         text_str(&text, "zxid ");
         zk_text_zxid(&text, txn->zxid);

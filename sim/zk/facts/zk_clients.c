@@ -219,6 +219,20 @@ bool zk_clients_awaits(const struct zk_client *client, const struct zk_ask *op)
     return op != NULL && op->xid != 0 && client->waits > 0;
 }
 
+void zk_clients_arrives(struct zk_run *zk, int64_t session, int32_t xid)
+{
+    const struct zk_session *known = zk_session_find(zk, session);
+    const struct zk_client *client =
+        known == NULL || known->client == SIM_NONE ? NULL : &zk->clients[known->client];
+    struct zk_ask *op = client != NULL && zk_xid_index(client, xid) < client->tag_room
+                            ? zk_op_of(zk, client->tags[zk_xid_index(client, xid)])
+                            : NULL;
+
+    if (op != NULL && op->session == session) {
+        op->arrived_us = sim_now(zk->run->sim);
+    }
+}
+
 static void record_sent(struct zk_run *zk, struct zk_client *client, const struct effect *effect)
 {
     uint64_t tag = zk_recipes_tag(client, effect->a);

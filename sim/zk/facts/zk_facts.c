@@ -172,6 +172,7 @@ void zk_facts_fault(struct zk_run *zk, uint32_t process, const char *fault)
     }
     /* A server that has noticed a loss makes up for it, which its packets do not show. */
     if (loses && sim_is_program(zk->run->sim, process) && strstr(fault, "fsync") == NULL) {
+        zk->programs.processes[process].disk_unknown = true;
         zk->programs.disks_unknown = true;
         zk_report_checks_off(zk);
     }

@@ -79,8 +79,26 @@ struct zk_ask *zk_clients_op(const struct zk_run *zk, const struct zk_client *cl
                              const struct effect *effect);
 /* Is `op`, which may be NULL, among the requests that client->waits counts? */
 bool zk_clients_awaits(const struct zk_client *client, const struct zk_ask *op);
+/* A request arrives at an unmodified server, from its client or from a learner. */
+void zk_clients_arrives(struct zk_run *zk, int64_t session, int32_t xid);
 /* Keep a new operation; false: no memory. */
 bool zk_op_put(struct zk_run *zk, uint64_t tag, const struct zk_ask *op);
+
+/* ---- zk_conns.c ---- */
+/* A record is sent on a connection to the client port. */
+void zk_conns_send(struct zk_run *zk, const struct sim_event *event);
+bool zk_conns_is_connect(const struct sim_event *event);
+/* The session in a CONNECT, CONNECTED or REVALIDATE. */
+int64_t zk_conns_session(const struct sim_record *record);
+/* Is it the connection with this number at this server? */
+bool zk_conns_is(const struct zk_conn *conn, uint32_t server, uint32_t number);
+/* What the server has received on it. False if the server no longer has it, or if it is real. */
+bool zk_conns_get_inflow(const struct zk_run *zk, const struct zk_conn *conn,
+                         struct sim_inflow *inflow);
+/* The client that still uses this connection of a server for a session; NULL if there is none. A
+ * real connection is found by its session. */
+const struct zk_client *zk_conns_find_user(const struct zk_run *zk, uint32_t server,
+                                           uint32_t number, int64_t session);
 
 /* ---- zk_claims.c ---- */
 /* The tag in this run for a trace event about an operation. */

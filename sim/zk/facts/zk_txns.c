@@ -82,10 +82,11 @@ static void txn_describe(struct zk_run *zk, struct zk_txn *txn, uint32_t process
             struct guest_op *shown = guest_op_find(zk->run, tag);
 
             txn->tag = tag;
-            /* A stalled leader may send a proposal long after it has accepted the request. */
             txn->late = client->state == CLIENT_CONNECTED && client->session == txn->session &&
-                        op->sent_us < client->state_us &&
-                        !guest_was_stalled(zk->run, process, client->state_us);
+                        op->sent_us < client->state_us;
+            /* A stalled leader may send a proposal long after it has accepted the request. */
+            txn->held_up = op->arrived_us != 0 && op->arrived_us < client->state_us &&
+                           guest_was_stalled(zk->run, process, client->state_us);
             op->zxid = txn->zxid;
             if (shown != NULL) {
                 shown->c = (uint64_t)txn->zxid;

@@ -306,6 +306,8 @@ static void receives_from_learner(struct zk_run *zk, const struct sim_event *eve
     } else if (is(event, "ACK") && zxid_counter(zxid) != 0 && leads(zk, event->process)) {
         server->acks[event->peer] = zxid;
         count_acks(zk, event->process);
+    } else if (is(event, "REQUEST")) {
+        zk_clients_arrives(zk, field(event, "session"), (int32_t)field(event, "cxid"));
     }
 }
 
@@ -412,6 +414,16 @@ static void sends_to_client(struct zk_run *zk, const struct sim_event *event)
     }
 }
 
+static void receives_from_client(struct zk_run *zk, const struct sim_event *event)
+{
+    const int64_t *session =
+        map_find(&zk->programs.sessions, (uint64_t)event->process << 32 | event->conn);
+
+    if (session != NULL) {
+        zk_clients_arrives(zk, *session, (int32_t)field(event, "xid"));
+    }
+}
+
 /* ---- dispatch ---- */
 
 static void observe_record(struct zk_run *zk, const struct sim_event *event)
@@ -423,6 +435,8 @@ static void observe_record(struct zk_run *zk, const struct sim_event *event)
     if (event->port == ZK_PORT_CLIENT) {
         if (sends && !event->dialer) {
             sends_to_client(zk, event);
+        } else if (!event->dialer) {
+            receives_from_client(zk, event);
         }
     } else if (!zk_is_server(zk, event->peer)) {
         return;
