@@ -50,11 +50,11 @@
       "no transaction of a session is committed after the session is closed (SE-3), and no two "   \
       "clients use one session id (SE-1)")                                                         \
     X(EXPIRY, "expiry",                                                                            \
-      "unless there was a recent fault, a session expires neither while its client sends "         \
-      "heartbeats nor long after the last one (SE-6, LV-5)")                                       \
+      "a session expires only after a whole timeout without a heartbeat and, unless there was a "  \
+      "recent fault, not much later (SE-6, LV-5)")                                                 \
     X(IN_TURN, "in-turn",                                                                          \
-      "responses come in the order of the requests, and a healthy server does not disconnect its " \
-      "clients (CL-2, CL-9)")                                                                      \
+      "responses come in the order of the requests, and a server disconnects a client only for a " \
+      "true reason (CL-2, CL-9)")                                                                  \
     X(LEADER_KEPT, "leader-kept",                                                                  \
       "without a recent fault, a learner stays with a leader that is still leading, and never "    \
       "has to reject its packets (LV-1)")                                                          \
@@ -170,7 +170,10 @@ _Static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(PEER_LOGIN, peer_login)       \
     X(FLOW, flow)                   \
     X(DISKS, disks)                 \
-    X(LAG, lag)
+    X(LAG, lag)                     \
+    X(DISCONNECTS, disconnects)     \
+    X(TAKEOVERS, takeovers)         \
+    X(HEARTBEATS, heartbeats)
 
 enum zk_family_id {
 #define X(NAME, name) ZK_FAMILY_##NAME,

@@ -39,9 +39,64 @@ static void trace_session(struct guest_run *run, uint32_t process, uint32_t kind
     forge_trace(run, process, &(struct effect){.id = kind, .a = (uint64_t)session_of_c1(run)->id});
 }
 
+static void trace_reason(struct guest_run *run, uint32_t process, uint32_t kind, enum reason why)
+{
+    forge_trace(
+        run, process,
+        &(struct effect){.id = kind,
+                         .a = (uint64_t)session_of_c1(run)->id,
+                         .b = kind == TRACE_DISCONNECTS ? zk_of(run)->clients[0].conn.number : 0,
+                         .bytes = reason_text(why)});
+}
+
 static void expire(struct guest_run *run)
 {
-    trace_session(run, S3, TRACE_SESSION_EXPIRED);
+    trace_reason(run, S3, TRACE_SESSION_EXPIRED, REASON_SESSION_TIMEOUT);
+}
+
+static void expire_without_reason(struct guest_run *run)
+{
+    trace_reason(run, S3, TRACE_SESSION_EXPIRED, REASON_NONE);
+}
+
+static void expire_at_s1(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_SESSION_EXPIRED, REASON_SESSION_TIMEOUT);
+}
+
+static void expire_as_local(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_SESSION_EXPIRED, REASON_LOCAL_SESSION_TIMEOUT);
+}
+
+static void commit_expiry(struct guest_run *run)
+{
+    zk_leases_family.on_expiry(zk_of(run), session_of_c1(run));
+}
+
+static void disconnect_as_moved(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_DISCONNECTS, REASON_SESSION_MOVED);
+}
+
+static void disconnect_as_leaderless(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_DISCONNECTS, REASON_NO_LEADER);
+}
+
+static void disconnect_as_not_kept(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_DISCONNECTS, REASON_CLIENTS_NOT_KEPT);
+}
+
+static void disconnect_as_unconfirmed(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_DISCONNECTS, REASON_HEARTBEATS_UNCONFIRMED);
+}
+
+static void disconnect_after_snap(struct guest_run *run)
+{
+    trace_reason(run, S1, TRACE_DISCONNECTS, REASON_SYNCED_BY_SNAP);
 }
 
 static void close_at_s1(struct guest_run *run)
@@ -432,6 +487,7 @@ static void vote_without_proof(struct guest_run *run)
 #define ENSEMBLE   ENSEMBLE_WITH("")
 #define STANDALONE "cluster zookeeper voters=1\nclient c1\nwhen connected c1\n"
 #define TAMPER     "at +100ms tamper\nat +0s end\n"
+#define LEADERLESS ENSEMBLE "at +0s crash {s2, s3}\n" TAMPER
 #define FAULTY_S2  "byz s2 on PING replay 0\n"
 #define END        "at +100ms end\n"
 #define USERS      " users=alice:a,carol:c"
@@ -448,9 +504,20 @@ const struct forge_case forged_cases[] = {
     {"flow-control", "has not noticed", ENSEMBLE "at +100ms tamper\nevery 600ms c1 ping\nrun 2s\n",
      stop_reading},
     {"expiry", "less than the session timeout", ENSEMBLE TAMPER, expire},
-    {"expiry", "the client is connected", ENSEMBLE "at +10s tamper\n", expire},
-    {"expiry", "does not propose",
-     ENSEMBLE "at +10s isolate c1\nat +0s tamper\nat +0s s3 forge slow-sync\n", expire},
+    {"expiry", "the client is connected", ENSEMBLE "at +0s s1 hide PING\nat +10s tamper\n", expire},
+    {"expiry", "has received a heartbeat", ENSEMBLE "at +10s isolate s1\nat +2s tamper\n", expire},
+    {"expiry", "has received a heartbeat",
+     "cluster zookeeper voters=3 observers=1 tick=200ms config=\"observerMasterPort=2191\"\n"
+     "client c1 servers=s4 timeout=4s\nat 10s isolate s4\nat +2s tamper\n",
+     expire},
+    {"expiry", "has received a heartbeat",
+     ENSEMBLE_WITH(" config=\"localSessionsEnabled=true\"") "at +10s crash c1\nat +2s tamper\n",
+     expire_as_local},
+    {"expiry", "without a reason", ENSEMBLE TAMPER, expire_without_reason},
+    {"expiry", "is not the leader", ENSEMBLE TAMPER, expire_at_s1},
+    {"expiry", "as a local one", ENSEMBLE TAMPER, expire_as_local},
+    {"expiry", "does not propose", STANDALONE "at +0s s1 hide proposes\nat +0s crash c1\nrun 60s\n",
+     NULL},
     {"expiry", "SESSIONEXPIRED", ENSEMBLE TAMPER, refuse_as_expired},
     {"expiry", "abandoned",
      ENSEMBLE "at +0s c1 client-forge client 1 0x99 4000 text=\"s1:2181\"\nat +20s end\n", NULL},
@@ -458,6 +525,9 @@ const struct forge_case forged_cases[] = {
      ENSEMBLE
      "at +0s c1 create /lock -e\nat +100ms c1 client-hide client\nat +0s isolate c1\nat +10s end\n",
      NULL},
+    {"client-notified", "has last sent to it",
+     ENSEMBLE "at +0s c1 create /lock -e\nat +100ms pause c1\nat +0s drift s3 10%\nat +1s tamper\n",
+     commit_expiry},
     {"clients-released", "unable to join",
      ENSEMBLE "at +0s s1 forge elected 2\nat +300ms crash {s2, s3}\nwhen s1 is looking\n"
               "at +10ms s1 forge elected 2\n",
@@ -471,6 +541,17 @@ const struct forge_case forged_cases[] = {
     {"session-order", "is accepted by", ENSEMBLE TAMPER, reconnect_from_the_future},
     {"session-order", "already replaced", ENSEMBLE TAMPER, commit_late},
     {"in-turn", "rejects a message", ENSEMBLE "at +0s c1 client-forge peer-refused\n", NULL},
+    {"in-turn", "has named no reason",
+     ENSEMBLE "at +0s s1 hide disconnects\nat +0s s1 shed\nrun 3s\n", NULL},
+    {"in-turn", "no later attempt", ENSEMBLE "at +0s crash s3\nwhen s2 is leading\n" TAMPER,
+     disconnect_as_moved},
+    {"in-turn", "within the last tick", LEADERLESS, disconnect_as_leaderless},
+    {"in-turn", "can keep its clients", LEADERLESS, disconnect_as_not_kept},
+    {"in-turn", "no leader has sent it SNAP", LEADERLESS, disconnect_after_snap},
+    {"in-turn", "that long for a lease", LEADERLESS, disconnect_as_unconfirmed},
+    {"in-turn", "that long for a lease",
+     ENSEMBLE "at +0s c1 create /lock -e\nat +100ms isolate s3\n" TAMPER,
+     disconnect_as_unconfirmed},
     {"leader-kept", "stops following", ENSEMBLE "at +5s s1 forge retired 2 1\n", NULL},
 
     {"one-holder", "never notified",

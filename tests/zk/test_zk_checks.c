@@ -374,6 +374,34 @@ START_TEST(test_every_check_has_a_violation)
 }
 END_TEST
 
+/* ---- reasons for disconnecting a client ---- */
+
+static enum reason false_reason;
+
+static void disconnect_c1(struct guest_run *run)
+{
+    const struct zk_conn *conn = &((const struct zk_run *)run->state)->clients[0].conn;
+
+    forge_trace(run, conn->server,
+                &(struct effect){.id = TRACE_DISCONNECTS,
+                                 .a = (uint64_t)conn->session,
+                                 .b = conn->number,
+                                 .bytes = reason_text(false_reason)});
+}
+
+START_TEST(test_no_reason_by_itself_excuses_a_disconnection)
+{
+    for (false_reason = REASON_NONE; false_reason < REASON_COUNT; false_reason++) {
+        forge_expect_violation(
+            &zookeeper_guest,
+            &(struct forge_case){"in-turn", "disconnects c1 with the reason",
+                                 "cluster zookeeper voters=3\nclient c1 servers=s1\n"
+                                 "when connected c1\nat +100ms tamper\nat +0s end\n",
+                                 disconnect_c1});
+    }
+}
+END_TEST
+
 /* ---- reasons that only liars cause ---- */
 
 static void expect_noticed(const char *trace, enum reason reason)
@@ -411,6 +439,7 @@ Suite *suite_zk_checks(void)
     tcase_add_loop_test(tcase, test_planted, 0, (int)(sizeof(cases) / sizeof(cases[0])));
     tcase_add_loop_test(tcase, test_forged, 0, (int)forged_case_count);
     tcase_add_loop_test(tcase, test_forged_against_the_model, 0, (int)model_case_count);
+    tcase_add_test(tcase, test_no_reason_by_itself_excuses_a_disconnection);
     tcase_add_loop_test(tcase, test_every_check_has_a_violation, 0,
                         (int)zookeeper_guest.check_count);
     tcase_add_test(tcase, test_byzantine_reasons_need_a_byzantine_server);

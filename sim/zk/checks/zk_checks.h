@@ -13,6 +13,12 @@ ZK_FAMILY_MAP(X)
 /* Begin all families, after zk_facts_begin. Returns false if memory ran out. */
 bool zk_checks_begin(struct zk_run *zk);
 
+/* zk_disconnects.c */
+/* Would any reason be accepted if the server closed the client's connection now? */
+bool zk_disconnects_are_excused(const struct zk_run *zk, const struct zk_client *client);
+/* Has the server named a reason for closing the client's connection? */
+bool zk_disconnects_was_named(const struct zk_run *zk, const struct zk_client *client);
+
 /* zk_faulty.c */
 /* Is `zxid` the forged zxid of the server's snapshot? Its tree is then that of another zxid, which
  * is only a risk until transactions are applied to it. */
@@ -21,13 +27,21 @@ bool zk_is_mislabelled(const struct zk_run *zk, uint32_t process, int64_t zxid);
 /* zk_flow.c */
 /* The time between two rounds of a server over the connections that wait. */
 uint64_t zk_flow_round_us(const struct zk_run *zk);
-/* Has the client's server closed its present connection at a hard limit? */
-bool zk_flow_has_evicted(const struct zk_run *zk, const struct zk_client *client);
 /* Does any connection of the server wait for its client, for load or for memory? */
 bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process);
 
-/* zk_in_turn.c: would it be a violation if the client lost its connection now? */
-bool zk_must_keep_client(struct zk_run *zk, const struct zk_client *client);
+/* zk_heartbeats.c; the times are those of the server's monotonic clock. */
+/* When the server has last received a heartbeat of the session, at the earliest; 0: unknown. */
+uint64_t zk_heartbeats_heard_us(const struct zk_run *zk, const struct zk_session *session,
+                                uint32_t process);
+/* When the server has started the timers of all global sessions. */
+uint64_t zk_heartbeats_timers_us(const struct zk_run *zk, uint32_t process);
+
+/* zk_in_turn.c */
+/* Would it be a violation if the server closed the client's connection now, for any reason? */
+bool zk_must_keep_client(const struct zk_run *zk, const struct zk_client *client);
+/* Has the client's path been without a fault for so long that no timeout can follow from one? */
+bool zk_in_turn_is_undisturbed(const struct zk_run *zk, const struct zk_client *client);
 
 /* zk_judge.c: the condition `history ok`. */
 extern const struct guest_param zk_history_params[1];
@@ -62,7 +76,11 @@ const char *zk_replies_doubt(const struct zk_run *zk, const struct zk_ask *op, i
 /* zk_sessions.c */
 /* Would it be a violation if the session of this connected client expired now? */
 bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *client);
-/* Did the session expire when a fault or its client may have withheld heartbeats? */
-bool zk_sessions_was_unheard(const struct zk_run *zk, const struct zk_session *session);
+
+/* zk_takeovers.c */
+/* May the leader have given the client's session to another connection than the present one? */
+bool zk_takeovers_elsewhere(const struct zk_run *zk, const struct zk_client *client);
+/* Has the client's server read a CONNECT with the same session on another connection? */
+bool zk_takeovers_here(const struct zk_run *zk, const struct zk_client *client);
 
 #endif

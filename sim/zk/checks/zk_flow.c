@@ -12,7 +12,6 @@
 
 struct flow_client {
     uint64_t owed_us; /* when it sent a heartbeat that is yet to be checked; or 0 */
-    bool evicted;     /* see zk_flow_has_evicted */
 };
 
 static struct flow_client *flow_client_of(const struct zk_run *zk, const struct zk_client *client)
@@ -134,8 +133,6 @@ static void check_cut(struct zk_run *zk, uint32_t process, const struct connecti
     zk_meets(zk, ZK_CHECK_FLOW_CONTROL, true);
     if (wrong != NULL) {
         fail(zk, process, "closes the connection of", (int64_t)effect->a, wrong);
-    } else if (client != NULL && client->server == process) {
-        flow_client_of(zk, client)->evicted = !span_is(effect->bytes, CUT_FROZEN);
     }
 }
 
@@ -186,11 +183,6 @@ bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process)
         }
     }
     return false;
-}
-
-bool zk_flow_has_evicted(const struct zk_run *zk, const struct zk_client *client)
-{
-    return flow_client_of(zk, client)->evicted;
 }
 
 static void after_client_state(struct zk_run *zk, uint32_t process, const struct effect *effect)

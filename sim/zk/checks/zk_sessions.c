@@ -1,12 +1,13 @@
 /* zk_sessions.c - the check `expiry`, and the rule of `session-end` that no two clients share a
  * session id.
  *
- * A session has the timeout that its client was granted. It expires neither while its client sends
- * heartbeats, nor long after the last one, and the leader that expires it closes it.
+ * A session has the timeout that its client was granted. A server expires it only when it has
+ * received no heartbeat for that time (zk_heartbeats.c), and names the right reason. Without
+ * faults, the heartbeats of a connected client do arrive, and the session does not outlive them for
+ * long. The leader that expires a session closes it.
  *
- * Exempt: a timeout, syncLimit and two ticks after a fault on the path of the heartbeats. Also a
- * client whose own timer is late, and Byzantine clients. */
-#include "sim/world/faults.h"
+ * Exempt: Byzantine clients. For the rules without faults, a timeout, syncLimit and two ticks after
+ * a fault on the path of the heartbeats, and a client whose own timer is late. */
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/report/zk_probes.h"
 
@@ -23,25 +24,12 @@ static struct sessions_server *sessions_server_of(const struct zk_run *zk, uint3
 
 struct sessions_session {
     uint64_t lapsed_us; /* when its client last ended a silence that can expire it */
-    bool unheard;       /* see zk_sessions_was_unheard */
 };
 
 static struct sessions_session *sessions_session_of(const struct zk_run *zk,
                                                     const struct zk_session *session)
 {
     return zk_session_state(zk, ZK_FAMILY_SESSIONS, session);
-}
-
-/* The time at which a leader starts its session timers: the step in which it is established. The
- * trace event that it serves comes at the end of that step, after its disk effects. */
-static uint64_t timers_began_us(const struct zk_run *zk, uint32_t process)
-{
-    const struct zk_server *server = &zk->servers[process];
-    const struct zk_epoch *epoch = zk_ledger_epoch(&zk->ledger, server->current);
-
-    return !zk->standalone && epoch != NULL && epoch->established && epoch->leader == process
-               ? epoch->established_us
-               : server->serving_us;
 }
 
 /* Is the client so late with its next packet that the session may expire? A follower forwards it
@@ -129,64 +117,124 @@ static bool sends_heartbeats(const struct zk_run *zk, const struct zk_client *cl
                           timeout_us + zk_recovery_us(zk));
 }
 
+/* The client sends something three times per timeout, and its server forwards that with each ping.
+ * So if the client was connected for a whole timeout without a fault, its heartbeats have arrived.
+ * A fault's effect lasts as long as a server may still follow a leader that has dropped it. */
+static bool must_be_heard(const struct zk_run *zk, const struct zk_session *session,
+                          uint32_t process, uint64_t timeout_us)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+
+    return client->session == session->id && sends_heartbeats(zk, client, timeout_us) &&
+           !is_unheard(zk, session, process, timeout_us);
+}
+
+/* A forged record may have told the client another timeout or session than the server has. */
+static uint64_t timeout_at_us(const struct zk_run *zk, const struct zk_session *session,
+                              uint32_t process)
+{
+    struct server_view view;
+    int32_t timeout_ms;
+
+    return guest_set_count(&zk->run->liars) > 0 && zk_view(zk, process, &view) &&
+                   view.tree != NULL && tree_session_find(view.tree, session->id, &timeout_ms)
+               ? config_us(timeout_ms)
+               : config_us(zk->clients[session->client].timeout_ms);
+}
+
+/* What contradicts an expiry by this server, whose clock shows `mono_us`; NULL if nothing does. A
+ * Byzantine client may have reconnected with a shorter timeout. */
+static const char *refute_expiry(const struct zk_run *zk, const struct zk_session *session,
+                                 uint32_t process, bool local, uint64_t mono_us)
+{
+    const struct zk_client *client = &zk->clients[session->client];
+    uint64_t timeout_us = timeout_at_us(zk, session, process);
+    uint64_t heard_us = zk_heartbeats_heard_us(zk, session, process);
+
+    if (guest_lies(zk->run, client->process)) {
+        return NULL;
+    }
+    if (!local && mono_us < zk_heartbeats_timers_us(zk, process) + timeout_us) {
+        return ", although it has been the leader for less than the session timeout";
+    }
+    if (heard_us != 0 && mono_us < heard_us + timeout_us) {
+        return ", although it has received a heartbeat within the session timeout";
+    }
+    /* A server that lags may still take an upgraded session for its local one. */
+    return (!local || client->server == process) && must_be_heard(zk, session, process, timeout_us)
+               ? ", although the client is connected and there was no recent fault"
+               : NULL;
+}
+
 bool zk_must_keep_session(const struct zk_run *zk, const struct zk_client *client)
 {
     const struct zk_session *session = zk_session_find(zk, client->session);
-    uint32_t leader = zk_leader_of(zk, client->server);
-    uint64_t timeout_us = config_us(client->timeout_ms);
+    bool local = session != NULL && session->opened_zxid == 0;
+    uint32_t process = local ? client->server : zk_leader_of(zk, client->server);
+    uint64_t mono_us;
 
-    return session != NULL && session->client != SIM_NONE && leader != SIM_NONE &&
-           sends_heartbeats(zk, client, timeout_us) && !is_unheard(zk, session, leader, timeout_us);
+    if (session == NULL || session->client == SIM_NONE || process == SIM_NONE ||
+        (!local && !zk->servers[process].serving)) {
+        return false;
+    }
+    mono_us = sim_mono_us(zk->run->sim, process); /* 0 for a real process */
+    mono_us = mono_us == 0 ? sim_step_mono_us(zk->run->sim, process) : mono_us;
+    return refute_expiry(zk, session, process, local, mono_us) != NULL;
 }
 
-/* A leader expires a session. The client sends something three times per timeout, and its server
- * forwards that with each ping. So if the client was connected for a whole timeout without a fault,
- * the expiry is a server bug. A fault's effect lasts as long as a server may still follow a leader
- * that has dropped it. */
+/* Is this server the one that decides on such a session? `global`: its tree has the session. */
+static const char *refute_reason(const struct zk_run *zk, uint32_t process, enum reason reason,
+                                 bool global)
+{
+    enum server_role role = zk->servers[process].role;
+
+    if (reason == REASON_SESSION_TIMEOUT) {
+        return role == ROLE_LEADING || role == ROLE_STANDALONE ? NULL
+                                                               : ", although it is not the leader";
+    }
+    if (reason == REASON_LOCAL_SESSION_TIMEOUT) {
+        return global ? " as a local one, although it has applied its createSession" : NULL;
+    }
+    return " without a reason";
+}
+
 static void on_expired(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     int64_t id = (int64_t)effect->a;
     const struct zk_session *session = zk_session_find(zk, id);
     const struct zk_client *client;
     struct server_view view;
+    const char *doubt;
     int32_t timeout_ms;
+    bool global;
+    bool local;
 
     if (session == NULL || session->client == SIM_NONE || !zk_view(zk, process, &view) ||
         view.tree == NULL) {
         return;
     }
-    if (!tree_session_find(view.tree, id, &timeout_ms)) { /* a local session */
-        sessions_session_of(zk, session)->unheard =
-            is_unheard(zk, session, process, config_us(zk->clients[session->client].timeout_ms));
+    client = &zk->clients[session->client];
+    local = reason_of(effect->bytes) == REASON_LOCAL_SESSION_TIMEOUT;
+    global = tree_session_find(view.tree, id, &timeout_ms);
+    if (global) {
+        zk_meets(zk, ZK_CHECK_EXPIRY, !guest_lies(zk->run, client->process));
+    }
+    doubt = refute_reason(zk, process, reason_of(effect->bytes), global);
+    if (doubt == NULL) {
+        doubt = refute_expiry(zk, session, process, local, sim_step_mono_us(zk->run->sim, process));
+    }
+    if (doubt != NULL) {
+        zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session, doubt);
         return;
     }
-    zk_meets(zk, ZK_CHECK_EXPIRY, !guest_lies(zk->run, zk->clients[session->client].process));
-    /* Clocks may be 10 % off. A Byzantine client may have reconnected with a shorter timeout. */
-    if (!guest_lies(zk->run, zk->clients[session->client].process) &&
-        sim_now(zk->run->sim) - timers_began_us(zk, process) < 875u * (uint64_t)timeout_ms) {
-        zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
-                        ", although it has been the leader for less than the session timeout");
+    if (local) {
         return;
     }
     sessions_server_of(zk, process)->expires = id;
     check_late(zk, process, session);
-    client = &zk->clients[session->client];
     if (client->state == CLIENT_CONNECTED && client->session == id) {
         zk_probe_milestone(zk, ZK_MILESTONE_EXPIRED_CONNECTED);
     }
-    sessions_session_of(zk, session)->unheard =
-        is_unheard(zk, session, process, config_us(timeout_ms));
-    if (client->session != id || sessions_session_of(zk, session)->unheard ||
-        !sends_heartbeats(zk, client, config_us(timeout_ms))) {
-        return;
-    }
-    zk_fail_session(zk, ZK_CHECK_EXPIRY, process, " expires session ", session,
-                    ", although the client is connected and there was no recent fault");
-}
-
-bool zk_sessions_was_unheard(const struct zk_run *zk, const struct zk_session *session)
-{
-    return sessions_session_of(zk, session)->unheard;
 }
 
 /* A server may report a session as ended only if the client closed it or a leader expired it. It
