@@ -11,6 +11,8 @@
 #define RUST_PANIC_CODE 101
 /* A runtime that aborts so soon after an invalid access does so because of it. */
 #define FAULT_TO_ABORT_NS NS_PER_SECOND
+/* A thread that seems to be in a handler for longer has probably left it with longjmp. */
+#define HANDLER_NS_MAX (10ull * NS_PER_SECOND)
 
 static void crash_report(struct kernel *kernel, const struct process *process,
                          enum program_crash crash, uint64_t code)
@@ -53,11 +55,42 @@ void crashes_read(struct thread *thread, struct span bytes)
     }
 }
 
+void crashes_notice(struct thread *thread)
+{
+    struct process_errors *errors = &thread->process->errors;
+    const int number = tracee_handled_crash(thread->tracee);
+    const bool faulted = tracee_has_faulted(thread->tracee);
+
+    if (faulted) {
+        errors->fault_ns = thread->kernel->now_ns;
+    }
+    if (number != 0 && (faulted || errors->handler.signal == 0)) {
+        errors->handler.thread = thread;
+        errors->handler.signal = number;
+        errors->handler.since_ns = thread->kernel->now_ns;
+    } else if (number == 0 && errors->handler.thread == thread) {
+        errors->handler.signal = 0;
+    }
+}
+
+/* The signal that has ended the process, also if its handler has exited with an error. A runtime
+ * that uses such signals in its normal work, as the JVM does, returns from the handler. */
+static int fatal_signal(const struct kernel *kernel, const struct process_errors *errors,
+                        int status)
+{
+    if (WIFSIGNALED(status)) {
+        return WTERMSIG(status);
+    }
+    return WEXITSTATUS(status) != 0 && kernel->now_ns < errors->handler.since_ns + HANDLER_NS_MAX
+               ? errors->handler.signal
+               : 0;
+}
+
 static enum program_crash crash_of(const struct kernel *kernel, const struct process *process,
                                    int status)
 {
     const struct process_errors *errors = &process->errors;
-    const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    const int number = fatal_signal(kernel, errors, status);
     const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
     const bool panics = errors->symptom == SYMPTOM_RUST_PANIC
                             ? code == RUST_PANIC_CODE

@@ -104,7 +104,12 @@ struct process_errors {
     size_t len;
     enum symptom symptom; /* the worst one so far */
     char symptom_line[240];
-    uint64_t fault_ns; /* when it has last caught SIGSEGV or SIGBUS; 0: never */
+    uint64_t fault_ns;               /* when it has last caught SIGSEGV or SIGBUS; 0: never */
+    struct {                         /* a thread that is in its handler of a crash */
+        const struct thread *thread; /* only compared, since it may have ended */
+        int signal;                  /* 0: there is none */
+        uint64_t since_ns;
+    } handler;
 };
 struct process {
     struct list link;
@@ -365,6 +370,8 @@ void processes_end_doomed(struct kernel *kernel);
 /* ---- crashes.c ---- */
 /* The thread writes this to its standard error, or prints it. */
 void crashes_read(struct thread *thread, struct span bytes);
+/* The thread has run, and may have received or handled a signal. */
+void crashes_notice(struct thread *thread);
 /* A process has ended with this wait status. Report a crash, and return the code for FX_HALT. */
 uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int status);
 

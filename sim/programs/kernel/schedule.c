@@ -344,9 +344,7 @@ static bool thread_run(struct thread *thread)
         clocks_charge(kernel);
     }
     thread_spend(thread, kernel->now_ns - start_ns);
-    if (tracee_has_faulted(thread->tracee)) {
-        thread->process->errors.fault_ns = kernel->now_ns;
-    }
+    crashes_notice(thread);
     if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {
         (void)unsupported_probe(thread, 0, "a switch of threads during a long computation",
                                 "threads switch only at system calls, as on an infinitely fast "

@@ -34,7 +34,6 @@ const char *filter_install(const struct tracer_launch *launch)
         ALLOW(SYS_mremap),
         ALLOW(SYS_brk),
         ALLOW(SYS_rt_sigprocmask),
-        ALLOW(SYS_rt_sigreturn),
         ALLOW(SYS_sigaltstack),
         ALLOW(SYS_gettid),
         ALLOW(SYS_getpid),

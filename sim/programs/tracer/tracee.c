@@ -14,9 +14,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define TRAPS_MAX      1000u  /* signals and emulated instructions between two stops */
-#define RESTART_RESULT (-512) /* ERESTARTSYS, which Linux turns into a restart or into EINTR */
-#define CALL_BYTES     2u     /* of the instruction `syscall` */
+#define SIGNAL_FRAME_BYTES 1024u  /* at least, with the red zone */
+#define JUMP_BYTES_MAX     65536u /* of the frames that a longjmp usually unwinds */
+#define TRAPS_MAX          1000u  /* signals and emulated instructions between two stops */
+#define RESTART_RESULT     (-512) /* ERESTARTSYS, which Linux turns into a restart or into EINTR */
+#define CALL_BYTES         2u     /* of the instruction `syscall` */
 
 struct tracee *tracee_add(struct tracer *tracer, pid_t tid, pid_t pid)
 {
@@ -87,6 +89,52 @@ void tracee_load(struct tracee *tracee)
     (void)ptrace(PTRACE_GETREGS, tracee->tid, NULL, &tracee->registers);
 }
 
+static void tracee_enter_handler(struct tracee *tracee, int number)
+{
+    if (number == SIGSEGV || number == SIGBUS || number == SIGFPE || number == SIGABRT) {
+        tracee_load(tracee);
+        /* A handler that aborts still does so because of the first signal. */
+        if (number != SIGABRT || tracee->crash.depth == 0) {
+            tracee->crash.signal = number;
+            tracee->crash.stack_at = tracee->registers.rsp;
+            tracee->crash.depth = 0;
+        }
+        tracee->crash.depth++;
+    } else if (tracee->crash.depth > 0) {
+        tracee->crash.depth++;
+    }
+}
+
+/* A handler runs on another stack, or below the saved registers. A thread that makes a call from
+ * near the interrupted frame has therefore left it with longjmp or an exception. */
+static void tracee_notice_jump(struct tracee *tracee)
+{
+    const uint64_t stack_at = tracee->registers.rsp;
+
+    if (stack_at + SIGNAL_FRAME_BYTES > tracee->crash.stack_at &&
+        stack_at < tracee->crash.stack_at + JUMP_BYTES_MAX) {
+        tracee->crash.depth = 0;
+    }
+}
+
+/* Like tracee_step. The return from a handler is no call for the model, so it is passed at once. */
+static int tracee_continue(struct tracee *tracee)
+{
+    for (;;) {
+        const int status = tracee_step(tracee, PTRACE_CONT);
+
+        if (status == -1 || status >> 16 != PTRACE_EVENT_SECCOMP) {
+            return status;
+        }
+        tracee_load(tracee);
+        if (tracee->registers.orig_rax != SYS_rt_sigreturn) {
+            tracee_notice_jump(tracee);
+            return status;
+        }
+        tracee->crash.depth -= tracee->crash.depth > 0 ? 1 : 0;
+    }
+}
+
 /* TRACEE_YIELDS if the thread can simply continue. Linux never sees a stop signal act. */
 static enum tracee_stop tracee_take_signal(struct tracee *tracee, int number)
 {
@@ -99,7 +147,11 @@ static enum tracee_stop tracee_take_signal(struct tracee *tracee, int number)
     signals = tracee_get_signals(tracee);
     if (tracee_signal_matters(&signals, number)) {
         tracee->signal = number;
-        return (signals.caught >> (number - 1) & 1) == 0 ? TRACEE_DIES : TRACEE_YIELDS;
+        if ((signals.caught >> (number - 1) & 1) == 0) {
+            return TRACEE_DIES;
+        }
+        tracee_enter_handler(tracee, number);
+        return TRACEE_YIELDS;
     }
     if (tracee_is_stop_signal(number) && (signals.ignored >> (number - 1) & 1) == 0) {
         return TRACEE_STOPS;
@@ -114,14 +166,13 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
     tracee->ran_long = false;
     tracee->faulted = false;
     for (uint32_t traps = 0; traps < TRAPS_MAX; traps++) {
-        int status = tracee_step(tracee, PTRACE_CONT);
+        int status = tracee_continue(tracee);
         enum tracee_stop stop;
 
         if (status == -1) {
             return TRACEE_FAILED;
         }
         if (status >> 16 == PTRACE_EVENT_SECCOMP) {
-            tracee_load(tracee);
             tracee->at_entry = true;
             *call =
                 (struct tracee_call){r->orig_rax, {r->rdi, r->rsi, r->rdx, r->r10, r->r8, r->r9}};
@@ -151,6 +202,11 @@ bool tracee_has_run_long(const struct tracee *tracee)
 bool tracee_has_faulted(const struct tracee *tracee)
 {
     return tracee->faulted;
+}
+
+int tracee_handled_crash(const struct tracee *tracee)
+{
+    return tracee->crash.depth > 0 ? tracee->crash.signal : 0;
 }
 
 /* ---- answering calls ---- */

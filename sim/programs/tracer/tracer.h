@@ -76,6 +76,8 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call);
 bool tracee_has_run_long(const struct tracee *tracee);
 /* Has it received SIGSEGV or SIGBUS in its last run? */
 bool tracee_has_faulted(const struct tracee *tracee);
+/* SIGSEGV, SIGBUS, SIGFPE or SIGABRT if the thread is in its handler of that signal; else 0. */
+int tracee_handled_crash(const struct tracee *tracee);
 
 /* ---- answering the pending call; results are -errno on failure ---- */
 /* Set the result. The call is skipped unless it has been executed. */

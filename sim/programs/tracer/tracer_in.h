@@ -37,6 +37,11 @@ struct tracee {
     uint64_t memory_kib, check_ns; /* the result of that measurement, and its CPU time */
     uint64_t checked_ms;           /* the CPU time of its process then */
     int signal;                    /* to deliver when it runs */
+    struct {                       /* see tracee_handled_crash */
+        int signal;
+        uint32_t depth;    /* the handlers that have not returned, from that one on */
+        uint64_t stack_at; /* the stack pointer that the signal has interrupted */
+    } crash;
 };
 
 /* ---- tracee.c ---- */
