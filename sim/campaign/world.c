@@ -6,6 +6,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
+#include "sim/programs/layer/decisions.h"
 #include "sim/programs/programs.h"
 #include "sim/search/random/kind_words.h"
 #include "sim/search/random/twins_space.h"
@@ -22,6 +23,7 @@
 #define PROFILE_PART  63u  /* no line has so many options */
 #define ROUNDS_PART   62u
 #define TWINS_PART    61u
+#define LOCKING_PART  60u
 #define PROGRAMS_PART 128u
 #define NOT_THE_SAME  "not the same twice: sim twice shows the first event that differs"
 
@@ -249,6 +251,25 @@ static void take_report(const struct scenario *scenario, const struct run_report
     }
 }
 
+/* Only a world within the claim can show locking, and --faulty may ask for none. */
+static void add_locking(const struct random_ask *ask, const struct run_report *report,
+                        struct obligations *obligations)
+{
+    const struct scn_line *agree = random_tests_locking(ask) ? decisions_line(ask->base) : NULL;
+    const bool shown = report->claim.decided.lone > 0 && report->claim.misdeeds > 0 &&
+                       report->claim.faulty > 0 && report->claim.faulty <= report->claim.tolerated;
+
+    if (agree != NULL && !agree->waived && !shown && ask->faulty <= report->claim.tolerated) {
+        obligations_add(
+            obligations,
+            &(struct obligation){
+                agree->number, LOCKING_PART, "not-judged",
+                "locking was not tested, because no honest server had to decide without "
+                "one that had already decided; run more worlds, or add `optional` if "
+                "that is intended"});
+    }
+}
+
 static void take_obligations(const struct random_ask *ask, const struct run *run,
                              const struct run_report *report, struct obligations *obligations)
 {
@@ -293,6 +314,7 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
                  "or give the copies their own addresses with twins=apart");
         obligations_add(obligations, &open);
     }
+    add_locking(ask, report, obligations);
     for (uint32_t i = 0; i < programs_of(&ask->traits)->count; i++) {
         if (!cli_host.programs->runs(run_scenario(run), i)) {
             open = (struct obligation){RUN_ASKED_ELSEWHERE, PROGRAMS_PART + i, "program-idle", ""};

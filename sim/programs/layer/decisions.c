@@ -31,17 +31,24 @@ struct decisions {
     uint64_t heard_us[]; /* see heard_by */
 };
 
-struct span decisions_pattern(const struct scenario *scenario)
+const struct scn_line *decisions_line(const struct scenario *scenario)
 {
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         const struct scn_condition *condition = &scenario->lines[i].condition;
 
         if (run_reads_output(scenario, condition) &&
             scenario->guest->conditions[condition->index].ask == output_ask_agree) {
-            return condition->args[0].text;
+            return &scenario->lines[i];
         }
     }
-    return (struct span){0};
+    return NULL;
+}
+
+struct span decisions_pattern(const struct scenario *scenario)
+{
+    const struct scn_line *line = decisions_line(scenario);
+
+    return line == NULL ? (struct span){0} : line->condition.args[0].text;
 }
 
 /* ---- what a server can know ---- */

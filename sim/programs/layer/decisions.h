@@ -7,6 +7,8 @@
 
 /* Empty if the scenario has no `agree` condition. */
 struct span decisions_pattern(const struct scenario *scenario);
+/* The line with that pattern; NULL if there is none. */
+const struct scn_line *decisions_line(const struct scenario *scenario);
 
 /* Call this before the first process starts. */
 void decisions_set_up(struct run *run);
