@@ -364,16 +364,13 @@ static void print_unjudged_hangs(const struct campaign_report *report)
 {
     const unsigned long long worlds = COUNT(report, WATCHED);
 
-    if (COUNT(report, ANSWERED) == worlds) {
+    if (COUNT(report, ANSWERED) == worlds && COUNT(report, UNWATCHED) == 0) {
         return;
     }
     printf("hangs: in %llu of %llu passed world%s with faults, it could not be judged whether each "
-           "server answers again",
-           worlds - COUNT(report, ANSWERED), worlds, cli_plural(worlds));
-    if (COUNT(report, PORTS_KNOWN) < worlds) {
-        printf(", and in %llu whether it listens again", worlds - COUNT(report, PORTS_KNOWN));
-    }
-    printf(" (docs/simulate/exits.md#hangs)\n");
+           "node answers again; in %llu, some server was not judged at all "
+           "(docs/simulate/exits.md#hangs)\n",
+           worlds - COUNT(report, ANSWERED), worlds, cli_plural(worlds), COUNT(report, UNWATCHED));
 }
 
 void campaign_report_print(const struct campaign_report *report, bool probes)

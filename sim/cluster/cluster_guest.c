@@ -15,9 +15,10 @@
 #include <stdlib.h>
 
 #define LIMITED (GUEST_KEYED | PARAM_LIMITED)
-/* The last line of a random world must allow for the largest value of recovery=. */
-#define RECOVERY_MOST_US 60000000u
-#define TIMEOUT_USUAL_US 1000000u
+/* The deadlines of a random world allow for this value of recovery=, or for a larger given one. */
+#define RECOVERY_ALLOWED_US 60000000u
+#define WORLD_LINES_MAX     5u
+#define TIMEOUT_USUAL_US    1000000u
 
 /* ---- the cluster line ---- */
 
@@ -413,7 +414,8 @@ static const struct guest_check checks[] = {
 
 /* ---- the guests ---- */
 
-#define FIRST_LINES  "run [5s..20s]", SERVICE_RECOVERED_LINE
+#define RECOVERED_AT 1u /* the index of the line that variant_set_worlds adapts */
+#define FIRST_LINES  "run [5s..20s]", "within 5m expect recovered"
 #define COMMON_LINES FIRST_LINES, "also fail-fsync"
 static const char *const programs_worlds[] = {COMMON_LINES, "except starve dup reorder", NULL};
 /* ZooKeeper's checks allow no power loss after a failed fsync. */
@@ -467,12 +469,15 @@ struct choice {
     struct cluster_groups groups; /* only their names count */
     bool has_line;                /* otherwise no option has a value, and there are no roles */
     bool leader, durable, claims, zookeeper;
+    uint64_t recovery_us; /* for which the deadlines allow */
 };
 struct variant {
     struct choice choice;
     struct guest inner; /* of the layer LAYER_CLUSTER */
     struct guest_role roles[3 + CLUSTER_GROUPS_MAX];
     struct service service;
+    const char *worlds[WORLD_LINES_MAX];
+    char recovered[40];
     const struct guest *whole;
     struct variant *next;
 };
@@ -497,15 +502,29 @@ static void variant_add_roles(struct variant *variant, bool has_ensemble)
     variant->inner.role_count = count;
 }
 
+static void variant_set_worlds(struct variant *variant, const char *const *lines)
+{
+    struct text recovered;
+
+    for (uint32_t i = 0; lines[i] != NULL; i++) {
+        ENSURE(i + 1 < WORLD_LINES_MAX);
+        variant->worlds[i] = lines[i];
+    }
+    text_init(&recovered, variant->recovered, sizeof(variant->recovered));
+    service_put_recovered_line(variant->choice.recovery_us, &recovered);
+    variant->worlds[RECOVERED_AT] = variant->recovered;
+    variant->inner.worlds = variant->worlds;
+}
+
 static void variant_describe(struct variant *variant, const struct guest *base)
 {
     const struct choice *choice = &variant->choice;
     struct guest *guest = &variant->inner;
 
     *guest = *base;
-    guest->worlds = choice->zookeeper ? zookeeper_worlds
-                    : choice->durable ? durable_worlds
-                                      : base->worlds;
+    variant_set_worlds(variant, choice->zookeeper ? zookeeper_worlds
+                                : choice->durable ? durable_worlds
+                                                  : base->worlds);
     guest->byzantine = choice->claims ? &claim : NULL;
     if (is_maelstrom(base) && choice->has_line && choice->workload->promise != SERVICE_EVENTUAL) {
         guest->condition_count--;
@@ -513,7 +532,7 @@ static void variant_describe(struct variant *variant, const struct guest *base)
     if (choice->workload->kind != 0) {
         variant->service = (struct service){.kind = choice->workload->kind,
                                             .timeout_us = TIMEOUT_USUAL_US,
-                                            .recovery_us = RECOVERY_MOST_US};
+                                            .recovery_us = choice->recovery_us};
         guest->service = &variant->service;
         guest->add_client = NULL;
     }
@@ -553,7 +572,8 @@ static bool is_same_choice(const struct choice *one, const struct choice *other)
     }
     return one->has_line == other->has_line && one->workload == other->workload &&
            one->leader == other->leader && one->durable == other->durable &&
-           one->claims == other->claims && one->zookeeper == other->zookeeper;
+           one->claims == other->claims && one->zookeeper == other->zookeeper &&
+           one->recovery_us == other->recovery_us;
 }
 
 /* A variant lasts until the program exits. */
@@ -579,11 +599,12 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
                                       const struct cluster_workload *all, uint32_t count)
 {
     uint32_t chosen = cluster != NULL && is_maelstrom(base) ? 1 : 0;
-    struct choice choice = {.has_line = cluster != NULL};
+    struct choice choice = {.has_line = cluster != NULL, .recovery_us = RECOVERY_ALLOWED_US};
     struct span groups = {0};
 
     for (uint32_t i = 0; cluster != NULL && i < cluster->token_count; i++) {
         const struct scn_token *token = &cluster->tokens[i];
+        int64_t time_us;
 
         if (token->kind != SCN_KEYED) {
             continue;
@@ -593,6 +614,10 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
         choice.durable =
             span_is(token->key, "durable") ? span_is(token->text, "yes") : choice.durable;
         choice.zookeeper |= span_is(token->key, "zookeeper") && !is_maelstrom(base);
+        if (span_is(token->key, "recovery") && scn_read_time(token->text, false, &time_us) &&
+            time_us > RECOVERY_ALLOWED_US && time_us <= SERVICE_RECOVERY_MAX_US) {
+            choice.recovery_us = (uint64_t)time_us;
+        }
         groups = span_is(token->key, "groups") ? token->text : groups;
         if (span_is(token->key, base->options[CLUSTER_WORKLOAD].name)) {
             for (chosen = count - 1; chosen > 1 && !span_is(token->text, all[chosen].name);) {

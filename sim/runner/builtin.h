@@ -44,10 +44,12 @@ void guest_await_start(struct guest_run *run, uint32_t process);
 uint64_t guest_origin_us(const struct guest_run *run);
 /* When a timed line has last injected or repaired a fault; 0 before the first. */
 uint64_t guest_acted_us(const struct guest_run *run);
+/* When any fault has last begun or ended; 0 before the first. */
+uint64_t guest_disturbed_us(const struct guest_run *run);
 /* Like guest_calm_us, for all but the `failed` servers. It is 0 if their wall clocks were set
  * apart. */
 uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *failed);
-/* The service had to make progress while some of its servers had failed, and it has. */
+/* The service has served each kind of operation while as many servers had failed as it survives. */
 void guest_count_survival(struct guest_run *run);
 
 /* ---- Byzantine nodes ---- */

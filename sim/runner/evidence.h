@@ -12,23 +12,24 @@
 #define EVIDENCE_FAULTS    ((uint32_t)SCN_END + 3)
 
 /* X(NAME, "name in JSON") */
-#define EVIDENCE_MAP(X)                                                                         \
-    X(RUNS, "runs")                                                                             \
-    X(CUT_SHORT, "cut_short")       /* runs that passed, but left an expectation unevaluated */ \
-    X(UNTRIGGERED, "untriggered")   /* runs in which the trigger of a fault never occurred */   \
-    X(CHECKED, "checked")           /* runs with a check or an expectation that could fail */   \
-    X(STARTS, "starts")             /* of servers, like the next three */                       \
-    X(CRASHES, "crashes")           /* by a fault */                                            \
-    X(EXITS, "exits")               /* by themselves */                                         \
-    X(STOPPED, "stopped")           /* down or paused at the end of the run */                  \
-    X(WATCHED, "watched")           /* runs with faults and a watchdog that passed */           \
-    X(PORTS_KNOWN, "ports_known")   /* of those, with ports that had to open again */           \
-    X(ANSWERED, "answered")         /* of those, in which each server had to answer again */    \
-    X(SURVIVED, "survived")         /* runs in which survives= was tested */                    \
-    X(OPERATIONS, "operations")     /* begun */                                                 \
-    X(ACKNOWLEDGED, "acknowledged") /* operations */                                            \
-    X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */ \
-    X(EVALUATIONS, "evaluations")   /* of expectations, except those that only name checks */   \
+#define EVIDENCE_MAP(X)                                                                          \
+    X(RUNS, "runs")                                                                              \
+    X(CUT_SHORT, "cut_short")       /* runs that passed, but left an expectation unevaluated */  \
+    X(UNTRIGGERED, "untriggered")   /* runs in which the trigger of a fault never occurred */    \
+    X(CHECKED, "checked")           /* runs with a check or an expectation that could fail */    \
+    X(STARTS, "starts")             /* of servers, like the next three */                        \
+    X(CRASHES, "crashes")           /* by a fault */                                             \
+    X(EXITS, "exits")               /* by themselves */                                          \
+    X(STOPPED, "stopped")           /* down or paused at the end of the run */                   \
+    X(WATCHED, "watched")           /* runs with faults and a watchdog that passed */            \
+    X(PORTS_KNOWN, "ports_known")   /* of those, with ports that had to open again */            \
+    X(ANSWERED, "answered")         /* of those, in which each server had to answer again */     \
+    X(UNWATCHED, "unwatched")       /* of those, with a server that was judged in neither way */ \
+    X(SURVIVED, "survived")         /* runs in which survives= was tested */                     \
+    X(OPERATIONS, "operations")     /* begun */                                                  \
+    X(ACKNOWLEDGED, "acknowledged") /* operations */                                             \
+    X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */  \
+    X(EVALUATIONS, "evaluations")   /* of expectations, except those that only name checks */    \
     X(SKIPPED, "skipped")           /* runs, not cut short, that left an expectation to others */
 enum evidence_kind {
 #define X(name, text) EVIDENCE_##name,

@@ -36,6 +36,9 @@ const struct guest_param scn_cluster_params[] = {
     [SCN_CLUSTER_FEATURES] = KEY("features", GUEST_WORD,
                                  "names that programs get as {features}, as in compact,watch; a "
                                  "random world has a subset"),
+    [SCN_CLUSTER_INTENDED_EXIT] = KEY(
+        "intended-exit", GUEST_TEXT,
+        "a text that a program prints before it exits or aborts on purpose; | separates several"),
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =

@@ -286,8 +286,10 @@ void service_checks_invoked(struct guest_run *run, struct service_task *task)
                                       .time_us = sim_now(run->sim)};
 
     service_run(run)->checks.begun[task->verb]++;
-    service_run(run)->checks.operations +=
-        task->origin != FROM_VERIFY && task->origin != FROM_PROBE;
+    if (task->origin != FROM_VERIFY && task->origin != FROM_PROBE) {
+        service_run(run)->checks.operations++;
+        service_run(run)->outage.used |= 1u << task->verb;
+    }
     if (service_whole(run)->form.custom != NULL) {
         service_custom_invoked(run, task);
         return;
@@ -481,6 +483,7 @@ void service_checks_finish(struct guest_run *run)
     if (sim_get_finding(run->sim, &finding) || state->checks.violated) {
         return;
     }
+    service_count_survival(run);
     if (sum_of(state->checks.succeeded) == 0) {
         report_no_success(run);
     } else if (promise == SERVICE_LINEARIZABLE && finish_linearizable(run)) {

@@ -194,7 +194,8 @@ static const struct guest *join_layers(struct service_whole *whole, struct text 
 
 /* ---- the complete guest ---- */
 
-static const char *find_mistake(const struct guest *guest, const struct service *service)
+static const char *find_mistake(const struct guest *guest, const struct service *service,
+                                const struct service_form *form)
 {
     if (service_kind_name(service->kind) == NULL) {
         return "the kind of its service must be kv, log, set, counter or lock";
@@ -203,7 +204,8 @@ static const char *find_mistake(const struct guest *guest, const struct service 
         return "a protocol with a service gets its clients from the simulator; remove add_client "
                "and client_options";
     }
-    if (service->timeout_us < TIMEOUT_MIN_US || service->recovery_us > RECOVERY_MAX_US) {
+    if (service->timeout_us < TIMEOUT_MIN_US ||
+        (service->recovery_us > RECOVERY_MAX_US && form->add_client == NULL)) {
         return "the timeout of its service must be at least 1 ms, and the recovery time at most "
                "60 s";
     }
@@ -217,9 +219,9 @@ static const char *find_mistake(const struct guest *guest, const struct service 
 bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t recovery_us,
                        struct text *why)
 {
-    if (timeout_us < TIMEOUT_MIN_US || recovery_us > RECOVERY_MAX_US ||
+    if (timeout_us < TIMEOUT_MIN_US || recovery_us > SERVICE_RECOVERY_MAX_US ||
         timeout_us > recovery_us / TIMEOUTS_IN_RECOVERY) {
-        text_str(why, "timeout= must be at least 1ms, and recovery= from twice that to 60s");
+        text_str(why, "timeout= must be at least 1ms, and recovery= from twice that to 10m");
         return false;
     }
     service_run(run)->timeout_us = timeout_us;
@@ -252,7 +254,7 @@ const struct guest *service_guest_as(const struct guest *guest, const struct ser
     service = *guest->service;
     service.timeout_us = service.timeout_us == 0 ? TIMEOUT_DEFAULT_US : service.timeout_us;
     service.recovery_us = service.recovery_us == 0 ? RECOVERY_DEFAULT_US : service.recovery_us;
-    mistake = find_mistake(guest, &service);
+    mistake = find_mistake(guest, &service, form);
     whole = mistake == NULL ? calloc(1, sizeof(*whole)) : NULL;
     if (whole == NULL) {
         text_str(why, mistake == NULL ? "out of memory" : mistake);

@@ -36,8 +36,9 @@ struct service_form {
 const struct guest *service_guest_as(const struct guest *guest, const struct service_form *form,
                                      struct text *why);
 
-/* In the random worlds of a form with `add_client`. The checks fail before this deadline. */
-#define SERVICE_RECOVERED_LINE "within 5m expect recovered"
+#define SERVICE_RECOVERY_MAX_US 600000000u /* for service_set_times */
+/* A line for the random worlds of a form with `add_client`. The checks fail before its deadline. */
+void service_put_recovered_line(uint64_t recovery_us, struct text *line);
 /* The program of a client has got a request for this server, or with SIM_NONE has replied. */
 void service_program_is_asked(struct guest_run *run, uint32_t process, uint32_t server);
 

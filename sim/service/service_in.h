@@ -138,14 +138,25 @@ struct service_verify {
 
 struct service_probes {
     enum service_probes_phase {
-        PROBES_OFF, /* or finished */
+        PROBES_OFF,
         PROBES_DUE, /* after the first success */
         PROBES_BEFORE,
         PROBES_BETWEEN,
-        PROBES_AFTER
+        PROBES_AFTER,
+        PROBES_DONE /* until the next `verify` */
     } phase;
-    uint32_t server, attempts; /* the one that is being asked */
-    uint64_t since_us;
+    uint32_t server; /* the one that is being asked */
+    struct service_probe *servers;
+    uint64_t first_us, round_us; /* when the first round and this one began */
+};
+
+/* The kinds of operations that were served while the faults stayed the same. */
+struct service_outage {
+    uint64_t from_us;
+    struct guest_set failed;          /* see survived_failures */
+    uint32_t served[SERVICE_OPS_MAX]; /* by service_task.verb */
+    uint32_t used;     /* bit i: the workload or a line has begun an operation with verb i */
+    uint32_t survived; /* bit m: an outage as large as survives= has served the set m of verbs */
 };
 
 struct service_checks {
@@ -202,6 +213,7 @@ struct service_run {
     struct service_workload workload;
     struct service_verify verify;
     struct service_probes probes;
+    struct service_outage outage;
     struct service_checks checks;
     struct service_eventual eventual;
     struct custom custom;
@@ -289,6 +301,8 @@ bool service_is_duplicate(struct service_client *client, struct span bytes);
 void service_workload_begin(struct guest_run *run);
 enum service_route service_workload_route(const struct guest_run *run,
                                           const struct service_client *client);
+/* The value for a write. `draw` is a random number. */
+int64_t service_new_value(struct guest_run *run, uint64_t draw);
 void service_workload_rush(struct guest_run *run, uint32_t writes);
 /* The warm-up lasts until the first probes and the writes of load= are done. */
 void service_update_warmup(struct guest_run *run);
@@ -319,6 +333,8 @@ void service_probes_begin(struct guest_run *run);
 /* Another task has succeeded. */
 void service_probes_served(struct guest_run *run);
 void service_probes_ended(struct guest_run *run, enum history_outcome outcome, struct span problem);
+/* `verify` begins. */
+void service_probes_repeat(struct guest_run *run);
 /* The first client has ended. */
 void service_probes_cancel(struct guest_run *run);
 
@@ -353,6 +369,10 @@ bool service_is_cut_off(const struct guest_run *run, uint32_t server);
 uint32_t service_writes_since_fault(const struct guest_run *run);
 /* Any task has succeeded. */
 void service_count_progress(struct guest_run *run, const struct service_task *task);
+/* The same, or it is a cas that has found another value. */
+void service_count_served(struct guest_run *run, const struct service_task *task);
+/* At the end of the run: has it tested survives=? */
+void service_count_survival(struct guest_run *run);
 /* The condition `progressed`. */
 enum guest_truth service_ask_progressed(struct guest_run *run, const struct guest_value *values,
                                         struct guest_answer *answer);

@@ -1,4 +1,4 @@
-/* service_progress.c - the check `responsive`, and the condition `progressed`. */
+/* service_progress.c - the check `responsive`, the condition `progressed`, and survives=. */
 #include "sim/service/service_in.h"
 
 #include "sim/programs/layer/layer.h"
@@ -204,16 +204,61 @@ uint32_t service_writes_since_fault(const struct guest_run *run)
 void service_count_progress(struct guest_run *run, const struct service_task *task)
 {
     struct service_checks *checks = &service_run(run)->checks;
-    struct guest_set failed;
 
-    if (!service_writes(task->request.op) || task->began_us < guest_acted_us(run)) {
+    if (service_writes(task->request.op) && task->began_us >= guest_acted_us(run)) {
+        checks->writes = service_writes_since_fault(run) + 1;
+        checks->writes_from_us = guest_acted_us(run);
+    }
+}
+
+/* The counts begin again whenever a fault begins or ends, or a server exits. */
+static struct service_outage *current_outage(struct guest_run *run)
+{
+    struct service_outage *outage = &service_run(run)->outage;
+    const struct guest_set failed = survived_failures(run);
+
+    if (outage->from_us != guest_disturbed_us(run) ||
+        memcmp(&outage->failed, &failed, sizeof(failed)) != 0) {
+        outage->from_us = guest_disturbed_us(run);
+        outage->failed = failed;
+        memset(outage->served, 0, sizeof(outage->served));
+    }
+    return outage;
+}
+
+/* The set of verbs with at least so many served operations. */
+static uint32_t verbs_served(const struct service_outage *outage, int64_t least)
+{
+    uint32_t verbs = 0;
+
+    for (uint32_t verb = 0; verb < SERVICE_OPS_MAX; verb++) {
+        verbs |= outage->served[verb] >= least ? 1u << verb : 0;
+    }
+    return verbs;
+}
+
+void service_count_served(struct guest_run *run, const struct service_task *task)
+{
+    struct service_outage *outage = current_outage(run);
+
+    if (task->began_us < outage->from_us) {
         return;
     }
-    checks->writes = service_writes_since_fault(run) + 1;
-    checks->writes_from_us = guest_acted_us(run);
-    failed = survived_failures(run);
-    if (guest_set_count(&failed) > 0 && guest_set_count(&failed) == service_run(run)->survives) {
-        guest_count_survival(run);
+    outage->served[task->verb]++;
+    if (service_run(run)->survives > 0 &&
+        guest_set_count(&outage->failed) == service_run(run)->survives) {
+        outage->survived |= 1u << verbs_served(outage, 1);
+    }
+}
+
+void service_count_survival(struct guest_run *run)
+{
+    const struct service_outage *outage = &service_run(run)->outage;
+
+    for (uint32_t verbs = 1; verbs < 1u << SERVICE_OPS_MAX; verbs++) {
+        if ((outage->survived >> verbs & 1) != 0 && (outage->used & ~verbs) == 0) {
+            guest_count_survival(run);
+        }
     }
 }
 
@@ -221,7 +266,17 @@ enum guest_truth service_ask_progressed(struct guest_run *run, const struct gues
                                         struct guest_answer *answer)
 {
     const uint32_t count = service_writes_since_fault(run);
+    const uint32_t missing =
+        values[1].given
+            ? service_run(run)->outage.used & ~verbs_served(current_outage(run), values[1].number)
+            : 0;
 
+    if (count >= values[0].number && missing != 0) {
+        text_format(answer->why,
+                    "too few operations `%s` have succeeded since the last fault or repair",
+                    service_whole(run)->verbs[__builtin_ctz(missing)].name);
+        return GUEST_NOT_YET;
+    }
     text_format(answer->why, "%u %s been acknowledged since the last fault or repair", count,
                 count == 1 ? "write has" : "writes have");
     return count >= values[0].number ? GUEST_HOLDS : GUEST_NOT_YET;

@@ -258,12 +258,14 @@ static void end_task(struct guest_run *run, struct service_client *client,
     if (task->persistent) {
         service_checks_waited(run, client, task, served ? (struct span){0} : problem);
     }
-    if (task->origin == FROM_PROBE) {
-        service_probes_ended(run, reply->outcome, problem);
-    } else if (task->origin != FROM_VERB) {
+    if (task->origin != FROM_VERB) {
         service_workload_ended(run, client, task, reply);
     }
+    if (task->origin == FROM_PROBE) {
+        service_probes_ended(run, reply->outcome, problem);
+    }
     if (served) {
+        service_count_served(run, task);
         service_probes_served(run);
     }
     if (task->origin == FROM_VERIFY && service_whole(run)->form.add_client != NULL) {

@@ -290,13 +290,16 @@ static const struct guest_param returned_params[] = {
 };
 static const struct guest_param progressed_params[] = {
     {"writes", GUEST_NUMBER, GUEST_KEYED | PARAM_LIMITED, "1..1000000", "1", NULL},
+    {"each", GUEST_NUMBER, GUEST_KEYED | PARAM_LIMITED, "1..1000000", NULL,
+     "so many operations of each kind that the clients have used must succeed too"},
 };
 static const struct guest_condition conditions[] = {
     {"returned", PARAMS(returned_params), "{OP} has succeeded and returned {RESULT}", ask_returned},
     {"verified", NULL, 0, "the final operations of every running client have succeeded",
      ask_verified},
     {"progressed", PARAMS(progressed_params),
-     "at least {writes} of the writes since the last fault or repair are acknowledged",
+     "at least {writes} of the writes since the last fault or repair are acknowledged[, and {each} "
+     "of each kind of operation]",
      service_ask_progressed},
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/program.h"
 
@@ -56,7 +57,7 @@ static void set_key(struct service_request *request, uint32_t key)
 
 /* A counter gets small values: to tell which of many different ones were added is the subset sum
  * problem, which would leave the checker undecided. */
-static int64_t new_value(struct guest_run *run, uint64_t draw)
+int64_t service_new_value(struct guest_run *run, uint64_t draw)
 {
     const struct service_form *form = &service_whole(run)->form;
 
@@ -142,7 +143,7 @@ static void work(struct guest_run *run, struct service_client *client, uint64_t 
         task.request.expected = workload->known[key];
     }
     if ((members & SERVICE_HAS_VALUE) != 0) {
-        task.request.value = new_value(run, draw);
+        task.request.value = service_new_value(run, draw);
     }
     service_submit(run, client, &task);
 }
@@ -309,6 +310,7 @@ void service_verify_begin(struct guest_run *run, bool spread)
         (struct service_verify){.begun = true, .spread = spread, .advanced_us = sim_now(run->sim)};
     state->history.settled_us = sim_now(run->sim);
     list_keys(run, listed);
+    service_probes_repeat(run);
     for (uint32_t i = 0; i < state->client_count; i++) {
         struct service_client *client = &state->clients[i];
 
@@ -371,7 +373,7 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
         memcpy(task.request.key, key.at, key.len);
     }
     if ((service_op_members(task.request.op) & SERVICE_HAS_VALUE) != 0) {
-        task.request.value = new_value(run, 0);
+        task.request.value = service_new_value(run, 0);
     }
     if (service_whole(run)->form.custom != NULL) {
         task.draw = draw_for(run, client, UINT64_MAX - client->id);
@@ -396,6 +398,12 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
 {
     bool ok = reply->outcome == HISTORY_OK;
 
+    if (task->origin == FROM_PROBE) {
+        if (service_writes(task->request.op) && !guest_has_quirk(run, QUIRK_READ_PROBES)) {
+            learn(run, client, task, reply);
+        }
+        return;
+    }
     if (task->origin == FROM_WORKLOAD) {
         const bool loads = ok && service_run(run)->workload.load_left > 0;
         const bool rushes =

@@ -5,7 +5,9 @@
 
 /* service_worlds.c - completes the template of a guest's random worlds. */
 
-#define LINES_ADDED 5u
+#define LINES_ADDED        5u
+#define RECOVERIES_AWAITED 5u
+#define MINUTE_US          60000000u
 
 /* True if a line begins with the word, or does after a share such as "30% ". */
 static bool has_line(const char *const *lines, const char *word)
@@ -42,6 +44,12 @@ static void put_workload(const struct service_whole *whole, struct text *line)
         text_str(line, " reads=[20|50|50|80]%");
     }
     text_str(line, " until=[calm] seed=[1000..999999]");
+}
+
+void service_put_recovered_line(uint64_t recovery_us, struct text *line)
+{
+    text_format(line, "within %um expect recovered",
+                (uint32_t)((RECOVERIES_AWAITED * recovery_us + MINUTE_US - 1) / MINUTE_US));
 }
 
 static const char *take_line(struct service_whole *whole, struct text *line)
@@ -89,7 +97,8 @@ const char *const *service_worlds(struct service_whole *whole)
     text_str(&line, " expect verified");
     lines[count++] = take_line(whole, &line);
     if (whole->form.add_client != NULL) { /* a program may have exited in the meantime */
-        lines[count++] = SERVICE_RECOVERED_LINE;
+        service_put_recovered_line(whole->service.recovery_us, &line);
+        lines[count++] = take_line(whole, &line);
     }
     return whole->tables.mem.refused > 0 ? NULL : lines;
 }

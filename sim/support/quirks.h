@@ -11,7 +11,11 @@
 
 /* X(NAME, the last release that has it) */
 #define QUIRK_MAP(X)                                                                               \
-    X(EAGER_CLIENTS, "0.5")           /* client programs start before the cluster is formed */     \
+    X(READ_PROBES, "0.6")   /* the watchdog sends only reads, and asks all servers or none */      \
+    X(COMMON_PORTS, "0.6")  /* it awaits the low ports that all servers of a group had */          \
+    X(SHORT_EXCUSE, "0.6")  /* a disk fault excuses an exit for 10 s, whatever recovery= is */     \
+    X(IDLE_SURVIVES, "0.6") /* a written scenario need not test its survives= */                   \
+    X(EAGER_CLIENTS, "0.5") /* client programs start before the cluster is formed */               \
     X(CLOCK_READS_TAKE_TIME, "0.5")   /* reading the clock moves the schedule */                   \
     X(ALL_CALLS_TAKE_TIME, "0.5")     /* no system call is incidental */                           \
     X(RUNS_AT_RESUME, "0.5")          /* threads run before all input of a pause has arrived */    \

@@ -156,7 +156,7 @@ def example(name, program=None):
     if program:
         shutil.copy(program, name)
     make = ('make', '-s', '-C', name, f'TERRARIUM={PROGRAM}', f'GO={ROOT}/tools/recent_go', 'ETCD=./etcd')
-    print(execute(*make, 'test', 'WORLDS=100' if LONG else 'WORLDS=1'))
+    print(execute(*make, 'test', 'WORLDS=100' if LONG else 'WORLDS=2'))
     for bug in ('stale-reads', 'lost-writes') if LONG else ():
         before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
         output = execute(*make, bug)

@@ -53,9 +53,23 @@ def intended():
     ends('passes', 'twin n1', shell('sleep 2; kill -SEGV $$'), ['server'], cluster='tolerates=1')
 
 
+def announced():
+    named = {'cluster': 'watchdog=strict intended-exit="^lease lost|fenced"'}
+    for end in 'exit 1', 'kill -ABRT $$', "sh -c 'kill -ABRT $$'; exit 134":
+        ends('passes', '', shell(f'{ONCE}echo fenced >&2; sleep 2; {end}'), text='start by the watchdog', **named)
+    ends('finding', '', shell('echo no lease lost; exit 1'), ['server'], **named)
+    ends('finding', '', shell('echo fenced; sleep 31; kill -ABRT $$'), ['server'], length='40s', **named)
+    ends('finding', '', shell('echo fenced; exit 1'), ['server'], length='60s', text='has not come up', **named)
+
+
 def early():
     ends('finding', '', 'false')
-    ends('finding', '', 'false', own='supervisor=1s')
+    ends('finding', '', 'false', own='supervisor=1s', length='40s', text='has not come up')
+    ends('passes', '', shell('[ -e $1/began ] && exec sleep 999; touch $1/began; exit 1'), own='supervisor=1s',
+         length='40s')
+    ends('passes', '', 'false', own='supervisor=1s', text='never got through its start')
+    ends('finding', 'sometimes expect printed n1 "ready"', shell('echo ready; exit 1'), ['server'], own='supervisor=1s')
+    ends('passes', '', 'true', own='supervisor=1s', length='40s')
     expect('the blame', run('server', '', 'false')[2][0]['story']['blame'], '')
 
 
@@ -69,8 +83,10 @@ def disk_faults():
     abort = 'kill -ABRT $$'
     ends('finding', DISK_ERROR, shell('sleep 2; ' + abort))  # it has not met the fault
     ends('finding', 'at 1s eio n2', shell(WRITE + abort))
-    ends('finding', DISK_ERROR, shell(WRITE + 'sleep 15; ' + abort), length='20s')
-    ends('passes', DISK_ERROR + '\nat 2500ms pause WHO for 15s', shell(WRITE + 'sleep 1; ' + abort), length='20s')
+    ends('finding', DISK_ERROR, shell(WRITE + 'sleep 35; ' + abort), length='40s')
+    ends('passes', DISK_ERROR, shell(WRITE + 'sleep 35; ' + abort), ['server'], cluster='recovery=40s', length='40s')
+    ends('finding', DISK_ERROR + '\nrelease 0.6', shell(WRITE + 'sleep 15; ' + abort), ['server'], length='20s')
+    ends('passes', DISK_ERROR + '\nat 2500ms pause WHO for 35s', shell(WRITE + 'sleep 1; ' + abort), length='40s')
     ends('finding', DISK_ERROR + '\nat 3500ms restart WHO', shell(WRITE + 'sleep 2; ' + abort), length='9s')
     again = shell('[ -e $1/a ] && cat $1/a >/dev/null && ' + abort + '; echo abc | tee $1/a >$1/b; sync; sleep 99')
     for fault, result in ('rot WHO a', 'passes'), ('rot WHO b', 'finding'), ('lose WHO b', 'passes'):
@@ -216,6 +232,6 @@ def go_races():
     ends('finding', DISK_ERROR, './die race {data}', cause='DATA RACE main.main')
 
 
-main([intended, early, disk_faults, ignored_fsyncs,
+main([intended, announced, early, disk_faults, ignored_fsyncs,
       crashes, failed_restarts, other_exits, error_lines, variables, in_c, in_python,
       in_java, in_rust, in_go, sanitizers, go_races])

@@ -26,18 +26,19 @@ def refusals_are_answers():
 
 
 def hung_servers():
-    for mode, cause in ('deaf', 'listen'), ('mute', 'answer'):
+    for mode in 'deaf', 'mute':
         finding, = objects(search('--json', '--save', mode, server=mode, code=1))[-1]['findings']
         expect(mode, (finding['check'], finding['count']), ('program-hang', 2))
-        expect_text(mode, finding['story']['what'], f'n3 .*{cause}')
+        expect_text(mode, finding['story']['what'], 'n3 runs, but does not listen')
         check(finding['story']['at'] < 45, f'the world has idled: {finding}')
         sim('run', finding['file'], *programs(mode), code=1)
         sim('run', finding['file'], *programs())
 
 
 def client_that_cannot_choose():
-    expect_text('the summary', search('--strict', server='mute', client='routes'), 'hangs: in 2 of 2 .* answers again')
-    search(server='deaf', client='routes', code=1)
+    expect_text('the summary', search('--strict', client='routes'), 'hangs: in 2 of 2 .* answers again')
+    for mode in 'deaf', 'mute':
+        expect_text(mode, search(server=mode, client='routes', code=1), 'n3 runs, but does not listen')
 
 
 def hung_client():

@@ -190,6 +190,7 @@ HANDLER(epoll_ctl)
         item_drop(thread->kernel, item);
         return 0;
     }
+    network_await(thread->kernel, object);
     if (item == NULL) {
         item = kernel_get(thread->kernel, sizeof(*item));
         list_push(&epoll->items, &item->link);

@@ -5,6 +5,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/world/twin.h"
 
 #define NETWORK_BASE   0x0a000001u
@@ -128,6 +129,20 @@ int64_t network_listen(struct kernel *kernel, const struct socket *socket)
     kernel->listener_count++;
     fx_listen(kernel->fx, ntohs(port), network_print(kernel, kernel->number, port, room));
     return 0;
+}
+
+void network_await(struct kernel *kernel, struct object *object)
+{
+    struct socket *socket = object->socket;
+
+    if (object->kind != OBJECT_SOCKET) {
+        return;
+    }
+    socket->polled = true;
+    if (socket->state == SOCKET_LISTENS && socket->domain != AF_UNIX) {
+        guest_awaits_connections(kernel->run, kernel->number,
+                                 socket->keeps_port ? ntohs(socket->local.sin_port) : 0);
+    }
 }
 
 void network_unlisten(struct kernel *kernel, const struct socket *socket)

@@ -78,6 +78,7 @@ static uint32_t polling_look(struct thread *thread, int descriptor, uint32_t wan
         return descriptor_is_open(thread, descriptor) ? polling_add_synonyms(POLLIN | POLLOUT)
                                                       : POLLNVAL;
     }
+    network_await(thread->kernel, object);
     thread_watch(thread, object, wanted);
     return object_ready(object);
 }

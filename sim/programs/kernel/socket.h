@@ -85,6 +85,7 @@ struct socket {
     struct sockaddr_in local, remote;
     bool has_port;                  /* getsockname still shows a port that has been given up */
     bool keeps_port, keeps_address; /* bind has named it, so it outlasts a connection */
+    bool polled;                    /* see network_await */
     bool fin_sent, fin_received;
     struct socket_options options;
     uint32_t send_bytes; /* the size that the kernel has chosen for the send buffer */
@@ -225,6 +226,8 @@ void network_route(const struct kernel *kernel, struct in_addr *from, struct in_
 void network_hosts(const struct kernel *kernel, struct bytes *out);
 /* Call these while the socket does not listen: before it begins, and after it has stopped. */
 int64_t network_listen(struct kernel *kernel, const struct socket *socket);
+/* The program accepts or polls on this object, or has done so before it began to listen. */
+void network_await(struct kernel *kernel, struct object *object);
 void network_unlisten(struct kernel *kernel, const struct socket *socket);
 int64_t network_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port);
 void network_dial(struct kernel *kernel, struct object *object, uint32_t host);

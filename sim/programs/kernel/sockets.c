@@ -302,6 +302,9 @@ HANDLER(listen)
         return result;
     }
     socket->state = SOCKET_LISTENS;
+    if (socket->polled) {
+        network_await(thread->kernel, object);
+    }
     return 0;
 }
 
@@ -326,6 +329,7 @@ HANDLER(accept)
     if (listener->socket->state != SOCKET_LISTENS) {
         return -EINVAL;
     }
+    network_await(thread->kernel, listener);
     if (list_empty(&listener->socket->backlog)) {
         return listener->in_ended && (listener->flags & O_NONBLOCK) == 0
                    ? -EINVAL

@@ -1,11 +1,13 @@
-/* excuse.c - follows the disk errors and the corruption that a program has really met, since
- * only those can explain its end. */
+/* excuse.c - follows the disk errors and the corruption that a program has really met, and the
+ * lines in which it announces an intended end, since only those can explain its end. */
 #include "sim/programs/layer/exits.h"
 
+#include "sim/runner/builtin.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/world/program.h"
 
-#define SOON_US 10000000u
+#define SHORT_EXCUSE_US 10000000u
+#define SAME_END_US     1000000u /* a start script ends so soon after its program */
 
 struct corruption {
     struct corruption *next;
@@ -68,8 +70,11 @@ void run_note_power_loss(struct run *run, uint32_t process)
 bool run_disk_explains(const struct run *run, uint32_t process)
 {
     const struct run_life *life = &exits_of(run)->lives[process];
+    const uint64_t limit_us = guest_has_quirk(run->face, QUIRK_SHORT_EXCUSE)
+                                  ? SHORT_EXCUSE_US
+                                  : exits_of(run)->recovery_us;
 
-    return life->now.hurt && sim_now(run->sim) <= life->now.hurt_us + SOON_US;
+    return life->now.hurt && sim_now(run->sim) <= life->now.hurt_us + limit_us;
 }
 
 /* Missing files cannot be read. They count at each start, until the program has got over them. */
@@ -100,4 +105,54 @@ void run_excuse_event(struct run *run, const struct sim_event *event)
     } else if (life->now.corrupt && !run_disk_explains(run, event->process)) {
         forget_missing_files(run, event->process);
     }
+}
+
+/* ---- intended-exit= ---- */
+
+static bool announces(struct span line, struct span texts)
+{
+    for (size_t from = 0, to = 0; from < texts.len; from = ++to) {
+        struct span text;
+
+        while (to < texts.len && texts.at[to] != '|') {
+            to++;
+        }
+        text = text_trim(span_make(texts.at + from, to - from));
+        if (text.len > 0 && run_line_contains(line, text, &(struct span){0})) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The number, from 1, of the last such line since its start and within the recovery time. */
+static uint32_t find_announcement(const struct run *run, uint32_t process)
+{
+    const struct span texts = run->scenario->common_args[SCN_CLUSTER_INTENDED_EXIT].text;
+
+    for (uint32_t i = output_of(run)->count; texts.len > 0 && i-- > 0;) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
+
+        if (entry->at_us + exits_of(run)->recovery_us < sim_now(run->sim) ||
+            (entry->process == process && entry->at == SIM_AT_START)) {
+            break;
+        }
+        if (entry->process == process && announces(entry->text, texts)) {
+            return i + 1;
+        }
+    }
+    return 0;
+}
+
+/* A line explains only one end, or a probe at the start would excuse a later crash. */
+bool run_take_announcement(struct run *run, uint32_t process)
+{
+    struct run_life *life = &exits_of(run)->lives[process];
+    const uint32_t number = find_announcement(run, process);
+
+    if (number != life->now.announcement) {
+        life->now.announcement = number;
+        life->now.announced_us = sim_now(run->sim);
+    }
+    return number != 0 && sim_now(run->sim) <= life->now.announced_us + SAME_END_US;
 }

@@ -10,15 +10,13 @@
 #include "sim/runner/faults/runner_hit.h"
 #include "sim/runner/review/runner_exits.h"
 
-/* A supervised program may fail for so long after the last fault without a warning. */
-#define SUPERVISED_GRACE_US 10000000u
-
 struct end {
     uint32_t process;
     uint64_t code; /* as in FX_HALT; 0 for the report of a sanitizer */
     enum program_crash crash;
-    bool whole;   /* the program has ended, and not only one of its processes */
-    char how[60]; /* "exit code 1" */
+    bool whole;     /* the program has ended, and not only one of its processes */
+    bool announced; /* see run_take_announcement */
+    char how[60];   /* "exit code 1" */
     struct output_error error;
 };
 
@@ -115,9 +113,60 @@ static void accept_end(struct run *run, const struct end *end)
     }
 }
 
+static bool is_supervised(const struct run *run, const struct end *end)
+{
+    return run_supervisor_us(run, end->process) >= 0;
+}
+
+/* Only a supervisor repeats a first start, and it takes exit code 0 for work that is done. Once
+ * there are faults, a client may need more time than any server. */
+static bool is_failed_start(struct run *run, const struct end *end)
+{
+    const bool client = run->processes[end->process].client;
+
+    if (!end->whole || run_has_served(run, end->process)) {
+        return false;
+    }
+    if (is_supervised(run, end) || end->announced) {
+        return end->code != 0 && (!client || evidence_faults(run_evidence(run)) == 0);
+    }
+    return !client && sim_incarnation(run->sim, end->process) > 1;
+}
+
+static void try_again(struct run *run, const struct end *end)
+{
+    const bool early = evidence_faults(run_evidence(run)) == 0;
+
+    exits_of(run)->lives[end->process].failed_early |= early;
+    if (!run_restart(run, end->process, true)) {
+        fail(run, end,
+             early ? "has not come up within the recovery time; its last start has ended"
+                   : "is not back within the recovery time; its last start has ended",
+             "");
+    } else if (!is_supervised(run, end) && !end->announced) {
+        note_death(run, end);
+    }
+}
+
+static bool is_announced(struct run *run, const struct end *end)
+{
+    (void)run;
+    return end->announced;
+}
+
+static void start_again(struct run *run, const struct end *end)
+{
+    if (is_failed_start(run, end)) {
+        try_again(run, end);
+    } else if (end->whole) {
+        (void)run_restart(run, end->process, false);
+    }
+}
+
 static bool fails_before_faults(struct run *run, const struct end *end)
 {
-    return end->code != 0 && end->crash == CRASH_NONE && evidence_faults(run_evidence(run)) == 0;
+    return end->code != 0 && end->crash == CRASH_NONE && evidence_faults(run_evidence(run)) == 0 &&
+           !end->announced && !(is_supervised(run, end) && is_failed_start(run, end));
 }
 
 static void report_error(struct run *run, const struct end *end)
@@ -150,22 +199,25 @@ static bool has_crashed(struct run *run, const struct end *end)
 
 static void report_crash(struct run *run, const struct end *end)
 {
-    fail(run, end, end->code == 0 ? "has failed" : "has crashed", "");
+    fail(run, end, end->code == 0 ? "has failed" : "has crashed",
+         end->crash == CRASH_MEMORY ? ""
+                                    : "if the program ends like this on purpose, name a line that "
+                                      "it prints before with intended-exit= in the `cluster` line");
 }
 
-static bool is_failed_restart(struct run *run, const struct end *end)
+static bool is_done(struct run *run, const struct end *end)
 {
-    return !run->processes[end->process].client && sim_incarnation(run->sim, end->process) > 1 &&
-           !run_has_served(run, end->process);
+    return end->code == 0 && is_supervised(run, end);
 }
 
-static void try_again(struct run *run, const struct end *end)
+/* Such servers may never all run at once, so `recovered` accepts one that has listened. */
+static void rest(struct run *run, const struct end *end)
 {
-    if (!run_restart(run, end->process, true)) {
-        fail(run, end, "is not back within the recovery time; its last start has ended", "");
-    } else if (run_supervisor_us(run, end->process) < 0) {
-        note_death(run, end);
-    }
+    struct run_life *life = &exits_of(run)->lives[end->process];
+
+    life->rests = life->now.awaited.count >= life->ports.count &&
+                  !guest_has_quirk(run->face, QUIRK_COMMON_PORTS);
+    (void)run_restart(run, end->process, false);
 }
 
 static bool is_any_other(struct run *run, const struct end *end)
@@ -180,9 +232,9 @@ static void question(struct run *run, const struct end *end)
 {
     const uint32_t process = end->process;
 
-    if (run_supervisor_us(run, process) >= 0) {
+    if (is_supervised(run, end)) {
         if (run->processes[process].started_us > run_disturbed_us(run) &&
-            run_faultless_us(run) > SUPERVISED_GRACE_US) {
+            run_faultless_us(run) > exits_of(run)->recovery_us) {
             warn(run, end, "keeps failing although all faults have ended, now with");
         }
         (void)run_restart(run, process, false);
@@ -209,8 +261,10 @@ static const struct {
     {.fits = is_intended, .result = accept_end},
     {.fits = fails_before_faults, .result = report_error},
     {.fits = follows_disk_fault, .result = excuse},
+    {.fits = is_announced, .result = start_again},
     {.fits = has_crashed, .result = report_crash},
-    {.fits = is_failed_restart, .result = try_again},
+    {.fits = is_done, .result = rest},
+    {.fits = is_failed_start, .result = try_again},
     {.fits = is_any_other, .result = question},
 };
 
@@ -228,6 +282,11 @@ static void judge(struct run *run, struct end *end, struct span symptom)
     } else {
         text_str(&text, "the report of a sanitizer");
     }
+    if (end->crash != CRASH_NONE && end->code < PROGRAM_SIGNALLED && symptom.len == 0) {
+        text_str(&text, end->crash == CRASH_MEMORY ? " in the handler of an invalid access"
+                                                   : " in the handler of an abort");
+    }
+    end->announced = end->crash != CRASH_MEMORY && run_take_announcement(run, end->process);
     if (end->code != 0 || !end->whole) {
         output_find_error(run, end->process, symptom, end->crash != CRASH_NONE, &end->error);
     }
@@ -279,6 +338,7 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
                           .crash = life->now.crash,
                           .whole = true};
 
+        life->rests = false;
         judge(run, &end, life->now.symptom);
     }
 }

@@ -6,28 +6,40 @@
 #include "sim/programs/layer/output.h"
 #include "sim/programs/programs.h"
 
-#define LIFE_PORTS_MAX 8u
+#define LIFE_PORTS_MAX 16u /* as many as a program can listen on */
+
+struct life_ports {
+    uint16_t at[LIFE_PORTS_MAX];
+    uint32_t count;
+};
 
 /* What the runner knows about the program of one process. */
 struct run_life {
-    struct {                      /* cleared at each start */
-        bool has_served;          /* see run_note_served */
-        bool hurt;                /* by a disk error or by corruption */
-        bool corrupt;             /* by the latter */
-        uint64_t hurt_us;         /* when that last happened, plus the pauses since then */
-        uint64_t paused_us;       /* when its last pause began */
-        enum program_crash crash; /* of its first process, which is about to end */
-        struct span symptom;      /* the line that has shown that; may be empty */
+    struct {                       /* cleared at each start */
+        bool has_served;           /* see run_note_served */
+        bool hurt;                 /* by a disk error or by corruption */
+        bool corrupt;              /* by the latter */
+        uint64_t hurt_us;          /* when that last happened, plus the pauses since then */
+        uint64_t paused_us;        /* when its last pause began */
+        enum program_crash crash;  /* of its first process, which is about to end */
+        struct span symptom;       /* the line that has shown that; may be empty */
+        struct life_ports awaited; /* see guest_awaits_connections */
+        uint32_t announcement;     /* the entry of intended-exit= that has explained an end, or 0 */
+        uint64_t announced_us;     /* when it first did */
     } now;
+    bool has_listened, has_sent, has_served; /* at any of its starts */
+    bool failed_early;                       /* a start has failed before any fault */
+    bool rests;          /* its last exit was that of a supervised server that has done its work */
+    bool can_be_asked;   /* see guest_set_asked */
+    bool watched;        /* the check for hangs has judged it */
     uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
     struct corruption *corruptions;
-    uint32_t failed_starts;         /* in a row */
-    uint64_t failing_us;            /* when the first of those began */
-    uint64_t longest_failure_us;    /* how long such a start has lasted */
-    bool abandoned;                 /* it keeps refusing corrupt files */
-    uint16_t ports[LIFE_PORTS_MAX]; /* on which it must listen again */
-    uint32_t port_count;
-    uint64_t *sent_us; /* by process; see guest_sent_us */
+    uint32_t failed_starts;      /* in a row */
+    uint64_t failing_us;         /* when the first of those began */
+    uint64_t longest_failure_us; /* how long such a start has lasted */
+    bool abandoned;              /* it keeps refusing corrupt files */
+    struct life_ports ports;     /* on which it must listen again */
+    uint64_t *sent_us;           /* by process; see guest_sent_us */
 };
 
 /* How programs have ended. */
@@ -51,8 +63,6 @@ void run_take_crash(struct run *run, uint32_t process, const struct effect *trac
 void run_note_sent(struct run *run, uint32_t from, uint32_t to);
 /* A server has shown that its start is complete. */
 void run_note_served(struct run *run, uint32_t process);
-/* The first fault follows: learn on which ports the servers must listen afterwards. */
-void run_note_ports(struct run *run);
 /* See `corruption` and `power_loss` in struct run_hooks. */
 void run_note_corruption(struct run *run, uint32_t process, uint64_t file, bool awaits_power);
 void run_note_power_loss(struct run *run, uint32_t process);
@@ -70,8 +80,22 @@ void run_unsupported_blame(struct run *run, struct run_report *report);
 void run_excuse_event(struct run *run, const struct sim_event *event);
 /* Has the program met a disk error or corruption so recently that this explains its end? */
 bool run_disk_explains(const struct run *run, uint32_t process);
+/* One of its processes ends now. Has it announced that with a text of intended-exit=? */
+bool run_take_announcement(struct run *run, uint32_t process);
+
+/* ---- listeners.c ---- */
+/* The first fault follows: learn on which ports the servers must listen afterwards. */
+void run_note_ports(struct run *run);
+/* 0 if the server lacks none of them, or if they do not matter. */
+uint32_t run_missing_port(const struct run *run, uint32_t process);
 
 /* ---- watchdog.c ---- */
+/* The check for hangs knows a port of this server. */
+void run_count_ports(struct run *run, uint32_t process);
+/* A line that names that check stays open for a server that it has not judged. */
+void run_watchdog_review(struct run *run, uint32_t process);
+/* Have its last starts failed, and has it not run for clearly longer since then? */
+bool run_keeps_failing(const struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);
 /* The delay of supervisor=; -1 if the process has none. */
 int64_t run_supervisor_us(const struct run *run, uint32_t process);

@@ -1,7 +1,8 @@
 #include "sim/programs/layer/jobs.h"
 
 #include "base/hash.h"
-#include "sim/programs/layer/layer.h"
+#include "sim/programs/layer/exits.h"
+#include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/evidence/runner_obligations.h"
@@ -69,31 +70,79 @@ static bool may_idle(const struct run *run, uint32_t server)
 {
     const bool serves = run->scenario->guest->service != NULL &&
                         evidence_all(run_evidence(run), EVIDENCE_ACKNOWLEDGED) > 0;
+    const bool gave_up = run->processes[server].exited && !exits_of(run)->lives[server].rests;
 
-    return guest_hides(run->face, server) || (serves && !run->processes[server].exited &&
-                                              !guest_set_has(&jobs_of(run)->asked, server));
+    return guest_hides(run->face, server) ||
+           (serves && !gave_up && !guest_set_has(&jobs_of(run)->asked, server));
+}
+
+/* The lines of the steps that precede its command do not count. */
+static bool has_printed(const struct run *run, uint32_t process)
+{
+    for (uint32_t i = output_of(run)->count; i-- > 0;) {
+        const struct output_entry *entry = &output_of(run)->entries[i];
+
+        if (entry->process != process || entry->at != SIM_AT_TRACE ||
+            span_is(entry->text, PARTS_FORM_DONE)) {
+            continue;
+        }
+        return !span_is(entry->text, PARTS_INIT_DONE) && !span_is(entry->text, PARTS_PREPARE_DONE);
+    }
+    return false;
+}
+
+/* Linux refuses or accepts a connection by itself, which SIM_IMPACT_SENT does not tell apart. */
+static bool is_lifeless(const struct run *run, uint32_t process)
+{
+    const struct run_life *life = &exits_of(run)->lives[process];
+
+    return run->scenario->guest->service != NULL && process < run->server_count &&
+           sim_incarnation(run->sim, process) > 0 && !guest_hides(run->face, process) &&
+           !life->has_listened && !life->has_sent && !has_printed(run, process);
+}
+
+/* A run may end before the recovery time, at which this would be a finding. */
+static bool never_starts(const struct run *run, uint32_t process)
+{
+    return !exits_of(run)->lives[process].has_served &&
+           exits_of(run)->lives[process].failed_early && run_keeps_failing(run, process);
+}
+
+/* NULL if the program has done its job. */
+static const char *find_omission(const struct run *run, uint32_t process)
+{
+    if (never_starts(run, process)) {
+        return "got through its start";
+    }
+    if (!guest_set_has(&jobs_of(run)->done, process) &&
+        (process >= run->server_count || !may_idle(run, process))) {
+        return run->scenario->guest->maker != NULL && run->processes[process].client
+                   ? "got a session, and printed no line that the file checks"
+                   : "sent a message, and printed no line that the file checks";
+    }
+    return is_lifeless(run, process) ? "listened, sent or printed anything" : NULL;
+}
+
+/* The numbers of processes differ between random worlds, but their names do not. */
+uint32_t jobs_part_of(const struct run *run, uint32_t process)
+{
+    return (uint32_t)hash_bytes(span_text(run_process_name(run, process)), 0) | 1u << 31;
 }
 
 bool jobs_review(struct run *run, const struct scn_line *line, uint32_t process)
 {
-    const char *name = run_process_name(run, process);
+    const char *omission = sim_is_program(run->sim, process) ? find_omission(run, process) : NULL;
     char room[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    if (!sim_is_program(run->sim, process) || guest_set_has(&jobs_of(run)->done, process) ||
-        (process < run->server_count && may_idle(run, process))) {
+    if (omission == NULL) {
         return false;
     }
     text_init(&why, room, sizeof(room));
     text_format(&why,
-                "the program of %s never %s, and printed no line that the file checks; check "
-                "its command, or use `sim run --trace messages` to see its output",
-                name,
-                run->scenario->guest->maker != NULL && run->processes[process].client
-                    ? "got a session"
-                    : "sent a message");
-    /* The numbers of processes differ between random worlds, but their names do not. */
-    run_noop_part(run, line, (uint32_t)hash_bytes(span_text(name), 0) | 1u << 31, "program-idle",
-                  room);
+                "the program of %s never %s; check its command, or use `sim run --trace messages` "
+                "to see its output",
+                run_process_name(run, process), omission);
+    run_noop_part(run, line, jobs_part_of(run, process), "program-idle", room);
     return true;
 }

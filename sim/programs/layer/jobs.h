@@ -20,5 +20,7 @@ void jobs_find_names(struct run *run, const struct sim_event *event);
 uint64_t jobs_wanted_impacts(const struct run *run);
 void jobs_take_impact(struct run *run, enum sim_impact impact, uint32_t from, uint32_t to);
 bool jobs_review(struct run *run, const struct scn_line *line, uint32_t process);
+/* The part of a line whose obligation is about this process. */
+uint32_t jobs_part_of(const struct run *run, uint32_t process);
 
 #endif

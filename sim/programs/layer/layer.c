@@ -43,6 +43,11 @@ struct run_stalls **stalls_of(const struct run *run)
     return &state_of(run)->stalls;
 }
 
+bool guest_has_quirk(const struct guest_run *run, enum quirk quirk)
+{
+    return quirks_have(quirks_of_release(run_of(run)->scenario->release), quirk);
+}
+
 /* ---- hooks ---- */
 
 static bool intercept(struct run *run, const struct sim_event *event)
@@ -75,6 +80,12 @@ static void life(struct run *run, const struct sim_event *event)
     run_take_life_event(run, event);
 }
 
+static bool review_process(struct run *run, const struct scn_line *line, uint32_t process)
+{
+    run_watchdog_review(run, process);
+    return jobs_review(run, line, process);
+}
+
 static void report(struct run *run, struct run_report *report)
 {
     report->claim.decided = decisions_count(run);
@@ -93,7 +104,7 @@ static const struct run_hooks hooks = {
     .stall = run_stall,
     .corruption = run_note_corruption,
     .power_loss = run_note_power_loss,
-    .review_process = jobs_review,
+    .review_process = review_process,
     .lacks = run_output_lacks,
     .cited = run_output_cited,
     .finish_line = run_output_skip_unseen,

@@ -28,6 +28,7 @@ struct layer programs_layer(bool with_holder);
 /* The commands of the scenario. */
 const struct programs *guest_programs(const struct guest_run *run);
 void guest_get_program_rules(const struct guest_run *run, struct program_rules *rules);
+bool guest_has_quirk(const struct guest_run *run, enum quirk quirk);
 /* Is the condition about what programs print? The second is true for those that hold until a line
  * violates them, the third for those with placeholders, and the last for `finished`. */
 bool run_reads_output(const struct scenario *scenario, const struct scn_condition *condition);
@@ -77,8 +78,14 @@ void guest_watch_servers(struct guest_run *run, uint64_t recovery_us);
 bool guest_must_recover(const struct guest_run *run, uint32_t process);
 /* When one program has last sent something to another, if exactly one is a client; else 0. */
 uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to);
-/* Every server has answered a request before the faults, and again after them. */
-void guest_count_answers(struct guest_run *run);
+/* The program waits for connections to this port, or with 0 to one that Linux has chosen. */
+void guest_awaits_connections(struct guest_run *run, uint32_t process, uint16_t port);
+/* Will `verify` judge this server by its answers? Its ports then do not matter. */
+void guest_set_asked(struct guest_run *run, uint32_t process, bool asked);
+/* The server has answered before the faults, and again after them. For the second function, every
+ * server has answered every request. */
+void guest_count_answer(struct guest_run *run, uint32_t process);
+void guest_count_all_answers(struct guest_run *run);
 /* The condition `recovered`. */
 enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_value *values,
                                      struct guest_answer *answer);

@@ -2,9 +2,11 @@
  * back after the faults. */
 #include "sim/programs/layer/exits.h"
 
+#include "sim/programs/layer/jobs.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_evidence.h"
+#include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/runner_birth.h"
 #include "sim/runner/faults/runner_calm.h"
 #include "sim/runner/faults/runner_hit.h"
@@ -15,7 +17,6 @@
 #define BACK_OFF_DOUBLINGS 4u
 #define ROUND_US           500000u /* between two looks at the servers */
 #define SETTLED_US         1000000u
-#define EPHEMERAL_PORTS    32768u /* from here on, a port may differ at each start */
 
 enum scn_watchdog run_watchdog(const struct run *run)
 {
@@ -49,22 +50,10 @@ static uint64_t uptime_us(const struct run *run, uint32_t process)
     return sim_now(run->sim) - run->processes[process].started_us;
 }
 
-/* 0 if the server listens on all its ports. */
-static uint32_t missing_port(const struct run *run, uint32_t process)
-{
-    const struct run_life *life = &exits_of(run)->lives[process];
-
-    for (uint32_t i = 0; i < life->port_count; i++) {
-        if (!sim_is_listening(run->sim, process, life->ports[i])) {
-            return life->ports[i];
-        }
-    }
-    return 0;
-}
-
 void run_note_served(struct run *run, uint32_t process)
 {
     exits_of(run)->lives[process].now.has_served = true;
+    exits_of(run)->lives[process].has_served = true;
     exits_of(run)->lives[process].failed_starts = 0;
 }
 
@@ -80,6 +69,7 @@ void run_note_sent(struct run *run, uint32_t from, uint32_t to)
     if (to >= run->process_count) {
         return;
     }
+    life->has_sent = true;
     if (run->processes[from].client != run->processes[to].client) {
         life->sent_us[to] = sim_now(run->sim);
         run_note_served(run, from);
@@ -91,53 +81,13 @@ uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to)
     return exits_of(run_of(run))->lives[from].sent_us[to];
 }
 
-/* The names of a group differ only in their numbers. */
-static bool is_same_group(const struct run *run, uint32_t one, uint32_t other)
+bool run_keeps_failing(const struct run *run, uint32_t process)
 {
-    const char *name = run_process_name(run, one);
-    const size_t len = strcspn(name, "0123456789");
+    const struct run_life *life = &exits_of(run)->lives[process];
 
-    return strcspn(run_process_name(run, other), "0123456789") == len &&
-           strncmp(name, run_process_name(run, other), len) == 0;
-}
-
-/* A port on which only some servers listen may belong to a role, such as that of the leader. */
-static bool whole_group_listens(const struct run *run, uint32_t process, uint32_t port)
-{
-    for (uint32_t p = 0; p < run->server_count; p++) {
-        if (is_same_group(run, process, p) && !sim_is_listening(run->sim, p, port)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static void count_judged(struct run *run, enum evidence_kind kind)
-{
-    run_evidence(run)->counts[kind].all = 1;
-    guest_check_meets(run->face, run_find_check(run, OUTPUT_HANG_CHECK),
-                      guest_has_watchdog(run->face));
-}
-
-/* During its first start, a server may listen on ports that it needs only once. */
-void run_note_ports(struct run *run)
-{
-    if (!exits_of(run)->watches_servers || (run->scenario->warmup != NULL && !run->is_up)) {
-        return;
-    }
-    for (uint32_t p = 0; p < run->server_count; p++) {
-        struct run_life *life = &exits_of(run)->lives[p];
-        uint32_t port;
-
-        life->port_count = 0;
-        for (uint32_t i = 0; (port = sim_program_port(run->sim, p, i)) != 0; i++) {
-            if (port < EPHEMERAL_PORTS && life->port_count < LIFE_PORTS_MAX &&
-                whole_group_listens(run, p, port)) {
-                life->ports[life->port_count++] = (uint16_t)port;
-                count_judged(run, EVIDENCE_PORTS_KNOWN);
-            }
-        }
-    }
+    return life->failed_starts > 0 &&
+           (run->processes[process].down ||
+            uptime_us(run, process) < 2 * life->longest_failure_us + SETTLED_US);
 }
 
 /* ---- restarts ---- */
@@ -221,7 +171,8 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
         const struct run_life *life = &exits_of(whole)->lives[p];
         const char *name = run_process_name(whole, p);
 
-        if (!guest_must_recover(run, p)) {
+        if (!guest_must_recover(run, p) ||
+            (life->rests && whole->processes[p].down && whole->processes[p].exited)) {
             continue;
         }
         if (whole->processes[p].down || whole->processes[p].paused) {
@@ -229,10 +180,10 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
                 answer->why, "%s is %s%s", name, whole->processes[p].down ? "down" : "paused",
                 whole->processes[p].down && whole->processes[p].exited ? " after it has exited"
                                                                        : "");
-        } else if (missing_port(whole, p) != 0) {
-            text_format(answer->why, "%s does not listen on port %u", name, missing_port(whole, p));
-        } else if (life->failed_starts > 0 &&
-                   uptime_us(whole, p) < 2 * life->longest_failure_us + SETTLED_US) {
+        } else if (run_missing_port(whole, p) != 0) {
+            text_format(answer->why, "%s does not listen on port %u", name,
+                        run_missing_port(whole, p));
+        } else if (run_keeps_failing(whole, p)) {
             text_format(answer->why, "%s has only just been started again", name);
         } else {
             continue;
@@ -250,7 +201,7 @@ static void report_closed_port(struct run *run, uint32_t process)
 
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s runs, but does not listen on port %u again after ",
-                run_process_name(run, process), missing_port(run, process));
+                run_process_name(run, process), run_missing_port(run, process));
     scenario_print_time(&why, (int64_t)exits_of(run)->recovery_us);
     text_str(&why, " without faults");
     guest_fail_by(run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
@@ -271,7 +222,7 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
             guest_hides(run->face, p)) {
             continue;
         }
-        if (missing_port(run, p) == 0) {
+        if (run_missing_port(run, p) == 0) {
             run_note_served(run, p);
         } else if (guest_has_watchdog(run->face) && run_faultless_us(run) >= recovery_us &&
                    guest_calm_us(run->face) >= recovery_us) {
@@ -290,9 +241,9 @@ void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
     exits_of(whole)->recovery_us = recovery_us;
 }
 
-void guest_count_answers(struct guest_run *run)
+void guest_set_asked(struct guest_run *run, uint32_t process, bool asked)
 {
-    count_judged(run_of(run), EVIDENCE_ANSWERED);
+    exits_of(run_of(run))->lives[process].can_be_asked = asked;
 }
 
 static bool asks_recovered(const struct scenario *scenario)
@@ -325,6 +276,63 @@ void run_watchdog_begin(struct run *run)
     }
 }
 
+/* ---- evidence ---- */
+
+static void count_server(struct run *run, uint32_t process)
+{
+    exits_of(run)->lives[process].watched = true;
+    guest_check_meets(run->face, run_find_check(run, OUTPUT_HANG_CHECK),
+                      guest_has_watchdog(run->face));
+}
+
+void run_count_ports(struct run *run, uint32_t process)
+{
+    run_evidence(run)->counts[EVIDENCE_PORTS_KNOWN].all = 1;
+    count_server(run, process);
+}
+
+void guest_count_answer(struct guest_run *run, uint32_t process)
+{
+    count_server(run_of(run), process);
+}
+
+void guest_count_all_answers(struct guest_run *run)
+{
+    run_evidence(run_of(run))->counts[EVIDENCE_ANSWERED].all = 1;
+}
+
+static bool is_unwatched(const struct run *run, uint32_t process)
+{
+    return exits_of(run)->watches_servers && guest_has_watchdog(run->face) &&
+           process < run->server_count && sim_is_program(run->sim, process) &&
+           !guest_hides(run->face, process) && !exits_of(run)->lives[process].watched;
+}
+
+void run_watchdog_review(struct run *run, uint32_t process)
+{
+    const char *name = run_process_name(run, process);
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    if (!is_unwatched(run, process)) {
+        return;
+    }
+    text_init(&why, room, sizeof(room));
+    text_format(&why,
+                "the check " OUTPUT_HANG_CHECK " could not judge %s, which neither answered a "
+                "request nor listened on a fixed port before a fault; add `optional` if that is "
+                "intended",
+                name);
+    for (uint32_t i = 0; i < run->verdict_count; i++) {
+        const struct scn_line *line = run->verdicts[i].line;
+
+        if (line->condition.kind == SCN_IF_CHECKS &&
+            (line->condition.checks >> run_find_check(run, OUTPUT_HANG_CHECK) & 1) != 0) {
+            run_noop_part(run, line, jobs_part_of(run, process), "not-judged", room);
+        }
+    }
+}
+
 void run_watchdog_count(struct run *run, bool passed)
 {
     struct evidence_count *counts = run_evidence(run)->counts;
@@ -334,4 +342,7 @@ void run_watchdog_count(struct run *run, bool passed)
     counts[EVIDENCE_WATCHED].all = watched;
     counts[EVIDENCE_PORTS_KNOWN].all &= watched;
     counts[EVIDENCE_ANSWERED].all &= watched;
+    for (uint32_t p = 0; watched && p < run->server_count; p++) {
+        counts[EVIDENCE_UNWATCHED].all |= is_unwatched(run, p);
+    }
 }

@@ -152,6 +152,11 @@ uint64_t guest_acted_us(const struct guest_run *run)
     return run_of(run)->calm->acted_us;
 }
 
+uint64_t guest_disturbed_us(const struct guest_run *run)
+{
+    return run_disturbed_us(run_of(run));
+}
+
 bool guest_is_paused(const struct guest_run *run, uint32_t process)
 {
     return run_of(run)->processes[process].paused;

@@ -9,6 +9,7 @@
 #include "sim/runner/lines/runner_warmup.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/scenario/param_limits.h"
+#include "sim/support/quirks.h"
 #include "sim/world/program.h"
 
 #define MARK           "; add `optional` if that is intended"
@@ -173,6 +174,26 @@ static bool has_option(const struct scn_line *line, const char *name)
     return false;
 }
 
+static void review_survives(struct run *run, const struct scn_line *line)
+{
+    const struct scenario *scenario = run->scenario;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    if (!layers_have(scenario->guest, LAYER_CLUSTER) ||
+        scenario_cluster_option(scenario, "survives")->number == 0 ||
+        evidence_all(run_evidence(run), EVIDENCE_SURVIVED) > 0 ||
+        (!run->options.generated &&
+         quirks_have(quirks_of_release(scenario->release), QUIRK_IDLE_SURVIVES))) {
+        return;
+    }
+    text_init(&why, room, sizeof(room));
+    text_str(&why, "survives= was not shown: each kind of operation must succeed in one outage of "
+                   "that many nodes. Look for a bug, or give the workload a longer outage, in a "
+                   "search with more worlds and without until=" MARK);
+    report(run, line, GUEST_PARAM_MAX + 8, "not-judged", &why);
+}
+
 static void review_cluster(struct run *run, const struct scn_line *line)
 {
     const struct guest *guest = run->scenario->guest;
@@ -215,6 +236,12 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         text_str(&why, "a program gets {features} as it is; add features= to the `cluster` line");
         report(run, line, GUEST_PARAM_MAX + 2, "no-features", &why);
     }
+    if (run->scenario->common_args[SCN_CLUSTER_INTENDED_EXIT].given && !run->has_program) {
+        text_init(&why, room, sizeof(room));
+        text_str(&why, "intended-exit= applies only to unmodified programs");
+        report(run, line, 1, "ignored-option", &why);
+    }
+    review_survives(run, line);
     if (has_option(line, "memory") && !has_builtin) {
         text_init(&why, room, sizeof(room));
         text_str(&why, "memory= does not apply to unmodified programs");

@@ -40,6 +40,8 @@ void series_rush(struct series *series, uint64_t writes);
 /* Wait until the service has acknowledged up to so many writes. If it `must`, the line waits for so
  * long that the check `responsive` fails first. */
 void series_await_progress(struct series *series, uint64_t writes, bool must);
+/* Wait until each kind of operation has succeeded, or `responsive` has failed. */
+void series_await_survival(struct series *series);
 
 /* The actions after these are skipped if the event does not occur in time. The first four wait for
  * an event that concerns the focus. The others make the server of the event the focus. */

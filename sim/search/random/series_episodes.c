@@ -297,7 +297,7 @@ void series_put_survival(struct series *series)
     series_wait(series, 0);
     focus_on(series, &cast, cast.sides[0]);
     outage = series_begin_outage(series, true);
-    series_await_progress(series, 2, true);
+    series_await_survival(series);
     series_wait(series, 0);
     series_end_outage(series, outage, series->world->focus);
 }

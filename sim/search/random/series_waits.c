@@ -65,6 +65,15 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
     series->most_ms += limit_ms;
 }
 
+void series_await_survival(struct series *series)
+{
+    const uint64_t limit_ms = JUDGED_RECOVERIES * series->world->recovery_ms;
+
+    (void)random_put_if(series->world, 0, "within #ms await progressed writes=2 each=1\n",
+                        &limit_ms);
+    series->most_ms += limit_ms;
+}
+
 /* ---- choosing an event ---- */
 
 struct trigger {
