@@ -118,10 +118,12 @@ programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
 programs_test(findings simulation 20 findings.py conditions idle_world checker checker_errors kept_folder cores story
               lost_writes twice shrinking shrinking_ids application_faults explore)
-programs_test(exits simulation 15 exits.py intended early disk_faults ignored_fsyncs crashes failed_restarts other_exits
+programs_test(exits simulation 15 exits.py intended announced early disk_faults ignored_fsyncs crashes failed_restarts other_exits
               error_lines variables in_c in_python sanitizers)
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)
 programs_test(hangs simulation 15 hangs.py)
+programs_test(verdicts simulation 30 verdicts.py)
+programs_test(verdicts.seeds programs 150 verdicts.py LONG)
 programs_test(dense simulation 30 dense.py)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)

@@ -1,0 +1,16 @@
+/** The JVM turns each access to null into a SIGSEGV and an exception. The last one ends the program. */
+public final class Nulls {
+    private static int[] nothing;
+
+    public static void main(String[] words) throws Exception {
+        Thread.sleep(2000);
+        for (int i = 0; i < 100; i++) {
+            try {
+                nothing[0]++;
+            } catch (NullPointerException expected) {
+                System.out.println("caught");
+            }
+        }
+        nothing[0]++;
+    }
+}
