@@ -7,6 +7,7 @@
 #include "protocol/server/server_state.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 
 #include <string.h>
 
@@ -65,7 +66,8 @@ static bool is_undisturbed(const struct zk_run *zk, const struct zk_client *clie
 /* ---- heartbeats ---- */
 
 /* A server that cannot read a packet learns of it in its next round. If the packet does not even
- * fit into the socket, two rounds show that the client reads. */
+ * fit into the socket, two rounds show that the client reads. Without a required login, waiting is
+ * no heartbeat. */
 static void check_heard(struct zk_run *zk, const struct zk_client *client, uint64_t age_us)
 {
     const struct connections *connections = connections_of(zk, client->server);
@@ -74,7 +76,7 @@ static void check_heard(struct zk_run *zk, const struct zk_client *client, uint6
         connections == NULL ? NULL : connections_find_session(connections, client->session);
     bool judged = connection != NULL && connection->phase == CONN_OPEN && session != NULL &&
                   !session->expired && !session->closing && session->closed_zxid == 0 &&
-                  !connection->session.superseded &&
+                  !connection->session.superseded && !zk_identity_is_refused(zk, client) &&
                   is_undisturbed(zk, client, flow_client_of(zk, client)->owed_us);
 
     zk_meets(zk, ZK_CHECK_FLOW_CONTROL, judged);

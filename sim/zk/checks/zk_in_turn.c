@@ -3,8 +3,10 @@
  * sends it nothing that it must reject, such as a response out of order.
  *
  * Exempt from the rule about timeouts: syncLimit and two ticks after a fault on the client's path,
- * a client that is told to leave, and a connection whose session may have moved. */
+ * a client that is told to leave or lacks a required login, and a connection whose session may have
+ * moved. */
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 
 struct in_turn_client {
     bool closed; /* it is being told that its server has closed the connection */
@@ -62,7 +64,8 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
     if (closed && !guest_lies(zk->run, client->conn.server)) {
         although = "has named no reason for closing it";
     } else if (!client->leaves && zk_is_well_for(zk, client->moved_us, zk_recovery_us(zk)) &&
-               zk_in_turn_is_undisturbed(zk, client) && !zk_takeovers_elsewhere(zk, client)) {
+               zk_in_turn_is_undisturbed(zk, client) && !zk_takeovers_elsewhere(zk, client) &&
+               !zk_identity_is_refused(zk, client)) {
         although = "still serves clients and there was no recent fault";
     } else {
         return;

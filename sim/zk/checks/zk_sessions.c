@@ -9,6 +9,7 @@
  * Exempt: Byzantine clients. For the rules without faults, a timeout, syncLimit and two ticks after
  * a fault on the path of the heartbeats, and a client whose own timer is late. */
 #include "sim/zk/checks/zk_checks.h"
+#include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_probes.h"
 
 #include <string.h>
@@ -126,7 +127,7 @@ static bool must_be_heard(const struct zk_run *zk, const struct zk_session *sess
     const struct zk_client *client = &zk->clients[session->client];
 
     return client->session == session->id && sends_heartbeats(zk, client, timeout_us) &&
-           !is_unheard(zk, session, process, timeout_us);
+           !zk_identity_is_refused(zk, client) && !is_unheard(zk, session, process, timeout_us);
 }
 
 /* A forged record may have told the client another timeout or session than the server has. */
