@@ -5,6 +5,7 @@
 #include "sim/programs/layer/layer.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
+#include "sim/search/random/world_text.h"
 
 #include <inttypes.h>
 
@@ -145,9 +146,9 @@ static void write_ending(struct explore *explore, bool recovery)
     if (explore->own_ending < explore->scenario->line_count) {
         put_own_ending(explore, out);
     } else {
-        /* A process may still exit because of the last fault, so all are started twice. */
-        put(out, INDENT "heal\n" INDENT "repair all\n" INDENT "start everyone\n" INDENT
-                        "resume everyone\nat +1s    start all\n");
+        put(out, INDENT);
+        world_text_put_repairs(out, "everyone");
+        put(out, "at +1s    start all\n"); /* a server may still exit because of the last fault */
         if (recovery && maker != NULL && maker->write_recovery != NULL) {
             maker->write_recovery(explore->scenario, out);
         }

@@ -93,25 +93,48 @@ void random_put_warmup(const struct random_ask *ask, const char *until, struct b
     draws_put(out, own != NULL && own->waived ? " optional\n" : "\n");
 }
 
+/* A line of the template with its choices resolved, or nothing if this world omits it. The result
+ * is valid until the next words are printed. */
+static struct span resolve(struct world *world, const char *line)
+{
+    struct bytes *room = &world->text.omitted;
+
+    bytes_clear(room);
+    (void)random_line(&world->draws, line, world->calm_ms * 1000, room);
+    world->out->failed = world->out->failed || room->failed;
+    return span_make(room->at, room->len == 0 ? 0 : room->len - 1);
+}
+
+/* The time after `head` in a resolved line of the template; -1 if it has none. */
+static int64_t time_after(const char *head, struct span line)
+{
+    size_t len = 0;
+    int64_t time_us;
+
+    if (!span_has_prefix(line, head)) {
+        return -1;
+    }
+    line = text_trim(span_make(line.at + strlen(head), line.len - strlen(head)));
+    while (len < line.len && line.at[len] > ' ') {
+        len++;
+    }
+    return scn_read_time(span_make(line.at, len), false, &time_us) ? time_us : -1;
+}
+
 /* "run 10s": the duration of the faults. */
 static uint64_t choose_length(struct world *world)
 {
     const struct scenario *base = world->ask->base;
     uint64_t calm_ms = draws_spread(&world->draws, 2000, 20000);
-    int64_t time_us = 0;
 
     for (const char *const *line = world->guest->worlds; *line != NULL; line++) {
-        if (strncmp(*line, "run ", 4) == 0) {
-            bytes_clear(world->out);
-            (void)random_line(&world->draws, *line, 0, world->out);
-            if (world->out->len > 5 &&
-                scn_read_time(span_make(world->out->at + 4, world->out->len - 5), false,
-                              &time_us)) {
-                calm_ms = time_us < 1000 ? 2 : (uint64_t)time_us / 1000 + 1;
-            }
+        const int64_t time_us =
+            strncmp(*line, "run ", 4) == 0 ? time_after("run ", resolve(world, *line)) : -1;
+
+        if (time_us >= 0) {
+            calm_ms = time_us < 1000 ? 2 : (uint64_t)time_us / 1000 + 1;
         }
     }
-    bytes_clear(world->out);
     return base != NULL && base->run != NULL ? base->run->time_us / 1000 + 2 : calm_ms;
 }
 
@@ -127,6 +150,17 @@ static void choose_calm(struct world *world)
 
         world->calm_ms = calm_ms > world->calm_ms ? calm_ms : world->calm_ms;
     }
+}
+
+static void write_template_line(struct world *world, const char *line, bool late)
+{
+    const struct span resolved = resolve(world, line);
+    const int64_t deadline_us = late ? time_after("within ", resolved) : -1;
+
+    if (resolved.len > 0) {
+        random_copy_line(world, resolved);
+    }
+    world->deadlines_ms += deadline_us > 0 ? (uint64_t)deadline_us / 1000 : 0;
 }
 
 static void write_template(struct world *world, bool late)
@@ -146,7 +180,7 @@ static void write_template(struct world *world, bool late)
         } else if (world->form == FORM_DENSE && span_has_suffix(span_text(line), " verify")) {
             draws_put(world->out, "at +0s    verify spread\n");
         } else {
-            (void)random_line(&world->draws, line, world->calm_ms * 1000, world->out);
+            write_template_line(world, line, late);
         }
     }
 }
@@ -221,9 +255,9 @@ static void write_clock_repair(struct world *world)
     }
 }
 
-static struct world begin(const struct random_ask *ask, struct bytes *out)
+static struct world begin(const struct random_ask *ask)
 {
-    struct world world = {.ask = ask, .guest = ask->guest, .draws = draws_of(ask), .out = out};
+    struct world world = {.ask = ask, .guest = ask->guest, .draws = draws_of(ask)};
 
     ENSURE(ask->seed != 0 && ask->profile < PROFILES && ask->guest->worlds != NULL);
     if (ask->rounds == 0) {
@@ -238,7 +272,7 @@ static struct world begin(const struct random_ask *ask, struct bytes *out)
 
 static uint64_t kinds_of(const struct random_ask *ask)
 {
-    return begin(ask, NULL).kinds;
+    return begin(ask).kinds;
 }
 
 /* A process may exit because of the last fault. Also, a late message takes up to twenty times the
@@ -252,20 +286,40 @@ static uint64_t settle_ms(const struct world *world)
                                                         : time_ms;
 }
 
-/* Write the lines that come before the faults. The names of the world point into the result. */
-static struct scenario *write_cluster(struct world *world)
+/* Only the parser knows which processes the lines of the user and of the template define. */
+static struct scenario *parse_setup(const struct world *world)
 {
+    const struct random_ask *ask = world->ask;
     struct scenario *scenario = NULL;
+    struct bytes text;
 
+    bytes_init(&text, world->out->mem);
+    world_text_print(&world->text, world->guest->name, &text);
+    (void)scenario_parse_in(&(struct scn_setting){&ask->guest, 1, ask->traits}, "world",
+                            bytes_span(&text), &scenario);
+    bytes_drop(&text);
+    return scenario;
+}
+
+/* Write the lines that come before the faults. The names of the world point into the result. */
+static struct scenario *write_cluster(struct world *world, struct mem *mem)
+{
+    struct scenario *scenario;
+
+    world_text_init(&world->text, mem);
+    bytes_init(&world->workload, mem);
+    bytes_init(&world->rates, mem);
+    world->out = &world->text.sections[WORLD_SETUP];
     choose_calm(world);
-    random_put_base(world->ask->base, false, world->out);
+    random_copy_base(world, false);
     write_template(world, false);
     if (world->form != FORM_SCATTERED) {
         random_add_load(world);
     }
-    random_take_words(world->ask, world->out); /* they may change the set of processes */
-    (void)scenario_parse_in(&(struct scn_setting){&world->ask->guest, 1, world->ask->traits},
-                            "world", bytes_span(world->out), &scenario);
+    if (world->ask->with != NULL) { /* it may change the set of processes */
+        random_add_options(world->ask->with, &world->text.options);
+    }
+    scenario = parse_setup(world);
     if (scenario != NULL && scenario->error_count == 0) {
         learn_names(world, scenario);
         learn_options(world, scenario);
@@ -277,37 +331,35 @@ static struct scenario *write_cluster(struct world *world)
     return scenario;
 }
 
-struct twins_space random_space(const struct random_ask *ask, struct bytes *text)
+/* Give the words to the set-up line that begins with `head`, and release them. */
+static void complete_line(struct world *world, const char *head, struct bytes *words)
 {
-    struct world world = begin(ask, text);
+    struct bytes *setup = &world->text.sections[WORLD_SETUP];
 
-    scenario_drop(write_cluster(&world));
-    return random_space_of(&world);
+    bytes_u8(words, 0);
+    if (words->failed) {
+        setup->failed = true;
+    } else if (words->len > 1) {
+        (void)random_add_words(head, (const char *)words->at + 1, setup);
+    }
+    bytes_drop(words);
 }
 
-/* The time allowed for the lines after the faults. Long deadlines extend it, since the end of the
- * run would otherwise fail them early. */
-static uint64_t time_allowed_ms(struct span lines)
+static void finish(struct world *world, struct bytes *out)
 {
-    uint64_t sum_ms = 0;
+    complete_line(world, "workload", &world->workload);
+    complete_line(world, "fuzz", &world->rates);
+    world_text_finish(&world->text, world->guest->name, out);
+}
 
-    for (size_t at = 0; at + 7 < lines.len; at++) {
-        struct span rest;
-        size_t len = 0;
-        int64_t time_us = 0;
+struct twins_space random_space(const struct random_ask *ask, struct bytes *text)
+{
+    struct world world = begin(ask);
 
-        if ((at > 0 && lines.at[at - 1] != '\n') || memcmp(lines.at + at, "within ", 7) != 0) {
-            continue;
-        }
-        rest = text_trim(span_make(lines.at + at + 7, lines.len - at - 7));
-        while (len < rest.len && rest.at[len] > ' ') {
-            len++;
-        }
-        if (scn_read_time(span_make(rest.at, len), false, &time_us)) {
-            sum_ms += (uint64_t)time_us / 1000;
-        }
-    }
-    return WORLD_LIMIT_MS + (sum_ms > WORLD_LIMIT_MS / 2 ? sum_ms : 0);
+    scenario_drop(write_cluster(&world, text->mem));
+    bytes_clear(text);
+    finish(&world, text);
+    return random_space_of(&world);
 }
 
 static uint32_t properties_of(const struct world *world)
@@ -334,13 +386,13 @@ static void write_scattered(struct world *world)
 
 void random_put_repairs(struct world *world)
 {
-    draws_put(world->out,
-              "heal\n          repair all\n          start all\n          resume all\n");
+    world_text_put_repairs(world->out, "all");
     write_clock_repair(world);
 }
 
 static void write_repairs(struct world *world)
 {
+    world->out = &world->text.sections[WORLD_REPAIRS];
     random_put_at(world, world->calm_ms);
     random_put_repairs(world);
     random_put_at(world, world->calm_ms + settle_ms(world));
@@ -358,6 +410,7 @@ void random_put_restarts(struct world *world)
 /* The faults and their repairs. The lines of the ending continue the last sequence. */
 static void write_faults(struct world *world)
 {
+    world->out = &world->text.sections[WORLD_TIMELINE];
     if (world->ask->rounds > 0) {
         random_write_schedule(world);
     } else if (world->form == FORM_SCATTERED) {
@@ -377,11 +430,11 @@ static void write_faults(struct world *world)
 /* What must hold after the repairs. */
 static void write_ending(struct world *world)
 {
-    const size_t from = world->out->len;
     const bool dense = world->form == FORM_DENSE && world->servers > 0;
     uint64_t run_ms = world->calm_ms;
 
-    random_put_base(world->ask->base, true, world->out);
+    world->out = &world->text.sections[WORLD_RECOVERY];
+    random_copy_base(world, true);
     if (dense) {
         random_write_survival(world);
     }
@@ -389,22 +442,24 @@ static void write_ending(struct world *world)
     if (dense && random_write_restart(world)) {
         write_template(world, true);
     }
-    run_ms += time_allowed_ms(bytes_tail(world->out, from));
+    /* Long deadlines extend the run, since its end would otherwise fail them early. */
+    run_ms += WORLD_LIMIT_MS + (world->deadlines_ms > WORLD_LIMIT_MS / 2 ? world->deadlines_ms : 0);
     run_ms += world->ask->traits.has_programs ? settle_ms(world) : 0;
     (void)random_put_if(world, 0, "at +0s    end\nrun       #ms\n", &run_ms);
 }
 
 static void write_world(const struct random_ask *ask, struct bytes *out)
 {
-    struct world world = begin(ask, out);
-    struct scenario *scenario = write_cluster(&world);
+    struct world world = begin(ask);
+    struct scenario *scenario = write_cluster(&world, out->mem);
 
-    random_put_warmup(ask, until_formed(ask), out);
+    random_put_warmup(ask, until_formed(ask), world.out);
     random_write_rates(&world);
     if (world.servers > 0) { /* otherwise the caller reports the invalid lines */
         write_faults(&world);
     }
     write_ending(&world);
+    finish(&world, out);
     scenario_drop(scenario);
 }
 
@@ -473,7 +528,9 @@ void random_write(const struct random_ask *ask, struct bytes *out)
         (void)random_add_words("cluster", watchdog_word(ask), out);
     }
     choose_features(ask, out);
-    random_take_words(ask, out);
+    if (ask->with != NULL) {
+        (void)random_add_words("cluster", ask->with, out);
+    }
     text_init(&words, room, sizeof(room));
     text_str(&words, "triggers=optional");
     if (ask->seeded) {

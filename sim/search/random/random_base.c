@@ -5,23 +5,45 @@
 
 #define BACK_OFF_MAX_MS 120000u /* of TCP in Linux */
 
+/* The text of a line if it belongs to the time after the faults, or to the other; else empty. */
+static struct span text_of(const struct scenario *base, const struct scn_line *line, bool late)
+{
+    const struct scn_line *head = line->kind == SCN_ACTION ? &base->lines[line->parent] : line;
+    const uint8_t *text_end = base->text.at + base->text.len;
+    const uint8_t *from;
+    const uint8_t *end;
+
+    if (line->kind == SCN_RUN || line->kind == SCN_WARMUP || line->token_count == 0 ||
+        (head->kind == SCN_WITHIN) != late) {
+        return (struct span){0};
+    }
+    from = line->tokens[0].text.at - (line->tokens[0].column - 1);
+    end = memchr(from, '\n', (size_t)(text_end - from));
+    return span_make(from, (size_t)((end == NULL ? text_end : end) - from));
+}
+
 void random_put_base(const struct scenario *base, bool late, struct bytes *out)
 {
     for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
-        const struct scn_line *line = &base->lines[i];
-        const struct scn_line *head = line->kind == SCN_ACTION ? &base->lines[line->parent] : line;
-        const uint8_t *text_end = base->text.at + base->text.len;
-        const uint8_t *from;
-        const uint8_t *end;
+        const struct span text = text_of(base, &base->lines[i], late);
 
-        if (line->kind == SCN_RUN || line->kind == SCN_WARMUP || line->token_count == 0 ||
-            (head->kind == SCN_WITHIN) != late) {
-            continue;
+        bytes_raw(out, text.at, text.len);
+        draws_put(out, text.len > 0 ? "\n" : "");
+    }
+}
+
+void random_copy_base(struct world *world, bool late)
+{
+    const struct scenario *base = world->ask->base;
+
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_line *line = &base->lines[i];
+        const struct span text = text_of(base, line, late);
+
+        if (text.len > 0) {
+            random_copy_line(world, text);
+            world->deadlines_ms += line->kind == SCN_WITHIN ? line->time_us / 1000 : 0;
         }
-        from = line->tokens[0].text.at - (line->tokens[0].column - 1);
-        end = memchr(from, '\n', (size_t)(text_end - from));
-        bytes_raw(out, from, (size_t)((end == NULL ? text_end : end) - from));
-        bytes_u8(out, '\n');
     }
 }
 
@@ -147,33 +169,11 @@ static bool sets_rate(const struct scenario *base, struct span key)
     return false;
 }
 
-void random_write_rates(struct world *world)
+bool random_base_leaves_rate(const struct scenario *base, const char *key)
 {
-    const struct scn_line *own = own_line(world->ask);
-    const size_t from = world->out->len;
-    char generated[300];
-    char added[sizeof(generated)];
-    struct text text;
-
-    random_write_fuzz_line(world);
-    if (own == NULL) {
-        return;
-    }
-    text_init(&text, generated, sizeof(generated));
-    text_span(&text, text_trim(bytes_tail(world->out, from)));
-    world->out->len = from;
-    text_init(&text, added, sizeof(added));
-    for (const char *word = strchr(generated, ' '); word != NULL; word = strchr(word, ' ')) {
-        struct span key;
-
-        word += strspn(word, " ");
-        key = span_make(word, strcspn(word, "="));
-        if (!sets_rate(world->ask->base, key) &&
-            !(ends_at_heal(key) && has_lasting_rates(world->ask->base, own))) {
-            text_format(&text, "%.*s ", (int)strcspn(word, " "), word);
-        }
-    }
-    (void)random_add_words("fuzz", added, world->out);
+    return base == NULL || base->fuzz == NULL ||
+           (!sets_rate(base, span_text(key)) &&
+            !(ends_at_heal(span_text(key)) && has_lasting_rates(base, base->fuzz)));
 }
 
 /* The longest duration of one kind of its faults; 0 if it has none of them. */
@@ -196,15 +196,12 @@ void random_fit_own_faults(struct world *world)
     const struct scn_arg *args = own != NULL && scenario_fuzz_is_timed(own) ? own->args : NULL;
     uint64_t to_ms = world->calm_ms;
     uint64_t for_ms;
-    char room[64];
-    struct text words;
 
     if (args == NULL) {
         return;
     }
     if (world->form == FORM_CALIBRATION) {
-        (void)random_add_words("fuzz", "crash=0 cut=0 pause=0 break=0 from=0s quiet=0s",
-                               world->out);
+        draws_put(&world->rates, " crash=0 cut=0 pause=0 break=0 from=0s quiet=0s");
         return;
     }
     if (args[SCN_FUZZ_TO].given) {
@@ -218,12 +215,12 @@ void random_fit_own_faults(struct world *world)
     for_ms = later(for_ms, longest_ms(&args[SCN_FUZZ_PAUSE], &args[SCN_FUZZ_PAUSE_FOR]));
     world->calm_ms =
         later(world->calm_ms, to_ms + for_ms + (uint64_t)args[SCN_FUZZ_QUIET].number / 1000);
-    text_init(&words, room, sizeof(room));
-    text_format(&words, "to=%llums quiet=0s", (unsigned long long)to_ms);
-    (void)random_add_words("fuzz", room, world->out);
+    draws_put(&world->rates, " to=");
+    draws_put_u64(&world->rates, to_ms);
+    draws_put(&world->rates, "ms quiet=0s");
     if (world->form == FORM_SCATTERED && !random_base_replaces(world->ask->base, "workload")) {
-        text_init(&words, room, sizeof(room));
-        text_format(&words, "until=%llums", (unsigned long long)world->calm_ms);
-        (void)random_add_words("workload", room, world->out);
+        draws_put(&world->workload, " until=");
+        draws_put_u64(&world->workload, world->calm_ms);
+        draws_put(&world->workload, "ms");
     }
 }

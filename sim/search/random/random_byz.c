@@ -381,15 +381,3 @@ void random_write_byz(void *context)
     }
     attack_end(&attack);
 }
-
-uint64_t random_byz_impossible(const struct random_ask *ask)
-{
-    const struct guest *guest = ask->guest;
-    uint64_t kinds = guest->streams_only ? BIT(ECHO) | BIT(RELAY) | BIT(LAG) : 0;
-    bool layouts = guest->byzantine != NULL && guest->byzantine->layout_count > 0;
-
-    if (ask->traits.messages_are_opaque) {
-        return KINDS_MUTATION & ~BIT(AMNESIA);
-    }
-    return kinds | (layouts ? 0 : BIT(CERTIFICATE) | BIT(IMPERSONATE));
-}

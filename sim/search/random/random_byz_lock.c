@@ -74,7 +74,7 @@ void attack_write_lock(struct attack *attack)
     uint32_t quorum = (world->servers + world->tolerated) / 2 + 1;
     uint64_t others = attack_honest(attack);
     uint64_t late = 0;
-    size_t len = world->out->len;
+    struct bytes *out = random_keep_if(world, BIT(ROUND_CUT));
     uint32_t missed;
     uint32_t hidden;
     uint32_t alone;
@@ -98,6 +98,6 @@ void attack_write_lock(struct attack *attack)
         draws_put(world->out, " -> all");
         put_types(world, hidden, SCN_ROUND_RECORDS_MAX);
     }
-    world->out->len = random_has(world, BIT(ROUND_CUT)) ? world->out->len : len;
+    world->out = out;
     attack->round++; /* the Byzantine nodes act in the next round */
 }

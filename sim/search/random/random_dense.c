@@ -133,18 +133,14 @@ static bool may_add_writes(const struct world *world)
 
 void random_add_load(struct world *world)
 {
-    char room[24];
-    struct text word;
-
     random_part_enter(&world->draws, PART_DENSE_LOAD);
     if (!may_add_writes(world) || (world->form == FORM_DENSE &&
                                    (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
         return;
     }
-    text_init(&word, room, sizeof(room));
-    text_str(&word, "load=");
-    text_u64(&word, world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 63) : 10);
-    (void)random_add_words("workload", room, world->out);
+    draws_put(&world->workload, " load=");
+    draws_put_u64(&world->workload,
+                  world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 63) : 10);
 }
 
 /* ---- the episodes ---- */
@@ -190,8 +186,8 @@ void random_write_episodes(struct world *world)
     if (locking) {
         series_put_faulty_nodes(world);
     }
-    (void)random_put_if(world, 0, "at #ms\n", &from_ms);
-    series.open_at = world->out->len;
+    (void)random_put_if(world, 0, "at #ms", &from_ms);
+    series.open = true;
     for (uint32_t i = 0; i < EPISODES_MAX && series.expected_ms < plan.length_ms; i++) {
         random_part_enter_variant(&world->draws, PART_EPISODES, i);
         if (locking) {
@@ -200,6 +196,7 @@ void random_write_episodes(struct world *world)
             series_put_episode(&series);
         }
     }
+    world->out = &world->text.sections[WORLD_REPAIRS];
     wait_until(&series, timed ? world->calm_ms : 0);
     series_begin_action(&series);
     random_put_repairs(world);
@@ -222,6 +219,8 @@ void random_write_survival(struct world *world)
         random_has(world, BIT(CRASH) | BIT(CUT))) {
         random_part_enter(&world->draws, PART_SURVIVAL);
         series_put_survival(&series);
+        series_end_line(&series);
+        world->deadlines_ms += series.most_ms;
     }
 }
 

@@ -3,63 +3,50 @@
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
 
-static const struct {
+struct fault_row {
     enum kind kind;
     const char *words;
-} faults[] = {
-    {KIND_CRASH, "crash <server><power> for [5ms..5s]"},
-    {KIND_CRASH, "crash <server><power> for [5ms..5s]"},
-    {KIND_CRASH, "crash all<power> for [5ms..1s]"},
-    {KIND_PAUSE, "pause <server> for [5ms..5s]"},
-    {KIND_CUT, "cut <link> for [5ms..5s]"},
-    {KIND_CUT, "isolate <server> for [5ms..5s]"},
-    {KIND_HOLD, "hold <link> for [5ms..5s]"},
-    {KIND_BREAK, "break <link>"},
-    {KIND_SLOW_LINK, "delay <link> [1ms..50ms]..[60ms..900ms] for [200ms..3s]"},
-    {KIND_LATE, "late <link> [5..40]% for [200ms..5s]"},
-    {KIND_LOSE, "drop <link> [5..100]% for [50ms..3s]"},
-    {KIND_DISK_ERROR, "eio <server> for [5ms..2s]"},
-    {KIND_DISK_FULL, "full <server> for [5ms..2s]"},
-    {KIND_DISK_STUCK, "stuck <server> for [5ms..3s]"},
-    {KIND_DISK_SLOW, "slow <server> [1ms..30ms]..[40ms..800ms] for [200ms..3s]"},
-    {KIND_SYNC_FAILS, "fail-fsync <server> for [5ms..1s]"},
-    {KIND_CLOCK_JUMP, "jump <server> +[10ms..10m]"},
-    {KIND_CLOCK_JUMP, "jump <server> -[10ms..10m]"},
-    {KIND_CLOCK_DRIFT, "drift <server> +[100..50000]ppm"},
-    {KIND_CLOCK_DRIFT, "drift <server> -[100..50000]ppm"},
-    {KIND_CLOCK_STOPS, "freeze-clock <server> for [50ms..8s]"},
-    {KIND_MEMORY, "starve <server> nth=[1..300] for [500ms..5s]"},
+    /* The repairs do not end every fault. Such a row has the range of its duration here. */
+    uint64_t least_ms, most_ms;
+};
+#define UNTIL_CALM .least_ms = UINT32_MAX, .most_ms = UINT32_MAX
+
+static const struct fault_row faults[] = {
+    {KIND_CRASH, .words = "crash <server><power> for [5ms..5s]"},
+    {KIND_CRASH, .words = "crash <server><power> for [5ms..5s]"},
+    {KIND_CRASH, .words = "crash all<power> for [5ms..1s]"},
+    {KIND_PAUSE, .words = "pause <server> for [5ms..5s]"},
+    {KIND_CUT, .words = "cut <link> for [5ms..5s]"},
+    {KIND_CUT, .words = "isolate <server> for [5ms..5s]"},
+    {KIND_HOLD, .words = "hold <link> for [5ms..5s]"},
+    {KIND_BREAK, .words = "break <link>"},
+    {KIND_SLOW_LINK, .words = "delay <link> [1ms..50ms]..[60ms..900ms] for [200ms..3s]"},
+    {KIND_LATE, .words = "late <link> [5..40]% for [200ms..5s]"},
+    {KIND_LOSE, .words = "drop <link> [5..100]% for [50ms..3s]"},
+    {KIND_DISK_ERROR, .words = "eio <server> for [5ms..2s]"},
+    {KIND_DISK_FULL, .words = "full <server> for [5ms..2s]"},
+    {KIND_DISK_STUCK, .words = "stuck <server> for [5ms..3s]"},
+    {KIND_DISK_SLOW, .words = "slow <server> [1ms..30ms]..[40ms..800ms] for [200ms..3s]"},
+    {KIND_SYNC_FAILS, .words = "fail-fsync <server> for [5ms..1s]"},
+    {KIND_CLOCK_JUMP, .words = "jump <server> +[10ms..10m]"},
+    {KIND_CLOCK_JUMP, .words = "jump <server> -[10ms..10m]"},
+    {KIND_CLOCK_DRIFT, .words = "drift <server> +[100..50000]ppm", UNTIL_CALM},
+    {KIND_CLOCK_DRIFT, .words = "drift <server> -[100..50000]ppm", UNTIL_CALM},
+    {KIND_CLOCK_STOPS, .words = "freeze-clock <server>", .least_ms = 50, .most_ms = 8000},
+    {KIND_MEMORY, .words = "starve <server> nth=[1..300]", .least_ms = 500, .most_ms = 5000},
 };
 
-/* The repairs at the end of the faults do not end these, so they must end by themselves. */
-#define KINDS_LASTING (BIT(CLOCK_DRIFT) | BIT(CLOCK_STOPS) | BIT(MEMORY))
-
-/* Shorten the fault in the line that begins at `line`, so that it lasts at most `most_ms`. */
-static void limit_duration(struct world *world, size_t line, uint64_t most_ms)
+static void put_duration(struct world *world, const struct fault_row *row, uint64_t left_ms)
 {
-    struct bytes *out = world->out;
-    size_t word = out->len;
-    int64_t time_us;
+    const uint64_t for_ms = draws_spread(&world->draws, row->least_ms, row->most_ms);
 
-    while (word > line && out->at[word - 1] != ' ') {
-        word--;
-    }
-    if (!scn_read_time(bytes_tail(out, word), false, &time_us)) {
-        draws_put(out, " for ");
-    } else if ((uint64_t)time_us > most_ms * 1000) {
-        out->len = word;
-    } else {
-        return;
-    }
-    draws_put_u64(out, most_ms);
-    draws_put(out, "ms");
+    (void)random_put_if(world, 0, " for #ms", NUMBERS(for_ms < left_ms ? for_ms : left_ms));
 }
 
 static void put_fault(struct world *world, enum kind kind, uint64_t at_ms)
 {
     uint32_t rows[ARRAY_COUNT(faults)];
     uint32_t count = 0;
-    size_t line = world->out->len;
 
     for (uint32_t i = 0; i < ARRAY_COUNT(faults); i++) {
         if (faults[i].kind == kind &&
@@ -68,10 +55,12 @@ static void put_fault(struct world *world, enum kind kind, uint64_t at_ms)
         }
     }
     if (count > 0) {
+        const struct fault_row *row = &faults[rows[draws_below(&world->draws, count)]];
+
         random_put_at(world, at_ms);
-        random_put(world, faults[rows[draws_below(&world->draws, count)]].words);
-        if ((KINDS_LASTING >> kind & 1) != 0) {
-            limit_duration(world, line, world->calm_ms - at_ms);
+        random_put(world, row->words);
+        if (row->most_ms > 0) {
+            put_duration(world, row, world->calm_ms - at_ms);
         }
         draws_put(world->out, "\n");
     }
@@ -122,37 +111,60 @@ void random_write_faults(void *context)
 
 /* ---- faults that are decided separately for each message, sync and power loss ---- */
 
-static void put_parameter(struct world *world, uint64_t kind, const char *words)
+/* The value is drawn even if it is not used, so that the other rates stay the same. */
+static void put_rate(struct world *world, uint64_t kinds, const char *key, const char *value)
 {
-    bool some = draws_one_in(&world->draws, 2);
-    size_t len = world->out->len;
+    struct bytes *out = random_keep_if(world, kinds);
 
-    /* Lossy links would keep a dense world from the healthy periods that its episodes need. */
-    if (world->form == FORM_DENSE && (kind & (BIT(LOSE) | BIT(BREAK))) != 0) {
-        return;
+    if (!random_base_leaves_rate(world->ask->base, key)) {
+        world->out = &world->text.omitted;
     }
-    if (some && (world->drawn & kind) != 0) { /* so that `omit` does not change the other rates */
-        random_put(world, words);
-        world->out->len = random_has(world, kind) ? world->out->len : len;
-    }
+    draws_put(world->out, " ");
+    draws_put(world->out, key);
+    draws_put(world->out, "=");
+    random_put(world, value);
+    world->out = out;
 }
 
-void random_write_fuzz_line(struct world *world)
+static void put_rates(struct world *world)
 {
+    static const struct {
+        uint64_t kind;
+        const char *key, *value;
+    } rates[] = {
+        {BIT(LOSE), "lose", "[1..20]%"},        {BIT(DOUBLE), "dup", "[1..20]%"},
+        {BIT(REORDER), "reorder", "[1..20]%"},  {BIT(LATE), "late", "[1..5]%"},
+        {BIT(BREAK), "reset", "[50..1000]ppm"}, {BIT(CUT), "chop", "[1..20]%"},
+        {BIT(POWER), "keep", "[1..100]%"},      {BIT(TEAR), "tear", "[1..100]%"},
+    };
+    /* Lossy links would keep a dense world from the healthy periods that its episodes need. */
+    const uint64_t kinds =
+        world->drawn & (world->form == FORM_DENSE ? ~(BIT(LOSE) | BIT(BREAK)) : UINT64_MAX);
+
+    put_rate(world, 0, "delay", "[50us..500us]..[600us..20ms]");
+    put_rate(world, 0, "sync", "[50us..500us]..[600us..40ms]");
+    for (uint32_t i = 0; i < ARRAY_COUNT(rates); i++) {
+        if (draws_one_in(&world->draws, 2) && (kinds & rates[i].kind) != 0) {
+            put_rate(world, rates[i].kind, rates[i].key, rates[i].value);
+        }
+    }
+    put_rate(world, 0, "until", "heal");
+}
+
+void random_write_rates(struct world *world)
+{
+    struct bytes *out = world->out;
+
+    if (world->ask->base == NULL || world->ask->base->fuzz == NULL) {
+        draws_put(out, "fuzz      \n");
+    }
+    world->out = &world->rates;
     random_part_enter(&world->draws, PART_RATES);
     if (world->form == FORM_CALIBRATION) {
-        draws_put(world->out, "fuzz      delay=200us..2ms sync=200us..4ms\n");
-        return;
+        put_rate(world, 0, "delay", "200us..2ms");
+        put_rate(world, 0, "sync", "200us..4ms");
+    } else {
+        put_rates(world);
     }
-    random_put(world,
-               "fuzz      delay=[50us..500us]..[600us..20ms] sync=[50us..500us]..[600us..40ms]");
-    put_parameter(world, BIT(LOSE), " lose=[1..20]%");
-    put_parameter(world, BIT(DOUBLE), " dup=[1..20]%");
-    put_parameter(world, BIT(REORDER), " reorder=[1..20]%");
-    put_parameter(world, BIT(LATE), " late=[1..5]%");
-    put_parameter(world, BIT(BREAK), " reset=[50..1000]ppm");
-    put_parameter(world, BIT(CUT), " chop=[1..20]%");
-    put_parameter(world, BIT(POWER), " keep=[1..100]%");
-    put_parameter(world, BIT(TEAR), " tear=[1..100]%");
-    draws_put(world->out, " until=heal\n");
+    world->out = out;
 }

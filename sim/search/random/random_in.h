@@ -12,7 +12,7 @@ void random_choose(struct draws *draws, struct span choice, uint64_t calm_us, st
 /* Add `with` to the line that begins with `head`, replacing words with the same keys. False if
  * there is no such line. */
 bool random_add_words(const char *head, const char *with, struct bytes *world);
-/* Add ask->with to the cluster line. A world without that line gets one. */
-void random_take_words(const struct random_ask *ask, struct bytes *world);
+/* The same for the options of a world_text. */
+void random_add_options(const char *with, struct bytes *options);
 
 #endif

@@ -1,5 +1,4 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
-#include "base/array.h"
 #include "sim/byzantine.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
@@ -9,7 +8,7 @@
 #define SCATTERED_EVERY 4u /* of the seeds of programs, beginning with the first */
 
 const char *const random_kind_names[] = {
-#define X(name, text) text,
+#define X(name, text, ...) text,
     KIND_MAP(X)
 #undef X
         NULL};
@@ -30,24 +29,27 @@ static const uint64_t profile_kinds[PROFILES] = {
     [PROFILE_TWINS] = BIT(TWIN) | BIT(ROUND_CUT),
 };
 
-/* Each of these kinds is a stronger form of others. A protocol that does not tolerate one of the
- * others does not tolerate it either. */
-static const struct {
-    uint64_t kind, others;
-} stronger[] = {
-    {BIT(STRAGGLER), BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER)},
-    {BIT(LATE_COPY), BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER) | BIT(DOUBLE)},
-    {BIT(BURST), BIT(CRASH) | BIT(EVENT)},
-    {BIT(SYNC_LIES), BIT(POWER)},
-    {BIT(SUCCESSION), BIT(EVENT)},
+static const struct kind_row rows[KIND_COUNT] = {
+#define X(name, text, ...) {__VA_ARGS__},
+    KIND_MAP(X)
+#undef X
 };
+
+/* The kinds of `wanted` displace no others. */
+static void list_rules(uint64_t wanted, struct kind_rule rules[KIND_COUNT])
+{
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        rules[kind] = rows[kind].rule;
+        rules[kind].displaces = (wanted >> kind & 1) != 0 ? 0 : rules[kind].displaces;
+    }
+}
 
 static uint64_t with_stronger(uint64_t kinds)
 {
-    for (uint32_t i = 0; i < ARRAY_COUNT(stronger); i++) {
-        kinds |= (kinds & stronger[i].others) != 0 ? stronger[i].kind : 0;
-    }
-    return kinds;
+    struct kind_rule rules[KIND_COUNT];
+
+    list_rules(0, rules);
+    return kind_rules_omit(rules, KIND_COUNT, kinds);
 }
 
 uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit)
@@ -171,20 +173,14 @@ bool random_template_warning(const struct guest *guest, struct text *why)
 
 static uint64_t excepted(const struct guest *guest, const struct traits *traits)
 {
-    const uint64_t forgeries = BIT(ALTER) | BIT(EQUIVOCATE) | BIT(COPY) | BIT(CERTIFICATE) |
-                               BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(AMNESIA) | BIT(TWIN);
-    /* Apache does not fsync its snapshots or directories, and may hang after a disk error. */
-    const uint64_t of_disks = traits->has_apache ? BIT(POWER) | BIT(TEAR) | BIT(DISK_ERROR) |
-                                                       BIT(DISK_FULL) | BIT(SYNC_FAILS)
-                                                 : 0;
-    struct span unknown;
-    uint64_t kinds = with_stronger(listed(guest, "except", UINT64_MAX, &unknown) | of_disks);
+    uint64_t named = listed(guest, "except", UINT64_MAX, &(struct span){0});
+    uint64_t kinds = 0;
 
-    /* In a template, these words keep the wider meaning that they had before the other kinds. */
-    kinds |= (kinds & BIT(LIE)) != 0 ? forgeries : 0;
-    kinds |= (kinds & BIT(REPLAY)) != 0 ? BIT(DUPLICATE) : 0;
-    kinds |= (kinds & BIT(WITHHOLD)) != 0 ? BIT(LAG) : 0;
-    return kinds | ((kinds & BIT(CUT)) != 0 ? BIT(ROUND_CUT) : 0);
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        named |= rows[kind].breaks_apache && traits->has_apache ? 1ull << kind : 0;
+        kinds |= (rows[kind].part_of & named) != 0 ? 1ull << kind : 0;
+    }
+    return kinds | with_stronger(named);
 }
 
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind)
@@ -206,32 +202,49 @@ bool random_tests_locking(const struct random_ask *ask)
            guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
 }
 
+static uint32_t offers_of(const struct random_ask *ask)
+{
+    const struct guest *guest = ask->guest;
+    const bool layouts = guest->byzantine != NULL && guest->byzantine->layout_count > 0;
+
+    return (ask->traits.has_programs ? HAS_PROGRAMS : 0u) |
+           (guest->streams_only ? 0u : HAS_DATAGRAMS) |
+           (ask->traits.messages_are_opaque ? 0u : HAS_FIELDS) | (layouts ? HAS_LAYOUTS : 0u) |
+           (random_leading_role(guest) != NULL ? HAS_LEADER : 0u) |
+           (random_membership_verbs(guest, (const char *[2]){0}) ? HAS_MEMBERSHIP : 0u) |
+           (guest->buggify_site_count > 0 ? HAS_BUGGIFY_SITES : 0u) |
+           (random_has_own_faults(ask) ? 0u : HAS_NO_OWN_FAULTS);
+}
+
+static uint64_t kinds_of_profile(const struct random_ask *ask)
+{
+    uint64_t kinds = profile_kinds[ask->profile];
+
+    if (ask->profile == PROFILE_ALL || ask->profile == PROFILE_DISK) {
+        kinds |= listed(ask->guest, "also", KINDS_DAMAGE, &(struct span){0});
+    }
+    if ((ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL) ||
+        random_tests_locking(ask)) {
+        kinds |= BIT(EPISODE);
+    }
+    return kinds | (ask->profile == PROFILE_QUIET ? 0 : BIT(BUGGIFY));
+}
+
 /* The kinds that can occur in a world of this guest and profile. */
 static uint64_t possible(const struct random_ask *ask)
 {
-    const struct guest *guest = ask->guest;
-    uint64_t kinds = profile_kinds[ask->profile] & ~BIT(BUGGIFY);
-    struct span unknown;
+    const uint32_t offers = offers_of(ask);
+    uint64_t kinds = kinds_of_profile(ask) & ~excepted(ask->guest, &ask->traits);
 
-    if (ask->profile == PROFILE_ALL || ask->profile == PROFILE_DISK) {
-        kinds |= listed(guest, "also", KINDS_DAMAGE, &unknown);
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        const struct kind_row *row = &rows[kind];
+
+        if ((row->only_if & ~offers) != 0 ||
+            (row->word != NULL && scenario_guest_has_setup(ask->guest, row->word))) {
+            kinds &= ~(1ull << kind);
+        }
     }
-    if (ask->profile != PROFILE_QUIET && guest->buggify_site_count > 0 &&
-        !scenario_guest_has_setup(guest, "buggify")) {
-        kinds |= BIT(BUGGIFY);
-    }
-    kinds &= ~random_byz_impossible(ask);
-    kinds |= ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL ? BIT(EPISODE) : 0;
-    kinds |= random_tests_locking(ask) ? BIT(EPISODE) : 0;
-    kinds &= ask->traits.has_programs ? UINT64_MAX : ~(BIT(STALL) | BIT(EPISODE));
-    /* Its repairs would cut the faults of the user's `fuzz` line short. */
-    kinds &= random_has_own_faults(ask) ? ~BIT(SUCCESSION) : UINT64_MAX;
-    kinds &= random_leading_role(guest) == NULL ? ~BIT(SUCCESSION) : UINT64_MAX;
-    kinds &= random_membership_verbs(guest, (const char *[2]){0}) ? UINT64_MAX : ~BIT(MEMBERSHIP);
-    kinds &= scenario_guest_has_setup(guest, "twin") ? ~BIT(TWIN) : UINT64_MAX;
-    kinds &= scenario_guest_has_setup(guest, "round") ? ~BIT(ROUND_CUT) : UINT64_MAX;
-    return kinds & ~excepted(guest, &ask->traits) &
-           (guest->streams_only ? ~KINDS_STRAGGLE : UINT64_MAX);
+    return kinds;
 }
 
 bool random_wants_twins(const struct random_ask *ask)
@@ -264,16 +277,13 @@ bool random_is_dense(const struct random_ask *ask)
            form_of(ask) == FORM_DENSE;
 }
 
-/* In how many of six worlds is the kind? Lost data is rare in the profile `all`, since a server
- * that has lost its data takes no part in finding other bugs. */
-static uint64_t sixths_of(const struct world *world, uint32_t kind, uint64_t usual)
+/* `basic` applies to a row without a share of its own. */
+static uint64_t sixths_of(const struct world *world, uint32_t kind, uint64_t basic)
 {
-    const bool rare = (KINDS_DAMAGE >> kind & 1) != 0 && world->ask->profile != PROFILE_DAMAGE;
-
-    if (kind < KIND_BUGGIFY) {
-        return usual;
+    if (world->ask->profile == PROFILE_DAMAGE && (KINDS_DAMAGE >> kind & 1) != 0) {
+        return 3;
     }
-    return rare || kind == KIND_SUCCESSION ? 1 : 3;
+    return rows[kind].sixths != 0 ? rows[kind].sixths : basic;
 }
 
 /* A sparse world has either one wave or bursts, and the kinds that they build on. */
@@ -287,14 +297,9 @@ static uint64_t make_sparse(struct world *world, uint64_t kinds, uint64_t all)
 }
 
 /* Behaviours hide each other: a node whose messages are all rejected cannot equivocate. So most
- * worlds have only a few, and those that lead to well-formed messages are more frequent. */
+ * worlds have only a few. */
 static uint64_t choose_behaviours(struct world *world, uint64_t all)
 {
-    static const uint8_t weights[KIND_COUNT] = {
-        [KIND_LIE] = 2,   [KIND_REPLAY] = 2,     [KIND_WITHHOLD] = 5,    [KIND_NOISE] = 1,
-        [KIND_ALTER] = 6, [KIND_EQUIVOCATE] = 8, [KIND_COPY] = 3,        [KIND_CERTIFICATE] = 4,
-        [KIND_ECHO] = 3,  [KIND_RELAY] = 2,      [KIND_IMPERSONATE] = 2, [KIND_DUPLICATE] = 3,
-        [KIND_LAG] = 1,   [KIND_AMNESIA] = 2,    [KIND_TWIN] = 10};
     uint64_t kinds = 0;
     uint64_t count;
 
@@ -305,7 +310,7 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
         uint64_t sum = 0;
 
         for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-            uint64_t weight = ((all & ~kinds) >> kind & 1) != 0 ? weights[kind] : 0;
+            uint64_t weight = ((all & ~kinds) >> kind & 1) != 0 ? rows[kind].weight : 0;
 
             sum += weight;
             chosen = weight > 0 && draws_below(&world->draws, sum) < weight ? 1ull << kind : chosen;
@@ -323,7 +328,6 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
 static uint64_t choose_scattered(struct world *world, uint64_t all)
 {
     const uint64_t basic = all & (BIT(LIE) - 1);
-    const uint64_t own = KINDS_LIES | BIT(ROUND_CUT) | BIT(STALL) | BIT(EPISODE);
     uint64_t kinds = 0;
     uint64_t usual;
     bool none;
@@ -332,7 +336,7 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
     none = draws_one_in(&world->draws, 16);
     usual = draws_between(&world->draws, 1, 4);
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-        if ((own >> kind & 1) == 0 &&
+        if (rows[kind].weight == 0 && !rows[kind].apart &&
             draws_below(&world->draws, 6) < sixths_of(world, kind, usual)) {
             kinds |= all & 1ull << kind;
         }
@@ -344,7 +348,6 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
         kinds |= all & KINDS_DAMAGE;
     }
     kinds = none ? 0 : kinds | choose_behaviours(world, all);
-    kinds |= (kinds & BIT(TEAR)) != 0 ? BIT(POWER) & all : 0;
     random_part_enter(&world->draws, PART_SPARSE);
     world->sparse =
         (kinds & (KINDS_STRAGGLE | BIT(BURST))) != 0 && draws_below(&world->draws, 5) < 2;
@@ -379,9 +382,19 @@ static uint64_t choose_for_locking(struct world *world, uint64_t all)
     return (kinds & all) | links;
 }
 
+/* A stronger form of an omitted kind stays, so that a finding can show which of the two it needs. */
+static uint64_t without(uint64_t kinds, uint64_t omit)
+{
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        kinds &= (rows[kind].rule.needs & omit) != 0 ? ~(1ull << kind) : UINT64_MAX;
+    }
+    return kinds & ~omit;
+}
+
 void random_choose_kinds(struct world *world)
 {
     const uint64_t all = possible(world->ask);
+    struct kind_rule rules[KIND_COUNT];
     uint64_t kinds;
 
     world->form = form_of(world->ask);
@@ -394,15 +407,9 @@ void random_choose_kinds(struct world *world)
     } else {
         kinds = random_calibration_kinds(world->ask, all & ~world->ask->omit);
     }
-    /* After a failed sync, the restarted process can still read the data, and cannot know that a
-     * power loss would remove it. So these faults are combined only if the guest asks for it. */
-    if ((kinds & BIT(SYNC_FAILS) & ~listed(world->guest, "also", KINDS_ALSO, &(struct span){0})) !=
-        0) {
-        kinds &= ~(BIT(POWER) | BIT(TEAR));
-    }
-    world->drawn = kinds;
-    world->kinds = kinds & ~world->ask->omit;
-    world->kinds &= (world->ask->omit & BIT(POWER)) != 0 ? ~BIT(TEAR) : UINT64_MAX;
+    list_rules(listed(world->guest, "also", KINDS_ALSO, &(struct span){0}), rules);
+    world->drawn = kind_rules_apply(rules, KIND_COUNT, kinds, &world->draws);
+    world->kinds = without(world->drawn, world->ask->omit);
     /* A template excludes `event` for its crashes, which an episode does not need. */
     world->triggers = (world->ask->omit & BIT(EVENT)) == 0 &&
                       (world->form == FORM_DENSE ||

@@ -165,14 +165,47 @@ void random_put(struct world *world, const char *words)
     put_words(world, words, NULL);
 }
 
+struct bytes *random_keep_if(struct world *world, uint64_t kinds)
+{
+    struct bytes *out = world->out;
+
+    world->out = (world->kinds & kinds) == kinds ? out : &world->text.omitted;
+    return out;
+}
+
 bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers)
 {
-    size_t len = world->out->len;
-    bool kept = (world->kinds & kinds) == kinds;
+    struct bytes *out = random_keep_if(world, kinds);
 
     put_words(world, words, numbers); /* in any case, so that later choices stay the same */
-    world->out->len = kept ? world->out->len : len;
-    return kept;
+    world->out = out;
+    return (world->kinds & kinds) == kinds;
+}
+
+/* If `*line` begins with this word, remove it. */
+static bool skip_word(struct span *line, const char *word)
+{
+    const size_t len = strlen(word);
+
+    if (!span_has_prefix(*line, word) || (line->len > len && line->at[len] > ' ')) {
+        return false;
+    }
+    *line = text_trim(span_make(line->at + len, line->len - len));
+    return true;
+}
+
+/* The parser reports a second `cluster` line, or the name of another protocol. */
+void random_copy_line(struct world *world, struct span line)
+{
+    if (!world->has_cluster && skip_word(&line, "cluster")) {
+        world->has_cluster = true;
+        (void)skip_word(&line, world->guest->name);
+        draws_put(&world->text.options, line.len > 0 ? " " : "");
+        bytes_raw(&world->text.options, line.at, line.len);
+    } else {
+        bytes_raw(world->out, line.at, line.len);
+        draws_put(world->out, "\n");
+    }
 }
 
 void random_put_at(struct world *world, uint64_t at_ms)

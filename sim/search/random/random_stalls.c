@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "sim/search/random/random_in.h"
 #include "sim/search/random/random_part.h"
+#include "sim/search/random/template.h"
 
 bool random_chooses_stalls(const struct draws *draws, uint32_t part)
 {
@@ -30,9 +31,8 @@ void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uin
     draws_put_u64(out, from_ms);
     draws_put(out, "ms stall-threads ");
     draws_put(out, role);
-    (void)random_line(draws, rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], 0,
-                      out);
-    out->len -= out->len > 0 ? 1 : 0; /* its line break */
+    template_put(&(struct template){.draws = draws, .out = out},
+                 rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], NULL);
     draws_put(out, " for ");
     draws_put_u64(out, calm_ms - from_ms);
     draws_put(out, "ms\n");

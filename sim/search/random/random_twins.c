@@ -271,7 +271,7 @@ static void choose_end(struct plan *plan)
 static void write_round(struct plan *plan, bool splits)
 {
     struct world *world = plan->world;
-    size_t len = world->out->len;
+    struct bytes *out = random_keep_if(world, BIT(ROUND_CUT));
     uint64_t phases;
 
     plan->last = (struct twins_side){0};
@@ -279,7 +279,7 @@ static void write_round(struct plan *plan, bool splits)
     if (splits) {
         write_split(plan);
     }
-    world->out->len = random_has(world, BIT(ROUND_CUT)) ? world->out->len : len;
+    world->out = out;
     phases = draws_between(&world->draws, splits ? 0 : 1, 2);
     for (uint64_t i = 0; i < phases && plan->lone == 0; i++) {
         choose_end(plan);

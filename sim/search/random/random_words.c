@@ -157,7 +157,6 @@ static bool has_key(struct span words, struct span key)
     return false;
 }
 
-/* Print the line without the words that `with` replaces, followed by `with`. */
 /* The length of the word at the start of the line, in which quotes may enclose any text. */
 static size_t word_length(struct span line)
 {
@@ -171,7 +170,8 @@ static size_t word_length(struct span line)
     return len;
 }
 
-/* The line may come from the user. It loses its comment, and `optional` stays its last word. */
+/* Print the line without the words that `with` replaces, followed by `with`. The line may come from
+ * the user. It loses its comment, and `optional` stays its last word. */
 static void put_with(struct span line, const char *with, struct bytes *out)
 {
     bool optional = false;
@@ -212,18 +212,20 @@ bool random_add_words(const char *head, const char *with, struct bytes *world)
         bytes_u8(&changed, '\n');
         at += line.len + 1;
     }
+    changed.failed = changed.failed || world->failed;
     bytes_drop(world);
     *world = changed;
     return found;
 }
 
-void random_take_words(const struct random_ask *ask, struct bytes *world)
+void random_add_options(const char *with, struct bytes *options)
 {
-    if (ask->with != NULL && !random_add_words("cluster", ask->with, world)) {
-        draws_put(world, "cluster   ");
-        draws_put(world, ask->guest->name);
-        draws_put(world, " ");
-        draws_put(world, ask->with);
-        draws_put(world, "\n");
-    }
+    struct bytes changed;
+
+    bytes_init(&changed, options->mem);
+    draws_put(&changed, options->len == 0 ? " " : "");
+    put_with(bytes_span(options), with, &changed);
+    changed.failed = changed.failed || options->failed;
+    bytes_drop(options);
+    *options = changed;
 }

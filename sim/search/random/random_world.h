@@ -8,69 +8,10 @@
 
 #include "sim/guest.h"
 #include "sim/search/random/random_in.h"
+#include "sim/search/random/random_kind_table.h"
 #include "sim/search/random/random_table.h"
+#include "sim/search/random/world_text.h"
 
-#define KIND_MAP(X)                                                          \
-    X(CRASH, "crash")                                                        \
-    X(EVENT, "event") /* a crash or similar, triggered by an event */        \
-    X(POWER, "power") /* some of those two lose unsynced data */             \
-    X(TEAR, "tear")   /* a power loss keeps parts of unsynced writes */      \
-    X(PAUSE, "pause")                                                        \
-    X(CUT, "cut")                                                            \
-    X(HOLD, "hold")                                                          \
-    X(BREAK, "break")                                                        \
-    X(SLOW_LINK, "slow-link")                                                \
-    X(LATE, "late")                                                          \
-    X(LOSE, "lose")                                                          \
-    X(DOUBLE, "dup")                                                         \
-    X(REORDER, "reorder")                                                    \
-    X(DISK_ERROR, "eio")                                                     \
-    X(DISK_FULL, "full")                                                     \
-    X(DISK_STUCK, "stuck")                                                   \
-    X(DISK_SLOW, "slow-disk")                                                \
-    X(SYNC_FAILS, "fail-fsync")                                              \
-    X(CLOCK_JUMP, "jump")                                                    \
-    X(CLOCK_DRIFT, "drift")                                                  \
-    X(CLOCK_STOPS, "freeze-clock")                                           \
-    X(MEMORY, "starve")                                                      \
-    X(LIE, "lie") /* arbitrary values; this and the next three: Byzantine */ \
-    X(REPLAY, "replay")                                                      \
-    X(WITHHOLD, "withhold")                                                  \
-    X(NOISE, "noise")                                                        \
-    X(BUGGIFY, "buggify") /* this and later kinds are chosen separately */   \
-    X(STRAGGLER, "straggler")                                                \
-    X(LATE_COPY, "late-dup")                                                 \
-    X(BURST, "burst")                                                        \
-    X(DAMAGE, "damage")                                                      \
-    X(WIPE, "wipe")                                                          \
-    X(OLD_DISK, "old-disk")                                                  \
-    X(SYNC_LIES, "lie-fsync")                                                \
-    X(ALTER, "alter") /* small changes; this and later kinds: Byzantine */   \
-    X(EQUIVOCATE, "equivocate")                                              \
-    X(COPY, "copy")                                                          \
-    X(CERTIFICATE, "certificate")                                            \
-    X(IMPERSONATE, "impersonate")                                            \
-    X(ECHO, "echo")                                                          \
-    X(RELAY, "relay")                                                        \
-    X(DUPLICATE, "duplicate")                                                \
-    X(LAG, "lag")                                                            \
-    X(AMNESIA, "amnesia")                                                    \
-    X(TWIN, "twin")                                                          \
-    X(ROUND_CUT, "round-cut")   /* a partition of one round */               \
-    X(SUCCESSION, "succession") /* this and the next: random_leaders.c */    \
-    X(MEMBERSHIP, "membership")                                              \
-    X(STALL, "stall-threads")                                                \
-    X(EPISODE, "episode") /* random_dense.h */
-
-enum kind {
-#define X(name, text) KIND_##name,
-    KIND_MAP(X)
-#undef X
-    KIND_COUNT
-};
-_Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
-
-#define BIT(name)   (1ull << KIND_##name)
 #define KINDS_CRASH (BIT(CRASH) | BIT(EVENT) | BIT(POWER) | BIT(TEAR))
 #define KINDS_LINK  (BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK) | BIT(LATE))
 #define KINDS_POST  (BIT(LOSE) | BIT(DOUBLE) | BIT(REORDER))
@@ -110,7 +51,13 @@ struct world {
     const struct random_ask *ask;
     const struct guest *guest;
     struct draws draws;
-    struct bytes *out;
+    struct world_text text;
+    struct bytes *out; /* the member that takes the next words */
+    /* Words for the `workload` and `fuzz` lines, each after a space. Those may be lines of the user,
+     * so they get the words when the world is printed. */
+    struct bytes workload, rates;
+    bool has_cluster;                /* the options of a `cluster` line are in `text` */
+    uint64_t deadlines_ms;           /* of the `within` lines after the faults */
     const struct scenario *scenario; /* the lines before the faults */
     uint64_t kinds, drawn;           /* fault kinds in use; and before `omit` was applied */
     bool triggers;       /* faults may wait for events: the kind `event` was not ruled out */
@@ -159,8 +106,10 @@ bool random_base_replaces(const struct scenario *base, const char *line);
 bool random_base_acts_early(const struct scenario *base);
 /* Does its `fuzz` line have faults at random times? */
 bool random_has_own_faults(const struct random_ask *ask);
-/* Add the generator's `fuzz` line to the world, or to the line of the file. */
-void random_write_rates(struct world *world);
+/* Copy its lines for the time after the faults, or all the others, like random_put_base. */
+void random_copy_base(struct world *world, bool late);
+/* May the generator set this option of the `fuzz` line? */
+bool random_base_leaves_rate(const struct scenario *base, const char *key);
 /* Let the faults of its line begin before the calm, and postpone that until they have ended. */
 void random_fit_own_faults(struct world *world);
 /* TCP may take as long again as a cut to send what was lost. The file's deadlines wait for that. */
@@ -186,6 +135,11 @@ void random_put(struct world *world, const char *words);
  * nothing, if the world lacks one of `kinds`. */
 bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers);
 #define NUMBERS(...) ((const uint64_t[]){__VA_ARGS__})
+/* Let the next words count only if the world has all these kinds. The caller then restores `out`
+ * from the result. */
+struct bytes *random_keep_if(struct world *world, uint64_t kinds);
+/* Append a complete line of the user or of the template. A `cluster` line becomes options. */
+void random_copy_line(struct world *world, struct span line);
 void random_put_name(struct world *world, uint64_t index);
 /* The servers n1 to nN of a cluster of programs, or all servers of another guest. */
 bool random_is_node(const struct world *world, uint32_t server);
@@ -225,8 +179,6 @@ void random_repeat(struct world *world, enum part_id part, random_fault *put);
 void random_choose_faulty(struct world *world);
 /* random_byz_lock.c: set `locks`, for random_choose_faulty. */
 void random_choose_lock(struct world *world);
-/* random_byz.c: the kinds that would never have an effect on this guest. */
-uint64_t random_byz_impossible(const struct random_ask *ask);
 
 /* random.c: complete a line with the actions that end all faults, or with those that start the
  * processes that have exited because of them. */
@@ -234,7 +186,7 @@ void random_put_repairs(struct world *world);
 void random_put_restarts(struct world *world);
 
 /* ---- the parts that write faults ---- */
-void random_write_fuzz_line(struct world *world); /* random_faults.c: the `fuzz` line */
+void random_write_rates(struct world *world); /* random_faults.c: the `fuzz` line */
 /* The sections of random_table.h. Their context is the world. */
 void random_write_faults(void *context); /* random_faults.c: independent faults */
 void random_write_byz(void *context);    /* random_byz.c */

@@ -13,7 +13,7 @@ struct series {
     /* When the last line completes. That depends on the run, so there are three estimates. */
     uint64_t least_ms, expected_ms, most_ms;
     uint64_t long_outage_ms; /* the length of the next outage of a pivot; 0: a usual one */
-    size_t open_at;          /* the end of an `at` line that has no action yet */
+    bool open; /* the last line is an `at` without an action, and without its line break */
     bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
     bool may_rush;        /* the workload may be sped up */
     bool may_linger;      /* it is cheap enough for outages of many seconds */
@@ -34,6 +34,8 @@ static inline bool series_one_in(struct series *series, uint64_t count)
 uint64_t series_draw_moment(struct series *series);
 uint64_t series_draw_outage(struct series *series);
 
+/* Every line that waits must begin with this. */
+void series_end_line(struct series *series);
 void series_wait(struct series *series, uint64_t time_ms);
 /* So many writes follow without a pause, so that no line waits long for them or their effects. */
 void series_rush(struct series *series, uint64_t writes);

@@ -7,13 +7,8 @@
 
 void series_begin_action(struct series *series)
 {
-    struct bytes *out = series->world->out;
-
-    if (series->open_at == out->len && out->len > 0) {
-        out->at[out->len - 1] = ' ';
-    } else {
-        draws_put(out, "          ");
-    }
+    draws_put(series->world->out, series->open ? " " : "          ");
+    series->open = false;
 }
 
 void series_put_action(struct series *series, const char *words, uint64_t number)

@@ -131,6 +131,7 @@ static void await_decision(struct episode *episode, const char *words)
     struct series *series = episode->series;
     const uint64_t limit_ms = PATIENCE * series->failover_ms;
 
+    series_end_line(series);
     (void)random_put_if(episode->world, 0, "within #ms await decided ", &limit_ms);
     put_words(episode, words, NULL);
     series->expected_ms += series->failover_ms;

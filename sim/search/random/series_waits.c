@@ -25,13 +25,20 @@ uint64_t series_draw_outage(struct series *series)
                          3 * series->failover_ms / 2 + 1);
 }
 
+void series_end_line(struct series *series)
+{
+    draws_put(series->world->out, series->open ? "\n" : "");
+    series->open = false;
+}
+
 void series_wait(struct series *series, uint64_t time_ms)
 {
-    if (time_ms == 0 && series->open_at == series->world->out->len) {
+    if (time_ms == 0 && series->open) {
         return;
     }
-    (void)random_put_if(series->world, 0, "at +#ms\n", &time_ms);
-    series->open_at = series->world->out->len;
+    series_end_line(series);
+    (void)random_put_if(series->world, 0, "at +#ms", &time_ms);
+    series->open = true;
     series->least_ms += time_ms;
     series->expected_ms += time_ms;
     series->most_ms += time_ms;
@@ -58,6 +65,7 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
         writes = series->failover_ms / series->write_ms + 1;
     }
     limit_ms += must ? 0 : 2 * writes * series->write_ms;
+    series_end_line(series);
     (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
                         NUMBERS(limit_ms, writes));
     series->expected_ms +=
@@ -156,6 +164,7 @@ static void put_limit(struct series *series, uint64_t delay_ms, uint64_t nth)
 /* What the server has done matters most once it has told some of the others. */
 static void await_telling(struct series *series)
 {
+    series_end_line(series);
     random_put(series->world, "[on|before] <focus> sends any to all");
     put_limit(series, 0, draws_spread(&series->world->draws, 1, 7));
 }
@@ -178,6 +187,7 @@ static void put_trigger(struct series *series, const char *role, const struct tr
     if (phase == PHASE_STEADY && (seen->count < RARE_COUNT || series_one_in(series, 3))) {
         series_rush(series, seen->count < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);
     }
+    series_end_line(series);
     random_put(world, trigger->kind->class == EVENT_LINE ? "on " : "[on|before] ");
     random_put(world, role);
     draws_put(world->out, trigger->kind->words);
@@ -274,6 +284,7 @@ void series_await_election(struct series *series)
     }
     name_victim(series);
     series->at_file = false;
+    series_end_line(series);
     random_put(world, "on all as <focus> prints \"");
     bytes_raw(world->out, world->leader.at, world->leader.len);
     draws_put(world->out, "\"");

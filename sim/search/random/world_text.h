@@ -25,7 +25,12 @@ struct world_text {
 };
 
 void world_text_init(struct world_text *world, struct mem *mem);
-/* Append the scenario to `out`, and release the world. If memory ran out, `out` has failed. */
+/* Append the scenario so far to `out`. If memory ran out, `out` has failed. */
+void world_text_print(const struct world_text *world, const char *protocol, struct bytes *out);
+/* The same, and release the world. */
 void world_text_finish(struct world_text *world, const char *protocol, struct bytes *out);
+
+/* Complete a line with the actions that end all faults, and that start and resume `role`. */
+void world_text_put_repairs(struct bytes *out, const char *role);
 
 #endif
