@@ -108,7 +108,7 @@ bool calibration_run(const struct campaign_settings *settings, struct calibratio
     const char *why;
 
     for (ask.seed = CALIBRATION_SEED; ask.seed < CALIBRATION_SEED + CALIBRATION_RUNS; ask.seed++) {
-        if (random_any.kinds_of(&ask) != 0) {
+        if (random_kinds_of(&ask) != 0) {
             job.seeds[plan.count++] = ask.seed;
         }
     }

@@ -9,6 +9,10 @@ static void take_options(struct hardness_report *report, const struct scenario *
 {
     const struct scn_arg *survives = scenario_cluster_option(world, "survives");
 
+    if (survives == NULL) { /* ZooKeeper */
+        report->has_leader = true;
+        return;
+    }
     report->has_leader = scenario_cluster_option(world, "leader")->given;
     report->has_survives = survives->number > 0;
     report->lacks_survives = !survives->given && world->guest->service != NULL &&

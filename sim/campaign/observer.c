@@ -27,11 +27,12 @@ struct event_kind *calibration_kind(struct calibration *calibration, enum event_
     return kind;
 }
 
+/* Is it a ZooKeeper server below a cluster of programs? */
 static bool is_of_ensemble(const struct observer *observer, uint32_t server)
 {
     const char *name = sim_name(observer->run->sim, server);
 
-    return name[0] == 's' && name[1] <= '9';
+    return !observer->of_zookeeper && name[0] == 's' && name[1] <= '9';
 }
 
 /* ---- a calibration run ---- */
@@ -93,6 +94,7 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
 {
     struct observer *observer = context;
     const bool steady = observer->phase == PHASE_STEADY;
+    const bool of_client = event->process >= observer->servers;
     const uint32_t subject = steady ? observer->leader : observer->victim;
     char room[EVENT_WORDS_BYTES];
     struct event_sighting *seen;
@@ -103,7 +105,8 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
     if (observer->by_decisions) {
         follow_decisions(observer);
     }
-    if (event->process >= observer->servers || !has_reached(observer, CALIBRATION_STEADY_MS) ||
+    if ((of_client && !(steady && observer->with_clients)) ||
+        !has_reached(observer, CALIBRATION_STEADY_MS) ||
         (steady && has_reached(observer, CALIBRATION_OUTAGE_MS))) {
         return SIM_GO;
     }
@@ -115,12 +118,26 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
         return SIM_GO;
     }
     kind->of_service = kind->of_service || !is_of_ensemble(observer, event->process);
-    kind->servers |= steady ? 1ull << event->process : 0;
-    seen = &observer->seen[kind - observer->learned->kinds]
-                          [event->process == subject ? ACTOR_SUBJECT : ACTOR_OTHER];
+    kind->servers |= steady && !of_client ? 1ull << event->process : 0;
+    seen =
+        &observer->seen[kind - observer->learned->kinds][of_client                   ? ACTOR_CLIENT
+                                                         : event->process == subject ? ACTOR_SUBJECT
+                                                                                     : ACTOR_OTHER];
     seen->last_ms = (uint32_t)((sim_now(sim) - observer->phase_us) / 1000);
     seen->first_ms = seen->count++ == 0 ? seen->last_ms : seen->first_ms;
     return SIM_GO;
+}
+
+static void end_failover(struct observer *observer, uint64_t end_us)
+{
+    const uint64_t failover_ms = (end_us - observer->phase_us) / 1000 + 1;
+
+    if (observer->phase == PHASE_FAILOVER && !observer->failed_over) {
+        observer->failed_over = true;
+        if (failover_ms > observer->learned->failover_ms) {
+            observer->learned->failover_ms = failover_ms;
+        }
+    }
 }
 
 /* A failover lasts until a write that began during the outage is acknowledged. */
@@ -128,17 +145,11 @@ static void on_operation(void *context, const struct guest_op *op, struct span r
 {
     struct observer *observer = context;
     const struct guest *guest = observer->run->guest;
-    const uint64_t failover_ms = (op->end_us - observer->phase_us) / 1000 + 1;
 
     (void)result;
-    if (observer->phase != PHASE_FAILOVER || observer->failed_over || op->fate != GUEST_OP_OK ||
-        op->begin_us < observer->phase_us || op->verb >= guest->verb_count ||
-        !guest->verbs[op->verb].writes) {
-        return;
-    }
-    observer->failed_over = true;
-    if (failover_ms > observer->learned->failover_ms) {
-        observer->learned->failover_ms = failover_ms;
+    if (op->fate == GUEST_OP_OK && op->begin_us >= observer->phase_us &&
+        op->verb < guest->verb_count && guest->verbs[op->verb].writes) {
+        end_failover(observer, op->end_us);
     }
 }
 
@@ -204,6 +215,9 @@ static void on_state(void *context, uint32_t process, uint32_t state)
         observer->hardness.leader_changes +=
             observer->leader != SIM_NONE && observer->leader != process;
         observer->leader = process;
+        if (observer->of_zookeeper && observer->learned != NULL && process != observer->victim) {
+            end_failover(observer, sim_now(observer->run->sim));
+        }
     }
 }
 
@@ -240,17 +254,20 @@ void observer_init(struct observer *observer, const struct random_ask *ask,
                    struct calibration *learned)
 {
     const bool by_decisions = random_tests_locking(ask);
+    const bool of_zookeeper = ask->guest->maker != NULL;
 
-    *observer =
-        (struct observer){.viewer = {.context = observer,
-                                     .open = on_open,
-                                     .state = on_state,
-                                     .cut = on_cut,
-                                     .op = learned == NULL || by_decisions ? NULL : on_operation},
-                          .known = ask->calibration,
-                          .by_decisions = by_decisions,
-                          .learned = learned,
-                          .leader = SIM_NONE};
+    *observer = (struct observer){
+        .viewer = {.context = observer,
+                   .open = on_open,
+                   .state = on_state,
+                   .cut = on_cut,
+                   .op = learned == NULL || by_decisions || of_zookeeper ? NULL : on_operation},
+        .known = ask->calibration,
+        .by_decisions = by_decisions,
+        .of_zookeeper = of_zookeeper,
+        .with_clients = of_zookeeper && ask->traits.has_applications,
+        .learned = learned,
+        .leader = SIM_NONE};
 }
 
 /* The generator has copied the words of the kind into the line. */

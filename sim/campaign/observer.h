@@ -27,7 +27,11 @@ struct observer {
     uint64_t stopped, down;        /* servers, as bits: down or paused; down */
     uint64_t cut_to[OBSERVED_MAX]; /* the servers that each one cannot reach */
     uint64_t out_us[OBSERVED_MAX]; /* since when it has been out; 0: it is not */
+    /* ZooKeeper is the system under test. Applications do not report their writes, so a failover
+     * lasts until another server leads. */
+    bool of_zookeeper;
     /* Only for a calibration run: */
+    bool with_clients; /* it also lists the events of applications */
     enum event_phase phase;
     uint64_t phase_us;
     uint32_t victim;

@@ -434,8 +434,7 @@ bool campaign_learn(const struct random_ask *ask, struct bytes *text,
 bool campaign_needs(const struct random_ask *ask, struct bytes *text,
                     struct campaign_outcome *outcome)
 {
-    const struct random_maker *maker = random_maker_of(ask->guest);
-    uint64_t kinds = maker->kinds_of(ask);
+    uint64_t kinds = random_kinds_of(ask);
     struct random_ask less = *ask;
 
     if (strcmp(outcome->name, NOT_THE_SAME) == 0) {
@@ -459,7 +458,7 @@ bool campaign_needs(const struct random_ask *ask, struct bytes *text,
             less.omit &= ~(1ull << kind);
         }
     }
-    outcome->needs = kinds & maker->kinds_of(&less);
+    outcome->needs = kinds & random_kinds_of(&less);
     return true;
 }
 
@@ -524,7 +523,7 @@ uint64_t campaign_kinds_possible(const struct random_ask *asked, uint64_t omit)
 
     ask.omit = omit;
     for (ask.seed = 1; ask.seed <= KINDS_SAMPLE; ask.seed++) {
-        kinds |= campaign_maker()->kinds_of(&ask);
+        kinds |= random_kinds_of(&ask);
     }
     return kinds;
 }

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from harness import HERE, PYTHON, main, objects, sim
+from harness import HERE, PYTHON, main, objects, script, sim
 from support.checks import check, expect, expect_text
 
 CLUSTER = 'cluster maelstrom workload=echo durable=yes leader="takes over" recovery=10s'
@@ -187,6 +187,20 @@ def loading():
         expect(f'load={load}', (result['exit'] == 1, result['workload']['acknowledged']), (code == 1, least))
 
 
+def zookeeper_applications():
+    """The application prints a line each second, which the calibration must list as an event."""
+    app = '--program', 'app=' + script('import time\nwhile True:\n    time.sleep(1)\n    print("still working", flush=True)')
+    Path('base.scn').write_text('never expect printed clients "BUG"\nwarmup 1s optional\nrun 40s\n')
+    search = objects(sim('fuzz', 'base.scn', *app, '--seeds', '2..3', '--json', '--plain'))[-1]['search']
+    events = {event['event']: event['faults'] for event in search['events']}
+    check(events['prints "still working"'] > 0 and search['failover_ms'] > 0 and search['outages'] > 0, str(search))
+    text = ''.join(sim('fuzz', 'base.scn', *app, '--seeds', seed, '--print') for seed in (2, 3))
+    excluded = re.search(r'.*(power|disk=|skew|drift|freeze-clock|eio|fail-fsync|prints.*\n +crash Struck).*', text)
+    check(not excluded, f'an application cannot take {excluded}')
+    check('calibration' not in sim('fuzz', 'base.scn', *app, '--seeds', 2, '--omit', 'episode', '--strict'),
+          'scattered worlds need no calibration')
+
+
 main([calibration, profiles, kinds_in_help,
       shapes, same_worlds, survives, failed_calibration, rare_event, own_fuzz_line, no_idling,
-      waits, aimed_clients, loading, frequent_bug, one_fault_of_a_role])
+      waits, aimed_clients, loading, frequent_bug, one_fault_of_a_role, zookeeper_applications])

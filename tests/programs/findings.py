@@ -188,7 +188,7 @@ def application_faults():
         return ''.join(sim('fuzz', '--program', 'app=true', '--seeds', f'{seed}..{seed}', '--print', *words)
                        for seed in range(1, 41))
 
-    usual = worlds()
+    usual = worlds('--omit', 'episode')
     for line in r'receives REPLY.*\n +break', r'sends any.*\n +(break|isolate)', 'pause all', 'crash all':
         expect_text('the usual worlds', usual, line)
     check('wipe' not in usual, 'the ensemble is wiped without permission')

@@ -28,7 +28,14 @@ def failover():
 
 
 def worlds():
-    print(sim('fuzz', *BINARY, '--plain', *(('--strict', '--seeds', '1..300') if LONG else ('--seeds', '1..3'))))
+    """Seed 1 has scattered faults, and seed 2 is dense."""
+    summary = objects(sim('fuzz', *BINARY, '--plain', '--json', '--quiet',
+                          *(('--strict', '--seeds', '1..200') if LONG else ('--seeds', '1..2'))))[-1]
+    search = summary['search']
+    check(summary['cut_short'] == 0 and 200 < search['failover_ms'] < 3000, f'the tick is 200 ms: {summary}')
+    check(search['outages'] > 2 and search['leader_changes'] > 0, str(search))
+    events = {event['event']: event['faults'] for event in search['events']}
+    check({'sends PROPOSAL to all', 'replaces "currentEpoch"'} <= set(events) and sum(events.values()) > 0, str(events))
 
 
 def shutdown():

@@ -72,8 +72,8 @@ START_TEST(worlds_are_scenarios)
         }
         ask.profile = (uint32_t)(seed % profiles);
         scenario_drop(world(&ask));
-        ck_assert(has("cluster pulse servers=3") || has("cluster pulse servers=4") ||
-                  has("cluster pulse servers=5"));
+        ck_assert(has("cluster   pulse servers=3") || has("cluster   pulse servers=4") ||
+                  has("cluster   pulse servers=5"));
         ck_assert(has("within 10s expect leader ready"));
         with_client += has("c1 put ") ? 1 : 0;
     }
@@ -163,7 +163,7 @@ START_TEST(words_of_the_user_win)
             .guest = &guest, .seed = seed, .profile = random_any.usual, .with = "servers=7"};
 
         scenario_drop(world(&ask));
-        ck_assert(has("cluster pulse servers=7\n"));
+        ck_assert(has("cluster   pulse servers=7\n"));
     }
 }
 END_TEST
@@ -269,6 +269,9 @@ START_TEST(except_covers_the_stronger_forms)
     ck_assert_uint_gt(count_worlds("all", " by="), 0);
     guest.worlds = (const char *const[]){"cluster pulse", "except reorder", NULL};
     ck_assert_uint_eq(count_worlds("all", " by="), 0);
+    ck_assert_uint_gt(count_worlds("all", "tear"), 0);
+    guest.worlds = (const char *const[]){"cluster pulse", "except power", NULL};
+    ck_assert_uint_eq(count_worlds("all", "tear"), 0);
     ck_assert_uint_eq(random_omit_stronger(&guest, kind_of("dup")),
                       kind_of("dup") | kind_of("late-dup"));
 }

@@ -36,6 +36,7 @@ enum event_phase {
 enum event_actor {
     ACTOR_SUBJECT,
     ACTOR_OTHER,
+    ACTOR_CLIENT, /* an application of a dense_system, in PHASE_STEADY */
     ACTORS
 };
 

@@ -9,6 +9,7 @@
 
 #define WORLD_KIND     0x616e79ull /* key for random values */
 #define WORLD_LIMIT_MS 120000u     /* time allowed for the expectations after the faults */
+#define RECOVERY_MS    400000u     /* further time for the lines of maker->write_recovery */
 #define WARMUP_US      120000000u
 #define COLD_ONE_IN    10u /* worlds with faults during the first start of programs */
 
@@ -54,6 +55,9 @@ static const char *until_formed(const struct random_ask *ask)
     bool shown =
         guest->service != NULL && guest->streams_only && !random_base_acts_early(ask->base);
 
+    if (ask->request != NULL) {
+        return ask->request->system.warmup;
+    }
     return ask->traits.has_steps && !shown ? "formed" : NULL;
 }
 
@@ -194,7 +198,9 @@ static void learn_options(struct world *world, const struct scenario *scenario)
         world->round = span_is(token->key, "round") ? token->text : world->round;
         world->leader = span_is(token->key, "leader") ? token->text : world->leader;
     }
-    if (world->form != FORM_SCATTERED) {
+    if (random_system(world) != NULL) {
+        world->leader = span_text(random_system(world)->elected);
+    } else if (world->form != FORM_SCATTERED) {
         const struct scn_arg *twins = scenario_cluster_option(scenario, "twins");
 
         world->twins_apart = twins != NULL && twins->number != 0;
@@ -233,7 +239,7 @@ static void write_buggify(void *context)
     }
 }
 
-/* The client programs of a service are not under test. */
+/* The client programs of a service are not under test, and built-in clients have no threads. */
 static void write_stalls(struct world *world)
 {
     if (!random_has(world, BIT(STALL)) ||
@@ -241,7 +247,8 @@ static void write_stalls(struct world *world)
         return;
     }
     random_put_stalls(&world->draws, PART_STALLS, "all", world->calm_ms, world->out);
-    if (world->processes > world->servers && world->guest->service == NULL) {
+    if (world->processes > world->servers && world->guest->service == NULL &&
+        random_system(world) == NULL) {
         random_put_stalls(&world->draws, PART_STALLS, "clients", world->calm_ms, world->out);
     }
 }
@@ -289,7 +296,8 @@ static uint64_t settle_ms(const struct world *world)
 /* Only the parser knows which processes the lines of the user and of the template define. */
 static struct scenario *parse_setup(const struct world *world)
 {
-    const struct random_ask *ask = world->ask;
+    const struct random_ask *ask =
+        world->ask->request == NULL ? world->ask : world->ask->request->original;
     struct scenario *scenario = NULL;
     struct bytes text;
 
@@ -313,6 +321,9 @@ static struct scenario *write_cluster(struct world *world, struct mem *mem)
     choose_calm(world);
     random_copy_base(world, false);
     write_template(world, false);
+    if (random_system(world) != NULL) {
+        random_system(world)->write_setup(world->ask, &world->text);
+    }
     if (world->form != FORM_SCATTERED) {
         random_add_load(world);
     }
@@ -427,6 +438,17 @@ static void write_faults(struct world *world)
     }
 }
 
+static void write_expectations(struct world *world)
+{
+    const struct dense_request *request = world->ask->request;
+
+    write_template(world, true);
+    if (request != NULL && request->system.checks_recovery && world->servers > 0) {
+        request->original->guest->maker->write_recovery(world->scenario, world->out);
+        world->deadlines_ms += RECOVERY_MS;
+    }
+}
+
 /* What must hold after the repairs. */
 static void write_ending(struct world *world)
 {
@@ -438,9 +460,9 @@ static void write_ending(struct world *world)
     if (dense) {
         random_write_survival(world);
     }
-    write_template(world, true);
+    write_expectations(world);
     if (dense && random_write_restart(world)) {
-        write_template(world, true);
+        write_expectations(world);
     }
     /* Long deadlines extend the run, since its end would otherwise fail them early. */
     run_ms += WORLD_LIMIT_MS + (world->deadlines_ms > WORLD_LIMIT_MS / 2 ? world->deadlines_ms : 0);
@@ -496,6 +518,18 @@ const struct random_maker *random_maker_of(const struct guest *guest)
     return guest->maker != NULL ? guest->maker : guest->worlds != NULL ? &random_any : NULL;
 }
 
+uint64_t random_kinds_of(const struct random_ask *ask)
+{
+    const struct random_maker *maker = random_maker_of(ask->guest);
+    struct dense_request request;
+
+    ENSURE(maker != NULL);
+    if (random_takes_over(ask, &request)) {
+        return dense_request_own_kinds(&request, kinds_of(&request.ask));
+    }
+    return maker->kinds_of(ask);
+}
+
 /* A calibration run keeps all features, so that it sees the events of each. */
 static void choose_features(const struct random_ask *ask, struct bytes *out)
 {
@@ -517,13 +551,18 @@ static void choose_features(const struct random_ask *ask, struct bytes *out)
 void random_write(const struct random_ask *ask, struct bytes *out)
 {
     const struct random_maker *maker = random_maker_of(ask->guest);
+    struct dense_request request;
     char room[80];
     struct text words;
 
     ENSURE(maker != NULL);
     random_part_ensure_unique(maker->parts, maker->part_count);
     bytes_clear(out);
-    maker->write(ask, out);
+    if (random_takes_over(ask, &request)) {
+        write_world(&request.ask, out);
+    } else {
+        maker->write(ask, out);
+    }
     if (watchdog_word(ask) != NULL) {
         (void)random_add_words("cluster", watchdog_word(ask), out);
     }

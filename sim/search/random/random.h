@@ -16,6 +16,8 @@
 #include "sim/world/impact.h"
 
 struct calibration;
+struct dense_request;
+struct dense_system;
 struct draws_script;
 struct guest;
 struct random_part;
@@ -40,6 +42,7 @@ struct random_ask {
     bool seeded;                           /* write the seed into the world's `fuzz` line */
     const struct scenario *base;           /* lines for every world with programs; or NULL */
     const struct calibration *calibration; /* for dense worlds; or NULL */
+    const struct dense_request *request;   /* set only by dense_system.c */
 };
 
 /* A feature that few worlds have. Guided search enables several of them in one world. */
@@ -88,6 +91,8 @@ struct random_maker {
     /* Append the lines that test whether the cluster of `scenario`, which was not generated, has
      * recovered after all faults were healed. May be NULL, and may append nothing. */
     void (*write_recovery)(const struct scenario *scenario, struct bytes *out);
+    /* Returns false if these programs get no dense worlds. May be NULL. See dense_system.h. */
+    bool (*describe_dense)(const struct random_ask *ask, struct dense_system *system);
 };
 
 extern const struct random_maker random_any;
@@ -100,6 +105,8 @@ bool random_template_warning(const struct guest *guest, struct text *why);
 /* True if an `except` line of the guest's template, or one of the traits, excludes the kind of
  * fault with this name. */
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind);
+/* Like maker->kinds_of, but also for the dense worlds that a maker does not write itself. */
+uint64_t random_kinds_of(const struct random_ask *ask);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct random_ask *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */

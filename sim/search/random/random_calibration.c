@@ -5,10 +5,11 @@
 #include "sim/search/random/twins_space.h"
 
 #define VICTIMS_MAX   3u
-#define PROPOSERS     2u    /* a lasting leader is mostly one of the first two nodes */
-#define FIXED_MS      3000u /* an outage whose end no service can show */
-#define LAG_MS        6000u /* the most time for the writes that the victim misses */
-#define BACKGROUND_MS 2000u /* for the snapshots and compactions that they cause */
+#define PROPOSERS     2u     /* a lasting leader is mostly one of the first two nodes */
+#define FIXED_MS      3000u  /* an outage whose end no service can show */
+#define LAG_MS        6000u  /* the most time for the writes that the victim misses */
+#define BACKGROUND_MS 2000u  /* for the snapshots and compactions that they cause */
+#define ELECTION_MS   60000u /* the most time for the next leader of a dense_system */
 #define RETURN_MS     4000u
 
 struct fixed_outage {
@@ -46,9 +47,15 @@ uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed
 
 static void put_outage(struct world *world, const struct fixed_outage *outage)
 {
-    random_put(world, "at +0s    ");
+    const bool by_election = random_system(world) != NULL && world->servers > 2;
+
+    random_put(world, by_election ? "when      leader ready as Old\n          " : "at +0s    ");
     random_put(world, outage->begin);
-    if (world->guest->service != NULL && random_node_count(world) > 1) {
+    if (by_election) {
+        (void)random_put_if(world, 0, "\nwithin #ms await leader != Old\nat +#ms ",
+                            NUMBERS(ELECTION_MS, FIXED_MS + BACKGROUND_MS));
+        world->calm_ms += ELECTION_MS + FIXED_MS + BACKGROUND_MS;
+    } else if (world->guest->service != NULL && random_node_count(world) > 1) {
         (void)random_put_if(world, 0,
                             "\nwithin #ms await progressed\n"
                             "within #ms await progressed writes=25\nat +#ms ",
@@ -97,4 +104,5 @@ void random_write_calibration(struct world *world)
         world->focus = has_leader ? span_text("leader") : random_node(world, i);
         put_outage(world, outage);
     }
+    random_write_system_workload(world, world->calm_ms);
 }

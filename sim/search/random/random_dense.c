@@ -6,15 +6,16 @@
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/series.h"
 
-#define FAILOVER_FIXED_MS 2000u
-#define FAILOVER_LEAST_MS 500u
-#define LONG_OUTAGE_MS    60000u
-#define LONG_OUTAGE_EVERY 8u /* of the seeds; by chance, a short campaign might get none */
-#define PACE_BUSY         160u
-#define LINGER_RATE_MAX   10u /* operations per second */
-#define SETTLE_MS         1000u
-#define LENGTH_MAX_MS     110000u /* in which episodes begin, even if a failover is slow */
-#define OWN_WRITE_MS      250u    /* assumed for the workload of the user's file */
+#define FAILOVER_FIXED_MS  2000u
+#define FAILOVER_LEAST_MS  500u
+#define LONG_OUTAGE_MS     60000u
+#define LONG_OUTAGE_EVERY  8u /* of the seeds; by chance, a short campaign might get none */
+#define PACE_BUSY          160u
+#define LINGER_RATE_MAX    10u /* operations per second */
+#define SETTLE_MS          1000u
+#define LENGTH_MAX_MS      110000u /* in which episodes begin, even if a failover is slow */
+#define CALIBRATION_GAP_MS 80u     /* between the operations of a dense_system */
+#define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
 
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
 #define KINDS_DENSE                                                                   \
@@ -122,12 +123,39 @@ void random_write_dense_workload(struct world *world, const char *line)
     random_put(world, " seed=[1000..999999]\n");
 }
 
+/* The periods differ a little, so that the operations meet in every order. */
+void random_write_system_workload(struct world *world, uint64_t until_ms)
+{
+    const char *const *lines = random_system(world) == NULL ? NULL : random_system(world)->workload;
+    const struct plan plan = plan_of(world);
+    const uint64_t gap_ms = world->form == FORM_CALIBRATION
+                                ? CALIBRATION_GAP_MS
+                                : plan.failover_ms / plan.operations + 1;
+    struct bytes *out = world->out;
+    uint64_t count = 0;
+
+    while (lines != NULL && lines[count] != NULL) {
+        count++;
+    }
+    random_part_enter(&world->draws, PART_DENSE_WORKLOAD);
+    world->out = &world->text.sections[WORLD_SETUP];
+    for (uint64_t i = 0; i < count; i++) {
+        const uint64_t period_ms =
+            draws_between(&world->draws, 3 * count * gap_ms / 4 + 1, 5 * count * gap_ms / 4 + 1);
+
+        (void)random_put_if(world, 0, lines[i], NUMBERS(period_ms, until_ms));
+        draws_put(world->out, "\n");
+    }
+    world->out = out;
+}
+
 /* The bounds and the timing of a user's workload may not allow for further writes. */
 static bool may_add_writes(const struct world *world)
 {
     const struct scenario *base = world->ask->base;
 
-    return world->guest->streams_only && (base == NULL || base->measure_count == 0) &&
+    return world->guest->streams_only && random_system(world) == NULL &&
+           (base == NULL || base->measure_count == 0) &&
            !random_base_has(base, "workload", "load") && !random_base_has(base, "workload", "from");
 }
 
@@ -173,6 +201,9 @@ void random_write_episodes(struct world *world)
     const uint64_t from_ms = random_has_own_faults(world->ask) ? world->calm_ms : 0;
     const bool locking = random_tests_locking(world->ask);
     const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
+    const bool strikes_clients = random_system(world) != NULL &&
+                                 world->ask->traits.has_applications &&
+                                 world->processes > world->servers;
     struct series series = series_of(world, &plan);
 
     if (!has_endless_workload(world) || (measured_ms(world) == 0 && world->servers > 1)) {
@@ -190,11 +221,18 @@ void random_write_episodes(struct world *world)
     series.open = true;
     for (uint32_t i = 0; i < EPISODES_MAX && series.expected_ms < plan.length_ms; i++) {
         random_part_enter_variant(&world->draws, PART_EPISODES, i);
+        if (strikes_clients) {
+            series_put_client_episode(&series);
+        }
         if (locking) {
             series_put_locking_episode(&series);
         } else {
             series_put_episode(&series);
         }
+    }
+    if (random_system(world) != NULL && random_system(world)->workload != NULL) {
+        random_write_system_workload(world, series.expected_ms);
+        random_await(world, series.expected_ms);
     }
     world->out = &world->text.sections[WORLD_REPAIRS];
     wait_until(&series, timed ? world->calm_ms : 0);
@@ -227,7 +265,10 @@ void random_write_survival(struct world *world)
 /* The first reads may have come from memory. */
 bool random_write_restart(struct world *world)
 {
+    const bool checked = world->guest->service != NULL ||
+                         (random_system(world) != NULL && random_system(world)->checks_recovery);
+
     random_part_enter(&world->draws, PART_RESTART);
-    return world->guest->service != NULL && draws_one_in(&world->draws, 2) &&
+    return checked && draws_one_in(&world->draws, 2) &&
            random_put_if(world, BIT(CRASH), "at +0s    crash all<power> for [5ms..200ms]\n", NULL);
 }

@@ -15,6 +15,8 @@ uint64_t random_dense_kinds(struct world *world, uint64_t all);
 bool random_is_busy(const struct world *world);
 /* `line` is the `workload` line of the template, which this one replaces. */
 void random_write_dense_workload(struct world *world, const char *line);
+/* Add the workload of a dense_system to the set-up, if the world has one. */
+void random_write_system_workload(struct world *world, uint64_t until_ms);
 /* Add load= to the `workload` line. */
 void random_add_load(struct world *world);
 /* The episodes and the repairs. Their sequence then ends at calm_ms at the latest. */

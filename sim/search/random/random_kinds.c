@@ -271,8 +271,16 @@ static enum world_form form_of(const struct random_ask *ask)
     return ask->seed % SCATTERED_EVERY == 1 ? FORM_SCATTERED : FORM_DENSE;
 }
 
+bool random_takes_over(const struct random_ask *ask, struct dense_request *request)
+{
+    return dense_request_make(ask, request) && form_of(&request->ask) != FORM_SCATTERED;
+}
+
 bool random_is_dense(const struct random_ask *ask)
 {
+    struct dense_request request;
+
+    ask = dense_request_make(ask, &request) ? &request.ask : ask;
     return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
            form_of(ask) == FORM_DENSE;
 }
@@ -382,7 +390,7 @@ static uint64_t choose_for_locking(struct world *world, uint64_t all)
     return (kinds & all) | links;
 }
 
-/* A stronger form of an omitted kind stays, so that a finding can show which of the two it needs. */
+/* A stronger form of an omitted kind stays, so that a finding can show which one it needs. */
 static uint64_t without(uint64_t kinds, uint64_t omit)
 {
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {

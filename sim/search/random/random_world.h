@@ -7,6 +7,7 @@
 #define SIM_SEARCH_RANDOM_RANDOM_WORLD_H
 
 #include "sim/guest.h"
+#include "sim/search/random/dense_system.h"
 #include "sim/search/random/random_in.h"
 #include "sim/search/random/random_kind_table.h"
 #include "sim/search/random/random_table.h"
@@ -53,7 +54,7 @@ struct world {
     struct draws draws;
     struct world_text text;
     struct bytes *out; /* the member that takes the next words */
-    /* Words for the `workload` and `fuzz` lines, each after a space. Those may be lines of the user,
+    /* Words for the `workload` and `fuzz` lines, each after a space. Those may be the user's,
      * so they get the words when the world is printed. */
     struct bytes workload, rates;
     bool has_cluster;                /* the options of a `cluster` line are in `text` */
@@ -72,12 +73,18 @@ struct world {
     uint32_t faulty_count;
     uint32_t tolerated; /* by the guest's claim; 0 without one */
     struct span round;  /* the text that a program prints in each round; may be empty */
-    struct span leader; /* the same, when it becomes the leader */
+    struct span leader; /* the same, when it becomes the leader; or dense_system.elected */
     bool twins_apart;   /* the twin of a program has an address of its own */
     uint32_t survives;
     uint64_t recovery_ms;
     bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
 };
+
+/* NULL unless the guest has a generator of its own. */
+static inline const struct dense_system *random_system(const struct world *world)
+{
+    return world->ask->request == NULL ? NULL : &world->ask->request->system;
+}
 
 /* True if the world has one of these kinds. */
 static inline bool random_has(const struct world *world, uint64_t kinds)
@@ -118,6 +125,8 @@ void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64
 /* ---- random_kinds.c ---- */
 extern const char *const random_kind_names[];
 extern const char *const random_profile_names[];
+/* True if the guest has a generator of its own, but this one writes the world, for `request`. */
+bool random_takes_over(const struct random_ask *ask, struct dense_request *request);
 /* Set `form`, `kinds`, `drawn`, `triggers` and `sparse`. */
 void random_choose_kinds(struct world *world);
 /* True for a template line that lists kinds of faults, and is not copied into the world. */

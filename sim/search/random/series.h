@@ -30,6 +30,8 @@ static inline bool series_one_in(struct series *series, uint64_t count)
 
 /* ---- series_waits.c ---- */
 
+void series_focus_on_client(struct series *series);
+
 /* A time that is short compared to a failover, and one that is about as long or longer. */
 uint64_t series_draw_moment(struct series *series);
 uint64_t series_draw_outage(struct series *series);
@@ -54,6 +56,8 @@ void series_await_recovery_step(struct series *series, enum event_phase phase);
 void series_await_any_event(struct series *series, enum event_phase phase);
 void series_await_election(struct series *series);
 void series_await_new_leader(struct series *series); /* its election, or its first steps */
+/* The event of an application. Returns its class, or EVENT_CLASSES if it waits for a time. */
+enum event_class series_await_client_event(struct series *series);
 
 /* ---- series_faults.c: these add actions to the last line ---- */
 
@@ -61,6 +65,9 @@ void series_await_new_leader(struct series *series); /* its election, or its fir
 void series_begin_action(struct series *series);
 /* `words` is a template, in which # is `number`. */
 void series_put_action(struct series *series, const char *words, uint64_t number);
+
+/* The row may be NULL. Returns its kinds. */
+uint64_t series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms);
 
 struct outage {
     uint64_t kinds; /* 0: the world has no outages */
@@ -85,6 +92,11 @@ void series_slow_down(struct series *series, uint64_t for_ms);
 void series_put_episode(struct series *series);
 /* As many nodes fail as the service survives, until it has made progress. */
 void series_put_survival(struct series *series);
+
+/* ---- series_clients.c ---- */
+
+/* Only for a dense_system that has clients. */
+void series_put_client_episode(struct series *series);
 
 /* ---- series_locking.c ---- */
 

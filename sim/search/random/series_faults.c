@@ -18,8 +18,7 @@ void series_put_action(struct series *series, const char *words, uint64_t number
     draws_put(series->world->out, "\n");
 }
 
-/* Returns the kinds of the row, which may be NULL. */
-static uint64_t put_row(struct series *series, const struct random_row *row, uint64_t for_ms)
+uint64_t series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms)
 {
     if (row == NULL) {
         return 0;
@@ -55,11 +54,11 @@ struct outage series_begin_outage(struct series *series, bool clean)
 {
     const struct random_row *row =
         random_choose_row(series->world, outages, ARRAY_COUNT(outages) - (clean ? 1 : 0));
-    const struct outage outage = {put_row(series, row, 0), series->expected_ms};
+    const struct outage outage = {series_put_row(series, row, 0), series->expected_ms};
 
     if (outage.kinds == BIT(CUT) && !clean && series_one_in(series, 2)) {
-        (void)put_row(series, CHOOSE(series, delusions),
-                      series->failover_ms + series_draw_outage(series) / 2);
+        (void)series_put_row(series, CHOOSE(series, delusions),
+                             series->failover_ms + series_draw_outage(series) / 2);
     }
     return outage;
 }
@@ -132,12 +131,12 @@ void series_impair(struct series *series, uint64_t for_ms)
 {
     const struct random_row *row = series->at_file ? CHOOSE(series, disk_impairments) : NULL;
 
-    (void)put_row(series, row != NULL ? row : CHOOSE(series, impairments), for_ms);
+    (void)series_put_row(series, row != NULL ? row : CHOOSE(series, impairments), for_ms);
 }
 
 void series_slow_down(struct series *series, uint64_t for_ms)
 {
-    (void)put_row(series, CHOOSE(series, slownesses), for_ms);
+    (void)series_put_row(series, CHOOSE(series, slownesses), for_ms);
 }
 
 bool series_interrupt(struct series *series)
@@ -145,13 +144,13 @@ bool series_interrupt(struct series *series)
     const struct random_row *row = CHOOSE(series, interruptions);
     const uint64_t for_ms = draws_spread(&series->world->draws, 2, 127);
 
-    if ((put_row(series, row, for_ms) & BIT(CRASH)) == 0) {
+    if ((series_put_row(series, row, for_ms) & BIT(CRASH)) == 0) {
         return false;
     }
     if (series->may_lose_leader && series->world->leader.len > 0 && series_one_in(series, 3)) {
         series_wait(series, 0);
-        (void)put_row(series, &(struct random_row){BIT(CRASH), "crash leader for #ms"},
-                      series_draw_outage(series));
+        (void)series_put_row(series, &(struct random_row){BIT(CRASH), "crash leader for #ms"},
+                             series_draw_outage(series));
     }
     series_wait(series, for_ms);
     return true;

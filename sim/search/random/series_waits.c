@@ -77,6 +77,7 @@ void series_await_survival(struct series *series)
 {
     const uint64_t limit_ms = JUDGED_RECOVERIES * series->world->recovery_ms;
 
+    series_end_line(series);
     (void)random_put_if(series->world, 0, "within #ms await progressed writes=2 each=1\n",
                         &limit_ms);
     series->most_ms += limit_ms;
@@ -106,6 +107,9 @@ static uint64_t weight_of(const struct trigger *trigger, const struct wish *wish
 
     if (kind->seen[wish->phase][trigger->actor].count == 0) {
         return 0;
+    }
+    if (trigger->actor == ACTOR_CLIENT) {
+        return wish->weights[ACTOR_CLIENT];
     }
     if (wish->phase == PHASE_STEADY) {
         return (kind->servers & wish->servers) != 0 ? weight : 0;
@@ -274,9 +278,37 @@ void series_await_any_event(struct series *series, enum event_phase phase)
                 &trigger, phase);
 }
 
+void series_focus_on_client(struct series *series)
+{
+    struct world *world = series->world;
+
+    world->focus = world->names[draws_between(&world->draws, world->servers, world->processes - 1)];
+}
+
+/* Requests and replies come first more often, since only they can be lost. */
+enum event_class series_await_client_event(struct series *series)
+{
+    const struct wish wish = {PHASE_STEADY,
+                              {[ACTOR_CLIENT] = 1},
+                              UINT64_MAX,
+                              series_one_in(series, 2) ? EVENT_MESSAGE : ANY_CLASS};
+    const struct trigger trigger = choose_trigger(series->world, &wish);
+
+    if (trigger.kind == NULL) {
+        series_focus_on_client(series);
+        series_wait(series, series_draw_moment(series));
+    } else {
+        series->world->focus = span_text("Struck");
+        put_trigger(series, "clients as <focus> ", &trigger, PHASE_STEADY);
+    }
+    series->at_file = false;
+    return trigger.kind == NULL ? EVENT_CLASSES : trigger.kind->class;
+}
+
 void series_await_election(struct series *series)
 {
     struct world *world = series->world;
+    const bool prints = random_system(world) == NULL;
 
     if (world->leader.len == 0 || !world->triggers) {
         series_await_any_event(series, PHASE_FAILOVER);
@@ -285,9 +317,9 @@ void series_await_election(struct series *series)
     name_victim(series);
     series->at_file = false;
     series_end_line(series);
-    random_put(world, "on all as <focus> prints \"");
+    random_put(world, prints ? "on all as <focus> prints \"" : "on all as <focus> ");
     bytes_raw(world->out, world->leader.at, world->leader.len);
-    draws_put(world->out, "\"");
+    draws_put(world->out, prints ? "\"" : "");
     put_limit(series, series->failover_ms, 1);
 }
 

@@ -549,6 +549,7 @@ const struct random_maker zk_fuzz = {
     .write = write_world,
     .guards = guards,
     .write_recovery = fuzz_write_recovery,
+    .describe_dense = fuzz_describe_dense,
     .behaviours = KINDS_BEHAVIOURS,
     .rarities = rarities,
     .rarity_count = ARRAY_COUNT(rarities),

@@ -65,7 +65,8 @@
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
     X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
     X(PRESSURE, "pressure")   /* not a fault: tiny buffers, and clients that read slowly */   \
-    X(STALL, "stall-threads") /* only with programs */
+    X(STALL, "stall-threads") /* only with programs */                                        \
+    X(EPISODE, "episode")     /* only in their dense worlds */
 
 enum kind {
 #define X(name, text) KIND_##name,
@@ -162,6 +163,7 @@ uint64_t fuzz_servers(const struct fuzz *fuzz);
 uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz);
 uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz);
 void fuzz_write_applications(struct fuzz *fuzz);
+bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *system);
 
 /* ---- text: zk_fuzz_put.c ---- */
 void fuzz_put(struct fuzz *fuzz, const char *words);

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "sim/programs/programs.h"
 #include "sim/scenario/scenario.h"
+#include "sim/search/random/dense_system.h"
 
 /* ---- what the programs can take ---- */
 
@@ -18,17 +19,22 @@
 /* The other kinds need hooks in the server, or its admin commands, or checks that are off. */
 #define KINDS_FOR_BINARIES (KINDS_FOR_APACHE | KINDS_POWER | KINDS_DISK | 1ull << KIND_SETTINGS)
 
-uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz)
+static uint64_t kinds_for(const struct traits *traits)
 {
-    return (fuzz->ask->traits.has_applications ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
-           (fuzz->ask->traits.has_apache ? KINDS_FOR_APACHE : UINT64_MAX) &
-           (fuzz->ask->traits.has_binaries ? KINDS_FOR_BINARIES : UINT64_MAX);
+    return (traits->has_applications ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
+           (traits->has_apache ? KINDS_FOR_APACHE : UINT64_MAX) &
+           (traits->has_binaries ? KINDS_FOR_BINARIES : UINT64_MAX);
 }
 
-uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz)
+uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz)
 {
-    const struct programs *programs = programs_of(&fuzz->ask->traits);
-    uint32_t voters = fuzz->ask->traits.has_apache ? 3 : 0;
+    return kinds_for(&fuzz->ask->traits);
+}
+
+static uint32_t voters_for(const struct traits *traits)
+{
+    const struct programs *programs = programs_of(traits);
+    uint32_t voters = traits->has_apache ? 3 : 0;
 
     for (uint32_t i = 0; i < programs->count; i++) {
         uint64_t id;
@@ -42,17 +48,31 @@ uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz)
     return voters;
 }
 
+uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz)
+{
+    return voters_for(&fuzz->ask->traits);
+}
+
+/* For the worlds that do not choose a size. */
+static uint32_t usual_voters(const struct random_ask *ask)
+{
+    const uint32_t voters = ask->servers != 0 ? ask->servers : voters_for(&ask->traits);
+
+    return voters == 0 ? 3 : voters;
+}
+
 /* ---- worlds for applications ---- */
 
 /* What the user's file already has. */
 struct base {
     const struct scenario *scenario; /* may be NULL */
     bool has_fuzz, has_holder;
+    uint64_t run_ms; /* 0: it has no such line */
     uint32_t clients;
     struct span names[GUEST_PROCESS_MAX];
 };
 
-static void read_base(struct fuzz *fuzz, struct base *base)
+static void read_base(struct base *base)
 {
     const struct scenario *scenario = base->scenario;
 
@@ -60,7 +80,7 @@ static void read_base(struct fuzz *fuzz, struct base *base)
         const struct scn_line *line = &scenario->lines[i];
 
         if (line->kind == SCN_RUN) {
-            fuzz->faults_ms = line->time_us / 1000 + 1;
+            base->run_ms = line->time_us / 1000 + 1;
         }
         base->has_fuzz |= line->kind == SCN_FUZZ;
         base->has_holder |=
@@ -72,12 +92,12 @@ static void read_base(struct fuzz *fuzz, struct base *base)
     }
 }
 
-/* Two or three copies of a single program, or two of each. */
-static void put_copies(struct fuzz *fuzz)
+/* So many copies of a single program, or two of each. Returns the number of clients. */
+static uint32_t put_copies(const struct random_ask *ask, uint64_t copies, struct bytes *out)
 {
-    const struct programs *programs = programs_of(&fuzz->ask->traits);
+    const struct programs *programs = programs_of(&ask->traits);
     uint32_t applications = 0;
-    uint64_t copies = fuzz_between(fuzz, 2, 3);
+    uint32_t clients = 0;
 
     for (uint32_t i = 0; i < programs->count; i++) {
         applications += programs->commands[i].kind == PROGRAM_APPLICATION;
@@ -86,11 +106,14 @@ static void put_copies(struct fuzz *fuzz)
         for (uint64_t k = 0; programs->commands[i].kind == PROGRAM_APPLICATION &&
                              k < (applications == 1 ? copies : 2);
              k++) {
-            fuzz_print(fuzz, "client    c# program=", (uint64_t)++fuzz->clients);
-            fuzz_put(fuzz, programs->commands[i].name);
-            fuzz_put(fuzz, "\n");
+            draws_put(out, "client    c");
+            draws_put_u64(out, ++clients);
+            draws_put(out, " program=");
+            draws_put(out, programs->commands[i].name);
+            draws_put(out, "\n");
         }
     }
+    return clients;
 }
 
 static void put_target(struct fuzz *fuzz, const struct base *base, bool holder, uint64_t draw)
@@ -185,21 +208,21 @@ static void put_ensemble_faults(struct fuzz *fuzz)
 void fuzz_write_applications(struct fuzz *fuzz)
 {
     struct base base = {.scenario = fuzz->ask->base};
-    uint32_t voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     uint64_t faults;
 
     random_part_enter(&fuzz->draws, PART_APPLICATIONS);
     fuzz->faults_ms = fuzz_between(fuzz, 20, 45) * 1000;
-    fuzz->voters = voters == 0 ? 3 : voters;
+    fuzz->voters = usual_voters(fuzz->ask);
     if (base.scenario != NULL && base.scenario->cluster != NULL) {
         fuzz->voters = base.scenario->server_count;
     } else {
         fuzz_print(fuzz, "cluster   zookeeper voters=#\n", (uint64_t)fuzz->voters);
     }
-    read_base(fuzz, &base);
+    read_base(&base);
+    fuzz->faults_ms = base.run_ms > 0 ? base.run_ms : fuzz->faults_ms;
     random_put_base(base.scenario, false, fuzz->out);
     if (base.clients == 0) {
-        put_copies(fuzz);
+        fuzz->clients = put_copies(fuzz->ask, fuzz_between(fuzz, 2, 3), fuzz->out);
     }
     random_put_warmup(fuzz->ask, NULL, fuzz->out);
     if (!base.has_fuzz) {
@@ -220,10 +243,67 @@ void fuzz_write_applications(struct fuzz *fuzz)
             put_lost_message(fuzz, &base);
         }
     }
-    fuzz_print(fuzz,
-               "at #ms heal\n          repair all\n          start everyone\n"
-               "          resume everyone\n",
-               fuzz->faults_ms + 20000);
+    fuzz_print(fuzz, "at #ms ", fuzz->faults_ms + 20000);
+    world_text_put_repairs(fuzz->out, "everyone");
     random_put_base(base.scenario, true, fuzz->out);
     fuzz_print(fuzz, "at +10s   end\nrun       #ms\n", fuzz->faults_ms + 600000);
+}
+
+/* ---- dense worlds ---- */
+
+static void write_dense_setup(const struct random_ask *ask, struct world_text *text)
+{
+    struct base base = {.scenario = ask->base};
+
+    read_base(&base);
+    if (ask->base == NULL || ask->base->cluster == NULL) {
+        draws_put(&text->options, " voters=");
+        draws_put_u64(&text->options, usual_voters(ask));
+    }
+    if (ask->traits.has_applications && base.clients == 0) {
+        (void)put_copies(ask, 3, &text->sections[WORLD_CLIENTS]);
+    }
+}
+
+/* All worlds have the tick of the calibration. A server that misses a few seconds of writes needs a
+ * snapshot, and hundreds of snapshots would exceed the memory of a world. */
+static const char *const server_lines[] = {
+    ("cluster   zookeeper tick=200ms snapcount=[20..120] commitlog=[4..100] "
+     "config=\"autopurge.purgeInterval=3s\""),
+    "client    c1 timeout=[1s..4s] reopen=yes order=shuffle",
+    "client    c2 timeout=[2s..4s] reopen=yes order=shuffle",
+    "client    c3 timeout=4s reopen=yes",
+    "at 1ms    c1 create /x0 \"0\"",
+    "at 1ms    c3 create /x1 \"0\"",
+    NULL};
+
+static const char *const server_workload[] = {"every #ms until #ms c1 set /x0 \"$n\"",
+                                              "every #ms until #ms c1 create /e-$n \"$n\" -e",
+                                              "every #ms until #ms c2 create /q- \"$n\" -s",
+                                              "every #ms until #ms c2 [sync|get] /x1",
+                                              "every #ms until #ms c3 set /x1 \"$n\"",
+                                              "every #ms until #ms c3 get /x0 -w",
+                                              NULL};
+
+static const char *const application_lines[] = {"at +10s", /* they finish their work */
+                                                NULL};
+
+/* Apache needs seconds of CPU time for each of the many restarts, and often fails to come back. */
+bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *system)
+{
+    const bool applications = ask->traits.has_applications;
+    struct base base = {.scenario = ask->base};
+
+    read_base(&base);
+    *system = (struct dense_system){
+        .kinds = kinds_for(&ask->traits) | 1ull << KIND_EPISODE | 1ull << KIND_EVENT |
+                 (applications ? 0 : 1ull << KIND_STALL),
+        .lines = applications ? application_lines : server_lines,
+        .write_setup = write_dense_setup,
+        .workload = applications ? NULL : server_workload,
+        .warmup = applications ? NULL : "leader ready",
+        .elected = "notes established",
+        .holder = base.has_holder && (ask->omit >> KIND_HOLDER & 1) == 0 ? "holder" : NULL,
+        .checks_recovery = !applications};
+    return !ask->traits.has_apache;
 }

@@ -1,0 +1,40 @@
+/* dense_system.h - dense worlds for a guest that has a generator of its own.
+ *
+ * That generator describes its system, and the generator of all guests writes the episodes and the
+ * calibration runs. The two match their profiles and their kinds of faults by name. */
+#ifndef SIM_SEARCH_RANDOM_DENSE_SYSTEM_H
+#define SIM_SEARCH_RANDOM_DENSE_SYSTEM_H
+
+#include "sim/guest.h"
+#include "sim/search/random/random.h"
+#include "sim/search/random/world_text.h"
+
+/* The guest must have the role `leader`, the condition `leader ready` and the state `leading`. */
+struct dense_system {
+    uint64_t kinds;           /* of its own generator, which its programs can take */
+    const char *const *lines; /* a template, like guest->worlds */
+    /* Add the options and the lines that depend on the programs. */
+    void (*write_setup)(const struct random_ask *ask, struct world_text *text);
+    /* Templates of the actions that clients repeat, ended by NULL. The first # is the period, and
+     * the second is the end. May be NULL. */
+    const char *const *workload;
+    const char *warmup;   /* the condition of that line, or NULL */
+    const char *elected;  /* the event of a new leader, as in an `on` line */
+    const char *holder;   /* the role of the client that most faults should hit, or NULL */
+    bool checks_recovery; /* each world ends with the lines of maker->write_recovery */
+};
+
+/* A request for the generator of all guests. Its members point to each other. */
+struct dense_request {
+    struct random_ask ask;
+    struct guest guest; /* with the template of the system */
+    struct dense_system system;
+    const struct random_ask *original;
+};
+
+/* False if the guest describes no system for these programs and this profile. */
+bool dense_request_make(const struct random_ask *ask, struct dense_request *request);
+/* The kinds of the guest's own generator that have the names of these. */
+uint64_t dense_request_own_kinds(const struct dense_request *request, uint64_t kinds);
+
+#endif
