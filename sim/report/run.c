@@ -94,6 +94,7 @@ static void print_head(FILE *out, const struct scn_line *line)
     if (line->kind == SCN_WITHIN) {
         text_char(&text, ' ');
         scenario_print_time(&text, (int64_t)line->time_us);
+        text_str(&text, line->renewed ? " of progress" : "");
     }
     fprintf(out, "%s expect %.*s", room, (int)line->condition.words.len,
             (const char *)line->condition.words.at);

@@ -40,6 +40,11 @@ bool guest_workload_is_optional(const struct guest_run *run);
 void guest_option_matches(struct guest_run *run, uint32_t option);
 /* The running verb has an effect only when this process starts the next time. */
 void guest_await_start(struct guest_run *run, uint32_t process);
+/* Does a `within TIME of progress` line wait? Only then does guest_progress have an effect. */
+bool guest_awaits_progress(const struct guest_run *run);
+/* Work that has been outstanding since `since_us` advances until `until_us`, which is now or later.
+ * It renews the deadlines of the lines that began to wait at `since_us` or later. */
+void guest_progress(struct guest_run *run, uint64_t since_us, uint64_t until_us);
 /* The time from which the times of lines count: see `warmup`. */
 uint64_t guest_origin_us(const struct guest_run *run);
 /* When a timed line has last injected or repaired a fault; 0 before the first. */

@@ -104,6 +104,7 @@ uint64_t guest_end_us(const struct guest_run *run)
     uint64_t end_us = whole->overtime_us != 0 ? whole->overtime_us : run_time_us(whole, length);
     uint64_t limit_us = whole->options.limit_us;
 
+    end_us += whole->gained_us;
     return limit_us != 0 && limit_us < end_us ? limit_us : end_us;
 }
 

@@ -98,6 +98,7 @@ struct run {
     uint64_t origin_us;   /* the times of the lines count from here */
     uint64_t length_us;   /* 0 if only the lines decide */
     uint64_t overtime_us; /* if not 0, it goes on until then because a deadline is open */
+    uint64_t gained_us;   /* it is longer by as much as progress has postponed deadlines */
     uint64_t end_us;      /* once it is over: of the scenario, without an epilogue */
 
     char why[256]; /* scratch space for the evaluation of a condition */

@@ -51,7 +51,7 @@ void run_put_expectation(const struct scn_line *line, struct text *text)
         text_char(text, ' ');
         scenario_print_time(text, (int64_t)line->time_us);
     }
-    text_str(text, " expect ");
+    text_str(text, line->renewed ? " of progress expect " : " expect ");
     text_span(text, line->condition.words);
 }
 

@@ -251,6 +251,7 @@ struct scn_line {
     bool optional;     /* ON, WHENEVER: the event need not occur; WHEN: `within TIME await` */
     bool waived;       /* it ends with `optional`, so it need not have an effect */
     bool ending;       /* AT: `at end by TIME` */
+    bool renewed;      /* `within TIME of progress` */
     bool lost;         /* refers to something that no line defines: does nothing */
     uint32_t parent;   /* ACTION: the line above it (index in lines); SCN_NONE: does nothing */
     uint64_t time_us;  /* AT, WITHIN, EVERY, RUN, WARMUP, TWIN, and an optional WHEN */

@@ -653,7 +653,7 @@ static void put_start(struct explain *explain, const struct scn_line *line)
     } else if (line->kind == SCN_WHEN) {
         put(explain, "wait at most ");
         put_time(explain, line->time_us);
-        put(explain, " until ");
+        put(explain, line->renewed ? " after the last progress until " : " until ");
     } else if (line->ending) {
         put(explain, "when all lines above have completed, or at the latest ");
         put_time(explain, line->time_us);
@@ -696,6 +696,7 @@ static void put_timed(struct explain *explain, const struct scn_line *line)
     case SCN_WITHIN:
         put(explain, "must become true within ");
         put_time(explain, line->time_us);
+        put(explain, line->renewed ? " of the last progress" : "");
         put(explain, ": ");
         break;
     case SCN_ALWAYS:

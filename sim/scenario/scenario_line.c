@@ -233,11 +233,22 @@ static bool parse_when(struct scn_parse *parse)
            scn_parse_as(parse, SCN_NAME_BOUND, &parse->line->as) && scn_line_end(parse);
 }
 
+/* TIME [of progress] */
+static bool parse_deadline(struct scn_parse *parse)
+{
+    if (!scn_parse_time(parse, &parse->line->time_us)) {
+        return false;
+    }
+    parse->line->renewed = scn_take_word(parse, "of");
+    return !parse->line->renewed || scn_take_word(parse, "progress") ||
+           scn_expected(parse, "\"progress\" after \"of\"", NULL);
+}
+
 static bool parse_expect(struct scn_parse *parse)
 {
     struct scn_line *line = parse->line;
 
-    if (line->kind == SCN_WITHIN && !scn_parse_time(parse, &line->time_us)) {
+    if (line->kind == SCN_WITHIN && !parse_deadline(parse)) {
         return false;
     }
     if (line->kind == SCN_WITHIN && scn_take_word(parse, "await")) {

@@ -184,7 +184,7 @@ const struct scn_head scn_heads[] = {
      "from here on, repeat the action at this interval"},
     {"for", SCN_EACH, "for each ROLE as NAME",
      "run the indented lines once for each process of the role"},
-    {"within", SCN_WITHIN, "within TIME expect CONDITION [as NAME]",
+    {"within", SCN_WITHIN, "within TIME [of progress] expect CONDITION [as NAME]",
      "wait for the condition, which must become true within this time"},
     {"always", SCN_ALWAYS, "always expect CONDITION [from TIME]", "the condition must always hold"},
     {"never", SCN_NEVER, "never expect CONDITION [from TIME]", "the condition must never hold"},

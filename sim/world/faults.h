@@ -24,6 +24,11 @@ bool sim_is_rerouted(const struct sim *sim, uint32_t from, uint32_t to);
 
 /* The arrival of the last segment that a link has lost, delayed or reset at random. */
 uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
+/* What a link has taken while it was narrow, and when it will have carried all of that. */
+struct sim_narrowed {
+    uint64_t bytes, busy_us;
+};
+struct sim_narrowed sim_get_narrowed(const struct sim *sim, uint32_t from, uint32_t to);
 
 /* The number of times that `from` has dialed `to`, or that a segment of a stream was due at `to`,
  * whether it was then delivered, held back or discarded. The count wraps around. */

@@ -203,7 +203,15 @@ uint64_t sim_link_busy(struct sim *sim, uint32_t from, uint32_t to, uint64_t len
     }
     pair->busy_us = pair->busy_us < sim->now_us ? sim->now_us : pair->busy_us;
     pair->busy_us += len * 1000000 / ((uint64_t)pair->link.kib_s * 1024);
+    pair->narrow_bytes += len;
     return pair->busy_us - sim->now_us;
+}
+
+struct sim_narrowed sim_get_narrowed(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    const struct sim_pair *pair = sim_pair_at(sim, from, to);
+
+    return (struct sim_narrowed){.bytes = pair->narrow_bytes, .busy_us = pair->busy_us};
 }
 
 /* Most delays are in the range of the link, a few are far above it. */

@@ -418,6 +418,7 @@ struct sim_pair {
     struct sim_lookup lookup;
     uint64_t post_due_us;  /* when the last datagram arrives that was not reordered */
     uint64_t busy_us;      /* a narrow link is busy until then */
+    uint64_t narrow_bytes; /* that the link has taken while it was narrow */
     uint64_t settled_us;   /* see sim_settled_us; for connections that one end has shut */
     uint64_t delivered_us; /* see sim_delivered_us; for connections that the receiver has shut */
     uint64_t broken_us;    /* sim_broken_us */

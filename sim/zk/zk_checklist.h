@@ -171,6 +171,7 @@ _Static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(FLOW, flow)                   \
     X(DISKS, disks)                 \
     X(LAG, lag)                     \
+    X(PROGRESS, progress)           \
     X(DISCONNECTS, disconnects)     \
     X(TAKEOVERS, takeovers)         \
     X(HEARTBEATS, heartbeats)

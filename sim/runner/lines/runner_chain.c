@@ -20,6 +20,7 @@
 RUN_STRUCT_SIZE(chains);
 
 static void chain_go(struct run *run, uint32_t chain_index);
+static void chain_schedule(struct run *run, uint32_t chain_index, uint64_t due_us);
 
 /* ---- building ---- */
 
@@ -195,6 +196,10 @@ static void chain_timer(struct sim *sim, void *context, uint64_t argument)
         struct text why;
         uint32_t process;
 
+        if (chain->progress_us + line->time_us > sim_now(run->sim)) {
+            chain_schedule(run, (uint32_t)(argument >> 32), chain->progress_us + line->time_us);
+            return;
+        }
         text_init(&why, room, sizeof(room));
         if (run_ask(run, line, &process, &why) != GUEST_HOLDS) {
             give_up(run, line_index, &why);

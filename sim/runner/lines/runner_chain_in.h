@@ -18,6 +18,7 @@ struct run_chain {
     enum chain_wait wait;
     bool listed;           /* in `waiting` */
     uint64_t base_us;      /* when the line above was finished */
+    uint64_t progress_us;  /* its deadline counts from here: see guest_progress */
     uint64_t generation;   /* a timer with an older generation is ignored */
     struct run_each *each; /* the `for each` block that it is in, or NULL */
 };

@@ -261,6 +261,7 @@ void guest_op_end(struct guest_run *run, uint64_t tag, enum guest_fate fate, str
     }
     run_workload_ended(whole, op);
     run_batch_ended(whole, op);
+    guest_progress(run, op->begin_us, op->end_us);
     if (whole->options.viewer != NULL && whole->options.viewer->op != NULL) {
         whole->options.viewer->op(whole->options.viewer->context, op, result);
     }

@@ -1,5 +1,6 @@
 #include "sim/runner/lines/runner_chain_in.h"
 
+#include "sim/runner/builtin.h"
 #include "sim/runner/lines/runner_trap.h"
 
 /* runner_wait.c - lists the chains that wait for a condition. Each absolute `at` begins a chain, so
@@ -10,6 +11,7 @@ void run_wait_begin(struct run *run, uint32_t chain)
     uint32_t at = run->chains->waiting_count;
 
     run->chains->at[chain].wait = CHAIN_CONDITION;
+    run->chains->at[chain].progress_us = sim_now(run->sim);
     if (run->chains->at[chain].listed) {
         return;
     }
@@ -66,6 +68,44 @@ uint64_t run_open_deadline_us(const struct run *run)
         }
     }
     return latest_us;
+}
+
+/* ---- `within TIME of progress` ----
+ *
+ * Only work from before the wait counts. That is finite, so a workload that goes on cannot hide a
+ * server that is stuck. */
+
+static bool awaits_progress(const struct run *run, const struct run_chain *chain)
+{
+    return chain->wait == CHAIN_CONDITION &&
+           run->scenario->lines[run->chains->steps[chain->next]].renewed;
+}
+
+bool guest_awaits_progress(const struct guest_run *run)
+{
+    const struct run *whole = run_of(run);
+
+    for (uint32_t i = 0; i < whole->chains->waiting_count; i++) {
+        if (awaits_progress(whole, &whole->chains->at[whole->chains->waiting[i]])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void guest_progress(struct guest_run *run, uint64_t since_us, uint64_t until_us)
+{
+    struct run *whole = run_of(run);
+
+    for (uint32_t i = 0; i < whole->chains->waiting_count; i++) {
+        struct run_chain *chain = &whole->chains->at[whole->chains->waiting[i]];
+
+        if (awaits_progress(whole, chain) && since_us <= chain->base_us &&
+            until_us > chain->progress_us) {
+            whole->gained_us += until_us - chain->progress_us;
+            chain->progress_us = until_us;
+        }
+    }
 }
 
 /* ---- `fuzz triggers=optional`: faults whose trigger never occurs ----

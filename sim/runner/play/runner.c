@@ -185,6 +185,18 @@ static void play_out(void *context)
 
 static bool any_failed(const struct run *run, bool of_progress);
 
+/* Progress may postpone the end while the world runs. */
+static void play_to_end(struct run *run)
+{
+    uint64_t end_us;
+
+    do {
+        end_us = guest_end_us(run->face);
+        sim_run(run->sim, end_us);
+    } while (sim_now(run->sim) == end_us && guest_end_us(run->face) > end_us && !run->interrupted &&
+             !run->ended_by_line);
+}
+
 /* Only a `run` line may cut a deadline short. */
 static void play_overtime(struct run *run)
 {
@@ -193,7 +205,7 @@ static void play_overtime(struct run *run)
            sim_now(run->sim) != run->options.limit_us &&
            run_open_deadline_us(run) > sim_now(run->sim)) {
         run->overtime_us = run_open_deadline_us(run);
-        sim_run(run->sim, guest_end_us(run->face));
+        play_to_end(run);
     }
 }
 
@@ -201,7 +213,7 @@ static void play(struct run *run)
 {
     run->playing = run->sim;
     if (!run->interrupted && !run->ended_by_line) {
-        sim_run(run->sim, guest_end_us(run->face));
+        play_to_end(run);
         play_overtime(run);
     }
     run->playing = NULL;

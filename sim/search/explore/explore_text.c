@@ -62,7 +62,7 @@ static void relax(struct scn_line *line, struct bump *bump)
 
         if (tokens != NULL) {
             memcpy(tokens, line->tokens, line->token_count * sizeof(*tokens));
-            tokens[2].text = span_text("await");
+            tokens[line->renewed ? 4 : 2].text = span_text("await");
             line->tokens = tokens;
         }
     } else if (scn_is_lasting(line) || line->kind == SCN_FINALLY) {
