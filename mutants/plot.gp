@@ -18,14 +18,9 @@ set grid x lc rgb "#bbbbbb"
 set ytics font "sans,10" scale 0
 set key inside bottom right vertical Left reverse samplen 2 spacing 1.4
 set bars 0
-plot family("control") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#999999" title "control", \
-     family("zookeeper") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#b2182b" title "of ZooKeeper's past", \
-     family("classic") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#2166ac" title "classic", \
-     family("disk") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#e08214" title "disk", \
-     family("clock") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#1b7837" title "clock", \
-     family("limits") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#8c6bb1" title "limits", \
-     family("kept") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#c51b7d" title "kept", \
-     family("leases") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#4eb3d3" title "leases", \
-     family("sasl") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#01665e" title "SASL", \
-     family("byzantine") using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 lc rgb "#543005" title "byzantine", \
+families = system("grep -v '^#' results/mutants.tsv | tail -n +2 | grep -v 'not caught' | cut -f 2 | sort -u | paste -sd ' '")
+colours = "#543005 #2166ac #1b7837 #999999 #6a3d9a #e08214 #a6761d #c51b7d #4eb3d3 #8c6bb1 #01665e #b2182b"
+colour(i) = word(colours, (i - 1) % words(colours) + 1)
+plot for [i = 1:words(families)] family(word(families, i)) using 5:1:5:6:ytic(2) with xerrorbars pt 7 ps 0.7 lw 2 \
+         lc rgb colour(i) title word(families, i), \
      any_missed ? missed : "/dev/null" using 5:1:ytic(2) with points pt 2 ps 1 lw 2 lc rgb "#000000" title (any_missed ? "not found" : "")

@@ -253,7 +253,7 @@ void fuzz_write_bad_client(void *context)
     struct fuzz *fuzz = context;
     uint64_t client = (uint64_t)fuzz->clients + 1;
 
-    fuzz_print(fuzz, "client    c# reopen=yes order=shuffle\n", client);
+    fuzz_add(fuzz, WORLD_CLIENTS, "client    c# reopen=yes order=shuffle\n", client);
     fuzz_print(fuzz, "byz       c# on any noise #", client, fuzz_below(fuzz, 1000000));
     fuzz_print(fuzz, " #ppm until #ms\n", fuzz_spread(fuzz, 10000, 500000), fuzz->faults_ms);
     fuzz_put(fuzz, "at 0s\n"); /* else its requests would wait for the trigger of the last fault */

@@ -6,12 +6,19 @@
  * world the ensemble is healthy, has little memory and suffers only one disturbance, so it must
  * recover promptly. */
 
-void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster)
+#define SMALL_DELAYS "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
+#define FAULTS_MS    30000u /* of a world that is not exact */
+
+/* ---- for all themes ---- */
+
+void fuzz_begin_timeline(struct fuzz *fuzz)
 {
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms", (uint64_t)fuzz->voters,
-               fuzz->tick_ms);
-    fuzz_print(fuzz, cluster);
-    fuzz_put(fuzz, "\n");
+    fuzz_add(fuzz, WORLD_SETUP, SMALL_DELAYS);
+    fuzz_enter(fuzz, WORLD_TIMELINE);
+}
+
+void fuzz_put_calm_clients(struct fuzz *fuzz)
+{
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms", i, fuzz->tick_ms * 20);
         if (i > 2 && fuzz->clients > 4) {
@@ -19,12 +26,35 @@ void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster)
         }
         fuzz_put(fuzz, "\n");
     }
-    fuzz_print(fuzz, FUZZ_CALM_TIMES);
+    fuzz_begin_timeline(fuzz);
 }
+
+void fuzz_choose_observers(struct fuzz *fuzz)
+{
+    static const char *const observing[] = {"observerMasterPort=2889", "syncEnabled=false"};
+
+    fuzz->observers =
+        fuzz->voters > 1 && fuzz_one_in(fuzz, 2) ? (uint32_t)fuzz_between(fuzz, 1, 2) : 0;
+    fuzz_set(fuzz, "extendedTypesEnabled=true");
+    fuzz_set_some(fuzz, observing, fuzz->observers > 0 ? ARRAY_COUNT(observing) : 0, 2);
+}
+
+void fuzz_expect(struct fuzz *fuzz, const char *line)
+{
+    fuzz_add(fuzz, WORLD_EXPECTATIONS, fuzz->exact ? line : "");
+}
+
+void fuzz_allow(struct fuzz *fuzz, uint64_t kinds)
+{
+    fuzz->drawn |= kinds;
+    fuzz->kinds |= kinds & ~fuzz->ask->omit;
+}
+
+/* ---- themes ---- */
 
 /* Occasional bursts of requests, with nothing else that could wake a server. The check `answered`
  * requires a response to each. */
-static void write_chains(struct fuzz *fuzz)
+static void write_requests(struct fuzz *fuzz)
 {
     static const char *const links[] = {
         "sync /",
@@ -49,7 +79,7 @@ static void write_chains(struct fuzz *fuzz)
     uint64_t times = fuzz_between(fuzz, 4, 12);
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, 2);
-    fuzz_put_calm_world(fuzz, "");
+    fuzz_put_calm_clients(fuzz);
     fuzz_put(fuzz, "at 1s     c1 create /x0 \"0\"\n");
     for (uint64_t i = 0; i < times; i++) {
         uint64_t count = fuzz_between(fuzz, 2, 7);
@@ -62,7 +92,7 @@ static void write_chains(struct fuzz *fuzz)
         }
         fuzz_print(fuzz, ends[fuzz_below(fuzz, ARRAY_COUNT(ends))]);
     }
-    fuzz_print(fuzz, "at #ms end\nrun       400s\n", 4000 + times * 1500);
+    fuzz_print(fuzz, "at #ms\n", 4000 + times * 1500);
 }
 
 /* Background maintenance of servers: snapshots, the removal of containers and TTL nodes, quotas,
@@ -87,16 +117,15 @@ static void write_maintenance(struct fuzz *fuzz)
     uint64_t pauses = fuzz->voters > 1 && fuzz_one_in(fuzz, 2) ? fuzz_between(fuzz, 1, 4) : 0;
 
     fuzz->tick_ms = 200;
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms", (uint64_t)fuzz->voters);
-    fuzz_print(fuzz, " snapcount=[20..400] config=\"extendedTypesEnabled=true\\n"
-                     "znode.container.checkIntervalMs=[100..1500]\\n"
-                     "znode.container.maxPerMinute=[60..6000]");
-    fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "\\ntxnLogSizeLimitInKb=[1..64]" : "");
-    fuzz_put(fuzz,
-             local ? "\\nlocalSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true" : "");
+    fuzz_add_options(fuzz, " snapcount=[20..400]");
+    fuzz_set(fuzz, "extendedTypesEnabled=true\nznode.container.checkIntervalMs=[100..1500]\n"
+                   "znode.container.maxPerMinute=[60..6000]");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "txnLogSizeLimitInKb=[1..64]" : "");
+    fuzz_set(fuzz, local ? "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true" : "");
+    fuzz_print(fuzz, "client    c1 timeout=[400..4000]ms\nclient    c2 timeout=[400..4000]ms\n");
+    fuzz_begin_timeline(fuzz);
     fuzz_print(fuzz,
-               "\"\nclient    c1 timeout=[400..4000]ms\nclient    c2 "
-               "timeout=[400..4000]ms\n" FUZZ_CALM_TIMES "at 2ms    c1 create /x0 \"0\"\n"
+               "at 2ms    c1 create /x0 \"0\"\n"
                "at 2ms    c1 create /ttl0 \"0\" ttl=1s\n"
                "at 2ms    c1 create /zookeeper/quota/x0\n"
                "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_limits \"count=5,bytes=9\"\n"
@@ -113,7 +142,7 @@ static void write_maintenance(struct fuzz *fuzz)
         fuzz_print(fuzz, "at #ms pause leader for #ms\n", 2000 + i * 3000,
                    fuzz_between(fuzz, 1000, 2000));
     }
-    fuzz_put(fuzz, "at 22s\nwithin 5s expect absent /ttl0 at all\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "at 22s\nwithin 5s <expect> absent /ttl0 at all\n");
 }
 
 /* A one-way cut between the leader and the others, in either direction. The leader's client
@@ -151,16 +180,12 @@ static void write_sides(struct fuzz *fuzz)
 {
     uint64_t rounds = fuzz_between(fuzz, 2, 6);
 
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=200ms");
-    if (fuzz_one_in(fuzz, 2)) {
-        uint64_t weight = fuzz_between(fuzz, 2, 3);
-
-        fuzz_print(fuzz, " config=\"group.1=1:2:3\\nweight.#=#\"", fuzz_between(fuzz, 1, 3),
-                   weight);
-    }
-    fuzz_print(fuzz, "\nclient    c1 timeout=4s servers=s1\nclient    c2 timeout=4s servers=s2\n"
-                     "client    c3 timeout=4s servers=s3\n" FUZZ_CALM_TIMES
-                     "at 2ms    c1 create /x0 \"0\"\n");
+    fuzz->tick_ms = 200;
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "group.1=1:2:3\nweight.[1|2|3]=[2|3]" : "");
+    fuzz_put(fuzz, "client    c1 timeout=4s servers=s1\nclient    c2 timeout=4s servers=s2\n"
+                   "client    c3 timeout=4s servers=s3\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_put(fuzz, "at 2ms    c1 create /x0 \"0\"\n");
     for (uint64_t client = 1; client <= 2; client++) { /* c3 only syncs */
         fuzz_print(fuzz, "every #ms until #s c# set /x0 \"$n\"\n", fuzz_spread(fuzz, 20, 300),
                    1 + rounds * 6, client);
@@ -172,7 +197,7 @@ static void write_sides(struct fuzz *fuzz)
             put_late_answers(fuzz, 1000 + round * 6000);
         }
     }
-    fuzz_print(fuzz, "at #s\nwithin 30s expect converged all\n" FUZZ_CALM_END, 2 + rounds * 6);
+    fuzz_print(fuzz, "at #s\nwithin 30s <expect> converged all\n", 2 + rounds * 6);
 }
 
 /* The leader can send but not receive. It wins the next election too, and the others must notice
@@ -181,37 +206,35 @@ static void write_deaf_leader(struct fuzz *fuzz)
 {
     fuzz->tick_ms = 2000;
     fuzz->clients = 1;
-    fuzz_put_calm_world(fuzz, "");
+    fuzz_put_calm_clients(fuzz);
     fuzz_print(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n"
                      "at [1100..3000]ms cut followers -> L\n");
     if (fuzz_one_in(fuzz, 2)) {
         fuzz_print(fuzz, "every [50..2000]ms until 16s c1 set /x0 \"$n\"\n");
     }
-    fuzz_put(fuzz, "within 15s expect L is looking\nwithin 2500ms expect leader != L\n");
-    fuzz_print(fuzz, "at +[1..8000]ms heal\nwithin 70s expect converged all\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "within 15s <expect> L is looking\nwithin 2500ms <expect> leader != L\n");
+    fuzz_print(fuzz, "at +[1..8000]ms heal\nwithin 70s <expect> converged all\n");
 }
 
-/* A formerly standalone server joins an ensemble that lacks its data, and crashes while it sets its
- * files aside, perhaps after a disk error. The files must stay intact. */
+/* A formerly standalone server joins an ensemble that lacks its data, and a chain of faults hits it
+ * while it sets its files aside. The files must stay intact. */
 static void write_moved(struct fuzz *fuzz)
 {
-    uint64_t server = fuzz_between(fuzz, 1, 3);
-    uint64_t last = fuzz_between(fuzz, 1, 20);
+    const struct fuzz_chain limits = {.longest_ms = 200};
+    const uint64_t last = fuzz_between(fuzz, 1, 20);
 
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 start=none\n");
-    fuzz_print(fuzz, FUZZ_CALM_TIMES);
-    fuzz_print(fuzz, "history   s# zxid=0:#\nat 0s     start {s#, s#}\nat 1s     start s#\n",
-               server, last, server % 3 + 1, (server + 1) % 3 + 1, server);
-    fuzz_print(fuzz, "on        s# notes overwrites\n", server);
-    if (fuzz_one_in(fuzz, 2)) { /* after a disk error, the server retries 100 ms later */
-        fuzz_print(fuzz, "at +#us full s# for 20ms\nat +100ms\n", fuzz_between(fuzz, 100, 8000),
-                   server);
-    }
-    fuzz_print(fuzz, "at +#us crash s# power for 1s\n", fuzz_between(fuzz, 100, 15000), server);
-    fuzz_print(fuzz,
-               "at 9s\nwithin 9s expect converged all\nwithin 1s expect stored \"0:#\" at s#\n",
-               last, server);
-    fuzz_print(fuzz, "within 1s expect stored \"state: complete\" at s#\n" FUZZ_CALM_END, server);
+    fuzz->scene.focus = fuzz_between(fuzz, 1, 3);
+    fuzz_add_options(fuzz, " start=none");
+    fuzz_add(fuzz, WORLD_SETUP, "history   <focus> zxid=0:#\n", last);
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 0s     start <others>\nat 1s     start <focus>\n"
+                     "on        <focus> notes overwrites\n");
+    fuzz_allow(fuzz, 1ull << KIND_CRASH | 1ull << KIND_POWER | 1ull << KIND_DISK_FULL |
+                         1ull << KIND_DISK_ERROR);
+    fuzz_put_links(fuzz, &limits, RECOVERY_DISK);
+    fuzz_print(fuzz, "at +5s    start all\nwithin 9s <expect> converged all\n");
+    fuzz_print(fuzz, "within 1s <expect> stored \"0:#\" at <focus>\n", last);
+    fuzz_print(fuzz, "within 1s <expect> stored \"state: complete\" at <focus>\n");
 }
 
 /* Two servers have the same id. The others must report that, and not alternate between them
@@ -222,26 +245,28 @@ static void write_twins(struct fuzz *fuzz)
     bool leader = fuzz_one_in(fuzz, 2);
     uint64_t twin = leader ? fuzz_between(fuzz, 1, 2) : 2;
 
-    fuzz_print(fuzz, "cluster   zookeeper voters=3 twin=#\nclient    c1 servers=s#\n", twin,
-               leader ? UINT64_C(3) : UINT64_C(1));
-    fuzz_print(fuzz, FUZZ_CALM_TIMES);
+    fuzz->tick_ms = 2000;
+    fuzz_add_options(fuzz, " twin=#", twin);
+    fuzz_print(fuzz, "client    c1 servers=s#\n", leader ? UINT64_C(3) : UINT64_C(1));
+    fuzz_begin_timeline(fuzz);
     if (leader) {
         fuzz_print(fuzz, "whenever  s# notes looking\n          reroute s3 -> s# s#\n", twin, twin,
                    twin);
         fuzz_print(fuzz, "whenever  t# notes looking\n          reroute s3 -> s# t#\n", twin, twin,
                    twin);
         fuzz_print(fuzz,
-                   "whenever  s3 notes peer-refused(peer=#), 6th\n          c1 create /goes-on\n"
-                   "finally   expect present /goes-on at s3\n",
+                   "whenever  s3 notes peer-refused(peer=#), 6th\n          c1 create /goes-on\n",
                    twin);
+        fuzz_expect(fuzz, "finally   expect present /goes-on at s3\n");
     } else {
         fuzz_print(fuzz, "whenever  s1 notes same-id(peer=#)\n          c1 create /named\n", twin);
         for (uint64_t again = 1; again < 6; again++) { /* both may not reach s1 at once */
             fuzz_print(fuzz, "at #s crash all for 1ms\n", again * 8);
         }
-        fuzz_put(fuzz, "finally   expect absent /named at s1\n");
+        fuzz_expect(fuzz, "finally   expect absent /named at s1\n");
     }
-    fuzz_put(fuzz, "run       60s\nmust fail expectation\n");
+    fuzz_put(fuzz, "at 60s\n");
+    fuzz_expect(fuzz, "must fail expectation\n");
 }
 
 /* The leader transfers leadership or shuts down, while a follower stalls or the successor
@@ -250,91 +275,145 @@ static void write_planned(struct fuzz *fuzz)
 {
     fuzz->tick_ms = 2000;
     fuzz->clients = 2;
-    fuzz_put_calm_world(fuzz, "");
+    fuzz_put_calm_clients(fuzz);
     fuzz_write_planned_rounds(fuzz);
 }
 
-static const struct {
+/* ---- the world of a theme ----
+ *
+ * A theme's expectations are exact for it, and settings that no client can notice leave them valid.
+ * Further faults do not, so such a world is treated as by `sim explore`: its deadlines only wait,
+ * the checks judge, and all faults are healed at the end. */
+
+enum theme_form {
+    THEME_USUAL,
+    /* It destroys data or starts servers by hand, or its memory has no room for the requests that
+     * pile up in an outage. Another fault may be one too many. */
+    THEME_FRAGILE,
+    THEME_UNJUDGED, /* it has no expectations of its own */
+};
+
+static const struct theme {
     void (*write)(struct fuzz *);
     uint32_t least, most; /* voters */
     uint32_t weight;      /* relative probability */
-    bool fragile;         /* see fuzz_write_varied */
+    enum theme_form form;
 } themes[] = {
-    {write_chains, 1, 5, 1, false},
-    {fuzz_write_burst, 1, 5, 3, false},
-    {fuzz_write_narrow_link, 3, 5, 3, false},
-    {fuzz_write_crowd, 1, 5, 1, false},
-    {fuzz_write_slices, 1, 3, 3, false},
-    {write_maintenance, 1, 5, 2, false},
-    {fuzz_write_votes, 3, 5, 2, true},
-    {write_twins, 3, 3, 1, true},
-    {write_sides, 3, 3, 2, false},
-    {write_moved, 3, 3, 1, true},
-    {fuzz_write_calm_stall, 1, 3, 1, false},
-    {fuzz_write_wiped, 3, 3, 1, true},
-    {fuzz_write_scaled, 3, 3, 1, true},
-    {write_planned, 3, 5, 2, false},
-    {fuzz_write_stranded, 1, 5, 3, false},
-    {fuzz_write_holder, 1, 5, 3, false},
-    {fuzz_write_late_locks, 3, 5, 1, false},
-    {write_deaf_leader, 3, 5, 1, false},
-    {fuzz_write_contention, 1, 5, 12, false},
-    {fuzz_write_sessions, 1, 5, 3, false},
-    {fuzz_write_read_only, 3, 3, 1, false},
-    {fuzz_write_members, 3, 3, 3, false},
-    {fuzz_write_failover, 3, 5, 3, false},
-    {fuzz_write_catch_up, 3, 3, 3, false},
-    {fuzz_write_resets, 3, 5, 3, false},
-    {fuzz_write_slow_names, 3, 5, 1, false},
-    {fuzz_write_pipeline, 1, 3, 1, false},
-    {fuzz_write_throttled, 1, 3, 1, false},
-    {fuzz_write_flapping, 3, 3, 1, false},
-    {fuzz_write_backlog, 3, 5, 1, false},
-    {fuzz_write_recoveries, 3, 3, 4, true},
-    {fuzz_write_lagging, 3, 5, 1, false},
-    {fuzz_write_stale_leader, 3, 5, 1, false},
-    {fuzz_write_overtaking, 3, 3, 6, false},
-    {fuzz_write_joining, 3, 3, 1, true},
-    {fuzz_write_overtaken, 3, 3, 1, false},
-    {fuzz_write_demoted, 3, 3, 1, false},
-    {fuzz_write_readers, 1, 3, 3, false},
-    {fuzz_write_lasting_fault, 3, 5, 3, false},
+    {write_requests, 1, 5, 2, THEME_USUAL},
+    {fuzz_write_burst, 1, 5, 3, THEME_FRAGILE},
+    {fuzz_write_narrow_link, 3, 5, 3, THEME_USUAL},
+    {fuzz_write_crowd, 1, 5, 1, THEME_FRAGILE},
+    {fuzz_write_slices, 1, 3, 3, THEME_USUAL},
+    {write_maintenance, 1, 5, 2, THEME_USUAL},
+    {fuzz_write_votes, 3, 5, 6, THEME_FRAGILE},
+    {write_twins, 3, 3, 1, THEME_FRAGILE},
+    {write_sides, 3, 3, 2, THEME_USUAL},
+    {write_moved, 3, 3, 2, THEME_FRAGILE},
+    {fuzz_write_calm_stall, 1, 3, 1, THEME_USUAL},
+    {fuzz_write_wiped, 3, 3, 1, THEME_FRAGILE},
+    {fuzz_write_scaled, 3, 3, 1, THEME_FRAGILE},
+    {write_planned, 3, 5, 2, THEME_USUAL},
+    {fuzz_write_stranded, 1, 5, 3, THEME_USUAL},
+    {fuzz_write_holder, 1, 5, 3, THEME_USUAL},
+    {fuzz_write_late_locks, 3, 5, 1, THEME_USUAL},
+    {write_deaf_leader, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_contention, 1, 5, 12, THEME_USUAL},
+    {fuzz_write_sessions, 1, 5, 3, THEME_USUAL},
+    {fuzz_write_read_only, 3, 3, 1, THEME_USUAL},
+    {fuzz_write_members, 3, 3, 3, THEME_USUAL},
+    {fuzz_write_failover, 3, 5, 3, THEME_USUAL},
+    {fuzz_write_catch_up, 3, 3, 3, THEME_USUAL},
+    {fuzz_write_resets, 3, 5, 3, THEME_USUAL},
+    {fuzz_write_slow_names, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_pipeline, 1, 3, 1, THEME_USUAL},
+    {fuzz_write_throttled, 1, 3, 1, THEME_USUAL},
+    {fuzz_write_flapping, 3, 3, 1, THEME_USUAL},
+    {fuzz_write_backlog, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_recoveries, 3, 3, 4, THEME_FRAGILE},
+    {fuzz_write_lagging, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_overtaking, 3, 3, 6, THEME_UNJUDGED},
+    {fuzz_write_readers, 1, 3, 3, THEME_USUAL},
+    {fuzz_write_lasting_fault, 3, 5, 3, THEME_USUAL},
 };
 
-void fuzz_write_calm(struct fuzz *fuzz)
+static uint64_t weight_of(const struct theme *theme, uint32_t asked)
+{
+    return asked == 0 || (asked >= theme->least && asked <= theme->most) ? theme->weight : 0;
+}
+
+/* Also chooses the voters and the tick, which the theme may change. */
+static const struct theme *draw_theme(struct fuzz *fuzz)
 {
     static const uint64_t ticks_ms[] = {200, 500, 2000};
     static const uint32_t voters[] = {1, 3, 3, 5};
     const uint32_t asked = fuzz->ask->servers;
-    uint64_t weights[ARRAY_COUNT(themes)];
+    const struct theme *theme = themes;
     uint64_t all = 0;
     uint64_t turn;
-    uint64_t theme = 0;
-    struct bytes text;
-    struct fuzz own;
+
+    fuzz->tick_ms = FUZZ_PICK(fuzz, ticks_ms);
+    fuzz->voters = FUZZ_PICK(fuzz, voters);
+    fuzz->voters = asked != 0 ? asked : fuzz->voters;
+    for (size_t i = 0; i < ARRAY_COUNT(themes); i++) {
+        all += weight_of(&themes[i], asked);
+    }
+    for (turn = fuzz_below(fuzz, all); turn >= weight_of(theme, asked); theme++) {
+        turn -= weight_of(theme, asked);
+    }
+    fuzz->voters = fuzz->voters < theme->least  ? theme->least
+                   : fuzz->voters > theme->most ? theme->most
+                                                : fuzz->voters;
+    return theme;
+}
+
+/* A fault at a random event begins a chain. */
+static void put_further_faults(struct fuzz *fuzz)
+{
+    const struct fuzz_chain limits = {.longest_ms = 3000};
+
+    fuzz->faults_ms = FAULTS_MS;
+    random_part_enter(&fuzz->draws, PART_THEME_FAULT);
+    if (fuzz_had(fuzz, KIND_EVENT)) {
+        struct bytes *section = fuzz_begin_kind(fuzz, KIND_EVENT);
+
+        fuzz_put_event(fuzz, fuzz_spread(fuzz, 1, 8000));
+        fuzz->scene.focus = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
+        fuzz->client = 0;
+        fuzz_allow(fuzz, 1ull << KIND_CRASH); /* as `event` does */
+        if (fuzz_one_in(fuzz, 2)) {
+            fuzz_put_links(fuzz, &limits, RECOVERY_ELECTION);
+        }
+        fuzz->out = section;
+    }
+    fuzz_write_part(fuzz, PART_HOLDER);
+    if (fuzz_is_set(fuzz, "terrarium.lagMemoryBytes")) {
+        fuzz_put_lag_fault(fuzz);
+    }
+}
+
+void fuzz_write_calm(struct fuzz *fuzz)
+{
+    const uint64_t kinds = fuzz->kinds;
+    const uint64_t drawn = fuzz->drawn;
+    const struct theme *theme;
 
     random_part_enter(&fuzz->draws, PART_THEME);
-    fuzz->tick_ms = ticks_ms[fuzz_below(fuzz, ARRAY_COUNT(ticks_ms))];
-    fuzz->voters = voters[fuzz_below(fuzz, ARRAY_COUNT(voters))];
-    fuzz->voters = asked != 0 ? asked : fuzz->voters;
-    for (uint64_t i = 0; i < ARRAY_COUNT(themes); i++) {
-        bool fits = asked == 0 || (asked >= themes[i].least && asked <= themes[i].most);
+    theme = draw_theme(fuzz);
+    fuzz->exact =
+        theme->form == THEME_FRAGILE || (theme->form == THEME_USUAL && !fuzz_had(fuzz, KIND_EVENT));
+    fuzz->kinds = fuzz->drawn = 1ull << KIND_CALM;
+    fuzz_enter(fuzz, WORLD_CLIENTS);
+    theme->write(fuzz);
+    fuzz->kinds = kinds;
+    fuzz->drawn = drawn;
 
-        weights[i] = fits ? themes[i].weight : 0;
-        all += weights[i];
+    fuzz->own_members = fuzz_is_set(fuzz, "reconfigEnabled") || fuzz_is_set(fuzz, "group.1");
+    fuzz->config->keeps_values = fuzz->exact; /* its expectations depend on them */
+    fuzz_choose_settings(fuzz);
+    if (fuzz->exact) {
+        fuzz_add(fuzz, WORLD_RECOVERY, "at +0s    end\nrun       400s\n");
+    } else {
+        put_further_faults(fuzz);
+        fuzz_write_calm_end(fuzz);
     }
-    for (turn = fuzz_below(fuzz, all); turn >= weights[theme]; theme++) {
-        turn -= weights[theme];
-    }
-    fuzz->voters = fuzz->voters < themes[theme].least  ? themes[theme].least
-                   : fuzz->voters > themes[theme].most ? themes[theme].most
-                                                       : fuzz->voters;
-    bytes_init(&text, fuzz->out->mem);
-    own = *fuzz;
-    own.out = &text;
-    own.kinds = own.drawn = 1ull << KIND_CALM;
-    themes[theme].write(&own);
-    fuzz->draws = own.draws;
-    fuzz_write_varied(fuzz, &text, themes[theme].fragile);
-    bytes_drop(&text);
 }

@@ -11,7 +11,7 @@ void fuzz_write_devices(void *context)
     if (!fuzz_one_in(fuzz, 3)) {
         return;
     }
-    fuzz_put(fuzz, "disk      devices=separate\n");
+    fuzz_add(fuzz, WORLD_SETUP, "disk      devices=separate\n");
     count = fuzz_has(fuzz, 1ull << KIND_DISK_STUCK) ? fuzz_between(fuzz, 1, 4) : 0;
     for (uint64_t i = 0; i < count; i++) {
         /* While dataDir stalls, syncedZxid lags, and corruption of the newest records looks like a
@@ -30,20 +30,22 @@ void fuzz_write_calm_stall(struct fuzz *fuzz)
 {
     bool many = fuzz->voters == 1 || fuzz_one_in(fuzz, 4);
 
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=200ms snapcount=#\n",
-               (uint64_t)fuzz->voters, fuzz_spread(fuzz, 20, 5000));
-    fuzz_print(fuzz, "client    c1 timeout=4s\nclient    c2 timeout=4s\n"
-                     "disk      devices=separate\n"
-                     "fuzz      delay=[50..100]us..[150..400]us sync=[50..100]us..[150..400]us\n"
-                     "at 2s     c1 create /x0 \"0\"\n"
+    fuzz->tick_ms = 200;
+    fuzz_add_options(fuzz, " snapcount=[20..5000]");
+    fuzz_put(fuzz, "client    c1 timeout=4s\nclient    c2 timeout=4s\n");
+    fuzz_add(fuzz, WORLD_SETUP,
+             "disk      devices=separate\n"
+             "fuzz      delay=[50..100]us..[150..400]us sync=[50..100]us..[150..400]us\n");
+    fuzz_enter(fuzz, WORLD_TIMELINE);
+    fuzz_print(fuzz, "at 2s     c1 create /x0 \"0\"\n"
                      "when      leader ready as L\nwhen      converged all\n"
                      "at +[1..500]ms stuck all dir=data for 6s\n");
     fuzz_put(fuzz, many ? "every 1500us until 8s" : "every 20ms until 8s");
     fuzz_put(fuzz, " c1 set /x0 \"$n\"\n");
-    fuzz_print(fuzz, "at #ms c1 set /x0 \"w\" as w1\nwithin 200ms expect w1 is over\n",
+    fuzz_print(fuzz, "at #ms c1 set /x0 \"w\" as w1\nwithin 200ms <expect> w1 is over\n",
                fuzz_between(fuzz, 4000, 7700));
-    fuzz_print(fuzz, "at #ms c2 get /x0 as r1\nwithin 200ms expect r1 is over\n",
+    fuzz_print(fuzz, "at #ms c2 get /x0 as r1\nwithin 200ms <expect> r1 is over\n",
                fuzz_between(fuzz, 4000, 7700));
-    fuzz_put(fuzz, "at 10s\nwithin 10s expect converged all\nat +0s    end\nrun       400s\n"
-                   "always    expect leader == L\n");
+    fuzz_print(fuzz, "at 10s\nwithin 10s of progress <expect> converged all\n");
+    fuzz_expect(fuzz, "always    expect leader == L\n");
 }

@@ -26,7 +26,7 @@ static void put_writes(struct fuzz *fuzz)
         fuzz_print(fuzz, "\nat +0s    c# create /end# \"1\" as w#", i, i, i);
     }
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
-        fuzz_print(fuzz, "\nwithin 60s expect w# is over", i);
+        fuzz_print(fuzz, "\nwithin 60s of progress expect w# is over", i);
     }
 }
 
@@ -38,37 +38,44 @@ void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
     if (fuzz_is_byzantine_world(fuzz)) {
         return;
     }
-    fuzz_put(fuzz, "\nclient    c91 timeout=40s reopen=yes start=400s");
+    fuzz_enter(fuzz, WORLD_CLIENTS);
+    fuzz_put(fuzz, "client    c91 timeout=40s reopen=yes start=400s");
     fuzz_put(fuzz, core == NULL ? "" : " servers=");
     fuzz_put(fuzz, core == NULL ? "" : core);
     fuzz_put_sasl_login(fuzz, 91);
-    fuzz_put(fuzz, "\nat +0s    restart c91\nwithin 60s expect connected c91\n");
+    fuzz_put(fuzz, "\n");
+    fuzz_enter(fuzz, WORLD_RECOVERY);
+    fuzz_put(fuzz, "\nat +0s    restart c91\nwithin 60s of progress expect connected c91\n");
     if (core != NULL || fuzz->short_epochs || fuzz->joiners > 0 || fuzz->own_members) {
-        fuzz_put(fuzz, "at +0s    c91 set / \"last\" as First\nwithin 60s expect First is over\n");
+        fuzz_put(
+            fuzz,
+            "at +0s    c91 set / \"last\" as First\nwithin 60s of progress expect First is over\n");
         if (core != NULL) { /* a leader with a stuck disk still commits until syncLimit */
-            fuzz_print(fuzz, "at +#ms\nwithin 90s expect available {", 7 * fuzz->tick_ms);
+            fuzz_print(fuzz, "at +#ms\nwithin 90s of progress expect available {",
+                       7 * fuzz->tick_ms);
             fuzz_put(fuzz, core);
             fuzz_put(fuzz, "}\n");
         }
-        fuzz_put(fuzz, "within 60s expect connected c91\n");
+        fuzz_put(fuzz, "within 60s of progress expect connected c91\n");
     }
     fuzz_put(fuzz, "at +0s    c91 set / \"last\" as Last\n");
-    fuzz_put(fuzz, fuzz->short_epochs ? "within 60s expect value / \"last\" at leader"
-                                      : "within 60s expect Last is acknowledged");
+    fuzz_put(fuzz, fuzz->short_epochs ? "within 60s of progress expect value / \"last\" at leader"
+                                      : "within 60s of progress expect Last is acknowledged");
 }
 
 static void put_healed_end(struct fuzz *fuzz)
 {
+    fuzz_enter(fuzz, WORLD_RECOVERY);
     fuzz_put(fuzz, "within 90s expect leader ready");
     if (fuzz->liar != 0 && fuzz->joiners > 0) { /* no role selects the honest members */
         put_writes(fuzz);
         return;
     }
-    fuzz_put(fuzz, "\nwithin 90s expect converged ");
+    fuzz_put(fuzz, "\nwithin 90s of progress expect converged ");
     put_together(fuzz);
     put_writes(fuzz);
     fuzz_put_last_write(fuzz, NULL);
-    fuzz_put(fuzz, "\nwithin 30s expect converged ");
+    fuzz_put(fuzz, "\nwithin 30s of progress expect converged ");
     put_together(fuzz);
 }
 
@@ -112,12 +119,13 @@ static void put_core_end(struct fuzz *fuzz)
             put_broken(fuzz, server);
         }
     }
-    fuzz_put(fuzz, "within 90s expect available {");
+    fuzz_enter(fuzz, WORLD_RECOVERY);
+    fuzz_put(fuzz, "within 90s of progress expect available {");
     fuzz_put(fuzz, core);
     fuzz_put(fuzz, "}\nat +0s    start clients\nat +0s    c1 create /end \"1\" as w1\n"
-                   "within 60s expect w1 is over");
+                   "within 60s of progress expect w1 is over");
     fuzz_put_last_write(fuzz, core);
-    fuzz_put(fuzz, "\nwithin 60s expect converged {");
+    fuzz_put(fuzz, "\nwithin 60s of progress expect converged {");
     fuzz_put(fuzz, core);
     fuzz_put(fuzz, "}");
 }
@@ -194,14 +202,15 @@ void fuzz_write_end(void *context)
     } else {
         idle_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 10000, 60000) : 0;
     }
+    fuzz_enter(fuzz, WORLD_REPAIRS);
     if (fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_SITE)) {
         /* After this crash all state comes from the disks, and no newer state hides it. */
         fuzz_print(fuzz, "at #ms crash all for 100ms\n", fuzz->faults_ms + 5000);
     }
     put_repairs(fuzz);
-    fuzz_print(fuzz,
-               "at #ms heal\n          repair all\n          start all\n          resume all\n",
-               fuzz->faults_ms + 6000);
+    fuzz_print(
+        fuzz, "at #ms heal\n          repair all\n          start all\n          resume everyone\n",
+        fuzz->faults_ms + 6000);
     put_faulty_end(fuzz);
     put_slow_disks(fuzz);
     random_part_enter(&fuzz->draws, PART_EXPECTATIONS);
@@ -214,8 +223,21 @@ void fuzz_write_end(void *context)
     /* Some worlds continue without load: sessions must survive what has happened. */
     fuzz_print(fuzz, "\nat +#ms end\nrun       400s\n", idle_ms);
     if (!may_halt(fuzz)) {
-        fuzz_put(fuzz, "never     expect halted\n");
+        fuzz_add(fuzz, WORLD_EXPECTATIONS, "never     expect halted\n");
     }
+}
+
+/* A process may still exit because of the last fault, so all are started twice. */
+void fuzz_write_calm_end(struct fuzz *fuzz)
+{
+    fuzz_enter(fuzz, WORLD_REPAIRS);
+    fuzz_print(fuzz, "at end by <calm> heal\n          repair all\n          start everyone\n"
+                     "          resume everyone\nat +5s    start all\n");
+    fuzz_enter(fuzz, WORLD_RECOVERY);
+    fuzz_put(fuzz, "within 90s expect leader ready\nwithin 90s of progress expect converged ");
+    fuzz_put(fuzz, fuzz_is_set(fuzz, "reconfigEnabled") ? "{leader, followers}" : "all");
+    fuzz_put_last_write(fuzz, NULL);
+    fuzz_put(fuzz, "\nat +0s    end\nrun       400s\n");
 }
 
 /* ---- the same expectations for a scenario that was not generated ---- */

@@ -1,71 +1,46 @@
-#include "sim/zk/fuzz/zk_fuzz_in.h"
+#include "sim/zk/fuzz/zk_fuzz_aimed.h"
 
+#include "base/array.h"
 #include "base/ensure.h"
-#include "base/text.h"
 
-/* - the faults of a random world, and their timing. */
+/* - faults at independent times and events. */
 
 /* Each kind of fault has several rows, of which one is chosen at random. Placeholders stand for
  * further random choices: see fuzz_print in zk_fuzz_in.h. */
 static const struct {
     enum kind kind;
     const char *words;
+    const char *lasts; /* NULL: it has no duration */
 } faults[] = {
-    {KIND_CRASH, "crash <server><power> for [5..5000]ms"},
-    {KIND_SITE, "crash all<power> for [5..1000]ms"},
-    {KIND_PAUSE, "pause <server> for [20..6000]ms"},
-    {KIND_CUT, "cut <link> for [20..5000]ms"},
-    {KIND_CUT, "isolate <server> for [20..5000]ms"},
-    {KIND_CUT, "partition <sides> for [20..5000]ms"},
-    {KIND_CUT, "partition <sides> for [20..5000]ms"},
-    {KIND_CUT, "cut <bridged> for [20..5000]ms"},
-    {KIND_CUT, "cut everyone -> <server> for [20..5000]ms"},
-    {KIND_CUT, "cut <server> -> everyone for [20..5000]ms"},
-    {KIND_HOLD, "hold <link> for [20..5000]ms"},
-    {KIND_HOLD, "hold <server> <-> everyone for [20..5000]ms"},
-    {KIND_BREAK, "break <link>"},
-    {KIND_SLOW_LINK, "delay <link> [1..50]ms..[60..1500]ms for [200..5000]ms"},
-    {KIND_LATE, "late <link> [1..40]% for [200..8000]ms"},
-    {KIND_NARROW, "narrow <link> [4..500] for [200..8000]ms"},
-    {KIND_DISK_ERROR, "eio <server> for [20..4000]ms"},
-    {KIND_DISK_FULL, "full <server> for [20..4000]ms"},
-    {KIND_DISK_STUCK, "stuck <server> for [20..4000]ms"},
-    {KIND_DISK_SLOW, "slow <server> [1..30]ms..[40..800]ms for [200..5000]ms"},
-    {KIND_SYNC_FAILS, "fail-fsync <server> for [5..1000]ms"},
-    {KIND_CLOCK_JUMP, "jump <server> +[10..600000]ms"},
-    {KIND_CLOCK_JUMP, "jump <server> -[10..600000]ms"},
-    {KIND_CLOCK_DRIFT, "drift <server> +[100..100000]ppm"}, /* permanent, as in real clocks */
-    {KIND_CLOCK_DRIFT, "drift <server> -[100..100000]ppm"},
-    {KIND_CLOCK_STOPS, "freeze-clock <server> for [50..8000]ms"},
-    {KIND_MEMORY, "starve <server> nth=[1..3000] for [500..5000]ms"},
+    {KIND_CRASH, "crash <server><power>", "[5..5000]ms"},
+    {KIND_SITE, "crash all<power>", "[5..1000]ms"},
+    {KIND_PAUSE, "pause <server>", "[20..6000]ms"},
+    {KIND_CUT, "cut <link>", "[20..5000]ms"},
+    {KIND_CUT, "isolate <server>", "[20..5000]ms"},
+    {KIND_CUT, "partition <sides>", "[20..5000]ms"},
+    {KIND_CUT, "partition <sides>", "[20..5000]ms"},
+    {KIND_CUT, "cut <bridged>", "[20..5000]ms"},
+    {KIND_CUT, "cut everyone -> <server>", "[20..5000]ms"},
+    {KIND_CUT, "cut <server> -> everyone", "[20..5000]ms"},
+    {KIND_HOLD, "hold <link>", "[20..5000]ms"},
+    {KIND_HOLD, "hold <server> <-> everyone", "[20..5000]ms"},
+    {KIND_BREAK, "break <link>", NULL},
+    {KIND_SLOW_LINK, "delay <link> [1..50]ms..[60..1500]ms", "[200..5000]ms"},
+    {KIND_LATE, "late <link> [1..40]%", "[200..8000]ms"},
+    {KIND_NARROW, "narrow <link> [4..500]", "[200..8000]ms"},
+    {KIND_DISK_ERROR, "eio <server>", "[20..4000]ms"},
+    {KIND_DISK_FULL, "full <server>", "[20..4000]ms"},
+    {KIND_DISK_STUCK, "stuck <server>", "[20..4000]ms"},
+    {KIND_DISK_SLOW, "slow <server> [1..30]ms..[40..800]ms", "[200..5000]ms"},
+    {KIND_SYNC_FAILS, "fail-fsync <server>", "[5..1000]ms"},
+    {KIND_CLOCK_JUMP, "jump <server> +[10..600000]ms", NULL},
+    {KIND_CLOCK_JUMP, "jump <server> -[10..600000]ms", NULL},
+    {KIND_CLOCK_DRIFT, "drift <server> +[100..100000]ppm", NULL}, /* permanent, as in real clocks */
+    {KIND_CLOCK_DRIFT, "drift <server> -[100..100000]ppm", NULL},
+    {KIND_CLOCK_STOPS, "freeze-clock <server>", "[50..8000]ms"},
+    {KIND_MEMORY, "starve <server> nth=[1..3000]", "[500..5000]ms"},
 };
 #define FAULTS (sizeof(faults) / sizeof(faults[0]))
-
-/* The same faults, triggered by an event and aimed at the server where it occurs. */
-static const struct {
-    enum kind kind;
-    const char *words;
-} event_faults[] = {
-    {KIND_PAUSE, "pause self for [20..4000]ms"},
-    {KIND_CUT, "isolate self for [5..3000]ms"},
-    {KIND_CUT, "cut everyone -> self for [5..3000]ms"},
-    {KIND_CUT, "cut self -> everyone for [5..3000]ms"},
-    {KIND_HOLD, "hold self <-> everyone for [5..3000]ms"},
-    {KIND_BREAK, "break self <-> everyone"},
-    {KIND_SLOW_LINK, "delay self <-> everyone [1..50]ms..[60..900]ms for [200..3000]ms"},
-    {KIND_LATE, "late self <-> everyone [5..40]% for [200..5000]ms"},
-    {KIND_NARROW, "narrow self <-> everyone [4..200] for [200..5000]ms"},
-    {KIND_DISK_ERROR, "eio self for [5..2000]ms"},
-    {KIND_DISK_FULL, "full self for [5..2000]ms"},
-    {KIND_DISK_STUCK, "stuck self for [5..3000]ms"},
-    {KIND_DISK_SLOW, "slow self [1..30]ms..[40..800]ms for [200..3000]ms"},
-    {KIND_SYNC_FAILS, "fail-fsync self for [5..500]ms"},
-    {KIND_CLOCK_JUMP, "jump self -[10..60000]ms"},
-    {KIND_CLOCK_DRIFT, "drift self +[1000..100000]ppm"},
-    {KIND_CLOCK_STOPS, "freeze-clock self for [50..8000]ms"},
-    {KIND_MEMORY, "starve self nth=[1..200] for [100..3000]ms"},
-};
-#define EVENT_FAULTS (sizeof(event_faults) / sizeof(event_faults[0]))
 
 /* Events at which to interrupt: records, trace events and files of each phase. */
 static const char *const moments[] = {
@@ -106,7 +81,6 @@ static const char *const moments[] = {
     "on any notes truncated",
     "on any notes snapshot",
     "on any notes session-expired",
-    /* the last LATER_MOMENTS rows are not for Byzantine worlds */
     "on any notes session-closed",
     "on any notes session-upgraded",
     "on any notes retired",
@@ -118,35 +92,23 @@ static const char *const moments[] = {
     "on any sends EVENT",
     "on any notes waits",
 };
-#define LATER_MOMENTS 10u
 
-/* Half of the disk errors fail a single operation. */
-static void put_fault_words(struct fuzz *fuzz, enum kind kind, const char *words)
+bool fuzz_put_single_error(struct fuzz *fuzz, enum kind kind)
 {
-    const char *duration = strstr(words, " for ");
-    char room[40];
-    struct text verb;
-
-    if ((kind == KIND_DISK_ERROR || kind == KIND_DISK_FULL || kind == KIND_SYNC_FAILS) &&
-        !fuzz->ask->traits.has_commands && fuzz_one_in(fuzz, 2)) {
-        text_init(&verb, room, sizeof(room));
-        text_span(&verb, span_make(words, (size_t)(duration - words)));
-        fuzz_print(fuzz, room);
-        fuzz_print(fuzz, " nth=# for 4s", fuzz_spread(fuzz, 1, 30));
-    } else {
-        fuzz_print(fuzz, words);
+    if ((kind != KIND_DISK_ERROR && kind != KIND_DISK_FULL && kind != KIND_SYNC_FAILS) ||
+        fuzz->ask->traits.has_commands || fuzz_one_in(fuzz, 2)) {
+        return false;
     }
+    fuzz_print(fuzz, " nth=# for 4s", fuzz_spread(fuzz, 1, 30));
+    return true;
 }
 
 /* Print "until T, Nth". The trap expires with the fault phase, because healed servers must not be
  * disturbed. */
 static void put_ordinal(struct fuzz *fuzz, uint64_t nth)
 {
-    static const char *const ends[] = {"th", "st", "nd", "rd"};
-    uint64_t last = nth % 10;
-
-    fuzz_print(fuzz, " until #ms, #", fuzz->faults_ms, nth);
-    fuzz_put(fuzz, last < 4 && nth % 100 / 10 != 1 ? ends[last] : "th");
+    fuzz_print(fuzz, " until #ms", fuzz->faults_ms);
+    fuzz_put_ordinal(fuzz, nth);
 }
 
 /* Make the following lines wait until `at_ms`. */
@@ -158,38 +120,29 @@ static void put_wait(struct fuzz *fuzz, uint64_t at_ms)
 /* Usually a crash; otherwise another fault of a kind that the world has. */
 void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment)
 {
-    static const char *const crashes[] = {
-        "crash self<power> for [5..3000]ms", "crash self for [5..3000]ms",
-        "crash leader for [5..3000]ms", "crash peer for [5..3000]ms"};
-    enum kind kind = KIND_CRASH;
-    uint64_t nth = fuzz_spread(fuzz, 1, 40);
-    uint64_t pick = fuzz_below(fuzz, EVENT_FAULTS);
-    uint64_t again = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 2) : 0;
-    const char *words = crashes[fuzz_below(fuzz, 4)];
+    static const char *const victims[] = {"self", "self", "leader", "peer"};
+    static const struct aimed_fault crash = {KIND_EVENT, .words = "crash <target><power>",
+                                             .end = END_START};
+    const uint64_t nth = fuzz_spread(fuzz, 1, 40);
+    const uint64_t again = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 2) : 0;
+    const struct aimed_fault *other = fuzz_draw_aimed(fuzz, fuzz->drawn & ~KINDS_CRASH, false);
+    const struct aimed_fault *fault = other != NULL && fuzz_one_in(fuzz, 3) ? other : &crash;
+    struct bytes *section = fuzz_begin_kind(fuzz, fault->kind);
 
-    if (!fuzz_one_in(fuzz, 3) && (fuzz->drawn >> event_faults[pick].kind & 1) != 0) {
-        words = event_faults[pick].words;
-        kind = event_faults[pick].kind;
-        if (!fuzz_has(fuzz, 1ull << kind)) {
-            return; /* this kind was left out of the world */
-        }
-    }
+    fuzz->scene.target = fault == &crash ? FUZZ_PICK(fuzz, victims) : "self";
     put_wait(fuzz, at_ms);
     for (uint64_t i = 0; i <= again; i++) { /* so that a second attempt fails, too */
         fuzz_put(fuzz, moment);
         put_ordinal(fuzz, i == 0 ? nth : 1);
         fuzz_put(fuzz, "\n          ");
-        put_fault_words(fuzz, kind, words);
-        fuzz_put(fuzz, "\n");
+        fuzz_put_aimed(fuzz, fault, fuzz_spread(fuzz, 5, 3000));
     }
+    fuzz->out = section;
 }
 
 void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms)
 {
-    uint64_t count =
-        sizeof(moments) / sizeof(moments[0]) - (fuzz_is_byzantine_world(fuzz) ? LATER_MOMENTS : 0);
-
-    fuzz_put_fault_on(fuzz, at_ms, moments[fuzz_below(fuzz, count)]);
+    fuzz_put_fault_on(fuzz, at_ms, FUZZ_PICK(fuzz, moments));
 }
 
 /* The prospective leader chooses its epoch and crashes before the others learn of it, several
@@ -293,32 +246,6 @@ static void put_swizzle(struct fuzz *fuzz, uint64_t at_ms)
     }
 }
 
-/* A server may refuse to start with corrupt files; then its disk is wiped, as an operator would
- * do. */
-void fuzz_put_refusal(struct fuzz *fuzz, uint64_t server)
-{
-    fuzz_print(fuzz, "on s# halts\nwhen expendable s#\n          wipe s#\n          start s#\n",
-               server, server, server, server);
-}
-
-/* Prepare the loss of acknowledged data. A disk that ignores fsync loses the newest data. A
- * restored backup is older, perhaps from an earlier epoch, and may contain transactions that were
- * truncated later. A wiped disk is empty. */
-static void put_loss_begin(struct fuzz *fuzz, enum kind kind, uint64_t server, uint64_t at_ms)
-{
-    if (kind == KIND_SYNC_LIES) {
-        fuzz_print(fuzz, "at #ms lie-fsync s#\n", at_ms, server);
-        return;
-    }
-    if (kind != KIND_OLD_DISK) {
-        put_wait(fuzz, at_ms);
-        return;
-    }
-    put_wait(fuzz, fuzz_between(fuzz, 1000, at_ms > 1000 ? at_ms : 1000));
-    fuzz_print(fuzz, "when converged {leader, follower 1, s#}\n          backup s#\n", server,
-               server);
-}
-
 /* A leader that is cut off logs transactions that its successor does not know. Later they are
  * truncated, but the disk does not persist the truncation, and they reappear after a power loss. */
 static void put_lied_truncation(struct fuzz *fuzz, uint64_t at_ms)
@@ -337,36 +264,6 @@ static void put_lied_truncation(struct fuzz *fuzz, uint64_t at_ms)
                "\nwhen expendable LIAR before=#ms left=parts\n          crash LIAR power\n"
                "          repair LIAR\n          forgive LIAR\nat +#ms start LIAR\n",
                fuzz->faults_ms + 5000, fuzz_spread(fuzz, 1, 500));
-}
-
-/* A server loses its disk, or a part of it, when the others can replace all that it had
- * acknowledged: ZAB survives this, but no greater loss (zk_liveness.c). */
-static void put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
-{
-    static const char *const damage[] = {"rot s# log.*",         "rot s# snapshot.*",
-                                         "misdirect s# log.*",   "misdirect s# snapshot.*",
-                                         "lose s# snapshot.*",   "lose s# log.*",
-                                         "lose s# currentEpoch", "lose s# acceptedEpoch"};
-    uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
-    uint64_t after_ms = at_ms + fuzz_spread(fuzz, 1, kind == KIND_SYNC_LIES ? 500 : 4000);
-    const char *what = kind == KIND_WIPE       ? "wipe s#"
-                       : kind == KIND_OLD_DISK ? "restore s#"
-                       : kind == KIND_DAMAGE
-                           ? damage[fuzz_below(fuzz, sizeof(damage) / sizeof(damage[0]))]
-                           : "repair s#";
-
-    put_loss_begin(fuzz, kind, server, at_ms);
-    fuzz_print(fuzz, "when expendable s# after=#ms before=#ms", server, after_ms,
-               fuzz->faults_ms + 5000);
-    fuzz_put(fuzz, kind == KIND_DAMAGE || kind == KIND_SYNC_LIES ? " left=parts" : "");
-    fuzz_print(fuzz, "\n          crash s#", server);
-    fuzz_put(fuzz, kind == KIND_SYNC_LIES ? " power\n          " : "\n          ");
-    fuzz_print(fuzz, what, server);
-    fuzz_print(fuzz, "\n          forgive s#\nat +#ms start s#\n", server,
-               fuzz_spread(fuzz, 1, 2000), server);
-    if (kind == KIND_DAMAGE || (kind == KIND_SYNC_LIES && fuzz_keeps_parts(fuzz))) {
-        fuzz_put_refusal(fuzz, server);
-    }
 }
 
 /* A whole new membership, in which `first` is a voter. */
@@ -401,12 +298,12 @@ static void put_client_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
 }
 
 /* Change one member, sometimes two; most of these changes are possible. */
-static void put_reconfig(struct fuzz *fuzz)
+void fuzz_put_reconfig(struct fuzz *fuzz)
 {
     uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
 
     fuzz_print(fuzz, "c# reconfig ", fuzz_between(fuzz, 1, fuzz->clients));
-    switch (fuzz_below(fuzz, fuzz_is_byzantine_world(fuzz) ? 5 : 7)) {
+    switch (fuzz_below(fuzz, 7)) {
     case 5:
         put_members(fuzz, server);
         return;
@@ -442,13 +339,12 @@ static void put_row(struct fuzz *fuzz, enum kind kind)
         count += faults[i].kind == kind ? 1 : 0;
     }
     ENSURE(count > 0);
-    put_fault_words(fuzz, kind, faults[first + fuzz_below(fuzz, count)].words);
-}
-
-/* Does the world have faults of this kind, or did it before some kinds were omitted? */
-static bool had(const struct fuzz *fuzz, enum kind kind)
-{
-    return (fuzz->drawn >> kind & 1) != 0;
+    first += fuzz_below(fuzz, count);
+    fuzz_print(fuzz, faults[first].words);
+    if (faults[first].lasts != NULL && !fuzz_put_single_error(fuzz, kind)) {
+        fuzz_put(fuzz, " for ");
+        fuzz_print(fuzz, faults[first].lasts);
+    }
 }
 
 static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
@@ -461,8 +357,7 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         }
         return;
     }
-    if ((kind == KIND_CRASH || kind == KIND_PAUSE || kind == KIND_BREAK) &&
-        !fuzz_is_byzantine_world(fuzz) && fuzz_one_in(fuzz, 10)) {
+    if ((kind == KIND_CRASH || kind == KIND_PAUSE || kind == KIND_BREAK) && fuzz_one_in(fuzz, 10)) {
         put_client_fault(fuzz, kind, at_ms);
         return;
     }
@@ -470,7 +365,7 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         put_torn(fuzz, at_ms);
         return;
     }
-    if (kind == KIND_CLOCK_JUMP && had(fuzz, KIND_CRASH) && fuzz_one_in(fuzz, 3)) {
+    if (kind == KIND_CLOCK_JUMP && fuzz_had(fuzz, KIND_CRASH) && fuzz_one_in(fuzz, 3)) {
         if (fuzz_has(fuzz, 1ull << KIND_CRASH)) {
             put_reboot(fuzz, at_ms);
         }
@@ -488,19 +383,19 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         put_swizzle(fuzz, at_ms);
         return;
     }
-    if (kind == KIND_SYNC_LIES && had(fuzz, KIND_CUT) && !fuzz_one_in(fuzz, 3)) {
+    if (kind == KIND_SYNC_LIES && fuzz_had(fuzz, KIND_CUT) && !fuzz_one_in(fuzz, 3)) {
         if (fuzz_has(fuzz, 1ull << KIND_CUT) && !fuzz_keeps_parts(fuzz)) {
             put_lied_truncation(fuzz, at_ms);
         }
         return;
     }
     if ((1ull << kind & KINDS_LOSS) != 0) {
-        put_loss(fuzz, kind, at_ms);
+        fuzz_put_loss(fuzz, kind, at_ms);
         return;
     }
     fuzz_print(fuzz, "at #ms ", at_ms);
     if (kind == KIND_RECONFIG) {
-        put_reconfig(fuzz);
+        fuzz_put_reconfig(fuzz);
     } else {
         put_row(fuzz, kind);
     }

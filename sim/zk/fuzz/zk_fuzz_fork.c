@@ -7,14 +7,15 @@
 /* c1 writes the data that will be lost, at server `holder`; c2 continues at `other`. */
 static void fork_begin(struct fuzz *fuzz, uint64_t holder, uint64_t other)
 {
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=500ms");
+    fuzz->tick_ms = 500;
     if (!fuzz_one_in(fuzz, 3)) { /* the leader soon needs SNAP */
-        fuzz_print(fuzz, " commitlog=[1..20] config=\"snapshotSizeFactor=-1\"");
+        fuzz_add_options(fuzz, " commitlog=[1..20]");
+        fuzz_set(fuzz, "snapshotSizeFactor=-1");
     }
-    fuzz_print(fuzz, "\nclient    c1 servers=s# reopen=yes\nclient    c2 servers=s# reopen=yes\n",
+    fuzz_print(fuzz, "client    c1 servers=s# reopen=yes\nclient    c2 servers=s# reopen=yes\n",
                holder, other);
-    fuzz_print(fuzz, "fuzz      delay=[50..500]us..[600..3000]us sync=[50..500]us..[600..5000]us\n"
-                     "at 1s     c2 create /orders \"0\"\n"
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 1s     c2 create /orders \"0\"\n"
                      "          c2 create /orders/first- \"0\" -s times=[1..20]\n");
 }
 
@@ -39,7 +40,7 @@ static void fork_write_kept_data(struct fuzz *fuzz)
     fuzz_put(fuzz, "at +2s    c1 sync / as r1\nwhen      r1 is over\nwhen      connected c1\n"
                    "at +0s    ");
     fork_put_writes(fuzz, 1, "precious");
-    fuzz_put(fuzz, "          c1 sync / as r2\nwithin 20s expect r2 is acknowledged\n");
+    fuzz_print(fuzz, "          c1 sync / as r2\nwithin 20s <expect> r2 is acknowledged\n");
 }
 
 /* The other two servers form a quorum without the writes that must be kept; then the holder
@@ -58,8 +59,8 @@ static void fork_end(struct fuzz *fuzz, uint64_t holder)
         fuzz_print(fuzz, "at +#ms crash s# power for 1s\n", fuzz_spread(fuzz, 1, 300), holder);
     }
     fuzz_print(fuzz,
-               "at +2s\nwithin 30s expect converged all\n"
-               "within 1s expect stored \"precious\" at s#\nat +0s    end\nrun       400s\n",
+               "at +2s\nwithin 30s <expect> converged all\n"
+               "within 1s <expect> stored \"precious\" at s#\n",
                holder);
 }
 

@@ -2,8 +2,11 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
+#include "sim/search/random/world_text.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/fuzz/zk_fuzz_table.h"
+
+#include <stdarg.h>
 
 /* Kinds of faults; a profile is a set of them, and each world leaves some out. */
 #define KIND_MAP(X)                                                                           \
@@ -65,6 +68,7 @@
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
     X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
     X(PRESSURE, "pressure")   /* not a fault: tiny buffers, and clients that read slowly */   \
+    X(CHAIN, "chain")         /* each fault hits the recovery from the one before */          \
     X(STALL, "stall-threads") /* only with programs */                                        \
     X(EPISODE, "episode")     /* only in their dense worlds */
 
@@ -100,7 +104,7 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 #define KINDS_RARE                                                                              \
     (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_ALONE | 1ull << KIND_DECAY | \
      1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL |        \
-     1ull << KIND_HOLDER | 1ull << KIND_PRESSURE)
+     1ull << KIND_HOLDER | 1ull << KIND_PRESSURE | 1ull << KIND_CHAIN)
 
 /* What a theme may get in addition. */
 #define KINDS_ADDED                                                                   \
@@ -110,19 +114,45 @@ _Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
-/* Network and disk latencies of calm worlds, for fuzz_print; and their last lines. */
-#define FUZZ_CALM_TIMES \
-    "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
-#define FUZZ_CALM_END "at +0s    end\nrun       400s\n"
 /* Such a master keeps its replies to CONFIRM in order, as for a learner of release 0.3. */
-#define FUZZ_ORDERED_MASTER "\\nobserverMasterPort=2889\\nterrarium.keepClients=false"
+#define FUZZ_ORDERED_MASTER "observerMasterPort=2889\nterrarium.keepClients=false"
+#define FUZZ_RECONFIG       "reconfigEnabled=true\nskipACL=yes"
+/* The name that a chain binds to the leader. */
+#define FUZZ_LEADER "L"
 /* The super user's credentials are super:root. */
 #define FUZZ_SUPER_DIGEST \
     "DigestAuthenticationProvider.superDigest=super:zUZ0bpqYS7FucDXsnUgxOWTto1s="
 
+/* The order of the choices of the part `rare-kinds`. */
+enum rare {
+    RARE_SETTINGS,
+    RARE_LOAD,
+    RARE_ALONE,
+    RARE_DECAY,
+    RARE_CALM,
+    RARE_NAMES,
+    RARE_PLANNED,
+    RARE_HOLDER,
+    RARE_PRESSURE,
+    RARE_CHAIN,
+    RARE_COUNT
+};
+
+#define FUZZ_SETTINGS_MAX 64u
+
+struct fuzz_config {
+    struct fuzz_setting {
+        char key[64], value[64];
+    } settings[FUZZ_SETTINGS_MAX];
+    uint32_t count;
+    bool keeps_values; /* otherwise a key that is set again gets the new value */
+};
+
 struct fuzz {
     const struct random_ask *ask;
-    struct bytes *out;
+    struct world_text *world;
+    struct fuzz_config *config;
+    struct bytes *out; /* the section of `world` that is being written */
     struct draws draws;
     uint32_t voters, observers, joiners, clients;
     bool short_epochs;     /* epochs end after a few transactions */
@@ -134,16 +164,20 @@ struct fuzz {
     bool read_only;        /* servers without a quorum serve reads */
     uint64_t faults_ms;    /* length of the fault phase */
     uint64_t tick_ms;
+    uint64_t sync_ticks;        /* syncLimit of a world with chains */
     uint64_t reader;            /* a client that writes little; 0: none */
     bool weighted;              /* not every majority of the voters is a quorum */
     bool few_at_once;           /* a limit on requests in progress makes clients wait */
     bool needs_login;           /* servers disconnect clients that have not logged in with SASL */
     bool peers_log_in;          /* quorum SASL */
     bool idle, busy;            /* the clients repeat no requests, or very many */
+    bool has_lied;              /* a disk has ignored fsync */
     bool exact;                 /* the world expects particular results at particular times */
     bool own_members;           /* its theme chooses weights or changes the membership */
     struct fuzz_scene {         /* what several lines have in common */
-        uint64_t focus, faulty; /* ids of servers */
+        uint64_t focus, faulty; /* ids of servers; a focus of 0 is FUZZ_LEADER */
+        uint64_t absent;        /* a server that stays down; 0: none */
+        const char *target;     /* of an aimed fault, as in fuzz_print */
         uint64_t from_ms, until_ms;
     } scene;
 };
@@ -157,7 +191,11 @@ uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high);
 #define FUZZ_PICK(fuzz, rows) ((rows)[fuzz_below(fuzz, sizeof(rows) / sizeof((rows)[0]))])
 /* Does the world have any of these kinds? */
 bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
+/* Does it have this kind, or did it before some kinds were omitted? */
+bool fuzz_had(const struct fuzz *fuzz, enum kind kind);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
+/* Set `kinds`, `drawn` and `faults_ms`: zk_fuzz_kinds.c. */
+void fuzz_choose_kinds(struct fuzz *fuzz);
 
 /* The kinds that the programs of the command line allow, and the voters that they need or 0. */
 uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz);
@@ -177,12 +215,57 @@ void fuzz_put(struct fuzz *fuzz, const char *words);
  *   <any-client>  the number of any client
  *   <node>        the number of a znode: often the same one, so that clients contend
  *   <calm>        the end of the fault phase
- *   <focus>, <faulty>, <from>, <until>  those of the scene, and <others> its other servers */
+ *   <focus>, <faulty>, <target>, <from>, <until>  those of the scene
+ *   <others>      the servers besides its focus and its faulty one
+ *   <running>     the servers besides its absent one
+ *   <expect>      `expect` in an exact world, and otherwise `await` */
 void fuzz_print(struct fuzz *fuzz, const char *words, ...);
+void fuzz_print_to(struct fuzz *fuzz, struct bytes *out, const char *words, va_list numbers);
+/* The same for one section, wherever the other text goes. */
+void fuzz_add(struct fuzz *fuzz, enum world_section section, const char *words, ...);
+/* The same for options of the cluster line, each after a space. */
+void fuzz_add_options(struct fuzz *fuzz, const char *words, ...);
+/* Write to this section from now on. */
+void fuzz_enter(struct fuzz *fuzz, enum world_section section);
+/* If the kind is omitted, discard the text until the caller puts the result back in `out`. */
+struct bytes *fuzz_begin_kind(struct fuzz *fuzz, enum kind kind);
+/* Print the ordinal of an event, such as ", 2nd", unless it is 1. */
+void fuzz_put_ordinal(struct fuzz *fuzz, uint64_t nth);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
 
-/* These worlds always have a steady load, because a Byzantine server needs messages to alter. The
- * docs cite their seeds, so new rules of the generator leave them out. */
+/* ---- zoo.cfg: zk_fuzz_config.c ---- */
+/* Set keys. `words` is as in fuzz_print, and has lines `key=value`. */
+void fuzz_set(struct fuzz *fuzz, const char *words, ...);
+/* Set each of these rows in one of `one_in` worlds. */
+void fuzz_set_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in);
+bool fuzz_is_set(const struct fuzz *fuzz, const char *key);
+/* Print the option `config`, once all keys are set. */
+void fuzz_put_config(struct fuzz *fuzz);
+
+/* ---- chains of faults: zk_fuzz_chain.c ---- */
+/* What the servers do after a fault. */
+enum {
+    RECOVERY_START = 1 << 0,    /* one loads its files */
+    RECOVERY_DISK = 1 << 1,     /* one handles an error of its disk */
+    RECOVERY_ELECTION = 1 << 2, /* some find a leader and synchronise */
+    RECOVERY_CONFIG = 1 << 3,   /* they change the membership */
+    RECOVERY_REQUEST = 1 << 4,  /* they commit a write */
+    RECOVERY_SESSION = 1 << 5,  /* they expire a session */
+    RECOVERY_CONNECT = 1 << 6,  /* a client reconnects */
+    RECOVERY_TIMEOUT = 1 << 7,  /* the others begin only after a timeout */
+};
+#define FUZZ_CHAIN_SESSION_TICKS 8u /* the longest session timeout in a world with chains */
+struct fuzz_chain {
+    uint64_t longest_ms;  /* of a fault with a duration */
+    bool awaits_timeouts; /* a fault may last until the servers give up on each other */
+};
+/* Continue the present sequence with a fault and further links. They have the kinds `drawn`. */
+void fuzz_put_chain(struct fuzz *fuzz, const struct fuzz_chain *limits);
+/* Only the further links, for recoveries of the scene's focus that the caller has caused. */
+void fuzz_put_links(struct fuzz *fuzz, const struct fuzz_chain *limits, uint32_t recoveries);
+void fuzz_write_chains(void *context);
+
+/* These worlds always have a steady load, because a Byzantine server needs messages to alter. */
 static inline bool fuzz_is_byzantine_world(const struct fuzz *fuzz)
 {
     return fuzz->ask->profile == ZK_FUZZ_BYZANTINE;
@@ -200,19 +283,17 @@ void fuzz_put_honest(struct fuzz *fuzz, const char *between);
 /* Write a section of zk_fuzz_table.h, if the world meets its conditions. The functions with a
  * `context`, which is the `struct fuzz`, are called only in this way. */
 void fuzz_write_part(struct fuzz *fuzz, enum part_id part);
+void fuzz_write_cluster(void *context);
+void fuzz_write_clients(void *context);
+void fuzz_write_rates(void *context);
 /* An operation for a client: a verb with its arguments. */
 void fuzz_put_operation(struct fuzz *fuzz, uint64_t client);
-/* Print extra zoo.cfg lines, each after its separator: zk_fuzz_settings.c. */
-void fuzz_put_settings(struct fuzz *fuzz);
-void fuzz_drop_overridden(struct bytes *out);
-/* The text ends with lines `key=value` that begin at `from`: zk_fuzz_spelling.c. */
-void fuzz_respell_settings(struct fuzz *fuzz, size_t from);
-/* The offset of the first `part` at or after `from`, or the length of the text. */
-size_t fuzz_find(const struct bytes *text, size_t from, struct span part);
+/* Set some unusual keys: zk_fuzz_settings.c. */
+void fuzz_choose_settings(struct fuzz *fuzz);
 /* Does the world's rare load set many long watches? */
 bool fuzz_sets_long_watches(struct fuzz *fuzz);
-/* Print the cluster options that the world's rare load needs. */
-void fuzz_put_workload(struct fuzz *fuzz);
+/* Add the cluster options that the world's rare load needs. */
+void fuzz_add_workload_options(struct fuzz *fuzz);
 void fuzz_write_load(void *context);
 /* For some faults, a few requests in quick succession that are in progress at `at_ms`. */
 void fuzz_write_requests_near(struct fuzz *fuzz, uint64_t at_ms);
@@ -221,13 +302,24 @@ void fuzz_write_alone(void *context);
 void fuzz_write_decay(void *context);
 /* A whole world in which little happens: zk_fuzz_calm.c. */
 void fuzz_write_calm(struct fuzz *fuzz);
-/* Print the world of a theme with settings, and perhaps with one more fault: zk_fuzz_vary.c. A
- * `fragile` theme destroys data or starts servers by hand, so another fault may be one too many. */
-void fuzz_write_varied(struct fuzz *fuzz, const struct bytes *theme, bool fragile);
+/* For a theme: end its client lines, and begin its timeline with the usual latencies. */
+void fuzz_begin_timeline(struct fuzz *fuzz);
+/* For a theme: add a line about the whole run, if the world is exact. */
+void fuzz_expect(struct fuzz *fuzz, const char *line);
+/* For a theme: its chains use these kinds of faults. */
+void fuzz_allow(struct fuzz *fuzz, uint64_t kinds);
 /* A fault at a random event after `at_ms`. */
 void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms);
 /* The same at a given event, such as "on any starts". */
 void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment);
+/* In half of the cases, limit a disk error to one operation, and return true. */
+bool fuzz_put_single_error(struct fuzz *fuzz, enum kind kind);
+/* A client changes the membership. */
+void fuzz_put_reconfig(struct fuzz *fuzz);
+/* Lost data, of a kind in KINDS_LOSS: zk_fuzz_loss.c. A chain has links between its two halves. */
+void fuzz_put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms);
+void fuzz_put_chained_loss_begin(struct fuzz *fuzz, enum kind kind, uint64_t server);
+void fuzz_put_chained_loss(struct fuzz *fuzz, enum kind kind, uint64_t server);
 /* A client with an ephemeral node that can no longer send: zk_fuzz_stranded.c. */
 void fuzz_write_cut_holder(void *context);
 /* A new client must be able to write. `core` is its servers, as in "s1,s2"; NULL for all. */
@@ -264,12 +356,12 @@ void fuzz_write_throttled(struct fuzz *fuzz);
 void fuzz_write_flapping(struct fuzz *fuzz);
 /* Back pressure: zk_fuzz_pressure.c. The parts of an ordinary world are zoo.cfg lines, options of a
  * client line, and the timeline. fuzz_write_readers is a calm world. */
-void fuzz_put_pressure_settings(struct fuzz *fuzz);
+void fuzz_choose_pressure_settings(struct fuzz *fuzz);
 void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client);
 void fuzz_write_pressure(void *context);
 void fuzz_write_readers(struct fuzz *fuzz);
 /* Lag files: zk_fuzz_lag.c. The parts of an ordinary world are zoo.cfg lines and the timeline. */
-void fuzz_put_lag_settings(struct fuzz *fuzz);
+void fuzz_choose_lag_settings(struct fuzz *fuzz);
 void fuzz_write_lag(void *context);
 /* A fault while a lag file is written. */
 void fuzz_put_lag_fault(struct fuzz *fuzz);
@@ -279,21 +371,14 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);
-void fuzz_write_stale_leader(struct fuzz *fuzz);
-void fuzz_write_joining(struct fuzz *fuzz);
-void fuzz_write_overtaken(struct fuzz *fuzz);
-void fuzz_write_demoted(struct fuzz *fuzz);
 /* Changes that overtake a delayed write: zk_fuzz_overtaking.c. */
 void fuzz_write_overtaking(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
 void fuzz_write_recoveries(struct fuzz *fuzz);
-/* Print the lines for the cluster, the clients and the latencies of a calm world. `cluster` has
- * further options, with placeholders as in fuzz_print. */
-void fuzz_put_calm_world(struct fuzz *fuzz, const char *cluster);
-/* Choose observers, and print the cluster line up to the middle of its config= text. */
-void fuzz_put_ensemble(struct fuzz *fuzz);
-/* Append each of these zoo.cfg lines in one of `one_in` worlds. Placeholders as in fuzz_print. */
-void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in);
+/* For a theme: add `clients` ordinary clients, and begin its timeline. */
+void fuzz_put_calm_clients(struct fuzz *fuzz);
+/* For a theme: choose observers, and their settings. */
+void fuzz_choose_observers(struct fuzz *fuzz);
 /* In some worlds, rounds of random requests on a few znodes: zk_fuzz_mixed.c. */
 void fuzz_write_mixed(void *context);
 void fuzz_write_mixed_rounds(struct fuzz *fuzz, uint64_t rounds, uint64_t period_ms);
@@ -305,8 +390,7 @@ void fuzz_write_names(void *context);
 /* SASL: zk_fuzz_sasl.c. The parts are zoo.cfg lines, options of the cluster line, an option of a
  * client line, and the timeline. */
 bool fuzz_chooses_sasl(struct fuzz *fuzz);
-void fuzz_put_sasl_settings(struct fuzz *fuzz);
-void fuzz_put_sasl_users(struct fuzz *fuzz);
+void fuzz_choose_sasl_settings(struct fuzz *fuzz);
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client);
 void fuzz_write_sasl(void *context);
 /* Intruders among the servers, and restarts that switch quorum SASL on: zk_fuzz_peer_login.c. */
@@ -317,6 +401,8 @@ void fuzz_write_planned_rounds(struct fuzz *fuzz);
 void fuzz_write_joiners(void *context);
 void fuzz_write_faults(void *context);
 void fuzz_write_end(void *context);
+/* The ending of a theme that is not exact. */
+void fuzz_write_calm_end(struct fuzz *fuzz);
 /* See random_maker.write_recovery. */
 void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out);
 /* If the server refuses to start with its files, it gets an empty disk. */

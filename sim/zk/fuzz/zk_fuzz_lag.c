@@ -13,14 +13,14 @@ static bool fuzz_lags(struct fuzz *fuzz)
            (fuzz->drawn & KINDS_LAG) != 0;
 }
 
-void fuzz_put_lag_settings(struct fuzz *fuzz)
+void fuzz_choose_lag_settings(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
 
     if (fuzz_lags(fuzz)) {
-        fuzz_print(fuzz, "\\nterrarium.lagMemoryBytes=#", fuzz_spread(fuzz, 2000, 100000));
-        fuzz_print(fuzz, fuzz_one_in(fuzz, 5) ? "\\nterrarium.lagFileBytes=[20000..300000]" : "");
-        fuzz_put(fuzz, !fuzz_one_in(fuzz, 3) && fuzz->observers > 0 ? FUZZ_ORDERED_MASTER : "");
+        fuzz_set(fuzz, "terrarium.lagMemoryBytes=#", fuzz_spread(fuzz, 2000, 100000));
+        fuzz_set(fuzz, fuzz_one_in(fuzz, 5) ? "terrarium.lagFileBytes=[20000..300000]" : "");
+        fuzz_set(fuzz, !fuzz_one_in(fuzz, 3) && fuzz->observers > 0 ? FUZZ_ORDERED_MASTER : "");
     }
     fuzz->draws = outer;
 }
@@ -69,11 +69,14 @@ void fuzz_write_lag(void *context)
     }
     at_ms = fuzz_between(fuzz, 500, fuzz->faults_ms - 3000);
     bytes = fuzz_spread(fuzz, 8000, 30000);
+    fuzz_enter(fuzz, WORLD_CLIENTS);
     fuzz_print(fuzz, "client    c80 timeout=10s reopen=yes servers=s#", server % fuzz->voters + 1);
     fuzz_put_sasl_login(fuzz, 80);
     fuzz_print(fuzz, "\nclient    c81 timeout=[800..3000]ms reopen=yes servers=s#", server);
     fuzz_put_sasl_login(fuzz, 81);
-    fuzz_print(fuzz, "\nat #ms c80 create /lag\n          c81 create /lagging -e\nat +100ms\n",
+    fuzz_put(fuzz, "\n");
+    fuzz_enter(fuzz, WORLD_TIMELINE);
+    fuzz_print(fuzz, "at #ms c80 create /lag\n          c81 create /lagging -e\nat +100ms\n",
                at_ms);
     if (fuzz_has(fuzz, 1ull << causes[cause].kind)) {
         fuzz_put(fuzz, "          ");

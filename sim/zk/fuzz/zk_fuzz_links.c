@@ -26,14 +26,16 @@ static void put_lag(struct fuzz *fuzz, uint64_t kib, bool ordered)
     fuzz_print(fuzz, "\nat [4000..5000]ms narrow all <-> <focus> #\nat +0s    ", kib);
     put_burst(fuzz, fuzz_one_in(fuzz, 3) ? "c2 set /x0" : "c1 set /x0", kib,
               fuzz_between(fuzz, 1800, 2800));
-    fuzz_put(fuzz, ordered ? "at +4s\n" : "at +4s\nalways    expect connected c3 from 2s\n");
+    fuzz_put(fuzz, "at +4s\n");
+    fuzz_expect(fuzz, ordered ? "" : "always    expect connected c3 from 2s\n");
 }
 
 /* The learner's synchronisation takes longer than initLimit. Its first attempt must succeed, unless
  * so many znodes change meanwhile that the leader cannot keep the copies. */
 static void put_long_sync(struct fuzz *fuzz, uint64_t kib)
 {
-    uint64_t lasts_ms = fuzz_between(fuzz, 1800, 2800);
+    const uint64_t lasts_ms = fuzz_between(fuzz, 1800, 2800);
+    const char *patience = "within 1200ms";
 
     fuzz_print(fuzz, "at 1500ms crash <focus>\n");
     fuzz_print(fuzz, fuzz_one_in(fuzz, 2) ? "when      expendable <focus>\n          wipe <focus>\n"
@@ -47,9 +49,10 @@ static void put_long_sync(struct fuzz *fuzz, uint64_t kib)
         for (uint64_t i = 0; i < 8; i++) {
             fuzz_print(fuzz, "          c1 set /big00000000[10..30]\n");
         }
-        lasts_ms *= 2;
+        patience = "within 9s"; /* the second attempt repeats the first */
     }
-    fuzz_print(fuzz, "within #ms expect follows <focus> leader\n", lasts_ms + 1500);
+    fuzz_put(fuzz, patience);
+    fuzz_print(fuzz, " of progress <expect> follows <focus> leader\n");
 }
 
 /* The sockets hold less than half a second of the link. s1 starts late, so it does not lead. */
@@ -60,21 +63,21 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
     bool ordered = false;
 
     fuzz->scene.focus = observes ? fuzz->voters + 1 : 1;
-    fuzz_print(fuzz,
-               "cluster   zookeeper voters=# observers=# tick=150ms sync=10 start=none commitlog=#",
-               (uint64_t)fuzz->voters, (uint64_t)observes, fuzz_spread(fuzz, 1, 500));
-    fuzz_print(fuzz, " config=\"maxSessionTimeout=20000\\nterrarium.peerQueueBytes=#",
-               fuzz_spread(fuzz, 1000, 65536));
+    fuzz->observers = observes ? 1 : 0;
+    fuzz->tick_ms = 150;
+    fuzz_add_options(fuzz, " sync=10 start=none commitlog=[1..500]");
+    fuzz_set(fuzz, "maxSessionTimeout=20000\nterrarium.peerQueueBytes=[1000..65536]");
     if (observes && fuzz_one_in(fuzz, 2)) {
         ordered = !fuzz_one_in(fuzz, 3);
-        fuzz_put(fuzz, ordered ? FUZZ_ORDERED_MASTER : "\\nobserverMasterPort=2889");
+        fuzz_set(fuzz, ordered ? FUZZ_ORDERED_MASTER : "observerMasterPort=2889");
     }
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nforceSnapshotSync=true" : "");
-    fuzz_print(fuzz, "\\nterrarium.lagMemoryBytes=#\"\n", fuzz_spread(fuzz, 4000, 400000));
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "forceSnapshotSync=true" : "");
+    fuzz_set(fuzz, "terrarium.lagMemoryBytes=[4000..400000]");
     fuzz_print(fuzz, "client    c1 timeout=20s servers=s2\n"
                      "client    c2 timeout=20s servers=<focus>\n"
                      "client    c3 timeout=3s servers=<focus> start=1400ms\n"
-                     "client    c4 timeout=3s servers=<focus> start=1400ms\n" FUZZ_CALM_TIMES);
+                     "client    c4 timeout=3s servers=<focus> start=1400ms\n");
+    fuzz_begin_timeline(fuzz);
     for (uint64_t server = 2; server <= fuzz->voters; server++) {
         fuzz_print(fuzz, "at 0s     start s#\n", server);
     }
@@ -84,7 +87,7 @@ void fuzz_write_narrow_link(struct fuzz *fuzz)
     } else {
         put_long_sync(fuzz, kib);
     }
-    fuzz_put(fuzz, "within 9s expect converged all\n" FUZZ_CALM_END);
+    fuzz_print(fuzz, "within 9s of progress <expect> converged all\n");
 }
 
 /* ---- a lasting fault ---- */
@@ -109,7 +112,8 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz)
     fuzz->tick_ms = 200;
     fuzz->clients = 2;
     fuzz->scene.focus = fuzz_between(fuzz, 1, fuzz->voters);
-    fuzz_put_calm_world(fuzz, " commitlog=[1..20]");
+    fuzz_add_options(fuzz, " commitlog=[1..20]");
+    fuzz_put_calm_clients(fuzz);
     fuzz_print(fuzz, "at 1s     c1 create /x0\n          c2 create /held -e\n"
                      "every [20..300]ms until 5s c1 set /x0 \"$n\"\nat 2s\non        any sends ");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, awaited_packets));
@@ -118,7 +122,7 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz)
     fuzz_put(fuzz, "\nat 2s     ");
     fuzz_print(fuzz, FUZZ_PICK(fuzz, causes));
     fuzz_print(fuzz,
-               "\nat 8s\nwithin 30s expect available <others>\n"
+               "\nat 8s\nwithin 30s <expect> available <others>\n"
                "at +0s    heal\n          repair all\n          resume all\n          start all\n"
-               "within 70s expect converged all\n" FUZZ_CALM_END);
+               "within 70s <expect> converged all\n");
 }

@@ -166,8 +166,8 @@ void fuzz_write_load(void *context)
     for (uint64_t i = 0; i < big; i++) {
         fuzz_print(fuzz, "at #ms c1 create /big# bytes=60000\n", 10 + i, i);
     }
-    /* Epochs without any write are a special case. */
-    fuzz->idle = fuzz_one_in(fuzz, 8);
+    /* Epochs without any write are a special case. Chains have requests of their own. */
+    fuzz->idle = fuzz_one_in(fuzz, fuzz_had(fuzz, KIND_CHAIN) ? 2 : 8);
     fuzz->busy = !fuzz_is_byzantine_world(fuzz) && fuzz_one_in(fuzz, 40);
     for (uint64_t client = 1; client <= fuzz->clients && !fuzz->idle; client++) {
         put_orders(fuzz, client);
@@ -201,7 +201,7 @@ void fuzz_write_load(void *context)
 }
 
 #define FUZZ_RECIPES 13
-#define FUZZ_WAITING 10 /* this recipe and the later ones are not for Byzantine worlds */
+#define FUZZ_WAITING 10 /* this recipe and the later ones wait for other clients */
 #define FUZZ_COUNTER 7
 
 /* Calls of recipes (docs/reference/recipes.md), on paths of their own. */
@@ -270,8 +270,7 @@ void fuzz_write_recipes(void *context)
         uint64_t lines = fuzz_between(fuzz, 1, 3);
 
         for (uint64_t i = 0; i < lines; i++) {
-            uint64_t recipe =
-                fuzz_below(fuzz, fuzz_is_byzantine_world(fuzz) ? FUZZ_WAITING : FUZZ_RECIPES);
+            uint64_t recipe = fuzz_below(fuzz, FUZZ_RECIPES);
             /* When several clients add to a counter at the same time, only one succeeds and the
              * others try again: hundreds of them would take minutes. */
             uint64_t least_ms = recipe == FUZZ_COUNTER ? 1000 : 200;

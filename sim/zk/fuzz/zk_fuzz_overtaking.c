@@ -1,7 +1,7 @@
 /* zk_fuzz_overtaking.c - calm worlds in which things happen while a write is delayed.
  *
  * A scene concerns one server and its client. Something delays their work, the client writes,
- * and one or two changes overtake that write. Independent draws would almost never put all of this
+ * and up to three changes overtake that write. Independent draws would almost never put all of this
  * on one server within a few milliseconds. These worlds have no expectations: the checks judge. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
@@ -36,6 +36,8 @@ static const struct scene_step changes[] = {
     {KIND_CALM, "c1 move <server>"},
     {KIND_CALM, "c1 move <server>"},
     {KIND_CALM, "c1 move <server>"},
+    {KIND_CALM, "break all -> c1"},
+    {KIND_CALM, "crash leader for [1..1500]ms"},
     {KIND_CALM, "c2 set /x0 \"$n\" times=[8..30]"},
     {KIND_CALM, "<focus> admin snapshot"},
     {KIND_CALM, "break <focus> <-> all"},
@@ -48,14 +50,12 @@ static const struct scene_step changes[] = {
 
 static void put_step(struct fuzz *fuzz, const char *when, struct scene_step step)
 {
-    size_t before = fuzz->out->len;
+    struct bytes *section = fuzz_begin_kind(fuzz, step.kind);
 
     fuzz_print(fuzz, when);
     fuzz_print(fuzz, step.words);
     fuzz_put(fuzz, "\n");
-    if ((fuzz->ask->omit >> step.kind & 1) != 0) { /* after the draws, so the rest stays the same */
-        fuzz->out->len = before;
-    }
+    fuzz->out = section;
 }
 
 static void put_write(struct fuzz *fuzz, const char *when)
@@ -76,7 +76,7 @@ static void put_scene(struct fuzz *fuzz, bool reconfigures)
                server);
     put_step(fuzz, "at +500ms ", FUZZ_PICK(fuzz, delays));
     put_write(fuzz, "          c1 ");
-    for (uint64_t left = fuzz_between(fuzz, 1, 2); left > 0; left--) {
+    for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0; left--) {
         struct scene_step change = changes[fuzz_below(fuzz, rows)];
 
         put_step(fuzz, fuzz_one_in(fuzz, 2) ? "at +0ms   " : "at +[1..40]ms ", change);
@@ -100,22 +100,23 @@ static void put_moves(struct fuzz *fuzz)
 
 void fuzz_write_overtaking(struct fuzz *fuzz)
 {
-    static const char *const settings[] = {
-        "\\nobserverMasterPort=2889", "\\nlocalSessionsEnabled=true", "\\nforceSnapshotSync=true"};
+    static const char *const settings[] = {"observerMasterPort=2889", "localSessionsEnabled=true",
+                                           "forceSnapshotSync=true"};
     bool reconfigures = fuzz_one_in(fuzz, 2);
 
     fuzz->observers = (uint32_t)fuzz_below(fuzz, 3);
-    fuzz_print(fuzz, "cluster   zookeeper voters=# observers=# tick=#ms", (uint64_t)fuzz->voters,
-               (uint64_t)fuzz->observers, fuzz->tick_ms);
-    fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? " snapcount=[4..12]" : "");
-    fuzz_put(fuzz, " config=\"maxSessionTimeout=60000");
-    fuzz_put(fuzz, reconfigures ? "\\nreconfigEnabled=true\\nskipACL=yes" : "");
+    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
+    fuzz_add_options(fuzz, fuzz_one_in(fuzz, 3) ? " snapcount=[4..12]" : "");
+    fuzz_set(fuzz, "maxSessionTimeout=60000");
+    fuzz_set(fuzz, reconfigures ? FUZZ_RECONFIG : "");
     for (uint64_t i = 0; i < ARRAY_COUNT(settings); i++) {
-        fuzz_put(fuzz, fuzz_below(fuzz, 3) >= i / 2 + 1 ? settings[i] : "");
+        fuzz_set(fuzz, fuzz_below(fuzz, 3) >= i / 2 + 1 ? settings[i] : "");
     }
-    fuzz_put(fuzz, "\"\nclient    c1 timeout=20s");
+    fuzz_put(fuzz, "client    c1 timeout=20s");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? " renumber=yes\n" : "\n");
-    fuzz_print(fuzz, "client    c2 timeout=20s\n" FUZZ_CALM_TIMES "at 1s     c2 create /x0\n");
+    fuzz_print(fuzz, "client    c2 timeout=20s\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 1s     c2 create /x0\n");
     for (uint64_t left = fuzz_between(fuzz, 3, 8); left > 0; left--) {
         put_scene(fuzz, reconfigures);
     }

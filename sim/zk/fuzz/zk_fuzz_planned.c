@@ -70,9 +70,6 @@ void fuzz_write_queries(struct fuzz *fuzz, uint64_t until_ms)
     struct span names = span_text(zk_query_params[0].words);
     uint64_t count = 1;
 
-    if (fuzz_is_byzantine_world(fuzz)) {
-        return;
-    }
     random_part_enter(&fuzz->draws, PART_QUERIES);
     for (size_t i = 0; i < names.len; i++) {
         count += names.at[i] == '|' ? 1 : 0;
@@ -117,7 +114,7 @@ static void put_stalled_follower(struct fuzz *fuzz, uint64_t round)
     fuzz_print(fuzz, stall, fuzz_between(fuzz, 1, fuzz->voters - 1));
     fuzz_print(fuzz, "\nat +[1..900]ms ");
     fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? "L# shutdown\n" : "L# hand-over\n", round);
-    fuzz_print(fuzz, "within 1s expect leader != L#\nat +3s    start all\n", round);
+    fuzz_print(fuzz, "within 1s <expect> leader != L#\nat +3s    start all\n", round);
 }
 
 /* A follower crashes when the leader steps down. Sometimes another follower restarts just then, and
@@ -134,7 +131,7 @@ static void put_dying_follower(struct fuzz *fuzz, uint64_t round)
     fuzz_print(fuzz, "L# hand-over\non        L# notes retired\n", round, round);
     fuzz_print(fuzz, "          start all\n          crash follower # for 3s\n",
                fuzz_between(fuzz, 1, followers));
-    fuzz_put(fuzz, "at +1ms\nwithin 1800ms expect leader ready\n");
+    fuzz_print(fuzz, "at +1ms\nwithin 1800ms <expect> leader ready\n");
 }
 
 void fuzz_write_planned_rounds(struct fuzz *fuzz)
@@ -155,6 +152,5 @@ void fuzz_write_planned_rounds(struct fuzz *fuzz)
             put_dying_follower(fuzz, round);
         }
     }
-    fuzz_print(fuzz, "at #ms\nwithin 30s expect converged all\nat +0s    end\nrun       400s\n",
-               (rounds + 1) * ROUND_MS);
+    fuzz_print(fuzz, "at #ms\nwithin 30s <expect> converged all\n", (rounds + 1) * ROUND_MS);
 }

@@ -5,16 +5,16 @@
 /* ---- ordinary worlds ---- */
 
 /* With these limits, the replies of the usual workload are large. */
-void fuzz_put_pressure_settings(struct fuzz *fuzz)
+void fuzz_choose_pressure_settings(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
 
     if (fuzz_has(fuzz, 1ull << KIND_PRESSURE)) {
         random_part_enter(&fuzz->draws, PART_PRESSURE_SETTINGS);
-        fuzz_print(fuzz, "\\nterrarium.sendQueueBytes=#", fuzz_spread(fuzz, 16, 2000));
-        fuzz_print(fuzz, "\\nterrarium.unreadBytes=#", fuzz_spread(fuzz, 100, 30000));
-        fuzz_print(fuzz, "\\nterrarium.peerQueueBytes=#", fuzz_spread(fuzz, 16, 4000));
-        fuzz_print(fuzz, "\\nterrarium.flightBytes=#", fuzz_spread(fuzz, 500, 50000));
+        fuzz_set(fuzz, "terrarium.sendQueueBytes=#", fuzz_spread(fuzz, 16, 2000));
+        fuzz_set(fuzz, "terrarium.unreadBytes=#", fuzz_spread(fuzz, 100, 30000));
+        fuzz_set(fuzz, "terrarium.peerQueueBytes=#", fuzz_spread(fuzz, 16, 4000));
+        fuzz_set(fuzz, "terrarium.flightBytes=#", fuzz_spread(fuzz, 500, 50000));
         fuzz->few_at_once = true;
     }
     fuzz->draws = outer;
@@ -117,17 +117,17 @@ void fuzz_write_readers(struct fuzz *fuzz)
 
     fuzz->tick_ms = 500;
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 2, 7);
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=500ms config=\"terrarium.unreadBytes=#",
-               (uint64_t)fuzz->voters, fuzz_spread(fuzz, 4000, 400000));
-    fuzz_put(fuzz, floods ? "\\nterrarium.bufferBytes=1000000\\njute.maxbuffer=75000" : "");
-    fuzz_print(fuzz, "\\nterrarium.maxSessionRequests=#\"\nclient    c1 timeout=10s servers=s1\n",
-               fuzz_spread(fuzz, 4, 1000));
+    fuzz_set(fuzz, "terrarium.unreadBytes=[4000..400000]");
+    fuzz_set(fuzz, floods ? "terrarium.bufferBytes=1000000\njute.maxbuffer=75000" : "");
+    fuzz_set(fuzz, "terrarium.maxSessionRequests=[4..1000]");
+    fuzz_put(fuzz, "client    c1 timeout=10s servers=s1\n");
     for (uint64_t i = 2; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=[2000..5000]ms servers=s1 socket=#", i,
                    fuzz_spread(fuzz, 1000, 64000));
         fuzz_print(fuzz, fuzz_one_in(fuzz, 3) ? "\n" : " read=[8000..60000]\n");
     }
-    fuzz_print(fuzz, FUZZ_CALM_TIMES "at 1s     c1 create /x\n          c1 create /w\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 1s     c1 create /x\n          c1 create /w\n");
     for (uint64_t i = 1; i <= READERS_NODES; i++) {
         fuzz_print(fuzz, "          c1 create /v# \"#,\" bytes=[3000..30000]\n", i, i);
     }
@@ -145,7 +145,6 @@ void fuzz_write_readers(struct fuzz *fuzz)
     bytes_fill(fuzz->out, 'n', (size_t)fuzz_between(fuzz, 100, 900));
     fuzz_print(fuzz, " -s times=[1..12]\nat 45s\n");
     if (freezes) {
-        fuzz_print(fuzz, "within 1s expect session c# gone\n", (uint64_t)fuzz->clients);
+        fuzz_print(fuzz, "within 1s <expect> session c# gone\n", (uint64_t)fuzz->clients);
     }
-    fuzz_put(fuzz, FUZZ_CALM_END);
 }

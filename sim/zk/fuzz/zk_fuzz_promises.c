@@ -4,28 +4,6 @@
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-void fuzz_put_some(struct fuzz *fuzz, const char *const *rows, size_t count, uint64_t one_in)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (fuzz_one_in(fuzz, one_in)) {
-            fuzz_put(fuzz, "\\n");
-            fuzz_print(fuzz, rows[i]);
-        }
-    }
-}
-
-void fuzz_put_ensemble(struct fuzz *fuzz)
-{
-    static const char *const observing[] = {"observerMasterPort=2889", "syncEnabled=false"};
-
-    fuzz->observers =
-        fuzz->voters > 1 && fuzz_one_in(fuzz, 2) ? (uint32_t)fuzz_between(fuzz, 1, 2) : 0;
-    fuzz_print(fuzz, "cluster   zookeeper voters=# observers=# tick=#ms", (uint64_t)fuzz->voters,
-               (uint64_t)fuzz->observers, fuzz->tick_ms);
-    fuzz_put(fuzz, " config=\"extendedTypesEnabled=true");
-    fuzz_put_some(fuzz, observing, fuzz->observers > 0 ? ARRAY_COUNT(observing) : 0, 2);
-}
-
 /* Often the last one, which is an observer if there are any. */
 static uint64_t draw_server(struct fuzz *fuzz)
 {
@@ -56,7 +34,7 @@ void fuzz_write_contention(struct fuzz *fuzz)
     static const char *const rare_settings[] = {
         "terrarium.compat=3.8",
         "globalOutstandingLimit=[1..6]",
-        "request_throttle_max_requests=[1..4]\\nthrottled_op_wait_time=[1..10]",
+        "request_throttle_max_requests=[1..4]\nthrottled_op_wait_time=[1..10]",
         "terrarium.maxSessionRequests=[1..4]",
         "terrarium.maxWatches=[2..12]",
         "terrarium.maxNodes=[8..30]",
@@ -69,38 +47,38 @@ void fuzz_write_contention(struct fuzz *fuzz)
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 2, 3);
     fuzz->tick_ms = 2000;
     fuzz->voters = fuzz->ask->servers == 0 && fuzz->voters == 5 ? 3 : fuzz->voters;
-    fuzz_put_ensemble(fuzz);
-    fuzz_print(fuzz, "\\nznode.container.checkIntervalMs=[10..300]");
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "\\nenforceQuota=true");
-    fuzz_put(fuzz, local < 3 ? "\\nlocalSessionsEnabled=true" : "");
-    fuzz_put(fuzz, local < 2 ? "\\nlocalSessionsUpgradingEnabled=true" : "");
-    fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 4);
-    fuzz_put_some(fuzz, rare_settings, ARRAY_COUNT(rare_settings), 8);
-    fuzz_print(fuzz, "\" snapcount=[16..40] commitlog=[4..100]\n");
+    fuzz_choose_observers(fuzz);
+    fuzz_set(fuzz, "znode.container.checkIntervalMs=[10..300]");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 4) ? "" : "enforceQuota=true");
+    fuzz_set(fuzz, local < 3 ? "localSessionsEnabled=true" : "");
+    fuzz_set(fuzz, local < 2 ? "localSessionsUpgradingEnabled=true" : "");
+    fuzz_set_some(fuzz, settings, ARRAY_COUNT(settings), 4);
+    fuzz_set_some(fuzz, rare_settings, ARRAY_COUNT(rare_settings), 8);
+    fuzz_add_options(fuzz, " snapcount=[16..40] commitlog=[4..100]");
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=10s reopen=yes order=shuffle", i);
         fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? " renumber=yes\n" : "\n");
     }
-    fuzz_print(fuzz, FUZZ_CALM_TIMES);
+    fuzz_begin_timeline(fuzz);
     if (fuzz_one_in(fuzz, 8)) { /* counters of zxids near the limits of 32 bits */
         uint64_t counter = (fuzz_between(fuzz, 1, 2) << 31) - 6;
 
         counter -= fuzz_below(fuzz, 40);
-        fuzz_print(fuzz, "history   all base=1:# zxid=1:#\n", counter, counter + 2);
+        fuzz_add(fuzz, WORLD_SETUP, "history   all base=1:# zxid=1:#\n", counter, counter + 2);
     }
     fuzz->kinds |= 1ull << KIND_CUT | 1ull << KIND_BREAK | (crashes ? KINDS_CRASH : 0);
     fuzz_write_queries(fuzz, 500 + rounds * CONTENTION_ROUND_MS);
     fuzz_write_mixed_rounds(fuzz, rounds, CONTENTION_ROUND_MS);
-    fuzz_print(fuzz, "at #ms\nwithin 10s expect converged all\n",
+    fuzz_print(fuzz, "at #ms\nwithin 10s <expect> converged all\n",
                1500 + rounds * CONTENTION_ROUND_MS);
-    fuzz_put(fuzz, "at +0s    clients exists / as r1\nwithin 10s expect r1 is over\n"
-                   "at +0s    crash all\n");
+    fuzz_print(fuzz, "at +0s    clients exists / as r1\nwithin 10s <expect> r1 is over\n"
+                     "at +0s    crash all\n");
     if (!crashes && fuzz->voters == 1 && fuzz_one_in(fuzz, 2)) {
         fuzz_put(fuzz, "at +0s    start all\nat +1s    s1 admin snapshot\nat +1s    crash all\n"
                        "at +0s    rot all snapshot.*\n");
     }
-    fuzz_put(fuzz, "at +0s    start all\nwithin 10s expect converged all\n" FUZZ_CALM_END
-                   "never     expect halted\n");
+    fuzz_print(fuzz, "at +0s    start all\nwithin 10s <expect> converged all\n");
+    fuzz_expect(fuzz, "never     expect halted\n");
 }
 
 /* ---- sessions ---- */
@@ -117,26 +95,27 @@ static void put_absence(struct fuzz *fuzz, uint64_t timeout_ms)
     if (how == 0) {
         fuzz_print(fuzz, "break c1 <-> all\nat +0s    pause c1 for #ms\n",
                    fuzz_spread(fuzz, 1, timeout_ms / 3));
-        fuzz_print(fuzz, "at +#ms\nwithin 1ms expect ephemerals c1 1\n", 2 * timeout_ms);
+        fuzz_print(fuzz, "at +#ms\nwithin 1ms <expect> ephemerals c1 1\n", 2 * timeout_ms);
         return;
     }
     fuzz_put(fuzz, how == 1 ? "crash c1\n" : how == 2 ? "isolate c1\n" : "pause c1\n");
-    fuzz_print(fuzz, "at +#ms\nwithin 1ms expect present /e1 at leader\n", timeout_ms * 5 / 8);
-    fuzz_print(fuzz, "within #ms expect absent /e1 at all\n",
+    fuzz_print(fuzz, "at +#ms\nwithin 1ms <expect> present /e1 at leader\n", timeout_ms * 5 / 8);
+    fuzz_print(fuzz, "within #ms <expect> absent /e1 at all\n",
                timeout_ms * 3 / 8 + 3 * SESSION_TICK_MS);
     if (how != 1) {
-        fuzz_put(fuzz,
-                 "at +0s    heal\nat +0s    resume c1\nwithin 6s expect session c1 expired\n");
+        fuzz_print(fuzz,
+                   "at +0s    heal\nat +0s    resume c1\nwithin 6s <expect> session c1 expired\n");
     }
 }
 
 /* Only its own server knows a local session, and must expire it. */
 static void put_local_absence(struct fuzz *fuzz, uint64_t timeout_ms)
 {
-    fuzz_print(fuzz, "pause c1\nat +#ms\nwithin 1ms expect session c1 local\n", timeout_ms * 5 / 8);
-    fuzz_print(fuzz, "within #ms expect not session c1 local\n",
+    fuzz_print(fuzz, "pause c1\nat +#ms\nwithin 1ms <expect> session c1 local\n",
+               timeout_ms * 5 / 8);
+    fuzz_print(fuzz, "within #ms <expect> not session c1 local\n",
                timeout_ms * 3 / 8 + 3 * SESSION_TICK_MS);
-    fuzz_put(fuzz, "at +0s    resume c1\nwithin 6s expect session c1 expired\n");
+    fuzz_print(fuzz, "at +0s    resume c1\nwithin 6s <expect> session c1 expired\n");
 }
 
 /* Busy and idle clients share servers. Only the session of the client that disappears may end. */
@@ -151,16 +130,15 @@ void fuzz_write_sessions(struct fuzz *fuzz)
 
     fuzz->tick_ms = SESSION_TICK_MS;
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 3, 5);
-    fuzz_put_ensemble(fuzz);
-    fuzz_put(fuzz,
-             local ? "\\nlocalSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true" : "");
-    fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 2);
-    fuzz_print(fuzz, "\"\nclient    c1 timeout=#ms servers=s#\n", timeout_ms, draw_server(fuzz));
+    fuzz_choose_observers(fuzz);
+    fuzz_set(fuzz, local ? "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true" : "");
+    fuzz_set_some(fuzz, settings, ARRAY_COUNT(settings), 2);
+    fuzz_print(fuzz, "client    c1 timeout=#ms servers=s#\n", timeout_ms, draw_server(fuzz));
     for (uint64_t i = 2; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms", i, fuzz_between(fuzz, 2000, SESSION_MAX_MS));
         fuzz_print(fuzz, " servers=s#\n", draw_server(fuzz));
     }
-    fuzz_print(fuzz, FUZZ_CALM_TIMES);
+    fuzz_begin_timeline(fuzz);
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         if (i == 1 ? !stays_local : !fuzz_one_in(fuzz, 3)) {
             fuzz_print(fuzz, "at #ms c# create /e# -e\n", fuzz_between(fuzz, 1500, 2000), i, i);
@@ -177,9 +155,8 @@ void fuzz_write_sessions(struct fuzz *fuzz)
     fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 2300, 3500) + (changes_leader ? 3000 : 0));
     timeout_ms = timeout_ms < SESSION_MAX_MS ? timeout_ms : SESSION_MAX_MS;
     (stays_local ? put_local_absence : put_absence)(fuzz, timeout_ms);
-    fuzz_put(fuzz, FUZZ_CALM_END);
-    for (uint64_t i = 2; i <= fuzz->clients; i++) {
-        fuzz_print(fuzz, "never     expect session c# expired\n", i);
+    for (uint64_t i = 2; i <= fuzz->clients && fuzz->exact; i++) {
+        fuzz_add(fuzz, WORLD_EXPECTATIONS, "never     expect session c# expired\n", i);
     }
 }
 
@@ -191,7 +168,7 @@ void fuzz_write_sessions(struct fuzz *fuzz)
 void fuzz_write_read_only(struct fuzz *fuzz)
 {
     static const char *const settings[] = {
-        "localSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true",
+        "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true",
         "terrarium.keepClients=false"};
     static const char *const writes[] = {"set /x0 \"2\"",       "create /x1 -e",
                                          "delete /x0",          "sync /",
@@ -200,31 +177,32 @@ void fuzz_write_read_only(struct fuzz *fuzz)
     uint64_t alone = fuzz_one_in(fuzz, 2) ? 1 : 3;
     uint64_t timeout_s = fuzz_one_in(fuzz, 2) ? 4 : 40; /* a new epoch may have no transaction */
 
-    fuzz_put(fuzz, "cluster   zookeeper voters=3 tick=200ms config=\"readonlymode.enabled=true"
-                   "\\nmaxSessionTimeout=60000");
-    fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 2);
+    fuzz->tick_ms = 200;
+    fuzz_set(fuzz, "readonlymode.enabled=true\nmaxSessionTimeout=60000");
+    fuzz_set_some(fuzz, settings, ARRAY_COUNT(settings), 2);
     fuzz_print(fuzz,
-               "\"\nclient    c1 timeout=#s servers=s#\n"
+               "client    c1 timeout=#s servers=s#\n"
                "client    c2 timeout=4s servers=s#,s2 readonly=yes start=6s\n"
                "client    c3 timeout=4s servers=s# start=6s\n",
                timeout_s, alone, alone, alone);
-    fuzz_print(fuzz, FUZZ_CALM_TIMES "at 1500ms c1 create /x0 \"1\"\nat [2000..2500]ms ");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 1500ms c1 create /x0 \"1\"\nat [2000..2500]ms ");
     if (crash) {
         fuzz_print(fuzz, "crash {s2, s#}\n", 4 - alone);
     } else {
         fuzz_print(fuzz, "cut {s#, c2} <-> {s2, s#}\n", alone, 4 - alone);
     }
-    fuzz_print(fuzz, "at +0s    c1 create /lost\nwithin 5s expect connected c2 to s#\n", alone);
-    fuzz_put(fuzz, "at +0s    c2 get /x0 -w as r1\n"
-                   "within 1s expect returned r1 \"1\"\nat +0s    c2 ");
+    fuzz_print(fuzz, "at +0s    c1 create /lost\nwithin 5s <expect> connected c2 to s#\n", alone);
+    fuzz_print(fuzz, "at +0s    c2 get /x0 -w as r1\n"
+                     "within 1s <expect> returned r1 \"1\"\nat +0s    c2 ");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, writes));
-    fuzz_put(fuzz, " as w1\nwithin 1s expect answered w1 NOTREADONLY\n"
-                   "within 1ms expect not connected c3\n");
-    fuzz_print(fuzz, crash ? "at +[1..1000]ms start all\nwithin 5s expect converged all\nat +3s\n"
+    fuzz_print(fuzz, " as w1\nwithin 1s <expect> answered w1 NOTREADONLY\n"
+                     "within 1ms <expect> not connected c3\n");
+    fuzz_print(fuzz, crash ? "at +[1..1000]ms start all\nwithin 5s <expect> converged all\nat +3s\n"
                            : "at +[1..1000]ms heal c2 <-> s2\n"
-                             "within 10s expect connected c2 to s2\n");
-    fuzz_put(fuzz, "at +0s    c2 set /x0 \"3\" as w2\nwithin 3s expect w2 is acknowledged\n"
-                   "within 1s expect fired c2 /x0 1\n" FUZZ_CALM_END);
+                             "within 10s <expect> connected c2 to s2\n");
+    fuzz_print(fuzz, "at +0s    c2 set /x0 \"3\" as w2\nwithin 3s <expect> w2 is acknowledged\n"
+                     "within 1s <expect> fired c2 /x0 1\n");
 }
 
 /* ---- membership ---- */
@@ -232,8 +210,9 @@ void fuzz_write_read_only(struct fuzz *fuzz)
 #define MEMBERS 5u
 /* After a power loss, or when its server has moved behind an observer master, a client loses its
  * connection at its next write. */
-#define RECONNECTED \
-    "at +0s    c1 set / \"q\" as q1\nwithin 5s expect q1 is over\nwithin 5s expect connected c1\n"
+#define RECONNECTED                                                                                \
+    "at +0s    c1 set / \"q\" as q1\nwithin 5s <expect> q1 is over\nwithin 5s <expect> connected " \
+    "c1\n"
 
 /* Sets of servers, with the bit 1 << id. */
 struct roles {
@@ -286,11 +265,12 @@ static void put_change(struct fuzz *fuzz, struct roles now, struct roles next)
 
 static void put_members_expected(struct fuzz *fuzz, struct roles roles)
 {
-    put_list(fuzz, "within 5s expect members \"", " ", roles);
-    fuzz_put(fuzz, "\" at all\nat +500ms\nwithin 5s expect converged all\n");
+    fuzz_print(fuzz, "within 5s <expect> members ");
+    put_list(fuzz, "\"", " ", roles);
+    fuzz_print(fuzz, "\" at all\nat +500ms\nwithin 5s <expect> converged all\n");
     for (uint64_t id = 1; id <= MEMBERS; id++) {
         if (((roles.voters | roles.observers) >> id & 1) != 0) {
-            fuzz_print(fuzz, "within 1s expect ", id);
+            fuzz_print(fuzz, "within 1s <expect> ");
             fuzz_print(
                 fuzz, (roles.voters >> id & 1) != 0 ? "not s# is observing\n" : "s# is observing\n",
                 id);
@@ -310,22 +290,23 @@ void fuzz_write_members(struct fuzz *fuzz)
     struct roles now = {.voters = 1 << 1 | 1 << 2 | 1 << 3};
     bool super = fuzz_one_in(fuzz, 2);
 
-    fuzz->voters = 3;
+    fuzz->joiners = 2;
+    fuzz->tick_ms = 2000;
+    fuzz_set(fuzz, super ? "reconfigEnabled=true\n" FUZZ_SUPER_DIGEST : FUZZ_RECONFIG);
+    fuzz_set_some(fuzz, settings, ARRAY_COUNT(settings), 4);
+    fuzz_add_options(fuzz, " snapcount=[4..100]");
     fuzz_put(fuzz,
-             "cluster   zookeeper voters=3 joiners=2 tick=2s config=\"reconfigEnabled=true\\n");
-    fuzz_put(fuzz, super ? FUZZ_SUPER_DIGEST : "skipACL=yes");
-    fuzz_put_some(fuzz, settings, ARRAY_COUNT(settings), 4);
+             "client    c1 timeout=30s order=shuffle\nclient    c2 timeout=30s order=shuffle\n");
+    fuzz_begin_timeline(fuzz);
     fuzz_print(fuzz,
-               "\" snapcount=[4..100]\nclient    c1 timeout=30s order=shuffle\n"
-               "client    c2 timeout=30s order=shuffle\n" FUZZ_CALM_TIMES
-               "at 0s     start all\nwithin 5s expect converged all\nwhen      connected c1\n");
-    fuzz_put(fuzz, super ? "at +0s    c1 reconfig add=s4 as r1\nwithin 1s expect r1 is failed\n"
-                           "at +0s    c1 auth digest \"super:root\"\n"
-                         : "");
+               "at 0s     start all\nwithin 5s <expect> converged all\nwhen      connected c1\n");
+    fuzz_print(fuzz, super ? "at +0s    c1 reconfig add=s4 as r1\nwithin 1s <expect> r1 is failed\n"
+                             "at +0s    c1 auth digest \"super:root\"\n"
+                           : "");
     for (uint64_t round = fuzz_between(fuzz, 2, 5); round > 0; round--) {
         struct roles next = draw_roles(fuzz, now);
 
-        fuzz_put(fuzz, RECONNECTED);
+        fuzz_print(fuzz, RECONNECTED);
         if (fuzz_one_in(fuzz, 3)) {
             fuzz_put(fuzz, "at +0s    c1 reconfig ");
             fuzz_put(fuzz, FUZZ_PICK(fuzz, refused));
@@ -346,7 +327,7 @@ void fuzz_write_members(struct fuzz *fuzz)
             put_members_expected(fuzz, now);
         }
     }
-    fuzz_put(fuzz, RECONNECTED
-             "at +0s    c1 create /end as w1\nwithin 5s expect w1 is acknowledged\n" FUZZ_CALM_END
-             "never     expect halted\n");
+    fuzz_print(fuzz, RECONNECTED
+               "at +0s    c1 create /end as w1\nwithin 5s <expect> w1 is acknowledged\n");
+    fuzz_expect(fuzz, "never     expect halted\n");
 }

@@ -3,8 +3,6 @@
 #include "sim/search/random/template.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#include <stdarg.h>
-
 #define NUMBERS_MAX 16u
 
 void fuzz_put(struct fuzz *fuzz, const char *words)
@@ -136,7 +134,21 @@ static void put_focus(void *context)
 {
     struct fuzz *fuzz = context;
 
-    fuzz_print(fuzz, "s#", fuzz->scene.focus);
+    fuzz_print(fuzz, fuzz->scene.focus == 0 ? FUZZ_LEADER : "s#", fuzz->scene.focus);
+}
+
+static void put_target(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    fuzz_print(fuzz, fuzz->scene.target);
+}
+
+static void put_expect(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    fuzz_put(fuzz, fuzz->exact ? "expect" : "await");
 }
 
 static void put_faulty(void *context)
@@ -167,13 +179,12 @@ static void put_calm(void *context)
     fuzz_print(fuzz, "#ms", fuzz->faults_ms);
 }
 
-static void put_others(void *context)
+static void put_servers_except(struct fuzz *fuzz, uint64_t one, uint64_t other)
 {
-    struct fuzz *fuzz = context;
     const char *member = "{s#";
 
     for (uint64_t i = 1; i <= fuzz_servers(fuzz); i++) {
-        if (i != fuzz->scene.faulty && i != fuzz->scene.focus) {
+        if (i != one && i != other) {
             fuzz_print(fuzz, member, i);
             member = ", s#";
         }
@@ -181,23 +192,95 @@ static void put_others(void *context)
     fuzz_put(fuzz, "}");
 }
 
-void fuzz_print(struct fuzz *fuzz, const char *words, ...)
+static void put_others(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    put_servers_except(fuzz, fuzz->scene.faulty, fuzz->scene.focus);
+}
+
+static void put_running(void *context)
+{
+    struct fuzz *fuzz = context;
+
+    if (fuzz->scene.absent == 0) {
+        fuzz_put(fuzz, "all");
+    } else {
+        put_servers_except(fuzz, fuzz->scene.absent, 0);
+    }
+}
+
+/* ---- templates ---- */
+
+void fuzz_print_to(struct fuzz *fuzz, struct bytes *out, const char *words, va_list numbers)
 {
     static const struct template_placeholder placeholders[] = {
         {"server", put_server},         {"link", put_link},     {"sides", put_sides},
         {"bridged", put_bridged},       {"power", put_power},   {"client", put_client},
         {"any-client", put_any_client}, {"node", put_node},     {"focus", put_focus},
         {"faulty", put_faulty},         {"others", put_others}, {"from", put_from},
-        {"until", put_until},           {"calm", put_calm},     {0}};
-    uint64_t numbers[NUMBERS_MAX];
+        {"until", put_until},           {"calm", put_calm},     {"target", put_target},
+        {"running", put_running},       {"expect", put_expect}, {0}};
+    struct bytes *section = fuzz->out;
+    uint64_t values[NUMBERS_MAX];
     uint32_t count = 0;
-    va_list given;
 
-    va_start(given, words);
     for (const char *at = strchr(words, '#'); at != NULL; at = strchr(at + 1, '#')) {
         ENSURE(count < NUMBERS_MAX);
-        numbers[count++] = va_arg(given, uint64_t);
+        values[count++] = va_arg(numbers, uint64_t);
     }
-    va_end(given);
-    template_put(&(struct template){&fuzz->draws, fuzz->out, placeholders, fuzz}, words, numbers);
+    fuzz->out = out;
+    template_put(&(struct template){&fuzz->draws, out, placeholders, fuzz}, words, values);
+    fuzz->out = section;
+}
+
+void fuzz_print(struct fuzz *fuzz, const char *words, ...)
+{
+    va_list numbers;
+
+    va_start(numbers, words);
+    fuzz_print_to(fuzz, fuzz->out, words, numbers);
+    va_end(numbers);
+}
+
+void fuzz_add(struct fuzz *fuzz, enum world_section section, const char *words, ...)
+{
+    va_list numbers;
+
+    va_start(numbers, words);
+    fuzz_print_to(fuzz, &fuzz->world->sections[section], words, numbers);
+    va_end(numbers);
+}
+
+void fuzz_add_options(struct fuzz *fuzz, const char *words, ...)
+{
+    va_list numbers;
+
+    va_start(numbers, words);
+    fuzz_print_to(fuzz, &fuzz->world->options, words, numbers);
+    va_end(numbers);
+}
+
+void fuzz_enter(struct fuzz *fuzz, enum world_section section)
+{
+    fuzz->out = &fuzz->world->sections[section];
+}
+
+struct bytes *fuzz_begin_kind(struct fuzz *fuzz, enum kind kind)
+{
+    struct bytes *section = fuzz->out;
+
+    fuzz->out = fuzz_has(fuzz, 1ull << kind) ? section : &fuzz->world->omitted;
+    return section;
+}
+
+void fuzz_put_ordinal(struct fuzz *fuzz, uint64_t nth)
+{
+    static const char *const ends[] = {"th", "st", "nd", "rd"};
+    const uint64_t last = nth % 10;
+
+    if (nth > 1) {
+        fuzz_print(fuzz, ", #", nth);
+        fuzz_put(fuzz, last < 4 && nth % 100 / 10 != 1 ? ends[last] : "th");
+    }
 }

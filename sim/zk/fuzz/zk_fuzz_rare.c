@@ -83,7 +83,7 @@ static bool workload_fits(const struct fuzz *fuzz, uint64_t row)
     return workloads[row].cluster[0] == '\0' || fuzz->ask->profile != ZK_FUZZ_QUIET;
 }
 
-/* Uses its own random stream, because the cluster line is printed first. */
+/* Uses its own random stream, because the settings depend on it. */
 static uint64_t workload_of(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
@@ -104,10 +104,10 @@ bool fuzz_sets_long_watches(struct fuzz *fuzz)
            strstr(workloads[workload_of(fuzz)].once, LONG_NAME) != NULL;
 }
 
-void fuzz_put_workload(struct fuzz *fuzz)
+void fuzz_add_workload_options(struct fuzz *fuzz)
 {
     if (fuzz_has(fuzz, 1ull << KIND_RARE_LOAD)) {
-        fuzz_put(fuzz, workloads[workload_of(fuzz)].cluster);
+        fuzz_add_options(fuzz, workloads[workload_of(fuzz)].cluster);
     }
 }
 
@@ -141,14 +141,14 @@ void fuzz_write_alone(void *context)
 
     server = fuzz_between(fuzz, 1, fuzz->voters);
     last = fuzz_between(fuzz, 1, 20);
-    fuzz_print(fuzz, "history   s# zxid=0:#\n", server, last);
+    fuzz_add(fuzz, WORLD_SETUP, "history   s# zxid=0:#\n", server, last);
     for (uint64_t other = 1; other <= fuzz_servers(fuzz); other++) {
         if (other != server) {
             fuzz_print(fuzz, "at 0s     start s#\n", other);
         }
     }
     fuzz_print(fuzz, "at #ms start s#\n", fuzz_spread(fuzz, 200, 4000), server);
-    fuzz_print(fuzz, "finally   expect stored \"0:#\" at s#\n", last, server);
+    fuzz_add(fuzz, WORLD_EXPECTATIONS, "finally   expect stored \"0:#\" at s#\n", last, server);
 }
 
 /* ---- disks of a minority ---- */

@@ -7,11 +7,11 @@
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define CONVERGED "within 9s expect converged all\n"
+#define CONVERGED "within 9s <expect> converged all\n"
 
 static void put_transactions(struct fuzz *fuzz)
 {
-    fuzz_put(fuzz, "at +0s    c1 reopen\nat +300ms\nwithin 5s expect connected c1\n");
+    fuzz_print(fuzz, "at +0s    c1 reopen\nat +300ms\nwithin 5s <expect> connected c1\n");
     if (fuzz_one_in(fuzz, 2)) {
         fuzz_print(fuzz, "at +0s    c1 create /k \"$n\" -s times=[1..6]\n");
     }
@@ -20,7 +20,7 @@ static void put_transactions(struct fuzz *fuzz)
 
 static void put_new_epoch(struct fuzz *fuzz)
 {
-    fuzz_put(fuzz, "at +0s    crash all for 1ms\nat +10ms\n" CONVERGED);
+    fuzz_print(fuzz, "at +0s    crash all for 1ms\nat +10ms\n" CONVERGED);
 }
 
 /* The victim is down, and its newest log is corrupted or lost. */
@@ -71,16 +71,16 @@ static void put_empty_epoch(struct fuzz *fuzz, uint64_t victim)
     fuzz_put(fuzz, FUZZ_PICK(fuzz, moments));
     fuzz_print(fuzz, "\n          crash s#\nat +10ms\n", victim);
     put_corruption(fuzz, victim);
-    fuzz_print(fuzz, "at +0s    start s#\nwithin 9s expect converged {s#, s#}\n", victim, victim,
+    fuzz_print(fuzz, "at +0s    start s#\nwithin 9s <expect> converged {s#, s#}\n", victim, victim,
                6 - victim - absent);
 }
 
 /* The victim loses its leader while it writes the leader's snapshot. */
 static void put_abandoned_snapshot(struct fuzz *fuzz, uint64_t victim)
 {
-    fuzz_print(fuzz, "at +0s    crash s#\nat +10ms\nwithin 5s expect leader ready\n", victim);
-    fuzz_put(fuzz, "at +0s    c1 reopen\nat +0s    c1 create /k \"$n\" -s times=12 as w1\n"
-                   "within 9s expect w1 is acknowledged\nat +0s    c1 close\n");
+    fuzz_print(fuzz, "at +0s    crash s#\nat +10ms\nwithin 5s <expect> leader ready\n", victim);
+    fuzz_print(fuzz, "at +0s    c1 reopen\nat +0s    c1 create /k \"$n\" -s times=12 as w1\n"
+                     "within 9s <expect> w1 is acknowledged\nat +0s    c1 close\n");
     fuzz_print(fuzz, "at +200ms slow s# #ms\n          start s#\n", victim,
                fuzz_between(fuzz, 20, 300), victim);
     fuzz_print(fuzz, "on        s# receives SNAP\nat +#ms crash leader\n", victim,
@@ -97,8 +97,8 @@ static void put_failed_sync(struct fuzz *fuzz, uint64_t victim)
     fuzz_print(fuzz, "at +0s    fail-fsync s#\n          c1 reopen\n", victim);
     fuzz_print(fuzz, "on        s# syncs log.*\n          crash self for 5ms\n", victim);
     fuzz_print(fuzz, "at +#ms repair s#\n" CONVERGED, fuzz_between(fuzz, 300, 900), victim);
-    fuzz_put(fuzz, "within 9s expect connected c1\nat +0s    crash leader for 100ms\n"
-                   "at +200ms\n" CONVERGED "at +0s    c1 create /k -s\nat +1s    c1 close\n");
+    fuzz_print(fuzz, "within 9s <expect> connected c1\nat +0s    crash leader for 100ms\n"
+                     "at +200ms\n" CONVERGED "at +0s    c1 create /k -s\nat +1s    c1 close\n");
     fuzz_print(fuzz, "at +#ms crash s# power\n", fuzz_between(fuzz, 200, 2000), victim);
 }
 
@@ -110,10 +110,12 @@ void fuzz_write_recoveries(struct fuzz *fuzz)
     /* After a power loss, corruption could look like a torn write, so a world has only one. */
     bool power = fuzz_one_in(fuzz, 4);
 
-    fuzz_print(fuzz, "cluster   zookeeper voters=3 tick=500ms commitlog=[1..8] "
-                     "config=\"snapshotSizeFactor=-1\"\n"
-                     "client    c1 timeout=10s order=shuffle\n" FUZZ_CALM_TIMES CONVERGED
-                     "within 5s expect connected c1\nat +0s    c1 close\nat +200ms\n");
+    fuzz->tick_ms = 500;
+    fuzz_add_options(fuzz, " commitlog=[1..8]");
+    fuzz_set(fuzz, "snapshotSizeFactor=-1");
+    fuzz_put(fuzz, "client    c1 timeout=10s order=shuffle\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, CONVERGED "within 5s <expect> connected c1\nat +0s    c1 close\nat +200ms\n");
     for (uint64_t round = fuzz_between(fuzz, 1, 4); round > 0; round--) {
         if (fuzz_one_in(fuzz, 2)) {
             put_new_epoch(fuzz);
@@ -122,5 +124,5 @@ void fuzz_write_recoveries(struct fuzz *fuzz)
         (power ? put_failed_sync : FUZZ_PICK(fuzz, corruptions))(fuzz, victim);
         fuzz_print(fuzz, "at +[1..100]ms start all\nat +10ms\n" CONVERGED);
     }
-    fuzz_put(fuzz, FUZZ_CALM_END "never     expect halted\n");
+    fuzz_expect(fuzz, "never     expect halted\n");
 }

@@ -46,38 +46,36 @@ bool fuzz_chooses_sasl(struct fuzz *fuzz)
     return fuzz_one_in(fuzz, 6) || fuzz->ask->profile == ZK_FUZZ_SASL;
 }
 
-void fuzz_put_sasl_settings(struct fuzz *fuzz)
+static void add_users(struct fuzz *fuzz)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(users); i++) {
+        fuzz_add_options(fuzz, i == 0 ? " users=" : ",");
+        fuzz_add_options(fuzz, users[i]);
+    }
+    fuzz_add_options(fuzz, fuzz->peers_log_in ? " quorum-login=peer:secret-6" : "");
+}
+
+void fuzz_choose_sasl_settings(struct fuzz *fuzz)
 {
     static const char *const enforcements[] = {
-        "\\nsessionRequireClientSASLAuth=true",
-        "\\nenforce.auth.enabled=true\\nenforce.auth.schemes=sasl"};
-    static const char *const supers[] = {"", "\\nsuperUser=admin", "\\nsuperUser.ops=admin"};
+        "sessionRequireClientSASLAuth=true",
+        "enforce.auth.enabled=true\nenforce.auth.schemes=sasl"};
+    static const char *const supers[] = {"", "superUser=admin", "superUser.ops=admin"};
     const struct draws outer = fuzz->draws;
 
     if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
         return;
     }
     random_part_enter(&fuzz->draws, PART_SASL_SETTINGS);
-    fuzz_put(fuzz, FUZZ_PICK(fuzz, supers));
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nletAnySaslUserDoX=anyuser" : "");
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "\\nallowSaslFailedClients=true" : "");
+    fuzz_set(fuzz, FUZZ_PICK(fuzz, supers));
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "letAnySaslUserDoX=anyuser" : "");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 4) ? "allowSaslFailedClients=true" : "");
     fuzz->peers_log_in = fuzz_one_in(fuzz, 2) && fuzz->voters > 1;
     /* The extra clients of a rare load do not log in. */
     fuzz->needs_login = fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_RARE_LOAD & 1) == 0;
-    fuzz_put(fuzz, fuzz->needs_login ? FUZZ_PICK(fuzz, enforcements) : "");
+    fuzz_set(fuzz, fuzz->needs_login ? FUZZ_PICK(fuzz, enforcements) : "");
+    add_users(fuzz);
     fuzz->draws = outer;
-}
-
-void fuzz_put_sasl_users(struct fuzz *fuzz)
-{
-    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
-        return;
-    }
-    for (size_t i = 0; i < ARRAY_COUNT(users); i++) {
-        fuzz_put(fuzz, i == 0 ? " users=" : ",");
-        fuzz_put(fuzz, users[i]);
-    }
-    fuzz_put(fuzz, fuzz->peers_log_in ? " quorum-login=peer:secret-6" : "");
 }
 
 void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
@@ -162,10 +160,12 @@ void fuzz_write_sasl(void *context)
     struct fuzz *fuzz = context;
     uint64_t changes;
 
+    fuzz_enter(fuzz, WORLD_CLIENTS);
     fuzz_print(fuzz, "client    c# timeout=#ms reopen=yes order=shuffle", (uint64_t)VISITOR,
                fuzz_spread(fuzz, 1000, 12000));
     fuzz_put_sasl_login(fuzz, VISITOR);
     fuzz_put(fuzz, "\n");
+    fuzz_enter(fuzz, WORLD_TIMELINE);
     for (uint64_t i = 0; i < ARRAY_COUNT(acls); i++) {
         fuzz_print(fuzz, "at 1ms    c1 create /s# \"0\" acl=", i + 1);
         fuzz_put(fuzz, acls[i]);

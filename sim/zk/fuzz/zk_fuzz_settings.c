@@ -10,6 +10,7 @@
 #define FEW_AT_ONCE    64u  /* request limits: writes reach the disk one by one */
 #define SMALL_FRAMES   128u /* the server may reject a full setWatches request */
 #define VISIBLE        256u /* clients get other results, or get them later */
+#define RECOVERS       512u /* servers or sessions recover in another way */
 
 /* Lines of zoo.cfg, with placeholders as in fuzz_print. */
 static const struct {
@@ -17,26 +18,26 @@ static const struct {
     const char *words;
 } settings[] = {
     /* the first OBSERVER_SETTINGS rows are for observers */
-    {NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889"},
-    {NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889\\nobserver.reconnectDelayMs=[1..2000]"},
-    {NEEDS_OBSERVER, "syncEnabled=false"},
+    {RECOVERS | NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889"},
+    {NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889\nobserver.reconnectDelayMs=[1..2000]"},
+    {RECOVERS | NEEDS_OBSERVER, "syncEnabled=false"},
     {NEEDS_ENSEMBLE | VISIBLE, "localSessionsEnabled=true"},
     /* listed twice, to double its probability */
-    {NEEDS_ENSEMBLE | VISIBLE, "localSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true"},
-    {NEEDS_ENSEMBLE | VISIBLE, "localSessionsEnabled=true\\nlocalSessionsUpgradingEnabled=true"},
-    {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\\nweight.1=[2..4]"},
-    {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS,
-     "group.1=1:2:3:4:5\\nweight.2=0\\nweight.3=[2..4]"},
-    {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\\nweight.[1..3]=0"},
-    {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2\\ngroup.2=3:4\\ngroup.3=5"},
+    {RECOVERS | NEEDS_ENSEMBLE | VISIBLE,
+     "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true"},
+    {NEEDS_ENSEMBLE | VISIBLE, "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true"},
+    {RECOVERS | NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\nweight.1=[2..4]"},
+    {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3:4:5\nweight.2=0\nweight.3=[2..4]"},
+    {NEEDS_THREE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2:3\nweight.[1..3]=0"},
+    {NEEDS_FIVE | NEEDS_MEMBERS | CUSTOM_QUORUMS, "group.1=1:2\ngroup.2=3:4\ngroup.3=5"},
     {0, "txnLogSizeLimitInKb=[1..64]"},
-    {VISIBLE, "snapSizeLimitInKb=[1..200]\\nautopurge.purgeInterval=3s"},
+    {VISIBLE, "snapSizeLimitInKb=[1..200]\nautopurge.purgeInterval=3s"},
     {0, "preAllocSize=[1..64]"},
     {0, "snapshot.compression.method=gz"},
     {FEW_AT_ONCE, "globalOutstandingLimit=[1..30]"},
     {FEW_AT_ONCE, "request_throttle_max_requests=[1..30]"},
     {VISIBLE, "throttled_op_wait_time=[1..3000]"},
-    {SMALL_FRAMES, "largeRequestThreshold=[100..4000]\\nlargeRequestMaxBytes=[4000..100000]"},
+    {SMALL_FRAMES, "largeRequestThreshold=[100..4000]\nlargeRequestMaxBytes=[4000..100000]"},
     {VISIBLE, "maxClientCnxns=[1..3]"},
     {SMALL_FRAMES, "jute.maxbuffer=[70000..4000000]"},
     {VISIBLE, "maxSessionTimeout=[4000..9000]"},
@@ -44,13 +45,13 @@ static const struct {
     {VISIBLE, "terrarium.historyBytes=[65536..1000000]"},
     {0, "terrarium.sendQueueBytes=[65536..300000]"},
     {FEW_AT_ONCE, "terrarium.maxSessionRequests=[1..60]"},
-    {SMALL_FRAMES, "jute.maxbuffer=70000\\nterrarium.bufferBytes=1000000"},
+    {SMALL_FRAMES, "jute.maxbuffer=70000\nterrarium.bufferBytes=1000000"},
     {VISIBLE, "terrarium.maxWatches=[1..60]"},
     {VISIBLE, "terrarium.maxNodes=[30..400]"},
     {NEEDS_ENSEMBLE | VISIBLE,
-     "leader.maxConcurrentSnapSyncs=1\\nleader.maxConcurrentDiffSyncs=[1..2]"},
+     "leader.maxConcurrentSnapSyncs=1\nleader.maxConcurrentDiffSyncs=[1..2]"},
     {NEEDS_ENSEMBLE | VISIBLE, "snapshotSizeFactor=-1"},
-    {NEEDS_ENSEMBLE | VISIBLE, "forceSnapshotSync=true"},
+    {RECOVERS | NEEDS_ENSEMBLE | VISIBLE, "forceSnapshotSync=true"},
     {NEEDS_ENSEMBLE | VISIBLE, "leaderServes=no"},
     {NEEDS_ENSEMBLE | VISIBLE, "fastleader.maxNotificationInterval=[200..5000]"},
     {VISIBLE, "terrarium.confirmHeartbeats=false"},
@@ -69,7 +70,7 @@ static const struct {
     {VISIBLE, "znode.container.maxPerMinute=[1..200]"},
     {VISIBLE, "znode.container.maxNeverUsedIntervalMs=[100..5000]"},
     {VISIBLE, "terrarium.compat=3.8"},
-    {0, "audit.enable=true\\nfsync.warningthresholdms=[1..100]\\nterrarium.logLevel=WARN"},
+    {0, "audit.enable=true\nfsync.warningthresholdms=[1..100]\nterrarium.logLevel=WARN"},
     {0, FUZZ_SUPER_DIGEST},
     {VISIBLE, "DigestAuthenticationProvider.digestAlg=SHA-256"},
     {VISIBLE, "minSessionTimeout=[1000..4000]"},
@@ -95,55 +96,38 @@ static bool setting_fits(struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
            ((flags & SMALL_FRAMES) == 0 || !fuzz_sets_long_watches(fuzz));
 }
 
-size_t fuzz_find(const struct bytes *text, size_t from, struct span part)
+/* Returns the flags of the row, or 0 if the world does not get it. */
+static uint32_t choose_row(struct fuzz *fuzz, uint64_t row, uint32_t chosen)
 {
-    while (from + part.len <= text->len && memcmp(text->at + from, part.at, part.len) != 0) {
-        from++;
+    const uint32_t flags = settings[row].flags;
+
+    if (!setting_fits(fuzz, flags, chosen) || !fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
+        return 0;
     }
-    return from + part.len <= text->len ? from : text->len;
+    fuzz_set(fuzz, settings[row].words);
+    fuzz->weighted = fuzz->weighted || (flags & CUSTOM_QUORUMS) != 0;
+    fuzz->few_at_once = fuzz->few_at_once || (flags & FEW_AT_ONCE) != 0;
+    return flags;
 }
 
-/* Settings are chosen independently, and `sim run` warns about a key that is set twice. Keep only
- * the last, which is the one that counts. The text ends with the settings. */
-void fuzz_drop_overridden(struct bytes *out)
-{
-    size_t at = fuzz_find(out, 0, span_text("\\n"));
-
-    while (at < out->len) {
-        size_t end = fuzz_find(out, at + 1, span_text("\\n"));
-        size_t equals = fuzz_find(out, at, span_text("="));
-
-        if (equals < end &&
-            fuzz_find(out, end, span_make(out->at + at, equals + 1 - at)) < out->len) {
-            memmove(out->at + at, out->at + end, out->len - end);
-            out->len -= end - at;
-        } else {
-            at = end;
-        }
-    }
-}
-
-void fuzz_put_settings(struct fuzz *fuzz)
+void fuzz_choose_settings(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
     uint64_t count;
-    uint64_t before = SETTINGS;
     uint32_t chosen = 0;
 
     random_part_enter(&fuzz->draws, PART_SETTINGS);
     count = fuzz_spread(fuzz, 1, 10);
     for (uint64_t i = 0; i < count; i++) {
         bool for_observers = i == 0 && fuzz_one_in(fuzz, 2) && fuzz->observers > 0;
-        uint64_t row = fuzz_below(fuzz, for_observers ? OBSERVER_SETTINGS : SETTINGS);
 
-        if (row != before && setting_fits(fuzz, settings[row].flags, chosen) &&
-            fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
-            fuzz_put(fuzz, "\\n");
-            fuzz_print(fuzz, settings[row].words);
-            fuzz->weighted = fuzz->weighted || (settings[row].flags & CUSTOM_QUORUMS) != 0;
-            fuzz->few_at_once = fuzz->few_at_once || (settings[row].flags & FEW_AT_ONCE) != 0;
-            chosen |= settings[row].flags;
-            before = row;
+        chosen |= choose_row(fuzz, fuzz_below(fuzz, for_observers ? OBSERVER_SETTINGS : SETTINGS),
+                             chosen);
+    }
+    /* Chains test recoveries, so their worlds often have the settings that change those. */
+    for (uint64_t row = 0; row < SETTINGS && fuzz_had(fuzz, KIND_CHAIN); row++) {
+        if ((settings[row].flags & RECOVERS) != 0 && fuzz_one_in(fuzz, 2)) {
+            chosen |= choose_row(fuzz, row, chosen);
         }
     }
     fuzz->draws = outer;

@@ -14,9 +14,9 @@ static void put_holders(struct fuzz *fuzz, uint64_t timeout_ms)
         fuzz_put_pings(fuzz, i);
         fuzz_put(fuzz, "\n");
     }
-    fuzz_print(fuzz, "client    c99 timeout=40s order=shuffle\n"
-                     "fuzz      delay=[50..500]us..[600..5000]us sync=[50..500]us..[600..9000]us\n"
-                     "at 1s     c99 create /x0 \"0\"\n");
+    fuzz_print(fuzz, "client    c99 timeout=40s order=shuffle\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_put(fuzz, "at 1s     c99 create /x0 \"0\"\n");
     fuzz_print(fuzz, "every #ms until 60s c99 set /x0 \"$n\"\n",
                fuzz_between(fuzz, timeout_ms / 8, timeout_ms));
     for (uint64_t i = 1; i <= fuzz->voters + fuzz->observers; i++) {
@@ -63,12 +63,10 @@ void fuzz_write_stranded(struct fuzz *fuzz)
 
     timeout_ms = timeout_ms < TIMEOUT_MIN_MS ? TIMEOUT_MIN_MS : timeout_ms;
     fuzz->observers = fuzz->voters > 1 && fuzz_one_in(fuzz, 3) ? 1 : 0;
-    fuzz_print(fuzz, "cluster   zookeeper voters=# observers=# tick=#ms sync=# config=\"",
-               (uint64_t)fuzz->voters, (uint64_t)fuzz->observers, fuzz->tick_ms,
-               fuzz_between(fuzz, 5, 25));
-    fuzz_put(fuzz,
+    fuzz_add_options(fuzz, " sync=#", fuzz_between(fuzz, 5, 25));
+    fuzz_set(fuzz,
              confirms ? "terrarium.confirmHeartbeats=true" : "terrarium.confirmHeartbeats=false");
-    fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\\nobserverMasterPort=2889\"\n" : "\"\n");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "observerMasterPort=2889" : "");
     put_holders(fuzz, timeout_ms);
     fuzz_print(fuzz, "at #ms ", 3000 + fuzz_below(fuzz, timeout_ms));
     put_cut_off(fuzz);
@@ -76,7 +74,7 @@ void fuzz_write_stranded(struct fuzz *fuzz)
     if (confirms && fuzz_one_in(fuzz, 2)) { /* then no client hears of a close either */
         fuzz_print(fuzz, "at +#ms cut everyone -> clients\n", fuzz_below(fuzz, timeout_ms));
     }
-    fuzz_print(fuzz, "at +#ms heal\nwithin 90s expect converged all\nat +0s    end\nrun 400s\n",
+    fuzz_print(fuzz, "at +#ms heal\nwithin 90s of progress <expect> converged all\n",
                2 * timeout_ms + 2 * fuzz->tick_ms);
 }
 
@@ -89,12 +87,12 @@ void fuzz_write_late_locks(struct fuzz *fuzz)
     uint64_t slow_ms;
 
     fuzz->clients = (uint32_t)fuzz_between(fuzz, 1, 4);
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms sync=10\n", (uint64_t)fuzz->voters,
-               fuzz->tick_ms);
+    fuzz_add_options(fuzz, " sync=[8..16]");
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "client    c# timeout=#ms servers=s1\n", i, timeout_ms);
     }
-    fuzz_print(fuzz, FUZZ_CALM_TIMES "at [2000..4000]ms");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at [2000..4000]ms");
     fuzz_print(fuzz, " hold leader -> s1 for #ms\n", held_ms);
     for (uint64_t i = 1; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "at +#ms c# create /lock# -e\n", timeout_ms / (fuzz->clients + 1), i, i);
@@ -102,7 +100,7 @@ void fuzz_write_late_locks(struct fuzz *fuzz)
     slow_ms = fuzz_between(fuzz, fuzz->tick_ms, 3 * fuzz->tick_ms);
     fuzz_print(fuzz, "at +#ms slow all #ms for #ms\n", fuzz_below(fuzz, timeout_ms / 4), slow_ms,
                2 * timeout_ms);
-    fuzz_print(fuzz, "at +#ms\nwithin 90s expect converged all\n" FUZZ_CALM_END, 3 * timeout_ms);
+    fuzz_print(fuzz, "at +#ms\nwithin 90s of progress <expect> converged all\n", 3 * timeout_ms);
 }
 
 /* A holder at a healthy server gets its events and the replies to slow writes, whatever its ping
@@ -113,13 +111,12 @@ void fuzz_write_holder(struct fuzz *fuzz)
 
     fuzz->tick_ms = fuzz->tick_ms < 500 ? 500 : fuzz->tick_ms;
     timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 4, 8);
-    fuzz_print(fuzz, "cluster   zookeeper voters=# tick=#ms", (uint64_t)fuzz->voters,
-               fuzz->tick_ms);
-    fuzz_print(fuzz, " config=\"terrarium.sendQueueBytes=65536\"\nclient    c1 timeout=#ms",
-               timeout_ms);
+    fuzz_set(fuzz, "terrarium.sendQueueBytes=[16..65536]");
+    fuzz_print(fuzz, "client    c1 timeout=#ms", timeout_ms);
     fuzz_put_pings(fuzz, 1);
-    fuzz_print(fuzz, " order=shuffle\nclient    c2 timeout=40s order=shuffle\n" FUZZ_CALM_TIMES
-                     "at 1s     c1 create /lock -e\nat 1s     c1 addwatch / -r\n");
+    fuzz_print(fuzz, " order=shuffle\nclient    c2 timeout=40s order=shuffle\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 1s     c1 create /lock -e\nat 1s     c1 addwatch / -r\n");
     fuzz_print(fuzz, "at #ms\n", 8 * fuzz->tick_ms);
     for (uint64_t left = fuzz_between(fuzz, 2, 8); left > 0; left--) {
         fuzz_print(fuzz, "at +0ms   c1 exists /lock\nat +#ms c2 create /q- -s\nat +#ms\n",
@@ -127,12 +124,12 @@ void fuzz_write_holder(struct fuzz *fuzz)
     }
     fuzz_print(fuzz, "at +0ms   c1 exists /lock\n          slow all #ms for #ms\n",
                fuzz_between(fuzz, timeout_ms / 8, timeout_ms / 2), timeout_ms / 8);
-    fuzz_print(fuzz, "          c1 set /lock A as w1\nwithin #ms expect w1 is acknowledged\n",
+    fuzz_print(fuzz, "          c1 set /lock A as w1\nwithin #ms <expect> w1 is acknowledged\n",
                timeout_ms * 2 / 3);
     fuzz_print(fuzz, "at +#ms pause c1\n", fuzz_below(fuzz, timeout_ms));
     fuzz_print(fuzz, "every #ms c2 create /q- -s times=#\n", timeout_ms / 8,
                fuzz_spread(fuzz, 1, 100));
-    fuzz_print(fuzz, "within #ms expect absent /lock at all\n" FUZZ_CALM_END,
+    fuzz_print(fuzz, "within #ms <expect> absent /lock at all\n",
                timeout_ms * 3 / 2 + 2 * fuzz->tick_ms);
 }
 
@@ -144,10 +141,13 @@ void fuzz_write_cut_holder(void *context)
 
     struct fuzz *fuzz = context;
 
+    fuzz_enter(fuzz, WORLD_CLIENTS);
     fuzz_print(fuzz, "client    c90 timeout=[1000..4000]ms order=shuffle");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, timers));
     fuzz_put_sasl_login(fuzz, 90);
-    fuzz_put(fuzz, "\nat 0s\nwhen      connected c90\n          c90 create /held -e\n");
+    fuzz_put(fuzz, "\n");
+    fuzz_enter(fuzz, WORLD_TIMELINE);
+    fuzz_put(fuzz, "at 0s\nwhen      connected c90\n          c90 create /held -e\n");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "          c90 addwatch /x0\n" : "");
     fuzz_print(fuzz, "within 9s await present /held at leader\nat +[20..3000]ms ");
     fuzz_put(fuzz, FUZZ_PICK(fuzz, cuts));

@@ -6,6 +6,7 @@
 
 #define FUZZ_CLIENTS            4u
 #define FUZZ_FAULTS_MOST        12u /* of one kind */
+#define FUZZ_CHAINS_MOST        24u
 #define FUZZ_PLANNED_MOST       6u
 #define APPLICATION_FAULTS_MOST 6u
 #define LOST_MESSAGES_MOST      6u
@@ -26,9 +27,11 @@ enum {
 /* clang-format off */
 #define PART_MAP(X)                                                                                \
     /* the sections of an ordinary world */                                                        \
-    X(CLUSTER, "cluster", .write = write_cluster)                                                  \
-    X(CLIENTS, "clients", .write = write_clients)                                                  \
-    X(RATES, "rates", .write = write_rates)                                                        \
+    X(CLUSTER, "cluster", .write = fuzz_write_cluster)                                             \
+    X(CLIENTS, "clients", .write = fuzz_write_clients)                                             \
+    X(RATES, "rates", .write = fuzz_write_rates)                                                   \
+    X(CHAINS, "chains", .items = FUZZ_CHAINS_MOST, .needs = 1ull << KIND_CHAIN,                    \
+      .write = fuzz_write_chains)                                                                  \
     X(DEVICES, "devices", .write = fuzz_write_devices)                                             \
     X(SASL, "sasl", .needs = 1ull << KIND_SASL, .write = fuzz_write_sasl)                          \
     /* With reconfiguration, a server starts from the zoo.cfg that it has rewritten itself. */     \
@@ -49,7 +52,7 @@ enum {
     X(PLANNED, "planned", .items = FUZZ_PLANNED_MOST, .needs = 1ull << KIND_PLANNED,               \
       .write = fuzz_write_planned)                                                                 \
     X(FAULTS, "faults", .per_kind = KINDS_TIMED, .items = FUZZ_FAULTS_MOST,                        \
-      .write = fuzz_write_faults)                                                                  \
+      .excludes = 1ull << KIND_CHAIN, .write = fuzz_write_faults)                                  \
     X(STALLS, "stalls", .variants = RANDOM_STALL_VARIANTS, .needs = 1ull << KIND_STALL,            \
       .write = write_stalls)                                                                       \
     X(HOLDER, "holder", .needs = 1ull << KIND_HOLDER, .write = fuzz_write_cut_holder)              \

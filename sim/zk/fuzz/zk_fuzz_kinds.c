@@ -1,0 +1,148 @@
+/* zk_fuzz_kinds.c - chooses the kinds of faults of a world. */
+#include "sim/search/random/kind_rules.h"
+#include "sim/zk/fuzz/zk_fuzz_in.h"
+
+#define BIT(name) (1ull << KIND_##name)
+
+/* These are not faults, so all profiles have them, except for the Byzantine one. */
+#define KINDS_EVERYWHERE (BIT(SETTINGS) | BIT(RARE_LOAD) | BIT(PRESSURE))
+#define KINDS_USUAL      ((BIT(STALL) - 1) & ~KINDS_LIES)
+/* A chain needs a fault from which the servers must recover. */
+#define KINDS_CHAINED                                                                            \
+    (BIT(CRASH) | BIT(SITE) | BIT(PAUSE) | BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(DISK_ERROR) | \
+     BIT(DISK_FULL) | BIT(DISK_STUCK) | BIT(SYNC_FAILS))
+
+static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
+    [ZK_FUZZ_QUIET] = 0,
+    [ZK_FUZZ_NETWORK] = KINDS_NETWORK | BIT(HOLDER) | BIT(CHAIN),
+    [ZK_FUZZ_CRASH] = KINDS_CRASH | KINDS_POWER | BIT(PAUSE) | BIT(MEMORY) | BIT(CHAIN),
+    [ZK_FUZZ_DISK] = KINDS_DISK | KINDS_LOSS | KINDS_CRASH | KINDS_POWER | BIT(CHAIN),
+    [ZK_FUZZ_CLOCK] = KINDS_CLOCK | BIT(PAUSE),
+    [ZK_FUZZ_RECONFIG] =
+        BIT(RECONFIG) | BIT(CRASH) | BIT(CUT) | BIT(EVENT) | KINDS_POWER | BIT(CHAIN),
+    [ZK_FUZZ_DAMAGE] = BIT(DECAY) | KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(CHAIN),
+    [ZK_FUZZ_ALL] = KINDS_USUAL,
+    [ZK_FUZZ_BYZANTINE] =
+        KINDS_LIES | BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | BIT(RECONFIG),
+    [ZK_FUZZ_SASL] = KINDS_USUAL & ~BIT(CALM),
+};
+
+static const struct kind_rule rules[KIND_COUNT] = {
+    /* After a power loss, a disk that ignores fsync may have lost data that the other servers
+     * cannot replace. So may a disk that dropped data in a failed fsync, if the process died before
+     * it could truncate the log (docs/internals/storage.md). */
+    [KIND_POWER] = {.conflicts = BIT(SYNC_LIES) | BIT(SYNC_FAILS)},
+    [KIND_TEAR] = {.needs = BIT(POWER)},
+    [KIND_SYNC_LIES] = {.uses = BIT(POWER)},
+    /* A corrupt disk may have to be wiped. */
+    [KIND_DAMAGE] = {.needs = BIT(WIPE)},
+    /* A reconfiguration that is proposed after a disk has lost data may need that server for its
+     * quorum. */
+    [KIND_RECONFIG] = {.conflicts = KINDS_LOSS},
+    /* Its large values would take thousands of round trips through tiny buffers. */
+    [KIND_RARE_LOAD] = {.displaces = BIT(PRESSURE)},
+    /* The formerly standalone server's data is expected at the end, so no fault may destroy it. */
+    [KIND_ALONE] = {.displaces = KINDS_LOSS | BIT(RECONFIG)},
+    /* Corruption looks like a torn write if it affects the last second before a power loss, or the
+     * last write that a failing or full disk accepted (docs/internals/storage.md). Also, the other
+     * copies of the minority's data must be on disks that do not lose data. */
+    [KIND_DECAY] = {.displaces = KINDS_LOSS | KINDS_POWER | BIT(SYNC_FAILS) | BIT(DISK_ERROR) |
+                                 BIT(DISK_FULL) | BIT(RECONFIG) | BIT(ALONE)},
+};
+
+/* Each row makes one choice of the part `rare-kinds`. */
+static const struct {
+    enum kind kind;
+    uint32_t worlds, of; /* the share of the worlds that have it */
+} rares[RARE_COUNT] = {
+    [RARE_SETTINGS] = {KIND_SETTINGS, 1, 2}, [RARE_LOAD] = {KIND_RARE_LOAD, 1, 8},
+    [RARE_ALONE] = {KIND_ALONE, 1, 40},      [RARE_DECAY] = {KIND_DECAY, 1, 12},
+    [RARE_CALM] = {KIND_CALM, 1, 2},         [RARE_NAMES] = {KIND_NAMES, 1, 8},
+    [RARE_PLANNED] = {KIND_PLANNED, 1, 6},   [RARE_HOLDER] = {KIND_HOLDER, 3, 4},
+    [RARE_PRESSURE] = {KIND_PRESSURE, 1, 4}, [RARE_CHAIN] = {KIND_CHAIN, 3, 5},
+};
+
+/* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
+static uint64_t draw_rare_kinds(struct fuzz *fuzz)
+{
+    uint64_t kinds = fuzz->ask->profile == ZK_FUZZ_DAMAGE ? BIT(DECAY) : 0;
+
+    random_part_enter(&fuzz->draws, PART_RARE_KINDS);
+    for (uint32_t i = 0; i < RARE_COUNT; i++) {
+        kinds |= fuzz_below(fuzz, rares[i].of) < rares[i].worlds ? 1ull << rares[i].kind : 0;
+    }
+    kinds |= fuzz_chooses_sasl(fuzz) ? BIT(SASL) : 0;
+    return kinds & (profile_kinds[fuzz->ask->profile] |
+                    (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
+}
+
+/* Some worlds have few kinds of faults, others many, and one of sixteen has none, unless it is
+ * Byzantine. */
+static uint64_t draw_faults(struct fuzz *fuzz)
+{
+    const uint64_t all = profile_kinds[fuzz->ask->profile] & ~KINDS_RARE;
+    const bool none = fuzz_one_in(fuzz, 16) && !fuzz_is_byzantine_world(fuzz);
+    const uint64_t keep = fuzz_between(fuzz, 1, 4);
+    uint64_t kinds = all;
+
+    for (uint32_t kind = 0; kind < KIND_SETTINGS; kind++) {
+        kinds &= fuzz_below(fuzz, 6) >= keep ? ~(1ull << kind) : UINT64_MAX;
+    }
+    return none ? 0 : (kinds & ~KINDS_POWER) == 0 ? all : kinds;
+}
+
+static uint64_t fit_to_programs(struct fuzz *fuzz, uint64_t kinds)
+{
+    const struct random_ask *ask = fuzz->ask;
+
+    /* The worlds of applications are too costly to waste. */
+    kinds = ask->traits.has_applications ? profile_kinds[ask->profile] : kinds;
+    kinds &= fuzz_kinds_for_programs(fuzz);
+    kinds |= ask->traits.has_applications && ask->profile == ZK_FUZZ_DAMAGE ? BIT(WIPE) : 0;
+    if (ask->traits.has_programs && ask->profile == ZK_FUZZ_ALL &&
+        random_chooses_stalls(&fuzz->draws, PART_STALLS)) {
+        kinds |= BIT(STALL);
+    }
+    return kinds;
+}
+
+/* A calm world has only its theme's faults, or else one more chain. No theme has over five
+ * voters. */
+static uint64_t fit_to_theme(struct fuzz *fuzz, uint64_t kinds)
+{
+    const bool disturbed = !fuzz_one_in(fuzz, 3) && (kinds & BIT(EVENT)) != 0;
+
+    kinds &= fuzz->ask->servers > 5 ? ~BIT(CALM) : UINT64_MAX;
+    if ((kinds & ~fuzz->ask->omit & BIT(CALM)) == 0) {
+        return kinds;
+    }
+    return kinds & (BIT(CALM) | BIT(SETTINGS) | (disturbed ? KINDS_ADDED : 0));
+}
+
+void fuzz_choose_kinds(struct fuzz *fuzz)
+{
+    uint64_t kinds = draw_rare_kinds(fuzz);
+
+    random_part_enter(&fuzz->draws, PART_KINDS);
+    fuzz->faults_ms = fuzz_spread(fuzz, 5000, 30000);
+    kinds = kind_rules_apply(rules, KIND_COUNT, kinds | draw_faults(fuzz), &fuzz->draws);
+    kinds = fit_to_theme(fuzz, fit_to_programs(fuzz, kinds));
+    /* Without chains, the faults come at independent times. */
+    kinds &= (kinds & KINDS_CHAINED) == 0 ? ~BIT(CHAIN) : ~(fuzz->ask->omit & BIT(CHAIN));
+    fuzz->kinds = kinds;
+    if (fuzz_has(fuzz, KINDS_LIES)) {
+        fuzz->faults_ms /= 2; /* Byzantine faults act early, so prefer many short worlds */
+        fuzz_choose_behaviours(fuzz);
+    }
+    if (fuzz_has(fuzz, BIT(CHAIN))) { /* chains take turns, and wait for timeouts */
+        fuzz->faults_ms = 20000 + fuzz->faults_ms / 2;
+        fuzz->kinds |= BIT(SETTINGS); /* many recoveries exist only with some setting */
+    }
+    fuzz->drawn = fuzz->kinds;
+    fuzz->kinds &= ~kind_rules_omit(rules, KIND_COUNT, fuzz->ask->omit);
+    /* When a disk that ignores fsync loses power, it also loses the data dropped by a failed fsync.
+     * With such a gap in its log, the server refuses to start until its disk is wiped. */
+    if (fuzz_has(fuzz, BIT(SYNC_LIES)) && !fuzz_has(fuzz, BIT(WIPE))) {
+        fuzz->kinds &= ~BIT(SYNC_FAILS);
+    }
+}
