@@ -168,6 +168,11 @@ def check_of(world: dict[str, Any]) -> str:
     return re.split(r'[",}]| \{', world["check"])[0].strip()
 
 
+def name_of_check(world: dict[str, Any]) -> str:
+    """The same without the place of an assertion, which changes with every edit."""
+    return re.sub(r"^\S*\.c:\d*: ", "assertion: ", check_of(world))
+
+
 def commit(*command: str) -> str:
     return capture("git", "-C", ROOT, *(command or ("rev-parse", "--short=12", "HEAD"))).stdout.strip() or "unknown"
 
