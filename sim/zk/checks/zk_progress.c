@@ -1,7 +1,7 @@
 /* zk_progress.c - tells `within TIME of progress` when a server catches up. It judges no check.
  *
- * A synchronisation that starts again has lost its progress. Its bytes count only beyond the longest
- * earlier attempt, so a server that retries for ever misses the deadline. */
+ * A synchronisation that starts again has lost its progress. Its bytes count only beyond the
+ * longest earlier attempt, so a server that retries for ever misses the deadline. */
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"

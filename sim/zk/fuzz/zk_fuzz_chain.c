@@ -1,9 +1,9 @@
 /* zk_fuzz_chain.c - chains of faults: each one hits the recovery from the one before.
  *
- * A recovery takes milliseconds, so faults at independent times rarely meet in one. A link of a chain
- * waits for one of the next events of the present recovery. There it injects a fault, or ends those
- * that have lasted until then. Either begins another recovery. Every wait has a limit, and a link
- * whose event does not occur injects nothing. */
+ * A recovery takes milliseconds, so faults at independent times rarely meet in one. A link of a
+ * chain waits for one of the next events of the present recovery. There it injects a fault, or ends
+ * those that have lasted until then. Either begins another recovery. Every wait has a limit, and a
+ * link whose event does not occur injects nothing. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_aimed.h"
 

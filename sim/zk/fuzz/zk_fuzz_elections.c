@@ -23,7 +23,7 @@ void fuzz_write_votes(struct fuzz *fuzz)
     for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         fuzz_allow(fuzz, fuzz_one_in(fuzz, 2) ? 1ull << kinds[i] : 0);
     }
-    for (uint64_t round = fuzz_between(fuzz, 8, 16); round > 0; round--) {
+    for (uint64_t round = fuzz_between(fuzz, 12, 24); round > 0; round--) {
         const uint64_t server = fuzz_between(fuzz, 1, fuzz->voters);
 
         fuzz->scene.absent = fuzz_one_in(fuzz, 3) && !reconfigures ? server : 0;

@@ -1,5 +1,5 @@
-/* zk_fuzz_loss.c - a server loses its disk, or a part of it, when the others can replace all that it
- * had acknowledged. ZAB survives this, but no greater loss (zk_liveness.c).
+/* zk_fuzz_loss.c - a server loses its disk, or a part of it, when the others can replace all that
+ * it had acknowledged. ZAB survives this, but no greater loss (zk_liveness.c).
  *
  * A disk that ignores fsync loses the newest data. A restored backup is older, perhaps from an
  * earlier epoch, and may contain transactions that were truncated later. A wiped disk is empty. */
