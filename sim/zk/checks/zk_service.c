@@ -4,7 +4,7 @@
  * The deadline runs only while the client's path has no fault (zk_path.c). It is longer by the
  * delays of links and disks, by work in slices, by waits for memory that other clients hold, and by
  * a hand-over without a successor. It does not run while the client is slow to read, or is beyond
- * its lease. */
+ * its lease. It begins again while the server works off the backlog of a fault. */
 #include "base/ensure.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
@@ -32,6 +32,18 @@ struct service_run {
 static struct service_run *service_run_of(const struct zk_run *zk)
 {
     return zk_run_state(zk, ZK_FAMILY_SERVICE);
+}
+
+/* The last series of transactions that a server has applied long after their commit. */
+struct service_server {
+    bool lags;             /* the series has not ended */
+    uint64_t committed_us; /* of the first one */
+    uint64_t applied_us;   /* of the last one */
+};
+
+static struct service_server *service_server_of(const struct zk_run *zk, uint32_t process)
+{
+    return zk_server_state(zk, ZK_FAMILY_SERVICE, process);
 }
 
 struct service_client {
@@ -172,6 +184,28 @@ static uint64_t listing_us(const struct zk_run *zk, const struct zk_client *clie
     return service->names_most == 0 ? 0 : (done < needed ? done : needed) * WORK_GAP_US;
 }
 
+static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_txn *txn = zk_ledger_find(&zk->ledger, (int64_t)effect->a);
+    struct service_server *server = service_server_of(zk, process);
+    uint64_t now_us = sim_now(zk->run->sim);
+    bool lags = txn != NULL && txn->committed && now_us - txn->committed_us > ANSWER_US;
+
+    if (lags) {
+        server->committed_us = server->lags ? server->committed_us : txn->committed_us;
+        server->applied_us = now_us;
+    }
+    server->lags = lags;
+}
+
+/* When the server has last worked off a backlog that began before the fault ended; 0: never. */
+static uint64_t backlog_us(const struct zk_run *zk, uint32_t process, uint64_t well_us)
+{
+    const struct service_server *server = service_server_of(zk, process);
+
+    return server->committed_us <= well_us ? server->applied_us : 0;
+}
+
 /* Has the client waited longer since `waits_us` than a healthy server needs? A slow client's time
  * does not count while it has something to read; `reading_us` is its total before the wait. */
 static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us,
@@ -190,6 +224,7 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
     if (session != NULL && session->client != SIM_NONE && awaits_ping(zk, client, session)) {
         return false;
     }
+    since_us = later(since_us, backlog_us(zk, client->server, since_us));
     since_us = later(later(since_us, waits_us),
                      session == NULL ? 0 : service_session_of(zk, session)->renewed_us);
     since_us = later(since_us, sim_outside_stalled_us(zk->run->sim));
@@ -380,11 +415,13 @@ const struct zk_family zk_service_family = {
     .checks = ZK_CHECK_BIT(ANSWERED) | ZK_CHECK_BIT(SYNC) | ZK_CHECK_BIT(IN_TURN) |
               ZK_CHECK_BIT(EXPIRY) | ZK_CHECK_BIT(LEADER_KEPT),
     .run_bytes = sizeof(struct service_run),
+    .server_bytes = sizeof(struct service_server),
     .client_bytes = sizeof(struct service_client),
     .session_bytes = sizeof(struct service_session),
     .on_request = on_request,
     .finish = finish,
-    .on_trace = {[TRACE_OK] = on_result,
+    .on_trace = {[TRACE_APPLY] = on_apply,
+                 [TRACE_OK] = on_result,
                  [TRACE_FAIL] = on_result,
                  [TRACE_EVENT] = on_watch_event,
                  [TRACE_CLIENT_STATE] = on_client_state},
