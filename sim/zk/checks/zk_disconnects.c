@@ -132,6 +132,18 @@ static bool has_moved(const struct subject *it)
     return !it->client->conn.simulated || zk_takeovers_elsewhere(it->zk, it->client);
 }
 
+/* If a client restarts its xids, the server cannot tell the leader's SESSIONMOVED for a request of
+ * an older connection from one for this connection. */
+static bool seems_moved(const struct subject *it)
+{
+    const struct zk_txn *txn = it->client->renumbers && it->client->waits > 0
+                                   ? zk_ledger_find(&it->zk->ledger, it->server->applied)
+                                   : NULL;
+
+    return has_moved(it) || (txn != NULL && txn->session == it->client->conn.session &&
+                             zk_txns_code(txn) == ZK_SESSIONMOVED);
+}
+
 static bool has_had_disk_error(const struct zk_run *zk, uint32_t process, uint64_t since_us)
 {
     uint64_t failed_us = sim_disk_error_us(zk->run->sim, process);
@@ -268,7 +280,7 @@ static const struct rule {
     {REASON_CLIENT_MEMORY, false, is_evicted, "it has reported no limit"},
     {REASON_CLIENT_SHED, false, is_shed, "it was not told to"},
     {REASON_CLIENT_RECONNECTED, true, has_reconnected, "no other connection to it has the session"},
-    {REASON_SESSION_MOVED, true, has_moved, "no later attempt to connect has reached a server"},
+    {REASON_SESSION_MOVED, true, seems_moved, "no later attempt to connect has reached a server"},
     {REASON_SESSION_ENDED, true, has_ended, "the session has neither expired nor been closed"},
     {REASON_HEARTBEATS_UNCONFIRMED, true, is_unconfirmed,
      "the client cannot have waited that long for a lease"},

@@ -45,6 +45,8 @@ bool zk_servers_installs(const struct zk_run *zk, uint32_t process, const struct
 /* ---- zk_txns.c ---- */
 void zk_txns_record(struct zk_run *zk, uint32_t process, const struct effect *effect);
 void zk_txns_conclude(struct zk_run *zk, uint32_t process, const struct effect *effect);
+/* The error with which its request was refused; otherwise ZK_OK. */
+int32_t zk_txns_code(const struct zk_txn *txn);
 /* Is it the move marker of a client that has reconnected (docs/internals/session.md)? */
 bool zk_txns_is_marker(const struct zk_txn *txn);
 /* Apache has two encodings of a multi that has failed. */

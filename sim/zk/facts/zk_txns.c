@@ -135,12 +135,17 @@ static void record_proposal(struct zk_run *zk, uint32_t process, const struct ef
     zk_clients_proposed(zk, txn);
 }
 
+int32_t zk_txns_code(const struct zk_txn *txn)
+{
+    int32_t code;
+
+    (void)txn_refused(&(struct history_txn){.type = txn->type, .bytes = txn->bytes}, &code);
+    return code;
+}
+
 bool zk_txns_is_marker(const struct zk_txn *txn)
 {
-    struct txn decoded;
-
-    return txn->type == OP_ERROR && txn_decode(txn->bytes, &decoded) == ERR_OK &&
-           decoded.error == SESSION_MOVE_CODE;
+    return txn->refused && zk_txns_code(txn) == SESSION_MOVE_CODE;
 }
 
 /* Source: Apache DataTree.processTxn, which relabels the parts before a DIFF encodes them. */
