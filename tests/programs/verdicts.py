@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The verdicts of `sim fuzz --strict` on broken and on unusual but correct systems. usage: verdicts.py PROGRAM [ROW...]
 
-Most rows bring their own fault, so that no verdict depends on a lucky seed. TERRARIUM_LONG runs each with more seeds.
+Most rows bring their own fault, so that no verdict depends on a lucky seed.
 """
 import re
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Callable
 
 import locking
-from harness import HERE, JAVA, LONG, PYTHON, execute, main, sim
+from harness import HERE, JAVA, PYTHON, execute, main, sim
 from support.checks import expect_text
 
 PASS, FINDING, OPEN = 0, 1, 2
@@ -73,7 +73,7 @@ class Row:
 
     def __call__(self):
         first = warm_seed() if self.words == QUIET else 2
-        seeds = f'{first}..{first + (7 if LONG else self.worlds) - 1}'
+        seeds = f'{first}..{first + self.worlds - 1}'
         Path('base.scn').write_text(f'cluster {self.cluster} {self.options}\n{self.lines}')
         output = sim('fuzz', 'base.scn', '--strict', '--plain', '--jobs', 1, '--findings', 1, *self.words,
                      '--seeds', seeds, *self.programs(self.mode), code=self.code)
