@@ -197,8 +197,8 @@ def zookeeper_applications():
     text = ''.join(sim('fuzz', 'base.scn', *app, '--seeds', seed, '--print') for seed in (2, 3))
     excluded = re.search(r'.*(power|disk=|skew|drift|freeze-clock|eio|fail-fsync|prints.*\n +crash Struck).*', text)
     check(not excluded, f'an application cannot take {excluded}')
-    check('calibration' not in sim('fuzz', 'base.scn', *app, '--seeds', 2, '--omit', 'episode', '--strict'),
-          'scattered worlds need no calibration')
+    output = sim('fuzz', 'base.scn', *app, '--seeds', 2, '--omit', 'episode')
+    check('calibration' not in output and '--omit:' not in output, f'scattered worlds need no calibration: {output}')
 
 
 main([calibration, profiles, kinds_in_help,
