@@ -33,7 +33,7 @@ bool zk_flow_is_pressed(const struct zk_run *zk, uint32_t process);
 /* zk_heartbeats.c; the times are those of the server's monotonic clock. */
 /* When the server has last received a heartbeat of the session, at the earliest; 0: unknown. */
 uint64_t zk_heartbeats_heard_us(const struct zk_run *zk, const struct zk_session *session,
-                                uint32_t process);
+                                uint32_t process, bool local);
 /* When the server has started the timers of all global sessions. */
 uint64_t zk_heartbeats_timers_us(const struct zk_run *zk, uint32_t process);
 

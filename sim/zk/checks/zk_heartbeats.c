@@ -275,7 +275,7 @@ static uint64_t later_at(struct arrival arrival, uint32_t process, uint64_t mono
 }
 
 uint64_t zk_heartbeats_heard_us(const struct zk_run *zk, const struct zk_session *session,
-                                uint32_t process)
+                                uint32_t process, bool local)
 {
     struct heartbeats_session *beats = heartbeats_session_of(zk, session);
 
@@ -284,7 +284,8 @@ uint64_t zk_heartbeats_heard_us(const struct zk_run *zk, const struct zk_session
     }
     (void)follow_client(zk, &zk->clients[session->client]);
     follow_pings(zk, beats);
-    return later_at(beats->at_server, process, later_at(beats->at_leader, process, 0));
+    /* While a leader upgrades a session of its own, the local and the global timer both run. */
+    return later_at(beats->at_server, process, local ? 0 : later_at(beats->at_leader, process, 0));
 }
 
 uint64_t zk_heartbeats_timers_us(const struct zk_run *zk, uint32_t process)

@@ -150,7 +150,7 @@ static const char *refute_expiry(const struct zk_run *zk, const struct zk_sessio
 {
     const struct zk_client *client = &zk->clients[session->client];
     uint64_t timeout_us = timeout_at_us(zk, session, process);
-    uint64_t heard_us = zk_heartbeats_heard_us(zk, session, process);
+    uint64_t heard_us = zk_heartbeats_heard_us(zk, session, process, local);
 
     if (guest_lies(zk->run, client->process)) {
         return NULL;
