@@ -222,6 +222,67 @@ START_TEST(kinds_can_be_left_out)
 }
 END_TEST
 
+/* Each of these pairs could lose committed data, and the checks would blame the servers. */
+START_TEST(kinds_that_conflict_never_meet)
+{
+    static const char *const pairs[][2] = {
+        {"power", "lie-fsync"}, {"tear", "fail-fsync"}, {"reconfig", "wipe"},
+        {"reconfig", "damage"}, {"alone", "old-disk"},  {"decay", "tear"},
+        {"decay", "full"},      {"decay", "alone"},     {"rare-load", "pressure"}};
+    uint64_t seen = 0;
+
+    for (uint64_t seed = 1; seed <= 20000; seed++) {
+        const uint64_t kinds =
+            zk_fuzz.kinds_of(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL});
+
+        for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+            const uint64_t both = bit_of(pairs[i][0]) | bit_of(pairs[i][1]);
+
+            ck_assert_msg((kinds & both) != both, "seed %u has %s and %s", (unsigned)seed,
+                          pairs[i][0], pairs[i][1]);
+        }
+        ck_assert((kinds & bit_of("tear")) == 0 || (kinds & bit_of("power")) != 0);
+        ck_assert((kinds & bit_of("damage")) == 0 || (kinds & bit_of("wipe")) != 0);
+        seen |= kinds;
+    }
+    for (size_t i = 0; i < 2 * sizeof(pairs) / sizeof(pairs[0]); i++) {
+        ck_assert_uint_ne(seen & bit_of(pairs[i / 2][i % 2]), 0);
+    }
+}
+END_TEST
+
+/* A link without a limit would keep its faults, and hold up all later chains. */
+START_TEST(chains_wait_for_events_with_a_limit)
+{
+    struct worlds worlds;
+    uint32_t links = 0;
+
+    begin(&worlds);
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        struct random_ask ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
+        struct scenario *scenario;
+
+        if ((zk_fuzz.kinds_of(&ask) & bit_of("chain")) == 0) {
+            continue;
+        }
+        write_world(&ask, &worlds.text);
+        scenario = parse(&worlds, seed);
+        for (const struct scn_line *line = scenario->lines; !line->ending; line++) {
+            ck_assert(line + 1 < scenario->lines + scenario->line_count);
+            ck_assert(line->kind != SCN_WHEN || line->optional);
+            ck_assert(line->kind != SCN_ON || line->pattern->within_us > 0);
+            links += line->kind == SCN_ON ? 1 : 0;
+        }
+        scenario_drop(scenario);
+        ask.omit = bit_of("chain");
+        write_world(&ask, &worlds.text);
+        ck_assert(!has(&worlds, "at end by"));
+    }
+    ck_assert_uint_gt(links, 500);
+    end(&worlds);
+}
+END_TEST
+
 /* Each probe has its own name, and counts what a world reaches. */
 START_TEST(probes_have_names_and_are_reached)
 {
@@ -304,6 +365,8 @@ Suite *suite_zk_fuzz(void)
     tcase_add_test(tcase, worlds_with_long_watches_keep_the_request_limit);
     tcase_add_test(tcase, profiles_have_their_faults_and_no_others);
     tcase_add_test(tcase, kinds_can_be_left_out);
+    tcase_add_test(tcase, kinds_that_conflict_never_meet);
+    tcase_add_test(tcase, chains_wait_for_events_with_a_limit);
     tcase_add_test(tcase, probes_have_names_and_are_reached);
     tcase_add_test(tcase, worlds_hold);
     suite_add_tcase(suite, tcase);
