@@ -331,6 +331,7 @@ static const struct theme {
     {fuzz_write_backlog, 3, 5, 1, THEME_USUAL},
     {fuzz_write_recoveries, 3, 3, 4, THEME_FRAGILE},
     {fuzz_write_lagging, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_joining, 3, 3, 2, THEME_FRAGILE},
     {fuzz_write_overtaking, 3, 3, 6, THEME_UNJUDGED},
     {fuzz_write_readers, 1, 3, 3, THEME_USUAL},
     {fuzz_write_lasting_fault, 3, 5, 3, THEME_USUAL},

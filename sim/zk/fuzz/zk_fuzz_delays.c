@@ -39,3 +39,31 @@ void fuzz_write_lagging(struct fuzz *fuzz)
                          "at +0s    heal\nwithin 1s <expect> converged all\n");
     }
 }
+
+/* Only the joining servers log a reconfiguration, and one of them restarts during the election. The
+ * other voter does not know of the change, and must not wait for them. */
+void fuzz_write_joining(struct fuzz *fuzz)
+{
+    struct bytes *section;
+
+    fuzz->voters = 2;
+    fuzz->joiners = 2;
+    fuzz->tick_ms = 500;
+    fuzz_set(fuzz, FUZZ_RECONFIG);
+    fuzz_put(fuzz, "client    c1 servers=s2 timeout=9s\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at 0s     start {s3, s4}\nwithin 9s <expect> converged all\n"
+                     "within 3s <expect> connected c1\nat +1s    hold s2 -> s1 for 100ms\n"
+                     "          c1 reconfig members=s1:observer,s2,s3,s4\n");
+    if (fuzz_one_in(fuzz, 2)) { /* the leader logs the change, but not the write after it */
+        fuzz_put(fuzz, "on        s2 syncs log.*\n          c1 create /x0\n");
+    }
+    fuzz_put(fuzz, "before    s2 appends log.*\n");
+    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
+    section = fuzz_begin_kind(fuzz, KIND_DISK_ERROR);
+    fuzz_print(fuzz, "          eio s2 for [1..200]ms\n");
+    fuzz->out = section;
+    fuzz_print(fuzz, "          crash s1 for [1..1500]ms\n"
+                     "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
+                     "within 30s <expect> leader ready\n");
+}

@@ -371,6 +371,7 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);
+void fuzz_write_joining(struct fuzz *fuzz);
 /* Changes that overtake a delayed write: zk_fuzz_overtaking.c. */
 void fuzz_write_overtaking(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */
