@@ -232,7 +232,9 @@ static void write_moved(struct fuzz *fuzz)
     fuzz_allow(fuzz, 1ull << KIND_CRASH | 1ull << KIND_POWER | 1ull << KIND_DISK_FULL |
                          1ull << KIND_DISK_ERROR);
     fuzz_put_links(fuzz, &limits, RECOVERY_DISK);
-    fuzz_print(fuzz, "at +5s    start all\nwithin 9s <expect> converged all\n");
+    /* If the last write of the move has failed, only the next start marks it as complete. */
+    fuzz_print(fuzz, "at +5s    start all\nwithin 9s <expect> converged all\n"
+                     "at +0s    restart <focus>\nat +10ms\nwithin 9s <expect> converged all\n");
     fuzz_print(fuzz, "within 1s <expect> stored \"0:#\" at <focus>\n", last);
     fuzz_print(fuzz, "within 1s <expect> stored \"state: complete\" at <focus>\n");
 }
@@ -333,6 +335,9 @@ static const struct theme {
     {fuzz_write_lagging, 3, 5, 1, THEME_USUAL},
     {fuzz_write_joining, 3, 3, 2, THEME_FRAGILE},
     {fuzz_write_overtaking, 3, 3, 6, THEME_UNJUDGED},
+    {fuzz_write_overtaken, 3, 3, 2, THEME_USUAL},
+    {fuzz_write_demoted, 3, 3, 2, THEME_USUAL},
+    {fuzz_write_stale_leader, 3, 5, 2, THEME_USUAL},
     {fuzz_write_readers, 1, 3, 3, THEME_USUAL},
     {fuzz_write_lasting_fault, 3, 5, 3, THEME_USUAL},
 };

@@ -263,11 +263,34 @@ static void put_link(struct chain *chain)
     put_request(chain);
 }
 
+/* The same choices print the same link again, so the next attempts of the recovery fail too. */
+static void repeat_link(const struct chain *before, const struct draws *draws, uint64_t patience_ms)
+{
+    struct fuzz *fuzz = before->fuzz;
+    uint64_t times = fuzz_between(fuzz, 1, 3);
+    const struct draws after = fuzz->draws;
+
+    for (; times > 0; times--) {
+        struct chain again = *before;
+
+        again.patience_ms = patience_ms;
+        fuzz->draws = *draws;
+        put_link(&again);
+    }
+    fuzz->draws = after;
+}
+
 /* At the end, no fault is left without a duration. */
 static void put_links(struct chain *chain)
 {
     for (uint64_t left = fuzz_between(chain->fuzz, 1, LINKS_MOST); left > 0; left--) {
+        const struct draws draws = chain->fuzz->draws;
+        const struct chain before = *chain;
+
         put_link(chain);
+        if (!chain_holds(chain) && !chain_holds(&before) && fuzz_one_in(chain->fuzz, 3)) {
+            repeat_link(&before, &draws, chain->patience_ms);
+        }
     }
     if (chain_holds(chain)) {
         (void)put_wait(chain, false);

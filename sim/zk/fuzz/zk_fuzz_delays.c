@@ -40,12 +40,38 @@ void fuzz_write_lagging(struct fuzz *fuzz)
     }
 }
 
+/* A follower becomes an observer, and joins an observer master while its client's writes are on
+ * their way to the leader. Local sessions have no owner that would stop a second copy. */
+void fuzz_write_demoted(struct fuzz *fuzz)
+{
+    fuzz->tick_ms = 2000;
+    fuzz_set(fuzz, "observerMasterPort=2889\n" FUZZ_RECONFIG);
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 4) ? "" : "localSessionsEnabled=true");
+    fuzz_put(fuzz, "client    c1 timeout=20s servers=s1\nclient    c2 timeout=20s servers=s3\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "within 9s <expect> converged all\n"
+                     "at +1s    hold s1 -> s3 for [1..600]ms\n"
+                     "          c1 create /k -s times=[1..9]\n"
+                     "          c2 reconfig add=s1:observer\n"
+                     "within 9s <expect> s1 is observing\nat +[1..200]ms c1 create /k -s\n"
+                     "at +1s\nwithin 9s <expect> converged all\n");
+}
+
+/* Unlike the other faults of a theme, this one goes away with `--omit eio`. */
+static void put_disk_error(struct fuzz *fuzz, const char *line)
+{
+    struct bytes *section;
+
+    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
+    section = fuzz_begin_kind(fuzz, KIND_DISK_ERROR);
+    fuzz_print(fuzz, line);
+    fuzz->out = section;
+}
+
 /* Only the joining servers log a reconfiguration, and one of them restarts during the election. The
  * other voter does not know of the change, and must not wait for them. */
 void fuzz_write_joining(struct fuzz *fuzz)
 {
-    struct bytes *section;
-
     fuzz->voters = 2;
     fuzz->joiners = 2;
     fuzz->tick_ms = 500;
@@ -59,11 +85,49 @@ void fuzz_write_joining(struct fuzz *fuzz)
         fuzz_put(fuzz, "on        s2 syncs log.*\n          c1 create /x0\n");
     }
     fuzz_put(fuzz, "before    s2 appends log.*\n");
-    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
-    section = fuzz_begin_kind(fuzz, KIND_DISK_ERROR);
-    fuzz_print(fuzz, "          eio s2 for [1..200]ms\n");
-    fuzz->out = section;
+    put_disk_error(fuzz, "          eio s2 for [1..200]ms\n");
     fuzz_print(fuzz, "          crash s1 for [1..1500]ms\n"
                      "at +[1..400]ms crash s[3..4] for [1..200]ms\n"
                      "within 30s <expect> leader ready\n");
+}
+
+/* A follower's snapshot fails at some step. Before its slow disk reports that, the follower
+ * rejoins, and receives the leader's snapshot of the same zxid. */
+void fuzz_write_overtaken(struct fuzz *fuzz)
+{
+    fuzz->tick_ms = 2000;
+    fuzz_set(fuzz, "forceSnapshotSync=true");
+    fuzz_put(fuzz, "client    c1 timeout=20s servers=s3\n");
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "within 9s <expect> converged all\nat +0s    c1 create /k -s times=[1..9]\n"
+                     "at +1s    slow s1 [50..300]ms\n          s1 admin snapshot\n"
+                     "before    s1 synced\n");
+    put_disk_error(fuzz, "          eio s1 for [1..900]us\n");
+    fuzz_print(fuzz, "at +[1..40]ms break s1 <-> leader\n"
+                     "at +10ms\nwithin 20s <expect> converged all\n");
+}
+
+/* A leader is paused until it has been replaced. When it resumes, it finds a write or a
+ * reconfiguration, and perhaps a faulty disk. It must be able to lead again. */
+void fuzz_write_stale_leader(struct fuzz *fuzz)
+{
+    static const char *const requests[] = {"reconfig add=s1", "reconfig add=s1", "create /k -s"};
+    const uint64_t pause_ms = fuzz_between(fuzz, 1500, 3000);
+
+    fuzz->tick_ms = 200;
+    fuzz->scene.until_ms = pause_ms + fuzz_spread(fuzz, 1, 500);
+    fuzz_set(fuzz, FUZZ_RECONFIG "\nmaxSessionTimeout=60000");
+    fuzz_print(fuzz, "client    c1 timeout=40s servers=s#\nclient    c2 timeout=40s servers=s1\n",
+               (uint64_t)fuzz->voters);
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "at [1500..2000]ms pause leader for #ms\n          c[1|2] ", pause_ms);
+    fuzz_put(fuzz, FUZZ_PICK(fuzz, requests));
+    fuzz_put(fuzz, "\n");
+    if (fuzz_one_in(fuzz, 2)) {
+        put_disk_error(fuzz, "          eio leader for <until>\n");
+    } else {
+        fuzz_print(fuzz, "          [full|fail-fsync] leader for <until>\n");
+    }
+    fuzz_print(fuzz, "at 6s\nwithin 9s <expect> converged all\nat +0s    crash leader for 500ms\n"
+                   "at +600ms\nwithin 9s <expect> converged all\n");
 }

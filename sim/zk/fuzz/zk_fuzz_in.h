@@ -371,7 +371,10 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);
+void fuzz_write_stale_leader(struct fuzz *fuzz);
 void fuzz_write_joining(struct fuzz *fuzz);
+void fuzz_write_overtaken(struct fuzz *fuzz);
+void fuzz_write_demoted(struct fuzz *fuzz);
 /* Changes that overtake a delayed write: zk_fuzz_overtaking.c. */
 void fuzz_write_overtaking(struct fuzz *fuzz);
 /* Restarts with a faulty disk: zk_fuzz_recoveries.c. */

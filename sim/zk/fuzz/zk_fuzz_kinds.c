@@ -59,7 +59,7 @@ static const struct {
     [RARE_ALONE] = {KIND_ALONE, 1, 40},      [RARE_DECAY] = {KIND_DECAY, 1, 12},
     [RARE_CALM] = {KIND_CALM, 1, 2},         [RARE_NAMES] = {KIND_NAMES, 1, 8},
     [RARE_PLANNED] = {KIND_PLANNED, 1, 6},   [RARE_HOLDER] = {KIND_HOLDER, 3, 4},
-    [RARE_PRESSURE] = {KIND_PRESSURE, 1, 4}, [RARE_CHAIN] = {KIND_CHAIN, 3, 5},
+    [RARE_PRESSURE] = {KIND_PRESSURE, 1, 4}, [RARE_CHAIN] = {KIND_CHAIN, 1, 2},
 };
 
 /* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
