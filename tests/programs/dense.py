@@ -189,7 +189,8 @@ def loading():
 
 def zookeeper_applications():
     """The application prints a line each second, which the calibration must list as an event."""
-    app = '--program', 'app=' + script('import time\nwhile True:\n    time.sleep(1)\n    print("still working", flush=True)')
+    source = 'import time\nwhile True:\n    time.sleep(1)\n    print("still working", flush=True)'
+    app = '--program', 'app=' + script(source)
     Path('base.scn').write_text('never expect printed clients "BUG"\nwarmup 1s optional\nrun 40s\n')
     search = objects(sim('fuzz', 'base.scn', *app, '--seeds', '2..3', '--json', '--plain'))[-1]['search']
     events = {event['event']: event['faults'] for event in search['events']}
