@@ -619,8 +619,8 @@ START_TEST(test_close_answers_then_closes)
     ck_assert_int_eq(session_tracker_check(&pipe->tracker, session, SESSION_OWNER_LOCAL),
                      SESSION_UNKNOWN);
     ck_assert_uint_eq(pipe->trace_events[pipe->trace_event_count - 2].kind, TRACE_SESSION_CLOSED);
+    ck_assert_uint_eq(pipe->trace_events[pipe->trace_event_count - 2].b, 1);
     ck_assert_uint_eq(pipe->trace_events[pipe->trace_event_count - 1].kind, TRACE_DISCONNECTS);
-    ck_assert_uint_eq(pipe->trace_events[pipe->trace_event_count - 1].b, 1);
     pipe_drop(pipe);
 }
 END_TEST
