@@ -279,6 +279,7 @@ static void take_outcome(struct guest_run *run, enum history_outcome outcome, st
 
     if (heard && outcome != HISTORY_UNKNOWN) {
         *probe = (struct service_probe){.owed = probe->owed, .answers = probe->answers + 1};
+        guest_set_mute(run, server, false);
         continue_round(run, probes->server, 0);
     } else if ((outcome == HISTORY_OK && !asked) ||
                (probes->phase == PROBES_BEFORE &&
@@ -288,6 +289,9 @@ static void take_outcome(struct guest_run *run, enum history_outcome outcome, st
         if (is_all_or_nothing(run)) {
             abandon_rounds(run);
         } else {
+            if (outcome != HISTORY_OK && probe->answers == 0) {
+                guest_set_mute(run, server, true);
+            }
             continue_round(run, probes->server, 0);
         }
     } else if (!is_overdue(run, probe)) {

@@ -18,6 +18,7 @@ PASS, FINDING, OPEN = 0, 1, 2
 WORKLOAD = 'workload clients=2 every=300ms keys=8 optional\n'
 RESTART = f'warmup 60s\n{WORKLOAD}at 1s crash {{n2, n3}} for 1s\nrun 4s\n'
 PAUSE = RESTART.replace('crash {n2, n3}', 'pause n1')
+SHORT_LIVES = RESTART.replace('300ms', '200ms route=random').replace('4s', '7s')
 QUIET = ('--profile', 'quiet')
 DENSE = ('--profile', 'crash', '--omit', 'power,pause,event')
 
@@ -43,7 +44,7 @@ def with_sidecar(mode):
 
 def jvm(_):
     execute('javac', '-J-XX:TieredStopAtLevel=1', '-d', '.', HERE / 'verdicts/Nulls.java')
-    return '--program', f'node={JAVA} -cp . Nulls'
+    return '--program', f'node={JAVA} -cp . Nulls {{data}}'
 
 
 @cache
@@ -93,6 +94,9 @@ BROKEN = [
     Row('stuck_server_hides_no_port', FINDING, 'stuck,deaf,routes', text='program-hang.* n2 runs, but does not listen'),
     Row('stuck_server_with_named_check', OPEN, 'stuck', text='could not judge n3',
         lines=RESTART + 'always expect program-hang\n'),
+    Row('open_port_never_answers', OPEN, 'rejects', text='could not judge n3, which listens, but',
+        lines=RESTART + 'always expect program-hang\n'),
+    Row('crash_loop', OPEN, 'loops', 'supervisor=100ms recovery=5s', 'n2 keeps failing', lines=SHORT_LIVES),
     Row('handler_hides_segfault', FINDING, 'handler,null', 'supervisor=1s', 'n2 has crashed .* an invalid access'),
     Row('handler_hides_abort', FINDING, 'handler,aborts', 'supervisor=1s', 'n2 has crashed .* an abort'),
     Row('hangs_on_writes', FINDING, 'no-writes', text='program-hang.* answered a write before'),
@@ -108,6 +112,8 @@ BROKEN = [
         lines='workload clients=2 every=300ms until=10s\nrun 4s\n'),
     Row('reads_need_all_nodes', FINDING, 'reads-need-all,redirects', 'survives=1 recovery=5s', 'tried to read',
         lines=f'{WORKLOAD}run 4s\n', words=DENSE),
+    Row('needs_one_node', FINDING, 'redirects', 'survives=1 recovery=5s', 'only n1 has been down',
+        lines=f'{WORKLOAD}run 1s\n', words=DENSE),
     Row('only_writes_survive', OPEN, 'reads-need-all,redirects', 'survives=1', 'survives= was not shown',
         lines=RESTART.replace('{n2, n3} for 1s', 'n3 for 3s')),
     byzantine('locking_not_tested', OPEN, '', 'locking was not tested'),
@@ -125,6 +131,7 @@ CORRECT = [
     Row('plain', PASS, lines=RESTART + 'always expect linearizable program-hang\n'),
     Row('followers_redirect', PASS, 'redirects', lines=RESTART + 'always expect program-hang\n'),
     Row('exits_until_peer_is_up', PASS, 'needs-peer', 'supervisor=1s'),
+    Row('exits_twice_after_a_restart', PASS, 'stumbles', 'supervisor=100ms', lines=SHORT_LIVES),
     Row('exits_after_a_memory_probe', PASS, 'probes-memory,needs-peer', 'supervisor=1s'),
     Row('port_only_at_first_start', PASS, 'setup-port', lines=RESTART.replace('run 4s', 'run 40s')),
     Row('random_ports', PASS, 'random-port,routes'),
@@ -153,6 +160,7 @@ LIMITS = [
     Row('follower_refuses_for_ever', PASS, 'refuses'),
     Row('wrong_refusal_of_cas', PASS, 'wrong-cas', lines=RESTART.replace('300ms', '50ms')),
     Row('worker_exits_with_1', PASS, 'worker', lines=RESTART + 'sometimes expect printed n2 "gives up"\n'),
+    Row('handler_never_returns', PASS, 'parks', lines=RESTART + 'sometimes expect printed n2 "got signal 11"\n'),
     Row('forbidden_line_in_log_file', PASS, 'log-file', lines=RESTART + 'never expect printed all "BUG"\n'),
 ]
 

@@ -236,6 +236,9 @@ static void question(struct run *run, const struct end *end)
         if (run->processes[process].started_us > run_disturbed_us(run) &&
             run_faultless_us(run) > exits_of(run)->recovery_us) {
             warn(run, end, "keeps failing although all faults have ended, now with");
+            exits_of(run)->lives[process].probation_us = 0;
+        } else {
+            run_begin_probation(run, process);
         }
         (void)run_restart(run, process, false);
         return;

@@ -31,12 +31,14 @@ struct run_life {
     bool failed_early;                       /* a start has failed before any fault */
     bool rests;          /* its last exit was that of a supervised server that has done its work */
     bool can_be_asked;   /* see guest_set_asked */
+    bool mute;           /* see guest_set_mute */
     bool watched;        /* the check for hangs has judged it */
     uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
     struct corruption *corruptions;
     uint32_t failed_starts;      /* in a row */
     uint64_t failing_us;         /* when the first of those began */
     uint64_t longest_failure_us; /* how long such a start has lasted */
+    uint64_t probation_us;       /* how long it must run after its last error exit; 0: it has */
     bool abandoned;              /* it keeps refusing corrupt files */
     struct life_ports ports;     /* on which it must listen again */
     uint64_t *sent_us;           /* by process; see guest_sent_us */
@@ -96,6 +98,8 @@ void run_count_ports(struct run *run, uint32_t process);
 void run_watchdog_review(struct run *run, uint32_t process);
 /* Have its last starts failed, and has it not run for clearly longer since then? */
 bool run_keeps_failing(const struct run *run, uint32_t process);
+/* A supervised server has exited with an error, and may do so after each start. */
+void run_begin_probation(struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);
 /* The delay of supervisor=; -1 if the process has none. */
 int64_t run_supervisor_us(const struct run *run, uint32_t process);

@@ -82,6 +82,8 @@ uint64_t guest_sent_us(const struct guest_run *run, uint32_t from, uint32_t to);
 void guest_awaits_connections(struct guest_run *run, uint32_t process, uint16_t port);
 /* Will `verify` judge this server by its answers? Its ports then do not matter. */
 void guest_set_asked(struct guest_run *run, uint32_t process, bool asked);
+/* A node that gives no answer when asked may hang behind its open port, so that port is no test. */
+void guest_set_mute(struct guest_run *run, uint32_t process, bool mute);
 /* The server has answered before the faults, and again after them. For the second function, every
  * server has answered every request. */
 void guest_count_answer(struct guest_run *run, uint32_t process);

@@ -90,6 +90,19 @@ bool run_keeps_failing(const struct run *run, uint32_t process)
             uptime_us(run, process) < 2 * life->longest_failure_us + SETTLED_US);
 }
 
+/* A crash loop looks healthy between its exits, so `recovered` waits for a clearly longer life. */
+void run_begin_probation(struct run *run, uint32_t process)
+{
+    const uint64_t longer_us = 2 * uptime_us(run, process) + SETTLED_US;
+    const uint64_t recovery_us = exits_of(run)->recovery_us;
+
+    if (guest_has_watchdog(run->face) && uptime_us(run, process) < recovery_us &&
+        !guest_has_quirk(run->face, QUIRK_COMMON_PORTS)) {
+        exits_of(run)->lives[process].probation_us =
+            longer_us < recovery_us ? longer_us : recovery_us;
+    }
+}
+
 /* ---- restarts ---- */
 
 static void restart(struct sim *sim, void *context, uint64_t argument)
@@ -183,7 +196,7 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
         } else if (run_missing_port(whole, p) != 0) {
             text_format(answer->why, "%s does not listen on port %u", name,
                         run_missing_port(whole, p));
-        } else if (run_keeps_failing(whole, p)) {
+        } else if (run_keeps_failing(whole, p) || life->probation_us > 0) {
             text_format(answer->why, "%s has only just been started again", name);
         } else {
             continue;
@@ -218,6 +231,13 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
         return;
     }
     for (uint32_t p = 0; p < run->server_count; p++) {
+        struct run_life *life = &exits_of(run)->lives[p];
+
+        /* A server that also ends on purpose may never run for that long. */
+        if ((!run->processes[p].down && uptime_us(run, p) >= life->probation_us) ||
+            run_faultless_us(run) > 2 * recovery_us) {
+            life->probation_us = 0;
+        }
         if (run->processes[p].down || uptime_us(run, p) < recovery_us ||
             guest_hides(run->face, p)) {
             continue;
@@ -244,6 +264,11 @@ void guest_watch_servers(struct guest_run *run, uint64_t recovery_us)
 void guest_set_asked(struct guest_run *run, uint32_t process, bool asked)
 {
     exits_of(run_of(run))->lives[process].can_be_asked = asked;
+}
+
+void guest_set_mute(struct guest_run *run, uint32_t process, bool mute)
+{
+    exits_of(run_of(run))->lives[process].mute = mute;
 }
 
 static bool asks_recovered(const struct scenario *scenario)
@@ -303,9 +328,11 @@ void guest_count_all_answers(struct guest_run *run)
 
 static bool is_unwatched(const struct run *run, uint32_t process)
 {
+    const struct run_life *lives = exits_of(run)->lives;
+
     return exits_of(run)->watches_servers && guest_has_watchdog(run->face) &&
            process < run->server_count && sim_is_program(run->sim, process) &&
-           !guest_hides(run->face, process) && !exits_of(run)->lives[process].watched;
+           !guest_hides(run->face, process) && (!lives[process].watched || lives[process].mute);
 }
 
 void run_watchdog_review(struct run *run, uint32_t process)
@@ -319,10 +346,12 @@ void run_watchdog_review(struct run *run, uint32_t process)
     }
     text_init(&why, room, sizeof(room));
     text_format(&why,
-                "the check " OUTPUT_HANG_CHECK " could not judge %s, which neither answered a "
-                "request nor listened on a fixed port before a fault; add `optional` if that is "
-                "intended",
-                name);
+                "the check " OUTPUT_HANG_CHECK " could not judge %s, which %s; add `optional` if "
+                "that is intended",
+                name,
+                exits_of(run)->lives[process].watched
+                    ? "listens, but has answered no request that was meant for it"
+                    : "neither answered a request nor listened on a fixed port before a fault");
     for (uint32_t i = 0; i < run->verdict_count; i++) {
         const struct scn_line *line = run->verdicts[i].line;
 

@@ -5,7 +5,8 @@
 #include "base/array.h"
 #include "base/bits.h"
 
-#define SIDE_MAX 28u /* two lists of so many servers fit into one line */
+#define SIDE_MAX      28u /* two lists of so many servers fit into one line */
+#define SURVIVALS_MAX 5u  /* each of these outages may last a failover */
 
 /* ---- common parts ---- */
 
@@ -286,20 +287,26 @@ static void put_pivot_episode(struct series *series)
     put_switches(series, &cast, outage);
 }
 
+/* Without leader=, no fault aims at a node on which the service depends, so all fail in turn. */
 void series_put_survival(struct series *series)
 {
-    struct cast cast = choose_cast(series->world, true);
-    struct outage outage;
+    struct world *world = series->world;
+    struct cast cast = choose_cast(world, true);
+    uint64_t failed = cast.sides[0];
+    uint64_t spared = world->leader.len > 0 ? 0 : random_group_of(world, random_node(world, 0));
 
-    if (cast.sides[0] == 0) {
-        return;
+    for (uint32_t i = 0; i < SURVIVALS_MAX && failed != 0; i++) {
+        struct outage outage;
+
+        series_wait(series, 0);
+        focus_on(series, &cast, failed);
+        outage = series_begin_outage(series, true);
+        series_await_survival(series);
+        series_wait(series, 0);
+        series_end_outage(series, outage, world->focus);
+        spared &= ~failed;
+        failed = spared == 0 ? 0 : random_some_of(world, spared, bits_count(failed));
     }
-    series_wait(series, 0);
-    focus_on(series, &cast, cast.sides[0]);
-    outage = series_begin_outage(series, true);
-    series_await_survival(series);
-    series_wait(series, 0);
-    series_end_outage(series, outage, series->world->focus);
 }
 
 /* ---- one leader after another ---- */

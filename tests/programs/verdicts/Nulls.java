@@ -3,7 +3,8 @@ public final class Nulls {
     private static int[] nothing;
 
     public static void main(String[] words) throws Exception {
-        Thread.sleep(2000);
+        // Only the first start fails, because a crash loop would be reported.
+        Thread.sleep(new java.io.File(words[0], "started").createNewFile() ? 2000 : 9999000);
         for (int i = 0; i < 100; i++) {
             try {
                 nothing[0]++;

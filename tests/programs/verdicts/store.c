@@ -113,6 +113,12 @@ static void log_and_exit(int number)
     _exit(2);
 }
 
+static void log_and_hang(int number)
+{
+    fprintf(stderr, "got signal %d\n", number);
+    hang();
+}
+
 static void leave_probe(int number)
 {
     siglongjmp(probe, number);
@@ -156,6 +162,9 @@ static void end_early(void)
         abort();
     } else if (is("worker")) {
         run_child(give_up);
+    } else if (is("parks") && fork() == 0) {
+        signal(SIGSEGV, log_and_hang);
+        touch_null();
     } else if (is("log-file")) {
         fputs("BUG\n", fopen("log", "w"));
         fflush(NULL);
@@ -204,6 +213,10 @@ static void start(const char *folder)
         fputs("error: cannot reach the primary\n", stderr);
         exit(1);
     }
+    if (id == 2 && starts > 1 && (is("loops") || (is("stumbles") && starts < 4))) {
+        signal(SIGALRM, log_and_exit);
+        alarm(1);
+    }
     if (is("slow") && starts > 1) {
         sleep(70);
     }
@@ -248,6 +261,10 @@ static bool handle(struct operation *operation)
     }
     if (id == 1) {
         return apply(operation);
+    }
+    if (is("rejects") && id == 3) { /* it still talks to its peers */
+        ask(1, &(struct operation){.kind = 'p'});
+        return false;
     }
     if (is("mute") && id == 2 && starts > 1) {
         return false;
