@@ -129,5 +129,5 @@ void fuzz_write_stale_leader(struct fuzz *fuzz)
         fuzz_print(fuzz, "          [full|fail-fsync] leader for <until>\n");
     }
     fuzz_print(fuzz, "at 6s\nwithin 9s <expect> converged all\nat +0s    crash leader for 500ms\n"
-                   "at +600ms\nwithin 9s <expect> converged all\n");
+                     "at +600ms\nwithin 9s <expect> converged all\n");
 }
