@@ -208,8 +208,8 @@ static uint64_t loss_least_length(const struct sim_file *file, uint64_t length,
     return length;
 }
 
-/* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost truncation, because the
- * later data went to other blocks. */
+/* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost
+ * truncation, because the later data went to other blocks. */
 static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct sim_file *file,
                             const struct loss_redo *redos, uint64_t count)
 {

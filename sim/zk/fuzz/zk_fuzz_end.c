@@ -208,9 +208,9 @@ void fuzz_write_end(void *context)
         fuzz_print(fuzz, "at #ms crash all for 100ms\n", fuzz->faults_ms + 5000);
     }
     put_repairs(fuzz);
-    fuzz_print(
-        fuzz, "at #ms heal\n          repair all\n          start all\n          resume everyone\n",
-        fuzz->faults_ms + 6000);
+    fuzz_print(fuzz, "at #ms ", fuzz->faults_ms + 6000);
+    world_text_put_repairs(fuzz->out, "all");
+    fuzz_put(fuzz, "          resume clients\n"); /* a chain may have been cut short */
     put_faulty_end(fuzz);
     put_slow_disks(fuzz);
     random_part_enter(&fuzz->draws, PART_EXPECTATIONS);
@@ -231,8 +231,9 @@ void fuzz_write_end(void *context)
 void fuzz_write_calm_end(struct fuzz *fuzz)
 {
     fuzz_enter(fuzz, WORLD_REPAIRS);
-    fuzz_print(fuzz, "at end by <calm> heal\n          repair all\n          start everyone\n"
-                     "          resume everyone\nat +5s    start all\n");
+    fuzz_print(fuzz, "at end by <calm> ");
+    world_text_put_repairs(fuzz->out, "everyone");
+    fuzz_put(fuzz, "at +5s    start all\n");
     fuzz_enter(fuzz, WORLD_RECOVERY);
     fuzz_put(fuzz, "within 90s expect leader ready\nwithin 90s of progress expect converged ");
     fuzz_put(fuzz, fuzz_is_set(fuzz, "reconfigEnabled") ? "{leader, followers}" : "all");

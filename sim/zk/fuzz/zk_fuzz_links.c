@@ -121,8 +121,7 @@ void fuzz_write_lasting_fault(struct fuzz *fuzz)
     fuzz_print(fuzz, FUZZ_PICK(fuzz, silent_faults));
     fuzz_put(fuzz, "\nat 2s     ");
     fuzz_print(fuzz, FUZZ_PICK(fuzz, causes));
-    fuzz_print(fuzz,
-               "\nat 8s\nwithin 30s <expect> available <others>\n"
-               "at +0s    heal\n          repair all\n          resume all\n          start all\n"
-               "within 70s <expect> converged all\n");
+    fuzz_print(fuzz, "\nat 8s\nwithin 30s <expect> available <others>\nat +0s    ");
+    world_text_put_repairs(fuzz->out, "all");
+    fuzz_print(fuzz, "within 70s <expect> converged all\n");
 }
