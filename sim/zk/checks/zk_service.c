@@ -4,7 +4,8 @@
  * The deadline runs only while the client's path has no fault (zk_path.c). It is longer by the
  * delays of links and disks, by work in slices, by waits for memory that other clients hold, and by
  * a hand-over without a successor. It does not run while the client is slow to read, or is beyond
- * its lease. It begins again while the server works off the backlog of a fault. */
+ * its lease. It begins again while the server works off the backlog of a fault, and while the
+ * leader commits the writes that were sent before the client's own. */
 #include "base/ensure.h"
 #include "protocol/connections/connection.h"
 #include "protocol/server/server_state.h"
@@ -49,6 +50,8 @@ static struct service_server *service_server_of(const struct zk_run *zk, uint32_
 struct service_client {
     struct memory_waits memory_waits; /* of its server, at the first pending request */
     uint64_t names_most; /* znodes of its server while it has listed children; 0: it has not */
+    bool asks_leader;    /* it has sent a write or a sync since it last waited for nothing */
+    uint64_t ahead_us;   /* the last commit of a write that was ahead of those */
 };
 
 static struct service_client *service_client_of(const struct zk_run *zk,
@@ -206,6 +209,23 @@ static uint64_t backlog_us(const struct zk_run *zk, uint32_t process, uint64_t w
     return server->committed_us <= well_us ? server->applied_us : 0;
 }
 
+/* A leader takes requests in the order of their arrival, so a burst of one client delays all. */
+static void on_commit(struct zk_run *zk, const struct zk_session *session, const struct zk_txn *txn)
+{
+    const struct zk_ask *op = zk_op_of(zk, txn->tag);
+
+    (void)session;
+    for (uint32_t i = 0; op != NULL && i < zk->client_count; i++) {
+        const struct zk_client *client = &zk->clients[i];
+        struct service_client *service = service_client_of(zk, client);
+
+        if (i != op->client && client->waits > 0 && service->asks_leader &&
+            op->sent_us <= client->waits_us) {
+            service->ahead_us = sim_now(zk->run->sim);
+        }
+    }
+}
+
 /* Has the client waited longer since `waits_us` than a healthy server needs? A slow client's time
  * does not count while it has something to read; `reading_us` is its total before the wait. */
 static bool is_late(const struct zk_run *zk, const struct zk_client *client, uint64_t waits_us,
@@ -228,6 +248,7 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
     since_us = later(later(since_us, waits_us),
                      session == NULL ? 0 : service_session_of(zk, session)->renewed_us);
     since_us = later(since_us, sim_outside_stalled_us(zk->run->sim));
+    since_us = later(since_us, service_client_of(zk, client)->ahead_us);
     since_us = later(since_us, hand_over_end_us(zk, client));
     since_us += later(sim_reading_us(zk->run->sim, client->process), reading_us) - reading_us;
     return since_us < now_us &&
@@ -284,7 +305,9 @@ static void on_request(struct zk_run *zk, const struct zk_client *client, const 
     if (client->waits == 1) {
         service_client_of(zk, client)->memory_waits = memory_waits(zk, client->server);
         service_client_of(zk, client)->names_most = 0;
+        service_client_of(zk, client)->asks_leader = false;
     }
+    service_client_of(zk, client)->asks_leader |= op->is_write || op->op == OP_SYNC;
     if (op->op == OP_GET_CHILDREN || op->op == OP_GET_CHILDREN2) {
         service_client_of(zk, client)->names_most =
             later(service_client_of(zk, client)->names_most, node_count(zk, client->server));
@@ -419,6 +442,7 @@ const struct zk_family zk_service_family = {
     .client_bytes = sizeof(struct service_client),
     .session_bytes = sizeof(struct service_session),
     .on_request = on_request,
+    .on_commit = on_commit,
     .finish = finish,
     .on_trace = {[TRACE_APPLY] = on_apply,
                  [TRACE_OK] = on_result,
