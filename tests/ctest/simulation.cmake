@@ -122,7 +122,7 @@ programs_test(exits simulation 15 exits.py intended announced early disk_faults 
               error_lines variables in_c in_python sanitizers)
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)
 programs_test(hangs simulation 15 hangs.py)
-programs_test(verdicts simulation 30 verdicts.py)
+programs_test(verdicts simulation 30 designs.py)
 programs_test(dense simulation 30 dense.py)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)

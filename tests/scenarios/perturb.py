@@ -190,7 +190,7 @@ class Scenario:
         self.expectations = []
         for index, line in enumerate(self.lines):
             words = words_of(line)
-            if "expect" in words[1:3]:
+            if "expect" in words[1:3] or words[2:5] == ["of", "progress", "expect"]:
                 at = words.index("expect")
                 end = -2 if len(words) > at + 3 and words[-2] in ("as", "from") else len(words)
                 indent = line[:len(line) - len(line.lstrip())]

@@ -1,4 +1,4 @@
-/* A key-value store for verdicts.py. n1 keeps the values in a file, and the other nodes forward to
+/* A key-value store for designs.py. n1 keeps the values in a file, and the other nodes forward to
  * it. The words in the variable MODE select a bug or an unusual design.
  *
  * usage: store ID FOLDER    a server

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The verdicts of `sim fuzz --strict` on broken and on unusual but correct systems. usage: verdicts.py PROGRAM [ROW...]
+"""The verdicts of `sim fuzz --strict` on broken and on unusual but correct systems. usage: designs.py PROGRAM [ROW...]
 
 Most rows bring their own fault, so that no verdict depends on a lucky seed.
 """
