@@ -105,6 +105,8 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_str(json, "details", story->details);
     json_put_str(json, "features", story->features);
     json_put_seconds(json, "at", story->at_us);
+    json_put_seconds(json, "since", story->since_us);
+    json_put_str(json, "process", story->process);
     json_put_str(json, "blame", story->blame);
     json_put_str(json, "note", story->advice);
     json_put_u64(json, "earlier_faults", story->earlier_faults);
@@ -115,9 +117,9 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_map_end(json);
 }
 
-static uint64_t read_time(const struct json_value *object)
+static uint64_t read_time(const struct json_value *object, const char *key)
 {
-    const struct json_value value = json_member(object, "at");
+    const struct json_value value = json_member(object, key);
 
     return cli_json_seconds(&value);
 }
@@ -132,7 +134,7 @@ static uint32_t read_lines(const struct json_value *object, const char *key,
 
     json_open(&in, &list);
     for (; count < room && list.text.len > 0 && json_next_item(&in, &item); count++) {
-        lines[count].at_us = read_time(&item);
+        lines[count].at_us = read_time(&item, "at");
         lines[count].cited = json_is_true(&item, "cited");
         cli_json_line(&item, "process", lines[count].process, sizeof(lines[count].process));
         cli_json_line(&item, "text", lines[count].text, sizeof(lines[count].text));
@@ -146,7 +148,9 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "cause", story->cause, sizeof(story->cause));
     cli_json_line(object, "details", story->details, sizeof(story->details));
     cli_json_line(object, "features", story->features, sizeof(story->features));
-    story->at_us = read_time(object);
+    story->at_us = read_time(object, "at");
+    story->since_us = read_time(object, "since");
+    cli_json_line(object, "process", story->process, sizeof(story->process));
     cli_json_line(object, "blame", story->blame, sizeof(story->blame));
     cli_json_line(object, "note", story->advice, sizeof(story->advice));
     story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");

@@ -100,6 +100,10 @@ bool run_line_contains(struct span line, struct span text, struct span *rest);
 size_t run_strip_escapes(uint8_t *line, size_t len);
 /* Append the line with its control characters escaped, and with "..." if it does not fit. */
 void run_put_printable(struct span line, struct text *text);
+/* "3.100s" */
+void run_put_seconds(uint64_t time_us, struct text *text);
+/* Does the text have this name, and not only as a part of a longer one? */
+bool run_text_names(const char *words, const char *name);
 /* `put` appends the data of the servers as JSON for --keep and --check; it returns false if it
  * cannot. */
 void guest_set_dump(struct guest_run *run, bool (*put)(struct guest_run *run, struct bytes *out));

@@ -43,6 +43,9 @@ struct run_hooks {
 
     /* ---- the report, which has its result ---- */
     void (*report)(struct run *run, struct run_report *report);
+    /* Correct the blamed process, which may be SIM_NONE, and the time of the first symptom. */
+    void (*suspect)(const struct run *run, const struct run_found *found, uint32_t *process,
+                    uint64_t *since_us);
     /* Add to the story, and correct its blame and advice. */
     void (*tell)(struct run *run, const struct run_report *report, const struct run_found *found,
                  struct run_story *story);

@@ -63,3 +63,26 @@ void run_put_printable(struct span line, struct text *text)
     }
     text_str(text, line.len > 0 ? "..." : "");
 }
+
+void run_put_seconds(uint64_t time_us, struct text *text)
+{
+    text_format(text, "%llu.", (unsigned long long)(time_us / 1000000));
+    text_padded(text, (int64_t)(time_us / 1000 % 1000), 3);
+    text_char(text, 's');
+}
+
+static bool is_name_byte(char byte)
+{
+    return (byte >= '0' && byte <= '9') || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
+           byte == '_';
+}
+
+bool run_text_names(const char *words, const char *name)
+{
+    for (const char *at = strstr(words, name); at != NULL; at = strstr(at + 1, name)) {
+        if ((at == words || !is_name_byte(at[-1])) && !is_name_byte(at[strlen(name)])) {
+            return true;
+        }
+    }
+    return false;
+}

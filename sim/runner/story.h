@@ -35,8 +35,10 @@ struct run_story {
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
     char features[FEATURES_BYTES];      /* of the `cluster` line; may be empty */
     uint64_t at_us;
-    char blame[12];   /* one of RUN_BLAME_*; empty if that is unknown */
-    char advice[240]; /* what would excuse the failure; may be empty */
+    uint64_t since_us; /* of the first symptom, such as a failed start; at most `at_us` */
+    char process[32];  /* the blamed one; empty if that is unknown */
+    char blame[12];    /* one of RUN_BLAME_*; empty if that is unknown */
+    char advice[240];  /* what would excuse the failure; may be empty */
     uint32_t earlier_faults, fault_count, stall_count, refusal_count, line_count;
     struct run_story_line refusals[RUN_STORY_REFUSALS]; /* the last ones of the model of Linux */
     struct run_story_line stalls[RUN_STORY_STALLS];     /* the last ones of threads */

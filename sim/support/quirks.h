@@ -15,6 +15,7 @@
     X(COMMON_PORTS, "0.6")  /* it awaits the low ports that all servers of a group had */          \
     X(SHORT_EXCUSE, "0.6")  /* a disk fault excuses an exit for 10 s, whatever recovery= is */     \
     X(IDLE_SURVIVES, "0.6") /* a written scenario need not test its survives= */                   \
+    X(NO_EARLY_END, "0.6")  /* faults go on although a server cannot start */                      \
     X(EAGER_CLIENTS, "0.5") /* client programs start before the cluster is formed */               \
     X(CLOCK_READS_TAKE_TIME, "0.5")   /* reading the clock moves the schedule */                   \
     X(ALL_CALLS_TAKE_TIME, "0.5")     /* no system call is incidental */                           \

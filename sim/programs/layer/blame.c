@@ -12,22 +12,6 @@
 
 /* ---- the programs involved ---- */
 
-static bool is_name_byte(char byte)
-{
-    return (byte >= '0' && byte <= '9') || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
-           byte == '_';
-}
-
-static bool names(const char *words, const char *name)
-{
-    for (const char *at = strstr(words, name); at != NULL; at = strstr(at + 1, name)) {
-        if ((at == words || !is_name_byte(at[-1])) && !is_name_byte(at[strlen(name)])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Those that the failure names. The checks of a service name its clients, but judge its servers. */
 static struct guest_set involved(const struct run *run, const struct run_found *found)
 {
@@ -46,7 +30,7 @@ static struct guest_set involved(const struct run *run, const struct run_found *
         if (guest_set_count(&all) < INVOLVED_MAX) {
             guest_set_add(&all, p);
         }
-        if ((p == found->process || names(found->why, run_process_name(run, p))) &&
+        if ((p == found->process || run_text_names(found->why, run_process_name(run, p))) &&
             guest_set_count(&named) < INVOLVED_MAX) {
             guest_set_add(&named, p);
         }
@@ -231,6 +215,28 @@ void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, c
     guest_fail_at(run, check, process, sim_now(run->sim), why);
     output->has_culprit = sim_get_finding(run->sim, &(struct sim_finding){0});
     run_put_cause(cause, output->cause);
+}
+
+/* A failure that names no process is most likely due to a server that cannot start. */
+void blame_suspect(const struct run *run, const struct run_found *found, uint32_t *process,
+                   uint64_t *since_us)
+{
+    const struct run_life *lives = exits_of(run)->lives;
+    const struct run_cited cited = cited_by(run, found);
+    const uint32_t line = cited.lines[cited.lines[1] > cited.lines[0]];
+
+    if (output_of(run)->has_culprit) {
+        *process = found->process;
+    } else if (line != 0) {
+        *process = output_of(run)->entries[line - 1].process;
+    }
+    for (uint32_t p = 0; lives != NULL && p < run->process_count; p++) {
+        if ((*process == p || (*process == SIM_NONE && run_keeps_failing(run, p))) &&
+            lives[p].failure.at_us != 0 && lives[p].failure.at_us <= found->at_us) {
+            *process = p;
+            *since_us = lives[p].failure.at_us;
+        }
+    }
 }
 
 void blame_tell(struct run *run, const struct run_report *report, const struct run_found *found,

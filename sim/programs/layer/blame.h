@@ -7,5 +7,7 @@
 /* See `tell` in struct run_hooks. */
 void blame_tell(struct run *run, const struct run_report *report, const struct run_found *found,
                 struct run_story *story);
+void blame_suspect(const struct run *run, const struct run_found *found, uint32_t *process,
+                   uint64_t *since_us);
 
 #endif

@@ -133,16 +133,27 @@ static bool is_failed_start(struct run *run, const struct end *end)
     return !client && sim_incarnation(run->sim, end->process) > 1;
 }
 
+static void report_failed_starts(struct run *run, const struct end *end, bool early)
+{
+    char room[140];
+    struct text verb;
+
+    text_init(&verb, room, sizeof(room));
+    text_format(&verb, "%s within the recovery time; it first failed at ",
+                early ? "has not come up" : "is not back");
+    run_put_seconds(exits_of(run)->lives[end->process].failure.at_us, &verb);
+    text_str(&verb, ", and its last start has ended");
+    fail(run, end, room, "");
+}
+
 static void try_again(struct run *run, const struct end *end)
 {
     const bool early = evidence_faults(run_evidence(run)) == 0;
 
     exits_of(run)->lives[end->process].failed_early |= early;
+    run_note_failed_start(run, end->process);
     if (!run_restart(run, end->process, true)) {
-        fail(run, end,
-             early ? "has not come up within the recovery time; its last start has ended"
-                   : "is not back within the recovery time; its last start has ended",
-             "");
+        report_failed_starts(run, end, early);
     } else if (!is_supervised(run, end) && !end->announced) {
         note_death(run, end);
     }

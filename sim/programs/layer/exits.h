@@ -35,6 +35,9 @@ struct run_life {
     bool watched;        /* the check for hangs has judged it */
     uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
     struct corruption *corruptions;
+    struct {            /* its first failed start without an excuse since it has last served */
+        uint64_t at_us; /* of the exit; 0: there is none */
+    } failure;
     uint32_t failed_starts;      /* in a row */
     uint64_t failing_us;         /* when the first of those began */
     uint64_t longest_failure_us; /* how long such a start has lasted */
@@ -98,6 +101,8 @@ void run_count_ports(struct run *run, uint32_t process);
 void run_watchdog_review(struct run *run, uint32_t process);
 /* Have its last starts failed, and has it not run for clearly longer since then? */
 bool run_keeps_failing(const struct run *run, uint32_t process);
+/* A start has failed without an excuse. After the recovery time, go to the repairs. */
+void run_note_failed_start(struct run *run, uint32_t process);
 /* A supervised server has exited with an error, and may do so after each start. */
 void run_begin_probation(struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);

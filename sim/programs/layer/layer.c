@@ -109,6 +109,7 @@ static const struct run_hooks hooks = {
     .cited = run_output_cited,
     .finish_line = run_output_skip_unseen,
     .report = report,
+    .suspect = blame_suspect,
     .tell = blame_tell,
     .reconsider = run_unsupported_blame,
 };

@@ -10,6 +10,7 @@
 #include "sim/runner/faults/runner_birth.h"
 #include "sim/runner/faults/runner_calm.h"
 #include "sim/runner/faults/runner_hit.h"
+#include "sim/runner/faults/runner_link.h"
 #include "sim/runner/lines/runner_chain.h"
 
 #define RECOVERY_USUAL_US  30000000u
@@ -55,6 +56,8 @@ void run_note_served(struct run *run, uint32_t process)
     exits_of(run)->lives[process].now.has_served = true;
     exits_of(run)->lives[process].has_served = true;
     exits_of(run)->lives[process].failed_starts = 0;
+    exits_of(run)->lives[process].failure.at_us = 0;
+    run_hurry_end(run, process);
 }
 
 bool run_has_served(const struct run *run, uint32_t process)
@@ -126,6 +129,28 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     }
     run_twins_prepare(run, process);
     sim_start(sim, process);
+}
+
+/* A server may well refuse to start while it can reach no other. */
+void run_note_failed_start(struct run *run, uint32_t process)
+{
+    struct run_life *life = &exits_of(run)->lives[process];
+    const struct guest_set cut = run_cut_servers(run, process);
+
+    if (life->failure.at_us == 0) {
+        life->failure.at_us = sim_now(run->sim);
+    }
+    if (sim_now(run->sim) < life->failure.at_us + exits_of(run)->recovery_us ||
+        process >= run->server_count || !guest_has_watchdog(run->face) ||
+        (run->server_count > 1 && guest_set_count(&cut) == run->server_count - 1) ||
+        guest_has_quirk(run->face, QUIRK_NO_EARLY_END)) {
+        return;
+    }
+    if (run_hurry(run, process)) {
+        guest_say(run->face, GUEST_SAY_ROLE, process,
+                  span_text("has failed to start for the recovery time, so the world skips its "
+                            "remaining outages"));
+    }
 }
 
 /* Did this attempt begin after the whole recovery time without faults? */

@@ -583,3 +583,15 @@ bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
     }
     return true;
 }
+
+struct guest_set run_cut_servers(const struct run *run, uint32_t process)
+{
+    struct guest_set set = {0};
+
+    for (uint32_t p = 0; run->links->directions != NULL && p < run->server_count; p++) {
+        if (direction_of(run, process, p)->cuts > 0 || direction_of(run, p, process)->cuts > 0) {
+            guest_set_add(&set, p);
+        }
+    }
+    return set;
+}

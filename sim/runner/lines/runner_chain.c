@@ -251,7 +251,8 @@ static bool chain_condition(struct run *run, struct run_chain *chain, uint32_t l
         run_actions(run, line_index, &where);
         return true;
     }
-    if (truth == GUEST_VIOLATED && (line->kind == SCN_WITHIN || line->optional)) {
+    if ((truth == GUEST_VIOLATED && (line->kind == SCN_WITHIN || line->optional)) ||
+        (line->optional && run->chains->hurries)) {
         give_up(run, line_index, &why);
         chain->wait = CHAIN_READY;
         chain->base_us = sim_now(run->sim);
@@ -271,6 +272,7 @@ static void every_timer(struct sim *sim, void *context, uint64_t argument)
 
     (void)argument;
     if (run->over || every->line_index < run->chains->stopped_above ||
+        run_skips_every(run, every->line_index) ||
         (line->until_us > 0 && sim_now(sim) > run_time_us(run, line->until_us))) {
         return;
     }
@@ -330,7 +332,7 @@ static bool chain_step(struct run *run, uint32_t chain_index)
     }
     switch (line->kind) {
     case SCN_AT:
-        due = line->relative ? chain->base_us + line->time_us : run_time_us(run, line->time_us);
+        due = run_due_us(run, chain);
         if (due > now && !(line->ending && run_ending_is_due(run, chain_index))) {
             chain->wait = CHAIN_TIME;
             chain_schedule(run, chain_index, due);
@@ -416,6 +418,7 @@ static void watch_begin(struct sim *sim, void *context, uint64_t argument)
 
 void run_chains_start(struct run *run)
 {
+    run->chains->started = true;
     for (uint32_t i = 0; i < run->chains->watch_count; i++) {
         if (run->chains->watches[i]->line->time_us > 0) {
             sim_schedule(run->sim, run_time_us(run, run->chains->watches[i]->line->time_us),
@@ -453,7 +456,12 @@ void run_chain_fired(struct run *run, uint32_t chain_index)
     run_meet(run, run->chains->steps[chain->next] + 1, 0);
     chain->base_us = sim_now(run->sim);
     chain->next++;
-    chain->wait = CHAIN_TIME; /* continue after the step that fired it */
+    run_chain_wake(run, chain_index);
+}
+
+void run_chain_wake(struct run *run, uint32_t chain_index)
+{
+    run->chains->at[chain_index].wait = CHAIN_TIME;
     chain_schedule(run, chain_index, sim_now(run->sim));
 }
 

@@ -21,6 +21,11 @@ void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 uint64_t run_reached_us(const struct run *run);
 /* The latest deadline of a `within` line that is waiting; 0 if there is none. */
 uint64_t run_open_deadline_us(const struct run *run);
+/* The server seems lost for good. Go to the line of repairs, and let no `await` line wait until
+ * run_hurry_end. Returns false if nothing changes, for example because an expectation or an
+ * operation would be skipped. */
+bool run_hurry(struct run *run, uint32_t process);
+void run_hurry_end(struct run *run, uint32_t process);
 
 /* ---- the end of a run ---- */
 /* Keep running until all `finally` lines hold, for at most a second. */

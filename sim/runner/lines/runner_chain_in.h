@@ -45,6 +45,12 @@ struct run_chains {
     uint32_t stopped_above; /* index of that line, once it has begun; else 0 */
     struct run_ending ending;
 
+    bool started; /* the warm-up is over */
+    bool hurries; /* see run_hurry */
+    uint32_t hurries_for;
+    uint32_t skipped_to; /* index of the line of repairs, if the run has skipped to it; else 0 */
+    uint64_t skipped_us; /* absolute times come so much earlier */
+
     struct run_verdict **watches; /* of the `always` and `never` lines */
     uint32_t watch_count;
     uint32_t *sometimes; /* `sometimes` lines, as indexes in run->verdicts */
@@ -54,6 +60,13 @@ struct run_chains {
 
 /* ---- runner_chain.c ---- */
 void run_fail(struct run *run, struct run_verdict *verdict, struct span why);
+/* End the wait of the chain. It begins its next line again, after the current event. */
+void run_chain_wake(struct run *run, uint32_t chain_index);
+
+/* ---- runner_skip.c ---- */
+bool run_skips_every(const struct run *run, uint32_t line_index);
+/* The time of the `at` line at which the chain stands. */
+uint64_t run_due_us(const struct run *run, const struct run_chain *chain);
 
 /* ---- `at end`: runner_ending.c ---- */
 /* True if the chain begins with `at end`, and all chains above it are done. */

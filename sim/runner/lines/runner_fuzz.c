@@ -594,6 +594,13 @@ void run_fuzz_start(struct run *run)
 
 /* The ranges of `delay` and `sync` remain, because they are the normal timing of the world. A clock
  * keeps its offset, because setting it back would be another fault. */
+bool run_fuzz_outlasts_heal(const struct run *run)
+{
+    return run->scenario->fuzz != NULL && run->fuzz->plain_links == NULL &&
+           (fuzz_arg(run, SCN_FUZZ_CRASH)->given || fuzz_arg(run, SCN_FUZZ_PAUSE)->given ||
+            fuzz_arg(run, SCN_FUZZ_CUT)->given || fuzz_arg(run, SCN_FUZZ_BREAK)->given);
+}
+
 void run_fuzz_heal(struct run *run)
 {
     if (run->fuzz->plain_links == NULL || run->fuzz->healed || !run_link_remember(run)) {

@@ -14,6 +14,8 @@ void run_fuzz_start(struct run *run);
 /* A line heals all links next. With until=heal, the first such line ends the rates, the drift and
  * the faults of this one. Otherwise the rates are part of the links, and `heal` restores them. */
 void run_fuzz_heal(struct run *run);
+/* May one of its faults begin after such a line? */
+bool run_fuzz_outlasts_heal(const struct run *run);
 /* At the end of a run, report the options that have had no effect. */
 void run_fuzz_idle(struct run *run, const struct scn_line *line);
 

@@ -114,6 +114,37 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
                : RUN_BLAME_SERVERS;
 }
 
+/* The server of the finding, or the only one that it names. `responsive` names only those that
+ * were allowed to fail, and the last one that a client has tried. */
+static uint32_t named_server(const struct run *run, const struct run_found *found)
+{
+    struct guest_set named = {0};
+
+    if (found->process < run->server_count) {
+        return found->process;
+    }
+    for (uint32_t p = 0; p < run->server_count && strcmp(found->check, "responsive") != 0; p++) {
+        if (run_text_names(found->why, run_process_name(run, p))) {
+            guest_set_add(&named, p);
+        }
+    }
+    return guest_set_count(&named) == 1 ? guest_set_next(&named, 0) : SIM_NONE;
+}
+
+static void tell_suspect(const struct run *run, const struct run_found *found,
+                         struct run_story *story)
+{
+    uint32_t process = named_server(run, found);
+    struct text text;
+
+    story->since_us = found->at_us;
+    if (run->hooks != NULL) {
+        run->hooks->suspect(run, found, &process, &story->since_us);
+    }
+    text_init(&text, story->process, sizeof(story->process));
+    text_str(&text, run_process_name(run, process));
+}
+
 const struct run_story *run_tell_story(struct run *run, const struct run_report *report)
 {
     struct run_story *story;
@@ -132,6 +163,7 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 found.why);
     text_init(&text, story->features, sizeof(story->features));
     text_span(&text, run->scenario->common_args[SCN_CLUSTER_FEATURES].text);
+    tell_suspect(run, &found, story);
     tell_faults(run, story);
     text_init(&advice, story->advice, sizeof(story->advice));
     blame = found.line == 0 ? blame_check(run, &found, story, &advice)
