@@ -89,6 +89,38 @@ void tracee_load(struct tracee *tracee)
     (void)ptrace(PTRACE_GETREGS, tracee->tid, NULL, &tracee->registers);
 }
 
+static void tracee_locate_crash(struct tracee *tracee)
+{
+    const struct user_regs_struct *r = &tracee->registers;
+    siginfo_t info = {0};
+
+    (void)ptrace(PTRACE_GETSIGINFO, tracee->tid, NULL, &info);
+    tracee->crash.frame = (struct frame){r->rip, r->rsp, r->rbp};
+    tracee->crash.sent = info.si_code <= 0;
+}
+
+/* The process ends, by this signal or with 0 by its exit. A handler of a crash may do either. */
+static void tracee_name_crash(struct tracee *tracee, int number)
+{
+    const bool crashes = number == SIGSEGV || number == SIGBUS || number == SIGFPE ||
+                         number == SIGABRT || number == SIGILL || number == SIGTRAP;
+    struct text text;
+
+    text_init(&text, tracee->tracer->crash_frame, sizeof(tracee->tracer->crash_frame));
+    if (crashes && tracee->crash.depth == 0) {
+        tracee_load(tracee);
+        tracee_locate_crash(tracee);
+    }
+    if (crashes || tracee->crash.depth > 0) {
+        symbols_put_crash(tracee, &text);
+    }
+}
+
+const char *tracer_crash_frame(const struct tracer *tracer)
+{
+    return tracer->crash_frame;
+}
+
 static void tracee_enter_handler(struct tracee *tracee, int number)
 {
     if (number == SIGSEGV || number == SIGBUS || number == SIGFPE || number == SIGABRT) {
@@ -96,7 +128,7 @@ static void tracee_enter_handler(struct tracee *tracee, int number)
         /* A handler that aborts still does so because of the first signal. */
         if (number != SIGABRT || tracee->crash.depth == 0) {
             tracee->crash.signal = number;
-            tracee->crash.stack_at = tracee->registers.rsp;
+            tracee_locate_crash(tracee);
             tracee->crash.depth = 0;
         }
         tracee->crash.depth++;
@@ -111,8 +143,8 @@ static void tracee_notice_jump(struct tracee *tracee)
 {
     const uint64_t stack_at = tracee->registers.rsp;
 
-    if (stack_at + SIGNAL_FRAME_BYTES > tracee->crash.stack_at &&
-        stack_at < tracee->crash.stack_at + JUMP_BYTES_MAX) {
+    if (stack_at + SIGNAL_FRAME_BYTES > tracee->crash.frame.stack_at &&
+        stack_at < tracee->crash.frame.stack_at + JUMP_BYTES_MAX) {
         tracee->crash.depth = 0;
     }
 }
@@ -184,6 +216,7 @@ enum tracee_stop tracee_run(struct tracee *tracee, struct tracee_call *call)
             tracer_dying(tracee->tracer, tracee, WSTOPSIG(status));
         }
         if (stop == TRACEE_DIES) {
+            tracee_name_crash(tracee, WSTOPSIG(status));
             tracee_resume(tracee, PTRACE_CONT);
         }
         if (stop != TRACEE_YIELDS) {
@@ -342,6 +375,7 @@ void tracee_exit_thread(struct tracee *tracee)
 void tracee_exit_process(struct tracee *tracee, int code)
 {
     ENSURE(tracee->at_entry);
+    tracee_name_crash(tracee, 0);
     tracee_set_call(tracee, &(struct tracee_call){SYS_exit_group, {(uint64_t)code}});
     tracee_resume(tracee, PTRACE_CONT);
 }

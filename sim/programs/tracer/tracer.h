@@ -78,6 +78,9 @@ bool tracee_has_run_long(const struct tracee *tracee);
 bool tracee_has_faulted(const struct tracee *tracee);
 /* SIGSEGV, SIGBUS, SIGFPE or SIGABRT if the thread is in its handler of that signal; else 0. */
 int tracee_handled_crash(const struct tracee *tracee);
+/* After tracee_reap: the innermost function of the program in which that process has crashed, or
+ * without symbols "FILE+0xADDRESS". It is empty if that is unknown. */
+const char *tracer_crash_frame(const struct tracer *tracer);
 
 /* ---- answering the pending call; results are -errno on failure ---- */
 /* Set the result. The call is skipped unless it has been executed. */

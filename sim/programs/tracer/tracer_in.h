@@ -12,6 +12,11 @@
 #define TRACER_OWN_FOLDER "/tmp/.simulator"
 #define TRACER_CLOCK_FILE TRACER_OWN_FOLDER "/clock"
 
+/* The registers that locate a function and its caller. */
+struct frame {
+    uint64_t code_at, stack_at, base_at;
+};
+
 struct tracer {
     pid_t init;          /* the first process of the PID namespace, which only reaps orphans */
     struct list tracees; /* in the order of their creation */
@@ -19,7 +24,8 @@ struct tracer {
     dev_t devices[4];
     struct rand entropy;
     uint64_t memory_mib;
-    bool has_memfd;           /* a process has called memfd_create */
+    bool has_memfd; /* a process has called memfd_create */
+    char crash_frame[160];
     char why[TRACER_WHY_MAX]; /* empty until something has failed */
 };
 
@@ -39,8 +45,9 @@ struct tracee {
     int signal;                    /* to deliver when it runs */
     struct {                       /* see tracee_handled_crash */
         int signal;
-        uint32_t depth;    /* the handlers that have not returned, from that one on */
-        uint64_t stack_at; /* the stack pointer that the signal has interrupted */
+        uint32_t depth;     /* the handlers that have not returned, from that one on */
+        struct frame frame; /* which the signal has interrupted */
+        bool sent;          /* by a process, and not by the processor */
     } crash;
 };
 
@@ -53,6 +60,20 @@ void tracer_fail(struct tracer *tracer, struct text *text);
 int tracee_step(struct tracee *tracee, int request);
 void tracee_set_call(struct tracee *tracee, const struct tracee_call *call);
 void tracee_load(struct tracee *tracee);
+
+/* ---- unwind.c ---- */
+/* Turn the frame into that of its caller, by the .eh_frame_hdr at `table_at`. Returns the address
+ * of the function that it was in, or 0. `code_at` becomes 0 if the caller is unknown. */
+uint64_t unwind_step(const struct tracee *tracee, uint64_t table_at, struct frame *frame);
+
+/* ---- symbols.c ---- */
+/* Append the text of tracer_crash_frame for tracee->crash. */
+void symbols_put_crash(const struct tracee *tracee, struct text *text);
+
+/* ---- view.c ---- */
+/* The path by which this process can open the file that is mapped at the address, and where the
+ * mappings of that file begin. False if there is none. */
+bool tracee_find_file(const struct tracee *tracee, uint64_t at, struct text *path, uint64_t *start);
 
 /* ---- watchdog.c ---- */
 void watchdog_start(void);

@@ -35,19 +35,50 @@ static bool mapping_parse(char *line, struct tracee_mapping *mapping)
     return shared;
 }
 
-bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
-                        struct tracee_mapping *mapping)
+static FILE *open_maps(const struct tracee *tracee)
 {
     char path[40];
     struct text text;
-    char *line = NULL;
-    size_t room = 0;
-    bool found = false;
-    FILE *maps;
 
     text_init(&text, path, sizeof(path));
     text_format(&text, "/proc/%d/maps", (int)tracee->tid);
-    maps = from < end ? fopen(path, "re") : NULL;
+    return fopen(path, "re");
+}
+
+bool tracee_find_file(const struct tracee *tracee, uint64_t at, struct text *path, uint64_t *start)
+{
+    FILE *maps = open_maps(tracee);
+    struct tracee_mapping mapping = {0};
+    const char *name = NULL;
+    uint64_t inode = 0;
+    char *line = NULL;
+    size_t room = 0;
+
+    if (maps == NULL) {
+        return false;
+    }
+    while (mapping.end <= at && getline(&line, &room, maps) > 0) {
+        (void)mapping_parse(line, &mapping);
+        *start = mapping.inode != inode ? mapping.start : *start;
+        inode = mapping.inode;
+        name = mapping.start <= at && at < mapping.end ? strchr(line, '/') : NULL;
+    }
+    if (name != NULL) {
+        text_format(path, "/proc/%d/root%.*s", (int)tracee->tid, (int)strcspn(name, "\n"), name);
+    }
+    free(line);
+    (void)fclose(maps);
+    return path->len > 0;
+}
+
+bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
+                        struct tracee_mapping *mapping)
+{
+    FILE *maps = from < end ? open_maps(tracee) : NULL;
+    char *line = NULL;
+    size_t room = 0;
+    bool found = false;
+
     if (maps == NULL) {
         return false;
     }
