@@ -21,6 +21,7 @@
 #include "sim/world/cached.h"
 #include "sim/world/faults.h"
 #include "sim/world/impact.h"
+#include "sim/world/loss.h"
 #include "sim/world/misuse.h"
 #include "sim/world/outside.h"
 #include "sim/world/program.h"
@@ -493,6 +494,7 @@ struct sim {
     uint32_t trace_event_count;
     struct sim_buggify buggify;
     struct sim_impacts impacts;
+    struct sim_losses losses;
     uint32_t *cells;
     uint8_t *variables; /* isolate.c: the copy of the variables for the guest's own state */
 };
@@ -842,6 +844,13 @@ void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct 
                            struct sim_file *folder);
 void sim_lane_due(struct sim *sim, struct sim_process *p, uint32_t index);
 void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind);
+/* See loss.h. `words` follow the name of the file. */
+void sim_report_loss(const struct sim *sim, const struct sim_process *p,
+                     const struct sim_file *file, const char *words);
+#define LOSS_OF_FAILED_SYNC "lost the data of a failed fsync"
+#define LOSS_OF_CREATION    "vanished"
+#define LOSS_OF_REMOVAL     "is back after its removal"
+#define LOSS_OF_RENAME      "lost its rename"
 struct file_view sim_file_view(const struct sim_file *file);
 struct sim_file *sim_file_find(struct sim_store *disk, enum file_dir dir, struct span name);
 /* The first file whose name begins with `folder`; NULL if there is none. */

@@ -589,6 +589,17 @@ static void stale_lose(struct sim *sim, struct sim_file *file)
     stale_free(sim, inode);
 }
 
+static bool stale_differs(const struct sim_file *file)
+{
+    for (uint64_t at = file->inode->stale_from; at < file->inode->stale_end && at < file->size;
+         at++) {
+        if (file->inode->stale[at] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind)
 {
     struct sim_store *disk = &p->disk;
@@ -604,6 +615,9 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
 
         sim_inode_of(sim, disk, file)->submitted = 0;
         cache_write_back(sim, disk, file);
+        if (kind == SIM_POWER && stale_differs(file)) {
+            sim_report_loss(sim, p, file, LOSS_OF_FAILED_SYNC);
+        }
         if (kind == SIM_POWER) {
             stale_lose(sim, file);
             unreadable_free(sim, file->inode);

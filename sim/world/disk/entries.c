@@ -512,6 +512,26 @@ static void changes_choose(struct sim *sim, struct sim_process *p, uint32_t devi
     changes_forget_kept(sim, changes);
 }
 
+/* The other changes of a file that vanishes do not matter. */
+static void changes_report(const struct sim *sim, const struct sim_process *p,
+                           const struct ring *changes)
+{
+    for (uint64_t i = 0; i < ring_count(changes); i++) {
+        const struct change *change = ring_at(changes, i);
+
+        if (change->replaced != NULL && change->replaced->entry_durable) {
+            sim_report_loss(sim, p, change->replaced, "is the old file again");
+        } else if (is_creation(change) && change->file->linked) {
+            sim_report_loss(sim, p, change->file, LOSS_OF_CREATION);
+        } else if (!is_creation(change) && change->file->entry_durable) {
+            sim_report_loss(sim, p, change->file,
+                            is_of_status(change)        ? "lost a change of its status"
+                            : change->to.folder == NULL ? LOSS_OF_REMOVAL
+                                                        : LOSS_OF_RENAME);
+        }
+    }
+}
+
 void sim_entries_lose(struct sim *sim, struct sim_process *p)
 {
     struct sim_store *disk = &p->disk;
@@ -521,6 +541,7 @@ void sim_entries_lose(struct sim *sim, struct sim_process *p)
     ring_init(&files, sim->mem, sizeof(struct sim_file *));
     for (uint32_t device = 0; device < DEVICES; device++) {
         changes_choose(sim, p, device);
+        changes_report(sim, p, &cache->changes[device]);
     }
     cache->pass++;
     files_unlink_all(sim, disk, &files);

@@ -24,7 +24,26 @@ struct loss_redo {
     uint8_t *bytes;  /* of an append */
     uint64_t length; /* of a program's file after it */
     int64_t modified_ns;
+    uint64_t kept; /* the part of `len` that has survived */
 };
+
+void sim_want_losses(struct sim *sim, struct sim_losses losses)
+{
+    sim->losses = losses;
+}
+
+void sim_report_loss(const struct sim *sim, const struct sim_process *p,
+                     const struct sim_file *file, const char *words)
+{
+    char room[SIM_FILE_NAME_MAX + 100];
+    struct text text;
+
+    if (sim->losses.call != NULL) {
+        text_init(&text, room, sizeof(room));
+        text_format(&text, "%.*s %s", (int)file->name_len, file->name, words);
+        sim->losses.call(sim->losses.context, p->index, span_text(room));
+    }
+}
 
 static uint64_t loss_key(const struct sim_file *file)
 {
@@ -93,7 +112,7 @@ static void loss_kill_file(struct sim *sim, const struct sim_process *p, struct 
 }
 
 /* Write [from, end) of an append again, after a hole of zeros if necessary. */
-static void loss_write(struct sim *sim, struct sim_file *file, const struct loss_redo *redo,
+static void loss_write(struct sim *sim, struct sim_file *file, struct loss_redo *redo,
                        uint64_t from, uint64_t end)
 {
     ENSURE(end <= redo->len);
@@ -102,13 +121,13 @@ static void loss_write(struct sim *sim, struct sim_file *file, const struct loss
             sim_file_resize(sim, file, redo->offset + end);
         }
         memcpy(file->at + redo->offset + from, redo->bytes + from, end - from);
+        redo->kept += end - from;
     }
 }
 
 /* A torn append: either its first part, up to a sector or within one, or only some of its
  * sectors. */
-static void loss_tear(struct sim *sim, struct sim_file *file, const struct loss_redo *redo,
-                      uint64_t draw)
+static void loss_tear(struct sim *sim, struct sim_file *file, struct loss_redo *redo, uint64_t draw)
 {
     uint64_t how = sim_draw_more(draw, DRAW_TEAR_HOW) % 4;
     uint64_t at = sim_draw_more(draw, DRAW_TEAR_AT);
@@ -146,7 +165,7 @@ static void loss_tear(struct sim *sim, struct sim_file *file, const struct loss_
 
 /* Decide about one write, and do the part that survives again. */
 static void loss_redo(struct sim *sim, const struct sim_process *p, struct sim_file *file,
-                      const struct loss_redo *redo)
+                      struct loss_redo *redo)
 {
     const struct sim_disk *set = &p->disk.set;
     uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, loss_key(file) ^ redo->offset);
@@ -162,6 +181,7 @@ static void loss_redo(struct sim *sim, const struct sim_process *p, struct sim_f
         return;
     }
     if (redo->truncates) {
+        redo->kept = redo->len;
         if (file->size > redo->offset) {
             sim_file_resize(sim, file, redo->offset);
         }
@@ -172,7 +192,7 @@ static void loss_redo(struct sim *sim, const struct sim_process *p, struct sim_f
 
 /* Do the part of the nth of `count` writes again that reached the disk. Each sector was last
  * written back after a number of writes that depends on `draw`. */
-static void loss_redo_sectors(struct sim *sim, struct sim_file *file, const struct loss_redo *redo,
+static void loss_redo_sectors(struct sim *sim, struct sim_file *file, struct loss_redo *redo,
                               uint64_t draw, uint64_t nth, uint64_t count)
 {
     for (uint64_t from = 0; from < redo->len;) {
@@ -211,7 +231,7 @@ static uint64_t loss_least_length(const struct sim_file *file, uint64_t length,
 /* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost
  * truncation, because the later data went to other blocks. */
 static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct sim_file *file,
-                            const struct loss_redo *redos, uint64_t count)
+                            struct loss_redo *redos, uint64_t count)
 {
     uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, loss_key(file));
     bool keep = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
@@ -221,12 +241,13 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     uint64_t done = 0;
 
     for (; done < count && (keep || tear); done++) {
-        const struct loss_redo *redo = &redos[done];
+        struct loss_redo *redo = &redos[done];
 
         if (redo->truncates && tear && hash_u64(done, ~draw) % 2 == 0) {
             break;
         }
         if (redo->truncates) {
+            redo->kept = redo->len;
             uncut = done + 1;
             length = redo->offset;
             sim_file_resize(sim, file, file->size < redo->offset ? file->size : redo->offset);
@@ -263,6 +284,33 @@ static void loss_holes(struct sim_file *file)
     }
 }
 
+static void loss_report(const struct sim *sim, const struct sim_process *p,
+                        const struct sim_file *file, const struct loss_redo *redos, uint64_t count)
+{
+    unsigned long long written = 0;
+    unsigned long long kept = 0;
+    bool uncut = false;
+    char room[80];
+    struct text words;
+
+    for (uint64_t i = 0; i < count; i++) {
+        uncut = uncut || (redos[i].truncates && redos[i].kept < redos[i].len);
+        written += redos[i].truncates ? 0 : redos[i].len;
+        kept += redos[i].truncates ? 0 : redos[i].kept;
+    }
+    if (kept < written) {
+        text_init(&words, room, sizeof(room));
+        text_format(&words, "lost %llu of %llu unsynced bytes", written - kept, written);
+        sim_report_loss(sim, p, file, room);
+    }
+    if (uncut) {
+        sim_report_loss(sim, p, file, "lost its truncation");
+    }
+    if (ring_count(&file->holes) > 0) {
+        sim_report_loss(sim, p, file, LOSS_OF_FAILED_SYNC);
+    }
+}
+
 static void loss_power_file(struct sim *sim, const struct sim_process *p, struct sim_file *file)
 {
     uint64_t count = ring_count(&file->writes);
@@ -292,6 +340,7 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
         }
         sim_put(sim, redos[i].bytes, redos[i].len);
     }
+    loss_report(sim, p, file, redos, count);
     sim_put(sim, redos, count * sizeof(*redos));
     loss_holes(file);
     file->told = 0;
@@ -326,6 +375,12 @@ static void loss_relinks(struct sim *sim, struct sim_process *p, enum sim_crash_
             &journal->relinks, ring_count(&journal->relinks) - 1);
 
         ring_pop_back(&journal->relinks);
+        if (kind == SIM_POWER) {
+            sim_report_loss(sim, p, relink.file,
+                            relink.kind == FX_REMOVE   ? LOSS_OF_REMOVAL
+                            : relink.kind == FX_RENAME ? LOSS_OF_RENAME
+                                                       : "lost its replacement");
+        }
         sim_relink_undo(sim, disk, &relink);
     }
     journal->told = journal->relinks.tail;
@@ -394,6 +449,7 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         if (kind == SIM_KILL) {
             loss_kill_file(sim, p, sim_file_original(file));
         } else if (!file->entry_durable && !loss_keeps_entry(sim, p, file)) {
+            sim_report_loss(sim, p, file, LOSS_OF_CREATION);
             sim_file_unlink(disk, file);
             sim_file_free(sim, file);
             continue;
