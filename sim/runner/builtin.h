@@ -57,6 +57,28 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
 /* The service has served each kind of operation while as many servers had failed as it survives. */
 void guest_count_survival(struct guest_run *run);
 
+/* ---- what explains a violation (story.h) ---- */
+/* The state of a server at one moment. A time of 0 stands for never. */
+struct guest_standing {
+    uint64_t restarted_us, resumed_us, frozen_us, state_us;
+    uint64_t linked_us; /* since when its links to other servers have been as `cut_count` says */
+    uint8_t state, former_state;
+    uint8_t cut_count, cut_peer; /* the servers that it has no link with, and one of them */
+    bool down, paused;
+};
+struct guest_standing guest_get_standing(const struct guest_run *run, uint32_t server);
+/* "leading, cut off since 3.100s" */
+void guest_put_standing(const struct guest_run *run, const struct guest_standing *standing,
+                        struct text *text);
+
+/* Call this when the check fails. `kind` tells the violation from others of that check, and
+ * `server` is the one to blame, or SIM_NONE. */
+void guest_explain(struct guest_run *run, const char *check, const char *kind, uint32_t server);
+/* Add to that explanation, and to the timeline. `tag` is that of the operation, or 0. */
+struct run_story_conflict;
+void guest_add_conflict(struct guest_run *run, uint64_t tag,
+                        const struct run_story_conflict *conflict);
+
 /* ---- Byzantine nodes ---- */
 /* Call this whenever `process` departs from the protocol: one of its messages is altered, withheld
  * or replayed, it forgets its state, or its second copy sends a message. It is Byzantine from then

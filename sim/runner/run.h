@@ -27,12 +27,14 @@ struct run_process {
     char name[32];
     bool client;
     bool down, paused;
-    bool exited;    /* its last end was no crash, but its own exit */
-    bool stopped;   /* for good, so scheduled restarts are ignored */
-    bool born;      /* of a twin: it has got its files */
-    bool stalling;  /* by the fault `stall-threads` */
-    bool disk_back; /* restore the base settings of its disk when it crashes */
-    uint32_t state; /* of guest->states */
+    bool exited;           /* its last end was no crash, but its own exit */
+    bool stopped;          /* for good, so scheduled restarts are ignored */
+    bool born;             /* of a twin: it has got its files */
+    bool stalling;         /* by the fault `stall-threads` */
+    bool disk_back;        /* restore the base settings of its disk when it crashes */
+    uint32_t state;        /* of guest->states */
+    uint32_t former_state; /* before that one, since its last start */
+    uint64_t state_us, resumed_us, frozen_us; /* when each of these has last happened, or 0 */
     struct sim_clock clock;
     uint64_t started_us; /* its last start */
     uint64_t touched_us; /* when a fault of it has last begun or ended, or will have ended */
@@ -46,7 +48,7 @@ struct run_process {
 /* clang-format off */
 #define RUN_STRUCT_MAP(X)                                                                         \
     X(recorder)                                                                                   \
-    /* evidence/ */  X(tally) X(checks) X(warnings) X(obligations) X(inspection)                  \
+    /* evidence/ */  X(tally) X(checks) X(warnings) X(obligations) X(inspection) X(clues)         \
     /* faults/ */    X(calm) X(links) X(disks) X(log)                                             \
     /* byzantine/ */ X(lies) X(twins) X(faulty) X(harms)                                          \
     /* lines/ */     X(chains) X(traps) X(acts) X(instant) X(operations) X(meters) X(warmup)      \

@@ -8,11 +8,15 @@
 #include <stdint.h>
 
 #define RUN_STORY_LINES       8u
+#define RUN_STORY_FAULTS      12u
+#define RUN_STORY_CONFLICTS   16u
+#define RUN_STORY_FRAME_BYTES 128u
 #define RUN_STORY_STALLS      4u
 #define RUN_STORY_REFUSALS    6u
 #define RUN_STORY_TEXT_BYTES  400u
 #define RUN_STORY_CAUSE_BYTES 160u
 #define RUN_STORY_QUOTE       ", after the line: " /* in `what`, before a line that is also cited */
+#define RUN_STORY_EFFECT      "; effect: "         /* in a power loss, before what it has lost */
 
 #define RUN_BLAME_SERVERS   "servers"
 #define RUN_BLAME_CLIENTS   "clients"
@@ -23,8 +27,17 @@ struct run_story_line {
     uint64_t at_us;
     char process[32]; /* empty for a fault that names its own processes */
     char text[RUN_STORY_TEXT_BYTES];
-    bool cited;        /* the finding rests on this printed line */
+    bool cited; /* the finding rests on this printed line, or this fault hit the blamed process */
     char decision[64]; /* "KEY: VALUE", if it matches the pattern of `agree`; else empty */
+    uint32_t repeats;  /* how many more such lines it stands for */
+};
+/* An operation that contradicts others. */
+struct run_story_conflict {
+    uint64_t from_us, to_us; /* the latter is 0 without a reply */
+    char client[32];         /* empty for a further line of explanation, which has only `words` */
+    char server[32];         /* empty unless it is known to have answered */
+    char words[240];         /* "c2 read -> []" */
+    char answer[160];        /* "answered by n3 (cut off since 3.100s)"; may be empty */
 };
 /* It has no pointers, so that a worker process can return it. */
 struct run_story {
@@ -32,6 +45,8 @@ struct run_story {
     /* What tells it from other findings of the same check, such as an error message without its
      * numbers; may be empty. */
     char cause[RUN_STORY_CAUSE_BYTES];
+    char frame[RUN_STORY_FRAME_BYTES];  /* of a crash: the top one in the program; may be empty */
+    char kind[RUN_STORY_CAUSE_BYTES];   /* "stale read", or a checker's title; may be empty */
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
     char features[FEATURES_BYTES];      /* of the `cluster` line; may be empty */
     uint64_t at_us;
@@ -39,12 +54,28 @@ struct run_story {
     char process[32];  /* the blamed one; empty if that is unknown */
     char blame[12];    /* one of RUN_BLAME_*; empty if that is unknown */
     char advice[240];  /* what would excuse the failure; may be empty */
-    uint32_t earlier_faults, fault_count, stall_count, refusal_count, line_count;
+    char states[RUN_STORY_TEXT_BYTES]; /* of the servers, if a wait has failed; else empty */
+    uint32_t unusual;        /* bit i: run_unusual_faults[i] may have caused the failure */
+    uint32_t earlier_faults; /* those that `faults` leaves out */
+    struct run_story_conflict conflicts[RUN_STORY_CONFLICTS];
+    struct run_story_line first_error; /* of the blamed process; its text may be empty */
+    uint32_t conflict_count, fault_count, stall_count, refusal_count, line_count;
     struct run_story_line refusals[RUN_STORY_REFUSALS]; /* the last ones of the model of Linux */
     struct run_story_line stalls[RUN_STORY_STALLS];     /* the last ones of threads */
-    struct run_story_line faults[RUN_STORY_LINES];      /* the last ones that had an effect */
+    struct run_story_line faults[RUN_STORY_FAULTS];     /* the likeliest causes */
     struct run_story_line
         lines[RUN_STORY_LINES]; /* those around the cited ones, or the last ones */
 };
+
+/* The kinds of faults that many systems do not claim to tolerate. */
+struct run_unusual {
+    const char *kind;  /* for --omit; NULL ends the table */
+    const char *words; /* "a stopped monotonic clock" */
+};
+extern const struct run_unusual run_unusual_faults[];
+
+/* "c2 read -> [] (2.000000s to 2.000400s), answered by n3 (cut off since 1.100s)" */
+struct text;
+void run_put_conflict(const struct run_story_conflict *conflict, struct text *text);
 
 #endif

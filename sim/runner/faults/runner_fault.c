@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "sim/runner/faults/faults_in.h"
+#include "sim/runner/faults/runner_log.h"
 #include "sim/runner/runner_role.h"
 
 static bool is_of_links(const struct scn_verb *verb)
@@ -14,6 +15,7 @@ bool fault_begin(struct run *run, struct fault *fault)
     ENSURE(!run->over);
     ENSURE(fault->verb->scope != SCN_SCOPE_NONE);
     ENSURE(fault->for_us == 0 || fault->verb->can_end);
+    run_note_targets(run, fault);
     return is_of_links(fault->verb) ? fault_link_begin(run, fault)
                                     : fault_process_begin(run, fault);
 }

@@ -18,6 +18,7 @@ struct direction {
     uint32_t cuts, holds; /* that are active */
     uint32_t healed_by;   /* the number of its last heal */
     uint64_t touched_us;  /* when a fault last began or ended here */
+    uint64_t cut_changed_us;
 };
 
 struct run_links {
@@ -132,6 +133,10 @@ static void link_change(struct run *run, uint32_t from, uint32_t to, const struc
     struct sim_link old;
 
     sim_get_link(run->sim, from, to, &old);
+    if (old.cut != link->cut) {
+        direction_of(run, from, to)->cut_changed_us = sim_now(run->sim);
+        direction_of(run, to, from)->cut_changed_us = sim_now(run->sim);
+    }
     if (old.cut != link->cut || old.stall != link->stall ||
         old.delay_max_us != link->delay_max_us || old.kib_s != link->kib_s) {
         run_touch_link(run, from, to);
@@ -594,4 +599,9 @@ struct guest_set run_cut_servers(const struct run *run, uint32_t process)
         }
     }
     return set;
+}
+
+uint64_t run_cut_changed_us(const struct run *run, uint32_t one, uint32_t other)
+{
+    return run->links->directions == NULL ? 0 : direction_of(run, one, other)->cut_changed_us;
 }

@@ -22,6 +22,8 @@ uint64_t run_healed_before_us(const struct run *run);
 bool run_link_is_well(const struct run *run, const struct guest_set *ignored);
 /* The other servers to or from which a fault has cut the link of this process. */
 struct guest_set run_cut_servers(const struct run *run, uint32_t process);
+/* When the link between the two was last cut or restored, in either direction; 0: never. */
+uint64_t run_cut_changed_us(const struct run *run, uint32_t one, uint32_t other);
 /* True if the `partition`, `cut` or `isolate` applies from one process to another now. */
 bool run_link_splits(struct run *run, const struct scn_action *action, uint32_t from, uint32_t to);
 /* Report a rate of a link that cannot affect any message of this run. */

@@ -1,7 +1,9 @@
 #include "sim/runner/faults/runner_log.h"
 
 #include "base/ensure.h"
+#include "sim/runner/faults/runner_fault.h"
 #include "sim/runner/runner_role.h"
+#include "sim/world/loss.h"
 
 #define FAULTS_KEPT 4096u
 
@@ -26,8 +28,15 @@ void run_note_fault(struct run *run, const struct scn_line *line, const char *wo
     if (run->log->fault_count < FAULTS_KEPT &&
         run_reserve(run, &run->log->faults, &run->log->fault_room, run->log->fault_count,
                     sizeof(*run->log->faults))) {
-        run->log->faults[run->log->fault_count++] =
-            (struct run_fault){sim_now(run->sim), line, word, process};
+        last = &run->log->faults[run->log->fault_count++];
+        *last = (struct run_fault){sim_now(run->sim),
+                                   line,
+                                   word,
+                                   process,
+                                   .verb = line == NULL ? NULL : line->action->fault,
+                                   .for_us = line == NULL ? 0 : line->action->for_us};
+        guest_set_add(&last->hit, process);
+        last->touched = last->hit;
     }
 }
 
@@ -46,6 +55,79 @@ void run_note_action(struct run *run, const struct scn_line *line, const struct 
     }
     run_note_fault(run, line, NULL,
                    guest_set_count(&set) == 1 ? guest_set_next(&set, 0) : SIM_NONE);
+}
+
+/* NULL if the log is full. */
+static struct run_fault *just_noted(const struct run *run)
+{
+    const uint32_t count = run->log->fault_count;
+
+    return count > 0 && count < FAULTS_KEPT &&
+                   run->log->faults[count - 1].at_us == sim_now(run->sim)
+               ? &run->log->faults[count - 1]
+               : NULL;
+}
+
+static void add_all(struct guest_set *set, const struct guest_set *more)
+{
+    for (uint32_t i = 0; i < GUEST_PROCESS_MAX / 64; i++) {
+        set->bits[i] |= more->bits[i];
+    }
+}
+
+void run_note_targets(struct run *run, const struct fault *fault)
+{
+    struct run_fault *noted = just_noted(run);
+    uint32_t least = UINT32_MAX;
+
+    if (noted == NULL || noted->line != fault->line ||
+        (noted->verb != NULL && noted->verb != fault->verb)) {
+        return;
+    }
+    noted->verb = fault->verb;
+    noted->for_us = fault->for_us;
+    for (uint32_t i = 0; i < fault->group_count; i++) {
+        const uint32_t count = guest_set_count(&fault->groups[i]);
+
+        least = count < least ? count : least;
+        add_all(&noted->touched, &fault->groups[i]);
+    }
+    for (uint32_t i = 0; i < fault->group_count; i++) {
+        if (guest_set_count(&fault->groups[i]) == least) {
+            add_all(&noted->hit, &fault->groups[i]);
+        }
+    }
+}
+
+/* A crash inside a step takes effect after that step, so other faults may have been noted since. */
+static void note_loss(void *context, uint32_t process, struct span words)
+{
+    struct run *run = context;
+
+    for (uint32_t i = run->log->fault_count;
+         i-- > 0 && run->log->faults[i].at_us == sim_now(run->sim);) {
+        struct run_fault *fault = &run->log->faults[i];
+
+        if (fault->power_off && guest_set_has(&fault->hit, process)) {
+            struct run_loss *loss = run_get(run, sizeof(*loss));
+
+            if (loss != NULL) {
+                *loss = (struct run_loss){fault->losses, process, bump_copy(&run->bump, words)};
+                fault->losses = loss;
+            }
+            return;
+        }
+    }
+}
+
+void run_note_power_off(struct run *run)
+{
+    struct run_fault *noted = just_noted(run);
+
+    if (noted != NULL && run->options.outside == NULL) {
+        noted->power_off = true;
+        sim_want_losses(run->sim, (struct sim_losses){note_loss, run});
+    }
 }
 
 uint32_t run_fault_count(const struct run *run)

@@ -131,6 +131,9 @@ static void crash_prepare(struct run *run, const struct fault *fault, uint32_t p
         return;
     }
     *kind = how->given && how->number == 1 ? SIM_POWER : SIM_KILL;
+    if (*kind == SIM_POWER || disk->given) {
+        run_note_power_off(run);
+    }
     if (run->has_program && (*kind == SIM_POWER || disk->given)) {
         run->hooks->power_loss(run, process);
     }
@@ -316,6 +319,8 @@ static void process_act(struct run *run, const struct fault *fault, uint32_t pro
         sim_set_clock(run->sim, process, clock);
         return;
     case SCN_FREEZE_CLOCK:
+        run->processes[process].frozen_us =
+            clock->frozen ? run->processes[process].frozen_us : sim_now(run->sim);
         clock->frozen = true;
         sim_set_clock(run->sim, process, clock);
         return;

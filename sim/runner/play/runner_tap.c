@@ -35,6 +35,8 @@ void guest_set_state(struct guest_run *run, uint32_t process, uint32_t state)
     if (whole->processes[process].state == state) {
         return;
     }
+    whole->processes[process].former_state = whole->processes[process].state;
+    whole->processes[process].state_us = sim_now(run->sim);
     whole->processes[process].state = state;
     if (process < whole->server_count) {
         run_workload_state(whole, process, state);
@@ -57,6 +59,7 @@ static void process_event(struct run *run, const struct sim_event *event)
         sim_report_impact(run->sim, SIM_IMPACT_STARTED, p, p);
         run_twins_keep_first(run, p);
         run->processes[p].started_us = event->now_us;
+        run->processes[p].former_state = 0;
         if (p < run->server_count) {
             run_count(run, EVIDENCE_STARTS);
         }
@@ -87,6 +90,7 @@ static void process_event(struct run *run, const struct sim_event *event)
         break;
     case SIM_AT_RESUME:
         sim_report_impact(run->sim, SIM_IMPACT_RESUMED, p, p);
+        run->processes[p].resumed_us = event->now_us;
         run->processes[p].paused = false;
         run_record_state(run, p, run->processes[p].state);
         break;

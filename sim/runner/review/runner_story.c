@@ -1,51 +1,11 @@
 #include "sim/runner/review/runner_story.h"
 
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
+#include "sim/runner/review/runner_causes.h"
 #include "sim/runner/runner_hooks.h"
-
-/* ---- faults ---- */
-
-/* "cut c1 -> all for 5s, before c1 receives REPLY" */
-static void put_fault(const struct run *run, const struct run_fault *fault,
-                      struct run_story_line *into)
-{
-    const struct scn_line *line = fault->line;
-    const struct scn_line *head =
-        line == NULL || line->kind != SCN_ACTION ? NULL : &run->scenario->lines[line->parent];
-    struct text text;
-
-    into->at_us = fault->at_us;
-    text_init(&text, into->process, sizeof(into->process));
-    text_str(&text, run_process_name(run, fault->process));
-    text_init(&text, into->text, sizeof(into->text));
-    run_put_printable(line == NULL ? span_text(fault->word) : line->action->words, &text);
-    for (uint32_t i = 0; head != NULL && head->pattern != NULL && i < head->token_count; i++) {
-        text_str(&text, i == 0 ? ", " : span_is(head->tokens[i].text, ",") ? "" : " ");
-        run_put_printable(head->tokens[i].text, &text);
-    }
-}
-
-static void tell_faults(const struct run *run, struct run_story *story)
-{
-    const struct run_fault *last[RUN_STORY_LINES];
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < run_fault_count(run) && run_fault_at(run, i)->at_us <= story->at_us;
-         i++) {
-        if (run_fault_at(run, i)->line == NULL ||
-            run_is_met(run, run_fault_at(run, i)->line->number, 0)) {
-            last[count++ % RUN_STORY_LINES] = run_fault_at(run, i);
-        }
-    }
-    story->earlier_faults = count < RUN_STORY_LINES ? 0 : count - RUN_STORY_LINES;
-    for (uint32_t i = story->earlier_faults; i < count; i++) {
-        put_fault(run, last[i % RUN_STORY_LINES], &story->faults[story->fault_count++]);
-    }
-}
-
-/* ---- blame ---- */
 
 static bool has_verb(const struct scenario *scenario, const char *name)
 {
@@ -131,18 +91,59 @@ static uint32_t named_server(const struct run *run, const struct run_found *foun
     return guest_set_count(&named) == 1 ? guest_set_next(&named, 0) : SIM_NONE;
 }
 
-static void tell_suspect(const struct run *run, const struct run_found *found,
-                         struct run_story *story)
+/* The service has worked without the server that was restarted last, and now depends on it. */
+static uint32_t last_to_return(const struct run *run)
+{
+    uint32_t server = SIM_NONE;
+    uint64_t last_us = 0;
+
+    for (uint32_t p = 0; p < run->server_count; p++) {
+        const struct guest_standing it = guest_get_standing(run->face, p);
+
+        if (it.down || (it.cut_count > 0 && it.cut_count + 1u == run->server_count)) {
+            continue;
+        }
+        if (it.restarted_us >= last_us) {
+            server = it.restarted_us == last_us ? SIM_NONE : p;
+            last_us = it.restarted_us;
+        }
+    }
+    return server;
+}
+
+static uint32_t tell_suspect(const struct run *run, const struct run_found *found,
+                             struct run_story *story)
 {
     uint32_t process = named_server(run, found);
     struct text text;
 
+    run_tell_clues(run, found->check, story, &process);
     story->since_us = found->at_us;
     if (run->hooks != NULL) {
         run->hooks->suspect(run, found, &process, &story->since_us);
     }
+    if (process == SIM_NONE && strcmp(found->check, "responsive") == 0) {
+        process = last_to_return(run);
+    }
     text_init(&text, story->process, sizeof(story->process));
     text_str(&text, run_process_name(run, process));
+    return process;
+}
+
+/* A client that waits in vain cannot say which server is the reason. */
+static void tell_states(const struct run *run, const struct run_found *found,
+                        struct run_story *story)
+{
+    struct text text;
+
+    text_init(&text, story->states, sizeof(story->states));
+    for (uint32_t p = 0; p < run->server_count && strcmp(found->check, "responsive") == 0; p++) {
+        const struct guest_standing standing = guest_get_standing(run->face, p);
+
+        text_format(&text, "%s%s (", p == 0 ? "" : ", ", run_process_name(run, p));
+        guest_put_standing(run->face, &standing, &text);
+        text_char(&text, ')');
+    }
 }
 
 const struct run_story *run_tell_story(struct run *run, const struct run_report *report)
@@ -163,8 +164,10 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
                 found.why);
     text_init(&text, story->features, sizeof(story->features));
     text_span(&text, run->scenario->common_args[SCN_CLUSTER_FEATURES].text);
-    tell_suspect(run, &found, story);
-    tell_faults(run, story);
+    run_tell_causes(run, tell_suspect(run, &found, story), story);
+    if (found.at_us == sim_now(run->sim)) {
+        tell_states(run, &found, story);
+    }
     text_init(&advice, story->advice, sizeof(story->advice));
     blame = found.line == 0 ? blame_check(run, &found, story, &advice)
                             : blame_line(run, &run->scenario->lines[found.line - 1]);

@@ -1,0 +1,342 @@
+#include "sim/runner/review/runner_causes.h"
+
+#include "base/array.h"
+#include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_obligations.h"
+#include "sim/runner/faults/runner_log.h"
+
+#define TWINS_LISTED   4u
+#define CLOCK_AFTER_US 10000000u /* for so long, a lease may still reflect a fault of its clock */
+
+const struct run_unusual run_unusual_faults[] = {
+    {"freeze-clock", "a stopped monotonic clock"},
+    {"drift", "a monotonic clock with a wrong rate"},
+    {"lie-fsync", "an fsync that reports success without saving the data"},
+    {"fail-fsync", "a failed fsync that discards the data"},
+    {"damage", "a corrupted or missing file"},
+    {"wipe", "an erased disk"},
+    {"old-disk", "a disk that was restored from a backup"},
+    {NULL, NULL},
+};
+
+struct choice {
+    const struct run *run;
+    uint32_t blamed;
+    uint64_t since_us, at_us;
+    uint64_t origin_us;                /* see find_origin */
+    uint32_t faults[RUN_STORY_FAULTS]; /* indexes of the log, in ascending order */
+    uint32_t count, room;
+};
+
+/* ---- which ones ---- */
+
+static bool had_effect(const struct choice *choice, const struct run_fault *fault)
+{
+    return fault->at_us <= choice->at_us &&
+           (fault->line == NULL || run_is_met(choice->run, fault->line->number, 0));
+}
+
+static bool is_repair(const struct run_fault *fault)
+{
+    return fault->verb != NULL && scn_repairs(fault->verb->fault);
+}
+
+static bool may_be_cause(const struct choice *choice, const struct run_fault *fault)
+{
+    return had_effect(choice, fault) && !is_repair(fault) && fault->at_us <= choice->since_us;
+}
+
+static bool hits_blamed(const struct choice *choice, const struct run_fault *fault)
+{
+    return may_be_cause(choice, fault) && guest_set_has(&fault->hit, choice->blamed);
+}
+
+/* Such a fault can show at any later time. */
+static bool harms_files(const struct choice *choice, const struct run_fault *fault)
+{
+    const struct scn_verb *verb = fault->verb;
+
+    return may_be_cause(choice, fault) && verb != NULL &&
+           (fault->losses != NULL || verb->destroys_data || verb->fault == SCN_EIO ||
+            verb->fault == SCN_FULL);
+}
+
+static bool harms_files_of_blamed(const struct choice *choice, const struct run_fault *fault)
+{
+    return hits_blamed(choice, fault) && harms_files(choice, fault);
+}
+
+/* A write may be missed long after it was lost. Returns the time of the third fault after the
+ * last conflicting operation but one; 0 without such an operation. */
+static uint64_t find_origin(const struct choice *choice, const struct run_story *story)
+{
+    uint64_t origin_us =
+        story->conflict_count < 2 ? 0 : story->conflicts[story->conflict_count - 2].from_us;
+
+    for (uint32_t i = 0, later = 0; origin_us > 0 && later < 3 && i < run_fault_count(choice->run);
+         i++) {
+        const struct run_fault *fault = run_fault_at(choice->run, i);
+
+        if (may_be_cause(choice, fault) && fault->at_us > origin_us) {
+            origin_us = fault->at_us;
+            later++;
+        }
+    }
+    return origin_us;
+}
+
+static bool precedes_origin(const struct choice *choice, const struct run_fault *fault)
+{
+    return may_be_cause(choice, fault) && fault->at_us <= choice->origin_us;
+}
+
+typedef bool fault_test(const struct choice *choice, const struct run_fault *fault);
+
+static void choose_last(struct choice *choice, fault_test *test, uint32_t count)
+{
+    for (uint32_t i = run_fault_count(choice->run);
+         i-- > 0 && count > 0 && choice->count < choice->room;) {
+        uint32_t at = 0;
+
+        if (!test(choice, run_fault_at(choice->run, i))) {
+            continue;
+        }
+        count--;
+        while (at < choice->count && choice->faults[at] < i) {
+            at++;
+        }
+        if (at == choice->count || choice->faults[at] != i) {
+            memmove(choice->faults + at + 1, choice->faults + at,
+                    (choice->count++ - at) * sizeof(i));
+            choice->faults[at] = i;
+        }
+    }
+}
+
+static void choose_likeliest(struct choice *choice)
+{
+    static const struct {
+        fault_test *test;
+        uint32_t count;
+    } rows[] = {
+        {precedes_origin, 5}, {hits_blamed, 4}, {harms_files_of_blamed, 4}, {may_be_cause, 4},
+        {harms_files, 2},     {hits_blamed, 6}, {may_be_cause, 8},
+    };
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        choose_last(choice, rows[i].test, rows[i].count);
+    }
+}
+
+/* ---- their ends ---- */
+
+static bool includes(const struct guest_set *set, const struct guest_set *part)
+{
+    for (uint32_t i = 0; i < ARRAY_COUNT(set->bits); i++) {
+        if ((part->bits[i] & ~set->bits[i]) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool undoes(const struct run_fault *repair, const struct run_fault *fault)
+{
+    const bool stops = fault->verb->fault == SCN_CRASH || fault->verb->fault == SCN_STOP;
+
+    if (!is_repair(repair) || repair->verb->area != fault->verb->area ||
+        (repair->verb->fault == SCN_START) != stops) {
+        return false;
+    }
+    return guest_set_count(&repair->touched) == 0 || includes(&repair->hit, &fault->hit) ||
+           (repair->verb->fault == SCN_HEAL && guest_set_count(&fault->touched) == 2 &&
+            includes(&fault->touched, &repair->hit) && includes(&repair->touched, &fault->touched));
+}
+
+/* When a line has undone the whole fault before the failure; 0 if none has. */
+static uint64_t repaired_us(const struct choice *choice, uint32_t index)
+{
+    const struct run_fault *fault = run_fault_at(choice->run, index);
+
+    for (uint32_t i = index + 1;
+         fault->verb != NULL && fault->verb->can_end && i < run_fault_count(choice->run); i++) {
+        const struct run_fault *later = run_fault_at(choice->run, i);
+
+        if (had_effect(choice, later) && undoes(later, fault)) {
+            return fault->for_us == 0 || later->at_us < fault->at_us + fault->for_us ? later->at_us
+                                                                                     : 0;
+        }
+    }
+    return 0;
+}
+
+/* ---- their words ---- */
+
+/* Those of the blamed process, or those of all others. Returns how many did not fit. */
+static uint32_t put_losses_of(const struct choice *choice, const struct run_fault *fault,
+                              bool blamed, const char **before, struct text *text)
+{
+    uint32_t left_out = 0;
+
+    for (const struct run_loss *loss = fault->losses; loss != NULL; loss = loss->next) {
+        if ((loss->process == choice->blamed) != blamed) {
+            continue;
+        }
+        if (text->len + loss->words.len + sizeof(", n100's , and 1000 more changes") > text->room) {
+            left_out++;
+            continue;
+        }
+        text_str(text, *before);
+        if (guest_set_count(&fault->hit) > 1) {
+            text_format(text, "%s's ", run_process_name(choice->run, loss->process));
+        }
+        run_put_printable(loss->words, text);
+        *before = ", ";
+    }
+    return left_out;
+}
+
+static void put_losses(const struct choice *choice, const struct run_fault *fault,
+                       struct text *text)
+{
+    const char *before = "";
+    uint32_t left_out;
+
+    text_str(text,
+             fault->losses == NULL ? RUN_STORY_EFFECT "no file lost anything" : RUN_STORY_EFFECT);
+    left_out = put_losses_of(choice, fault, true, &before, text);
+    left_out += put_losses_of(choice, fault, false, &before, text);
+    if (left_out > 0) {
+        text_format(text, "%sand %u more", before, left_out);
+    }
+}
+
+static void put_tokens(const struct scn_line *line, struct text *text)
+{
+    for (uint32_t i = 0; i < line->token_count; i++) {
+        text_str(text, i == 0 || span_is(line->tokens[i].text, ",") ? "" : " ");
+        run_put_printable(line->tokens[i].text, text);
+    }
+}
+
+/* "cut c1 -> all for 5s, before c1 receives REPLY" */
+static void put_fault(const struct choice *choice, const struct run_fault *fault, uint64_t end_us,
+                      struct run_story_line *into)
+{
+    const struct scn_line *line = fault->line;
+    const struct scn_line *head = line == NULL || line->kind != SCN_ACTION
+                                      ? NULL
+                                      : &choice->run->scenario->lines[line->parent];
+    const bool single = guest_set_count(&fault->hit) == 1;
+    struct text text;
+
+    into->at_us = fault->at_us;
+    into->cited = hits_blamed(choice, fault);
+    text_init(&text, into->process, sizeof(into->process));
+    text_str(&text, run_process_name(choice->run,
+                                     single ? guest_set_next(&fault->hit, 0) : fault->process));
+    text_init(&text, into->text, sizeof(into->text));
+    run_put_printable(line == NULL ? span_text(fault->word) : line->action->words, &text);
+    if (line == NULL && fault->for_us > 0) {
+        text_str(&text, " for ");
+        run_put_seconds(fault->for_us, &text);
+    }
+    if (end_us != 0) {
+        text_str(&text, " (until ");
+        run_put_seconds(end_us, &text);
+        text_char(&text, ')');
+    }
+    if (head != NULL && head->pattern != NULL) {
+        text_str(&text, ", ");
+        put_tokens(head, &text);
+    }
+    if (fault->power_off) {
+        put_losses(choice, fault, &text);
+    }
+}
+
+/* A twin is no action, so the log lacks it. */
+static void tell_twins(const struct run *run, struct run_story *story)
+{
+    for (uint32_t i = 0; i < run->scenario->line_count && story->fault_count < TWINS_LISTED; i++) {
+        const struct scn_line *line = &run->scenario->lines[i];
+        const uint64_t at_us = line->time_us == 0 ? 0 : run_time_us(run, line->time_us);
+        struct run_story_line *into = &story->faults[story->fault_count];
+        struct text text;
+
+        if (line->kind != SCN_TWIN || at_us > story->at_us) {
+            continue;
+        }
+        story->fault_count++;
+        into->at_us = at_us;
+        text_init(&text, into->process, sizeof(into->process));
+        text_span(&text, run->scenario->names[line->from.at[0].index].text);
+        text_init(&text, into->text, sizeof(into->text));
+        text_format(&text, "twin %s: a second copy, ", into->process);
+        text_span(&text, run->scenario->names[line->name].text);
+        text_str(&text, ", runs with the same identity");
+    }
+}
+
+/* The bit of the fault in story->unusual, or 0. Terrarium's own server tolerates all of them. */
+static uint32_t unusual_bit(const struct choice *choice, const struct run_fault *fault)
+{
+    const struct scn_verb *verb = fault->verb;
+    const char *kind = verb == NULL ? NULL : verb->kind != NULL ? verb->kind : verb->wider_kinds[0];
+
+    if (kind == NULL || !may_be_cause(choice, fault) ||
+        (choice->run->scenario->guest->maker != NULL && !choice->run->has_program)) {
+        return 0;
+    }
+    if (verb->area == SCN_AREA_CLOCK &&
+        ((choice->blamed != SIM_NONE && !hits_blamed(choice, fault)) ||
+         (fault->for_us > 0 && fault->at_us + fault->for_us + CLOCK_AFTER_US < choice->since_us))) {
+        return 0;
+    }
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        if (strcmp(run_unusual_faults[i].kind, kind) == 0) {
+            return 1u << i;
+        }
+    }
+    return 0;
+}
+
+static void sort_by_time(struct run_story *story)
+{
+    for (uint32_t i = 1; i < story->fault_count; i++) {
+        for (struct run_story_line *at = &story->faults[i];
+             at > story->faults && at[-1].at_us > at->at_us; at--) {
+            const struct run_story_line line = *at;
+
+            *at = at[-1];
+            at[-1] = line;
+        }
+    }
+}
+
+void run_tell_causes(const struct run *run, uint32_t blamed, struct run_story *story)
+{
+    struct choice choice = {run, blamed, story->since_us, .at_us = story->at_us};
+    uint32_t count = 0;
+
+    tell_twins(run, story);
+    choice.room = RUN_STORY_FAULTS - story->fault_count;
+    for (uint32_t i = 0; i < run_fault_count(run); i++) {
+        count += had_effect(&choice, run_fault_at(run, i)) ? 1 : 0;
+        story->unusual |= unusual_bit(&choice, run_fault_at(run, i));
+    }
+    if (count <= choice.room) {
+        choose_last(&choice, had_effect, count);
+    } else {
+        choice.origin_us = find_origin(&choice, story);
+        choose_likeliest(&choice);
+    }
+    story->earlier_faults = count - choice.count;
+    for (uint32_t i = 0; i < choice.count; i++) {
+        const struct run_fault *fault = run_fault_at(run, choice.faults[i]);
+
+        put_fault(&choice, fault, count <= choice.room ? 0 : repaired_us(&choice, choice.faults[i]),
+                  &story->faults[story->fault_count++]);
+    }
+    sort_by_time(story);
+}

@@ -1,0 +1,10 @@
+/* runner_causes.h - chooses the faults that the story of a failure lists. */
+#ifndef SIM_RUNNER_REVIEW_RUNNER_CAUSES_H
+#define SIM_RUNNER_REVIEW_RUNNER_CAUSES_H
+
+#include "sim/runner/run.h"
+
+/* The story must have its times and its conflicts. `blamed` may be SIM_NONE. */
+void run_tell_causes(const struct run *run, uint32_t blamed, struct run_story *story);
+
+#endif
