@@ -168,6 +168,7 @@ struct history_result {
     uint32_t conflict[HISTORY_CONFLICT_MAX]; /* includes `op`; in the order of invocation */
     uint32_t conflict_count;
     const char *anomaly; /* a short name, such as "stale read" */
+    bool lost;           /* acknowledged writes of a set or a log are gone for good */
     char why[HISTORY_WORDS_BYTES / 2];
 };
 
@@ -184,6 +185,8 @@ void history_describe(const struct history_ops *history, const struct history_re
                       struct text *text);
 /* Append one operation: `c1 get x -> 5 (1.200s to 1.250s)`. */
 void history_describe_op(const struct history_ops *history, uint32_t op, struct text *text);
+/* The same without its times. */
+void history_name_op(const struct history_ops *history, uint32_t op, struct text *text);
 
 /* ---- files: history_write.c, history_read.c ---- */
 

@@ -89,6 +89,7 @@ void history_count_losses(struct history_work *work, struct history_result *resu
     if (losses.lost == 0 || !losses.overtaken) {
         return;
     }
+    result->lost = true;
     text_init(&text, room, sizeof(room));
     text_format(&text, "%u of %u acknowledged writes %s lost", losses.lost, losses.acknowledged,
                 losses.lost == 1 ? "is" : "are");

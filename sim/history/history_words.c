@@ -165,13 +165,18 @@ enum history_verdict history_report_unwritten(struct history_work *work, struct 
     return history_report(work, finding);
 }
 
+void history_name_op(const struct history_ops *history, uint32_t op, struct text *text)
+{
+    words_op(history, op, HISTORY_NONE - 1, text);
+}
+
 void history_describe_op(const struct history_ops *history, uint32_t op, struct text *text)
 {
     const struct history_op *it;
 
     ENSURE(op < history->op_count);
     it = &history->ops[op];
-    words_op(history, op, HISTORY_NONE - 1, text);
+    history_name_op(history, op, text);
     if (history->named && it->invoked_us == 0 && it->completed_us == 0) { /* it has no times */
         if (it->completed != HISTORY_NONE) {
             text_format(text, " (until line %u)", it->completed_line);

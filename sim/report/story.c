@@ -6,7 +6,7 @@
 
 typedef unsigned long long llu;
 
-static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t count)
+static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t count, bool faults)
 {
     int width = 2;
 
@@ -14,9 +14,20 @@ static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t 
         width = (int)strlen(lines[i].process) > width ? (int)strlen(lines[i].process) : width;
     }
     for (uint32_t i = 0; i < count; i++) {
-        fprintf(out, " %c%4llu.%06llu  %-*s  %s\n", lines[i].cited ? '>' : ' ',
+        const char *effect = faults ? strstr(lines[i].text, RUN_STORY_EFFECT) : NULL;
+
+        fprintf(out, " %c%4llu.%06llu  %-*s  %.*s", lines[i].cited ? '>' : ' ',
                 (llu)(lines[i].at_us / 1000000), (llu)(lines[i].at_us % 1000000), width,
-                lines[i].process[0] == 0 ? "--" : lines[i].process, lines[i].text);
+                lines[i].process[0] == 0 ? "--" : lines[i].process,
+                effect == NULL ? (int)strlen(lines[i].text) : (int)(effect - lines[i].text),
+                lines[i].text);
+        if (effect != NULL) {
+            fprintf(out, "\n%*s%s", width + 19, "", effect + strlen(RUN_STORY_EFFECT));
+        }
+        if (lines[i].repeats > 0) {
+            fprintf(out, "  [%u times]", lines[i].repeats + 1);
+        }
+        fputc('\n', out);
     }
 }
 
@@ -28,6 +39,84 @@ static bool cites_line(const struct run_story *story)
         }
     }
     return false;
+}
+
+static void print_conflicts(FILE *out, const struct run_story *story)
+{
+    for (uint32_t i = 0; i < story->conflict_count; i++) {
+        char room[sizeof(story->conflicts[i])];
+        struct text text;
+
+        text_init(&text, room, sizeof(room));
+        run_put_conflict(&story->conflicts[i], &text);
+        fprintf(out, "  %s%s\n", story->conflicts[i].client[0] == 0 ? "  " : "in conflict: ", room);
+    }
+}
+
+static void print_faults(FILE *out, const struct run_story *story)
+{
+    const uint32_t count = story->earlier_faults + story->fault_count;
+
+    fprintf(out, "  faults before it:%s", count == 0 ? " none" : "");
+    if (story->earlier_faults > 0) {
+        fprintf(out, " the %u likeliest causes of %u faults and repairs", story->fault_count,
+                count);
+    }
+    for (uint32_t i = 0; i < story->fault_count; i++) {
+        if (story->faults[i].cited) {
+            fprintf(out, " (> hit %s)", story->process);
+            break;
+        }
+    }
+    fputc('\n', out);
+    print_lines(out, story->faults, story->fault_count, true);
+}
+
+/* A timeline shows the faults, but not what they have lost. */
+static void print_power_losses(FILE *out, const struct run_story *story)
+{
+    const char *heading = "  power losses:\n";
+
+    for (uint32_t i = 0; i < story->fault_count; i++) {
+        if (strstr(story->faults[i].text, RUN_STORY_EFFECT) != NULL) {
+            fputs(heading, out);
+            print_lines(out, &story->faults[i], 1, true);
+            heading = "";
+        }
+    }
+}
+
+static void print_first_error(FILE *out, const struct run_story *story)
+{
+    const struct run_story_line *error = &story->first_error;
+
+    for (uint32_t i = 0; i < story->line_count; i++) {
+        if (story->lines[i].at_us == error->at_us &&
+            strcmp(story->lines[i].text, error->text) == 0) {
+            return;
+        }
+    }
+    if (error->text[0] != 0) {
+        fputs("  first error:\n", out);
+        print_lines(out, error, 1, false);
+    }
+}
+
+static void print_unusual(FILE *out, const char *verb, const struct run_unusual *fault)
+{
+    fprintf(out,
+            "  fault model: this %s %s, which many systems exclude; if yours does, search with "
+            "--omit %s\n",
+            verb, fault->words, fault->kind);
+}
+
+void cli_story_print_need(FILE *out, const char *kind)
+{
+    for (const struct run_unusual *fault = run_unusual_faults; fault->kind != NULL; fault++) {
+        if (strcmp(fault->kind, kind) == 0) {
+            print_unusual(out, "needs", fault);
+        }
+    }
 }
 
 void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
@@ -48,34 +137,48 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
     if (story->features[0] != 0) {
         fprintf(out, "  features: %s\n", story->features);
     }
+    if (story->frame[0] != 0) {
+        fprintf(out, "  top frame: %s\n", story->frame);
+    }
+    if (story->states[0] != 0) {
+        fprintf(out, "  servers: %s\n", story->states);
+    }
     if ((parts & CLI_STORY_FAULTS) != 0) {
-        fprintf(out, "  faults before it:%s", story->fault_count == 0 ? " none" : "");
-        if (story->earlier_faults > 0) {
-            fprintf(out, " %u, of which the last are", story->earlier_faults + story->fault_count);
-        }
-        fputc('\n', out);
-        print_lines(out, story->faults, story->fault_count);
+        print_conflicts(out, story);
+        print_faults(out, story);
+    } else {
+        print_power_losses(out, story);
     }
     if (story->stall_count > 0) {
         fputs("  last stalled threads:\n", out);
-        print_lines(out, story->stalls, story->stall_count);
+        print_lines(out, story->stalls, story->stall_count, false);
     }
     if (story->refusal_count > 0) {
         fputs("  last paths and calls that the simulator refused (most are harmless probes):\n",
               out);
-        print_lines(out, story->refusals, story->refusal_count);
+        print_lines(out, story->refusals, story->refusal_count, false);
     }
+    print_first_error(out, story);
     if (story->line_count > 0) {
         fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
               out);
-        print_lines(out, story->lines, story->line_count);
+        print_lines(out, story->lines, story->line_count, false);
     }
     if (story->blame[0] != 0) {
-        fprintf(out, "  blame: the %s\n",
-                strcmp(story->blame, "clients") == 0 ? "client program" : story->blame);
+        const bool named = story->process[0] != 0 && strcmp(story->blame, RUN_BLAME_SCENARIO) != 0;
+
+        fprintf(out, "  blame: the %s%s%s\n",
+                strcmp(story->blame, "clients") == 0 ? "client program" : story->blame,
+                named ? "; look at " : "", named ? story->process : "");
     }
     if (story->advice[0] != 0) {
         fprintf(out, "  note: %s\n", story->advice);
+    }
+    for (uint32_t i = 0; (parts & CLI_STORY_NO_GUESS) == 0 && run_unusual_faults[i].kind != NULL;
+         i++) {
+        if ((story->unusual >> i & 1) != 0) {
+            print_unusual(out, "may need", &run_unusual_faults[i]);
+        }
     }
 }
 
@@ -89,6 +192,25 @@ static void json_lines(struct json *json, const char *key, const struct run_stor
         json_put_str(json, "process", lines[i].process);
         json_put_str(json, "text", lines[i].text);
         json_put_flag(json, "cited", lines[i].cited);
+        json_put_u64(json, "repeats", lines[i].repeats);
+        json_map_end(json);
+    }
+    json_list_end(json);
+}
+
+static void json_conflicts(struct json *json, const struct run_story *story)
+{
+    json_put_list(json, "conflicts");
+    for (uint32_t i = 0; i < story->conflict_count; i++) {
+        const struct run_story_conflict *conflict = &story->conflicts[i];
+
+        json_put_map(json, NULL);
+        json_put_seconds(json, "from", conflict->from_us);
+        json_put_seconds(json, "to", conflict->to_us);
+        json_put_str(json, "client", conflict->client);
+        json_put_str(json, "server", conflict->server);
+        json_put_str(json, "text", conflict->words);
+        json_put_str(json, "answer", conflict->answer);
         json_map_end(json);
     }
     json_list_end(json);
@@ -114,6 +236,18 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_lines(json, "stalls", story->stalls, story->stall_count);
     json_lines(json, "refused", story->refusals, story->refusal_count);
     json_lines(json, "output", story->lines, story->line_count);
+    json_lines(json, "first_error", &story->first_error, story->first_error.text[0] != 0);
+    json_put_str(json, "kind", story->kind);
+    json_put_str(json, "frame", story->frame);
+    json_put_str(json, "servers", story->states);
+    json_conflicts(json, story);
+    json_put_list(json, "unusual");
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        if ((story->unusual >> i & 1) != 0) {
+            json_put_str(json, NULL, run_unusual_faults[i].kind);
+        }
+    }
+    json_list_end(json);
     json_map_end(json);
 }
 
@@ -136,10 +270,48 @@ static uint32_t read_lines(const struct json_value *object, const char *key,
     for (; count < room && list.text.len > 0 && json_next_item(&in, &item); count++) {
         lines[count].at_us = read_time(&item, "at");
         lines[count].cited = json_is_true(&item, "cited");
+        lines[count].repeats = (uint32_t)cli_json_count(&item, "repeats");
         cli_json_line(&item, "process", lines[count].process, sizeof(lines[count].process));
         cli_json_line(&item, "text", lines[count].text, sizeof(lines[count].text));
     }
     return count;
+}
+
+static void read_conflicts(const struct json_value *object, struct run_story *story)
+{
+    const struct json_value list = json_member(object, "conflicts");
+    struct json_reader in;
+    struct json_value item;
+
+    json_open(&in, &list);
+    story->conflict_count = 0;
+    while (story->conflict_count < RUN_STORY_CONFLICTS && list.text.len > 0 &&
+           json_next_item(&in, &item)) {
+        struct run_story_conflict *conflict = &story->conflicts[story->conflict_count++];
+
+        conflict->from_us = read_time(&item, "from");
+        conflict->to_us = read_time(&item, "to");
+        cli_json_line(&item, "client", conflict->client, sizeof(conflict->client));
+        cli_json_line(&item, "server", conflict->server, sizeof(conflict->server));
+        cli_json_line(&item, "text", conflict->words, sizeof(conflict->words));
+        cli_json_line(&item, "answer", conflict->answer, sizeof(conflict->answer));
+    }
+}
+
+static uint32_t read_unusual(const struct json_value *object)
+{
+    const struct json_value list = json_member(object, "unusual");
+    struct json_reader in;
+    struct json_value item;
+    uint32_t bits = 0;
+
+    json_open(&in, &list);
+    while (list.text.len > 0 && json_next_item(&in, &item)) {
+        for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+            bits |= span_is(item.text, run_unusual_faults[i].kind) ? 1u << i : 0;
+        }
+    }
+    return bits;
 }
 
 void cli_story_read(const struct json_value *object, struct run_story *story)
@@ -154,8 +326,14 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "blame", story->blame, sizeof(story->blame));
     cli_json_line(object, "note", story->advice, sizeof(story->advice));
     story->earlier_faults = (uint32_t)cli_json_count(object, "earlier_faults");
-    story->fault_count = read_lines(object, "faults", story->faults, RUN_STORY_LINES);
+    story->fault_count = read_lines(object, "faults", story->faults, RUN_STORY_FAULTS);
     story->stall_count = read_lines(object, "stalls", story->stalls, RUN_STORY_STALLS);
     story->refusal_count = read_lines(object, "refused", story->refusals, RUN_STORY_REFUSALS);
     story->line_count = read_lines(object, "output", story->lines, RUN_STORY_LINES);
+    (void)read_lines(object, "first_error", &story->first_error, 1);
+    cli_json_line(object, "kind", story->kind, sizeof(story->kind));
+    cli_json_line(object, "frame", story->frame, sizeof(story->frame));
+    cli_json_line(object, "servers", story->states, sizeof(story->states));
+    read_conflicts(object, story);
+    story->unusual = read_unusual(object);
 }

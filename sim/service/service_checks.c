@@ -124,27 +124,6 @@ static void put_conflict(const struct history_ops *history, const struct history
     }
 }
 
-static void say_conflict(struct guest_run *run, uint32_t recorded)
-{
-    const struct guest_op *op;
-    uint64_t tag = 1;
-    char value_room[32];
-    char room[300];
-    struct text values;
-    struct text words;
-
-    while ((op = guest_op_find(run, tag)) != NULL && service_recorded(run, op) != recorded) {
-        tag++;
-    }
-    text_init(&values, value_room, sizeof(value_room));
-    text_format(&values, "op=%llu", (unsigned long long)tag);
-    text_init(&words, room, sizeof(room));
-    text_str(&words, "in conflict: ");
-    history_describe_op(&service_run(run)->history, recorded, &words);
-    guest_say_line(run, &(struct guest_line){GUEST_SAY_CLIENT, SIM_NONE, "sim.conflict", values.at,
-                                             span_make(words.at, words.len)});
-}
-
 static void report_violation(struct guest_run *run, const struct history_result *result)
 {
     const struct history_ops *history = &service_run(run)->history;
@@ -167,9 +146,7 @@ static void report_violation(struct guest_run *run, const struct history_result 
         text_padded(&text, (int64_t)(result->moment_us % 1000000), 6);
         guest_say(run, GUEST_SAY_CLIENT, SIM_NONE, span_make(text.at, text.len));
     }
-    for (uint32_t i = 0; run->telling && i < result->conflict_count; i++) {
-        say_conflict(run, result->conflict[i]);
-    }
+    service_explain_history(run, result);
 }
 
 static void on_check(struct sim *sim, void *context, uint64_t argument)

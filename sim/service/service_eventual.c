@@ -73,7 +73,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
         &why,
         "%s returns %lld, but the acknowledged adds have the sum %lld, and no add with an "
         "unknown outcome explains the difference; there has been no add and no fault since ",
-        service_server_name(run, read->replier), (long long)value, (long long)all->sum);
+        sim_name(run->sim, read->witness.process), (long long)value, (long long)all->sum);
     scenario_print_time(&why, (int64_t)(from_us / 1000 * 1000));
     guest_fail(run, CHECK, span_make(room, why.len));
 }
@@ -126,11 +126,17 @@ static void report_lost(struct guest_run *run, const struct service_task *read,
 
     text_init(&why, room, sizeof(room));
     text_format(&why, "%s still lacks %lld, which was acknowledged at ",
-                service_server_name(run, read->replier), (long long)added->value);
+                sim_name(run->sim, read->witness.process), (long long)added->value);
     scenario_print_time(&why, (int64_t)(added->acknowledged_us / 1000 * 1000));
     text_str(&why, ", although there has been no fault since ");
     scenario_print_time(&why, (int64_t)((sim_now(run->sim) - service_calm_us(run)) / 1000 * 1000));
     guest_fail(run, CHECK, span_make(room, why.len));
+    if (!service_run(run)->eventual.explained) {
+        service_run(run)->eventual.explained = true;
+        guest_explain(run, CHECK, "", service_suspect(run, added->task, read));
+        service_add_recorded(run, added->task);
+        service_add_recorded(run, read);
+    }
 }
 
 /* Why the current read must not list the value, or NULL. */
@@ -162,7 +168,7 @@ static bool mark_seen(struct guest_run *run, const struct service_task *read,
 
         if (wrong != NULL) {
             text_init(&why, room, sizeof(room));
-            text_format(&why, "%s returns %lld, %s", service_server_name(run, read->replier),
+            text_format(&why, "%s returns %lld, %s", sim_name(run->sim, read->witness.process),
                         (long long)reply->values[i], wrong);
             guest_fail(run, CHECK, span_make(room, why.len));
             return false;
@@ -225,6 +231,7 @@ void service_eventual_completed(struct guest_run *run, const struct service_task
         added->possible--;
     } else if (added != NULL && reply->outcome == HISTORY_OK && !added->acknowledged) {
         added->acknowledged = true;
+        added->task = task;
         added->acknowledged_us = reply->time_us;
         added->known_us = added->known_us == 0 ? reply->time_us : added->known_us;
     }

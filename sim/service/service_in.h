@@ -10,6 +10,7 @@
 #include "base/heap.h"
 #include "sim/history/history.h"
 #include "sim/layers/layers_run.h"
+#include "sim/runner/builtin.h"
 #include "sim/service.h"
 #include "sim/service/service_client.h"
 #include "sim/service/service_guest.h"
@@ -60,6 +61,18 @@ enum service_origin {
     FROM_PROBE
 };
 
+/* The server of an operation that has ended. */
+struct service_witness {
+    enum service_proof {
+        PROOF_NONE,
+        PROOF_ASKED,  /* the request was meant for it, but no answer is known */
+        PROOF_LIKELY, /* it was the last of several that sent something to the client program */
+        PROOF_ANSWERED
+    } proof;
+    uint32_t process;
+    struct guest_standing standing;
+};
+
 /* An operation that a client runs, or will run next. */
 struct service_task {
     struct service_request request;
@@ -74,7 +87,9 @@ struct service_task {
     bool persistent; /* it tries every server, so its failure counts against `responsive` */
     uint64_t began_us;
     uint32_t recorded; /* its index in the history, or HISTORY_NONE */
+    struct service_witness witness;
     struct service_task *next;
+    const struct service_task *earlier; /* the one that any client has begun before it */
 };
 
 /* The consecutive unsuccessful reads, or writes, of a client. */
@@ -182,14 +197,16 @@ struct service_added {
     uint32_t seen_by;  /* the last read that returned it, counted from 1 */
     bool acknowledged;
     uint64_t acknowledged_us;
-    uint64_t known_us;           /* when it was first acknowledged or read; 0: not yet */
-    uint64_t seen_us, missed_us; /* when the last reads with and without it began */
+    const struct service_task *task; /* that was acknowledged then */
+    uint64_t known_us;               /* when it was first acknowledged or read; 0: not yet */
+    uint64_t seen_us, missed_us;     /* when the last reads with and without it began */
 };
 struct service_eventual {
     struct map by_value;
     struct service_added *first, *last;
     uint32_t reads;
-    bool lacking; /* the last read lacked an acknowledged value */
+    bool lacking;   /* the last read lacked an acknowledged value */
+    bool explained; /* a violation that Byzantine nodes excuse can repeat */
     struct heap sorter;
     uint64_t stable_us[2];
     uint32_t stable_events; /* the length of the history for which those were computed */
@@ -210,6 +227,7 @@ struct service_run {
     struct service_client *clients;      /* by process, less first_client */
     uint32_t client_count, client_room;
     struct history_ops history;
+    const struct service_task *last_begun;
     struct service_workload workload;
     struct service_verify verify;
     struct service_probes probes;
@@ -355,6 +373,25 @@ void service_checks_completed(struct guest_run *run, const struct service_task *
 /* The check of the results has compared something, and could have failed. */
 void service_checks_judged(struct guest_run *run);
 void service_checks_finish(struct guest_run *run);
+
+/* ---- the operations of a violation, and their servers: service_conflict.c ---- */
+
+/* The report ends the task. */
+void service_note_witness(struct guest_run *run, struct service_task *task,
+                          const struct client_report *report);
+/* The process that has answered the operation with this tag; SIM_NONE if that is unknown. */
+uint32_t service_answerer(const struct guest_run *run, uint64_t tag);
+/* The server of the wrong answer, unless the one that it contradicts came from a server that was
+ * cut off; SIM_NONE if that is unknown. */
+uint32_t service_suspect(const struct guest_run *run, const struct service_task *missed,
+                         const struct service_task *wrong);
+/* After guest_explain: list that operation with these words, its times and its server. With the
+ * tag 0, list only the words. */
+void service_add_conflict(struct guest_run *run, uint64_t tag, struct span words);
+/* The same with the words of the history. */
+void service_add_recorded(struct guest_run *run, const struct service_task *task);
+/* Explain a violation of `linearizable`. */
+void service_explain_history(struct guest_run *run, const struct history_result *result);
 
 /* ---- the check `responsive`: service_progress.c ---- */
 

@@ -152,6 +152,8 @@ static void start_next(struct guest_run *run, struct service_client *client)
     }
     client->first = task->next;
     client->current = task;
+    task->earlier = service_run(run)->last_begun;
+    service_run(run)->last_begun = task;
     task->request.client = client->process;
     task->request.id = ++client->id;
     task->began_us = sim_now(run->sim);
@@ -372,6 +374,9 @@ void service_take_report(struct guest_run *run, struct service_client *client,
     task->op->b = report.id;
     if (task->via == SIM_NONE) {
         client->server[service_writes(task->request.op)] = report.next_server;
+    }
+    if (report.news != CLIENT_NEW_ID) {
+        service_note_witness(run, task, &report);
     }
     if (report.news == CLIENT_SUCCEEDED) {
         take_success(run, client, &report);
