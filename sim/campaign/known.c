@@ -123,6 +123,19 @@ static bool contains(const char *title, const char *part)
     return folded[1][0] != 0 && strstr(folded[0], folded[1]) != NULL;
 }
 
+/* The user may have pasted the error with its numbers. Those of a frame are part of its name. */
+static bool has_cause(const struct run_story *story, const char *title, const char *entry)
+{
+    const char *frame = strstr(entry, CAMPAIGN_FRAME);
+    char error[CAMPAIGN_TITLE_BYTES];
+    char cause[RUN_STORY_CAUSE_BYTES];
+
+    snprintf(error, sizeof(error), "%.*s",
+             frame == NULL ? (int)strlen(entry) : (int)(frame - entry), entry);
+    run_put_cause(error, cause);
+    return contains(story->cause, cause) && (frame == NULL || contains(title, frame));
+}
+
 uint32_t known_find(const struct known_findings *known, const struct campaign_outcome *outcome)
 {
     char title[CAMPAIGN_TITLE_BYTES];
@@ -132,10 +145,8 @@ uint32_t known_find(const struct known_findings *known, const struct campaign_ou
     }
     campaign_put_title(outcome->name, &outcome->story, title);
     for (uint32_t i = 0; i < known->count; i++) {
-        char cause[RUN_STORY_CAUSE_BYTES]; /* the user may have pasted the error with its numbers */
-
-        run_put_cause(known->at[i].text, cause);
-        if (contains(title, known->at[i].text) || contains(outcome->story.cause, cause)) {
+        if (contains(title, known->at[i].text) ||
+            has_cause(&outcome->story, title, known->at[i].text)) {
             return i;
         }
     }

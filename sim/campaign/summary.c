@@ -105,16 +105,18 @@ static void put_timeline(const struct campaign_report *report, const struct camp
 void campaign_kind_print(FILE *out, const struct campaign_report *report,
                          const struct campaign_kind *kind)
 {
+    const bool tested = kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided;
     char room[COMMAND_BYTES];
     struct text command;
 
     if (kind->result != RUN_GOOD) {
-        cli_story_print(out, &kind->story, CLI_STORY_ALL);
+        cli_story_print(out, &kind->story, CLI_STORY_ALL | (tested ? CLI_STORY_NO_GUESS : 0));
     }
-    if (kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided) {
+    if (tested) {
         fprintf(out, "  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");
         campaign_kinds_print(out, kind->needs, " ");
         fputc('\n', out);
+        campaign_needs_explain(out, kind->needs);
     }
     if (kind->file[0] != 0) {
         fprintf(out, "  saved: %s%s\n", kind->file,
@@ -134,7 +136,7 @@ struct campaign_kind *campaign_report_kind(struct campaign_report *report, const
 
     for (uint32_t i = 0; i < report->kind_count; i++) {
         if (strcmp(report->kinds[i].name, name) == 0 &&
-            strcmp(report->kinds[i].story.cause, story->cause) == 0) {
+            campaign_same_group(&report->kinds[i].story, story)) {
             return &report->kinds[i];
         }
     }

@@ -8,6 +8,7 @@
 #include "sim/load/release.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/programs/programs.h"
+#include "sim/report/story.h"
 #include "sim/search/random/kind_words.h"
 #include "sim/search/random/twins_space.h"
 #include "sim/search/shrink/shrink.h"
@@ -328,9 +329,21 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
 const char *campaign_put_title(const char *name, const struct run_story *story,
                                char title[CAMPAIGN_TITLE_BYTES])
 {
-    snprintf(title, CAMPAIGN_TITLE_BYTES, "%s%s%s", name, story->cause[0] == 0 ? "" : ": ",
-             story->cause);
+    struct text text;
+
+    text_init(&text, title, CAMPAIGN_TITLE_BYTES);
+    text_format(&text, "%s%s%s%s%s", name, story->kind[0] == 0 ? "" : ": ", story->kind,
+                story->cause[0] == 0 ? "" : ": ", story->cause);
+    if (story->frame[0] != 0) {
+        text_format(&text, CAMPAIGN_FRAME "%s)", story->frame);
+    }
     return title;
+}
+
+bool campaign_same_group(const struct run_story *one, const struct run_story *other)
+{
+    return strcmp(one->cause, other->cause) == 0 && strcmp(one->kind, other->kind) == 0 &&
+           strcmp(one->frame, other->frame) == 0;
 }
 
 void campaign_died(uint64_t seed, const char *death, struct campaign_outcome *outcome)
@@ -454,12 +467,21 @@ bool campaign_needs(const struct random_ask *ask, struct bytes *text,
             return false;
         }
         if (without.invalid || strcmp(without.name, outcome->name) != 0 ||
-            strcmp(without.story.cause, outcome->story.cause) != 0) {
+            !campaign_same_group(&without.story, &outcome->story)) {
             less.omit &= ~(1ull << kind);
         }
     }
     outcome->needs = kinds & random_kinds_of(&less);
     return true;
+}
+
+void campaign_needs_explain(FILE *out, uint64_t kinds)
+{
+    for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
+        if ((kinds >> kind & 1) != 0) {
+            cli_story_print_need(out, kind_names()[kind]);
+        }
+    }
 }
 
 bool campaign_reach(const struct random_ask *ask, struct bytes *text,

@@ -11,6 +11,7 @@
 
 #define CAMPAIGN_NAME_BYTES    200u
 #define CAMPAIGN_TITLE_BYTES   (CAMPAIGN_NAME_BYTES + RUN_STORY_CAUSE_BYTES + 2)
+#define CAMPAIGN_FRAME         " (top frame: " /* in a title */
 #define CAMPAIGN_WITH_BYTES    1000u
 #define CAMPAIGN_NOTE_BYTES    480u
 #define CAMPAIGN_NEEDS_UNKNOWN UINT64_MAX /* in place of a set of kinds: it was not determined */
@@ -161,5 +162,9 @@ bool campaign_is_byzantine(const struct random_ask *ask);
 bool campaign_kinds_parse(const char *option, const char *list, uint64_t *kinds);
 /* Print a set of kinds, with `between` them; "?" for CAMPAIGN_NEEDS_UNKNOWN. */
 void campaign_kinds_print(FILE *out, uint64_t kinds, const char *between);
+/* Are two failures of one check in the same group? */
+bool campaign_same_group(const struct run_story *one, const struct run_story *other);
+/* Print a line for each of these kinds of faults that many systems exclude. */
+void campaign_needs_explain(FILE *out, uint64_t kinds);
 
 #endif

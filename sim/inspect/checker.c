@@ -21,6 +21,7 @@
 
 #define LIMIT_S    60u
 #define READ_BYTES 4096
+#define TITLE      "^title:"
 
 static struct {
     const char *command;
@@ -103,8 +104,9 @@ static int await(pid_t child)
     return status;
 }
 
-/* The first or the last line of the file that is not blank; it is valid until the next call. */
-static struct span line_of(const char *path, bool last)
+/* The first or the last line of the file that is not blank; it is valid until the next call.
+ * Unless `title` is NULL, lines with TITLE do not count, and it gets the rest of the first. */
+static struct span line_of(const char *path, bool last, struct span *title)
 {
     static uint8_t room[READ_BYTES];
     int file = open(path, O_RDONLY | O_CLOEXEC);
@@ -113,11 +115,16 @@ static struct span line_of(const char *path, bool last)
         pread(file, room, sizeof(room), last && size > READ_BYTES ? size - READ_BYTES : 0);
     struct span found = {0};
 
-    for (ssize_t from = 0, at = 0; at <= len && (last || found.len == 0); at++) {
+    for (ssize_t from = 0, at = 0; at <= len; at++) {
         if (at == len || room[at] == '\n') {
             struct span line = text_trim(span_make(room + from, (size_t)(at - from)));
+            struct span rest;
 
-            found = line.len > 0 ? line : found;
+            if (title != NULL && run_line_contains(line, span_text(TITLE), &rest)) {
+                *title = title->len > 0 ? *title : text_trim(rest);
+            } else if (line.len > 0 && (last || found.len == 0)) {
+                found = line;
+            }
             from = at + 1;
         }
     }
@@ -129,16 +136,24 @@ static struct span line_of(const char *path, bool last)
 
 /* A script that dies of an uncaught error exits with 1 too, but prints only to its standard
  * error. */
-static enum run_result conclude(const struct place *place, int status, struct text *why)
+static enum run_result conclude(struct run *run, const struct place *place, int status,
+                                struct text *why)
 {
     bool finding = status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == 1;
-    struct span line = line_of(place->out, false);
+    struct span title = {0};
+    struct span line = line_of(place->out, false, &title);
 
     if (status == 0) {
         return RUN_GOOD;
     }
-    if (finding && line.len > 0) {
-        run_put_printable(line, why);
+    if (finding && line.len + title.len > 0) {
+        char room[RUN_STORY_CAUSE_BYTES];
+        struct text kind;
+
+        text_init(&kind, room, sizeof(room));
+        run_put_printable(title, &kind);
+        guest_explain(run_face(run), RUN_CHECKER, room, SIM_NONE);
+        run_put_printable(line.len > 0 ? line : title, why);
         return RUN_VIOLATED;
     }
     if (status == -1) {
@@ -149,7 +164,7 @@ static enum run_result conclude(const struct place *place, int status, struct te
         text_format(why, "the checker has failed with exit code %d%s", WEXITSTATUS(status),
                     finding ? " and no message on its standard output" : "; a finding needs 1");
     }
-    line = line_of(place->errors, true);
+    line = line_of(place->errors, true, NULL);
     text_str(why, line.len > 0 ? ": " : "");
     run_put_printable(line, why);
     return RUN_INVALID;
@@ -168,7 +183,7 @@ static enum run_result judge(struct run *run, struct text *why)
     if (folder_write(run, place.world, why)) {
         error = start(&place, &child);
         if (error == 0) {
-            result = conclude(&place, await(child), why);
+            result = conclude(run, &place, await(child), why);
         } else {
             text_format(why, "the checker cannot be started: %s: %s", checker.words[0],
                         pipe_exec_remedy(checker.words[0], error));

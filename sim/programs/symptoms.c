@@ -282,3 +282,124 @@ void symptom_put_without_numbers(struct span words, struct text *text)
         after_number = number;
     }
 }
+
+/* The line from the first letter after its time of day on, or else all of it. */
+static struct span after_timestamp(struct span line)
+{
+    size_t at = 0;
+
+    while (at < line.len && !has_at(line, at, "##:##:##")) {
+        at++;
+    }
+    while (at < line.len &&
+           (!is_word_byte(line.at[at]) || is_digit(line.at[at]) || line.at[at] == 'Z')) {
+        at++;
+    }
+    return at == line.len ? line : span_make(line.at + at, line.len - at);
+}
+
+bool symptom_repeats(struct span one, struct span other)
+{
+    char rooms[2][EXAMINED_BYTES];
+    struct text text;
+
+    text_init(&text, rooms[0], EXAMINED_BYTES);
+    symptom_put_without_numbers(one, &text);
+    text_init(&text, rooms[1], EXAMINED_BYTES);
+    symptom_put_without_numbers(other, &text);
+    return strcmp(rooms[0], rooms[1]) == 0 &&
+           (span_equal(after_timestamp(one), after_timestamp(other)) ||
+            symptom_rank(one, span_text("")) >= RANK_ERROR);
+}
+
+/* ---- stack traces ---- */
+
+bool symptom_begins_trace(struct span line)
+{
+    const enum symptom symptom = symptom_of(line);
+
+    return symptom == SYMPTOM_GO_PANIC || symptom == SYMPTOM_RUST_PANIC ||
+           symptom == SYMPTOM_GO_RACE || has(line, "^fatal error: ") ||
+           (has(line, "ERROR: ") && has(line, "Sanitizer: "));
+}
+
+/* The word that begins at `at`, up to a blank or an opening parenthesis. */
+static struct span name_at(struct span line, size_t at)
+{
+    size_t end = at;
+
+    while (end < line.len && line.at[end] != ' ' && line.at[end] != '(') {
+        end++;
+    }
+    return span_make(line.at + at, end - at);
+}
+
+/* "main.(*log).apply(0x0, {0xc0, 0x2})" */
+static struct span go_function(struct span line)
+{
+    for (size_t at = 1; at < line.len && line.at[at] != ' '; at++) {
+        if (line.at[at] == '(' && line.at[at - 1] != '.') {
+            return span_make(line.at, memchr(line.at, '.', at) == NULL ? 0 : at);
+        }
+    }
+    return span_text("");
+}
+
+/* "thread 'main' panicked at src/log.rs:12:5:". Before Rust 1.73, the message came first. */
+static struct span rust_place(struct span line)
+{
+    size_t at = line.len;
+    struct span place;
+
+    while (at > 0 && line.at[at - 1] != ' ') {
+        at--;
+    }
+    place = span_make(line.at + at, line.len - at - (line.at[line.len - 1] == ':' ? 1 : 0));
+    return has(place, ".rs:#") ? place : span_text("");
+}
+
+struct span symptom_frame(struct span line)
+{
+    static const char *const foreign[] = {"^runtime.",
+                                          "^runtime/",
+                                          "^internal/",
+                                          "^log.",
+                                          "^log/",
+                                          "^sync.",
+                                          "^sync/",
+                                          "^reflect.",
+                                          "^bytes.",
+                                          "^strings.",
+                                          "^bufio.",
+                                          "^sort.",
+                                          "^slices.",
+                                          "^container/",
+                                          "^encoding/",
+                                          "^math/",
+                                          "^time.",
+                                          "^go.uber.org/zap",
+                                          "^github.com/sirupsen/logrus",
+                                          "^github.com/rs/zerolog",
+                                          ".Panic",
+                                          ".Fatal",
+                                          "^/rustc/",
+                                          "^library/",
+                                          "^__",
+                                          "^operator"};
+    struct span frame = span_text("");
+
+    line = text_trim(line);
+    if (symptom_of(line) == SYMPTOM_RUST_PANIC) {
+        frame = rust_place(line);
+    } else if (line.len > 0 && line.at[0] == '#') { /* "#0 0x55 in apply log.c:12" */
+        for (size_t at = 0; at < line.len && frame.len == 0 && !has(line, "libsanitizer"); at++) {
+            frame = has_at(line, at, " in ") ? name_at(line, at + 4) : frame;
+        }
+    } else {
+        frame = go_function(line);
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(foreign); i++) {
+        frame.len = has(frame, foreign[i]) ? 0 : frame.len;
+    }
+    return frame;
+}

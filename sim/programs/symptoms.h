@@ -43,5 +43,13 @@ void symptom_put_message(struct span line, struct text *text);
 /* Append the text with N in the place of each word that has a digit. Such words at its start, which
  * are mostly a timestamp, are left out. */
 void symptom_put_without_numbers(struct span words, struct text *text);
+/* Do two lines differ only in their timestamps, or two errors only in their numbers? */
+bool symptom_repeats(struct span one, struct span other);
+
+/* Does a stack trace of a crash follow this line? */
+bool symptom_begins_trace(struct span line);
+/* The function in this line of a trace of Go or of a sanitizer, or the place of a Rust panic. It is
+ * empty for other lines, and for the code of runtimes, standard libraries and loggers. */
+struct span symptom_frame(struct span line);
 
 #endif

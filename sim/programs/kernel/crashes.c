@@ -4,6 +4,8 @@
  * what each process writes to its standard error, wherever that leads. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "sim/programs/layer/layer.h"
+
 #include <signal.h>
 #include <sys/wait.h>
 
@@ -19,6 +21,10 @@ static void crash_report(struct kernel *kernel, const struct process *process,
 {
     const bool last = code != 0 && &process->link == kernel->processes.next;
 
+    guest_crashes_in(kernel->run, kernel->number,
+                     process->errors.frame[0] != 0 || code == 0
+                         ? process->errors.frame
+                         : tracer_crash_frame(kernel->tracer));
     fx_trace(kernel->fx, PROGRAM_TRACE_CRASH, crash, code, last,
              span_text(process->errors.symptom_line));
 }
@@ -31,6 +37,11 @@ static void errors_end_line(struct kernel *kernel, struct process *process)
     struct text text;
 
     errors->len = 0;
+    if (errors->in_trace || symptom_begins_trace(line)) {
+        text_init(&text, errors->frame, sizeof(errors->frame));
+        text_span(&text, symptom_frame(line));
+        errors->in_trace = text.len == 0;
+    }
     if (symptom > errors->symptom || (symptom == errors->symptom && symptom != SYMPTOM_NONE)) {
         errors->symptom = symptom;
         text_init(&text, errors->symptom_line, sizeof(errors->symptom_line));

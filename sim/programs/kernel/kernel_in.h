@@ -104,8 +104,10 @@ struct process_errors {
     size_t len;
     enum symptom symptom; /* the worst one so far */
     char symptom_line[240];
-    uint64_t fault_ns;               /* when it has last caught SIGSEGV or SIGBUS; 0: never */
-    struct {                         /* a thread that is in its handler of a crash */
+    bool in_trace;     /* it prints a stack trace, which has had no frame of its own code yet */
+    char frame[160];   /* the first such frame of its last trace */
+    uint64_t fault_ns; /* when it has last caught SIGSEGV or SIGBUS; 0: never */
+    struct {           /* a thread that is in its handler of a crash */
         const struct thread *thread; /* only compared, since it may have ended */
         int signal;                  /* 0: there is none */
         uint64_t since_ns;

@@ -13,7 +13,8 @@
 /* ---- the programs involved ---- */
 
 /* Those that the failure names. The checks of a service name its clients, but judge its servers. */
-static struct guest_set involved(const struct run *run, const struct run_found *found)
+static struct guest_set involved(const struct run *run, const struct run_found *found,
+                                 uint32_t blamed)
 {
     bool of_servers = run->scenario->guest->service != NULL;
     struct guest_set named = {0};
@@ -30,7 +31,8 @@ static struct guest_set involved(const struct run *run, const struct run_found *
         if (guest_set_count(&all) < INVOLVED_MAX) {
             guest_set_add(&all, p);
         }
-        if ((p == found->process || run_text_names(found->why, run_process_name(run, p))) &&
+        if ((p == found->process || p == blamed ||
+             run_text_names(found->why, run_process_name(run, p))) &&
             guest_set_count(&named) < INVOLVED_MAX) {
             guest_set_add(&named, p);
         }
@@ -184,6 +186,8 @@ static void tell_cause(const struct run *run, const struct run_found *found,
     if (output_of(run)->has_culprit) {
         memcpy(story->cause, output_of(run)->cause, sizeof(story->cause));
         memcpy(story->details, output_of(run)->details, sizeof(story->details));
+        text_init(&message, story->frame, sizeof(story->frame));
+        run_put_printable(exits_of(run)->frame, &message);
     } else if (number != 0 &&
                scenario->guest->conditions[scenario->lines[found->line - 1].condition.index].ask ==
                    output_ask_printed) {
@@ -239,10 +243,21 @@ void blame_suspect(const struct run *run, const struct run_found *found, uint32_
     }
 }
 
+static uint32_t blamed_of(const struct run *run, const struct run_story *story)
+{
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        if (strcmp(run_process_name(run, p), story->process) == 0) {
+            return p;
+        }
+    }
+    return SIM_NONE;
+}
+
 void blame_tell(struct run *run, const struct run_report *report, const struct run_found *found,
                 struct run_story *story)
 {
-    const struct guest_set who = involved(run, found);
+    const uint32_t blamed = blamed_of(run, story);
+    const struct guest_set who = involved(run, found, blamed);
     const char *blame;
     struct text text;
 
@@ -250,6 +265,9 @@ void blame_tell(struct run *run, const struct run_report *report, const struct r
     tell_cause(run, found, story);
     output_quote(run, cited_by(run, found), &who,
                  follows_ids(run, found) ? find_id(found->why) : (struct span){0}, story);
+    if (blamed != SIM_NONE && sim_is_program(run->sim, blamed)) {
+        output_quote_first_error(run, blamed, story);
+    }
     blame = found->line == 0 ? blame_check(run, found, &who, story)
                              : blame_line(run, &run->scenario->lines[found->line - 1], &who, story);
     blame = run_tell_refusals(run, report, &who, story) ? "" : blame;

@@ -20,6 +20,9 @@ static void hurt(struct run *run, uint32_t process, bool corrupt)
 {
     struct run_life *life = &exits_of(run)->lives[process];
 
+    if (!life->now.hurt && life->failure.at_us == 0) {
+        life->first_hurt_us = sim_now(run->sim);
+    }
     life->now.hurt = true;
     life->now.corrupt = life->now.corrupt || corrupt;
     life->now.hurt_us = sim_now(run->sim);

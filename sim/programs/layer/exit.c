@@ -45,6 +45,9 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
         output_of(run)->cited = end->error.cited;
         exits_of(run)->advice = advice;
         exits_of(run)->crashed = end->crash != CRASH_NONE;
+        exits_of(run)->frame = end->crash == CRASH_NONE
+                                   ? (struct span){0}
+                                   : exits_of(run)->lives[end->process].now.frame;
     }
     guest_fail_by(run->face, OUTPUT_EXIT_CHECK, end->process,
                   end->error.words[0] != 0 ? end->error.words : end->how, span_text(room));
@@ -151,7 +154,7 @@ static void try_again(struct run *run, const struct end *end)
     const bool early = evidence_faults(run_evidence(run)) == 0;
 
     exits_of(run)->lives[end->process].failed_early |= early;
-    run_note_failed_start(run, end->process);
+    run_note_failed_start(run, end->process, end->error.cited);
     if (!run_restart(run, end->process, true)) {
         report_failed_starts(run, end, early);
     } else if (!is_supervised(run, end) && !end->announced) {
@@ -315,6 +318,12 @@ static void judge(struct run *run, struct end *end, struct span symptom)
         row++;
     }
     rule[row].result(run, end);
+}
+
+void guest_crashes_in(struct guest_run *run, uint32_t process, const char *frame)
+{
+    exits_of(run_of(run))->lives[process].now.frame =
+        bump_copy(&run_of(run)->bump, span_text(frame));
 }
 
 void run_take_crash(struct run *run, uint32_t process, const struct effect *trace)

@@ -23,6 +23,7 @@ struct run_life {
         uint64_t paused_us;        /* when its last pause began */
         enum program_crash crash;  /* of its first process, which is about to end */
         struct span symptom;       /* the line that has shown that; may be empty */
+        struct span frame;         /* see guest_crashes_in */
         struct life_ports awaited; /* see guest_awaits_connections */
         uint32_t announcement;     /* the entry of intended-exit= that has explained an end, or 0 */
         uint64_t announced_us;     /* when it first did */
@@ -37,9 +38,11 @@ struct run_life {
     struct corruption *corruptions;
     struct {            /* its first failed start without an excuse since it has last served */
         uint64_t at_us; /* of the exit; 0: there is none */
+        struct run_cited cited; /* its error */
     } failure;
-    uint32_t failed_starts;      /* in a row */
-    uint64_t failing_us;         /* when the first of those began */
+    uint64_t first_hurt_us; /* in its last life with a disk error or corruption, before `failure` */
+    uint32_t failed_starts; /* in a row */
+    uint64_t failing_us;    /* when the first of those began */
     uint64_t longest_failure_us; /* how long such a start has lasted */
     uint64_t probation_us;       /* how long it must run after its last error exit; 0: it has */
     bool abandoned;              /* it keeps refusing corrupt files */
@@ -53,6 +56,7 @@ struct run_exits {
     bool watches_servers;   /* see guest_watch_servers */
     bool crashed;           /* the finding is about a crash */
     const char *advice;     /* for a finding about an exit */
+    struct span frame;      /* of that crash */
     uint64_t recovery_us;
 };
 
@@ -102,7 +106,7 @@ void run_watchdog_review(struct run *run, uint32_t process);
 /* Have its last starts failed, and has it not run for clearly longer since then? */
 bool run_keeps_failing(const struct run *run, uint32_t process);
 /* A start has failed without an excuse. After the recovery time, go to the repairs. */
-void run_note_failed_start(struct run *run, uint32_t process);
+void run_note_failed_start(struct run *run, uint32_t process, struct run_cited error);
 /* A supervised server has exited with an error, and may do so after each start. */
 void run_begin_probation(struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);

@@ -67,6 +67,8 @@ void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *wo
 
 /* Send SIGTERM to a program. Its exit is then no violation. */
 void guest_terminate(struct guest_run *run, uint32_t process);
+/* A process of the program crashes. `frame` is the top one in its own code, or empty. */
+void guest_crashes_in(struct guest_run *run, uint32_t process, const char *frame);
 /* A call of the program has met an injected disk error. */
 void guest_disk_has_failed(struct guest_run *run, uint32_t process);
 /* The program opens or reads the file with this number (struct sim_file_status). */

@@ -135,6 +135,8 @@ const struct sim_unsupported *output_find_named(const struct run *run, uint32_t 
  * If `id` is not empty, they end soon after its last mention. */
 void output_quote(const struct run *run, struct run_cited cited, const struct guest_set *who,
                   struct span id, struct run_story *story);
+/* Set the first error of the story, which must have its faults. */
+void output_quote_first_error(const struct run *run, uint32_t process, struct run_story *story);
 
 /* ---- ids.c ---- */
 /* Does the line match a pattern of `finished`, `once`, `agree` or `advanced`? */

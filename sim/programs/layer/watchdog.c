@@ -132,13 +132,14 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
 }
 
 /* A server may well refuse to start while it can reach no other. */
-void run_note_failed_start(struct run *run, uint32_t process)
+void run_note_failed_start(struct run *run, uint32_t process, struct run_cited error)
 {
     struct run_life *life = &exits_of(run)->lives[process];
     const struct guest_set cut = run_cut_servers(run, process);
 
     if (life->failure.at_us == 0) {
         life->failure.at_us = sim_now(run->sim);
+        life->failure.cited = error;
     }
     if (sim_now(run->sim) < life->failure.at_us + exits_of(run)->recovery_us ||
         process >= run->server_count || !guest_has_watchdog(run->face) ||

@@ -34,10 +34,19 @@ static void put_complaint(const char *why, struct text *name)
     }
 }
 
+/* The checker's own title, or an empty text. */
+static const char *title_of(const struct run_report *report)
+{
+    return report->found && report->story != NULL && strcmp(report->finding.check, RUN_CHECKER) == 0
+               ? report->story->kind
+               : "";
+}
+
 void shrink_name(const struct scenario *scenario, const struct run_report *report,
                  struct text *name)
 {
-    if (report->found && strcmp(report->finding.check, RUN_CHECKER) == 0) {
+    if (report->found && strcmp(report->finding.check, RUN_CHECKER) == 0 &&
+        title_of(report)[0] == 0) {
         put_complaint(report->finding.why, name);
         return;
     }
@@ -99,7 +108,9 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
     text_init(&text, signature->words, sizeof(signature->words));
     shrink_name(scenario, report, &text);
     text_init(&text, signature->why, sizeof(signature->why));
-    text_str(&text, report->story == NULL ? "" : report->story->cause);
+    if (report->story != NULL) {
+        text_format(&text, "%s%s%s", title_of(report), report->story->frame, report->story->cause);
+    }
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
             const struct run_verdict *verdict = &report->verdicts[i];
