@@ -199,6 +199,27 @@ static void put_data(struct plot *plot)
     }
 }
 
+/* Show the conflicting operations of the last seconds. Earlier ones get only a label. */
+static void choose_conflict(struct plot *plot, const struct run_story *story)
+{
+    uint64_t from_us = story->at_us;
+    uint64_t margin_us;
+
+    for (uint32_t i = 0; i < story->conflict_count; i++) {
+        const struct run_story_conflict *op = &story->conflicts[i];
+
+        if (op->client[0] != 0 && op->from_us < from_us &&
+            op->from_us + 2ull * PLOT_LONG_US > story->at_us) {
+            from_us = op->from_us;
+        }
+    }
+    margin_us = (story->at_us - from_us) / 8 + PLOT_BEFORE_US / 8;
+    plot->from_us = from_us > 2 * margin_us ? from_us - 2 * margin_us : 0;
+    if (story->at_us + margin_us < plot->to_us) {
+        plot->to_us = story->at_us + margin_us;
+    }
+}
+
 /* Choose the time range to draw if the user gave none. */
 static void choose_part(struct plot *plot)
 {
@@ -211,6 +232,10 @@ static void choose_part(struct plot *plot)
 
     plot->from_us = 0;
     plot->to_us = plot->report->sim_us;
+    if (story != NULL && story->conflict_count > 0 && plot->to_us > PLOT_BEFORE_US) {
+        choose_conflict(plot, story);
+        return;
+    }
     if (found->check != NULL && plot->to_us > PLOT_LONG_US) {
         plot->from_us = found->from_us > before_us ? found->from_us - before_us : 0;
         plot->to_us = found->to_us + after_us < plot->to_us ? found->to_us + after_us : plot->to_us;

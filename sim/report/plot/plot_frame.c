@@ -1,6 +1,8 @@
 #include "base/strings.h"
 #include "sim/report/plot/plot_in.h"
 
+#include "sim/runner/builtin.h"
+
 /* ---- writing ---- */
 
 void plot_put(struct plot *plot, const char *text)
@@ -164,6 +166,8 @@ static void first_sentence(const struct scenario *scenario, struct text *text)
 
 static void put_found(const struct run_found *found, struct text *text)
 {
+    size_t bare;
+
     text_str(text, strcmp(found->check, "progress") == 0      ? "No progress"
                    : strcmp(found->check, "expectation") == 0 ? "Expectation failed"
                                                               : "Violation");
@@ -172,9 +176,14 @@ static void put_found(const struct run_found *found, struct text *text)
     text_char(text, '.');
     text_padded(text, (int64_t)(found->at_us % 1000000 / 1000), 3);
     text_str(text, " s: ");
+    bare = text->len;
     text_str(text, found->why);
     if (text->cut) {
         cut_title(text);
+    }
+    if (text->len < bare) { /* the reason has no clause that fits */
+        text_str(text, ": ");
+        run_put_printable(span_text(found->why), text);
     }
 }
 

@@ -1,5 +1,6 @@
 #include "sim/report/plot/plot_in.h"
 
+#include "base/array.h"
 #include "sim/runner/builtin.h"
 
 #define CITED_BYTES  90u
@@ -35,6 +36,17 @@ static void put_line(struct plot *plot, uint64_t us, int64_t low, int64_t high, 
     plot_put(plot, " nohead ");
     plot_put(plot, style);
     plot_put(plot, "\n");
+}
+
+static void put_point(struct plot *plot, uint64_t us, uint32_t process, const char *style)
+{
+    plot_put(plot, "set label \"\" at ");
+    plot_put_seconds(plot, us);
+    plot_put(plot, ",");
+    plot_put_milli(plot, plot_lane(plot, process));
+    plot_put(plot, " point ");
+    plot_put(plot, style);
+    plot_put(plot, " front\n");
 }
 
 /* ---- faults of the network: shaded spans, and labels above the lanes ---- */
@@ -109,11 +121,8 @@ static void put_found(struct plot *plot)
               span_text(strcmp(found->check, "progress") == 0 ? "no progress" : "violation"),
               PLOT_FAULT_COLOUR);
     if (found->process < plot->lanes) {
-        plot_put(plot, "set label \"\" at ");
-        plot_put_seconds(plot, found->at_us);
-        plot_put(plot, ",");
-        plot_put_milli(plot, plot_lane(plot, found->process));
-        plot_put(plot, " point pt 6 ps 2 lw 2.5 lc rgb '" PLOT_FAULT_COLOUR "' front\n");
+        put_point(plot, found->at_us, found->process,
+                  "pt 6 ps 2 lw 2.5 lc rgb '" PLOT_FAULT_COLOUR "'");
     }
 }
 
@@ -162,6 +171,24 @@ static bool op_above(const struct plot *plot, const struct run_tick *tick)
     return false;
 }
 
+/* Would the label of a printed line cover it? That label mostly ends at the right edge. */
+static bool cited_above(const struct plot *plot, const struct run_tick *tick)
+{
+    const struct run_story *story = plot->report->story;
+
+    for (uint32_t i = 0; story != NULL && i < story->line_count; i++) {
+        const struct run_story_line *line = &story->lines[i];
+        const uint64_t px = plot_text_px(span_make(line->text, strnlen(line->text, CITED_BYTES))) +
+                            plot_text_px(span_text(tick->words));
+
+        if (line->cited && strcmp(line->process, run_process_name(plot->run, tick->process)) == 0 &&
+            tick->at_us < line->at_us && tick->at_us + plot_px_us(plot, px) > line->at_us) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_lane_ticks(struct plot *plot)
 {
     const struct run_record *record = plot->report->record;
@@ -178,7 +205,10 @@ static void put_lane_ticks(struct plot *plot)
             continue;
         }
         /* Above the lane or below it: operations of clients are above their lane. */
-        row = client || ends[tick->process][0] > tick->at_us || op_above(plot, tick) ? 1 : 0;
+        row = client || ends[tick->process][0] > tick->at_us || op_above(plot, tick) ||
+                      cited_above(plot, tick)
+                  ? 1
+                  : 0;
         if (ends[tick->process][row] > tick->at_us) {
             continue; /* no room: the bar shows it, too */
         }
@@ -222,6 +252,56 @@ static void put_cited_words(const struct run_story_line *line, struct text *word
     }
 }
 
+/* plot->lanes if no process has this name. */
+static uint32_t lane_named(const struct plot *plot, const char *name)
+{
+    uint32_t p = 0;
+
+    while (p < plot->lanes && strcmp(run_process_name(plot->run, p), name) != 0) {
+        p++;
+    }
+    return p;
+}
+
+/* Label each conflicting operation at its end, and join it to the server that has answered. */
+static void put_conflicts(struct plot *plot)
+{
+    static const int64_t rows[] = {400, 20, -190, -400};
+    const struct run_story *story = plot->report->story;
+    uint8_t used[GUEST_PROCESS_MAX] = {0};
+
+    for (uint32_t i = 0; story != NULL && i < story->conflict_count; i++) {
+        const struct run_story_conflict *op = &story->conflicts[i];
+        const uint64_t at_us = op->to_us == 0 ? op->from_us : op->to_us;
+        const uint32_t client = lane_named(plot, op->client);
+        const uint32_t server = lane_named(plot, op->server);
+        char room[sizeof(*op)];
+        struct text words;
+        int64_t y;
+
+        if (client == plot->lanes || op->from_us > plot->to_us ||
+            used[client] == ARRAY_COUNT(rows)) {
+            continue;
+        }
+        y = plot_lane(plot, client) + rows[used[client]++];
+        text_init(&words, room, CITED_BYTES);
+        if (at_us < plot->from_us) {
+            text_str(&words, "earlier, at ");
+            run_put_seconds(at_us, &words);
+            text_str(&words, ": ");
+        }
+        run_put_printable(span_text(op->words), &words);
+        words.room = sizeof(room);
+        text_format(&words, "%s%s", op->answer[0] == 0 ? "" : ", ", op->answer);
+        if (server < plot->lanes && plot_shows(plot, at_us)) {
+            put_line(plot, at_us, y, plot_lane(plot, server),
+                     "lc rgb '" CITED_COLOUR "' lw 2 front");
+            put_point(plot, at_us, server, "pt 7 ps 1.2 lc rgb '" CITED_COLOUR "'");
+        }
+        put_label(plot, plot_clip(plot, at_us), y, span_text(room), CITED_COLOUR);
+    }
+}
+
 /* The printed lines on which the finding rests. A second one of a process goes onto its lane. */
 static void put_cited(struct plot *plot)
 {
@@ -232,12 +312,9 @@ static void put_cited(struct plot *plot)
         const struct run_story_line *line = &story->lines[i];
         char room[CITED_BYTES];
         struct text words;
-        uint32_t p = 0;
+        const uint32_t p = lane_named(plot, line->process);
         int64_t y;
 
-        while (p < plot->lanes && strcmp(run_process_name(plot->run, p), line->process) != 0) {
-            p++;
-        }
         if (!line->cited || p == plot->lanes || !plot_shows(plot, line->at_us)) {
             continue;
         }
@@ -259,4 +336,5 @@ void plot_marks(struct plot *plot)
     put_op_labels(plot);
     put_found(plot);
     put_cited(plot);
+    put_conflicts(plot);
 }

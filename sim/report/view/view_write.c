@@ -177,6 +177,23 @@ static void put_verdicts(struct json *json, const struct run_report *report)
     json_list_end(json);
 }
 
+static void put_conflicts(struct json *json, const struct run_story *story)
+{
+    json_put_list(json, "conflicts");
+    for (uint32_t i = 0; i < story->conflict_count; i++) {
+        const struct run_story_conflict *op = &story->conflicts[i];
+
+        json_put_map(json, NULL);
+        put_time(json, "at", op->to_us == 0 ? op->from_us : op->to_us);
+        json_put_str(json, "client", op->client);
+        json_put_str(json, "server", op->server);
+        json_put_str(json, "text", op->words);
+        json_put_str(json, "answer", op->answer);
+        json_map_end(json);
+    }
+    json_list_end(json);
+}
+
 static void put_found(struct json *json, const struct run_report *report)
 {
     struct run_found found;
@@ -193,6 +210,9 @@ static void put_found(struct json *json, const struct run_report *report)
     put_time(json, "to", found.to_us);
     json_put_i64(json, "process", found.process >= GUEST_PROCESS_MAX ? -1 : (int64_t)found.process);
     json_put_u64(json, "line", found.line);
+    if (report->story != NULL && report->story->conflict_count > 0) {
+        put_conflicts(json, report->story);
+    }
     json_map_end(json);
 }
 

@@ -12,18 +12,8 @@ function firstSight(run) {
         return {words: tr`The run has no events.`, focus: NONE, others: [], seen: []};
     }
     const end = heldWords(run);
-    return atLastFault(run, sightOfFinding(run)) ?? sightOfEquivocation(run, end) ?? sightOfLeaders(run, end) ?? sightOfFault(run, end) ??
+    return sightOfFinding(run) ?? sightOfEquivocation(run, end) ?? sightOfLeaders(run, end) ?? sightOfFault(run, end) ??
         sightOfOutcome(run, end);
-}
-
-/** The steps of an unmodified program are opaque, so its finding opens at the last fault before it.
- * @param {Run} run @param {Sight | null} sight @returns {Sight | null} */
-function atLastFault(run, sight) {
-    if (!sight || run.recording.likely_at !== undefined || run.seek(-1, 1, i => run.code(i) === 'sim.output') < 0) {
-        return sight;
-    }
-    const fault = run.seek(sight.focus, -1, i => isFault(run, i) && !endsFault(run, i) && run.code(i) === 'sim.fault');
-    return fault === sight.focus ? sight : {words: sight.words, focus: fault, others: [sight.focus, ...sight.others], seen: []};
 }
 
 /** The outcome of a run without a finding, with a leading space. @param {Run} run */
@@ -58,8 +48,9 @@ function sightOfFinding(run) {
         const after = run.firstAt(likely + 1), fault = run.seek(after, -1, i => run.time[i] < likely || isFault(run, i) && !endsFault(run, i));
         const last = run.seek(after, -1, i => run.isStop(i) && run.who[i] >= 0);
         const turn = run.time[fault] === run.time[last] && isFault(run, fault) ? fault : run.step[last];
-        return {words: tr`${words} It became likely at ${clock(likely)}: ${faultWords(run, turn)}.`, focus: turn, others: [focus, ...others],
-            seen: [...run.chain(turn), focus]};
+        const both = tr`${words} It became likely at ${clock(likely)}: ${faultWords(run, turn)}.`;
+        return finding.conflicts ? {words: both, focus, others, seen: [...others, turn]} :
+            {words: both, focus: turn, others: [focus, ...others], seen: [...run.chain(turn), focus]};
     }
     return {words, focus, others, seen: [...others, ...run.chain(focus)]};
 }

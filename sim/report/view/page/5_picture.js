@@ -173,6 +173,7 @@ class Picture {
         this.run.processes.forEach((process, lane) => this.drawBars(lane, process.client, look.now));
         const arrows = this.arrows(look);
         this.drawArrows(arrows);
+        drawConflicts(this);
         this.run.processes.forEach((process, lane) => this.drawOperations(lane));
         this.drawFaults();
         drawChance(this);
