@@ -1,12 +1,53 @@
 #!/usr/bin/python3
 """Tests what a finding says, when it comes, and its group. usage: explained.py PROGRAM [CHECK...]"""
+import re
 from pathlib import Path
 
-from harness import main, objects, sim
+from harness import PYTHON, execute, main, objects, sim
 from support.checks import check, expect, expect_text
 
 STARTS_ONCE = '[ -e $1/began ] && { echo "fatal: bad log"; exit 1; }; touch $1/began; exec sleep 999'
 REPAIRS = 'heal\n repair all\n start all'
+# A set without replication or files. With an argument, the client ignores `dest`.
+SERVER = '''import json, socket
+values, listener = [], socket.create_server(('', 7000))
+while True:
+    with listener.accept()[0] as peer:
+        body = json.loads(peer.recv(999))
+        values += [body['element']] if body['type'] == 'add' else []
+        reply = {'type': body['type'] + '_ok', 'in_reply_to': body['msg_id']}
+        peer.sendall(json.dumps({'body': reply | ({'value': values} if body['type'] == 'read' else {})}).encode())
+'''
+CLIENT = '''import json, socket, sys
+for message in map(json.loads, sys.stdin):
+    with socket.create_connection(((sys.argv + [message['dest']])[1], 7000)) as peer:
+        peer.sendall(json.dumps(message['body']).encode())
+        print(peer.recv(999).decode(), flush=True)
+'''
+CRASHES = '''#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#define APART __attribute__((noinline))
+char *volatile nothing;
+APART int reads(void) { return *nothing; }
+APART int measures(void) { return strlen(nothing) + 1; }
+APART int aborts(void) { abort(); }
+APART int calls(void) { return ((int (*)(void))nothing)() + 1; }
+APART int handled(void) { signal(SIGSEGV, _exit); return *nothing; }
+int main(int count, char **words) {
+    char how = *words[1];
+    return 1 + (how == 'r' ? reads() : how == 'm' ? measures() : how == 'a' ? aborts() :
+                how == 'c' ? calls() : handled());
+}
+'''
+GO_PANIC = '''panic: index 7 is out of range
+goroutine 1 [running]:
+panic({0x46, 0x4c})
+\t/go/src/runtime/panic.go:987 +0x3bb
+go.uber.org/zap.(*Logger).check(0x0)
+main.(*log).%s(0x0, {0x1, 0x2})
+main.main()'''
 
 
 def run(lines, *words, node='exec sleep 999', cluster='', code=1):
@@ -34,4 +75,103 @@ def lost_world():
         expect(f'nothing is skipped in\n{lines}', told(lines)['at'] > 40, True)
 
 
-main([lost_world])
+def search(node, *words, seeds='1..1', code=1):
+    Path('node.sh').write_text(node + '\n')
+    Path('base.scn').write_text('cluster programs nodes=1\nwarmup 0s\nrun 2s\n')
+    return sim('fuzz', 'base.scn', '--profile', 'quiet', '--seeds', seeds, '--program', 'node=sh node.sh', *words,
+               code=code)
+
+
+def titles(output):
+    return sorted(re.findall(r'(?m)^seed \d+ violates (.*)(?<!, too)$', output))
+
+
+def servers_of_operations():
+    def told(faults, server, *words):
+        return story(f'client c1 server=n1\nclient c2 server=n2\nat 1s c1 add 7\n{faults}\nat 30s c2 read\nrun 31s',
+                     '--program', f'client={PYTHON} -IS client.py', '--program', f'c2={PYTHON} -IS client.py {server}',
+                     '--program', 'n2=sleep 99', *words, node=f'exec {PYTHON} -IS server.py', cluster='service=set')
+
+    Path('server.py').write_text(SERVER)
+    Path('client.py').write_text(CLIENT)
+    found = told('at 3100ms cut n3 <-> all', 'n3', '--plot', 'plot.svg', '--view', 'page.json')
+    expect('the servers', [op['server'] for op in found['conflicts']], ['n1', 'n3'])
+    expect('the group and the blame', (found['kind'], found['process']), ('stale read', 'n3'))
+    for file in 'plot.svg', 'page.json':
+        expect_text(file, Path(file).read_text(), r'(?s)c1 add 7.{,30} by n1.* by n3 \(.{,20}cut off since 3\.100s')
+    found = told('at 2s crash n1 for 1s\nevery 1s pause n1 for 1ms', 'n1')
+    expect('the fault after the write', found['faults'][0]['text'], 'crash n1 for 1s')
+    expect('the group after a restart', found['kind'], 'lost write')
+    expect('the states at each time', ['restarted' in op['answer'] for op in found['conflicts']], [False, True])
+
+
+def chosen_faults():
+    node = ('echo "error: no peer 1"; sleep 2; echo "error: no peer 2"; echo x 2>&- >$1/log && exec sleep 99\n'
+            'echo "error: short write"; seq 9; for i in $(seq 10 29); do echo "10:00:$i stuck"; done\n'
+            'sleep 9; kill -SEGV $$')
+    lines = 'twin n3\nat 1s full n1\nat 3s repair n1\nevery 100ms pause n2 for 1ms\nrun 20s'
+    found = story(lines, node=node, cluster='tolerates=1')
+    texts = [fault['text'] for fault in found['faults']]
+    check(texts[0].startswith('twin n3') and texts[1] == 'full n1 (until 3.000s)', f'the faults: {texts}')
+    expect('the first error', found['first_error'][0]['text'], 'error: short write')
+    expect('the repeats', [line['repeats'] for line in found['output'] if 'stuck' in line['text']], [19])
+
+
+def power_losses():
+    node = 'cd $1; echo 1 | tee wal safe old >/dev/null; sync wal safe old .; echo 2345 >>wal; rm old; : >new; sleep 99'
+    output = run('at 1s crash n1 disk=lose-unsynced\nwithin 1s expect n1 is up', node=node)
+    for loss in 'wal lost 5 of 5', 'new vanished', 'old is back':
+        expect_text('the losses', output, loss)
+    check('safe' not in output and '--omit' not in output, output)
+    for fault in 'lie-fsync', 'freeze-clock':
+        output = run(f'at 500ms {fault} n1\nat 2s crash n1 power\nwithin 1s expect n1 is up', node='sleep 1;' + node)
+        expect('the unusual faults', re.findall(r'--omit (\S+)', output), [fault])
+
+
+def needed_fault():
+    Path('base.scn').write_text('cluster programs nodes=1\nwarmup 0s\nrun 6s\n'
+                                'always expect printed n1 "done" from 5020ms\n')
+    output = sim('fuzz', 'base.scn', '--profile', 'clock', '--omit', 'episode,drift,pause', '--seeds', '1..50',
+                 '--findings', 1, '--program', 'node=sh -c "sleep 5; echo done; sleep 999"', code=1)
+    expect('the advice', re.findall(r'this (needs|may need) .*--omit (\S+)', output), [('needs', 'freeze-clock')])
+
+
+def frames():
+    Path('crash.c').write_text(CRASHES)
+    execute('cc', '-O2', '-o', 'crash', 'crash.c')
+    for name in 'reads', 'measures', 'aborts', 'calls', 'handled':
+        expect('the frame', story('run 1s', node=f'./crash {name}')['frame'], name)
+    execute('strip', 'crash')
+    check(len({story('run 1s', node=f'./crash {name}')['frame'] for name in 'rm'}) == 2, 'a stripped program')
+    sanitizer = ('==1==ERROR: AddressSanitizer: SEGV\n  #0 0x1 in __interceptor_memcpy a.c:1\n  #1 0x2 in copy b.c:2\n'
+                 'SUMMARY: AddressSanitizer: SEGV')
+    for trace, frame in (sanitizer, 'copy'), ("thread 'main' panicked at src/a.rs:2:5:", 'src/a.rs:2:5'), ('', ''):
+        expect(trace, story('run 1s', node=f'echo "{trace}" >&2; kill -ABRT $$')['frame'], frame)
+
+
+def known_crashes():
+    node = f'printf "{GO_PANIC}\\n" apply$(($(od -An -N1 -tu1 /dev/urandom) % 2)) >&2; exit 2'
+    both = titles(search(node, seeds='1..8'))
+    expect('the groups', [re.findall(r'main\.\(\*log\)\.apply(\d)', title) for title in both], [['0'], ['1']])
+    for entry in both[0], both[0].replace('program-exit: ', '').replace(' N ', ' 12 '):
+        Path('known').write_text(entry)
+        expect('the other crash', titles(search(node, '--known', 'known', seeds='1..8')), both[1:])
+    Path('known').write_text('program-exit: panic: index N is out of range')
+    search(node, '--known', 'known', code=3)
+
+
+def checker_titles():
+    Path('check.sh').write_text('n=$(cat $1/output/n1.log)\n'
+                                'printf "title: G$((n % 2)) in  v2\\r\\nkey $(echo $n | tr 0-9 a-j)\\r\\n"; exit 1')
+    words = 'od -An -N1 -tu1 /dev/urandom; exec sleep 999', '--check', 'sh check.sh'
+    output = search(*words, seeds='1..8')
+    expect('the groups', titles(output), ['checker: G0 in  v2', 'checker: G1 in  v2'])
+    expect_text('the message', output, 'checker: key [a-j]')
+    Path('known').write_text('G0 in v2')
+    Path('shard.json').write_text(search(*words, '--known', 'known', '--json', seeds='1..8'))
+    merged = objects(sim('fuzz', '--merge', '--json', 'shard.json', code=1))[-1]
+    expect('the other group', [finding['story']['kind'] for finding in merged['findings']], ['G1 in  v2'])
+
+
+main([lost_world, servers_of_operations, chosen_faults, power_losses, needed_fault, frames, known_crashes,
+      checker_titles])
