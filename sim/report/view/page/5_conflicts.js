@@ -17,7 +17,8 @@ function drawConflicts(picture) {
             context.fillRect(x - 4, picture.y(answerer) - 4, 8, 8);
         }
         const parts = [(earlier ? `← ${clock(at)}: ` : '') + shorten(text, 60), answer].filter(Boolean), whole = parts.join(', ');
-        for (const words of whole.length * 6.5 < picture.width - picture.left ? [whole] : parts) {
+        const letters = Math.floor((picture.width - picture.left) / 6.7);
+        for (const words of whole.length <= letters ? [whole] : parts.map(part => shorten(part, letters))) {
             picture.label(words, x + 5, picture.y(lane) + [-10, 18, 31, 44][rows[lane]++ % 4], colours.alarm, {weight: 700, force: true});
         }
     }
