@@ -61,12 +61,29 @@ void programs_put_end(uint64_t code, struct text *text)
     }
 }
 
+/* The length of the start of `text` that is one of the folders or a parent of it; at least 1. */
+static size_t literal_length(const struct programs *programs, struct span text)
+{
+    size_t longest = 1;
+
+    for (uint32_t i = 0; i < programs->folder_count; i++) {
+        const char *folder = programs->folders[i];
+
+        for (size_t len = 0; len < text.len && text.at[len] == (uint8_t)folder[len];) {
+            len++;
+            longest = len > longest && strchr("/", folder[len]) != NULL ? len : longest;
+        }
+    }
+    return longest;
+}
+
 /* The length of `text` before the brace that closes it. */
-static size_t length_inside(struct span text)
+static size_t length_inside(const struct programs *programs, struct span text)
 {
     size_t len = 0;
 
-    for (size_t depth = 1; len < text.len; len++) {
+    for (size_t depth = 1; len < text.len;
+         len += literal_length(programs, span_make(text.at + len, text.len - len))) {
         depth += text.at[len] == '{' ? 1 : 0;
         if (text.at[len] == '}' && --depth == 0) {
             break;
@@ -76,7 +93,8 @@ static size_t length_inside(struct span text)
 }
 
 /* Copy `rest` up to the first placeholder with tables, and return that; NULL at the end. */
-static const struct program_placeholder *fill_plain(struct bytes *out, struct span *rest,
+static const struct program_placeholder *fill_plain(const struct programs *programs,
+                                                    struct bytes *out, struct span *rest,
                                                     const struct program_placeholder *table)
 {
     while (rest->len > 0) {
@@ -87,9 +105,9 @@ static const struct program_placeholder *fill_plain(struct bytes *out, struct sp
                                     memcmp(rest->at, it->name, strlen(it->name)) != 0)) {
             it++;
         }
-        len = it->name == NULL ? 1 : strlen(it->name);
+        len = it->name == NULL ? literal_length(programs, *rest) : strlen(it->name);
         if (it->name == NULL) {
-            bytes_u8(out, rest->at[0]);
+            bytes_raw(out, rest->at, len);
         } else if (it->each == NULL) {
             bytes_raw(out, it->value.at, it->value.len);
         }
@@ -101,7 +119,7 @@ static const struct program_placeholder *fill_plain(struct bytes *out, struct sp
     return NULL;
 }
 
-static char *fill_word(struct mem *mem, const char *word,
+static char *fill_word(struct mem *mem, const struct programs *programs, const char *word,
                        const struct program_placeholder *placeholders)
 {
     const struct program_placeholder *list;
@@ -109,15 +127,15 @@ static char *fill_word(struct mem *mem, const char *word,
     struct bytes filled;
 
     bytes_init(&filled, mem);
-    while ((list = fill_plain(&filled, &rest, placeholders)) != NULL) {
-        size_t len = length_inside(rest);
+    while ((list = fill_plain(programs, &filled, &rest, placeholders)) != NULL) {
+        size_t len = length_inside(programs, rest);
         bool lines = len > 0 && rest.at[len - 1] == '\n'; /* in a file; they need no commas */
 
         for (uint32_t i = 0; list->each[i] != NULL; i++) {
             struct span item = span_make(rest.at, len);
 
             bytes_raw(&filled, ",", i == 0 || lines ? 0 : 1);
-            (void)fill_plain(&filled, &item, list->each[i]);
+            (void)fill_plain(programs, &filled, &item, list->each[i]);
         }
         len += len < rest.len ? 1 : 0;
         rest = span_make(rest.at + len, rest.len - len);
@@ -135,7 +153,7 @@ static char *fill_features(struct guest_run *run, const struct programs *program
         return word;
     }
     table[0].value = programs->take_features(run);
-    return table[0].value.len == 0 ? word : fill_word(run->mem, word, table);
+    return table[0].value.len == 0 ? word : fill_word(run->mem, programs, word, table);
 }
 
 static char **fill_words(struct guest_run *run, const struct programs *programs,
@@ -149,7 +167,8 @@ static char **fill_words(struct guest_run *run, const struct programs *programs,
     }
     filled = mem_get_zero(run->mem, (count + 1) * sizeof(*filled));
     for (size_t i = 0; filled != NULL && i < count; i++) {
-        filled[i] = fill_features(run, programs, fill_word(run->mem, words[i], placeholders));
+        filled[i] =
+            fill_features(run, programs, fill_word(run->mem, programs, words[i], placeholders));
         if (filled[i] == NULL) {
             return NULL;
         }

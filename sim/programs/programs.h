@@ -66,6 +66,8 @@ struct programs {
     uint32_t count;
     const struct program_part *parts; /* see parts.h */
     uint32_t part_count;
+    const char *const *folders; /* the values of {here} with braces, which are no placeholders */
+    uint32_t folder_count;
     uint64_t memory_mib;                        /* the limit for each process of a program */
     const char *accepted[PROGRAM_ACCEPTED_MAX]; /* the values of --accept-unsupported */
     uint32_t accepted_count;

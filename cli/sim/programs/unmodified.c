@@ -25,9 +25,10 @@ static struct program_command commands[UNMODIFIED_MAX];
 static struct program_part parts[UNMODIFIED_MAX];
 static struct unmodified_binding command_bindings[UNMODIFIED_MAX], part_bindings[UNMODIFIED_MAX];
 static const char *files[FILES_MAX + 1];
+static const char *folders[2 * UNMODIFIED_MAX];
 static char given[4096];
 static struct programs programs = {
-    .commands = commands, .parts = parts, .memory_mib = PROGRAM_MEMORY_MIB};
+    .commands = commands, .parts = parts, .folders = folders, .memory_mib = PROGRAM_MEMORY_MIB};
 
 void unmodified_init(void)
 {
@@ -121,6 +122,19 @@ static bool take_part(const struct unmodified_source *source, const char *bindin
     return true;
 }
 
+static void list_folders(void)
+{
+    const struct unmodified_binding *binding;
+
+    programs.folder_count = 0;
+    for (uint32_t i = 0; (binding = unmodified_binding(i)) != NULL; i++) {
+        if (binding->here != NULL && strpbrk(binding->here, "{}") != NULL &&
+            binding->text != NULL && strstr(binding->text, "{here}") != NULL) {
+            folders[programs.folder_count++] = binding->here;
+        }
+    }
+}
+
 bool unmodified_take(const struct unmodified_source *source, const char *binding)
 {
     bool is_part = binding != NULL && binding[strcspn(binding, ".= ")] == '.' &&
@@ -130,7 +144,11 @@ bool unmodified_take(const struct unmodified_source *source, const char *binding
         cli_error(source->place, "there may be at most 80 programs, and 80 files and steps");
         return false;
     }
-    return is_part ? take_part(source, binding) : take_command(source, binding);
+    if (!(is_part ? take_part : take_command)(source, binding)) {
+        return false;
+    }
+    list_folders();
+    return true;
 }
 
 static void note_option(const char *option, const char *value)

@@ -1,7 +1,9 @@
 /* unmodified_file.c - reads the file of --programs, whose entries are values of --program.
  *
  *     NAME = VALUE
- *         further lines of the value */
+ *         further lines of the value
+ *     NAME := "the exact value"
+ *     {here} := "the folder of the entries below" */
 #include "cli/sim/programs/unmodified.h"
 
 #include "command/command.h"
@@ -16,6 +18,7 @@
 
 struct reading {
     struct unmodified_source source;
+    char folder[PATH_MAX], here[2 * PATH_MAX];
     char *rest; /* NULL at the end */
     uint32_t line_number;
 };
@@ -100,9 +103,76 @@ static bool put_entry(FILE *out, struct reading *reading, struct span name, cons
     return quote == 0;
 }
 
-static bool take_entry(struct reading *reading, const char *line)
+/* Replace a text in quotes by its value. Returns false if it has another form. */
+static bool unquote(char *text)
 {
-    const size_t len = strcspn(line, BLANKS "=");
+    const char *at = text + strspn(text, BLANKS);
+    uint64_t byte;
+
+    if (*at++ != '"') {
+        return false;
+    }
+    while (*at != 0 && *at != '"') {
+        if (*at != '\\') {
+            *text++ = *at++;
+        } else if (at[1] != 0 && strchr("n\\\"", at[1]) != NULL) {
+            *text++ = (char)(at[1] == 'n' ? '\n' : at[1]);
+            at += 2;
+        } else if (at[1] == 'x' && strnlen(at, 4) == 4 &&
+                   text_parse_hex(span_make(at + 2, 2), &byte) == ERR_OK && byte != 0) {
+            *text++ = (char)byte;
+            at += 4;
+        } else {
+            return false;
+        }
+    }
+    *text = 0;
+    return *at == '"' && strchr("#", at[1 + strspn(at + 1, BLANKS)]) != NULL;
+}
+
+/* The file's folder has no links, and the other one need not exist. */
+static void move_here(struct reading *reading, char *way)
+{
+    struct text here;
+
+    reading->source.here = way[0] == 0 ? NULL : reading->here;
+    text_init(&here, reading->here, sizeof(reading->here));
+    text_str(&here, way[0] == '/' || reading->folder[1] == 0 ? "" : reading->folder);
+    for (const char *name; (name = strsep(&way, "/")) != NULL;) {
+        if (strcmp(name, "..") == 0) {
+            while (here.len > 0 && here.at[--here.len] != '/') {
+            }
+        } else if (name[0] != 0 && strcmp(name, ".") != 0) {
+            text_format(&here, "/%s", name);
+        }
+    }
+    here.at[here.len] = 0;
+    text_str(&here, here.len == 0 ? "/" : "");
+}
+
+/* The line begins with a name of `len` bytes, and becomes the binding. */
+static bool take_exact(struct reading *reading, const char *place, char *line, size_t len)
+{
+    char *value = strchr(line, '=') + 1;
+    struct unmodified_source source = reading->source;
+
+    if (!unquote(value)) {
+        cli_error(place, "expected a text in double quotes after :=, in which a backslash begins "
+                         "\\n, \\\\, \\\" or \\xHH (docs/simulate/your-servers.md)");
+        return false;
+    }
+    if (span_is(span_make(line, len), "{here}")) {
+        move_here(reading, value);
+        return true;
+    }
+    memmove(line + len, value - 1, strlen(value) + 2);
+    source.place = place;
+    return unmodified_take(&source, line);
+}
+
+static bool take_entry(struct reading *reading, char *line)
+{
+    const size_t len = strcspn(line, BLANKS ":=");
     const char *sign = line + len + strspn(line + len, BLANKS);
     char place[PATH_MAX + 16];
     char *binding = NULL;
@@ -111,6 +181,9 @@ static bool take_entry(struct reading *reading, const char *line)
     bool good;
 
     snprintf(place, sizeof(place), "%s:%u", reading->source.file, reading->line_number);
+    if (len > 0 && strncmp(sign, ":=", 2) == 0) {
+        return take_exact(reading, place, line, len);
+    }
     if (len == 0 || *sign != '=') {
         cli_error(place, "expected NAME = COMMAND at the start of the line; indent only the lines "
                          "that continue a command or a file (docs/simulate/your-servers.md)");
@@ -136,7 +209,7 @@ static bool take_entries(struct reading *reading)
     uint32_t count = 0;
 
     while (reading->rest != NULL) {
-        const char *line = take_line(reading);
+        char *line = take_line(reading);
         const char first = line[strspn(line, BLANKS)];
 
         if (first != 0 && first != '#') {
@@ -165,8 +238,7 @@ bool unmodified_find_folder(const char *path, char *here)
 
 bool unmodified_read_file(const char *path)
 {
-    char here[PATH_MAX];
-    struct reading reading = {.source = {.file = path, .here = here}};
+    struct reading reading = {.source = {.file = path, .here = reading.folder}};
     struct cli_text file;
     char *text = NULL;
     bool good;
@@ -177,7 +249,7 @@ bool unmodified_read_file(const char *path)
     if (file.len > FILE_BYTES || (file.len > 0 && memchr(file.at, 0, file.len) != NULL)) {
         cli_error(path, "expected a text file of at most 1 MB with lines NAME = COMMAND; to run "
                         "a program, use --program NAME=COMMAND");
-    } else if (!unmodified_find_folder(path, here) ||
+    } else if (!unmodified_find_folder(path, reading.folder) ||
                (text = strndup(file.len == 0 ? "" : file.at, file.len)) == NULL) {
         cli_error(path, "cannot find the folder of this file");
     }

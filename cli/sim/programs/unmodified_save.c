@@ -10,58 +10,116 @@
 
 #define HEADER "# The programs of a saved finding. `terrarium sim run` needs them as --programs.\n"
 
-/* The way from one absolute folder to another, such as "/../../a". So a project can be moved. */
-static void put_way(FILE *out, const char *from, const char *to, char quote)
+static bool is_printable(char c)
+{
+    return c >= ' ' && c <= '~';
+}
+
+static void put_escaped(FILE *out, const char *text)
+{
+    for (; *text != 0; text++) {
+        if (*text == '\n' || *text == '\\' || *text == '"') {
+            fprintf(out, "\\%c", *text == '\n' ? 'n' : *text);
+        } else {
+            fprintf(out, is_printable(*text) ? "%c" : "\\x%02x", (unsigned char)*text);
+        }
+    }
+}
+
+/* The way from one absolute folder to another, such as "./../a". So a project can be moved. */
+static void put_way(FILE *out, const char *from, const char *to)
 {
     size_t common = 0;
-    bool quoted;
 
     for (size_t at = 0; at == 0 || (from[at - 1] == to[at - 1] && from[at - 1] != 0); at++) {
         common = strchr("/", from[at]) != NULL && strchr("/", to[at]) != NULL ? at : common;
     }
+    fputc('.', out);
     for (const char *at = from + common; *at != 0; at++) {
         fputs(*at == '/' && at[1] != 0 ? "/.." : "", out);
     }
-    quoted = quote == 0 && strpbrk(to + common, " \t") != NULL;
-    fprintf(out, quoted ? "'%s'" : "%s", to + common);
+    put_escaped(out, to + common);
 }
 
-/* False if the format cannot express the binding. */
-static bool put_binding(FILE *out, const struct unmodified_binding *binding, const char *folder)
+/* Does a line with these words have no comment, no continuation and no open quote? */
+static bool are_plain_words(const char *words, size_t len)
 {
-    const char *value = strchr(binding->text, '=') + 1;
-    const int name_len = (int)(value - 1 - binding->text);
-    const bool is_file = name_len > 5 && strncmp(value - 6, ".file", 5) == 0;
-    bool good = binding->here == NULL ? strstr(value, "{here}") == NULL
-                                      : strpbrk(binding->here, "'\"\n") == NULL;
-    char quote = is_file ? '\n' : 0;
+    char quote = 0;
 
-    fprintf(out, "%.*s = ", name_len, binding->text);
-    for (const char *at = value; *at != 0; at++) {
-        if (binding->here != NULL && strncmp(at, "{here}", 6) == 0) {
-            fputs("{here}", out);
-            put_way(out, folder, binding->here, quote);
-            at += 5;
-        } else if (is_file) {
-            fputc(*at, out);
-            fputs(*at == '\n' && at[1] != 0 ? "    " : "", out);
-        } else {
-            /* These would begin a comment, or continue the line. */
-            fprintf(out, quote == 0 && strchr("#\\", *at) != NULL ? "'%c'" : "%c", *at);
-            quote = (char)(*at == quote                               ? 0
-                           : quote == 0 && strchr("'\"", *at) != NULL ? *at
-                                                                      : quote);
-            good = good && *at != '\n' && *at != '\r';
+    for (const char *at = words; at < words + len; at++) {
+        if (!is_printable(*at) || (quote == 0 && strchr("#\\", *at) != NULL)) {
+            return false;
+        }
+        if (*at == quote) {
+            quote = 0;
+        } else if (quote == 0 && strchr("'\"", *at) != NULL) {
+            quote = *at;
         }
     }
+    return quote == 0;
+}
+
+/* Do indented lines give this text? They lose blank lines and the first line's indentation. */
+static bool is_plain_text(const char *text)
+{
+    const size_t len = strlen(text);
+
+    for (const char *at = text; *at != 0; at++) {
+        if ((!is_printable(*at) && strchr("\t\n", *at) == NULL) ||
+            (strchr(" \t", *at) != NULL && at[1] == '\n')) {
+            return false;
+        }
+    }
+    return len == 0 ||
+           (strchr(" \t\n", text[0]) == NULL && text[len - 1] == '\n' && text[len - 2] != '\n');
+}
+
+static void put_binding(FILE *out, const char *binding)
+{
+    const char *value = strchr(binding, '=') + 1;
+    const int name_len = (int)(value - 1 - binding);
+    const bool is_file = name_len > 5 && strncmp(value - 6, ".file", 5) == 0;
+    const size_t len = is_file ? strcspn(value, "\n") : strlen(value);
+
+    if (!are_plain_words(value, len) || (value[len] != 0 && !is_plain_text(value + len + 1))) {
+        fprintf(out, "%.*s := \"", name_len, binding);
+        put_escaped(out, value);
+        fputs("\"\n", out);
+        return;
+    }
+    fprintf(out, "%.*s = ", name_len, binding);
+    for (const char *at = value; *at != 0; at++) {
+        fputc(*at, out);
+        fputs(*at == '\n' && at[1] != 0 ? "    " : "", out);
+    }
     fputc('\n', out);
-    return good && (is_file || quote == 0);
+}
+
+/* Returns false when out of memory. */
+static bool put_bindings(FILE *out, const char *folder)
+{
+    const struct unmodified_binding *binding;
+    const char *here = folder;
+
+    for (uint32_t i = 0; (binding = unmodified_binding(i)) != NULL && binding->text != NULL; i++) {
+        const char *own = binding->here == NULL ? "" : binding->here;
+
+        if (strstr(binding->text, "{here}") != NULL && strcmp(own, here) != 0) {
+            here = own;
+            fputs("{here} := \"", out);
+            if (here[0] != 0) {
+                put_way(out, folder, here);
+            }
+            fputs("\"\n", out);
+        }
+        put_binding(out, binding->text);
+    }
+    return binding == NULL;
 }
 
 /* NULL if there can be no such file. */
 static char *make_text(const char *file, char path[PATH_MAX], size_t *len)
 {
-    const struct unmodified_binding *binding;
     char folder[PATH_MAX];
     char *text = NULL;
     bool good =
@@ -72,9 +130,7 @@ static char *make_text(const char *file, char path[PATH_MAX], size_t *len)
         return NULL;
     }
     fputs(HEADER, out);
-    for (uint32_t i = 0; good && (binding = unmodified_binding(i)) != NULL; i++) {
-        good = binding->text != NULL && put_binding(out, binding, folder);
-    }
+    good = put_bindings(out, folder);
     if (fclose(out) != 0 || !good) {
         free(text);
         return NULL;
