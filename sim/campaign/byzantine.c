@@ -290,16 +290,19 @@ void campaign_put_verdict(const struct campaign_report *report, struct text *tex
     const struct campaign_byzantine *sum = &report->byzantine;
     struct campaign_group all = total(sum, false);
     bool claim = campaign_has_claim(sum);
+    const uint64_t known = known_worlds(&report->known);
 
-    if (all.findings > 0) {
+    if (all.findings > known) {
         text_str(text, "FAILED. ");
-        put_count(text, all.findings, "world has", "worlds have");
+        put_count(text, all.findings - known, "world has", "worlds have");
         text_str(text, " a finding: a failure that the number of faulty servers does not excuse.");
     } else if (report->broken) {
         text_str(text, "INCOMPLETE. A worker process failed, perhaps because of a bug in the "
                        "protocol, so some worlds have no result.");
     } else if (report->found > 0 || campaign_report_undecided(report) > 0) {
         text_str(text, "UNDECIDED. Some worlds have no verdict; `sim fuzz` lists their seeds.");
+    } else if (known > 0 && known == report->worlds) {
+        text_str(text, "NOT TESTED.");
     } else if (all.tested == 0) {
         text_str(text, "NOT TESTED. No world had both Byzantine behaviour and something to check.");
     } else if (claim) {
@@ -308,6 +311,11 @@ void campaign_put_verdict(const struct campaign_report *report, struct text *tex
         text_str(text, "No finding. This protocol makes no guarantee when servers are faulty "
                        "(Byzantine), so a check that they break counts as an expected loss, and "
                        "not as a bug.");
+    }
+    if (known > 0) {
+        text_char(text, ' ');
+        put_count(text, known, "world has", "worlds have");
+        text_str(text, " ended at a failure that --known lists.");
     }
     if (all.losses > 0) {
         text_char(text, ' ');

@@ -7,6 +7,7 @@
 struct explore_settings {
     const char *file, *save, *junit;
     struct explore_options options;
+    char scope[1000];  /* --window, --gap, --faults and --for as they were given */
     uint32_t excepted; /* kinds that are left out because of the guest's template */
     uint32_t depth;
     uint64_t jobs;

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "command/json.h"
+#include "sim/campaign/closing.h"
 #include "sim/campaign/explore_report.h"
 #include "sim/load/folders.h"
 #include "sim/load/guests.h"
@@ -328,7 +329,7 @@ static void json_finding(struct json *json, const struct explore_search *search,
 
 /* Print them as text if `json` is NULL. False if a file could not be written. */
 static bool report_findings(const struct explore_search *search, const struct explore_tally *sum,
-                            struct json *json)
+                            struct json *json, char first_saved[PATH_MAX])
 {
     bool good = true;
 
@@ -339,6 +340,9 @@ static bool report_findings(const struct explore_search *search, const struct ex
             explore_replay(search->explore, shown.finding, &shown.found, &shown.story);
         if (search->settings->save != NULL) {
             good = save(search, &shown) && good;
+        }
+        if (i == 0) {
+            memcpy(first_saved, shown.path, PATH_MAX);
         }
         if (json != NULL) {
             json_finding(json, search, &shown);
@@ -507,16 +511,61 @@ static bool report_json(const struct explore_search *search, const struct explor
         cli_evidence_json(&json, search->guest, &sum->evidence);
     }
     json_put_list(&json, "findings");
-    saved = report_findings(search, sum, &json);
+    saved = report_findings(search, sum, &json, (char[PATH_MAX]){0});
     json_list_end(&json);
     json_end_line(&json);
     return saved;
+}
+
+/* After a pass, the next search has pairs of faults, and then another seed. */
+static void put_next(const struct explore_search *search, const struct closing *closing,
+                     struct text *command)
+{
+    const struct explore_settings *settings = search->settings;
+    const bool passed = closing->verdict->exit_code == CLI_OK && !closing->interrupted;
+    const bool searches = passed || closing->failed > 0 || search->end != EXPLORE_COMPLETE;
+    const uint64_t seed = settings->options.seed + (passed && settings->depth > 1 ? 1 : 0);
+
+    text_format(command, "%s ", cli_again(searches ? "explore" : "run"));
+    cli_shell_word(command, settings->file);
+    if (seed != 0) {
+        text_format(command, " --seed %llu", ULL(seed));
+    }
+    if (searches) {
+        text_format(command, "%s%s%s", settings->scope,
+                    passed || settings->depth > 1 ? " --pairs" : "",
+                    closing->failed > 0 ? " --save findings" : "");
+    }
+}
+
+static void print_closing(const struct explore_search *search, const struct explore_tally *sum,
+                          const struct verdict *verdict, const char *first_saved)
+{
+    char room[CLI_TESTED_BYTES + 2 * PATH_MAX];
+    const struct closing closing = {.verdict = verdict,
+                                    .evidence = &sum->evidence,
+                                    .worlds = sum->runs,
+                                    .failed = sum->outcomes[EXPLORE_VIOLATED],
+                                    .interrupted = search->end == EXPLORE_INTERRUPTED,
+                                    .next = room};
+    struct text next;
+
+    text_init(&next, room, sizeof(room));
+    if (first_saved[0] != 0) {
+        text_format(&next, "%s ", cli_again("run"));
+        cli_shell_word(&next, first_saved);
+    } else {
+        put_next(search, &closing, &next);
+    }
+    closing_print(&closing);
 }
 
 static bool report_text(const struct explore_search *search, const struct explore_tally *sum,
                         const struct verdict *verdict, bool searched)
 {
     const struct explore_settings *settings = search->settings;
+    const struct verdict unsaved = {.exit_code = CLI_USAGE, .word = "INVALID"};
+    char first_saved[PATH_MAX] = "";
     uint32_t off = 0;
     bool saved;
 
@@ -533,13 +582,14 @@ static bool report_text(const struct explore_search *search, const struct explor
         }
         fputs(off > 0 ? "\n" : "", stdout);
     }
-    saved = report_findings(search, sum, NULL);
+    saved = report_findings(search, sum, NULL, first_saved);
     if (sum->finding_count > 0 && settings->save == NULL) {
         fputs("  --save DIR writes each finding as a scenario file\n", stdout);
     }
     printf("%s: %s%s%s: %s\n", settings->file,
            cli_colour(stdout, verdict->exit_code == CLI_OK ? CLI_GREEN : CLI_RED), verdict->word,
            cli_colour(stdout, CLI_PLAIN), verdict->why);
+    print_closing(search, sum, saved ? verdict : &unsaved, first_saved);
     return saved;
 }
 

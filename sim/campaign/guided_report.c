@@ -338,5 +338,14 @@ int guided_report_end(struct guided_report *report)
     }
     /* Without --seeds, the time limit is the planned end. */
     report->sum.timed_out = report->sum.timed_out && settings->seeds_given;
-    return campaign_report_conclude(&report->sum, settings->strict, report->error);
+    report->sum.first = settings->first;
+    report->sum.last =
+        settings->seeds_given ? settings->last : settings->first + report->sum.worlds;
+    for (uint32_t i = 0; i < report->sum.kind_count && !settings->json; i++) {
+        if (report->findings[i].shrunk[0] != 0) {
+            memcpy(report->sum.kinds[i].file, report->findings[i].shrunk,
+                   sizeof(report->sum.kinds[i].file));
+        }
+    }
+    return campaign_report_conclude(&report->sum, settings, report->error);
 }

@@ -3,8 +3,6 @@
 #include "base/mem.h"
 #include "sim/report/evidence.h"
 
-#define MISSED_SHOWN 3u
-
 static void take_options(struct hardness_report *report, const struct scenario *world)
 {
     const struct scn_arg *survives = scenario_cluster_option(world, "survives");
@@ -102,23 +100,17 @@ static void print_outages(const struct hardness_report *report)
     }
 }
 
-static void print_events(const struct hardness_report *report, bool all)
+static void print_events(const struct hardness_report *report)
 {
     uint32_t hit = 0;
-    uint32_t shown = 0;
 
     for (uint32_t i = 0; i < report->event_count; i++) {
         hit += report->sum.faults[i] > 0;
     }
-    printf("events: faults were injected at %u of %u kind%s of events%s\n", hit,
-           report->event_count, cli_plural(report->event_count),
-           all || report->event_count == 0 ? "" : " (--probes lists them)");
+    printf("events: faults were injected at %u of %u kind%s of events\n", hit, report->event_count,
+           cli_plural(report->event_count));
     for (uint32_t i = 0; i < report->event_count; i++) {
-        if (all) {
-            printf("%8u  %s\n", report->sum.faults[i], report->events[i]);
-        } else if (report->sum.faults[i] == 0 && shown++ < MISSED_SHOWN) {
-            printf("  never at: %s\n", report->events[i]);
-        }
+        printf("%8u  %s\n", report->sum.faults[i], report->events[i]);
     }
 }
 
@@ -127,15 +119,17 @@ void hardness_print(const struct hardness_report *report, uint64_t survived, boo
     if (report->calibration_runs == 0) {
         return;
     }
-    print_outages(report);
-    print_events(report, all);
+    if (all) {
+        print_outages(report);
+        print_events(report);
+    }
     if (report->lacks_survives) {
         printf("survives: progress during an outage was not checked; if the service must work "
                "without one node, add survives=1 to the cluster line\n");
     } else if (report->has_survives && survived == 0) {
         printf("survives: no world has shown progress with that many nodes down or cut off; that "
                "needs crashes or cuts, and a workload without until=\n");
-    } else if (report->has_survives) {
+    } else if (report->has_survives && all) {
         printf("survives: in %llu world%s, the service made progress with that many nodes down or "
                "cut off\n",
                (unsigned long long)survived, cli_plural(survived));

@@ -20,7 +20,7 @@ void hardness_begin(struct hardness_report *report, const struct campaign_settin
 void hardness_add(struct hardness_report *report, const struct hardness *more);
 /* Add the report of another shard. False if its calibration differs. */
 bool hardness_join(struct hardness_report *sum, const struct hardness_report *more);
-/* With `all`, list every kind of event. `survived` is the number of worlds that tested
+/* Without `all`, print only what was not checked. `survived` is the number of worlds that tested
  * survives=. */
 void hardness_print(const struct hardness_report *report, uint64_t survived, bool all);
 /* The member "search" of a summary, and the reading of its value. */

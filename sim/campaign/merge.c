@@ -642,7 +642,7 @@ static uint64_t merge_missing(const struct merge *merge)
     return missing;
 }
 
-int campaign_merge(char **paths, uint32_t count, bool json, bool probes, bool strict)
+int campaign_merge(const struct campaign_settings *settings)
 {
     const size_t size = campaign_guest()->probe_count;
     void *room = calloc(2 * size + 1, sizeof(campaign_probes));
@@ -651,8 +651,8 @@ int campaign_merge(char **paths, uint32_t count, bool json, bool probes, bool st
     int result = CLI_USAGE;
     bool good = room != NULL;
 
-    for (uint32_t i = 0; good && i < count; i++) {
-        good = merge_file(&merge, paths[i], sums + size);
+    for (uint32_t i = 0; good && i < settings->file_count; i++) {
+        good = merge_file(&merge, settings->files[i], sums + size);
     }
     if (good && merge.shards == 0) {
         cli_error("sim fuzz --merge", "these files contain no summary; run the shards with --json");
@@ -667,12 +667,12 @@ int campaign_merge(char **paths, uint32_t count, bool json, bool probes, bool st
         }
         merge.sum.warned = merge.sum.warned || cli_options_have_warned();
         merge.sum.shard = (struct campaign_shard){0};
-        if (json) {
+        if (settings->json) {
             campaign_report_json(&merge.sum);
         } else {
-            campaign_report_print(&merge.sum, probes);
+            campaign_report_print(&merge.sum, settings->probes);
         }
-        result = campaign_report_conclude(&merge.sum, strict, CLI_OK);
+        result = campaign_report_conclude(&merge.sum, settings, CLI_OK);
     }
     free(merge.ranges);
     free(merge.seen);

@@ -27,16 +27,16 @@ struct campaign_coverage campaign_coverage(const campaign_probes *probes)
     return coverage;
 }
 
-void campaign_probes_print(FILE *out, const campaign_probes *probes, bool all)
+void campaign_probes_print(FILE *out, const campaign_probes *probes)
 {
     char name[100];
 
     for (uint32_t i = 0; i < campaign_guest()->probe_count; i++) {
         const char *rare = probe_name(i, name, sizeof(name));
 
-        if (probes[i] > 0 && all) {
+        if (probes[i] > 0) {
             fprintf(out, "%8llu  %s\n", (unsigned long long)probes[i], name);
-        } else if (probes[i] == 0 && (all || rare == NULL)) {
+        } else {
             fprintf(out, "   never  %s%s%s%s\n", name, rare == NULL ? "" : " (",
                     rare == NULL ? "" : rare, rare == NULL ? "" : ")");
         }

@@ -16,10 +16,11 @@ struct campaign_shard {
 struct campaign_settings {
     struct random_ask ask;
     const struct calibration_result *calibration; /* NULL without dense worlds */
-    const char *profile, *save, *report, *corpus, *junit;
+    const char *profile, *save, *report, *corpus, *junit, *seeds;
     struct known_findings known;
-    uint64_t omit;  /* ask.omit without the kinds that `only` adds */
-    uint32_t only;  /* see CAMPAIGN_ROW_SEVERAL */
+    char known_options[CAMPAIGN_WORLD_BYTES]; /* " --known FILE" for each file */
+    uint64_t omit;                            /* ask.omit without the kinds that `only` adds */
+    uint32_t only;                            /* see CAMPAIGN_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */
     bool byzantine; /* see campaign_is_byzantine */
     uint64_t first, last, findings, budget_us, jobs;

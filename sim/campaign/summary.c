@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "command/json.h"
+#include "sim/campaign/closing.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
@@ -17,9 +18,6 @@
 #include "sim/support/release.h"
 
 #include <string.h>
-
-/* After this many worlds, profile `all` has reached each probe that is not marked as rare. */
-#define WORLDS_ENOUGH 10000u
 
 #define EXIT_WARNINGS_MAX 20u
 
@@ -197,8 +195,94 @@ static void junit_kind(const struct campaign_report *report, const struct campai
                kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
 
-int campaign_report_conclude(const struct campaign_report *report, bool strict, int error)
+/* The seeds that are left, or else twice as many new ones. A search that has proved nothing, or
+ * that has no further seeds, is repeated with its details. */
+static void put_next_seeds(const struct campaign_report *report, bool passed, struct text *command)
 {
+    const bool stopped = report->interrupted || report->timed_out;
+    uint64_t first = report->first;
+    uint64_t last = report->last;
+
+    (void)campaign_shard_take(&report->shard, &first, &last);
+    if (!stopped && report->next > first && report->next <= last && !report->missing) {
+        last = report->next - 1;
+    }
+    if (stopped && !report->guided && !report->missing) {
+        first = report->next;
+    } else if (passed && strstr(report->world, " --enumerate ") == NULL &&
+               report->last <= UINT64_MAX / 2) {
+        first = report->shard.of > 0 ? report->last + 1 : last + 1;
+        last = first + (report->worlds == 0 ? 0 : 2 * report->worlds - 1);
+    } else if (!report->guided) {
+        text_str(command, " --probes");
+    }
+    text_format(command, " --seeds %llu..%llu", (unsigned long long)first,
+                (unsigned long long)last);
+}
+
+/* The first finding, or else the first undecided world; NULL if there is neither. */
+static const struct campaign_kind *first_failure(const struct campaign_report *report)
+{
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        if (report->found > 0 ? run_is_failure(report->kinds[i].result)
+                              : report->kinds[i].result == RUN_UNDECIDED) {
+            return &report->kinds[i];
+        }
+    }
+    return NULL;
+}
+
+static void put_next(const struct campaign_report *report, const struct campaign_settings *settings,
+                     bool passed, struct text *command)
+{
+    const struct campaign_kind *kind = first_failure(report);
+    char world[CAMPAIGN_AGAIN_BYTES];
+
+    if (kind != NULL && (kind->file[0] != 0 || (report->found == 0 && !report->guided))) {
+        put_timeline(report, kind, command);
+        return;
+    }
+    campaign_options_again(report->world, kind == NULL ? CAMPAIGN_ROW_SEVERAL : kind->only, world);
+    text_format(command, "%s%s %s%s", cli_again("fuzz"), report->guided ? " --guided" : "", world,
+                settings->known_options);
+    if (settings->corpus != NULL) {
+        text_str(command, " --corpus ");
+        cli_shell_word(command, settings->corpus);
+    }
+    if (kind == NULL || report->guided) {
+        put_next_seeds(report, passed, command);
+    } else {
+        text_format(command, " --seeds %llu..%llu", (unsigned long long)kind->first_seed,
+                    (unsigned long long)kind->first_seed);
+    }
+    text_str(command, kind == NULL ? "" : " --save findings");
+}
+
+static void print_closing(const struct campaign_report *report,
+                          const struct campaign_settings *settings, const struct verdict *verdict)
+{
+    char room[COMMAND_BYTES + CAMPAIGN_WORLD_BYTES];
+    struct closing closing = {.verdict = verdict,
+                              .evidence = &report->evidence,
+                              .worlds = report->worlds,
+                              .failed = report->found,
+                              .known = known_worlds(&report->known),
+                              .interrupted = stop_asked(),
+                              .next = room};
+    struct text next;
+
+    for (uint32_t i = 0; i < report->byzantine.group_count; i++) {
+        closing.lost += report->byzantine.groups[i].losses;
+    }
+    text_init(&next, room, sizeof(room));
+    put_next(report, settings, verdict->exit_code == CLI_OK, &next);
+    closing_print(&closing);
+}
+
+int campaign_report_conclude(const struct campaign_report *report,
+                             const struct campaign_settings *settings, int error)
+{
+    const bool strict = settings->strict;
     struct verdict_facts facts = {
         .guest = campaign_guest(),
         .evidence = &report->evidence,
@@ -234,6 +318,9 @@ int campaign_report_conclude(const struct campaign_report *report, bool strict, 
     facts.worst = cli_worse(facts.worst, worst);
     cli_conclude(&facts, NULL, &verdict);
     junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
+    if (!settings->json) {
+        print_closing(report, settings, &verdict);
+    }
     return verdict.exit_code;
 }
 
@@ -305,22 +392,13 @@ void campaign_report_close(struct campaign_report *report, const struct campaign
 
 /* ---- text ---- */
 
-/* List the probes that were never reached only after enough worlds. */
-static void print_probes(const struct campaign_report *report, bool probes)
+static void print_probes(const struct campaign_report *report)
 {
     struct campaign_coverage coverage = campaign_coverage(report->probes);
-    bool enough = report->worlds >= WORLDS_ENOUGH && strcmp(report->world, "--profile all") == 0;
 
-    /* The probes are about the servers, which a test of an application takes for granted. */
-    if (coverage.wanted == 0 || (!probes && cli_traits().has_applications)) {
-        return;
-    }
-    printf("%u of %u probes reached", coverage.reached, coverage.wanted);
-    if (probes || (enough && coverage.reached < coverage.wanted)) {
-        printf(":\n");
-        campaign_probes_print(stdout, report->probes, probes);
-    } else {
-        printf(coverage.reached < coverage.wanted ? " (--probes lists them)\n" : "\n");
+    if (coverage.wanted > 0) {
+        printf("%u of %u probes reached:\n", coverage.reached, coverage.wanted);
+        campaign_probes_print(stdout, report->probes);
     }
 }
 
@@ -416,8 +494,8 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
     hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
     print_unjudged_hangs(report);
     cli_assertions_print(stdout, &report->assertions);
-    print_probes(report, probes);
     if (probes) {
+        print_probes(report);
         cli_evidence_print(stdout, campaign_guest(), &report->evidence);
     }
     campaign_byzantine_print(report);

@@ -67,8 +67,8 @@ struct campaign_coverage {
     uint32_t wanted, reached;
 };
 struct campaign_coverage campaign_coverage(const campaign_probes *probes);
-/* List the probes that were never reached; with `all` also the others, with counts. */
-void campaign_probes_print(FILE *out, const campaign_probes *probes, bool all);
+/* List the probes, each with the number of worlds that have reached it. */
+void campaign_probes_print(FILE *out, const campaign_probes *probes);
 /* [{"name":"leading + crash","worlds":7}, ...]; with "rare" if it need not be reached. */
 void campaign_probes_json(struct json *json, const campaign_probes *probes);
 
@@ -96,16 +96,17 @@ void campaign_report_close(struct campaign_report *report,
                            const struct campaign_settings *settings);
 /* The number of worlds whose checks were undecided. */
 uint64_t campaign_report_undecided(const struct campaign_report *report);
-/* Print the report as text, with every probe if `probes`. */
+/* Print the report as text, with its coverage if `probes`. */
 void campaign_report_print(const struct campaign_report *report, bool probes);
 /* One line, which campaign_merge reads. */
 void campaign_report_json(const struct campaign_report *report);
-/* Print the last warnings, add the cases of --junit, and return the exit code of the program.
- * `error` is the exit code of the command's own errors. */
-int campaign_report_conclude(const struct campaign_report *report, bool strict, int error);
+/* Print the last warnings and the verdict, add the cases of --junit, and return the exit code of
+ * the program. `error` is the exit code of the command's own errors. */
+int campaign_report_conclude(const struct campaign_report *report,
+                             const struct campaign_settings *settings, int error);
 
-/* Add up the reports in `paths`, each with lines of one or more shards; other lines are skipped.
+/* Add up the reports in the files, each with lines of one or more shards; others are skipped.
  * Returns the exit code of the worst shard, or CLI_NO_PROGRESS when one is missing. */
-int campaign_merge(char **paths, uint32_t count, bool json, bool probes, bool strict);
+int campaign_merge(const struct campaign_settings *settings);
 
 #endif

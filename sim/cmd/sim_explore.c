@@ -201,8 +201,10 @@ static int parse_settings(const struct cli_command *command, int argc, char **ar
 {
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     const char *value;
+    struct text scope;
     int option;
 
+    text_init(&scope, settings->scope, sizeof(settings->scope));
     while ((option = cli_next(&parse, &value)) != CLI_END) {
         if (option == CLI_HELP || option == CLI_BAD) {
             return option == CLI_HELP ? CLI_HELP : CLI_USAGE;
@@ -215,6 +217,9 @@ static int parse_settings(const struct cli_command *command, int argc, char **ar
             settings->file = value;
         } else if (!take_option(settings, (enum explore_option)option, value)) {
             return CLI_USAGE;
+        } else if (option >= OPTION_WINDOW && option <= OPTION_FOR) {
+            text_format(&scope, " --%s ", options_table[option].name);
+            cli_shell_word(&scope, value);
         }
     }
     if (settings->file == NULL) {

@@ -316,7 +316,6 @@ static void run_worlds(struct campaign *campaign)
 static int conclude_campaign(struct campaign *campaign)
 {
     const struct campaign_settings *settings = campaign->settings;
-    int result;
 
     campaign_report_close(&campaign->report, settings);
     if (settings->json) {
@@ -324,11 +323,10 @@ static int conclude_campaign(struct campaign *campaign)
     } else {
         campaign_report_print(&campaign->report, settings->probes);
     }
-    result = campaign_report_conclude(&campaign->report, settings->strict, campaign->error);
     if (settings->report != NULL && !campaign_html_write(settings, &campaign->report)) {
-        result = cli_worse(result, CLI_USAGE);
+        campaign->error = cli_worse(campaign->error, CLI_USAGE);
     }
-    return result;
+    return campaign_report_conclude(&campaign->report, settings, campaign->error);
 }
 
 int cli_fuzz_campaign(const struct campaign_settings *settings)

@@ -119,6 +119,17 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
+static bool take_known(struct campaign_settings *settings, const char *path)
+{
+    const size_t len = strlen(settings->known_options);
+    struct text options;
+
+    text_init(&options, settings->known_options + len, sizeof(settings->known_options) - len);
+    text_str(&options, " --known ");
+    cli_shell_word(&options, path);
+    return known_read(path, &settings->known);
+}
+
 static bool option_set(struct campaign_settings *settings, enum fuzz_option option,
                        const char *value)
 {
@@ -150,14 +161,14 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
         return campaign_with_parse(value, &settings->ask);
     case FUZZ_SEEDS:
         settings->seeds_given = true;
-        cli_seeds_hint(value);
+        settings->seeds = value;
         return cli_range("seeds", value, &settings->first, &settings->last);
     case FUZZ_SHARD:
         return campaign_shard_parse(value, &settings->shard);
     case FUZZ_FINDINGS:
         return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
     case FUZZ_KNOWN:
-        return known_read(value, &settings->known);
+        return take_known(settings, value);
     case FUZZ_BUDGET:
         return cli_time("budget", value, &settings->budget_us);
     case FUZZ_JOBS:
@@ -319,6 +330,9 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
         warn_ignored(settings->merge ? given & (OPTION(SEEDS) | OPTION(SHARD)) : 0,
                      "this option has no effect with --merge, which generates no worlds");
     }
+    if (settings->seeds != NULL && !settings->print) {
+        cli_seeds_hint(settings->seeds);
+    }
     warn_worlds(settings, given);
     return cli_options_accepted(settings->strict) &&
            (settings->save == NULL || settings->print || cli_can_fill(settings->save)) &&
@@ -394,6 +408,18 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
     return true;
 }
 
+static const char *why_files_are_wrong(const struct campaign_settings *settings)
+{
+    if (settings->merge) {
+        return "--merge: expected a FILE";
+    }
+    return settings->ask.traits.has_applications
+               ? "expected only one FILE, with the lines that every world contains"
+               : "a FILE needs the commands of your own programs; add --programs FILE or --program "
+                 "NAME=COMMAND. A search of a built-in protocol or a --guest takes no FILE; use "
+                 "`sim run FILE --seeds A..B` for that";
+}
+
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
                           struct campaign_settings *settings, struct deferred *deferred)
 {
@@ -430,9 +456,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         return CLI_USAGE;
     }
     if (settings->merge != (settings->file_count > 0)) {
-        cli_error(command->name, settings->merge ? "--merge: expected a FILE"
-                                                 : "this command takes no FILE, because it "
-                                                   "generates its own scenarios (see --help)");
+        cli_error(command->name, why_files_are_wrong(settings));
         return CLI_USAGE;
     }
     if (settings->view && settings->save == NULL) {
@@ -505,8 +529,7 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         settings.ask = campaign_only(&settings.ask, settings.only);
         stop_catch();
         result = settings.guided  ? guided_campaign(&settings)
-                 : settings.merge ? campaign_merge(settings.files, settings.file_count,
-                                                   settings.json, settings.probes, settings.strict)
+                 : settings.merge ? campaign_merge(&settings)
                                   : run_seeds(&settings);
     }
     free(settings.files);

@@ -3,6 +3,7 @@
 #include "sim/campaign/world.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/options.h"
+#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 
 #include <string.h>
@@ -179,6 +180,7 @@ static bool option_set(struct settings *settings, enum mutants_option option, co
     case MUTANTS_WITH:
         return campaign_with_parse(value, &settings->ask);
     case MUTANTS_SEEDS:
+        cli_seeds_hint(value);
         return cli_range("seeds", value, &settings->first, &settings->last);
     case MUTANTS_JSON:
         settings->json = true;

@@ -208,6 +208,9 @@ static int sim_twice_main(const struct cli_command *command, int argc, char **ar
             cli_files_drop(&files);
             return option == CLI_HELP ? CLI_OK : CLI_USAGE;
         }
+        if (option == TWICE_SEEDS) {
+            cli_seeds_hint(value);
+        }
         last = option == TWICE_SEED ? first : last;
         json = json || option == TWICE_JSON;
     }

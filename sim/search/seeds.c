@@ -10,9 +10,13 @@
 
 void cli_seeds_hint(const char *value)
 {
-    if (value[strspn(value, "0123456789")] == 0 && isatty(STDERR_FILENO) != 0) {
-        fprintf(stderr, "--seeds %s runs only seed %s; to run that many seeds, use --seeds 1..%s\n",
-                value, value, value);
+    uint64_t seed;
+
+    if (text_parse_u64(text_trim(span_text(value)), &seed) == ERR_OK && seed > 1) {
+        fprintf(cli_message(),
+                "note: --seeds %llu runs only the seed %llu; for that many seeds, use --seeds "
+                "1..%llu\n",
+                (unsigned long long)seed, (unsigned long long)seed, (unsigned long long)seed);
     }
 }
 

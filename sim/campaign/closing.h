@@ -1,0 +1,18 @@
+/* closing.h - the three lines that end every search: its result, what it has tested, and the next
+ * command (docs/simulate/verdicts.md). */
+#ifndef SIM_CAMPAIGN_CLOSING_H
+#define SIM_CAMPAIGN_CLOSING_H
+
+#include "sim/search/verdict.h"
+
+struct closing {
+    const struct verdict *verdict;
+    const struct evidence *evidence;
+    uint64_t worlds;
+    uint64_t failed, known, lost; /* those with a new finding, a known one, an expected loss */
+    bool interrupted;
+    const char *next;
+};
+void closing_print(const struct closing *closing);
+
+#endif
