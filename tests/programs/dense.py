@@ -37,9 +37,10 @@ def calibration():
         check(event in events, f'{event} is not among {events}')
     check(0 < search['long_outages'] < search['outages'] and search['leader_changes'] > 2, str(search))
     check(sum(events.values()) > 5, f'few triggers have fired: {events}')
-    expect_text('no failover', fuzz('--seeds', 2, '--profile', 'network', mode='rigid'),
+    expect_text('no failover', fuzz('--seeds', 2, '--profile', 'network', '--probes', mode='rigid'),
                 r'(?s)no failover could be measured.* 1 run,.*faults were injected at \d+ of.*add survives=1')
-    check('calibration' not in fuzz('--seeds', '1..2', '--omit', 'episode'), 'scattered worlds need no calibration')
+    check('calibration' not in fuzz('--seeds', '1..2', '--omit', 'episode', '--probes'),
+          'scattered worlds need no calibration')
 
 
 def profiles():
@@ -66,7 +67,7 @@ def shapes():
         Path('base.scn').write_bytes(f'\ufeffcluster programs {cluster}\r\nwarmup 1s optional  # idle\r\n'
                                      'never expect printed all "BUG"\r\n'.encode())
         groups = ('--program', 'guard=sleep 9999') if 'guard' in cluster else ()
-        output = sim('fuzz', 'base.scn', '--seeds', f'2..{seeds}', '--program', f'node={chatter}', *groups)
+        output = sim('fuzz', 'base.scn', '--seeds', f'2..{seeds}', '--program', f'node={chatter}', '--probes', *groups)
         check('in the line' not in output and ' 0 cut short' in output, output)
         expect_text(cluster, output, r'outages: [1-9]')
 
@@ -99,7 +100,7 @@ def survives():
                     'crash n1\n jump n2 +1m', 'crash n1 for 8s'):
         outage(excused, mode='rigid')
     expect_text('too many', outage('crash n1', option='survives=3', code=2), 'less than the number of nodes')
-    expect_text('a search', fuzz('--seeds', '2..3', '--strict', more='survives=1'), 'survives: in 2 worlds')
+    expect_text('a search', fuzz('--seeds', '2..3', '--strict', '--probes', more='survives=1'), 'survives: in 2 worlds')
     expect_text('only pauses', fuzz('--seeds', 2, '--profile', 'clock', more='survives=1'), 'survives: no world has')
     found = objects(fuzz('--seeds', '2..8', '--findings', 1, '--json', more='survives=1', mode='rigid', code=1))
     expect('the check', found[-1]['findings'][0]['check'], 'responsive')
@@ -198,7 +199,7 @@ def zookeeper_applications():
     text = ''.join(sim('fuzz', 'base.scn', *app, '--seeds', seed, '--print') for seed in (2, 3))
     excluded = re.search(r'.*(power|disk=|skew|drift|freeze-clock|eio|fail-fsync|prints.*\n +crash Struck).*', text)
     check(not excluded, f'an application cannot take {excluded}')
-    output = sim('fuzz', 'base.scn', *app, '--seeds', 2, '--omit', 'episode')
+    output = sim('fuzz', 'base.scn', *app, '--seeds', 2, '--omit', 'episode', '--probes')
     check('calibration' not in output and '--omit:' not in output, f'scattered worlds need no calibration: {output}')
 
 

@@ -21,7 +21,7 @@ def save(lines, *words):
     shutil.rmtree('found', ignore_errors=True)
     Path('base.scn').write_text(lines)
     output = sim('fuzz', 'base.scn', '--findings', '1', '--plain', '--save', 'found', *words, code=1)
-    command, = re.findall('terrarium sim (.*)', output)
+    command, = set(re.findall('terrarium sim (.*)', output))
     return str(*Path('found').glob('*.scn')), shlex.split(command)
 
 

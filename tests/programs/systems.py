@@ -192,7 +192,7 @@ def findings():
     words = ('fuzz', 'base.scn', '--programs', 'my system', '--profile', 'crash', '--omit', 'tear', '--jobs', '1')
     output = sim(*words, '--seeds', '1..20', '--findings', '1', '--save', 'found', code=1)
     output += sim(*words, '--seeds', '1..20', '--findings', '1', code=1)
-    commands = re.findall(r'terrarium (sim (?:run|fuzz) .*--programs .*)', output)
+    commands = re.findall(r'timeline: terrarium (sim (?:run|fuzz) .*--programs .*)', output)
     check(len(commands) == 2, f'expected commands for the saved file and for the world:\n{output}')
     for command in commands:
         replay = execute(PROGRAM, *shlex.split(command, comments=True), code=1)
