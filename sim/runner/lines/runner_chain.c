@@ -48,6 +48,7 @@ void run_chains_make(struct run *run)
     run->chains->waiting = run_get(run, (count + 1) * sizeof(*run->chains->waiting));
     run->chains->sometimes = run_get(run, (count + 1) * sizeof(*run->chains->sometimes));
     run->chains->at = run_get(run, (count + 1) * sizeof(*run->chains->at));
+    run->chains->begin_us = run_get(run, (count + 1) * sizeof(*run->chains->begin_us));
     run_traps_make(run);
     run->chains->watches = run_get(run, (count + 1) * sizeof(struct run_verdict *));
     run->verdicts = run_get(run, (count + 1) * sizeof(*run->verdicts));
@@ -59,6 +60,7 @@ void run_chains_make(struct run *run)
     for (uint32_t i = 0; i < count; i++) {
         const struct scn_line *line = &scenario->lines[i];
 
+        run->chains->begin_us[i] = UINT64_MAX;
         run->verdict_of[i] = SCN_NONE;
         if (is_verdict(line->kind)) {
             run->verdict_of[i] = run->verdict_count;
@@ -322,6 +324,9 @@ static bool chain_step(struct run *run, uint32_t chain_index)
     uint64_t now = sim_now(run->sim);
     uint64_t due;
 
+    if (now < run->chains->begin_us[line_index]) {
+        run->chains->begin_us[line_index] = now;
+    }
     if (line->lost) {
         run_noop(run, line, RUN_NOOP_UNDEFINED);
         if (line->kind == SCN_AT && line->relative) {
@@ -445,6 +450,11 @@ uint64_t run_reached_us(const struct run *run)
         }
     }
     return line->time_us == 0 || line->kind == SCN_WARMUP ? 0 : run_time_us(run, line->time_us);
+}
+
+uint64_t run_line_begin_us(const struct run *run, uint32_t line_index)
+{
+    return run->chains->begin_us[line_index];
 }
 
 void run_chain_fired(struct run *run, uint32_t chain_index)

@@ -19,6 +19,8 @@ void run_dirty(struct run *run);
 void run_lasting_ask(struct run *run, struct run_verdict *verdict);
 /* When the line that is being evaluated was reached. */
 uint64_t run_reached_us(const struct run *run);
+/* When the chain of a timed line first came to it; UINT64_MAX if it has not. */
+uint64_t run_line_begin_us(const struct run *run, uint32_t line_index);
 /* The latest deadline of a `within` line that is waiting; 0 if there is none. */
 uint64_t run_open_deadline_us(const struct run *run);
 /* The server seems lost for good. Go to the line of repairs, and let no `await` line wait until

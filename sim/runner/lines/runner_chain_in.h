@@ -45,6 +45,8 @@ struct run_chains {
     uint32_t stopped_above; /* index of that line, once it has begun; else 0 */
     struct run_ending ending;
 
+    uint64_t *begin_us; /* by line index: see run_line_begin_us */
+
     bool started; /* the warm-up is over */
     bool hurries; /* see run_hurry */
     uint32_t hurries_for;
