@@ -3,7 +3,6 @@
 #include "base/hash.h"
 #include "base/rand.h"
 #include "sim/layers/layers.h"
-#include "sim/runner/builtin.h"
 #include "sim/scenario/verbs.h"
 
 #include <inttypes.h>
@@ -62,7 +61,8 @@ struct measured {
     bool missed;   /* something that it waited for did not happen */
     bool at_end;   /* see struct shrink */
     uint64_t calm_us;
-    bool idle[SHRINK_IDLE_LINES];
+    bool by_checker;
+    struct shrink_course *course; /* NULL: not wanted */
 };
 
 /* The number of actions about which the guest has warned, such as `forgive` of a running server. */
@@ -122,32 +122,6 @@ static bool fails_at_end(const struct run_report *report)
     return report->found && strcmp(report->finding.check, RUN_CHECKER) == 0;
 }
 
-/* The actions without an effect, the expectations that did not lead to the failure, and the clients
- * that it does not name. */
-static void find_idle(const struct run *run, const struct run_report *report, bool *idle)
-{
-    const struct scenario *scenario = run_scenario(run);
-
-    for (uint32_t i = 0; i < scenario->line_count && i < SHRINK_IDLE_LINES; i++) {
-        const struct scn_line *line = &scenario->lines[i];
-
-        idle[i] = line->kind >= SCN_AT && !run_has_met(run, i);
-        if (line->kind == SCN_CLIENT && report->story != NULL) {
-            idle[i] = !run_line_contains(span_text(report->story->what),
-                                         scenario->names[line->name].text, &(struct span){0});
-        }
-    }
-    for (uint32_t i = 0; i < report->verdict_count; i++) {
-        const struct run_verdict *verdict = &report->verdicts[i];
-
-        if (verdict->line->number <= SHRINK_IDLE_LINES) {
-            idle[verdict->line->number - 1] = verdict->line->kind == SCN_WITHIN
-                                                  ? verdict->mark == RUN_UNREACHED
-                                                  : verdict->mark != RUN_FAILED;
-        }
-    }
-}
-
 /* Run the scenario as a standalone file would be run, with the seed that it names, if any. */
 static void play(struct shrink *shrink, const struct scenario *scenario,
                  struct shrink_signature *signature, struct measured *into, uint64_t limit_us)
@@ -162,7 +136,11 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
         *signature = (struct shrink_signature){.result = RUN_GOOD};
         return;
     }
-    run_play(run, &options, &report);
+    if (into != NULL && into->course != NULL && shrink->traits.runs_are_costly) {
+        shrink_course_play(run, options, &report, into->course);
+    } else {
+        run_play(run, &options, &report);
+    }
     shrink_sign(scenario, &report, signature);
     shrink->until_us = shrink_time(&report);
     shrink_describe(&report, signature, shrink->report);
@@ -171,9 +149,7 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
         into->at_end = shrink->traits.runs_are_costly && fails_at_end(&report);
         into->calm_us = report.calm_us < CALM_US ? report.calm_us : CALM_US;
         into->by_check = (report.found && !into->at_end) || report.result == RUN_DEFECT;
-        if (shrink->traits.runs_are_costly) {
-            find_idle(run, &report, into->idle);
-        }
+        into->by_checker = report.found && into->at_end;
         into->missed = !into->by_check && shrink_is_missed(&report);
     }
     run_drop(run);
@@ -217,7 +193,7 @@ static bool may_spin(const struct scenario *scenario)
     return false;
 }
 
-static struct span join(struct shrink *shrink, const struct shrink_text *text)
+struct span shrink_join(struct shrink *shrink, const struct shrink_text *text)
 {
     bytes_clear(&shrink->bytes);
     for (uint32_t i = 0; i < text->count; i++) {
@@ -248,10 +224,30 @@ const struct scn_line *shrink_line(struct shrink *shrink, uint32_t at)
     static const struct scn_line blank = {.kind = SCN_BLANK};
 
     if (shrink->parsed == NULL) {
-        shrink->parsed = parse(shrink, join(shrink, &shrink->text));
+        shrink->parsed = parse(shrink, shrink_join(shrink, &shrink->text));
     }
     return shrink->parsed == NULL || at >= shrink->parsed->line_count ? &blank
                                                                       : &shrink->parsed->lines[at];
+}
+
+static void tell_improved(struct shrink *shrink)
+{
+    struct shrink_report report = *shrink->report;
+    struct bytes text;
+
+    (void)shrink_line(shrink, 0); /* parses the text */
+    if (shrink->parsed == NULL) {
+        return;
+    }
+    report.seed = shrink_seed_of(shrink->parsed);
+    report.needs_seed = report.seed != 0;
+    bytes_init(&text, &shrink->heap.mem);
+    scenario_print(shrink->parsed, &text);
+    scenario_add_release(shrink->parsed, &text);
+    if (!text.failed) {
+        shrink->options->improved(shrink->options->context, &report, bytes_span(&text));
+    }
+    bytes_drop(&text);
 }
 
 static void keep(struct shrink *shrink, const struct shrink_text *text,
@@ -261,6 +257,9 @@ static void keep(struct shrink *shrink, const struct shrink_text *text,
     shrink->fits = fits(shrink, size);
     if (shrink->fits) {
         copy_text(&shrink->fitting, text);
+    }
+    if (shrink->options->improved != NULL && (shrink->fits || shrink->traits.runs_are_costly)) {
+        tell_improved(shrink);
     }
 }
 
@@ -291,9 +290,9 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     const struct shrink_report before = *report;
     const uint64_t until_us = shrink->until_us;
     const uint64_t longest_us = limit_us(shrink);
-    struct scenario *scenario = parse(shrink, join(shrink, text));
+    struct scenario *scenario = parse(shrink, shrink_join(shrink, text));
     struct shrink_signature signature;
-    struct measured measured = {0};
+    struct measured measured = {.course = &trial->course};
     /* If more lines do nothing, for example because their client was removed, it fails for another
      * reason. */
     bool same = scenario != NULL && warnings_of(scenario) <= shrink->warnings &&
@@ -319,7 +318,6 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     trial->report = *report;
     trial->size = measured.size;
     trial->until_us = shrink->until_us;
-    memcpy(trial->idle, measured.idle, sizeof(trial->idle));
     *report = before;
     shrink->until_us = until_us;
     return same;
@@ -333,7 +331,11 @@ void shrink_adopt(struct shrink *shrink, const struct shrink_text *text,
     *shrink->report = trial->report;
     shrink->report->runs = runs;
     shrink->until_us = trial->until_us;
-    memcpy(shrink->idle, trial->idle, sizeof(shrink->idle));
+    if (shrink->traits.runs_are_costly) {
+        *shrink->course = trial->course;
+        shrink->rotation += shrink->spare_rotation;
+        shrink_describe_places(shrink);
+    }
     keep(shrink, text, &trial->size);
 }
 
@@ -341,7 +343,7 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
 {
     struct shrink_trial trial;
 
-    if (!shrink_may_run(shrink) || !shrink_judge(shrink, text, exact, &trial)) {
+    if (!shrink_judge(shrink, text, exact, &trial)) {
         return false;
     }
     shrink_adopt(shrink, text, &trial);
@@ -350,12 +352,18 @@ static bool try_text(struct shrink *shrink, const struct shrink_text *text, bool
 
 bool shrink_try(struct shrink *shrink, const struct shrink_text *text)
 {
+    return shrink_may_run(shrink) && try_text(shrink, text, shrink->frozen);
+}
+
+bool shrink_try_anyway(struct shrink *shrink, const struct shrink_text *text)
+{
+    shrink->report->runs++;
     return try_text(shrink, text, shrink->frozen);
 }
 
 bool shrink_try_idle(struct shrink *shrink, const struct shrink_text *text)
 {
-    return try_text(shrink, text, true);
+    return shrink_may_run(shrink) && try_text(shrink, text, true);
 }
 
 void shrink_replace_line(struct shrink *shrink, uint32_t at, struct span line)
@@ -567,14 +575,15 @@ static bool begin(struct shrink *shrink, const struct shrink_options *options)
         mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->spare.lines[0]));
     shrink->fitting.lines =
         mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->fitting.lines[0]));
-    return shrink->text.lines != NULL && shrink->spare.lines != NULL &&
+    shrink->course = mem_get(&shrink->bump.mem, sizeof(*shrink->course));
+    return shrink->course != NULL && shrink->text.lines != NULL && shrink->spare.lines != NULL &&
            shrink->fitting.lines != NULL;
 }
 
 static void reduce(struct shrink *shrink)
 {
     uint64_t before = 0;
-    struct span text = join(shrink, &shrink->text);
+    struct span text = shrink_join(shrink, &shrink->text);
     bool smaller = true;
 
     while (smaller && hash_bytes(text, 0) != before && !shrink->stop && !shrink->memory_failed) {
@@ -583,7 +592,7 @@ static void reduce(struct shrink *shrink)
         smaller = shrink_words(shrink) || smaller;
         smaller = shrink_numbers(shrink) || smaller;
         smaller = shrink_gaps(shrink) || smaller;
-        text = join(shrink, &shrink->text); /* one pass may enable another */
+        text = shrink_join(shrink, &shrink->text); /* one pass may enable another */
     }
 }
 
@@ -603,7 +612,7 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
         reduce(shrink);
         bytes_clear(&drawn.lines.world);
         bytes_clear(&drawn.lines.faults);
-        smaller = join(shrink, &shrink->text);
+        smaller = shrink_join(shrink, &shrink->text);
         bytes_raw(&drawn.lines.faults, smaller.at, smaller.len);
         (void)without_seed(shrink, &drawn, bytes_span(&drawn.lines.faults), nothing, SPREADS_LAST);
     }
@@ -628,7 +637,7 @@ static void unroll_faults(struct shrink *shrink, struct scenario *scenario, stru
 /* Run the given file to see how it fails; false if it does not. */
 static bool first_play(struct shrink *shrink, const struct scenario *scenario)
 {
-    struct measured measured = {0};
+    struct measured measured = {.course = shrink->course};
 
     play(shrink, scenario, &shrink->signature, &measured, 0);
     shrink->report->runs++;
@@ -641,7 +650,7 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     }
     shrink->at_end = measured.at_end;
     shrink->calm_us = measured.calm_us;
-    memcpy(shrink->idle, measured.idle, sizeof(shrink->idle));
+    shrink->by_checker = measured.by_checker;
     shrink->original = measured.size;
     shrink->misuses = measured.misuses;
     keep(shrink, &shrink->text, &measured.size);
@@ -692,7 +701,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
     }
     shrink->report->lines_before = shrink->text.count;
     bytes_clear(bare);
-    all = join(shrink, &shrink->text);
+    all = shrink_join(shrink, &shrink->text);
     bytes_raw(bare, all.at, all.len);
     scenario = parse(shrink, bytes_span(bare));
     if (scenario == NULL) {
@@ -721,7 +730,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
 /* Print the result, and run the printed text. Returns false if it does not fail in the same way. */
 static bool finish(struct shrink *shrink, struct bytes *out)
 {
-    struct scenario *last = parse(shrink, join(shrink, &shrink->text));
+    struct scenario *last = parse(shrink, shrink_join(shrink, &shrink->text));
     struct shrink_signature signature = {.result = RUN_GOOD};
     struct measured measured = {0};
 
@@ -750,6 +759,7 @@ static bool finish(struct shrink *shrink, struct bytes *out)
 
 static void text_again(struct shrink *shrink, struct span bare)
 {
+    shrink->report->places[0] = 0;
     shrink->text.count = 0;
     text_add(shrink, &shrink->text, bare, NULL);
 }
@@ -763,6 +773,7 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
                             .report = report};
     struct scenario *copy = NULL;
     struct bytes bare;
+    bool finished = false;
 
     *report = (struct shrink_report){0};
     if (!begin(&shrink, options)) {
@@ -782,7 +793,11 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
     if (report->fails && shrink.traits.runs_are_costly) {
         shrink_waive_idle(&shrink);
     }
-    if (report->fails && !finish(&shrink, out)) {
+    /* Ctrl-C may end a checker in the first attempt. */
+    for (uint32_t attempt = 0; report->fails && !finished && attempt < 2; attempt++) {
+        finished = finish(&shrink, out);
+    }
+    if (report->fails && !finished) {
         /* The result must fail in the same way when it is run as a file. If it does not, return the
          * original file. */
         text_again(&shrink, bytes_span(&bare));

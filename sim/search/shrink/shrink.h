@@ -27,6 +27,7 @@ struct shrink_tasks {
     bool (*work)(void *context, uint32_t task, void *slot);
 };
 
+struct shrink_report;
 struct shrink_options {
     uint64_t seed; /* 0: the file fails without one */
     const struct guest *const *guests;
@@ -40,6 +41,8 @@ struct shrink_options {
      * processes. Return the lowest task for which it is true, with its slot in `slot`, or `count`.
      * If this is NULL, the tasks run one after another. */
     uint32_t (*first)(void *context, const struct shrink_tasks *tasks, void *slot);
+    /* Called with each smaller file that fails, which is lent. May be NULL. */
+    void (*improved)(void *context, const struct shrink_report *report, struct span text);
     void *context;
 };
 
@@ -54,7 +57,8 @@ struct shrink_report {
     uint32_t other_seeds,
         other_failures; /* with programs: those tried, and those that fail alike */
     enum run_result result;
-    char what[256]; /* in words: the check and what it found */
+    char what[256];   /* in words: the check and what it found */
+    char places[200]; /* "n1 is now n2, n2 is now n1", or empty */
     uint64_t fingerprint;
     struct run_claim claim; /* as in struct run_report */
     bool lost;

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "sim/search/shrink/shrink.h"
+#include "sim/search/shrink/shrink_course.h"
 #include "sim/support/bump.h"
 
 /* How a run failed: all of this is equal for two runs that fail in the same way. */
@@ -30,14 +31,12 @@ struct shrink_size {
     uint64_t sim_us, events;
 };
 
-#define SHRINK_IDLE_LINES 512u /* later lines never count as idle */
-
 /* What the run of a candidate has shown. */
 struct shrink_trial {
     struct shrink_report report;
     struct shrink_size size;
     uint64_t until_us;
-    bool idle[SHRINK_IDLE_LINES]; /* the line has done nothing */
+    struct shrink_course course; /* only with programs */
 };
 
 struct shrink {
@@ -72,10 +71,35 @@ struct shrink {
      * fault would do so too, so it must be as long without faults, up to a limit. */
     bool at_end;
     uint64_t calm_us;
-    bool idle[SHRINK_IDLE_LINES]; /* of `text` */
+    bool by_checker;
+    /* By so many places the nodes have moved from the original to `text`, and from there to a
+     * candidate of shrink_steps. */
+    uint32_t rotation, spare_rotation;
+    struct shrink_course *course; /* of `text`, only with programs */
     bool stop;
     bool memory_failed;
 };
+
+/* Without its repairs, any program would miss a deadline. */
+static inline bool shrink_needs_repairs(const struct shrink *shrink)
+{
+    return shrink->control || shrink->at_end;
+}
+
+static inline bool shrink_breaks(const struct scn_action *action)
+{
+    return action->fault != NULL && scn_breaks(action->fault->fault);
+}
+
+static inline bool shrink_repairs(const struct scn_action *action)
+{
+    return action->fault != NULL && scn_repairs(action->fault->fault);
+}
+
+static inline bool shrink_is_timed(const struct scn_line *line)
+{
+    return line->kind == SCN_ACTION || scn_is_timed(line);
+}
 
 /* shrink_name.c: the signature of a run, their comparison, and the words for the report. */
 void shrink_sign(const struct scenario *scenario, const struct run_report *report,
@@ -99,6 +123,10 @@ struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text
 /* Run the candidate `text`. If it fails in the same way, make it the current text and return
  * true. */
 bool shrink_try(struct shrink *shrink, const struct shrink_text *text);
+/* The same, even after the end of the budget. */
+bool shrink_try_anyway(struct shrink *shrink, const struct shrink_text *text);
+/* The lines as one text, which is valid until the next candidate. */
+struct span shrink_join(struct shrink *shrink, const struct shrink_text *text);
 /* The two halves of shrink_try. The first changes nothing that later candidates depend on. */
 bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool exact,
                   struct shrink_trial *trial);
@@ -131,6 +159,10 @@ bool shrink_is_indented(struct span line);
 /* True if line `at` belongs to a block (a line with its indented actions) that has a guard word.
  * Without its guard, a fault may violate a check even if the protocol has no bug. */
 bool shrink_is_guarded(struct shrink *shrink, uint32_t at);
+/* The number of lines of the sequence that begins at `at`. */
+uint32_t shrink_sequence_length(struct shrink *shrink, uint32_t at);
+/* True for an `at` line with a plain `heal`, which begins the ending of a random world. */
+bool shrink_heals_all(const struct scn_line *line);
 /* The first word, without leading blanks. */
 struct span shrink_word(struct span line);
 
@@ -143,8 +175,13 @@ bool shrink_gaps(struct shrink *shrink);
 void shrink_slow(struct shrink *shrink);
 void shrink_features(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
-/* Remove lines from the sequence of `count` lines that begins at `from`. */
-void shrink_steps(struct shrink *shrink, uint32_t from, uint32_t count);
+void shrink_length(struct shrink *shrink);
+/* Shrink the sequence that begins at `from`. Returns false if it cannot be rewritten. */
+bool shrink_steps(struct shrink *shrink, uint32_t from);
+/* Set report->places. */
+void shrink_describe_places(struct shrink *shrink);
+/* Replace each trigger without an action by the time that it took. */
+void shrink_triggers(struct shrink *shrink);
 /* shrink_regression.c: mark the lines that tested nothing as `optional`, so that a fixed program
  * passes --strict; and count the other seeds with which the result fails. */
 void shrink_waive_idle(struct shrink *shrink);

@@ -8,14 +8,16 @@
 
 #include "sim/scenario/verbs.h"
 
-#define UNITS_MAX 63u          /* the bits of a cut; further units stay */
-#define ENDLESS   (1ull << 63) /* in a cut: the outages that stay do not end */
+#define UNITS_MAX   63u          /* the bits of a cut; further units stay */
+#define LINES_LEAST 4u           /* a shorter sequence goes or stays as a whole */
+#define ENDLESS     (1ull << 63) /* in a cut: the outages that stay do not end */
 
 /* A set-up line, or a sequence from an absolute `at` line on. */
 struct unit {
     uint32_t from, count;
     uint64_t at_us;
     uint64_t outage_us; /* how long it takes a process or a link out of service */
+    uint64_t hits;      /* the processes at which its faults aim */
     bool breaks;        /* it has a fault */
     bool acts;          /* it has a verb of the guest */
 };
@@ -26,23 +28,6 @@ struct step {
     uint64_t cuts[UNITS_MAX]; /* the candidates: bit i removes units[i] */
     uint32_t cut_count;
 };
-
-static bool is_timed(const struct scn_line *line)
-{
-    return line->kind == SCN_ACTION || (line->kind >= SCN_AT && line->kind <= SCN_WITHIN);
-}
-
-/* The number of lines of the sequence that begins at `at`. */
-static uint32_t sequence_length(struct shrink *shrink, uint32_t at)
-{
-    uint32_t end = at + 1;
-
-    while (end < shrink->text.count && is_timed(shrink_line(shrink, end)) &&
-           (shrink_line(shrink, end)->kind != SCN_AT || shrink_line(shrink, end)->relative)) {
-        end++;
-    }
-    return end - at;
-}
 
 static uint64_t outage_us(const struct scn_action *action)
 {
@@ -59,7 +44,7 @@ static uint64_t outage_us(const struct scn_action *action)
 
 static bool is_idle(const struct shrink *shrink, uint32_t at)
 {
-    return at < SHRINK_IDLE_LINES && shrink->idle[at];
+    return at < COURSE_LINES && shrink->course->lines[at].idle;
 }
 
 /* A line stays if a later one of its sequence has had an effect, unless it is a mere action. */
@@ -84,12 +69,12 @@ static void put_sequence(struct shrink *shrink, uint32_t from, uint32_t count)
 /* An outage that found no target, such as a leader, may find one in a world with fewer faults. */
 static void spare_outages(struct shrink *shrink)
 {
-    for (uint32_t at = 0; at < shrink->text.count && at < SHRINK_IDLE_LINES; at++) {
+    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
         const struct scn_line *line = shrink_line(shrink, at);
 
         if (line->kind == SCN_AT && !line->relative && line->time_us < shrink->until_us &&
             line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0) {
-            shrink->idle[at] = false;
+            shrink->course->lines[at].idle = false;
         }
     }
 }
@@ -101,21 +86,22 @@ static bool runs_on(const struct shrink *shrink)
            shrink->parsed->run->time_us > 3 * shrink->until_us;
 }
 
-/* A failure that needs no more time gets a `run` line that ends soon after it. */
-static void remove_idle(struct shrink *shrink)
+/* A failure that needs no more time gets a `run` line that ends soon after it. The `last` call
+ * ignores the budget. */
+static void remove_idle(struct shrink *shrink, bool last)
 {
     struct shrink_text *spare = &shrink->spare;
-    const bool ends = !shrink->control && !shrink->at_end;
+    const bool ends = !shrink_needs_repairs(shrink);
 
     spare->count = 0;
     for (uint32_t at = 0; at < shrink->text.count;) {
         const struct scn_line *line = shrink_line(shrink, at);
-        uint32_t count = is_timed(line) ? sequence_length(shrink, at) : 1;
+        uint32_t count = shrink_is_timed(line) ? shrink_sequence_length(shrink, at) : 1;
         bool useless =
             (line->kind == SCN_RUN && ends) || (line->kind == SCN_WARMUP && line->time_us == 0) ||
             (line->kind > SCN_WITHIN && line->kind <= SCN_SOMETIMES && is_idle(shrink, at));
 
-        if (is_timed(line)) {
+        if (shrink_is_timed(line)) {
             put_sequence(shrink, at, count);
         } else if (!useless) {
             spare->lines[spare->count++] = shrink->text.lines[at];
@@ -126,7 +112,7 @@ static void remove_idle(struct shrink *shrink)
         spare->lines[spare->count++] = shrink_run_line(shrink);
     }
     if (spare->count < shrink->text.count || (ends && runs_on(shrink))) {
-        (void)shrink_try(shrink, spare);
+        (void)(last ? shrink_try_anyway : shrink_try)(shrink, spare);
     }
 }
 
@@ -136,14 +122,15 @@ static struct unit sequence_at(struct shrink *shrink, uint32_t at)
 {
     const struct scn_line *line = shrink_line(shrink, at);
     struct unit unit = {.from = at,
-                        .count = sequence_length(shrink, at),
+                        .count = shrink_sequence_length(shrink, at),
                         .at_us = line->kind == SCN_AT ? line->time_us : 0};
 
     for (uint32_t i = at; i < at + unit.count; i++) {
         const struct scn_action *action = shrink_line(shrink, i)->action;
 
         unit.acts = unit.acts || (action != NULL && action->fault == NULL);
-        if (action != NULL && action->fault != NULL && scn_breaks(action->fault->fault)) {
+        if (action != NULL && shrink_breaks(action)) {
+            unit.hits |= i < COURSE_LINES ? shrink->course->lines[i].hits : UINT64_MAX;
             unit.breaks = true;
         }
         if (action != NULL && action->fault != NULL && outage_us(action) > unit.outage_us) {
@@ -166,12 +153,12 @@ static void list_units(struct step *step)
 
     step->count = 0;
     for (uint32_t at = 0; at < shrink->text.count && step->count < UNITS_MAX;) {
-        const bool timed = is_timed(shrink_line(shrink, at));
+        const bool timed = shrink_is_timed(shrink_line(shrink, at));
         const struct unit unit = timed ? sequence_at(shrink, at) : (struct unit){.count = 1};
         uint32_t place = step->count;
 
         /* A sequence that only heals or expects frames a missed deadline, and is no cause. */
-        if (timed && (unit.breaks || unit.acts || (!shrink->control && !shrink->at_end))) {
+        if (timed && (unit.breaks || unit.acts || !shrink_needs_repairs(shrink))) {
             for (; place > 0 && step->units[place - 1].at_us > unit.at_us; place--) {
                 step->units[place] = step->units[place - 1];
             }
@@ -287,13 +274,35 @@ static void add_cut(struct step *step, uint64_t cut)
     }
 }
 
+/* Only the faults before the first symptom, and if possible only those of the blamed server. */
+static void keep_suspects(struct step *step)
+{
+    const struct shrink_course *course = step->shrink->course;
+    uint64_t late = 0;
+    uint64_t others = 0;
+
+    for (uint32_t i = 0; i < step->fault_count; i++) {
+        const struct unit *unit = &step->units[i];
+
+        if (unit->breaks && course->origin_us + unit->at_us > course->symptom_us) {
+            late |= bits(i, i + 1);
+        } else if (unit->hits != 0 && (unit->hits & course->blamed) == 0) {
+            others |= bits(i, i + 1);
+        }
+    }
+    step->cut_count = 0;
+    add_cut(step, late | others);
+    add_cut(step, late);
+    (void)try_cuts(step);
+}
+
 /* The cause is mostly among the longest outages, and needs no noise from the `fuzz` line.
  * Otherwise it is mostly among the last faults. Twins often need several partitions only because
  * each one is short. */
 static void keep_likely_faults(struct step *step)
 {
     step->cut_count = 0;
-    if (!step->shrink->control && !step->shrink->at_end && all_but_longest(step, 1) != 0 &&
+    if (!shrink_needs_repairs(step->shrink) && all_but_longest(step, 1) != 0 &&
         step->shrink->report->claim.faulty > 0) {
         add_cut(step, all_but_longest(step, 1) | repairs(step) | fuzz_line(step) | ENDLESS);
     }
@@ -322,39 +331,61 @@ static void remove_groups(struct step *step, uint32_t size)
     }
 }
 
-/* A world that is mostly one sequence has no units to spare. */
-static void shrink_main_sequence(struct step *step)
+/* A world that is mostly one sequence has no units to spare. NULL for another world. */
+static const struct unit *main_sequence(struct step *step)
 {
     uint32_t lines = 0;
 
+    list_units(step);
     for (uint32_t i = 0; i < step->fault_count; i++) {
         lines += step->units[i].count;
     }
     for (uint32_t i = 0; i < step->fault_count; i++) {
-        if (step->units[i].breaks && 2 * step->units[i].count > lines) {
-            shrink_steps(step->shrink, step->units[i].from, step->units[i].count);
-            list_units(step);
-            return;
+        const struct unit *unit = &step->units[i];
+
+        if (unit->breaks && 2 * unit->count > lines && unit->count >= LINES_LEAST) {
+            return unit;
         }
     }
+    return NULL;
+}
+
+static void shrink_main_sequence(struct step *step)
+{
+    struct shrink *shrink = step->shrink;
+    const struct unit *unit = main_sequence(step);
+
+    if (unit == NULL || !shrink_steps(shrink, unit->from)) {
+        spare_outages(shrink);
+        remove_idle(shrink, false);
+        unit = main_sequence(step);
+        if (unit == NULL) {
+            return;
+        }
+        if (!shrink_steps(shrink, unit->from)) {
+            (void)shrink_lines(shrink);
+        }
+    }
+    remove_idle(shrink, false);
+    list_units(step);
 }
 
 void shrink_slow(struct shrink *shrink)
 {
     struct step step = {.shrink = shrink};
 
-    spare_outages(shrink);
-    remove_idle(shrink);
-    list_units(&step);
+    shrink_length(shrink);
     shrink_main_sequence(&step);
+    keep_suspects(&step);
     shrink_features(shrink);
     keep_likely_faults(&step);
-    remove_idle(shrink);
+    remove_idle(shrink, false);
     list_units(&step);
     for (uint32_t size = step.count / 4; size > 1; size /= 2) {
         remove_groups(&step, size);
     }
     remove_groups(&step, 1);
     shrink_stalls(shrink);
-    remove_idle(shrink);
+    remove_idle(shrink, true);
+    shrink_triggers(shrink);
 }

@@ -1,237 +1,450 @@
 /* shrink_steps.c - shrinks a long sequence of faults in a world with programs, such as the episodes
  * of a dense world.
  *
- * Its lines wait for each other, so each one that goes also makes the run shorter. The cause is
- * mostly in the last few. Without the lines before them, though, another node may lead, and all
- * timing differs. So a cut is also tried with another seed, and with the nodes in each other's
- * places. */
-#include "sim/search/shrink/shrink_in.h"
+ * The cause is mostly in one or two episodes, and a candidate with only those is cheap. Without the
+ * others, though, all timing differs. So the likely candidates are tried in several variants before
+ * single steps are removed. */
+#include "sim/search/shrink/shrink_sequence.h"
 
-#include "base/array.h"
-#include "base/strings.h"
-#include "sim/scenario/twins.h"
-#include "sim/scenario/verbs.h"
+#include "base/hash.h"
 
-#define LINES_LEAST 4u /* a shorter sequence goes or stays as a whole */
-#define LINES_FEW   6u /* with so few, further variants are not worth their time */
-#define VARIANTS    3u
-#define ROUNDS_MAX  9u
-#define BATCH       6u
+#define BATCH       4u
+#define TRIED_MAX   1024u
+#define STEPS_FEW   4u /* with so few, further variants are not worth their time */
+#define LINES_FEW   9u /* with so few, the triggers stay, because they explain the finding */
+#define IDLE_ROUNDS 3u
+#define WORLDS_MAX  12u      /* the cost of one search for episodes */
+#define START_US    3000000u /* starting the programs costs about as much as this simulated time */
 
-struct cut {
-    uint32_t from, to; /* the lines that go */
-    uint32_t variant;  /* 0: nothing else changes */
-    bool rotates;
-};
 struct steps {
-    struct shrink *shrink;
-    uint32_t from, to; /* the lines that may go */
-    struct cut cuts[BATCH];
+    struct sequence sequence;
+    struct sequence_cut cuts[BATCH];
     uint32_t cut_count;
+    uint64_t tried[TRIED_MAX]; /* hashes of candidates */
+    uint32_t tried_count;
+    uint64_t spent_us;
+    bool trusts_symptom;
+    bool found; /* a cut has been adopted, so further offers refer to an old text */
+    struct sequence_cut adopted;
 };
 
-/* ---- variants ---- */
+/* ---- trials ---- */
 
-/* The number of a node's name, such as 2 for n2; UINT64_MAX for another word. */
-static uint64_t node_number(struct span word)
-{
-    uint64_t number;
-
-    return span_cut_prefix(&word, "n") && text_parse_u64(word, &number) == ERR_OK ? number
-                                                                                  : UINT64_MAX;
-}
-
-static struct span without_twin_suffix(struct span word)
-{
-    word.len -= word.len > 0 && word.at[word.len - 1] == SCN_TWIN_SUFFIX ? 1 : 0;
-    return word;
-}
-
-static uint64_t rotated_node(const struct scenario *scenario, uint64_t number, uint32_t by)
-{
-    uint64_t first = number;
-    uint64_t count = 0;
-
-    for (uint32_t i = 0; i < scenario->name_count; i++) {
-        const uint64_t other = node_number(scenario->names[i].text);
-
-        if (scenario->names[i].kind == SCN_NAME_SERVER && other != UINT64_MAX) {
-            first = other < first ? other : first;
-            count++;
-        }
-    }
-    return count == 0 ? number : first + (number - first + by) % count;
-}
-
-static struct span varied_line(const struct steps *steps, uint32_t at, const struct cut *cut)
-{
-    struct shrink *shrink = steps->shrink;
-    const struct scn_line *line = shrink_line(shrink, at);
-    const struct span text = shrink->text.lines[at];
-    const bool names_faulty = line->kind == SCN_TWIN || line->kind == SCN_BYZ;
-    const bool rotates = cut->rotates && (names_faulty || (at >= steps->from && at < steps->to));
-    size_t copied = 0;
-
-    if (line->kind == SCN_FUZZ) {
-        return shrink_with_option(shrink, at, "seeds",
-                                  decimal_u64(shrink_seed_of(shrink->parsed) + cut->variant).at);
-    }
-    bytes_clear(&shrink->bytes);
-    for (uint32_t i = 0; rotates && i < line->token_count; i++) {
-        const struct scn_token *token = &line->tokens[i];
-        const struct span node = without_twin_suffix(token->text);
-        struct decimal number;
-
-        if (token->kind != SCN_WORD || node_number(node) == UINT64_MAX) {
-            continue;
-        }
-        number = decimal_u64(rotated_node(shrink->parsed, node_number(node), cut->variant));
-        bytes_raw(&shrink->bytes, text.at + copied, token->column - copied);
-        bytes_raw(&shrink->bytes, number.at, strlen(number.at));
-        copied = token->column - 1 + node.len;
-    }
-    bytes_raw(&shrink->bytes, text.at + copied, text.len - copied);
-    return copied == 0 ? text : bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
-}
-
-/* ---- cuts ---- */
-
-static struct span joined(struct shrink *shrink, struct span head, struct span action)
-{
-    bytes_clear(&shrink->bytes);
-    bytes_raw(&shrink->bytes, head.at, head.len);
-    bytes_raw(&shrink->bytes, action.at, action.len);
-    return bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
-}
-
-/* An action whose line has gone follows at once. One below a bare `at` line moves into it. */
 static void write_cut(void *context, uint32_t task)
 {
     const struct steps *steps = context;
-    const struct cut *cut = &steps->cuts[task];
-    struct shrink *shrink = steps->shrink;
-    struct shrink_text *spare = &shrink->spare;
-    bool after_bare_at = false;
 
-    spare->count = 0;
-    for (uint32_t at = 0; at < shrink->text.count; at++) {
-        const struct scn_line *line = shrink_line(shrink, at);
-        struct span text = varied_line(steps, at, cut);
+    (void)sequence_write(&steps->sequence, &steps->cuts[task]);
+}
 
-        if (at >= cut->from && at < cut->to) {
-            continue;
-        }
-        if (at == cut->to && line->kind == SCN_ACTION && after_bare_at) {
-            text = joined(shrink, spare->lines[--spare->count], text);
-        } else if (at == cut->to && line->kind == SCN_ACTION && line->parent >= cut->from) {
-            text = joined(shrink, span_text("at +0s"), text);
-        }
-        spare->lines[spare->count++] = text;
-        after_bare_at = line->kind == SCN_AT && line->action == NULL;
+/* A candidate has its `run` line below the sequence. */
+static uint32_t next_from(const struct sequence *sequence)
+{
+    const struct scn_line *run = sequence->shrink->parsed->run;
+
+    return sequence->from - (run != NULL && run->number <= sequence->from ? 1 : 0);
+}
+
+static void try_batch(struct steps *steps)
+{
+    struct sequence *sequence = &steps->sequence;
+    const uint32_t from = next_from(sequence);
+    const uint32_t first = shrink_try_first(sequence->shrink, steps->cut_count, write_cut, steps);
+
+    if (first < steps->cut_count) {
+        steps->found = true;
+        steps->adopted = steps->cuts[first];
+        steps->tried_count -= steps->cut_count - first - 1;
+        (void)sequence_read(sequence, from);
     }
+    steps->cut_count = 0;
 }
 
-/* Take the first cut after which the text still fails, and return its index; else their number. */
-static uint32_t try_cuts(struct steps *steps)
+/* The alignment of the columns does not count. */
+static uint64_t hash_text(const struct shrink_text *text)
 {
-    const uint32_t before = steps->shrink->text.count;
-    const uint32_t first = shrink_try_first(steps->shrink, steps->cut_count, write_cut, steps);
-    const uint32_t gone = before - steps->shrink->text.count;
+    uint64_t hash = 0;
 
-    steps->to = steps->to - steps->from > gone ? steps->to - gone : steps->from;
-    return first;
-}
-
-/* The shortest candidates come first, and cost the least. */
-static void keep_last(struct steps *steps)
-{
-    for (uint32_t kept = LINES_LEAST; kept < steps->to - steps->from; kept += kept / 2) {
-        for (steps->cut_count = 0; steps->cut_count < (kept < 32 ? BATCH : VARIANTS);
-             steps->cut_count++) {
-            steps->cuts[steps->cut_count] =
-                (struct cut){steps->from, steps->to - kept, steps->cut_count, true};
-        }
-        if (try_cuts(steps) < steps->cut_count) {
-            return;
+    for (uint32_t i = 0; i < text->count; i++) {
+        for (size_t at = 0; at < text->lines[i].len; at++) {
+            hash = text->lines[i].at[at] == ' ' ? hash : hash_u64(text->lines[i].at[at], hash);
         }
     }
+    return hash;
 }
 
-/* One pass from the first line on, `size` lines at a time. */
-static void remove_lines(struct steps *steps, uint32_t size, uint32_t variant)
+static void offer(struct steps *steps, struct sequence_cut cut)
 {
-    for (uint32_t from = steps->from; from < steps->to && !steps->shrink->stop;) {
-        steps->cut_count = 0;
-        for (uint32_t at = from; at < steps->to && steps->cut_count < BATCH; at += size) {
-            steps->cuts[steps->cut_count++] =
-                (struct cut){at, at + size < steps->to ? at + size : steps->to, variant, size > 1};
-        }
-        from += size * try_cuts(steps);
-    }
-}
+    struct shrink *shrink = steps->sequence.shrink;
+    uint64_t length_us;
+    uint64_t hash;
 
-/* ---- the end of the sequence ---- */
-
-/* Without one of these, a short candidate that passes would run for as long as the original. */
-static const char *const endings[] = {"at +3s end", "at +10s end", "at +40s end"};
-
-static void write_ending(void *context, uint32_t task)
-{
-    const struct steps *steps = context;
-    const struct shrink_text *text = &steps->shrink->text;
-    struct shrink_text *spare = &steps->shrink->spare;
-
-    spare->count = 0;
-    for (uint32_t at = 0; at < text->count; at++) {
-        spare->lines[spare->count++] = text->lines[at];
-        if (at + 1 == steps->to) {
-            spare->lines[spare->count++] = span_text(endings[task]);
-        }
-    }
-}
-
-static bool heals_all(const struct scn_line *line)
-{
-    return line->action != NULL && line->action->fault != NULL &&
-           line->action->fault->fault == SCN_HEAL && line->action->group_count == 0;
-}
-
-/* Without its repairs, any program would miss a deadline. */
-static uint32_t end_of_faults(struct shrink *shrink, uint32_t from, uint32_t to)
-{
-    if (!shrink->control && !shrink->at_end) {
-        return to;
-    }
-    for (uint32_t at = to; at-- > from;) {
-        if (heals_all(shrink_line(shrink, at))) {
-            return at;
-        }
-    }
-    return from;
-}
-
-void shrink_steps(struct shrink *shrink, uint32_t from, uint32_t count)
-{
-    struct steps steps = {
-        .shrink = shrink, .from = from, .to = end_of_faults(shrink, from, from + count)};
-    uint32_t idle_rounds = 0;
-
-    if (steps.to - from < LINES_LEAST) {
+    if (steps->found || shrink->stop || shrink->parsed == NULL) {
         return;
     }
-    if (!shrink->control && !shrink->at_end && shrink->text.count < SCN_LINES_MAX) {
-        (void)shrink_try_first(shrink, ARRAY_COUNT(endings), write_ending, &steps);
+    length_us = sequence_write(&steps->sequence, &cut);
+    hash = hash_text(&shrink->spare);
+    if (hash == hash_text(&shrink->text) || shrink->spare.count > shrink->text.count) {
+        return;
     }
-    keep_last(&steps);
-    for (uint32_t round = 0; round < ROUNDS_MAX && idle_rounds < VARIANTS; round++) {
-        const uint32_t before = steps.to - from;
-
-        for (uint32_t size = (before + 2) / 3; size > 0; size = size == 3 ? 2 : size / 2) {
-            remove_lines(&steps, size, idle_rounds);
-        }
-        idle_rounds = steps.to - from == before ? idle_rounds + 1 : 0;
-        if (steps.to - from <= LINES_FEW) {
+    for (uint32_t i = 0; i < steps->tried_count && i < TRIED_MAX; i++) {
+        if (steps->tried[i] == hash) {
             return;
+        }
+    }
+    steps->tried[steps->tried_count++ % TRIED_MAX] = hash;
+    steps->spent_us += length_us + START_US;
+    steps->cuts[steps->cut_count++] = cut;
+    if (steps->cut_count == BATCH) {
+        try_batch(steps);
+    }
+}
+
+/* Returns true if one of the offers since the last call has been adopted. */
+static bool settle(struct steps *steps)
+{
+    bool found;
+
+    if (steps->cut_count > 0) {
+        try_batch(steps);
+    }
+    found = steps->found;
+    steps->found = false;
+    return found;
+}
+
+static struct sequence_cut whole(enum sequence_form form)
+{
+    return (struct sequence_cut){.kept = {{0, COURSE_LINES}}, .form = form};
+}
+
+/* ---- episodes ---- */
+
+static uint32_t steps_to_symptom(const struct steps *steps)
+{
+    const struct sequence *sequence = &steps->sequence;
+    uint32_t count = sequence->step_count;
+
+    while (steps->trusts_symptom && count > 0 &&
+           sequence->steps[count - 1].from_us > sequence->shrink->course->symptom_us) {
+        count--;
+    }
+    return count;
+}
+
+static void cut_at_symptom(struct steps *steps)
+{
+    steps->trusts_symptom = true;
+    if (steps_to_symptom(steps) < steps->sequence.step_count) {
+        offer(steps,
+              (struct sequence_cut){.kept = {{0, steps_to_symptom(steps)}}, .to_symptom = true});
+        steps->trusts_symptom = settle(steps);
+    }
+}
+
+/* Does one of these steps aim at the blamed server, or with `others`, only at other servers? */
+static bool aims(const struct sequence *sequence, uint32_t from, uint32_t to, bool others)
+{
+    const struct shrink_course *course = sequence->shrink->course;
+
+    for (uint32_t i = from; i < to; i++) {
+        const uint64_t hits = course->lines[sequence->steps[i].line].hits;
+
+        if (hits != 0 && ((hits & course->blamed) == 0) == others) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void offer_last(struct steps *steps, struct sequence_cut cut, uint32_t from)
+{
+    cut.kept[1].from = from;
+    cut.with_open = true;
+    if (cut.only_blamed ? aims(&steps->sequence, from, cut.kept[1].to, true)
+                        : 4 * from >= cut.kept[1].to) {
+        offer(steps, cut);
+    }
+}
+
+/* The damage may be much older than the episode that exposes it. The first episode comes first,
+ * because it runs exactly as before. */
+static void offer_pairs(struct steps *steps, struct sequence_cut cut, uint32_t exposing)
+{
+    const struct sequence *sequence = &steps->sequence;
+    uint32_t count = 0;
+
+    while (count < sequence->episode_count && sequence->episodes[count] < exposing) {
+        count++;
+    }
+    cut.kept[1].from = exposing;
+    for (uint32_t i = 0; i < count && count > 1 && !steps->found; i++) {
+        const uint32_t episode = i == 0 ? 0 : count - i;
+
+        cut.kept[0].from = sequence->episodes[episode];
+        cut.kept[0].to = episode + 1 < count ? sequence->episodes[episode + 1] : exposing;
+        if (aims(sequence, cut.kept[0].from, cut.kept[0].to, false)) {
+            offer(steps, cut);
+        }
+    }
+    if (count > 3 && cut.variant < 2 && !steps->found) {
+        cut.kept[0].from = 0;
+        cut.kept[0].to = sequence->episodes[count * (2 + cut.variant) / 4];
+        cut.variant = 0;
+        offer(steps, cut);
+    }
+}
+
+/* If only the final checks have shown the symptom, no episode is more likely than another. */
+static bool offer_any_episode(struct steps *steps, struct sequence_cut cut)
+{
+    const struct sequence *sequence = &steps->sequence;
+    uint32_t exposing = cut.kept[1].to;
+
+    if (sequence->tail == sequence->to ||
+        sequence->done_us[sequence->tail] > sequence->shrink->course->symptom_us) {
+        return false;
+    }
+    while (exposing > 0 && sequence->steps[exposing - 1].line > sequence->tail) {
+        exposing--;
+    }
+    offer_pairs(steps, cut, exposing);
+    return sequence->episode_count > 4;
+}
+
+/* The episode in which a write got lost, alone and with the last one. Returns false if unknown. */
+static bool offer_loss(struct steps *steps, struct sequence_cut cut, uint32_t last)
+{
+    const struct sequence *sequence = &steps->sequence;
+    uint32_t episode = 0;
+
+    while (episode < last && sequence->steps[sequence->episodes[episode + 1]].from_us <=
+                                 sequence->shrink->course->missed_us) {
+        episode++;
+    }
+    if (episode == last) {
+        return false;
+    }
+    cut.kept[0].from = sequence->episodes[episode];
+    cut.kept[0].to = sequence->episodes[episode + 1];
+    cut.kept[1].from = cut.kept[1].to;
+    offer(steps, cut);
+    cut.kept[1].from = sequence->episodes[last];
+    offer(steps, cut);
+    return true;
+}
+
+static void offer_episodes(struct steps *steps, uint32_t variant)
+{
+    const uint32_t *episodes = steps->sequence.episodes;
+    const uint32_t count = steps_to_symptom(steps);
+    struct sequence_cut cut = {
+        .kept[1].to = count, .to_symptom = steps->trusts_symptom, .variant = variant};
+    struct sequence_cut plain = cut;
+    struct sequence_cut blamed = cut;
+    uint32_t last = steps->sequence.episode_count - 1;
+    bool knows_loss;
+
+    while (last > 0 && episodes[last] >= count) {
+        last--;
+    }
+    blamed.only_blamed = true;
+    cut.brief = variant % 3 != 1;
+    knows_loss = offer_loss(steps, plain, last);
+    if (knows_loss && (variant == 1 || variant == 2)) {
+        return;
+    }
+    for (uint32_t kept = 2; kept + 1 < count - episodes[last]; kept *= 2) {
+        offer_last(steps, cut, count - kept);
+    }
+    offer_last(steps, cut, episodes[last]);
+    if (variant % 3 == 0) {
+        offer_last(steps, blamed, episodes[last > 2 ? last - 2 : 0]);
+    }
+    if (steps->found || (knows_loss && variant == 0) ||
+        (offer_any_episode(steps, plain) && variant % 3 != 1)) {
+        return;
+    }
+    for (uint32_t back = 1; back < last && back <= 1u << variant % 3; back *= 2) {
+        offer_last(steps, cut, episodes[last - back]);
+    }
+    if (variant % 3 == 2) {
+        plain.variant = blamed.variant = variant / 3;
+        offer_pairs(steps, plain, episodes[last]);
+        offer_last(steps, blamed, 0);
+    }
+}
+
+/* A short sequence is likely to be needed as a whole, and gets fewer variants. */
+static bool keep_likely_episodes(struct steps *steps)
+{
+    const uint32_t before = steps->sequence.step_count;
+    const uint32_t variants = before <= STEPS_FEW ? 0 : before <= 2 * STEPS_FEW ? 1 : before / 2;
+    const uint64_t limit_us = WORLDS_MAX * (steps->sequence.shrink->until_us + START_US);
+
+    steps->spent_us = 0;
+    for (uint32_t variant = 0;
+         variant < variants && steps->sequence.step_count > 0 && steps->spent_us < limit_us;
+         variant++) {
+        offer_episodes(steps, variant);
+        if (settle(steps)) {
+            return true;
+        }
+        if (variant == 1 && steps->sequence.tail - steps->sequence.from > 4 * before) {
+            offer(steps, whole(SEQUENCE_ADAPTIVE)); /* for the saved file, in a long search */
+            (void)settle(steps);
+        }
+    }
+    return false;
+}
+
+/* A long outage would make each further trial slow. */
+static void shorten_outages(struct steps *steps)
+{
+    struct sequence_cut cut = whole(SEQUENCE_ADAPTIVE);
+    const uint64_t length_us = sequence_write(&steps->sequence, &cut);
+
+    cut.brief = true;
+    if (2 * sequence_write(&steps->sequence, &cut) < length_us) {
+        for (; cut.variant < IDLE_ROUNDS; cut.variant++) {
+            offer(steps, cut);
+        }
+        (void)settle(steps);
+    }
+}
+
+/* ---- single steps ---- */
+
+/* One pass, `size` steps at a time. It begins at the end, where a change leaves most of the run as
+ * it was. */
+static void remove_steps(struct steps *steps, struct sequence_cut cut, uint32_t size)
+{
+    for (uint32_t end = steps->sequence.step_count; end > 0;) {
+        for (uint32_t to = end; to > 0; to = cut.kept[0].to) {
+            cut.kept[0].to = to > size ? to - size : 0;
+            cut.kept[1].from = to;
+            cut.kept[1].to = COURSE_LINES;
+            offer(steps, cut);
+        }
+        end = settle(steps) ? steps->adopted.kept[0].to : 0;
+        end = end < steps->sequence.step_count ? end : steps->sequence.step_count;
+    }
+}
+
+static void remove_all_steps(struct steps *steps, enum sequence_form form)
+{
+    struct sequence_cut cut = whole(form);
+
+    do {
+        const uint32_t before = steps->sequence.step_count;
+
+        for (uint32_t size = before / 3; size > 1; size /= 2) {
+            remove_steps(steps, cut, size);
+        }
+        remove_steps(steps, cut, 1);
+        cut.variant = steps->sequence.step_count < before ? 0 : cut.variant + 1;
+    } while (steps->sequence.step_count > STEPS_FEW && cut.variant < IDLE_ROUNDS);
+}
+
+/* Returns the form that the text then has. */
+static enum sequence_form compact(struct steps *steps)
+{
+    offer(steps, whole(SEQUENCE_FUSED));
+    if (steps->cut_count == 0) {
+        return SEQUENCE_FUSED;
+    }
+    offer(steps, whole(SEQUENCE_TIMED));
+    return settle(steps) ? steps->adopted.form : SEQUENCE_ADAPTIVE;
+}
+
+static void polish(struct steps *steps)
+{
+    struct sequence_cut cut = whole(SEQUENCE_FUSED);
+
+    cut.rounds = true;
+    cut.hurries = true;
+    offer(steps, cut);
+    cut.hurries = false;
+    offer(steps, cut);
+    offer(steps, whole(SEQUENCE_FUSED));
+    (void)settle(steps);
+    if (steps->sequence.to - steps->sequence.from > LINES_FEW) {
+        offer(steps, whole(SEQUENCE_BARE));
+        (void)settle(steps);
+    }
+}
+
+static struct steps *steps_make(struct shrink *shrink)
+{
+    struct steps *steps = mem_get_zero(&shrink->bump.mem, sizeof(*steps));
+
+    shrink->memory_failed = shrink->memory_failed || steps == NULL;
+    if (steps != NULL) {
+        steps->sequence.shrink = shrink;
+    }
+    return steps;
+}
+
+bool shrink_steps(struct shrink *shrink, uint32_t from)
+{
+    struct steps *steps = steps_make(shrink);
+    uint32_t before;
+
+    if (steps == NULL || !sequence_read(&steps->sequence, from)) {
+        return false;
+    }
+    steps->sequence.is_main = true;
+    cut_at_symptom(steps);
+    do {
+        before = steps->sequence.step_count;
+    } while (keep_likely_episodes(steps) && steps->sequence.step_count < before);
+    shorten_outages(steps);
+    remove_all_steps(steps, compact(steps));
+    polish(steps);
+    shrink->spare_rotation = 0;
+    return true;
+}
+
+/* ---- triggers without an action ---- */
+
+static bool has_bare_trigger(struct shrink *shrink, uint32_t from, uint32_t to)
+{
+    for (uint32_t at = from; at < to; at++) {
+        const enum scn_kind kind = shrink_line(shrink, at)->kind;
+
+        if ((kind == SCN_ON || kind == SCN_WHENEVER) &&
+            shrink_line(shrink, at + 1)->kind != SCN_ACTION) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool replace_triggers(const struct sequence *sequence)
+{
+    struct sequence_cut cut = whole(SEQUENCE_TIMED);
+
+    for (uint32_t attempt = 0; attempt < 2; attempt++, cut.rounds = true) {
+        (void)sequence_write(sequence, &cut);
+        if (shrink_try_anyway(sequence->shrink, &sequence->shrink->spare)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void shrink_triggers(struct shrink *shrink)
+{
+    struct steps *steps = steps_make(shrink);
+
+    for (uint32_t at = 0; steps != NULL && at < shrink->text.count;) {
+        struct sequence *sequence = &steps->sequence;
+
+        if (sequence_read(sequence, at) && has_bare_trigger(shrink, at, sequence->to) &&
+            replace_triggers(sequence)) {
+            at = 0;
+        } else {
+            at = sequence->to > at ? sequence->to : at + 1;
         }
     }
 }
