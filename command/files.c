@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -115,6 +116,31 @@ bool cli_write(const char *path, struct span bytes)
     good = fclose(file) == 0 && good;
     if (!good) {
         cli_error(path, strerror(errno));
+    }
+    return good;
+}
+
+bool cli_replace(const char *path, struct span bytes)
+{
+    struct stat status;
+    const bool exists = lstat(path, &status) == 0;
+    char draft[PATH_MAX];
+    bool good;
+    int fd;
+
+    if ((exists && (!S_ISREG(status.st_mode) || access(path, W_OK) != 0)) ||
+        snprintf(draft, sizeof(draft), "%s.%d.tmp", path, (int)getpid()) >= PATH_MAX) {
+        return false;
+    }
+    fd =
+        open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, exists ? status.st_mode & 0777 : 0666);
+    if (fd < 0) {
+        return false;
+    }
+    good = cli_write_all(fd, bytes);
+    good = close(fd) == 0 && good && rename(draft, path) == 0;
+    if (!good) {
+        (void)unlink(draft);
     }
     return good;
 }

@@ -15,6 +15,9 @@ bool cli_read(const char *path, struct cli_text *text);
 /* Like cli_read, but converts the text to UTF-8 (base/encoding.h). */
 bool cli_read_text(const char *path, struct cli_text *text);
 bool cli_write(const char *path, struct span bytes);
+/* Replace a regular file in one step, or create it, so that it is never incomplete. Prints nothing,
+ * and returns false if that is not possible. */
+bool cli_replace(const char *path, struct span bytes);
 /* Write all bytes to a descriptor. Prints nothing, but sets errno on failure, which a short write
  * does not. */
 bool cli_write_all(int fd, struct span bytes);

@@ -86,7 +86,9 @@ enum campaign_written campaign_write_whole(const struct random_ask *ask,
         cli_shrunk_put_needs(bytes_span(&world), &text);
         bytes_raw(&text, world.at, world.len);
         page_of(file->path, ".html", page);
-        good = cli_write(file->path, bytes_span(&text)) &&
+        cli_shrunk_save_programs(file->path, bytes_span(&text));
+        good = (cli_replace(file->path, bytes_span(&text)) ||
+                cli_write(file->path, bytes_span(&text))) &&
                (!file->view || cli_view_text(&(struct cli_page){.path = page, .alone = file->alone},
                                              file->path, bytes_span(&text), ask->seed));
     } else {
@@ -122,6 +124,7 @@ enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
 
     snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
     shrink_watch_begin(&watch, file->shrink_us, file->jobs, &options);
+    watch.file = &shrunk;
     options.guests = cli_guests(&options.guest_count);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
@@ -163,7 +166,7 @@ static void view_world(const struct random_ask *ask, const char *path)
     bytes_drop(&text);
 }
 
-#define SHRINK_GRACE_MS 60000u /* after Ctrl-C, the worker writes the smallest file so far */
+#define SHRINK_GRACE_MS 10000u /* after Ctrl-C, the worker may complete its last draft */
 
 struct apart {
     const struct random_ask *ask;
@@ -210,7 +213,7 @@ enum campaign_written campaign_write_apart(const struct random_ask *ask,
     return apart.written;
 }
 
-/* A world that cannot be shrunk is saved whole. */
+/* The whole world is saved first, so the file can be replayed however the shrinker ends. */
 void campaign_save(const struct random_ask *asked, const char *world, const char *directory,
                    uint32_t jobs, struct campaign_kind *kind)
 {
@@ -220,18 +223,21 @@ void campaign_save(const struct random_ask *asked, const char *world, const char
                                        .view = kind->view,
                                        .view_world = kind->view,
                                        .jobs = jobs};
+    struct random_ask whole;
     enum campaign_written written = CAMPAIGN_NOT_WRITTEN;
+    bool saved;
 
     ask.seed = kind->first_seed;
+    whole = ask;
+    whole.seeded = true;
     file_name(directory, kind);
+    saved = campaign_write_whole(&whole, &(struct campaign_file){.path = kind->file}) ==
+            CAMPAIGN_WRITTEN;
     if (!kind->died) {
         written = campaign_write_apart(&ask, &file);
     }
     kind->rough = written != CAMPAIGN_WRITTEN;
-    ask.seeded = true;
-    if (written == CAMPAIGN_NOT_WRITTEN &&
-        campaign_write_whole(&ask, &(struct campaign_file){.path = kind->file}) ==
-            CAMPAIGN_NOT_WRITTEN) {
+    if (!saved && written == CAMPAIGN_NOT_WRITTEN) {
         kind->file[0] = 0;
     }
 }

@@ -35,6 +35,11 @@ static bool may_continue(void *context, const struct shrink_state *state)
     return shrink_watch_has_time(watch) && !stop_asked();
 }
 
+static void improved(void *context, const struct shrink_report *report, struct span text)
+{
+    cli_shrunk_write_draft(((struct shrink_watch *)context)->file, report, text);
+}
+
 /* ---- trials in worker processes ---- */
 
 struct batch {
@@ -105,6 +110,7 @@ void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t
                                    .show = isatty(STDERR_FILENO) != 0};
     options->may_continue = may_continue;
     options->first = first;
+    options->improved = improved;
     options->context = watch;
 }
 

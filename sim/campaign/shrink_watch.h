@@ -1,7 +1,8 @@
-/* shrink_watch.h - the budget, the progress line and the worker processes of the shrinker. */
+/* shrink_watch.h - the budget, the progress line, the drafts and the workers of the shrinker. */
 #ifndef SIM_CAMPAIGN_SHRINK_WATCH_H
 #define SIM_CAMPAIGN_SHRINK_WATCH_H
 
+#include "sim/report/shrunk.h"
 #include "sim/search/shrink/shrink.h"
 
 struct shrink_watch {
@@ -11,6 +12,7 @@ struct shrink_watch {
     uint64_t workers_us; /* without the trials that ran ahead in vain, which depend on `jobs` */
     uint32_t jobs;
     bool show;
+    const struct cli_shrunk *file; /* gets the smallest text so far; set it before shrinking */
 };
 
 /* Sets the callbacks of `options`. `budget_us` and `jobs` are 0 for their defaults. */

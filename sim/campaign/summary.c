@@ -100,12 +100,10 @@ static void put_timeline(const struct campaign_report *report, const struct camp
     }
 }
 
-void campaign_kind_print(FILE *out, const struct campaign_report *report,
-                         const struct campaign_kind *kind)
+void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
+                               const struct campaign_kind *kind)
 {
     const bool tested = kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided;
-    char room[COMMAND_BYTES];
-    struct text command;
 
     if (kind->result != RUN_GOOD) {
         cli_story_print(out, &kind->story, CLI_STORY_ALL | (tested ? CLI_STORY_NO_GUESS : 0));
@@ -116,6 +114,14 @@ void campaign_kind_print(FILE *out, const struct campaign_report *report,
         fputc('\n', out);
         campaign_needs_explain(out, kind->needs);
     }
+}
+
+void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
+                                const struct campaign_kind *kind)
+{
+    char room[COMMAND_BYTES];
+    struct text command;
+
     if (kind->file[0] != 0) {
         fprintf(out, "  saved: %s%s\n", kind->file,
                 kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
@@ -190,7 +196,8 @@ static void junit_kind(const struct campaign_report *report, const struct campai
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
     }
-    campaign_kind_print(out, report, kind);
+    campaign_kind_print_story(out, report, kind);
+    campaign_kind_print_replay(out, report, kind);
     junit_case(campaign_put_title(kind->name, &kind->story, title), (int)kind->result,
                kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
@@ -424,7 +431,8 @@ static void print_kinds(const struct campaign_report *report, bool losses)
                    kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
         }
         if (!kind->told && has_story) {
-            campaign_kind_print(stdout, report, kind);
+            campaign_kind_print_story(stdout, report, kind);
+            campaign_kind_print_replay(stdout, report, kind);
         }
     }
 }
@@ -491,7 +499,9 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
                (unsigned long long)report->next, (unsigned long long)last);
     }
     cli_print_checks_off(stdout, campaign_guest(), &report->evidence);
-    hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
+    if (probes || report->found == 0) {
+        hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
+    }
     print_unjudged_hangs(report);
     cli_assertions_print(stdout, &report->assertions);
     if (probes) {

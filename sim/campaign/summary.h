@@ -79,9 +79,12 @@ void campaign_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `room` has CAMPAIGN_AGAIN_BYTES. */
 void campaign_options_again(const char *world, uint32_t only, char *room);
 
-/* Print the story of the first world of a kind, and the command that shows its timeline. */
-void campaign_kind_print(FILE *out, const struct campaign_report *report,
-                         const struct campaign_kind *kind);
+/* Print the story of the first world of a kind. */
+void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
+                               const struct campaign_kind *kind);
+/* Print its saved file, and the command that shows its timeline. */
+void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
+                                const struct campaign_kind *kind);
 
 /* The kind with that name and the cause of that story, or a new one with the count 0. NULL when
  * there are too many. */

@@ -9,6 +9,7 @@
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/evidence.h"
+#include "sim/report/shrunk.h"
 #include "sim/report/story.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
@@ -129,7 +130,7 @@ static uint64_t needs_of(const struct campaign_settings *settings,
     return copy.needs;
 }
 
-/* Save and print the first finding of a kind. */
+/* Print and then save the first finding of a kind. */
 static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
 {
     const struct campaign_settings *settings = campaign->settings;
@@ -145,6 +146,7 @@ static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
                : kind->result == RUN_INVALID ? " has no verdict:"
                                              : ":",
                campaign_put_title(kind->name, &kind->story, title));
+        campaign_kind_print_story(stdout, &campaign->report, kind);
         fflush(stdout);
     }
     campaign_options_again(campaign->report.world, kind->only, world);
@@ -154,7 +156,11 @@ static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
             kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
     }
     if (kind->told) {
-        campaign_kind_print(stdout, &campaign->report, kind);
+        if (kind->file[0] != 0 && settings->ask.traits.runs_are_costly) {
+            cli_shrunk_print(stdout, kind->file,
+                             !kind->rough && kind->needs == CAMPAIGN_NEEDS_UNKNOWN);
+        }
+        campaign_kind_print_replay(stdout, &campaign->report, kind);
         fflush(stdout);
     }
 }

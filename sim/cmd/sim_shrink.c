@@ -205,6 +205,10 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
     const struct random_maker *maker = random_maker_of(scenario->guest);
     struct shrink_options options = {.guards = maker == NULL ? NULL : maker->guards,
                                      .may_grow = settings->may_grow};
+    struct cli_shrunk shrunk = {.path = settings->out,
+                                .how = "Shrunk from",
+                                .from = settings->file,
+                                .view = settings->view};
     struct shrink_report report;
     struct mem_heap heap;
     struct bytes text;
@@ -229,6 +233,8 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
                 settings->file);
     }
     options.seed = settings->seed;
+    shrunk.seed = settings->seed;
+    watch.file = &shrunk;
     options.guests = cli_guests(&options.guest_count);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
@@ -246,12 +252,6 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
         result = undecided ? CLI_UNDECIDED : CLI_VIOLATED;
     }
     if (result == CLI_OK) {
-        const struct cli_shrunk shrunk = {.path = settings->out,
-                                          .how = "Shrunk from",
-                                          .from = settings->file,
-                                          .seed = settings->seed,
-                                          .view = settings->view};
-
         result = cli_shrunk_write(&shrunk, &report, bytes_span(&text)) ? CLI_OK : CLI_USAGE;
         print_summary(settings, &report, cli_wall_us() - watch.start_us);
     }

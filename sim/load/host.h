@@ -30,8 +30,9 @@ struct cli_programs {
     bool (*runs)(const struct scenario *scenario, uint32_t index);
     /* Can the lines of the file work? Also report what differs from when it was saved. */
     bool (*can_play)(const struct scenario *scenario);
-    /* Record, next to a saved finding, its commands, its log and what its replay depends on. */
-    void (*save_depends)(const struct scenario *scenario, uint64_t seed);
+    /* Record, next to a saved finding, its commands, its log and what its replay depends on.
+     * Unless it `runs` the scenario, the log and the files that the programs read are missing. */
+    void (*save_depends)(const struct scenario *scenario, uint64_t seed, bool runs);
     /* Are the present commands next to that file? */
     bool (*has_saved_commands)(const char *file);
     /* For `sim run --core`: from `cores_begin` on, a process that crashes is written into the

@@ -18,8 +18,7 @@
 #define SEEDS_LEAST       10u
 #define SEEDS_UNMEASURED  100u
 
-/* The rest of the comment with this beginning; empty if the top of the file has none. */
-static struct span find_comment(const struct scenario *scenario, const char *start)
+struct span saved_comment(const struct scenario *scenario, const char *start)
 {
     const size_t len = strlen(start);
 
@@ -68,7 +67,7 @@ void saved_put_needs(FILE *out, const struct scenario *scenario)
 
 bool saved_has_needs(const struct scenario *scenario)
 {
-    return find_comment(scenario, NEEDS).len > 0;
+    return saved_comment(scenario, NEEDS).len > 0;
 }
 
 bool saved_path(const char *file, const char *ending, char *path, size_t room)
@@ -104,7 +103,7 @@ static bool refuse_without(const struct scenario *scenario, struct span name)
 
 bool saved_needs_are_met(const struct scenario *scenario)
 {
-    struct span rest = find_comment(scenario, NEEDS);
+    struct span rest = saved_comment(scenario, NEEDS);
 
     while (rest.len > 0) {
         const struct span word = take_word(&rest);
@@ -164,7 +163,7 @@ void saved_put_rate(FILE *out, uint32_t failures, uint32_t seeds)
 
 static void note_luck(const struct scenario *scenario, uint64_t seed)
 {
-    struct span rest = find_comment(scenario, RATE);
+    struct span rest = saved_comment(scenario, RATE);
     uint64_t failures = 0;
     uint64_t seeds = 0;
     uint64_t enough = SEEDS_UNMEASURED;
@@ -192,12 +191,12 @@ static void note_luck(const struct scenario *scenario, uint64_t seed)
 
 bool saved_is_compared(const struct scenario *scenario)
 {
-    return scenario->traits.has_commands && find_comment(scenario, SAVED_FINGERPRINT).len > 0;
+    return scenario->traits.has_commands && saved_comment(scenario, SAVED_FINGERPRINT).len > 0;
 }
 
 void saved_compare(const struct scenario *scenario, const struct saved_replay *replay)
 {
-    struct span rest = find_comment(scenario, SAVED_FINGERPRINT);
+    struct span rest = saved_comment(scenario, SAVED_FINGERPRINT);
     uint64_t saved;
 
     if (!saved_is_compared(scenario) || text_parse_hex(take_word(&rest), &saved) != ERR_OK) {

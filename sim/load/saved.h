@@ -8,6 +8,10 @@
 #include <stdio.h>
 
 #define SAVED_FINGERPRINT "# Fingerprint when it was written: "
+#define SAVED_PLACES      "# Shrinking has renamed the nodes: "
+
+/* The rest of the comment with this beginning; empty if the top of the file has none. */
+struct span saved_comment(const struct scenario *scenario, const char *start);
 
 /* Write the comment that lists the programs and the checker of this process, if it has any. */
 void saved_put_needs(FILE *out, const struct scenario *scenario);

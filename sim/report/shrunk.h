@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 
 struct shrink_report;
 struct cli_shrunk {
@@ -18,6 +19,14 @@ struct cli_shrunk {
  * failure. */
 bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,
                       struct span text);
+/* The same for the smallest file so far, without a run and without an error message. */
+void cli_shrunk_write_draft(const struct cli_shrunk *shrunk, const struct shrink_report *report,
+                            struct span text);
+/* Write the files that the replay of this scenario needs next to it, if it has programs. */
+void cli_shrunk_save_programs(const char *path, struct span text);
+/* Print the timed lines of a saved finding, if they are few. With `as_needs`, also point out its
+ * unusual faults. */
+void cli_shrunk_print(FILE *out, const char *path, bool as_needs);
 /* Append the comment that names the programs and the checker of this scenario, if it has any. */
 void cli_shrunk_put_needs(struct span text, struct bytes *out);
 

@@ -50,7 +50,7 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
                            struct program_part *part);
 
 /* ---- unmodified_depends.c ---- */
-void unmodified_save_depends(const struct scenario *scenario, uint64_t seed);
+void unmodified_save_depends(const struct scenario *scenario, uint64_t seed, bool runs);
 /* Is the file a saved finding that was found with a program or part of this name? NULL stands for
  * any file of --programs. */
 bool unmodified_was_saved_with(const struct scenario *scenario, const char *name);

@@ -268,7 +268,7 @@ static void save_log(struct run *run)
     free(text);
 }
 
-void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
+void unmodified_save_depends(const struct scenario *scenario, uint64_t seed, bool runs)
 {
     struct run *run = unmodified_programs.given->count == 0 ? NULL : run_make(scenario);
     struct run_report report;
@@ -282,9 +282,11 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
     if (out != NULL) {
         fprintf(out, "# An exact replay depends on these. `terrarium sim run` reports changes.\n");
 #ifdef __x86_64__
-        kernel_reads = note_path;
-        run_play(run, &(struct run_options){.seed = seed, .stop_at_failure = true}, &report);
-        kernel_reads = NULL;
+        if (runs) {
+            kernel_reads = note_path;
+            run_play(run, &(struct run_options){.seed = seed, .stop_at_failure = true}, &report);
+            kernel_reads = NULL;
+        }
         fputs(tracer_traps_cpuid() ? "" : RDRAND_LINE "\n", out);
 #endif
         commands_line(value);
@@ -294,9 +296,11 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed)
             fprintf(out, "%s %s\n", facts[fact].key, value + strspn(value, " "));
         }
         print_files(out);
-        save_log(run);
+        if (runs) {
+            save_log(run);
+        }
         unmodified_save_commands(scenario->file);
-        if (fclose(out) == 0) {
+        if (fclose(out) == 0 && !cli_replace(path, span_make(text, len))) {
             (void)cli_write(path, span_make(text, len));
         }
     }

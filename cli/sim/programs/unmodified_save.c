@@ -161,7 +161,8 @@ void unmodified_save_commands(const char *file)
     size_t len = 0;
     char *text = make_text(file, path, &len);
 
-    if (text != NULL && begins_with(path, span_text(HEADER), true)) {
+    if (text != NULL && begins_with(path, span_text(HEADER), true) &&
+        !cli_replace(path, span_make(text, len))) {
         (void)cli_write(path, span_make(text, len));
     }
     free(text);
