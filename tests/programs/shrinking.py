@@ -33,9 +33,9 @@ def episodes():
     """The damage is done in the first of many episodes, and needs the wait of a trigger without an action."""
     Path('node.sh').write_text(FRAGILE)
     text, runs = shrink(CLUSTER + 'at 1s full n2 for 150ms\n crash n2 for 100ms\non n2 as Victim prints "ready"\n'
-                        + 'at +0s crash n1\nat +1ms start n1\n' * 12 + 'at +0s crash Victim\nat +1s start all\nrun 9s\n',
-                        *NODE)
-    check(not re.search(r'(?m)n1|start|^on', text) and runs < 16, f'{runs} runs:\n{text}')
+                        + 'at +0s crash n1\nat +1ms start n1\n' * 12
+                        + 'at +0s crash Victim\nat +1s start all\nrun 9s\n', *NODE)
+    check(not re.search(r'(?m)n1|start|^on', text) and runs < 20, f'{runs} runs:\n{text}')
 
 
 def renamed_nodes():
@@ -54,6 +54,15 @@ def blamed_server():
     text, runs = shrink(f'{CLUSTER}{noise}at 1s full n2 for 150ms\n crash n2 for 100ms\nat 20s crash n2 for 1ms\n'
                         'run 30s\n', *NODE)
     check('n1' not in text and runs < 8, f'{runs} runs:\n{text}')
+
+
+def failed_start():
+    Path('node.sh').write_text('[ -e $2/hurt ] && { echo "error: a hole in the log"; exit 1; }\n'
+                               'while echo x >>$2/log; do sleep 0.9; done; sleep 1; : >$2/hurt; sync; sleep 9999\n')
+    noise = ''.join(f'at {second}s crash n1 for {second}ms\n' for second in range(1, 9))
+    text, runs = shrink(f'cluster programs nodes=1 watchdog=on recovery=2s\n{noise}at 9s\non all appends\n'
+                        ' eio self for 1s\nat 13s crash n1 power for 1ms\nrun 30s\n', *NODE)
+    check(len(text.splitlines()) == 5 and runs < 7, f'{runs} runs:\n{text}')
 
 
 def checker():
@@ -119,4 +128,4 @@ def exact_programs():
         expect_text(value, sim('run', 'short.scn', '--programs', saved, code=2), 'short.programs:1: expected a text')
 
 
-main([episodes, renamed_nodes, blamed_server, checker, killed, interrupted, exact_programs])
+main([episodes, renamed_nodes, blamed_server, failed_start, checker, killed, interrupted, exact_programs])

@@ -107,6 +107,19 @@ static uint64_t aim_of(const struct shrink_course *course, const struct scn_acti
     return aim == 0 ? UINT64_MAX : aim;
 }
 
+static uint64_t hits_of(const struct run *run, const struct shrink_course *course,
+                        const struct run_fault *fault)
+{
+    const struct scn_action *action = fault->line->action;
+
+    if (action->fault != NULL && action->fault->scope == SCN_SCOPE_ROLES &&
+        scn_breaks(action->fault->fault) && guest_set_count(&fault->hit) == 1) {
+        return set_of(name_of(run, guest_set_next(&fault->hit, 0)));
+    }
+    return fault->process == SIM_NONE ? aim_of(course, action)
+                                      : set_of(name_of(run, fault->process));
+}
+
 static void find_faults(const struct run *run, struct shrink_course *course)
 {
     for (uint32_t i = run_fault_count(run); i-- > 0;) {
@@ -117,8 +130,7 @@ static void find_faults(const struct run *run, struct shrink_course *course)
             struct course_line *line = &course->lines[fault->line->number - 1];
 
             line->fault_us = fault->at_us;
-            line->hits |= fault->process == SIM_NONE ? aim_of(course, fault->line->action)
-                                                     : set_of(name_of(run, fault->process));
+            line->hits |= hits_of(run, course, fault);
         }
     }
 }
@@ -167,6 +179,8 @@ void shrink_course_play(struct run *run, struct run_options options, struct run_
     if (has_run) {
         course->origin_us = run->origin_us;
         find_symptom(report->story, course);
+        course->cannot_start = report->found && report->story->since_us < report->story->at_us &&
+                               strcmp(report->finding.check, "program-exit") == 0;
         course->blamed = set_of(find_name(scenario, report->story->process));
         find_idle(run, report, course->lines);
         find_faults(run, course);

@@ -27,8 +27,9 @@ struct shrink_course {
     uint64_t origin_us;  /* the end of the warm-up */
     uint64_t symptom_us; /* the first sign of the failure */
     uint64_t
-        missed_us;   /* when the write began that a later operation has missed, or COURSE_NEVER */
-    uint64_t blamed; /* a set */
+        missed_us;     /* when the write began that a later operation has missed, or COURSE_NEVER */
+    bool cannot_start; /* that sign was a failed start */
+    uint64_t blamed;   /* a set */
 };
 
 /* Like run_play. */

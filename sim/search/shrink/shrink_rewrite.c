@@ -58,12 +58,13 @@ static bool keeps_step(const struct writer *writer, uint32_t index)
 static void choose_lines(struct writer *writer)
 {
     const struct sequence *sequence = writer->sequence;
-    const bool fuses = writer->cut->form >= SEQUENCE_FUSED;
+    const bool fuses = writer->cut->form >= SEQUENCE_FUSED || writer->cut->only_blamed;
 
-    for (uint32_t at = sequence->tail; at < sequence->to; at++) {
+    for (uint32_t at = sequence->from; at < sequence->to; at++) {
         const struct scn_action *action = shrink_line(writer->shrink, at)->action;
 
         writer->lines[at].kept = action != NULL && !shrink_breaks(action) &&
+                                 (at >= sequence->tail || action->fault == &scn_verbs[SCN_END]) &&
                                  (writer->keeps_tail || (!writer->shrink->course->lines[at].idle &&
                                                          !(fuses && shrink_repairs(action))));
     }
@@ -241,7 +242,14 @@ static void put_rest(struct writer *writer, uint32_t at, uint32_t first)
         }
         if (token->kind == SCN_WORD) {
             bytes_raw(&writer->shrink->bytes, text.at + copied, token->column - 1 - copied);
-            put_word(writer, token->text, i > 0 && span_is(token[-1].text, "as"));
+            if (writer->cut->only_blamed && line->kind == SCN_ON && i == 1 &&
+                line->token_count > 3 && span_is(token[1].text, "as")) {
+                i += 2;
+                token += 2;
+                put_word(writer, token->text, false);
+            } else {
+                put_word(writer, token->text, i > 0 && span_is(token[-1].text, "as"));
+            }
             copied = token->column - 1 + token->text.len;
         }
     }
@@ -329,6 +337,10 @@ static bool keeps_head(const struct writer *writer, uint32_t at, bool acts, uint
     const uint64_t done_us = writer->sequence->done_us[at];
     const bool adapts = writer->cut->form == SEQUENCE_ADAPTIVE;
 
+    /* A server writes its files in every role, but its other events may not come again. */
+    if (line->kind == SCN_ON && writer->cut->only_blamed) {
+        return acts && line->pattern->file.len > 0;
+    }
     if (line->kind == SCN_AT || acts) {
         return line->kind != SCN_AT && (line->kind != SCN_ON || writer->cut->form != SEQUENCE_BARE);
     }
@@ -343,7 +355,8 @@ static bool keeps_head(const struct writer *writer, uint32_t at, bool acts, uint
     /* With the last wait, a candidate that does not get stuck ends at once. */
     return done_us != COURSE_NEVER &&
            (adapts ? is_needed(writer, at) && spare_us(writer, at, took_us) == 0
-                   : done_us == writer->shrink->until_us && took_us >= LONG_WAIT_US);
+                   : done_us == writer->shrink->until_us && took_us >= LONG_WAIT_US &&
+                         !writer->cut->runs_out);
 }
 
 static void add_delay(struct writer *writer, uint32_t at, uint64_t took_us)
@@ -420,7 +433,7 @@ static bool put_ending(struct writer *writer)
         put_delay(writer);
         put(writer, " end");
     } else {
-        writer->elapsed_us += writer->delay_us;
+        writer->elapsed_us += writer->delay_us + writer->delay_us / 4;
         put_time(writer, "run ", ((writer->elapsed_us + GRACE_US) / SECOND_US + 1) * SECOND_US);
     }
     end_line(writer);

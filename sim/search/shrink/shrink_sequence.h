@@ -37,11 +37,12 @@ struct sequence_cut {
         uint32_t from, to;
     } kept[2];        /* ranges of steps */
     bool with_open;   /* also keep the faults that last into the second range */
-    bool only_blamed; /* leave out the faults that aim at other servers */
+    bool only_blamed; /* keep only the faults that hit the blamed server, and name it in them */
     bool to_symptom;  /* shorten the waits after the first symptom */
     bool brief;       /* shorten long outages */
     bool rounds;      /* times are whole milliseconds */
     bool hurries;     /* leave out the delays before triggers */
+    bool runs_out;    /* a `run` line replaces even a long last wait */
     enum sequence_form form;
     uint32_t variant; /* above 0, the timing, the seed or the places of the nodes differ */
 };

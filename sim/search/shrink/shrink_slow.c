@@ -375,6 +375,7 @@ void shrink_slow(struct shrink *shrink)
     struct step step = {.shrink = shrink};
 
     shrink_length(shrink);
+    shrink_restart(shrink);
     shrink_main_sequence(&step);
     keep_suspects(&step);
     shrink_features(shrink);

@@ -55,7 +55,9 @@ static void try_batch(struct steps *steps)
         steps->found = true;
         steps->adopted = steps->cuts[first];
         steps->tried_count -= steps->cut_count - first - 1;
-        (void)sequence_read(sequence, from);
+        if (!sequence_read(sequence, from)) { /* it has gone, and this is the next one */
+            sequence->to = sequence->tail = from;
+        }
     }
     steps->cut_count = 0;
 }
@@ -130,16 +132,6 @@ static uint32_t steps_to_symptom(const struct steps *steps)
         count--;
     }
     return count;
-}
-
-static void cut_at_symptom(struct steps *steps)
-{
-    steps->trusts_symptom = true;
-    if (steps_to_symptom(steps) < steps->sequence.step_count) {
-        offer(steps,
-              (struct sequence_cut){.kept = {{0, steps_to_symptom(steps)}}, .to_symptom = true});
-        steps->trusts_symptom = settle(steps);
-    }
 }
 
 /* Does one of these steps aim at the blamed server, or with `others`, only at other servers? */
@@ -254,7 +246,7 @@ static void offer_episodes(struct steps *steps, uint32_t variant)
     if (knows_loss && (variant == 1 || variant == 2)) {
         return;
     }
-    for (uint32_t kept = 2; kept + 1 < count - episodes[last]; kept *= 2) {
+    for (uint32_t kept = 2; !steps->found && kept + 1 < count - episodes[last]; kept *= 2) {
         offer_last(steps, cut, count - kept);
     }
     offer_last(steps, cut, episodes[last]);
@@ -272,6 +264,18 @@ static void offer_episodes(struct steps *steps, uint32_t variant)
         plain.variant = blamed.variant = variant / 3;
         offer_pairs(steps, plain, episodes[last]);
         offer_last(steps, blamed, 0);
+    }
+}
+
+static void cut_at_symptom(struct steps *steps)
+{
+    struct sequence_cut cut = {.to_symptom = true};
+
+    steps->trusts_symptom = true;
+    cut.kept[1].to = steps_to_symptom(steps);
+    if (cut.kept[1].to < steps->sequence.step_count) {
+        offer(steps, cut);
+        steps->trusts_symptom = settle(steps);
     }
 }
 
@@ -366,12 +370,16 @@ static void polish(struct steps *steps)
     offer(steps, cut);
     cut.hurries = false;
     offer(steps, cut);
-    offer(steps, whole(SEQUENCE_FUSED));
     (void)settle(steps);
+    cut.rounds = false;
+    cut.runs_out = true;
     if (steps->sequence.to - steps->sequence.from > LINES_FEW) {
-        offer(steps, whole(SEQUENCE_BARE));
-        (void)settle(steps);
+        cut.form = SEQUENCE_BARE;
+        offer(steps, cut);
     }
+    cut.form = SEQUENCE_FUSED;
+    offer(steps, cut);
+    (void)settle(steps);
 }
 
 static struct steps *steps_make(struct shrink *shrink)
@@ -392,6 +400,12 @@ bool shrink_steps(struct shrink *shrink, uint32_t from)
 
     if (steps == NULL || !sequence_read(&steps->sequence, from)) {
         return false;
+    }
+    /* Any wait may be what a correct program needs for its deadline, unless an ending follows. */
+    if (shrink_needs_repairs(shrink) &&
+        (steps->sequence.tail == steps->sequence.to ||
+         steps->sequence.done_us[steps->sequence.tail] == COURSE_NEVER)) {
+        return true;
     }
     steps->sequence.is_main = true;
     cut_at_symptom(steps);
