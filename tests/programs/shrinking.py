@@ -62,7 +62,7 @@ def failed_start():
     noise = ''.join(f'at {second}s crash n1 for {second}ms\n' for second in range(1, 9))
     text, runs = shrink(f'cluster programs nodes=1 watchdog=on recovery=2s\n{noise}at 9s\non all appends\n'
                         ' eio self for 1s\nat 13s crash n1 power for 1ms\nrun 30s\n', *NODE)
-    check(len(text.splitlines()) == 5 and runs < 7, f'{runs} runs:\n{text}')
+    check(len(text.splitlines()) == 5 and runs < 8, f'{runs} runs:\n{text}')
 
 
 def checker():

@@ -2,15 +2,22 @@
  * corrupted its files, and its next crash has only shown that. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/array.h"
 #include "sim/scenario/verbs.h"
 
-#define SECOND_US 1000000u
-#define CRASH_S   5u /* the server must have time to write more after the error */
+#define SECOND_US   1000000u
+#define SERVERS_MAX 3u
+#define CRASH_S     5u /* the server must have time to write more after the error */
+
+/* The server's complaint depends on which writes have failed. */
+static const char *const lengths[] = {"500ms", "1s", "200ms"};
 
 struct guess {
     struct shrink *shrink;
+    uint32_t server_count;
     uint32_t error, crash; /* their lines */
-    uint32_t servers[2];   /* in scenario->names; the bug may need a leader, or a follower */
+    uint32_t
+        servers[SERVERS_MAX]; /* in scenario->names; the bug may need a leader, or a follower */
 };
 
 /* The line of the last crash, or disk error, of the blamed server by this time; else SCN_NONE. */
@@ -46,7 +53,7 @@ static void write_guess(void *context, uint32_t task)
     const struct guess *guess = context;
     struct shrink *shrink = guess->shrink;
     const struct scn_arg *crash = shrink_line(shrink, guess->crash)->action->args;
-    const struct span name = shrink->parsed->names[guess->servers[task]].text;
+    const struct span name = shrink->parsed->names[guess->servers[task % guess->server_count]].text;
     const uint64_t wait_s = (shrink->until_us - shrink->course->symptom_us) / SECOND_US;
     char room[200];
     struct text line;
@@ -58,9 +65,9 @@ static void write_guess(void *context, uint32_t task)
         }
     }
     text_init(&line, room, sizeof(room));
-    text_format(&line, "at 2s %s %.*s for 1s",
+    text_format(&line, "at 2s %s %.*s for %s",
                 shrink_line(shrink, guess->error)->action->fault->name, (int)name.len,
-                (const char *)name.at);
+                (const char *)name.at, lengths[task / guess->server_count]);
     add_line(shrink, &line);
     text_format(&line, "at %us crash %.*s", CRASH_S, (int)name.len, (const char *)name.at);
     for (uint32_t i = 0; i < SCN_CRASH_PARAMS; i++) {
@@ -71,47 +78,60 @@ static void write_guess(void *context, uint32_t task)
     }
     text_str(&line, " for 100ms");
     add_line(shrink, &line);
+    /* If the server does start, the run ends at once. */
+    text_str(&line, "at +1s");
+    add_line(shrink, &line);
+    text_str(&line, "within 1000s await recovered");
+    add_line(shrink, &line);
+    text_str(&line, "at +0s end");
+    add_line(shrink, &line);
     text_format(&line, "run %us", (unsigned)wait_s + 3 * CRASH_S);
     add_line(shrink, &line);
 }
 
-static void try_servers(struct guess *guess, uint32_t count)
+static bool try_servers(struct guess *guess)
 {
+    const uint32_t count = guess->server_count;
+    const uint32_t tasks = count * (uint32_t)ARRAY_COUNT(lengths);
     struct shrink *shrink = guess->shrink;
-    char room[sizeof(shrink->report->places)];
+    struct span names[SERVERS_MAX] = {0};
     struct text places;
+    uint32_t first;
 
-    text_init(&places, room, sizeof(room));
-    text_span(&places, shrink->parsed->names[guess->servers[0]].text);
-    text_str(&places, " is now ");
-    text_span(&places, shrink->parsed->names[guess->servers[count - 1]].text);
-    if (shrink_try_first(shrink, count, write_guess, guess) == 1 && count > 1) {
-        memcpy(shrink->report->places, room, places.len + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        names[i] = bump_copy(&shrink->bump, shrink->parsed->names[guess->servers[i]].text);
     }
+    first = shrink_try_first(shrink, tasks, write_guess, guess);
+    if (first < tasks && first % count > 0) {
+        text_init(&places, shrink->report->places, sizeof(shrink->report->places));
+        text_span(&places, names[0]);
+        text_str(&places, " is now ");
+        text_span(&places, names[first % count]);
+    }
+    return first < tasks;
 }
 
-void shrink_restart(struct shrink *shrink)
+bool shrink_restart(struct shrink *shrink)
 {
     const struct shrink_course *course = shrink->course;
     struct guess guess = {.shrink = shrink, .crash = last_fault(shrink, true, course->symptom_us)};
     uint32_t count = 1;
 
     if (shrink_needs_repairs(shrink) || !course->cannot_start || course->blamed == UINT64_MAX ||
-        guess.crash == SCN_NONE || shrink->text.count == SCN_LINES_MAX) {
-        return;
+        guess.crash == SCN_NONE || shrink->text.count > COURSE_LINES) {
+        return false;
     }
     guess.error = last_fault(shrink, false, course->lines[guess.crash].fault_us);
     if (guess.error == SCN_NONE) {
-        return;
+        return false;
     }
     guess.servers[0] = (uint32_t)__builtin_ctzll(course->blamed);
-    for (uint32_t i = 0; i < shrink->parsed->name_count && count == 1; i++) {
+    for (uint32_t i = 0; i < shrink->parsed->name_count && count < SERVERS_MAX; i++) {
         if (shrink->parsed->names[i].kind == SCN_NAME_SERVER && i != guess.servers[0]) {
             guess.servers[count++] = i;
         }
     }
+    guess.server_count = count;
     write_guess(&guess, 0);
-    if (shrink->spare.count < shrink->text.count) {
-        try_servers(&guess, count);
-    }
+    return shrink->spare.count < shrink->text.count && try_servers(&guess);
 }

@@ -375,7 +375,9 @@ void shrink_slow(struct shrink *shrink)
     struct step step = {.shrink = shrink};
 
     shrink_length(shrink);
-    shrink_restart(shrink);
+    if (shrink_restart(shrink)) {
+        remove_idle(shrink, false);
+    }
     shrink_main_sequence(&step);
     keep_suspects(&step);
     shrink_features(shrink);
