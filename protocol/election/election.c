@@ -698,6 +698,11 @@ bool election_is_deserted(const struct election *election, int64_t from,
     bool elects = notice->leader == election->sid &&
                   (notice->state != VOTE_LOOKING || notice->election_epoch == election->round);
 
+    /* A designated leader has no round and no votes. It counts on all voters. */
+    if (election->state == VOTE_LEADING && election->current.round == -1) {
+        return membership_is_voter(election->ensemble.committed, from) &&
+               (notice->state == VOTE_LOOKING || notice->leader != election->sid);
+    }
     return election->state == VOTE_LEADING && !elects && slot != NULL && slot->current.present &&
            slot->current.vote.leader == election->sid;
 }

@@ -149,7 +149,8 @@ bool election_replay_early(struct election *election, struct fx *fx, uint64_t no
 void election_on_notification(struct election *election, struct fx *fx, uint64_t now_us,
                               int64_t from, const struct wire_vote *notice);
 /* Does this notification say that `from`, which had voted for this leader, is looking for a leader
- * again, or has another one? */
+ * again, or has another one? After a reconfiguration has designated the leader, any voter
+ * counts. */
 bool election_is_deserted(const struct election *election, int64_t from,
                           const struct wire_vote *notice);
 /* Has `from`, which voted for the same leader as this server, begun a later round? */
