@@ -85,6 +85,11 @@ void connections_refute(struct connections *connections, enum reason why, struct
             conn_keep_lose(connections, connection, why, fx);
         }
     }
+    /* A snapshot does not show a session that has become global and then ended. */
+    if (why == REASON_SYNCED_BY_SNAP && connections->failover.active &&
+        connections->role.locals != NULL) {
+        session_tracker_remove_upgrades(connections->role.locals);
+    }
 }
 
 void connections_discard_held(struct connections *connections, struct fx *fx)

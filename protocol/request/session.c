@@ -13,6 +13,7 @@ struct session {
     uint32_t timeout_ms;
     bool closing;
     bool upgrading;
+    bool may_be_global; /* it has been upgrading */
 };
 
 /* The sessions that expire with one tick, in the order in which they entered. */
@@ -26,6 +27,7 @@ void session_tracker_init(struct session_tracker *tracker, struct mem *mem, uint
     ENSURE(tick_ms > 0);
     tracker->mem = mem;
     tracker->tick_us = (uint64_t)tick_ms * 1000u;
+    tracker->has_upgrades = false;
     tracker->count = 0;
     map_init(&tracker->sessions, mem, seed);
     sorted_init(&tracker->buckets, mem);
@@ -230,6 +232,24 @@ void session_tracker_set_upgrading(struct session_tracker *tracker, int64_t id, 
 
     if (session != NULL) {
         session->upgrading = upgrading;
+        session->may_be_global = session->may_be_global || upgrading;
+        tracker->has_upgrades = true;
+    }
+}
+
+void session_tracker_remove_upgrades(struct session_tracker *tracker)
+{
+    if (!tracker->has_upgrades) {
+        return;
+    }
+    tracker->has_upgrades = false;
+    for (struct list *link = tracker->all.next; link != &tracker->all;) {
+        struct session *session = LIST_ITEM(link, struct session, in_all);
+
+        link = link->next;
+        if (session->may_be_global) {
+            session_tracker_free(tracker, session);
+        }
     }
 }
 

@@ -58,6 +58,7 @@ struct session_tracker {
     struct sorted buckets; /* expiry tick -> struct session_bucket */
     struct list all;       /* in order of first appearance */
     uint64_t count;
+    bool has_upgrades; /* since session_tracker_remove_upgrades, which is called often */
 };
 
 /* tick_ms > 0. `seed` seeds the hash maps. */
@@ -94,6 +95,8 @@ enum session_verdict session_tracker_check(struct session_tracker *tracker, int6
 void session_tracker_set_owner(struct session_tracker *tracker, int64_t id, uint64_t owner);
 /* For local sessions: set whether a createSession that makes it global is in flight. */
 void session_tracker_set_upgrading(struct session_tracker *tracker, int64_t id, bool upgrading);
+/* Forget the local sessions whose upgrade was ever requested. */
+void session_tracker_remove_upgrades(struct session_tracker *tracker);
 /* Clear all upgrading flags, because the leader that received the requests is gone. */
 void session_tracker_forget_upgrades(struct session_tracker *tracker);
 /* For closeSession, in prep: later requests of the session are refused. False when unknown. */
