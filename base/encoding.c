@@ -50,7 +50,8 @@ static enum err encoding_wide(struct span text, bool big, struct bytes *out)
 static bool encoding_is_utf8(struct span text)
 {
     while (text.len > 0) {
-        size_t size = text_utf8_size(text);
+        const bool ascii = text.len >= 8 && (peek_u64(text.at) & 0x8080808080808080ull) == 0;
+        size_t size = ascii ? 8 : text_utf8_size(text);
 
         if (size == 0) {
             return false;

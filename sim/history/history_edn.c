@@ -9,8 +9,18 @@
 
 static bool edn_among(uint8_t c, const char *set)
 {
-    return c != 0 && strchr(set, c) != NULL;
+    for (; *set != 0; set++) {
+        if (c == (uint8_t)*set) {
+            return true;
+        }
+    }
+    return false;
 }
+
+/* Besides white space, only these bytes can end an atom. */
+static const uint8_t edn_delimiters[256] = {
+    ['('] = EDN_LIST,  ['['] = EDN_LIST,   ['{'] = EDN_MAP,  [')'] = EDN_CLOSE, [']'] = EDN_CLOSE,
+    ['}'] = EDN_CLOSE, ['"'] = EDN_STRING, [','] = EDN_ATOM, [';'] = EDN_ATOM};
 
 static struct span edn_after(struct span text, size_t len)
 {
@@ -61,14 +71,14 @@ static bool edn_token(struct edn_reader *in, struct edn_form *form)
         form->kind = EDN_STRING;
         form->text = span_make(rest.at + 1, len - 1);
         len++;
-    } else if (edn_among(c, "([{}])")) {
-        form->kind = c == '{' ? EDN_MAP : edn_among(c, "([") ? EDN_LIST : EDN_CLOSE;
+    } else if (edn_delimiters[c] != EDN_ABSENT) {
+        form->kind = edn_delimiters[c];
     } else if (c == '#' && rest.len > 1 && edn_among(rest.at[1], "{_")) {
         form->kind = rest.at[1] == '{' ? EDN_SET : EDN_DISCARD;
         len = 2;
     } else {
         len = c == '\\' && rest.len > 1 ? 2u : 1u; /* a character may be a bracket */
-        while (len < rest.len && rest.at[len] > ' ' && !edn_among(rest.at[len], ",;\"([{}])")) {
+        while (len < rest.len && rest.at[len] > ' ' && edn_delimiters[rest.at[len]] == EDN_ABSENT) {
             len++;
         }
         /* ##Inf and Clojure's #'name are values, not tags. */
@@ -84,6 +94,31 @@ static bool edn_opens(const struct edn_form *form)
     return form->kind == EDN_LIST || form->kind == EDN_MAP || form->kind == EDN_SET;
 }
 
+/* Like edn_token, but it passes over atoms, which is several times faster. A # or a backslash can
+ * change the meaning of the next delimiter, so edn_token takes the atom that has one. */
+static bool edn_token_of_structure(struct edn_reader *in, struct edn_form *token)
+{
+    static const bool stops[256] = {
+        ['('] = true, ['['] = true, ['{'] = true, [')'] = true, [']'] = true,
+        ['}'] = true, ['"'] = true, [';'] = true, ['#'] = true, ['\\'] = true};
+    const struct span rest = in->rest;
+    size_t at = 0;
+
+    while (at < rest.len && !stops[rest.at[at]]) {
+        at++;
+    }
+    if (at < rest.len && edn_delimiters[rest.at[at]] >= EDN_LIST) {
+        *token = (struct edn_form){.kind = edn_delimiters[rest.at[at]], .start = rest.at + at};
+        in->rest = edn_after(rest, at + 1);
+        return true;
+    }
+    while (at > 0 && rest.at[at - 1] > ' ' && rest.at[at - 1] != ',') {
+        at--;
+    }
+    in->rest = edn_after(rest, at);
+    return edn_token(in, token);
+}
+
 /* Move past the end of the collection whose opening bracket was the last token. */
 static bool edn_close(struct edn_reader *in, struct edn_form *form)
 {
@@ -95,9 +130,9 @@ static bool edn_close(struct edn_reader *in, struct edn_form *form)
     open[0] = form->start;
     while (depth > 0) {
         const uint8_t *last = open[depth - 1];
-        bool list = edn_among(*last, "([");
+        bool list = *last == '(' || *last == '[';
 
-        if (!edn_token(in, &token)) {
+        if (!edn_token_of_structure(in, &token)) {
             return edn_fail(in, last, "this bracket is never closed; the file may be truncated");
         }
         if (edn_opens(&token)) {
@@ -139,6 +174,23 @@ bool edn_next(struct edn_reader *in, struct edn_form *form)
         }
     }
     return prefix != NULL && edn_fail(in, prefix, "a value must follow this #");
+}
+
+bool edn_next_small_number(struct edn_reader *in, uint32_t *number)
+{
+    const struct span rest = edn_skip(in->rest, ",");
+    uint32_t value = 0;
+    size_t len = 0;
+
+    for (; len < rest.len && len < 9 && rest.at[len] >= '0' && rest.at[len] <= '9'; len++) {
+        value = 10 * value + (uint32_t)(rest.at[len] - '0');
+    }
+    if (len == 0 || (len < rest.len && rest.at[len] > ' ' && rest.at[len] != ',')) {
+        return false;
+    }
+    *number = value;
+    in->rest = edn_after(rest, len);
+    return true;
 }
 
 static bool edn_has_maps(struct span text)

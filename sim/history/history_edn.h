@@ -31,6 +31,8 @@ struct edn_reader {
 };
 /* The next form of `rest`; false at the end or on an error. */
 bool edn_next(struct edn_reader *in, struct edn_form *form);
+/* A shortcut for a number of up to nine digits. If it returns false, edn_next takes the form. */
+bool edn_next_small_number(struct edn_reader *in, uint32_t *number);
 /* The part of a line of Jepsen's history.txt or log that is an operation, such as `3 :ok :read 5`.
  * Empty if there is none. */
 struct span edn_find_operation(struct span line);

@@ -1,10 +1,8 @@
 #include "base/array.h"
 #include "base/json.h"
-#include "base/nearest.h"
-#include "sim/history/history_edn.h"
+#include "sim/history/jepsen_file.h"
 
-/* history_jepsen.c - turns Jepsen's operations into the events of a history. They are maps
- * in EDN or JSON, or the lines of history.txt or of a log.
+/* history_jepsen.c - turns Jepsen's operations into the events of a history.
  *
  * A value becomes the index of its name. The name of a string is a quote and then its bytes, so
  * that "1" differs from 1. Name 0 is the initial value, which is usually nil.
@@ -13,164 +11,14 @@
 
 #define JEPSEN_NAME_BYTES_MAX  (HISTORY_NAME_BYTES_MAX - 16u) /* leaves space for "process " */
 #define JEPSEN_VALUE_BYTES_MAX (1u << 20)
-#define JEPSEN_TYPES           ":type must be :invoke, :ok, :fail or :info"
 
-struct jepsen_map {
-    struct edn_form process, type, f, key, value, time, client;
-};
 struct jepsen {
+    struct jepsen_file file;
     struct history_ops *history;
-    struct history_problem *problem; /* its line is that of `counted` */
-    enum err err;
-    const uint8_t *counted, *line_start;
     struct bytes client, key, value;
     struct bytes elements;
-    enum edn_format format;
-    struct edn_reader file, list; /* what remains of the file, and of a list of operations in it */
     bool keyed, knows_keyed, has_initial;
 };
-
-static void jepsen_locate(struct jepsen *read, const uint8_t *at)
-{
-    for (; read->counted < at; read->counted++) {
-        if (*read->counted == '\n') {
-            read->problem->line++;
-            read->line_start = read->counted + 1;
-        }
-    }
-    read->problem->column = (uint32_t)(read->counted - read->line_start) + 1;
-}
-
-/* Record the first error. `at` is NULL for the start of the current map. Returns false. */
-static bool jepsen_fail(struct jepsen *read, const uint8_t *at, const char *why)
-{
-    struct text text;
-
-    if (read->err == ERR_OK) {
-        read->err = ERR_FORMAT;
-        jepsen_locate(read, at == NULL ? read->counted : at);
-        text_init(&text, read->problem->why, sizeof(read->problem->why));
-        text_str(&text, why);
-    }
-    return false;
-}
-
-static bool jepsen_next(struct jepsen *read, struct edn_reader *in, struct edn_form *form)
-{
-    if (read->err != ERR_OK) {
-        return false;
-    }
-    return edn_next(in, form) || (in->wrong != NULL && jepsen_fail(read, in->wrong_at, in->wrong));
-}
-
-/* A keyword is a string in JSON, with or without its colon. */
-static struct span jepsen_word(const struct edn_form *form)
-{
-    bool colon = form->text.len > 0 && form->text.at[0] == ':';
-
-    return form->kind == EDN_ATOM || form->kind == EDN_STRING
-               ? span_make(form->text.at + colon, form->text.len - colon)
-               : (struct span){0};
-}
-
-/* Whether the form is one of the words, which are separated by |. */
-static bool jepsen_is(const struct edn_form *form, const char *words)
-{
-    return nearest_index(words, jepsen_word(form)) != NEAREST_NONE;
-}
-
-static struct edn_reader jepsen_open(const struct jepsen *read, const struct edn_form *form)
-{
-    return (struct edn_reader){.rest = form->text, .json = read->format == EDN_FORMAT_JSON};
-}
-
-/* `names` and `members` end with NULL. */
-static bool jepsen_members(struct jepsen *read, const struct edn_form *map,
-                           const char *const *names, struct edn_form *const *members)
-{
-    struct edn_reader in = jepsen_open(read, map);
-    struct edn_form name = {0};
-    struct edn_form value = {0};
-
-    while (jepsen_next(read, &in, &name)) {
-        uint32_t i = 0;
-
-        if (!jepsen_next(read, &in, &value)) {
-            return jepsen_fail(read, name.start, "this map has a key without a value");
-        }
-        while (names[i] != NULL && !jepsen_is(&name, names[i])) {
-            i++;
-        }
-        if (members[i] != NULL && members[i]->kind != EDN_ABSENT) {
-            return jepsen_fail(read, name.start, "this key appears twice in the map");
-        }
-        if (members[i] != NULL) {
-            *members[i] = value;
-        }
-    }
-    return read->err == ERR_OK;
-}
-
-/* ---- the next operation of a client; false at the end or on an error ---- */
-
-/* Other lines are skipped: a log has many, and an error can span several. */
-static bool jepsen_next_line(struct jepsen *read, struct jepsen_map *map)
-{
-    struct span *rest = &read->file.rest;
-
-    while (read->err == ERR_OK && rest->len > 0) {
-        const uint8_t *end = memchr(rest->at, '\n', rest->len);
-        struct span line = span_make(rest->at, end == NULL ? rest->len : (size_t)(end - rest->at));
-        struct edn_reader in = {.rest = edn_find_operation(line)};
-
-        *rest =
-            span_make(rest->at + line.len + (end != NULL), rest->len - line.len - (end != NULL));
-        if (in.rest.len == 0) {
-            in.rest = line;
-            if (edn_next(&in, &map->process) && line.at[0] >= '0' && line.at[0] <= '9' &&
-                edn_next(&in, &map->type) && *map->type.start == ':') {
-                return jepsen_fail(read, map->type.start, JEPSEN_TYPES);
-            }
-            continue;
-        }
-        jepsen_locate(read, in.rest.at);
-        if (jepsen_next(read, &in, &map->process) && jepsen_next(read, &in, &map->type) &&
-            !jepsen_is(&map->process, "nemesis") && jepsen_next(read, &in, &map->f) &&
-            jepsen_is(&map->type, "invoke|ok") && !jepsen_next(read, &in, &map->value)) {
-            return jepsen_fail(read, NULL, "this line has no value; it may be truncated");
-        }
-        return read->err == ERR_OK;
-    }
-    return false;
-}
-
-static bool jepsen_next_map(struct jepsen *read, struct jepsen_map *map)
-{
-    static const char *const names[] = {"process", "type", "f",      "key",
-                                        "value",   "time", "client", NULL};
-    struct edn_form *const members[] = {&map->process, &map->type, &map->f,      &map->key,
-                                        &map->value,   &map->time, &map->client, NULL};
-    struct edn_form form = {0};
-
-    *map = (struct jepsen_map){0};
-    if (read->format == EDN_FORMAT_LINES) {
-        return jepsen_next_line(read, map);
-    }
-    while (!jepsen_next(read, &read->list, &form)) {
-        if (!jepsen_next(read, &read->file, &form)) {
-            return false;
-        }
-        if (form.kind != EDN_LIST) {
-            break;
-        }
-        read->list = jepsen_open(read, &form);
-    }
-    jepsen_locate(read, form.start);
-    return form.kind == EDN_MAP
-               ? jepsen_members(read, &form, names, members)
-               : jepsen_fail(read, NULL,
-                             "expected a map such as {:process 0, :type :invoke, :f :read}");
-}
 
 /* ---- values ---- */
 
@@ -178,26 +26,26 @@ static bool jepsen_next_map(struct jepsen *read, struct jepsen_map *map)
 static bool jepsen_name(struct jepsen *read, const struct edn_form *form, struct bytes *out)
 {
     bool value = out == &read->value;
-    bool null =
-        read->format == EDN_FORMAT_JSON && form->kind == EDN_ATOM && span_is(form->text, "null");
+    bool null = read->file.format == EDN_FORMAT_JSON && form->kind == EDN_ATOM &&
+                span_is(form->text, "null");
     struct span text = form->kind == EDN_ABSENT || null ? span_text("nil") : form->text;
     struct span digits = text;
     int64_t number = 0;
 
     if (form->kind > EDN_STRING) {
-        return jepsen_fail(read, form->start,
+        return jepsen_fail(&read->file, form->start,
                            "expected a number, a string, a keyword or nil; Knossos can check a "
                            "model with other values");
     }
     if (text.len > (value ? JEPSEN_VALUE_BYTES_MAX : JEPSEN_NAME_BYTES_MAX)) {
-        return jepsen_fail(read, form->start,
+        return jepsen_fail(&read->file, form->start,
                            value ? "this value is longer than the limit of 1 MiB"
                                  : "this key or process is longer than the limit of 240 bytes");
     }
     if (form->kind == EDN_STRING) {
         bytes_u8(out, '"');
         if (!json_unescape(text, out)) {
-            return jepsen_fail(read, form->start, "this string has an invalid escape");
+            return jepsen_fail(&read->file, form->start, "this string has an invalid escape");
         }
     } else {
         digits.len -= text.at[text.len - 1] == 'N';
@@ -205,7 +53,7 @@ static bool jepsen_name(struct jepsen *read, const struct edn_form *form, struct
         text = text_parse_i64(digits, &number) == ERR_OK ? digits : text;
         bytes_raw(out, text.at, text.len);
     }
-    read->err = out->failed ? ERR_MEMORY : ERR_OK;
+    read->file.err = out->failed ? ERR_MEMORY : ERR_OK;
     return !out->failed;
 }
 
@@ -215,45 +63,33 @@ static bool jepsen_value(struct jepsen *read, const struct edn_form *form, int64
     if (read->history->service == HISTORY_COUNTER) {
         return (form->kind == EDN_ATOM && jepsen_name(read, form, &read->value) &&
                 text_parse_i64(bytes_span(&read->value), value) == ERR_OK) ||
-               jepsen_fail(read, form->start, "the values of a counter must be 64-bit integers");
+               jepsen_fail(&read->file, form->start,
+                           "the values of a counter must be 64-bit integers");
     }
     if (!jepsen_name(read, form, &read->value)) {
         return false;
     }
     *value = history_intern(read->history, bytes_span(&read->value));
-    read->err = *value == HISTORY_NONE ? ERR_MEMORY : ERR_OK;
-    return read->err == ERR_OK;
-}
-
-/* The number of items in a list, of which the first three go to `items`; at most 4. */
-static uint32_t jepsen_items(const struct jepsen *read, const struct edn_form *form,
-                             struct edn_form items[4])
-{
-    struct edn_reader in = jepsen_open(read, form);
-    uint32_t count = 0;
-
-    while (form->kind == EDN_LIST && count < 4 && edn_next(&in, &items[count])) {
-        count++;
-    }
-    return count;
+    read->file.err = *value == HISTORY_NONE ? ERR_MEMORY : ERR_OK;
+    return read->file.err == ERR_OK;
 }
 
 static bool jepsen_elements(struct jepsen *read, const struct edn_form *form)
 {
-    struct edn_reader in = jepsen_open(read, form);
+    struct edn_reader in = jepsen_open(&read->file, form);
     struct edn_form item = {0};
     int64_t value;
 
     bytes_clear(&read->elements);
     if (form->kind != EDN_LIST && form->kind != EDN_SET) {
         return jepsen_is(form, "nil|null") ||
-               jepsen_fail(read, form->start, "a read of a set must return a collection");
+               jepsen_fail(&read->file, form->start, "a read of a set must return a collection");
     }
-    while (jepsen_next(read, &in, &item) && jepsen_value(read, &item, &value)) {
+    while (jepsen_next(&read->file, &in, &item) && jepsen_value(read, &item, &value)) {
         bytes_raw(&read->elements, &value, sizeof(value));
     }
-    read->err = read->elements.failed ? ERR_MEMORY : read->err;
-    return read->err == ERR_OK;
+    read->file.err = read->elements.failed ? ERR_MEMORY : read->file.err;
+    return read->file.err == ERR_OK;
 }
 
 /* ---- the kind of history ---- */
@@ -279,7 +115,8 @@ static const struct jepsen_function {
     {"append", JEPSEN_KV, .function = HISTORY_APPEND},
     {"acquire|lock|release|unlock", JEPSEN_MUTEX, .function = HISTORY_CAS},
     {"add", JEPSEN_ADDS, .function = HISTORY_ADD},
-    {"txn", JEPSEN_OTHER, .advice = "transactions, which Elle checks"},
+    {"txn", JEPSEN_OTHER,
+     .advice = "transactions, but this one has other operations too; Elle may check it"},
     {"enqueue|dequeue|drain", JEPSEN_OTHER,
      .advice = "a queue, which Jepsen's checker/total-queue checks"},
     {"transfer", JEPSEN_OTHER, .advice = "a bank, which jepsen.tests.bank checks"},
@@ -303,21 +140,21 @@ static const struct jepsen_function *jepsen_look_up(const struct edn_form *f)
 static bool jepsen_refuse(struct jepsen *read, const struct edn_form *f, const char *advice)
 {
     struct span word = jepsen_word(f);
-    char room[sizeof(read->problem->why)];
+    char room[sizeof(read->file.problem->why)];
     struct text why;
 
     text_init(&why, room, sizeof(room));
     text_str(&why, ":f must be an operation of a register, mutex, set or counter, but :");
     text_quoted(&why, span_make(word.at, word.len < 24 ? word.len : 24));
     text_format(&why, " belongs to a history of %s", advice);
-    return jepsen_fail(read, f->start, f->kind == EDN_ABSENT ? ":f is missing" : room);
+    return jepsen_fail(&read->file, f->start, f->kind == EDN_ABSENT ? ":f is missing" : room);
 }
 
 /* The first operation that is not a read gives the kind. After an add, the first result does. */
 static void jepsen_classify(struct jepsen *read)
 {
     struct history_problem problem = {0};
-    struct jepsen ahead = *read;
+    struct jepsen_file ahead = read->file;
     struct history_ops *history = read->history;
     struct jepsen_map map;
     struct edn_form items[4] = {0};
@@ -336,14 +173,16 @@ static void jepsen_classify(struct jepsen *read)
         }
         if (found->kind == JEPSEN_ADDS) {
             history->service = HISTORY_SET;
-            tuples = map.key.kind == EDN_ABSENT && jepsen_items(read, &map.value, items) == 2;
+            tuples =
+                map.key.kind == EDN_ABSENT && jepsen_items(&read->file, &map.value, items) == 2;
             read->keyed = tuples || map.key.kind != EDN_ABSENT;
             read->knows_keyed = true;
         } else if (found->kind != JEPSEN_READS) {
             history->mutex = found->kind == JEPSEN_MUTEX && history->service == HISTORY_KV;
             return;
         } else if (history->service == HISTORY_SET && jepsen_is(&map.type, "ok")) {
-            map.value = tuples && jepsen_items(read, &map.value, items) == 2 ? items[1] : map.value;
+            map.value =
+                tuples && jepsen_items(&read->file, &map.value, items) == 2 ? items[1] : map.value;
             if (!jepsen_is(&map.value, "nil|null")) {
                 history->service = map.value.kind == EDN_ATOM ? HISTORY_COUNTER : HISTORY_SET;
                 return;
@@ -369,7 +208,8 @@ static bool jepsen_function(struct jepsen *read, const struct edn_form *f,
                                                    : "another kind than the earlier operations");
     }
     if (found->function == HISTORY_APPEND && read->has_initial) {
-        return jepsen_fail(read, f->start, "a history with :append cannot have an initial value");
+        return jepsen_fail(&read->file, f->start,
+                           "a history with :append cannot have an initial value");
     }
     call->function =
         kind == JEPSEN_ADDS && found->kind == JEPSEN_READS ? HISTORY_READ : found->function;
@@ -388,9 +228,9 @@ static bool jepsen_unpack(struct jepsen *read, struct jepsen_map *map, bool cas,
     struct edn_form *const members[] = {&items[0], &items[1], &pair[0], &pair[1], NULL};
     bool keyless =
         map->key.kind == EDN_ABSENT && (read->history->service != HISTORY_SET || read->keyed);
-    uint32_t count = jepsen_items(read, &map->value, items);
+    uint32_t count = jepsen_items(&read->file, &map->value, items);
 
-    if (map->value.kind == EDN_MAP && !jepsen_members(read, &map->value, names, members)) {
+    if (map->value.kind == EDN_MAP && !jepsen_members(&read->file, &map->value, names, members)) {
         return false;
     }
     if (keyless && (map->value.kind == EDN_MAP ? items[0].kind != EDN_ABSENT
@@ -407,11 +247,11 @@ static bool jepsen_unpack(struct jepsen *read, struct jepsen_map *map, bool cas,
         pair[1] = items[2];
         return true;
     }
-    count = jepsen_items(read, &map->value, items);
+    count = jepsen_items(&read->file, &map->value, items);
     pair[0] = items[0];
     pair[1] = items[1];
     return count == 2 ||
-           jepsen_fail(read, map->value.start, "the value of :cas must be [expected new]");
+           jepsen_fail(&read->file, map->value.start, "the value of :cas must be [expected new]");
 }
 
 /* Read the key and the values. The result of a read goes to call->value or read->elements. A read
@@ -437,7 +277,7 @@ static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct
         return true;
     }
     if (read->knows_keyed && read->keyed != (call->key.len > 0)) {
-        return jepsen_fail(read, map->value.start,
+        return jepsen_fail(&read->file, map->value.start,
                            "either all operations or none must have a key, as :key or as "
                            ":value [key value]");
     }
@@ -449,7 +289,7 @@ static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct
         *(acquires ? &call->value : &call->expected) = history_intern(history, span_text("locked"));
         return invoked == NULL ||
                !jepsen_is(&map->value, map->client.kind == EDN_ABSENT ? "false" : "0|1") ||
-               jepsen_fail(read, map->value.start,
+               jepsen_fail(&read->file, map->value.start,
                            "a mutex has no results, and a refusal must have the type :fail; for "
                            "a lock of the simulator, check the history in JSON lines");
     }
@@ -459,8 +299,9 @@ static bool jepsen_arguments(struct jepsen *read, struct jepsen_map *map, struct
         return true;
     }
     if (call->function == HISTORY_APPEND && map->value.kind != EDN_STRING) {
-        return jepsen_fail(read, map->value.start,
-                           "the value of :append must be a string; Elle checks appends to lists");
+        return jepsen_fail(
+            &read->file, map->value.start,
+            "the value of :append must be a string; appends to lists belong in a :txn");
     }
     if (call->function == HISTORY_CAS) {
         return jepsen_value(read, &pair[0], &call->expected) &&
@@ -475,10 +316,7 @@ static void jepsen_complete(struct jepsen *read, struct jepsen_map *map, struct 
                             uint32_t open)
 {
     struct history_op *op = &read->history->ops[open];
-    struct history_reply reply = {.outcome = jepsen_is(&map->type, "ok")     ? HISTORY_OK
-                                             : jepsen_is(&map->type, "fail") ? HISTORY_FAILED
-                                                                             : HISTORY_UNKNOWN,
-                                  .time_us = call->time_us};
+    struct history_reply reply = {.outcome = jepsen_outcome(map), .time_us = call->time_us};
     bool reads = op->function == HISTORY_GET || op->function == HISTORY_READ;
     bool ok = reply.outcome == HISTORY_OK;
 
@@ -489,49 +327,38 @@ static void jepsen_complete(struct jepsen *read, struct jepsen_map *map, struct 
         op->key = history_intern(read->history, call->key);
     }
     if (op->key == HISTORY_NONE) {
-        read->err = ERR_MEMORY;
+        read->file.err = ERR_MEMORY;
         return;
     }
     if (op->function != call->function ||
         (ok && (!span_equal(history_name(read->history, op->key), call->key) ||
                 op->expected != call->expected || (!reads && op->value != call->value)))) {
-        jepsen_fail(read, NULL,
+        jepsen_fail(&read->file, NULL,
                     "the operation or its arguments differ from those that this process invoked");
         return;
     }
     reply.result = op->function == HISTORY_CAS ? op->expected : call->value;
     reply.values = (const int64_t *)(const void *)read->elements.at;
     reply.value_count = (uint32_t)(read->elements.len / sizeof(int64_t));
-    op->completed_line = read->problem->line;
-    read->err = history_complete(read->history, open, &reply);
+    op->completed_line = read->file.problem->line;
+    read->file.err = history_complete(read->history, open, &reply);
 }
 
 static void jepsen_event(struct jepsen *read, struct jepsen_map *map)
 {
-    struct history_call call = {.client = bytes_span(&read->client)};
+    struct history_call call = {.client = bytes_span(&read->client),
+                                .time_us = jepsen_time_us(map)};
     uint32_t op = history_open_op(read->history, call.client);
-    bool info = jepsen_is(&map->type, "info");
+    enum jepsen_event event = jepsen_event_of(&read->file, map, op != HISTORY_NONE);
 
-    /* Times are only shown, so one that is not a count of nanoseconds is left out. */
-    if (map->time.kind == EDN_ATOM && text_parse_u64(map->time.text, &call.time_us) == ERR_OK) {
-        call.time_us /= 1000;
-    }
-    if (jepsen_is(&map->type, "invoke")) {
-        if (op != HISTORY_NONE) {
-            jepsen_fail(read, NULL, "this process's previous operation has not completed");
-        } else if (jepsen_function(read, &map->f, &call) &&
-                   jepsen_arguments(read, map, &call, NULL)) {
-            read->err = history_invoke(read->history, &call, &op);
-        }
-        if (read->err == ERR_OK) {
-            read->history->ops[op].invoked_line = read->problem->line;
-        }
-    } else if (!info && !jepsen_is(&map->type, "ok|fail")) {
-        jepsen_fail(read, map->type.start, JEPSEN_TYPES);
-    } else if (op != HISTORY_NONE) {
+    if (event == JEPSEN_COMPLETES) {
         jepsen_complete(read, map, &call, op);
-    } else if (!info) { /* an :info on its own is a log message */
-        jepsen_fail(read, NULL, "this process has no operation to complete");
+    } else if (event == JEPSEN_INVOKES && jepsen_function(read, &map->f, &call) &&
+               jepsen_arguments(read, map, &call, NULL)) {
+        read->file.err = history_invoke(read->history, &call, &op);
+        if (read->file.err == ERR_OK) {
+            read->history->ops[op].invoked_line = read->file.problem->line;
+        }
     }
 }
 
@@ -540,7 +367,7 @@ static void jepsen_operation(struct jepsen *read, struct jepsen_map *map)
     bytes_clear(&read->client);
     bytes_raw(&read->client, "process ", strlen("process "));
     if (map->process.kind == EDN_ABSENT) {
-        jepsen_fail(read, NULL, ":process is missing");
+        jepsen_fail(&read->file, NULL, ":process is missing");
     } else if (!jepsen_is(&map->process, "nemesis") &&
                jepsen_name(read, &map->process, &read->client)) {
         jepsen_event(read, map);
@@ -569,7 +396,7 @@ static void jepsen_merge_empty(struct history_ops *history)
 static void jepsen_set_initial(struct jepsen *read, struct span initial)
 {
     struct edn_reader in = {.rest = initial};
-    struct edn_form form = {EDN_STRING, read->counted, initial};
+    struct edn_form form = {EDN_STRING, read->file.counted, initial};
     struct edn_form token;
     int64_t value;
 
@@ -582,39 +409,34 @@ static void jepsen_set_initial(struct jepsen *read, struct span initial)
         form.text = token.text;
     }
     read->has_initial = initial.len > 0;
-    if (!jepsen_value(read, &form, &value) && read->err == ERR_FORMAT) {
-        read->err = ERR_OK;
-        jepsen_fail(read, NULL, "the initial value has an invalid escape");
+    if (!jepsen_value(read, &form, &value) && read->file.err == ERR_FORMAT) {
+        read->file.err = ERR_OK;
+        jepsen_fail(&read->file, NULL, "the initial value has an invalid escape");
     }
 }
 
 enum err history_read_jepsen(struct history_ops *history, struct span text, struct span initial,
                              struct history_problem *problem)
 {
-    struct jepsen read = {.history = history,
-                          .problem = problem,
-                          .counted = text.at,
-                          .line_start = text.at,
-                          .format = edn_format_of(text)};
+    struct jepsen read = {.history = history};
     struct bytes *const buffers[] = {&read.client, &read.key, &read.value, &read.elements};
     struct jepsen_map map;
     bool any = false;
 
-    problem->line = 1;
+    jepsen_file_init(&read.file, text, problem);
     history->named = true;
     history->registers = true;
-    read.file = jepsen_open(&read, &(struct edn_form){.text = text});
     for (uint32_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         bytes_init(buffers[i], history->mem);
     }
     jepsen_set_initial(&read, initial);
     jepsen_classify(&read);
-    while (jepsen_next_map(&read, &map)) {
+    while (jepsen_next_map(&read.file, &map)) {
         jepsen_operation(&read, &map);
         any = true;
     }
     if (!any) {
-        jepsen_fail(&read, NULL, "the file has no operations");
+        jepsen_fail(&read.file, NULL, "the file has no operations");
     }
     if (!read.has_initial) {
         jepsen_merge_empty(history);
@@ -622,5 +444,5 @@ enum err history_read_jepsen(struct history_ops *history, struct span text, stru
     for (uint32_t i = 0; i < ARRAY_COUNT(buffers); i++) {
         bytes_drop(buffers[i]);
     }
-    return read.err;
+    return read.file.err;
 }
