@@ -27,7 +27,8 @@ enum check_option {
     CHECK_STEPS,
     CHECK_EXPORT,
     CHECK_PLOT,
-    CHECK_INITIAL
+    CHECK_INITIAL,
+    CHECK_ISOLATION
 };
 static const struct cli_option check_options[] = {
     [CHECK_SYNC] = {"sync", 0, "strict|weak",
@@ -40,6 +41,7 @@ static const struct cli_option check_options[] = {
     [CHECK_EXPORT] = CLI_CHECK_EXPORT,
     [CHECK_PLOT] = CLI_CHECK_PLOT,
     [CHECK_INITIAL] = CLI_CHECK_INITIAL,
+    [CHECK_ISOLATION] = CLI_CHECK_ISOLATION,
 };
 
 struct check_text {
@@ -322,6 +324,10 @@ static int check_zookeeper(struct check_run *run)
                   "service, and this file does not begin with the header of one");
         return CLI_USAGE;
     }
+    if (run->judge.has_level) {
+        cli_error(run->files[0], CLI_CHECK_NO_TXN);
+        return CLI_USAGE;
+    }
     if (!check_distinct(run)) {
         return CLI_USAGE;
     }
@@ -433,7 +439,8 @@ const struct cli_command cli_sim_check = {
         "instead,\n"
         "each file on its own. So is a Jepsen history (EDN, JSON or history.txt) of registers, a "
         "mutex,\n"
-        "a set or a counter.\n"
+        "a set or a counter. List-append transactions are checked against the level of "
+        "--isolation.\n"
         "Exit code: 0 all guarantees hold, 1 a guarantee is violated, 2 a file is not a "
         "valid history (the\n"
         "message gives the file, line and column), or nothing in the history can be checked,\n"

@@ -34,6 +34,19 @@ struct judged {
     struct bytes initial; /* a value for --initial that removes the violation; may be empty */
 };
 
+static bool take_level(struct cli_check *judge, const char *name)
+{
+    char room[200];
+    struct text why;
+
+    text_init(&why, room, sizeof(room));
+    judge->has_level = isolation_parse_level(span_text(name), &judge->level, &why);
+    if (!judge->has_level) {
+        cli_error("--isolation", room);
+    }
+    return judge->has_level;
+}
+
 bool cli_check_option(struct cli_check *judge, const char *name, const char *value)
 {
     if (strcmp(name, "json") == 0) {
@@ -45,6 +58,8 @@ bool cli_check_option(struct cli_check *judge, const char *name, const char *val
         return cli_plot_name(value);
     } else if (strcmp(name, "initial") == 0) {
         judge->initial = value[0] == 0 ? "\"\"" : value;
+    } else if (strcmp(name, "isolation") == 0) {
+        return take_level(judge, value);
     } else if (strcmp(name, "steps") == 0) {
         return cli_number("steps", value, 1, UINT64_MAX / 4, &judge->steps);
     } else {
@@ -102,11 +117,22 @@ static const char *kind_of(const struct history_ops *history)
     return history->mutex ? "mutex" : history_service_name(history->service);
 }
 
-/* Prints an error on failure. Call judged_drop in either case. */
-static bool judged_read(struct judged *judged, const char *path, struct span text,
-                        const char *initial)
+void cli_history_error(const char *path, enum err err, const struct history_problem *problem)
 {
-    struct history_problem problem = {.line = 1};
+    if (err == ERR_FORMAT) {
+        fprintf(cli_message(), "%s:%u:%u: %s\n", path, problem->line, problem->column,
+                problem->why);
+    } else {
+        fprintf(cli_message(),
+                "%s:%u: the history is too long: the limits are 4 GiB of memory and 100 million "
+                "operations\n",
+                path, problem->line);
+    }
+}
+
+/* This and the next print an error on failure. Call judged_drop in either case. */
+static bool judged_open(struct judged *judged, const char *path, struct span text)
+{
     enum err err;
 
     *judged = (struct judged){.path = path, .text = text};
@@ -117,25 +143,23 @@ static bool judged_read(struct judged *judged, const char *path, struct span tex
     err = encoding_plain(&judged->text, &judged->converted);
     if (err == ERR_FORMAT) {
         cli_error(path, "the file " ENCODING_WHY);
-        return false;
+    } else if (err != ERR_OK) {
+        cli_history_error(path, err, &(struct history_problem){.line = 1});
     }
-    if (err == ERR_OK) {
-        err = history_read(&judged->history, &judged->heap.mem, judged->text,
-                           span_text(initial == NULL ? "" : initial), &problem);
-        if (err == ERR_FORMAT) {
-            fprintf(cli_message(), "%s:%u:%u: %s\n", path, problem.line, problem.column,
-                    problem.why);
-            return false;
-        }
-    }
+    return err == ERR_OK;
+}
+
+static bool judged_read(struct judged *judged, const char *initial)
+{
+    struct history_problem problem;
+    const enum err err = history_read(&judged->history, &judged->heap.mem, judged->text,
+                                      span_text(initial == NULL ? "" : initial), &problem);
+
     if (err != ERR_OK) {
-        fprintf(cli_message(),
-                "%s:%u: the history is too long: the limits are 4 GiB of memory and 100 million "
-                "operations\n",
-                path, problem.line);
+        cli_history_error(judged->path, err, &problem);
     }
     if (err == ERR_OK && initial != NULL && !has_registers(&judged->history)) {
-        cli_error(path, "--initial applies only to the registers of a history from Jepsen");
+        cli_error(judged->path, "--initial applies only to the registers of a history from Jepsen");
         return false;
     }
     return err == ERR_OK;
@@ -195,8 +219,8 @@ bool cli_history_finish(const char *path)
         return false;
     }
     if (judge_look(span_make(text.at, text.len)) == HISTORY_LOOK_HEADER) {
-        good = judged_read(&judged, path, span_make(text.at, text.len), NULL) &&
-               judged_export(&judged, path);
+        good = judged_open(&judged, path, span_make(text.at, text.len)) &&
+               judged_read(&judged, NULL) && judged_export(&judged, path);
         judged_drop(&judged);
     } else if (text.len < 2 || memcmp(text.at, "{:", 2) != 0) { /* it may be EDN already */
         cli_error(path, "note: only the history of a service can be written as EDN; this file has "
@@ -381,22 +405,35 @@ static int judged_check(struct judged *judged, const struct cli_check *judge)
     (judge->json ? judged_print_json : judged_print)(judged);
     fflush(stdout);
     if (judge->plot != NULL && judged->result.verdict != HISTORY_VIOLATED) {
-        cli_error(judge->plot, "note: not written, because there is no violation to draw");
+        cli_error(judge->plot, CLI_CHECK_NO_PLOT);
     } else if (judge->plot != NULL && !cli_plot_history(judge->plot, history, &judged->result)) {
         return CLI_USAGE;
     }
     return codes[judged->result.verdict];
 }
 
+static int judged_run(struct judged *judged, const struct cli_check *judge)
+{
+    if (isolation_is_history(judged->text)) {
+        return cli_check_txn(judge, judged->path, judged->text, &judged->heap.mem);
+    }
+    if (!judged_read(judged, judge->initial)) {
+        return CLI_USAGE;
+    }
+    if (judge->has_level) {
+        cli_error(judged->path, CLI_CHECK_NO_TXN);
+        return CLI_USAGE;
+    }
+    return judge->export == NULL || judged_export(judged, judge->export)
+               ? judged_check(judged, judge)
+               : CLI_USAGE;
+}
+
 int cli_check_service(const struct cli_check *judge, const char *path, struct span text)
 {
     struct judged judged;
-    int result = CLI_USAGE;
+    const int result = judged_open(&judged, path, text) ? judged_run(&judged, judge) : CLI_USAGE;
 
-    if (judged_read(&judged, path, text, judge->initial) &&
-        (judge->export == NULL || judged_export(&judged, judge->export))) {
-        result = judged_check(&judged, judge);
-    }
     judged_drop(&judged);
     return result;
 }
@@ -468,6 +505,8 @@ static int judge_file(const struct cli_check *judge, const char *path)
                 "%s: this protocol cannot check client histories: its struct guest has no `judge` "
                 "function, and %s is not the history of a service\n",
                 guest->name, path);
+    } else if (judge->has_level) {
+        cli_error(path, CLI_CHECK_NO_TXN);
     } else if (judge->json || judge->steps != 0 || judge->export != NULL || judge->plot != NULL ||
                judge->initial != NULL) {
         cli_error(
@@ -514,8 +553,9 @@ static int sim_judge_main(const struct cli_command *command, int argc, char **ar
     return result;
 }
 
-static const struct cli_option judge_options[] = {CLI_CHECK_JSON, CLI_CHECK_STEPS, CLI_CHECK_EXPORT,
-                                                  CLI_CHECK_PLOT, CLI_CHECK_INITIAL};
+static const struct cli_option judge_options[] = {CLI_CHECK_JSON,    CLI_CHECK_STEPS,
+                                                  CLI_CHECK_EXPORT,  CLI_CHECK_PLOT,
+                                                  CLI_CHECK_INITIAL, CLI_CHECK_ISOLATION};
 
 const struct cli_command cli_sim_check_service = {
     .name = "sim check",

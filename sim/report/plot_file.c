@@ -174,3 +174,14 @@ bool cli_plot_history(const char *path, const struct history_ops *history,
     plot_history_script(history, result, &options, &out);
     return cli_plot_script(path, &out);
 }
+
+bool cli_plot_txn(const char *path, const struct isolation_history *history,
+                  const struct isolation_result *result)
+{
+    const struct plot_options options = {.format = plot_format_of(path)};
+    struct bytes out;
+
+    bytes_init(&out, history->mem);
+    plot_txn_script(history, result, &options, &out);
+    return cli_plot_script(path, &out);
+}

@@ -21,5 +21,9 @@ struct history_result;
 /* The same for the conflicting operations of a violated history. */
 bool cli_plot_history(const char *path, const struct history_ops *history,
                       const struct history_result *result);
+struct isolation_history;
+struct isolation_result;
+bool cli_plot_txn(const char *path, const struct isolation_history *history,
+                  const struct isolation_result *result);
 
 #endif

@@ -9,7 +9,7 @@
 #define SIM_REPORT_PLOT_PLOT_H
 
 #include "base/bytes.h"
-#include "sim/history/history.h"
+#include "sim/history/isolation.h"
 #include "sim/runner/runner.h"
 
 enum plot_format {
@@ -32,5 +32,8 @@ void plot_script(const struct run *run, const struct run_report *report,
 /* The same for the conflicting operations of a violated history from history_read. */
 void plot_history_script(const struct history_ops *history, const struct history_result *result,
                          const struct plot_options *options, struct bytes *out);
+/* The same for the finding of a violated history of transactions. */
+void plot_txn_script(const struct isolation_history *history, const struct isolation_result *result,
+                     const struct plot_options *options, struct bytes *out);
 
 #endif

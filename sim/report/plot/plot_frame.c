@@ -231,7 +231,7 @@ static void put_title(struct plot *plot)
 
 /* ---- head: size, axes, lanes ---- */
 
-static void put_terminal(struct plot *plot, const struct plot_options *options)
+void plot_terminal(struct plot *plot, const struct plot_options *options)
 {
     /* A PNG has twice the pixels, for slides. */
     uint32_t scale = options->format == PLOT_SVG ? 1 : 2;
@@ -266,7 +266,7 @@ void plot_canvas(struct plot *plot, const struct plot_options *options)
 
     plot->legend_rows = plot_legend_rows(plot);
     plot->height_px = above + PLOT_AXIS_PX + (plot->legend_rows + 1) * PLOT_ROW_PX;
-    put_terminal(plot, options);
+    plot_terminal(plot, options);
     put_margin(plot, "lmargin", plot->left_px, PLOT_WIDTH_PX);
     put_margin(plot, "rmargin", PLOT_WIDTH_PX - PLOT_RIGHT_PX, PLOT_WIDTH_PX);
     put_margin(plot, "tmargin", plot->height_px - PLOT_TITLE_PX, plot->height_px);

@@ -72,6 +72,8 @@ bool plot_shows(const struct plot *plot, uint64_t us);
 
 /* Write the data blocks $arrow0 and so on; sets in plot->used which of them exist. */
 void plot_arrows(struct plot *plot);
+/* The format, the size and the fonts. `height_px` must be set. */
+void plot_terminal(struct plot *plot, const struct plot_options *options);
 /* Size and axes, without any text. Sets `legend_rows` and `height_px`. */
 void plot_canvas(struct plot *plot, const struct plot_options *options);
 /* The same, with the title and the labels of a run. */
