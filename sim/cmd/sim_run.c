@@ -143,6 +143,7 @@ static void print_workload(const struct sim_run *settings, const struct scenario
     if (scn_measures_throughput(scenario)) {
         cli_report_throughput(stdout, &report->workload, settings->realnet == NULL);
     }
+    cli_print_isolation(stdout, &report->evidence);
 }
 
 /* Only the file's own seed replays a saved finding. */
@@ -375,6 +376,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
         cli_report_workload_range(stdout, &result.workload);
     }
     if (!settings->json && result.broken == NULL) {
+        cli_print_isolation(stdout, &result.evidence);
         cli_print_checks_off(stdout, scenario->guest, &result.evidence);
         print_seeds(stdout, &seeds, &result);
     }

@@ -3,6 +3,7 @@
 #include "sim/report/evidence.h"
 #include "base/json.h"
 #include "command/command.h"
+#include "sim/history/isolation.h"
 #include "sim/report/junit.h"
 
 #include <string.h>
@@ -60,6 +61,20 @@ void cli_print_checks_off(FILE *out, const struct guest *guest, const struct evi
             }
         }
         fputs(any ? "\n" : "", out);
+    }
+}
+
+void cli_print_isolation(FILE *out, const struct evidence *evidence)
+{
+    char room[ISOLATION_LINE_BYTES];
+    struct text names;
+
+    text_init(&names, room, sizeof(room));
+    isolation_put_anomalies(&names, evidence->anomalies);
+    if (evidence->conflicts > 0 || names.len > 0) {
+        fprintf(out, "  isolation   %llu committed transaction%s in conflict%s%s\n",
+                (llu)evidence->conflicts, cli_plural(evidence->conflicts),
+                names.len > 0 ? "; anomalies that the level allows: " : "", room);
     }
 }
 
@@ -137,6 +152,12 @@ void cli_evidence_json(struct json *json, const struct guest *guest,
         }
     }
     json_map_end(json);
+    if (evidence->conflicts > 0 || evidence->anomalies != 0) {
+        json_put_map(json, "isolation");
+        json_put_u64(json, "conflicts", evidence->conflicts);
+        isolation_json_anomalies(json, "allowed", evidence->anomalies);
+        json_map_end(json);
+    }
     json_checks(json, guest, evidence);
     json_put_map(json, "off");
     for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
@@ -216,6 +237,22 @@ static void read_verbs(const struct json_value *object, struct evidence *evidenc
     }
 }
 
+static void read_isolation(const struct json_value *object, struct evidence *evidence)
+{
+    const struct json_value isolation = json_member(object, "isolation");
+    const struct json_value allowed = json_member(&isolation, "allowed");
+    struct json_reader in;
+    struct json_value name;
+
+    evidence->conflicts = cli_json_count(&isolation, "conflicts");
+    json_open(&in, &allowed);
+    while (json_next_item(&in, &name)) {
+        for (uint32_t i = 0; i < ISOLATION_ANOMALY_COUNT; i++) {
+            evidence->anomalies |= span_is(name.text, isolation_anomaly_name(i)) ? 1u << i : 0;
+        }
+    }
+}
+
 void cli_evidence_read(const struct json_value *object, const struct guest *guest,
                        struct evidence *evidence)
 {
@@ -239,5 +276,6 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
         evidence->off[i] = cli_json_count(&off, guest->checks[i].name);
     }
     read_verbs(object, evidence);
+    read_isolation(object, evidence);
     (void)text_parse_hex(json_member(object, "traced").text, &evidence->traced);
 }

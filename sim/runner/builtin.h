@@ -56,6 +56,8 @@ uint64_t guest_disturbed_us(const struct guest_run *run);
 uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *failed);
 /* The service has served each kind of operation while as many servers had failed as it survives. */
 void guest_count_survival(struct guest_run *run);
+/* The transactions of the run hold. The numbers are those of struct isolation_result. */
+void guest_count_isolation(struct guest_run *run, uint32_t conflicts, uint32_t anomalies);
 
 /* ---- what explains a violation (story.h) ---- */
 /* The state of a server at one moment. A time of 0 stands for never. */
@@ -78,6 +80,8 @@ void guest_explain(struct guest_run *run, const char *check, const char *kind, u
 struct run_story_conflict;
 void guest_add_conflict(struct guest_run *run, uint64_t tag,
                         const struct run_story_conflict *conflict);
+/* Of the operations that were added, from 0, the first must come before the second. */
+void guest_link_conflicts(struct guest_run *run, uint32_t from, uint32_t to, const char *label);
 
 /* ---- Byzantine nodes ---- */
 /* Call this whenever `process` departs from the protocol: one of its messages is altered, withheld

@@ -65,6 +65,9 @@ struct evidence {
     struct evidence_count judged[EVIDENCE_CHECKS];
     uint64_t excused[EVIDENCE_CHECKS];
     uint64_t off[EVIDENCE_CHECKS]; /* the runs in which the check was off */
+    /* Of the runs whose transactions hold: see struct isolation_result. */
+    uint64_t conflicts;
+    uint32_t anomalies;
 };
 
 static inline uint64_t evidence_all(const struct evidence *evidence, enum evidence_kind kind)

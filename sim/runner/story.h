@@ -38,6 +38,8 @@ struct run_story_conflict {
     char server[32];         /* empty unless it is known to have answered */
     char words[240];         /* "c2 read -> []" */
     char answer[160];        /* "answered by n3 (cut off since 3.100s)"; may be empty */
+    char edge[12];           /* for plots: the label of an arrow to conflicts[next]; may be empty */
+    uint32_t next;
 };
 /* It has no pointers, so that a worker process can return it. */
 struct run_story {

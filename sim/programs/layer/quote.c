@@ -213,6 +213,9 @@ static uint32_t find_first_error(const struct run *run, uint32_t process,
                           : find_new_error(run, process, life->first_hurt_us, story->since_us);
     uint64_t from_us = 0;
 
+    if (story->conflict_count > 0) { /* the errors of the first start explain no wrong answer */
+        from_us = story->fault_count > 0 ? story->faults[0].at_us : story->conflicts[0].from_us;
+    }
     for (uint32_t i = 0; i < story->fault_count; i++) {
         from_us = story->faults[i].cited ? story->faults[i].at_us : from_us;
     }

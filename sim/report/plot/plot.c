@@ -199,6 +199,11 @@ static void put_data(struct plot *plot)
     }
 }
 
+static bool has_cycle(const struct run_story *story)
+{
+    return story->conflicts[0].edge[0] != 0;
+}
+
 /* Show the conflicting operations of the last seconds. Earlier ones get only a label. */
 static void choose_conflict(struct plot *plot, const struct run_story *story)
 {
@@ -213,7 +218,8 @@ static void choose_conflict(struct plot *plot, const struct run_story *story)
             from_us = op->from_us;
         }
     }
-    margin_us = (story->at_us - from_us) / 8 + PLOT_BEFORE_US / 8;
+    margin_us = (story->at_us - from_us) / 8;
+    margin_us += has_cycle(story) ? margin_us + 1 : PLOT_BEFORE_US / 8; /* arrows need room */
     plot->from_us = from_us > 2 * margin_us ? from_us - 2 * margin_us : 0;
     if (story->at_us + margin_us < plot->to_us) {
         plot->to_us = story->at_us + margin_us;
@@ -232,7 +238,8 @@ static void choose_part(struct plot *plot)
 
     plot->from_us = 0;
     plot->to_us = plot->report->sim_us;
-    if (story != NULL && story->conflict_count > 0 && plot->to_us > PLOT_BEFORE_US) {
+    if (story != NULL && story->conflict_count > 0 &&
+        (plot->to_us > PLOT_BEFORE_US || has_cycle(story))) {
         choose_conflict(plot, story);
         return;
     }

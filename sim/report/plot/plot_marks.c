@@ -302,6 +302,38 @@ static void put_conflicts(struct plot *plot)
     }
 }
 
+/* The edges of a cycle lead from the middle of one operation to that of the next. */
+static void put_edges(struct plot *plot)
+{
+    const struct run_story *story = plot->report->story;
+
+    for (uint32_t i = 0; story != NULL && i < story->conflict_count; i++) {
+        const struct run_story_conflict *ops[2] = {&story->conflicts[i],
+                                                   &story->conflicts[story->conflicts[i].next]};
+        /* Two opposite arrows must not cover each other. */
+        const uint64_t thirds = ops[0]->next > i ? 1 : 2;
+        uint64_t us[2];
+        int64_t y[2];
+
+        if (ops[0]->edge[0] == 0) {
+            continue;
+        }
+        for (uint32_t end = 0; end < 2; end++) {
+            const uint64_t took_us = ops[end]->to_us == 0 ? 0 : ops[end]->to_us - ops[end]->from_us;
+
+            us[end] = plot_clip(plot, ops[end]->from_us + took_us * thirds / 3);
+            y[end] = plot_lane(plot, lane_named(plot, ops[end]->client)) + 200;
+            plot_put(plot, end == 0 ? "set arrow from " : " to ");
+            plot_put_seconds(plot, us[end]);
+            plot_put(plot, ",");
+            plot_put_milli(plot, y[end]);
+        }
+        plot_put(plot, " filled size screen 0.009,22 fixed front lw 2.5 lc rgb '#202020'\n");
+        put_label(plot, (2 * us[0] + us[1]) / 3, (2 * y[0] + y[1]) / 3, span_text(ops[0]->edge),
+                  "#202020");
+    }
+}
+
 /* The printed lines on which the finding rests. A second one of a process goes onto its lane. */
 static void put_cited(struct plot *plot)
 {
@@ -337,4 +369,5 @@ void plot_marks(struct plot *plot)
     put_found(plot);
     put_cited(plot);
     put_conflicts(plot);
+    put_edges(plot);
 }

@@ -66,6 +66,18 @@ void guest_add_conflict(struct guest_run *run, uint64_t tag,
     }
 }
 
+void guest_link_conflicts(struct guest_run *run, uint32_t from, uint32_t to, const char *label)
+{
+    struct run_clues *clues = run_of(run)->clues;
+    struct text text;
+
+    if (from < clues->conflict_count && to < clues->conflict_count) {
+        text_init(&text, clues->conflicts[from].edge, sizeof(clues->conflicts[from].edge));
+        text_str(&text, label);
+        clues->conflicts[from].next = to;
+    }
+}
+
 void run_tell_clues(const struct run *run, const char *check, struct run_story *story,
                     uint32_t *server)
 {

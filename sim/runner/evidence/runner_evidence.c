@@ -44,6 +44,8 @@ void evidence_join(struct evidence *sum, const struct evidence *more)
         sum->off[i] += more->off[i];
     }
     sum->traced |= more->traced;
+    sum->conflicts += more->conflicts;
+    sum->anomalies |= more->anomalies;
 }
 
 const char *evidence_kind_name(enum evidence_kind kind)
@@ -109,6 +111,12 @@ void run_count_evaluation(struct run *run, const struct scn_line *line)
 void guest_count_survival(struct guest_run *run)
 {
     run_evidence(run_of(run))->counts[EVIDENCE_SURVIVED].all = 1;
+}
+
+void guest_count_isolation(struct guest_run *run, uint32_t conflicts, uint32_t anomalies)
+{
+    run_evidence(run_of(run))->conflicts = conflicts;
+    run_evidence(run_of(run))->anomalies = anomalies;
 }
 
 void run_count_change(struct run *run)
