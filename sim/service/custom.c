@@ -8,11 +8,13 @@ void custom_init(struct custom *custom, const struct custom_workload *workload, 
 {
     *custom = (struct custom){.workload = workload,
                               .mem = mem,
+                              .level = {.degree = ISOLATION_READ_COMMITTED},
                               .key_count = 1,
                               .reads_ppm = 500000,
                               .txn_length = CUSTOM_PARTS_MAX,
                               .key_writes = CUSTOM_WRITES_PER_KEY};
     custom_texts_init(&custom->texts, mem);
+    isolation_history_init(&custom->lists, mem);
     map_init(&custom->values, mem, 0);
     map_init(&custom->logs, mem, 0);
     map_init(&custom->messages, mem, 0);
@@ -28,6 +30,7 @@ struct custom_op *custom_begin(struct custom *custom, const struct custom_op *ca
         return NULL;
     }
     *op = *call;
+    op->index = custom->op_count;
     op->custom = custom;
     op->type = &custom->workload->verbs[op->verb];
     custom->ops[custom->op_count++] = op;
@@ -52,15 +55,26 @@ int64_t custom_key(const struct custom *custom, uint64_t slot)
     return custom->slots[index].key == 0 ? index : custom->slots[index].key;
 }
 
-bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, uint64_t slot)
+void custom_retire_full_key(struct custom *custom, uint64_t slot)
 {
     struct custom_slot *it = &custom->slots[slot % custom->key_count];
-    int64_t value = FIRST_VALUE + custom->written++;
 
     if (it->writes == custom->key_writes) {
         *it = (struct custom_slot){.key = custom->key_count + custom->retired++};
     }
-    it->writes++;
+}
+
+int64_t custom_new_value(struct custom *custom)
+{
+    return FIRST_VALUE + custom->written++;
+}
+
+bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, uint64_t slot)
+{
+    int64_t value = custom_new_value(custom);
+
+    custom_retire_full_key(custom, slot);
+    custom->slots[slot % custom->key_count].writes++;
     op->parts[part] = (struct custom_part){op, custom_key(custom, slot), .value = value};
     return map_put(&custom->values, (uint64_t)value, &op->parts[part]) == ERR_OK;
 }
@@ -75,6 +89,11 @@ struct custom_part *custom_find_write(const struct custom *custom, int64_t key, 
 uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound)
 {
     return rand_scale(rand_keyed(draw, nth, 1, 0), bound);
+}
+
+const char *custom_type_of(const struct custom_op *op)
+{
+    return op->custom->workload->message != NULL ? op->custom->workload->message : op->type->name;
 }
 
 void custom_put_op(struct text *text, const char *before, const struct custom_op *op)

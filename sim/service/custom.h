@@ -8,7 +8,7 @@
 #define SIM_SERVICE_CUSTOM_H
 
 #include "base/json.h"
-#include "sim/history/history.h"
+#include "sim/history/isolation.h"
 
 #define CUSTOM_VERBS_MAX      4u
 #define CUSTOM_PARTS_MAX      4u
@@ -26,15 +26,16 @@ enum kafka_verb {
     KAFKA_LIST
 };
 
-/* How far the search for cycles has got with a transaction. */
-enum custom_colour {
-    CUSTOM_UNSEEN,
-    CUSTOM_ON_PATH,
-    CUSTOM_DONE
+/* The verbs of custom_append. */
+enum append_verb {
+    APPEND_READ_ONLY,
+    APPEND_TXN
 };
+#define APPEND_STEPS_MAX 64u
 
 struct custom_op {
-    uint32_t verb, client, server;
+    uint32_t index, verb, client, server;
+    uint64_t tag; /* in the timeline */
     const struct custom_verb *type;
     struct custom *custom;
     const char *client_name, *server_name; /* the server is known once it has succeeded */
@@ -50,10 +51,9 @@ struct custom_op {
     uint32_t result_count;
     uint64_t began_us, ended_us;
     uint64_t overdue_us; /* it must see the writes that were acknowledged before this time */
-    /* For the search for cycles among transactions. */
-    struct custom_op *caller;
-    uint32_t next_part;
-    enum custom_colour colour;
+    /* These two are for custom_append. */
+    struct span script; /* the steps of a scenario line, or empty */
+    uint32_t batch;     /* the keys that a final one reads; HISTORY_NONE for random steps */
 };
 
 /* Numbered JSON values. `names` has the first spelling of each. */
@@ -67,7 +67,9 @@ struct custom {
     const struct custom_workload *workload;
     struct mem *mem;
     uint32_t key_count, reads_ppm, server_count, txn_length, key_writes;
-    bool uncommitted; /* transactions may read uncommitted writes */
+    bool fixed_length, fixed_writes; /* the workload line cannot change those two */
+    struct isolation_level level;
+    struct isolation_history lists; /* of custom_append */
     struct custom_op **ops;
     uint32_t op_count, op_room;
     struct custom_slot {
@@ -91,7 +93,8 @@ struct custom_workload {
         bool writes;
         const char *member, *form; /* where a reply has the results, and their form in words */
     } verbs[CUSTOM_VERBS_MAX + 1]; /* `verify` runs the first one */
-    bool keyed;                    /* it has keys, and reads */
+    const char *message; /* the type of all requests; NULL if it is the name of their verb */
+    bool keyed;          /* it has keys, and reads */
     /* The next verb of a client. NULL if there is only one. */
     uint32_t (*choose)(struct custom *custom, uint32_t client, uint64_t draw);
     /* Choose the parts; false when out of memory. This and the next may be NULL. */
@@ -106,7 +109,7 @@ struct custom_workload {
     /* Check the whole history, once. May be NULL. */
     bool (*finish)(struct custom *custom, struct text *why);
 };
-extern const struct custom_workload custom_ids, custom_kafka, custom_txn;
+extern const struct custom_workload custom_ids, custom_kafka, custom_txn, custom_append;
 
 /* All memory stays allocated, so `mem` should be an arena. */
 void custom_init(struct custom *custom, const struct custom_workload *workload, struct mem *mem);
@@ -116,6 +119,9 @@ struct custom_op *custom_begin(struct custom *custom, const struct custom_op *ca
 void *custom_record(struct map *map, uint64_t key, size_t size);
 /* The key in one of the `key_count` slots. */
 int64_t custom_key(const struct custom *custom, uint64_t slot);
+/* Give the slot a new key if its present one has had all its writes. */
+void custom_retire_full_key(struct custom *custom, uint64_t slot);
+int64_t custom_new_value(struct custom *custom);
 /* Make the part a write of a new value to that key. False when out of memory. */
 bool custom_write(struct custom *custom, struct custom_op *op, uint32_t part, uint64_t slot);
 /* NULL if no operation has written this value to this key. */
@@ -123,6 +129,8 @@ struct custom_part *custom_find_write(const struct custom *custom, int64_t key, 
 /* The nth random number below `bound` that follows from `draw`. */
 uint64_t custom_choose(uint64_t draw, uint32_t nth, uint64_t bound);
 
+/* The type of its request. */
+const char *custom_type_of(const struct custom_op *op);
 /* Append `before`, and then "c1's poll at n0 (1.204s)". */
 void custom_put_op(struct text *text, const char *before, const struct custom_op *op);
 /* Like history_intern. Equal values get the same number, however they are written. */
@@ -130,5 +138,21 @@ uint32_t custom_intern(struct custom_texts *texts, const struct json_value *valu
 void custom_texts_init(struct custom_texts *texts, struct mem *mem);
 /* With its quotes or brackets. */
 struct span custom_json_text(const struct json_value *value);
+/* Append a list of integers. Go encodes an empty one as null. */
+bool custom_take_list(const struct json_value *list, struct bytes *values);
+/* A step of a transaction, such as ["r", 1, null]. The second is false for any other step. */
+void custom_put_step(struct json *json, const char *function, int64_t key, int64_t value);
+bool custom_take_step(const struct json_value *step, const char *function, int64_t key,
+                      struct json_value *value);
+
+/* ---- custom_append.c ---- */
+
+/* Check steps such as "append 1 5; r 2", reserve their values, and choose their verb. Returns the
+ * mistake, or NULL. */
+const char *custom_append_accept(struct custom *custom, struct span script, uint32_t *verb);
+/* The number of final operations that together read all keys so far. */
+uint32_t custom_append_batches(const struct custom *custom);
+/* The list that begins with its length at results[start] ends before this index. */
+uint32_t custom_append_list_end(const struct custom_op *op, uint32_t start);
 
 #endif

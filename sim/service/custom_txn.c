@@ -6,7 +6,13 @@
  * a value that its writer has overwritten (G1b), and any cycle of reads (G1c).
  *
  * Source: Adya, "Weak Consistency" (1999), PL-1 and PL-2; elle.rw-register with :wfr-keys?. */
+#include "sim/history/isolation_graph.h"
 #include "sim/service/custom.h"
+
+static bool is_uncommitted(const struct custom *custom)
+{
+    return custom->level.degree == ISOLATION_READ_UNCOMMITTED;
+}
 
 static bool fill(struct custom *custom, struct custom_op *op, uint64_t draw)
 {
@@ -29,15 +35,8 @@ static void put_request(const struct custom_op *op, struct json *json)
 {
     json_put_list(json, "txn");
     for (const struct custom_part *part = op->parts; part < op->parts + op->part_count; part++) {
-        json_put_list(json, NULL);
-        json_put_str(json, NULL, part->writer != NULL ? "w" : "r");
-        json_put_i64(json, NULL, part->key);
-        if (part->writer != NULL) {
-            json_put_i64(json, NULL, part->value);
-        } else {
-            json_put_null(json, NULL);
-        }
-        json_list_end(json);
+        custom_put_step(json, part->writer != NULL ? "w" : "r", part->key,
+                        part->writer != NULL ? part->value : CUSTOM_NIL);
     }
     json_list_end(json);
 }
@@ -45,18 +44,11 @@ static void put_request(const struct custom_op *op, struct json *json)
 static bool take_part(const struct custom_part *part, const struct json_value *list,
                       struct bytes *results)
 {
-    struct json_reader in;
     struct json_value item;
     int64_t value = CUSTOM_NIL;
-    int64_t key;
-    bool good;
+    bool good = custom_take_step(list, part->writer != NULL ? "w" : "r", part->key, &item) &&
+                (span_is(item.text, "null") || json_number(&item, &value));
 
-    json_open(&in, list);
-    good = list->kind == JSON_LIST && json_next_item(&in, &item) &&
-           span_is(item.text, part->writer != NULL ? "w" : "r") && json_next_item(&in, &item) &&
-           json_number(&item, &key) && key == part->key && json_next_item(&in, &item) &&
-           (span_is(item.text, "null") || json_number(&item, &value)) &&
-           !json_next_item(&in, &item);
     bytes_raw(results, &value, sizeof(value));
     return good && (part->writer == NULL || value == part->value);
 }
@@ -116,7 +108,7 @@ static bool check_write(const struct custom *custom, const struct custom_part *w
 {
     bool aborted = write->writer->outcome == HISTORY_FAILED;
 
-    if (custom->uncommitted || write->reader == NULL ||
+    if (is_uncommitted(custom) || write->reader == NULL ||
         (!aborted && !writes_later(write->writer, write))) {
         return true;
     }
@@ -176,59 +168,50 @@ static struct custom_op *source_of(const struct custom *custom, const struct cus
         }
     }
     if (op->outcome != HISTORY_OK || op->parts[part].writer != NULL ||
-        (custom->uncommitted && !writes_later(op, &op->parts[part]))) {
+        (is_uncommitted(custom) && !writes_later(op, &op->parts[part]))) {
         return NULL;
     }
     write = custom_find_write(custom, op->parts[part].key, op->results[part]);
     return write == NULL || writes_later(write->writer, write) ? NULL : write->writer;
 }
 
-static void put_cycle(const struct custom *custom, const struct custom_op *first,
-                      const struct custom_op *next, struct text *why)
+static void put_cycle(const struct custom *custom, const struct isolation_cycle *cycle,
+                      struct text *why)
 {
-    put_txn(why,
-            custom->uncommitted ? "write cycle (G0): each overwrites the one before: "
-                                : "cycle (G1c): each reads a write of the one before: ",
-            first);
-    for (; next != NULL && next != first; next = next->caller) {
-        put_txn(why, ", ", next);
+    text_str(why, is_uncommitted(custom) ? "write cycle (G0): each overwrites the one before: "
+                                         : "cycle (G1c): each reads a write of the one before: ");
+    for (uint32_t i = 0; i < cycle->length; i++) {
+        put_txn(why, i == 0 ? "" : ", ", custom->ops[cycle->links[i].txn]);
     }
     text_str(why, ", and the first again");
 }
 
-/* A depth-first search, whose stack is the chain of callers. Returns false at a cycle. */
-static bool search_from(const struct custom *custom, struct custom_op *op, struct text *why)
-{
-    while (op != NULL && op->colour != CUSTOM_DONE) {
-        struct custom_op *source;
-
-        if (op->next_part == op->part_count) {
-            op->colour = CUSTOM_DONE;
-            op = op->caller;
-            continue;
-        }
-        op->colour = CUSTOM_ON_PATH;
-        source = source_of(custom, op, op->next_part++);
-        if (source != NULL && source->colour == CUSTOM_ON_PATH) {
-            put_cycle(custom, source, op, why);
-            return false;
-        }
-        if (source != NULL && source->colour == CUSTOM_UNSEEN) {
-            source->caller = op;
-            op = source;
-        }
-    }
-    return true;
-}
-
+/* If memory runs out, the runner declares the run invalid. */
 static bool finish(struct custom *custom, struct text *why)
 {
-    for (uint32_t i = 0; i < custom->op_count; i++) {
-        if (!search_from(custom, custom->ops[i], why)) {
-            return false;
+    struct history_work work = {.mem = custom->mem};
+    struct isolation_cycle cycles[ISOLATION_ANOMALY_COUNT] = {0};
+    const struct isolation_cycle *cycle =
+        &cycles[is_uncommitted(custom) ? ISOLATION_G0 : ISOLATION_G1C];
+    struct isolation_edge edge = {.kind = is_uncommitted(custom) ? ISOLATION_WW : ISOLATION_WR};
+    struct isolation_graph graph;
+
+    isolation_graph_init(&graph, &work, custom->op_count);
+    for (edge.to = 0; edge.to < custom->op_count; edge.to++) {
+        for (uint32_t part = 0; part < custom->ops[edge.to]->part_count; part++) {
+            const struct custom_op *source = source_of(custom, custom->ops[edge.to], part);
+
+            if (source != NULL) {
+                isolation_graph_add(&graph, source->index, edge);
+            }
         }
     }
-    return true;
+    isolation_graph_find_cycles(&graph, cycles);
+    if (cycle->length > 0) {
+        put_cycle(custom, cycle, why);
+    }
+    history_release(&work, NULL);
+    return cycle->length == 0;
 }
 
 const struct custom_workload custom_txn = {

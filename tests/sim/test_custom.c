@@ -341,10 +341,12 @@ static bool read_holds(uint32_t reader, uint32_t part, uint32_t *before)
             return i % CUSTOM_PARTS_MAX < part;
         }
         if (final && last_part(op, key, part, false) < 0 &&
-            (!custom.uncommitted || last_part(op, key, op->part_count, true) >= 0)) {
+            (custom.level.degree == ISOLATION_READ_COMMITTED ||
+             last_part(op, key, op->part_count, true) >= 0)) {
             *before |= 1u << i / CUSTOM_PARTS_MAX;
         }
-        return custom.uncommitted || (final && writer->outcome != HISTORY_FAILED);
+        return custom.level.degree == ISOLATION_READ_UNCOMMITTED ||
+               (final && writer->outcome != HISTORY_FAILED);
     }
     return op->results[part] == CUSTOM_NIL;
 }
@@ -417,7 +419,8 @@ START_TEST(test_a_check_agrees_with_brute_force)
         bool good;
 
         reset(seed, seed % 7 * (seed % 7));
-        custom.uncommitted = checks[_i].uncommitted;
+        custom.level.degree =
+            checks[_i].uncommitted ? ISOLATION_READ_UNCOMMITTED : ISOLATION_READ_COMMITTED;
         good = play(workload, checks[_i].ops, checks[_i].reference);
         if (good && workload->finish != NULL) {
             text_init(&why, room, sizeof(room));
@@ -547,7 +550,8 @@ static clock_t cost_of(uint32_t check, uint32_t ops)
         if (check < ARRAY_COUNT(checks)) {
             const struct custom_workload *workload = checks[check].workload;
 
-            custom.uncommitted = checks[check].uncommitted;
+            custom.level.degree =
+                checks[check].uncommitted ? ISOLATION_READ_UNCOMMITTED : ISOLATION_READ_COMMITTED;
             ck_assert_msg(play(workload, ops, NULL) &&
                               (workload->finish == NULL || workload->finish(&custom, &why)),
                           "%s", room);
