@@ -7,8 +7,9 @@
 
 #define CLUSTER_TOPOLOGIES    "grid|line|tree|tree2|tree3|tree4|total"
 #define CLUSTER_DISTRIBUTIONS "constant|uniform|exponential"
-#define CLUSTER_WORKLOADS \
-    "echo|broadcast|g-set|lin-kv|unique-ids|g-counter|pn-counter|kafka|txn-rw-register"
+#define CLUSTER_WORKLOADS                                                                \
+    "echo|broadcast|g-set|lin-kv|unique-ids|g-counter|pn-counter|kafka|txn-rw-register|" \
+    "txn-list-append"
 
 /* Servers with sockets of their own, and a client program that translates requests. */
 extern const struct guest programs_guest;

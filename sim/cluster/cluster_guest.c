@@ -31,6 +31,7 @@ static const struct cluster_workload services[] = {
     {"counter", SERVICE_COUNTER, SERVICE_LINEARIZABLE, "add", "delta", .read = "value"},
     {"lock", SERVICE_LOCK, SERVICE_LINEARIZABLE, .read = "value"},
     {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", .read = "value"},
+    {"txn", SERVICE_LOG, SERVICE_ISOLATED, .custom = &custom_append},
 };
 static const struct cluster_workload workloads[] = {
     {.name = ""},
@@ -43,6 +44,7 @@ static const struct cluster_workload workloads[] = {
     {"pn-counter", SERVICE_COUNTER, SERVICE_SUMS, "add", "delta", .read = "value"},
     {"kafka", SERVICE_LOG, SERVICE_LOGS, .custom = &custom_kafka},
     {"txn-rw-register", SERVICE_LOG, SERVICE_ISOLATED, .custom = &custom_txn},
+    {"txn-list-append", SERVICE_LOG, SERVICE_ISOLATED, .custom = &custom_append},
 };
 #define WORKLOADS_FROM_N1 4 /* the first ones, which release 0.4 had */
 
@@ -60,12 +62,14 @@ static const struct cluster_workload workloads[] = {
                            "the number of Byzantine servers that the system claims to tolerate"},  \
     [CLUSTER_SURVIVES] = {"survives", GUEST_NUMBER, LIMITED, "0..63", NULL,                        \
                           "the service must work while so many nodes are down or cut off"},        \
+    [CLUSTER_ISOLATION] = {"isolation", GUEST_WORD, GUEST_KEYED, NULL, NULL,                       \
+                           "the level that transactions promise, such as serializable"},           \
     [CLUSTER_ROUND] = {"round", GUEST_TEXT, GUEST_KEYED | PARAM_MATCHED, NULL, NULL,               \
                        "a text that a server prints in each round, where partitions may change"}
 /* clang-format on */
 static const struct guest_param programs_options[] = {
     COMMON_OPTIONS,
-    [CLUSTER_WORKLOAD] = {"service", GUEST_CHOICE, GUEST_KEYED, "kv|log|set|counter|lock|g-set",
+    [CLUSTER_WORKLOAD] = {"service", GUEST_CHOICE, GUEST_KEYED, "kv|log|set|counter|lock|g-set|txn",
                           NULL, "the requests that the client program translates"},
     [CLUSTER_TWINS] = {"twins", GUEST_CHOICE, GUEST_KEYED, "shared|apart", "shared",
                        "whether a twin shares the name and address of its original"},
@@ -85,19 +89,16 @@ static const struct guest_param maelstrom_options[] = {
     [CLUSTER_FIRST] = {"first", GUEST_NUMBER, LIMITED, "0..1", NULL,
                        "the number of the first node; Maelstrom's is n0 (default: 1 for echo, "
                        "broadcast, g-set and lin-kv, otherwise 0)"},
-    [CLUSTER_ISOLATION] = {"isolation", GUEST_WORD, GUEST_KEYED, NULL, NULL,
-                           "for txn-rw-register: read-uncommitted, or read-committed (default)"},
     [CLUSTER_FLOOD] = {"flood", GUEST_NUMBER, LIMITED, "1..1000000000", NULL,
                        "the most messages that the nodes may exchange in one second"},
     [CLUSTER_LATENCY_DIST] = {"latency-dist", GUEST_CHOICE, GUEST_KEYED, CLUSTER_DISTRIBUTIONS,
                               "constant",
                               "how the delays between nodes vary around that of their link"},
-    [CLUSTER_TXN_LENGTH] =
-        {"txn-length", GUEST_NUMBER, LIMITED, "1..4", NULL,
-         "for txn-rw-register: the most operations in a transaction (default: 4)"},
+    [CLUSTER_TXN_LENGTH] = {"txn-length", GUEST_NUMBER, LIMITED, "1..4", NULL,
+                            "the most operations in a transaction (default: 4)"},
     [CLUSTER_KEY_WRITES] =
         {"key-writes", GUEST_NUMBER, LIMITED, "1..1000000", NULL,
-         "for txn-rw-register and kafka: the writes after which a key is replaced (default: 16)"},
+         "for transactions and kafka: the writes after which a key is replaced (default: 16)"},
 };
 
 static bool is_maelstrom(const struct guest *guest)
@@ -138,19 +139,28 @@ static bool maelstrom_name(const struct guest_value *options, uint32_t index, ch
 
 static bool take_isolation(struct guest_run *run, struct text *why)
 {
-    const struct guest_value *level = &run->options[CLUSTER_ISOLATION];
+    const struct custom_workload *workload = cluster_run(run)->workload->custom;
+    const struct guest_value *name = &run->options[CLUSTER_ISOLATION];
+    struct isolation_level *level;
 
-    if (!level->given) {
-        return true;
+    if (workload != &custom_txn && workload != &custom_append) {
+        text_str(why, name->given ? "an isolation level applies only to the workload "
+                                    "txn-rw-register or txn-list-append, and to service=txn"
+                                  : "");
+        return !name->given;
     }
-    if (cluster_run(run)->workload->custom != &custom_txn) {
-        text_str(why, "an isolation level applies only to the workload txn-rw-register");
+    level = &service_custom(run)->level;
+    if (!name->given && workload == &custom_append) {
+        text_str(why, "add isolation= with the promised level: " ISOLATION_LEVEL_NAMES);
         return false;
     }
-    service_custom(run)->uncommitted = span_is(level->text, "read-uncommitted");
-    if (!service_custom(run)->uncommitted && !span_is(level->text, "read-committed")) {
+    if (name->given && !isolation_parse_level(name->text, level, why)) {
+        return false;
+    }
+    if (workload == &custom_txn &&
+        (level->degree > ISOLATION_READ_COMMITTED || level->order != ISOLATION_ORDER_NONE)) {
         text_str(why, "the isolation level must be read-uncommitted or read-committed; for a "
-                      "stronger one, add --history OUT.edn and check that file with Elle");
+                      "stronger one, use txn-list-append, or check --history OUT.edn with Elle");
         return false;
     }
     return true;
@@ -182,16 +192,18 @@ static bool take_sizes(struct guest_run *run, struct text *why)
     const struct guest_value *length = &run->options[CLUSTER_TXN_LENGTH];
     const struct guest_value *writes = &run->options[CLUSTER_KEY_WRITES];
 
-    if ((length->given && workload != &custom_txn) ||
+    if ((length->given && cluster_run(run)->workload->promise != SERVICE_ISOLATED) ||
         (writes->given && (workload == NULL || !workload->keyed))) {
-        text_str(why, "txn-length= applies only to txn-rw-register, and key-writes= also to kafka");
+        text_str(why, "txn-length= applies only to transactions, and key-writes= also to kafka");
         return false;
     }
     if (length->given) {
         service_custom(run)->txn_length = (uint32_t)length->number;
+        service_custom(run)->fixed_length = true;
     }
     if (writes->given) {
         service_custom(run)->key_writes = (uint32_t)writes->number;
+        service_custom(run)->fixed_writes = true;
     }
     return true;
 }
@@ -267,7 +279,7 @@ static enum err build(struct guest_run *run, struct text *why)
         text_str(why, "add workload=" CLUSTER_WORKLOADS " to the cluster line");
         return ERR_RANGE;
     }
-    if (cluster->maelstrom && (!take_isolation(run, why) || !take_sizes(run, why))) {
+    if (!take_isolation(run, why) || (cluster->maelstrom && !take_sizes(run, why))) {
         return ERR_RANGE;
     }
     if (!take_survives(run, why)) {

@@ -10,6 +10,7 @@
 
 #define ERROR_NO_KEY   20
 #define ERROR_MISMATCH 22
+#define ERROR_CONFLICT 30
 #define ECHO_FORMAT    "echo %lld"
 
 /* ---- any message ---- */
@@ -155,7 +156,7 @@ static const char *type_of(const struct guest_run *run, const struct service_req
 {
     const struct custom_op *custom = service_custom_op(run, request);
 
-    return custom != NULL               ? custom->type->name
+    return custom != NULL               ? custom_type_of(custom)
            : request->op == SERVICE_GET ? "read"
            : request->op == SERVICE_PUT ? "write"
            : request->op == SERVICE_ADD ? cluster_run(run)->workload->add
@@ -223,26 +224,6 @@ static bool take_integer(const struct json_value *value, int64_t *number)
     return value->kind == JSON_WORD || json_number(value, number);
 }
 
-/* Go encodes an empty slice as null. */
-static bool take_list(const struct json_value *list, struct bytes *values)
-{
-    struct json_reader in;
-    struct json_value item;
-    int64_t number;
-
-    if (list->kind != JSON_LIST) {
-        return list->kind == JSON_WORD && span_is(list->text, "null");
-    }
-    json_open(&in, list);
-    while (json_next_item(&in, &item)) {
-        if (!json_number(&item, &number)) {
-            return false;
-        }
-        bytes_raw(values, &number, sizeof(number));
-    }
-    return in.wrong == NULL;
-}
-
 static void take_error(const struct guest_run *run, const struct message *message,
                        const struct service_request *request, struct service_reply *reply)
 {
@@ -264,6 +245,9 @@ static void take_error(const struct guest_run *run, const struct message *messag
         known = known && reply->value != request->expected;
         reply->fate = known ? SERVICE_OK : SERVICE_FAILED;
         reply->has_leader = !known;
+        reply->leader = SERVICE_MISMATCH;
+    } else if (cluster_run(run)->workload->custom == &custom_append && code == ERROR_CONFLICT) {
+        reply->has_leader = true; /* the client neither retries nor turns to another server */
         reply->leader = SERVICE_MISMATCH;
     } else if (message_member(message, "leader", &value)) {
         const uint32_t leader = sim_find(run->sim, value.text);
@@ -313,7 +297,8 @@ static bool take_result(const struct guest_run *run, const struct message *messa
                lacks(why, custom->type->form, member);
     }
     if (request->op == SERVICE_READ && workload->kind != SERVICE_COUNTER) {
-        return (found && take_list(&value, values)) || lacks(why, "a list of integers", member);
+        return (found && custom_take_list(&value, values)) ||
+               lacks(why, "a list of integers", member);
     }
     return (found && take_integer(&value, &reply->value)) || lacks(why, "an integer", member);
 }

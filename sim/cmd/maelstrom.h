@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "command/command.h"
+#include "sim/history/isolation.h"
 
 enum maelstrom_option {
     OPT_WORKLOAD,
@@ -50,6 +51,7 @@ struct maelstrom_test {
     uint64_t keys, txn_length, key_writes; /* 0: the default */
     enum maelstrom_nemesis faults[NEMESIS_COUNT];
     uint32_t fault_count;
+    char level[ISOLATION_LEVEL_BYTES]; /* of txn-list-append, as a scenario spells it */
     bool logs;
 };
 

@@ -10,15 +10,16 @@
 
 #include <stdlib.h>
 
-#define CLIENTS_MAX 64u
-#define NODES_MAX   64u
-#define FAULTS_MAX  400u
-#define MILLION     1000000u
+#define CLIENTS_MAX  64u
+#define NODES_MAX    64u
+#define FAULTS_MAX   400u
+#define TRANSACTIONS "txn-rw-register|txn-list-append"
+#define MILLION      1000000u
 
 const struct cli_option maelstrom_options[OPT_COUNT] = {
     {"workload", 'w', "NAME",
      "echo, unique-ids, broadcast, g-set, g-counter, pn-counter, kafka,\n"
-     "txn-rw-register or lin-kv (default)"},
+     "txn-rw-register, txn-list-append or lin-kv (default)"},
     {"bin", 0, "FILE", "the node; any further words are its arguments"},
     {"node-count", 0, "N", "the nodes n0, n1 and so on, up to 64 (default: 5)"},
     {"nodes", 0, "LIST", "the same as a list that begins with n0 or n1, such as n1,n2,n3"},
@@ -30,7 +31,9 @@ const struct cli_option maelstrom_options[OPT_COUNT] = {
     {"nemesis", 0, "FAULTS", "partition, kill or pause, or several of them with commas"},
     {"nemesis-interval", 0, "SECONDS", "the time from one fault to the next (default: 10)"},
     {"availability", 0, "SHARE", "the requests that must succeed: total, or a share such as 0.99"},
-    {"consistency-models", 0, "LEVEL", "for txn-rw-register: read-uncommitted or read-committed"},
+    {"consistency-models", 0, "LEVEL",
+     "for txn-rw-register: read-uncommitted or read-committed;\n"
+     "for txn-list-append: any level of `sim check` (default: strict-serializable)"},
     {"topology", 0, "NAME", "for broadcast: grid (default), line, tree, tree2 to tree4, or total"},
     {"key-count", 0, "N", "the keys in use at one time, up to 64 (default: 4; for lin-kv, 1)"},
     {"max-txn-length", 0, "N", "the most operations in a transaction, up to 4 (default: 4)"},
@@ -234,32 +237,49 @@ static void ignore_unless(struct maelstrom_test *test, enum maelstrom_option opt
     }
 }
 
+static bool take_level(struct maelstrom_test *test)
+{
+    const char *name = test->given[OPT_MODELS];
+    struct isolation_level level;
+    char why[200];
+    struct text text;
+
+    text_init(&text, why, sizeof(why));
+    if (!isolation_parse_level(span_text(name == NULL ? "strict-serializable" : name), &level,
+                               &text)) {
+        return refuse("--consistency-models", why);
+    }
+    text_init(&text, test->level, sizeof(test->level));
+    isolation_put_level(&text, level);
+    test->given[OPT_MODELS] = test->level;
+    return true;
+}
+
 static bool take_workload(struct maelstrom_test *test)
 {
     const char **given = test->given;
 
     given[OPT_WORKLOAD] = given[OPT_WORKLOAD] == NULL ? "lin-kv" : given[OPT_WORKLOAD];
-    if (strcmp(given[OPT_WORKLOAD], "txn-list-append") == 0) {
-        return refuse("--workload", "txn-list-append needs Elle's checker, which the simulator "
-                                    "lacks; expected " CLUSTER_WORKLOADS);
+    if (strcmp(given[OPT_WORKLOAD], "txn-list-append") == 0 && !take_level(test)) {
+        return false;
     }
     if (!is_among(test, OPT_WORKLOAD, CLUSTER_WORKLOADS) ||
         !is_among(test, OPT_TOPOLOGY, CLUSTER_TOPOLOGIES)) {
         return false;
     }
     ignore_unless(test, OPT_TOPOLOGY, "broadcast");
-    ignore_unless(test, OPT_MODELS, "txn-rw-register");
-    ignore_unless(test, OPT_TXN_LENGTH, "txn-rw-register");
-    ignore_unless(test, OPT_KEY_WRITES, "txn-rw-register|kafka");
-    ignore_unless(test, OPT_KEYS, "txn-rw-register|kafka|lin-kv");
+    ignore_unless(test, OPT_MODELS, TRANSACTIONS);
+    ignore_unless(test, OPT_TXN_LENGTH, TRANSACTIONS);
+    ignore_unless(test, OPT_KEY_WRITES, TRANSACTIONS "|kafka");
+    ignore_unless(test, OPT_KEYS, TRANSACTIONS "|kafka|lin-kv");
     /* Maelstrom's default is strict-serializable, so a silent default would promise too much. */
     if (strcmp(given[OPT_WORKLOAD], "txn-rw-register") == 0 &&
         (given[OPT_MODELS] == NULL ||
          nearest_index("read-uncommitted|read-committed", span_text(given[OPT_MODELS])) ==
              NEAREST_NONE)) {
         return refuse("--consistency-models",
-                      "expected read-uncommitted or read-committed; for a stronger level, add "
-                      "--history OUT.edn to one of those, and check that file with Elle");
+                      "expected read-uncommitted or read-committed; for a stronger level, use "
+                      "txn-list-append, or check --history OUT.edn with Elle");
     }
     return take_number(test, OPT_KEYS, 64, &test->keys) &&
            take_number(test, OPT_TXN_LENGTH, 4, &test->txn_length) &&

@@ -145,9 +145,9 @@ static void put_nemesis(const struct maelstrom_test *test, struct text *out)
 static void put_scenario(const struct maelstrom_test *test, struct text *out)
 {
     /* In the order of CLUSTER_WORKLOADS. */
-    static const char *const checks[] = {"echoes",       "eventual", "eventual",
-                                         "linearizable", "unique",   "eventual",
-                                         "eventual",     "logs",     "isolated"};
+    static const char *const checks[] = {"echoes",   "eventual", "eventual", "linearizable",
+                                         "unique",   "eventual", "eventual", "logs",
+                                         "isolated", "isolated"};
     const char *const *given = test->given;
     const char *check = checks[nearest_index(CLUSTER_WORKLOADS, span_text(given[OPT_WORKLOAD]))];
     bool lags = strcmp(check, "eventual") == 0 || strcmp(check, "logs") == 0;

@@ -11,7 +11,6 @@
 
 #define CREDIT_FIRST  20000
 #define CREDIT_PER_OP 100
-#define SCRATCH_BYTES (1ull << 30)
 /* So many requests of one kind cannot all fail by bad luck. */
 #define ATTEMPTS_ENOUGH 20u
 
@@ -50,7 +49,7 @@ static const char *const unjudged[SERVICE_ISOLATED + 1] = {
     [SERVICE_LOGS] = "no poll returned a message",
     [SERVICE_ISOLATED] = "no transaction read a value that another one had written"};
 
-static uint32_t index_of(const struct guest_run *run, enum service_check check)
+uint32_t service_check_index(const struct guest_run *run, enum service_check check)
 {
     return service_whole(run)->inner->check_count + check;
 }
@@ -58,7 +57,7 @@ static uint32_t index_of(const struct guest_run *run, enum service_check check)
 void service_checks_judged(struct guest_run *run)
 {
     service_run(run)->checks.judged = true;
-    guest_check_meets(run, index_of(run, CHECK_RESULTS), true);
+    guest_check_meets(run, service_check_index(run, CHECK_RESULTS), true);
 }
 
 static uint32_t sum_of(const uint32_t counts[SERVICE_OPS_MAX])
@@ -82,7 +81,7 @@ static void check_history(struct guest_run *run, uint64_t budget, struct history
 {
     struct mem_heap heap; /* run->mem would never reuse what the checker frees */
 
-    mem_heap_init(&heap, SCRATCH_BYTES);
+    mem_heap_init(&heap, SERVICE_SCRATCH_BYTES);
     history_check(&service_run(run)->history, &heap.mem, budget, result);
 }
 
@@ -199,7 +198,7 @@ static bool finish_linearizable(struct guest_run *run)
                         "budget=N`, or use fewer clients or a shorter run",
                         (unsigned long long)state->checks.budget);
         }
-        guest_check_is_undecided(run, index_of(run, CHECK_RESULTS), span_text(room));
+        guest_check_is_undecided(run, service_check_index(run, CHECK_RESULTS), span_text(room));
     }
     return result.verdict == HISTORY_HOLDS;
 }
@@ -227,7 +226,7 @@ void service_checks_begin(struct guest_run *run)
     struct service_run *state = service_run(run);
 
     if (unjudged[service_whole(run)->form.promise] != NULL) {
-        guest_check_counts(run, index_of(run, CHECK_RESULTS));
+        guest_check_counts(run, service_check_index(run, CHECK_RESULTS));
     }
     if (run->recording && service_whole(run)->form.custom == NULL) {
         bytes_clear(&state->scratch);
@@ -331,7 +330,7 @@ static void report_too_few(struct guest_run *run, uint32_t check, const char *wh
 static void report_no_success(struct guest_run *run)
 {
     const struct service_run *state = service_run(run);
-    uint32_t check = index_of(run, CHECK_RESULTS);
+    uint32_t check = service_check_index(run, CHECK_RESULTS);
     const char *why = "no operation succeeded, so there was nothing to check";
 
     if (!state->workload.given) {
@@ -360,7 +359,7 @@ static void warn_linearizable(struct guest_run *run)
     const struct service_run *state = service_run(run);
     const struct service_checks *checks = &state->checks;
     bool lock = service_whole(run)->service.kind == SERVICE_LOCK;
-    uint32_t check = index_of(run, CHECK_RESULTS);
+    uint32_t check = service_check_index(run, CHECK_RESULTS);
     const uint32_t begun[2] = {checks->begun[0], sum_of(checks->begun) - checks->begun[0]};
     const uint32_t done[2] = {checks->succeeded[0],
                               sum_of(checks->succeeded) - checks->succeeded[0]};
@@ -394,7 +393,7 @@ static void warn_unjudged(struct guest_run *run)
 {
     const struct service_form *form = &service_whole(run)->form;
     const struct service_checks *checks = &service_run(run)->checks;
-    uint32_t check = index_of(run, CHECK_RESULTS);
+    uint32_t check = service_check_index(run, CHECK_RESULTS);
     char room[120];
     struct text why;
 
@@ -410,7 +409,7 @@ static void warn_unjudged(struct guest_run *run)
     }
     if (why.len > 0) {
         guest_check_is_undecided(run, check, span_text(room));
-    } else if (!checks->judged) {
+    } else if (!checks->judged && !service_is_txn(service_whole(run))) {
         guest_check_is_idle(run, check, unjudged[form->promise]);
     }
 }
@@ -418,7 +417,7 @@ static void warn_unjudged(struct guest_run *run)
 static void warn_responsive(struct guest_run *run)
 {
     const struct service_run *state = service_run(run);
-    uint32_t check = index_of(run, CHECK_RESPONSIVE);
+    uint32_t check = service_check_index(run, CHECK_RESPONSIVE);
 
     for (uint32_t i = 0; i < state->client_count; i++) {
         const struct service_client *client = &state->clients[i];

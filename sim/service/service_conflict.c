@@ -46,7 +46,7 @@ void service_note_witness(struct guest_run *run, struct service_task *task,
     witness->standing = guest_get_standing(run, witness->process);
 }
 
-static const struct service_task *task_with_tag(const struct guest_run *run, uint64_t tag)
+const struct service_task *service_task_with_tag(const struct guest_run *run, uint64_t tag)
 {
     const struct service_task *task = service_run(run)->last_begun;
 
@@ -56,9 +56,9 @@ static const struct service_task *task_with_tag(const struct guest_run *run, uin
     return task;
 }
 
-uint32_t service_answerer(const struct guest_run *run, uint64_t tag)
+static uint32_t service_answerer(const struct guest_run *run, uint64_t tag)
 {
-    const struct service_task *task = task_with_tag(run, tag);
+    const struct service_task *task = service_task_with_tag(run, tag);
 
     return task != NULL && task->witness.proof >= PROOF_LIKELY ? task->witness.process : SIM_NONE;
 }
@@ -97,7 +97,7 @@ static void put_witness(const struct guest_run *run, const struct service_witnes
 
 void service_add_conflict(struct guest_run *run, uint64_t tag, struct span words)
 {
-    const struct service_task *task = task_with_tag(run, tag);
+    const struct service_task *task = service_task_with_tag(run, tag);
     struct run_story_conflict conflict = {0};
     struct text text;
 

@@ -4,7 +4,8 @@
 
 #include "sim/runner/builtin.h"
 
-#define VALUE_BYTES 4096u
+#define LINE_BYTES   4096u /* without the results */
+#define RESULT_BYTES 24u
 
 struct custom *service_custom(const struct guest_run *run)
 {
@@ -16,18 +17,22 @@ static void record(struct guest_run *run, const struct custom_op *op, const char
 {
     struct service_run *state = service_run(run);
     uint32_t index = op->client - state->first_client;
-    char room[VALUE_BYTES];
+    const size_t room = LINE_BYTES + (size_t)op->result_count * RESULT_BYTES;
     struct text line;
 
-    if (!run->recording) {
+    bytes_clear(&state->line);
+    if (!run->recording || !bytes_reserve(&state->line, room)) {
         return;
     }
-    text_init(&line, room, sizeof(room));
+    text_init(&line, (char *)state->line.at, room);
     text_format(&line, "{:index %u, :time %llu, :process %u, :type :%s, :f :%s, :value ",
                 state->custom_events++, (unsigned long long)sim_now(run->sim) * 1000,
                 index + state->clients[index].unknowns * state->client_count, type, op->type->name);
     state->custom.workload->put_value(op, &line);
-    guest_record(run, span_make(room, line.len));
+    if (service_is_txn(service_whole(run)) && op->server_name != NULL) {
+        text_format(&line, ", :node \"%s\"", op->server_name);
+    }
+    guest_record(run, span_make(line.at, line.len));
     guest_record(run, span_text("}\n"));
 }
 
@@ -37,6 +42,9 @@ void service_custom_invoked(struct guest_run *run, struct service_task *task)
     const struct custom_op call = {.verb = task->verb,
                                    .client = task->request.client,
                                    .client_name = sim_name(run->sim, task->request.client),
+                                   .tag = task->op->tag,
+                                   .script = task->script,
+                                   .batch = task->key,
                                    .final = task->origin == FROM_VERIFY,
                                    .began_us = sim_now(run->sim)};
 
@@ -97,6 +105,9 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
         op->results = (const int64_t *)(const void *)results.at;
         op->result_count = reply->value_count;
     }
+    if (service_is_txn(service_whole(run)) && task->witness.proof != PROOF_NONE) {
+        op->server_name = sim_name(run->sim, task->witness.process);
+    }
     if (op->final && service_calm_us(run) >= op->ended_us - op->began_us + state->recovery_us) {
         op->overdue_us = op->began_us - state->recovery_us;
     }
@@ -108,11 +119,17 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
         service_checks_judged(run);
     }
     state->eventual.lacking = custom->unpolled != NULL;
+    if (service_is_txn(service_whole(run))) {
+        service_txn_completed(run);
+    }
 }
 
 bool service_custom_finish(struct guest_run *run)
 {
     const struct custom_workload *workload = service_custom(run)->workload;
 
+    if (service_is_txn(service_whole(run))) {
+        return service_txn_finish(run);
+    }
     return workload == NULL || workload->finish == NULL || judge(run, NULL);
 }

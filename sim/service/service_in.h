@@ -21,7 +21,8 @@
 #define SERVICE_OPS_MAX           4u /* operations of one kind of service */
 #define SERVICE_VERBS_MAX         (SERVICE_OPS_MAX + 2u)
 #define SERVICE_RECORDS_MAX       (SERVICE_OPS_MAX + 3u)
-#define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
+#define SERVICE_SCRATCH_BYTES     (1ull << 30) /* for a checker */
+#define SERVICE_VERB_CAS          2u           /* its index in service_ops_of */
 /* `responsive` gives the better message, so it gets time to fail before `verified` does. */
 #define VERIFY_MARGIN_US 30000000u
 
@@ -40,6 +41,17 @@ struct service_whole {
 static inline const struct service_whole *service_whole(const struct guest_run *run)
 {
     return layers_get(run, LAYER_SERVICE)->layer.setting;
+}
+
+static inline bool service_is_txn(const struct service_whole *whole)
+{
+    return whole->form.custom == &custom_append;
+}
+
+/* Its clients retry after a refusal, and look for a server that works. */
+static inline bool service_retries(const struct service_whole *whole)
+{
+    return whole->form.custom == NULL || service_is_txn(whole);
 }
 
 /* ---- a run ---- */
@@ -77,11 +89,13 @@ struct service_witness {
 struct service_task {
     struct service_request request;
     enum service_origin origin;
-    uint32_t verb;    /* its index among the operations of the service */
-    uint32_t key;     /* of the workload: its index */
-    uint32_t via;     /* the only server to use, or SIM_NONE */
-    uint32_t replier; /* after it has succeeded */
-    uint64_t draw;    /* a random value for its choices */
+    uint32_t verb;       /* its index among the operations of the service */
+    uint32_t key;        /* of the workload: its index. Of `verify`: see custom_op.batch */
+    uint32_t via;        /* the only server to use, or SIM_NONE */
+    uint32_t replier;    /* after it has succeeded */
+    uint64_t draw;       /* a random value for its choices */
+    struct span script;  /* the written steps of a transaction */
+    uint32_t burst_left; /* the operations that follow it at once */
     struct guest_op *op;
     struct custom_op *custom; /* of a custom workload, once it has begun */
     bool persistent; /* it tries every server, so its failure counts against `responsive` */
@@ -132,6 +146,7 @@ struct service_client {
 struct service_workload {
     bool given, steady;
     uint32_t key_count, reads_ppm;
+    uint32_t burst; /* operations of each client at the start of a slot; 0: one at any time */
     enum service_route route;
     uint64_t every_us, from_us, until_us;
     uint32_t recent[2];   /* the keys of the last acknowledged writes, the newest first */
@@ -236,6 +251,7 @@ struct service_run {
     struct service_eventual eventual;
     struct custom custom;
     uint32_t custom_events; /* the lines of its history */
+    uint32_t txn_check_due; /* the number of events at which transactions are checked next */
     struct bytes scratch;
     struct bytes line; /* of the history; `scratch` may still hold the values of the reply */
     bool warned_stray;
@@ -365,6 +381,8 @@ enum service_check {
 };
 extern const struct guest_check service_checks[SERVICE_ISOLATED + 1][SERVICE_CHECK_COUNT];
 
+/* Its index among the checks of the complete guest. */
+uint32_t service_check_index(const struct guest_run *run, enum service_check check);
 void service_checks_init(struct guest_run *run);
 void service_checks_begin(struct guest_run *run);
 void service_checks_invoked(struct guest_run *run, struct service_task *task);
@@ -379,8 +397,8 @@ void service_checks_finish(struct guest_run *run);
 /* The report ends the task. */
 void service_note_witness(struct guest_run *run, struct service_task *task,
                           const struct client_report *report);
-/* The process that has answered the operation with this tag; SIM_NONE if that is unknown. */
-uint32_t service_answerer(const struct guest_run *run, uint64_t tag);
+/* NULL unless a client has begun it. */
+const struct service_task *service_task_with_tag(const struct guest_run *run, uint64_t tag);
 /* The server of the wrong answer, unless the one that it contradicts came from a server that was
  * cut off; SIM_NONE if that is unknown. */
 uint32_t service_suspect(const struct guest_run *run, const struct service_task *missed,
@@ -431,5 +449,11 @@ void service_custom_completed(struct guest_run *run, const struct service_task *
                               const struct history_reply *reply);
 /* False after a violation. */
 bool service_custom_finish(struct guest_run *run);
+
+/* ---- the check `isolated` of list-append transactions: service_txn.c ---- */
+
+void service_txn_completed(struct guest_run *run);
+/* False after a violation, or if the checker could not decide. */
+bool service_txn_finish(struct guest_run *run);
 
 #endif

@@ -186,8 +186,8 @@ void service_probes_begin(struct guest_run *run)
     struct service_run *state = service_run(run);
 
     /* The others have no request without an effect, and their `verify` asks each server anyway. */
-    if (form->add_client != NULL && form->custom == NULL && form->promise != SERVICE_ECHOES &&
-        guest_has_watchdog(run) && state->client_count > 0) {
+    if (form->add_client != NULL && service_retries(service_whole(run)) &&
+        form->promise != SERVICE_ECHOES && guest_has_watchdog(run) && state->client_count > 0) {
         state->probes.servers =
             mem_get_zero(run->mem, state->server_count * sizeof(*state->probes.servers));
         state->probes.phase = state->probes.servers == NULL ? PROBES_OFF : PROBES_DUE;

@@ -136,7 +136,7 @@ static void choose_times(const struct guest_run *run, const struct service_clien
         order->deadline_us = service->recovery_us;
     }
     /* A retry could hide the effects of a refused attempt, and Maelstrom makes none. */
-    if (service_whole(run)->form.custom != NULL) {
+    if (!service_retries(service_whole(run))) {
         order->deadline_us = 0;
     }
 }
@@ -381,9 +381,12 @@ void service_take_report(struct guest_run *run, struct service_client *client,
     if (report.news == CLIENT_SUCCEEDED) {
         take_success(run, client, &report);
     } else if (report.news == CLIENT_MISMATCHED) {
+        const bool aborted = service_is_txn(service_whole(run));
+
         end_task(run, client,
                  &(struct history_reply){.outcome = HISTORY_FAILED, .time_us = sim_now(run->sim)},
-                 span_text("the key has another value"), true);
+                 span_text(aborted ? "aborted by a conflict" : "the key has another value"),
+                 !aborted);
     } else if (report.news != CLIENT_NEW_ID) {
         take_failure(run, client, &report);
     }

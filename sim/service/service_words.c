@@ -55,11 +55,28 @@ static const struct guest_param key_params[] = {KEY, VIA};
 static const struct guest_param value_params[] = {NUMBER("VALUE"), VIA};
 static const struct guest_param put_params[] = {KEY, NUMBER("VALUE"), VIA};
 static const struct guest_param cas_params[] = {KEY, NUMBER("EXPECTED"), NUMBER("VALUE"), VIA};
+static const struct guest_param txn_params[] = {{"STEPS", GUEST_TEXT, GUEST_OPTIONAL, NULL, NULL,
+                                                 "such as \"append 1 5; r 2\" (default: random)"},
+                                                VIA};
 
 static enum err refuse(struct guest_run *run, const char *why)
 {
     guest_warn(run, "bad-argument", span_text(why));
     return ERR_RANGE;
+}
+
+static enum err take_script(struct guest_run *run, struct span written, struct service_task *task)
+{
+    struct bytes copy;
+    const char *mistake;
+    uint32_t verb;
+
+    bytes_init(&copy, run->mem);
+    bytes_raw(&copy, written.at, written.len);
+    task->script = bytes_span(&copy);
+    mistake = custom_append_accept(service_custom(run), task->script, &verb);
+    service_set_verb(run, task, verb);
+    return mistake == NULL ? ERR_OK : refuse(run, mistake);
 }
 
 /* The parser has checked the words, but $n may have made them longer. */
@@ -71,6 +88,12 @@ static enum err take_arguments(struct guest_run *run, const struct guest_value *
         service_whole(run)->form.custom != NULL ? 0 : service_op_members(request->op);
     bool good = true;
 
+    if (service_is_txn(service_whole(run)) && task->verb == APPEND_TXN) {
+        if (value->given && take_script(run, value->text, task) != ERR_OK) {
+            return ERR_RANGE;
+        }
+        value++;
+    }
     if ((members & SERVICE_HAS_KEY) != 0) {
         if (value->text.len == 0 || value->text.len > SERVICE_KEY_MAX) {
             return refuse(run, "the key is longer than 31 bytes");
@@ -192,15 +215,12 @@ static bool halves_match(struct bytes *all, uint32_t count, bool any_order)
     return memcmp(all->at, all->at + half, half) == 0;
 }
 
-static bool result_is(struct service_run *state, const struct history_op *op, struct span expected)
+/* `all` holds the values of a result. */
+static bool values_are(struct bytes *all, struct span expected, bool any_order)
 {
-    bool list = (history_members(state->history.service, op->function) & HISTORY_HAS_VALUES) != 0;
-    uint32_t count = list ? op->value_count : 1;
-    struct bytes *all = &state->scratch;
+    const uint32_t count = (uint32_t)(all->len / sizeof(int64_t));
     int64_t value;
 
-    bytes_clear(all);
-    bytes_raw(all, list ? op->values : &op->result, count * sizeof(int64_t));
     for (struct span word = param_next_word(&expected); word.len > 0;
          word = param_next_word(&expected)) {
         if (text_parse_i64(word, &value) != ERR_OK) {
@@ -208,7 +228,43 @@ static bool result_is(struct service_run *state, const struct history_op *op, st
         }
         bytes_raw(all, &value, sizeof(value));
     }
-    return halves_match(all, count, state->history.service == HISTORY_SET);
+    return halves_match(all, count, any_order);
+}
+
+/* The result of a transaction is the elements of all its reads. */
+static bool transaction_returned(struct service_run *state, uint64_t tag, struct span expected,
+                                 struct text *why)
+{
+    uint32_t index = 0;
+    const struct custom_op *op;
+
+    while (index < state->custom.op_count && state->custom.ops[index]->tag != tag) {
+        index++;
+    }
+    if (index == state->custom.op_count) {
+        text_str(why, "it is not a transaction");
+        return false;
+    }
+    op = state->custom.ops[index];
+    text_str(why, "it returned ");
+    custom_append.put_value(op, why);
+    bytes_clear(&state->scratch);
+    for (uint32_t at = 0; at < op->result_count; at = custom_append_list_end(op, at)) {
+        bytes_raw(&state->scratch, op->results + at + 1,
+                  (custom_append_list_end(op, at) - at - 1) * sizeof(int64_t));
+    }
+    return values_are(&state->scratch, expected, false);
+}
+
+static bool result_is(struct service_run *state, const struct history_op *op, struct span expected)
+{
+    bool list = (history_members(state->history.service, op->function) & HISTORY_HAS_VALUES) != 0;
+    uint32_t count = list ? op->value_count : 1;
+    struct bytes *all = &state->scratch;
+
+    bytes_clear(all);
+    bytes_raw(all, list ? op->values : &op->result, count * sizeof(int64_t));
+    return values_are(all, expected, state->history.service == HISTORY_SET);
 }
 
 static enum guest_truth ask_returned(struct guest_run *run, const struct guest_value *values,
@@ -224,6 +280,10 @@ static enum guest_truth ask_returned(struct guest_run *run, const struct guest_v
         return GUEST_NOT_YET;
     }
     answer->process = op->process;
+    if (op->fate == GUEST_OP_OK && service_is_txn(service_whole(run))) {
+        return transaction_returned(state, op->tag, values[1].text, answer->why) ? GUEST_HOLDS
+                                                                                 : GUEST_VIOLATED;
+    }
     if (op->fate != GUEST_OP_OK || service_recorded(run, op) == HISTORY_NONE) {
         text_str(answer->why, op->fate == GUEST_OP_OK ? "it is not an operation of a client"
                                                       : "the operation did not succeed");
@@ -317,7 +377,10 @@ enum workload_param {
     WORKLOAD_UNTIL,
     WORKLOAD_SEED,
     WORKLOAD_PACE,
-    WORKLOAD_LOAD
+    WORKLOAD_LOAD,
+    WORKLOAD_BURST, /* from here on: only for list-append transactions */
+    WORKLOAD_TXN_LENGTH,
+    WORKLOAD_KEY_WRITES
 };
 static const struct guest_param workload_params[] = {
     [WORKLOAD_CLIENTS] = {"clients", GUEST_NUMBER, LIMITED | PARAM_CLIENTS, "1..64", NULL, NULL},
@@ -331,6 +394,9 @@ static const struct guest_param workload_params[] = {
     [WORKLOAD_SEED] = {"seed", GUEST_NUMBER, LIMITED, "1..999999999999", NULL, NULL},
     [WORKLOAD_PACE] = {"pace", GUEST_CHOICE, GUEST_KEYED, "varied|steady", "varied", NULL},
     [WORKLOAD_LOAD] = {"load", GUEST_NUMBER, LIMITED, "0..100000", NULL, NULL},
+    [WORKLOAD_BURST] = {"burst", GUEST_NUMBER, LIMITED, "0..10000", "1", NULL},
+    [WORKLOAD_TXN_LENGTH] = {"txn-length", GUEST_NUMBER, LIMITED, "1..64", NULL, NULL},
+    [WORKLOAD_KEY_WRITES] = {"key-writes", GUEST_NUMBER, LIMITED, "1..1000", NULL, NULL},
 };
 
 static enum err run_workload(struct guest_run *run, const struct guest_call *call)
@@ -370,6 +436,22 @@ static enum err run_workload(struct guest_run *run, const struct guest_call *cal
     return ERR_OK;
 }
 
+static enum err run_txn_workload(struct guest_run *run, const struct guest_call *call)
+{
+    const struct guest_value *values = call->values;
+    struct custom *custom = service_custom(run);
+    const enum err err = run_workload(run, call);
+
+    service_run(run)->workload.burst = (uint32_t)values[WORKLOAD_BURST].number;
+    if (values[WORKLOAD_TXN_LENGTH].given && !custom->fixed_length) {
+        custom->txn_length = (uint32_t)values[WORKLOAD_TXN_LENGTH].number;
+    }
+    if (values[WORKLOAD_KEY_WRITES].given && !custom->fixed_writes) {
+        custom->key_writes = (uint32_t)values[WORKLOAD_KEY_WRITES].number;
+    }
+    return err;
+}
+
 static const struct guest_param checker_params[] = {
     {"budget", GUEST_NUMBER, LIMITED, "1..1000000000000", NULL, NULL},
 };
@@ -383,7 +465,7 @@ static enum err run_checker(struct guest_run *run, const struct guest_call *call
 }
 
 static const struct guest_verb setups[] = {
-    {"workload", GUEST_ON_NONE, PARAMS(workload_params),
+    {"workload", GUEST_ON_NONE, .params = workload_params, .param_count = WORKLOAD_BURST,
      .help = "each client will run a random operation about every "
              "{every}[, from {from}][, until {until}][; at least {clients} clients take part]"
              "[; they first make {load} writes without a pause]",
@@ -392,6 +474,13 @@ static const struct guest_verb setups[] = {
      .help = "set up the linearizability checker[ with a budget of {budget} steps]",
      .run = run_checker},
 };
+
+static const struct guest_verb txn_setup = {
+    "workload", GUEST_ON_NONE, PARAMS(workload_params),
+    .help = "each client will run random transactions about every {every}, in bursts of "
+            "{burst}[, from {from}][, until {until}][; at least {clients} clients take part]"
+            "[; they first run {load} without a pause]",
+    .run = run_txn_workload};
 
 /* ---- clients ---- */
 
@@ -452,7 +541,7 @@ enum err service_add_client(struct guest_run *run, const char *name,
         text_str(why, "server= leaves no choice of server; remove prefer= and route=");
         return ERR_RANGE;
     }
-    if (values[CLIENT_DEADLINE].given && form->custom != NULL) {
+    if (values[CLIENT_DEADLINE].given && !service_retries(service_whole(run))) {
         text_str(why, "the clients of this workload never retry; remove deadline=");
         return ERR_RANGE;
     }
@@ -509,7 +598,13 @@ void service_words(const struct service_whole *whole, struct guest_verb *verbs, 
         words->verb_count--;
         words->condition_count--;
     }
-    if (custom != NULL) { /* `returned` and `checker` need the history of a kind of service */
+    if (service_is_txn(whole)) {
+        verbs[APPEND_TXN].params = txn_params;
+        verbs[APPEND_TXN].param_count = ARRAY_COUNT(txn_params);
+        words->setups = &txn_setup;
+        words->setup_count = 1;
+    } else if (custom !=
+               NULL) { /* `returned` and `checker` need the history of a kind of service */
         words->conditions++;
         words->condition_count--;
         words->setup_count--;

@@ -16,7 +16,9 @@
 #define WORKLOAD_KIND    0x776f726bull /* key for random values */
 #define FIRST_VALUE      1001          /* leaves the small values to hand-written lines */
 #define STICKY_READS_PPM 750000u
+#define BURST_SPREAD_US  500u
 #define LOAD_MAX_US      10000000u /* a slow service must not use up its warm-up */
+#define TXN_LOAD_MAX_US  40000000u
 
 enum purpose {
     FOR_PACE,
@@ -90,6 +92,10 @@ static uint32_t choose_verb(const struct guest_run *run, const struct service_cl
     const struct custom_workload *custom = service_whole(run)->form.custom;
     uint32_t reads_ppm = workload->load_left + workload->rush_left > 0 ? 0 : workload->reads_ppm;
 
+    if (service_is_txn(service_whole(run)) &&
+        (workload->rush_left > 0 || service_is_inspector(run, client))) {
+        return service_is_inspector(run, client) ? APPEND_READ_ONLY : APPEND_TXN;
+    }
     if (custom != NULL) {
         return custom->choose == NULL ? 0
                                       : custom->choose(service_custom(run), client->process, draw);
@@ -119,10 +125,14 @@ static bool is_over(struct guest_run *run, uint64_t at_us)
     return at_us > origin_us && at_us - origin_us > service_run(run)->workload.until_us;
 }
 
-static void work(struct guest_run *run, struct service_client *client, uint64_t draw)
+static void work(struct guest_run *run, struct service_client *client, uint64_t draw,
+                 uint32_t burst)
 {
     const struct service_workload *workload = &service_run(run)->workload;
-    struct service_task task = {.origin = FROM_WORKLOAD, .via = SIM_NONE, .draw = draw};
+    struct service_task task = {.origin = FROM_WORKLOAD,
+                                .via = SIM_NONE,
+                                .draw = draw,
+                                .burst_left = burst > 0 ? burst - 1 : 0};
     uint32_t key = (uint32_t)choose(draw, FOR_KEY, workload->key_count);
     uint32_t members;
 
@@ -159,19 +169,23 @@ static void on_slot(struct sim *sim, void *context, uint64_t argument)
 
     (void)sim;
     if (!service_run(run)->verify.begun) {
-        work(run, client, draw_for(run, client, slot));
+        work(run, client, draw_for(run, client, slot), service_run(run)->workload.burst);
         schedule_slot(run, client, slot + 1);
     }
 }
 
-/* Slots count from 1. The slots of a client last half of `every`, all of it, or twice as long. */
+/* Slots count from 1. The slots of a client last half of `every`, all of it, or twice as long.
+ * With burst=, all clients share their slots and begin almost together. */
 static void schedule_slot(struct guest_run *run, const struct service_client *client, uint64_t slot)
 {
     const struct service_workload *workload = &service_run(run)->workload;
-    uint64_t pace = workload->steady ? 1 : choose(draw_for(run, client, 0), FOR_PACE, 3);
+    uint64_t pace =
+        workload->steady || workload->burst > 0 ? 1 : choose(draw_for(run, client, 0), FOR_PACE, 3);
     uint64_t slot_us = workload->every_us << pace >> 1;
+    uint64_t spread_us =
+        workload->burst > 0 && slot_us > BURST_SPREAD_US ? BURST_SPREAD_US : slot_us;
     uint64_t due_us = workload->from_us + (slot - 1) * slot_us +
-                      choose(draw_for(run, client, slot), FOR_TIME, slot_us);
+                      choose(draw_for(run, client, slot), FOR_TIME, spread_us);
 
     if (!is_over(run, due_us)) { /* the pace changes with sim_redraw */
         sim_schedule(run->sim, due_us > sim_now(run->sim) ? due_us : sim_now(run->sim), on_slot,
@@ -198,7 +212,7 @@ void service_workload_rush(struct guest_run *run, uint32_t writes)
     state->workload.rush_left = writes;
     for (uint32_t i = 0; i < state->client_count; i++) {
         work(run, &state->clients[i],
-             draw_for(run, &state->clients[i], UINT64_MAX - state->clients[i].id));
+             draw_for(run, &state->clients[i], UINT64_MAX - state->clients[i].id), 0);
     }
 }
 
@@ -211,14 +225,26 @@ void service_update_warmup(struct guest_run *run)
                                state->workload.load_left > 0);
 }
 
-/* A write of load= has succeeded. Linux would take 30 s to write the data back, which would cost
+/* Transactions load the service in order to conflict, so an aborted one counts once it is up. */
+static bool is_part_of_load(const struct guest_run *run, enum history_outcome outcome)
+{
+    const struct service_workload *workload = &service_run(run)->workload;
+
+    return workload->load_left > 0 &&
+           (outcome == HISTORY_OK ||
+            (service_is_txn(service_whole(run)) && workload->load_end_us != 0));
+}
+
+/* An operation of load= has ended. Linux would take 30 s to write the data back, which would cost
  * more CPU time than all the faults of a world. */
 static void count_loaded(struct guest_run *run)
 {
     struct service_workload *workload = &service_run(run)->workload;
 
     if (workload->load_end_us == 0) {
-        workload->load_end_us = sim_now(run->sim) + LOAD_MAX_US;
+        workload->load_end_us =
+            sim_now(run->sim) +
+            (service_is_txn(service_whole(run)) ? TXN_LOAD_MAX_US : LOAD_MAX_US);
     }
     workload->load_left = sim_now(run->sim) < workload->load_end_us ? workload->load_left - 1 : 0;
     if (workload->load_left > 0) {
@@ -309,7 +335,11 @@ void service_verify_begin(struct guest_run *run, bool spread)
     state->verify =
         (struct service_verify){.begun = true, .spread = spread, .advanced_us = sim_now(run->sim)};
     state->history.settled_us = sim_now(run->sim);
-    list_keys(run, listed);
+    if (service_is_txn(service_whole(run))) {
+        state->verify.key_count = custom_append_batches(&state->custom);
+    } else {
+        list_keys(run, listed);
+    }
     service_probes_repeat(run);
     for (uint32_t i = 0; i < state->client_count; i++) {
         struct service_client *client = &state->clients[i];
@@ -324,7 +354,8 @@ void service_verify_begin(struct guest_run *run, bool spread)
 /* Servers that need not agree at once are each asked, until they have all acknowledged values. */
 static bool asks_each_server(const struct guest_run *run)
 {
-    return service_whole(run)->form.promise != SERVICE_LINEARIZABLE;
+    return service_whole(run)->form.promise != SERVICE_LINEARIZABLE &&
+           !service_is_txn(service_whole(run));
 }
 
 uint32_t service_verify_steps(const struct guest_run *run)
@@ -377,6 +408,9 @@ void service_verify_continue(struct guest_run *run, struct service_client *clien
     }
     if (service_whole(run)->form.custom != NULL) {
         task.draw = draw_for(run, client, UINT64_MAX - client->id);
+        task.key = step < verify->key_count ? step : HISTORY_NONE;
+    }
+    if (!service_retries(service_whole(run))) {
         task.via = (step + client->verify_turns) % service_run(run)->server_count;
     }
     client->verify_waits = true;
@@ -405,7 +439,7 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
         return;
     }
     if (task->origin == FROM_WORKLOAD) {
-        const bool loads = ok && service_run(run)->workload.load_left > 0;
+        const bool loads = is_part_of_load(run, reply->outcome);
         const bool rushes =
             ok && service_run(run)->workload.rush_left > 0 && !service_is_inspector(run, client);
 
@@ -415,10 +449,10 @@ void service_workload_ended(struct guest_run *run, struct service_client *client
             count_loaded(run);
         }
         /* A read right after a write shows a reply that was sent too early. */
-        if (loads || rushes ||
+        if (loads || rushes || (task->burst_left > 0 && reply->outcome != HISTORY_UNKNOWN) ||
             (ok && !service_run(run)->workload.steady &&
              choose(task->draw, FOR_FOLLOWER, 4) == 0)) {
-            work(run, client, rand_keyed(task->draw, FOR_TASK, 0, 0));
+            work(run, client, rand_keyed(task->draw, FOR_TASK, 0, 0), task->burst_left);
         }
         return;
     }

@@ -8,6 +8,11 @@
 #define LINES_ADDED        5u
 #define RECOVERIES_AWAITED 5u
 #define MINUTE_US          60000000u
+/* Anomalies need few keys. The first append to a key is an insert, which has bugs of its own. Dense
+ * worlds copy the line from burst= on. */
+#define TXN_OPTIONS                                                                \
+    " burst=[1|2|3] keys=[2|3|3|4|8] reads=[35|50|50|65]% txn-length=[2|4|4|4|6] " \
+    "key-writes=[2|4|4|8|32]"
 
 /* True if a line begins with the word, or does after a share such as "30% ". */
 static bool has_line(const char *const *lines, const char *word)
@@ -31,11 +36,18 @@ static void put_workload(const struct service_whole *whole, struct text *line)
     const struct custom_workload *custom = whole->form.custom;
 
     /* Worlds with programs are costly, so they get fewer clients. */
-    text_format(line, "workload  clients=[2..%u] every=[", whole->form.add_client == NULL ? 6 : 4);
+    text_format(line, "workload  clients=[%s] every=[",
+                service_is_txn(whole)            ? "4..6"
+                : whole->form.add_client == NULL ? "2..6"
+                                                 : "2..4");
     scenario_print_time(line, (int64_t)(service->timeout_us / 25 + 999) / 1000 * 1000);
     text_str(line, "..");
     scenario_print_time(line, (int64_t)service->timeout_us);
     text_str(line, "]");
+    if (service_is_txn(whole)) {
+        text_str(line, " until=[calm] seed=[1000..999999]" TXN_OPTIONS);
+        return;
+    }
     if (service->kind == SERVICE_KV || service->kind == SERVICE_LOCK ||
         (custom != NULL && custom->keyed)) {
         text_str(line, " keys=[1|1|2|3]");

@@ -136,6 +136,18 @@ static void put_custom_words(const struct custom_workload *workload, enum servic
     }
 }
 
+static void put_transaction_words(void)
+{
+    const struct service_whole whole = {
+        .service.kind = SERVICE_LOG,
+        .form = {.promise = SERVICE_ISOLATED, .custom = &custom_append}};
+    struct guest_verb verbs[SERVICE_VERBS_MAX];
+    struct guest words;
+
+    service_words(&whole, verbs, &words);
+    put_guest_words(&words);
+}
+
 static void put_keys(void)
 {
     for (uint32_t i = 0; config_key_name(i) != NULL; i++) {
@@ -163,6 +175,7 @@ int main(void)
     put_custom_words(&custom_kafka, SERVICE_LOGS);
     put_custom_words(&custom_txn, SERVICE_ISOLATED);
     put_service_words();
+    put_transaction_words();
     put_keys();
     return fflush(stdout) == 0 ? 0 : 1;
 }

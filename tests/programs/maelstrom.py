@@ -124,7 +124,8 @@ def traffic():
 
 
 def options():
-    for words, text in (('txn-list-append', 'expected echo'), ('txn-rw-register', 'expected read-uncommitted'),
+    for words, text in (('txn-list-append --consistency-models causal', 'snapshot-isolation'),
+                        ('txn-rw-register', 'expected read-uncommitted'),
                         ('txn-rw-register --consistency-models serializable', 'Elle'),
                         ('echo --nemesis clock', 'partition'), ('echo --nodes a,b --username root', 'without SSH'),
                         ('echo --leave-db-running', '--keep'), ('echo --availability nan', '0 to 1'),

@@ -324,7 +324,7 @@ static struct scenario *write_cluster(struct world *world, struct mem *mem)
     if (random_system(world) != NULL) {
         random_system(world)->write_setup(world->ask, &world->text);
     }
-    if (world->form != FORM_SCATTERED) {
+    if (world->form != FORM_SCATTERED || random_has_transactions(world)) {
         random_add_load(world);
     }
     if (world->ask->with != NULL) { /* it may change the set of processes */

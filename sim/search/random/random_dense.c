@@ -15,6 +15,7 @@
 #define SETTLE_MS          1000u
 #define LENGTH_MAX_MS      110000u /* in which episodes begin, even if a failover is slow */
 #define CALIBRATION_GAP_MS 80u     /* between the operations of a dense_system */
+#define TXN_COST           6u      /* the round trips of a burst of transactions, roughly */
 #define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
 
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
@@ -71,6 +72,26 @@ static bool has_run_line(const struct world *world)
     return world->ask->base != NULL && world->ask->base->run != NULL;
 }
 
+/* The options for transactions at the end of the template's workload, if the world gets them. */
+static const char *txn_options(const struct world *world)
+{
+    if (world->form == FORM_CALIBRATION || !world->ask->traits.has_programs ||
+        random_base_replaces(world->ask->base, "workload")) {
+        return NULL;
+    }
+    for (const char *const *line = world->guest->worlds; *line != NULL; line++) {
+        if (strstr(*line, " burst=") != NULL) {
+            return strstr(*line, " burst=");
+        }
+    }
+    return NULL;
+}
+
+bool random_has_transactions(const struct world *world)
+{
+    return txn_options(world) != NULL;
+}
+
 /* A busier world is shorter, so that the worlds cost about the same. */
 static struct plan plan_of(struct world *world)
 {
@@ -81,6 +102,7 @@ static struct plan plan_of(struct world *world)
     plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
     plan.operations = pace_of(world);
     plan.length_ms = plan.failover_ms * 1200 / (plan.operations + 25);
+    plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
     plan.length_ms = plan.length_ms < LENGTH_MAX_MS ? plan.length_ms : LENGTH_MAX_MS;
     if (has_run_line(world)) {
         plan.length_ms = world->ask->base->run->time_us / 1000;
@@ -104,19 +126,21 @@ void random_write_dense_workload(struct world *world, const char *line)
 {
     const struct plan plan = plan_of(world);
     const bool fixed = world->form == FORM_CALIBRATION;
+    const char *own_options = txn_options(world);
     uint64_t clients;
 
     random_part_enter(&world->draws, PART_DENSE_WORKLOAD);
-    clients = random_is_busy(world) || draws_one_in(&world->draws, 6)
+    clients = own_options != NULL || random_is_busy(world) || draws_one_in(&world->draws, 6)
                   ? draws_between(&world->draws, 4, 6)
                   : 3;
     (void)random_put_if(world, 0, "workload  clients=# every=#ms",
                         fixed ? NUMBERS(3, 250)
                               : NUMBERS(clients, plan.failover_ms * clients / plan.operations + 1));
-    if (strstr(line, " keys=") != NULL) {
+    random_put(world, own_options != NULL ? own_options : "");
+    if (own_options == NULL && strstr(line, " keys=") != NULL) {
         random_put(world, fixed ? " keys=4" : " keys=[1..31]");
     }
-    if (strstr(line, " reads=") != NULL) {
+    if (own_options == NULL && strstr(line, " reads=") != NULL) {
         random_put(world, fixed ? " reads=20%" : " reads=[20|35|50]%");
     }
     random_put(world, fixed || draws_one_in(&world->draws, 3) ? "" : " route=aimed");
@@ -162,6 +186,13 @@ static bool may_add_writes(const struct world *world)
 void random_add_load(struct world *world)
 {
     random_part_enter(&world->draws, PART_DENSE_LOAD);
+    /* Most anomalies need many conflicts but no fault, and conflicts are cheapest before the
+     * faults. */
+    if (random_has_transactions(world) && may_add_writes(world)) {
+        draws_put(&world->workload, " load=");
+        draws_put_u64(&world->workload, draws_between(&world->draws, 1000, 2500));
+        return;
+    }
     if (!may_add_writes(world) || (world->form == FORM_DENSE &&
                                    (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
         return;

@@ -19,6 +19,8 @@ void random_write_dense_workload(struct world *world, const char *line);
 void random_write_system_workload(struct world *world, uint64_t until_ms);
 /* Add load= to the `workload` line. */
 void random_add_load(struct world *world);
+/* Its generated workload consists of list-append transactions. */
+bool random_has_transactions(const struct world *world);
 /* The episodes and the repairs. Their sequence then ends at calm_ms at the latest. */
 void random_write_episodes(struct world *world);
 /* The faults after the repairs: those that the service survives, and a restart of all servers. The
