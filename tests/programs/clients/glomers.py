@@ -105,6 +105,35 @@ def transactions(body):
     return {'txn': body['txn'][1:] if MISTAKE == 'short' else body['txn']}
 
 
+def lists(body):
+    """All lists are one value of a service. A mistake leaves out a part of the validation at the commit."""
+    def load():
+        reply = yield 'seq-kv' if MISTAKE == 'stale' else 'lin-kv', {'type': 'read', 'key': 'lists'}
+        return reply.get('value', {})
+
+    snapshot = yield from load()
+    own = dict(snapshot)
+    for step in body['txn']:
+        if step[0] == 'append':
+            own[str(step[1])] = own.get(str(step[1]), []) + [step[2]]
+        else:
+            step[2] = 7 if MISTAKE == 'number' else own.get(str(step[1]))
+    appended = {str(key) for kind, key, _ in body['txn'] if kind == 'append'}
+    validated = {'snapshot': appended, 'blind': []}.get(MISTAKE, [str(step[1]) for step in body['txn']])
+    while appended:
+        now = yield from load()
+        if any(now.get(key) != snapshot.get(key) for key in validated):
+            return {'type': 'error', 'code': 30}
+        reply = yield 'seq-kv' if MISTAKE == 'stale' else 'lin-kv', {
+            'type': 'cas', 'key': 'lists', 'from': now, 'to': {**now, **{key: own[key] for key in appended}},
+            'create_if_not_exists': True}
+        if reply['type'] == 'cas_ok':
+            break
+    if MISTAKE in ('no-rollback', 'doubt') and fresh() % 5 == 0:
+        return {'type': 'error', 'code': 30 if MISTAKE == 'no-rollback' else 13}
+    return {'txn': body['txn']}
+
+
 def flood(body):
     if body['type'] == 'broadcast':
         tell(type='broadcast', message=body['message'])
@@ -130,7 +159,8 @@ def watch(body):
 
 
 HANDLER = {'unique-ids': unique_ids, 'g-counter': counters, 'pn-counter': counters, 'kafka': kafka,
-           'txn-rw-register': transactions, 'broadcast': flood, 'lin-kv': proxy, 'echo': watch}[WORKLOAD]
+           'txn-rw-register': transactions, 'txn-list-append': lists,
+           'broadcast': flood, 'lin-kv': proxy, 'echo': watch}[WORKLOAD]
 
 
 def advance(message, handler, reply):
