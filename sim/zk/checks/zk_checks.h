@@ -57,9 +57,9 @@ extern const enum reason zk_byzantine_leader_reasons[];
 extern const enum reason zk_byzantine_learner_reasons[];
 
 /* zk_leases.c */
-/* For how long after its client's last packet a healthy server must send to this session without
- * waiting for another one. */
-uint64_t zk_leases_prompt_us(const struct zk_run *zk, const struct zk_session *session);
+/* Has the client been silent for so long that its output may wait for its next packet? */
+bool zk_leases_await_ping(const struct zk_run *zk, const struct zk_client *client,
+                          const struct zk_session *session);
 /* By how much a server may extend the session on its client's behalf. */
 uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session *session);
 /* Has the session expired while servers kept its client connected, and is nothing else to blame? */

@@ -3,13 +3,14 @@
  * sends it nothing that it must reject, such as a response out of order.
  *
  * Exempt from the rule about timeouts: syncLimit and two ticks after a fault on the client's path,
- * a client that is told to leave or lacks a required login, and a connection whose session may have
- * moved. */
+ * a client that is told to leave or lacks a required login, a connection whose session may have
+ * moved, and an owner that has never sent the ping for which its output waits. */
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 
 struct in_turn_client {
-    bool closed; /* it is being told that its server has closed the connection */
+    bool closed;      /* it is being told that its server has closed the connection */
+    uint64_t held_us; /* when its output last began to wait for its next packet; 0: never */
 };
 
 static struct in_turn_client *in_turn_client_of(const struct zk_run *zk,
@@ -49,6 +50,27 @@ static void on_closed(struct zk_run *zk, const struct sim_event *event)
     }
 }
 
+static void on_waits(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    const struct zk_session *session = zk_session_find(zk, (int64_t)effect->a);
+    const struct zk_client *client;
+
+    if (effect->b != WAIT_LEASE || session == NULL || session->client == SIM_NONE) {
+        return;
+    }
+    client = &zk->clients[session->client];
+    if (client->server == process && zk_leases_await_ping(zk, client, session)) {
+        in_turn_client_of(zk, client)->held_us = sim_now(zk->run->sim);
+    }
+}
+
+static bool owes_ping(const struct zk_run *zk, const struct zk_client *client)
+{
+    const struct zk_session *session = zk_session_find(zk, client->session);
+
+    return session != NULL && session->sent_us < in_turn_client_of(zk, client)->held_us;
+}
+
 static void on_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct zk_client *client = zk_client_of(zk, process);
@@ -65,7 +87,7 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
         although = "has named no reason for closing it";
     } else if (!client->leaves && zk_is_well_for(zk, client->moved_us, zk_recovery_us(zk)) &&
                zk_in_turn_is_undisturbed(zk, client) && !zk_takeovers_elsewhere(zk, client) &&
-               !zk_identity_is_refused(zk, client)) {
+               !zk_identity_is_refused(zk, client) && !owes_ping(zk, client)) {
         although = "still serves clients and there was no recent fault";
     } else {
         return;
@@ -95,6 +117,8 @@ static void on_refused(struct zk_run *zk, uint32_t process, const struct effect 
 const struct zk_family zk_in_turn_family = {
     .checks = ZK_CHECK_BIT(IN_TURN),
     .client_bytes = sizeof(struct in_turn_client),
-    .on_trace = {[TRACE_CLIENT_STATE] = on_state, [TRACE_PEER_REFUSED] = on_refused},
+    .on_trace = {[TRACE_CLIENT_STATE] = on_state,
+                 [TRACE_WAITS] = on_waits,
+                 [TRACE_PEER_REFUSED] = on_refused},
     .on_closed = on_closed,
 };

@@ -109,6 +109,12 @@ static bool hears_late(const struct zk_run *zk, const struct zk_client *client)
            timing.input_delay_us > DELAY_MAX_US;
 }
 
+/* Its timer is still queued behind the other events of this moment. */
+static bool has_just_resumed(const struct zk_run *zk, const struct zk_client *client)
+{
+    return guest_get_standing(zk->run, client->process).resumed_us == sim_now(zk->run->sim);
+}
+
 static bool is_within_bounds(const struct zk_run *zk, const struct zk_session *session)
 {
     const struct zk_client *client = &zk->clients[session->client];
@@ -117,7 +123,7 @@ static bool is_within_bounds(const struct zk_run *zk, const struct zk_session *s
     struct sim_timing timing;
 
     sim_get_timing(zk->run->sim, client->process, &timing);
-    return !timing.suspended &&
+    return !timing.suspended && !has_just_resumed(zk, client) &&
            !(connected ? hears_late(zk, client) : leases_client_of(zk, client)->heard_late) &&
            keeps_time(zk, client->process, 2u * timeout_us) &&
            servers_keep_time(zk, session, 2u * timeout_us);
@@ -148,13 +154,15 @@ uint64_t zk_leases_extension_us(const struct zk_run *zk, const struct zk_session
     return has_owned || !zk_is_modelled(zk) ? timeout_us / 2u : 0;
 }
 
-uint64_t zk_leases_prompt_us(const struct zk_run *zk, const struct zk_session *session)
+bool zk_leases_await_ping(const struct zk_run *zk, const struct zk_client *client,
+                          const struct zk_session *session)
 {
-    uint64_t extension_us = zk_leases_extension_us(zk, session);
+    uint64_t extension_us = session->client == SIM_NONE ? 0 : zk_leases_extension_us(zk, session);
+    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
 
-    return extension_us == 0 || !zk->config.confirm_heartbeats
-               ? UINT64_MAX
-               : extension_us + config_us(zk->clients[session->client].timeout_ms) / 4u;
+    return extension_us != 0 && zk->config.confirm_heartbeats && zk_is_server(zk, client->server) &&
+           silent_us + zk_slowness_us(zk, client->process, client->server) >
+               extension_us + config_us(zk->clients[session->client].timeout_ms) / 4u;
 }
 
 /* The time until the newest leader expires the session; UINT64_MAX if there is no leader. The next

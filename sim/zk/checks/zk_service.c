@@ -148,17 +148,6 @@ static uint64_t hand_over_end_us(const struct zk_run *zk, const struct zk_client
     return asked_us == 0 ? 0 : asked_us + config_us(zk->config.tick_ms) * 9u / 8u;
 }
 
-/* Has the client been silent for so long that its output may wait for its next packet? */
-static bool awaits_ping(const struct zk_run *zk, const struct zk_client *client,
-                        const struct zk_session *session)
-{
-    uint64_t prompt_us = zk_leases_prompt_us(zk, session);
-    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
-
-    return prompt_us != UINT64_MAX && zk_is_server(zk, client->server) &&
-           silent_us + zk_slowness_us(zk, client->process, client->server) > prompt_us;
-}
-
 /* The time that a server needs to restore the client's watches in slices. */
 static uint64_t restoring_us(const struct zk_run *zk, const struct zk_client *client)
 {
@@ -241,7 +230,7 @@ static bool is_late(const struct zk_run *zk, const struct zk_client *client, uin
         return false;
     }
     session = zk_session_find(zk, client->session);
-    if (session != NULL && session->client != SIM_NONE && awaits_ping(zk, client, session)) {
+    if (session != NULL && zk_leases_await_ping(zk, client, session)) {
         return false;
     }
     since_us = later(since_us, backlog_us(zk, client->server, since_us));
@@ -322,7 +311,7 @@ static void on_request(struct zk_run *zk, const struct zk_client *client, const 
 static void on_heartbeat(struct zk_run *zk, const struct zk_client *client,
                          const struct zk_session *session)
 {
-    if (session->client != SIM_NONE && awaits_ping(zk, client, session)) {
+    if (zk_leases_await_ping(zk, client, session)) {
         service_session_of(zk, session)->renewed_us = sim_now(zk->run->sim);
     }
 }

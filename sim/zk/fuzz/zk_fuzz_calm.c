@@ -232,9 +232,11 @@ static void write_moved(struct fuzz *fuzz)
     fuzz_allow(fuzz, 1ull << KIND_CRASH | 1ull << KIND_POWER | 1ull << KIND_DISK_FULL |
                          1ull << KIND_DISK_ERROR);
     fuzz_put_links(fuzz, &limits, RECOVERY_DISK);
+    /* A learner whose leader has lost power during the synchronisation waits for initLimit. */
+    fuzz_print(fuzz, "at +5s    start all\nwithin #ms <expect> converged all\n",
+               9000 + UINT64_C(10) * fuzz->tick_ms);
     /* If the last write of the move has failed, only the next start marks it as complete. */
-    fuzz_print(fuzz, "at +5s    start all\nwithin 9s <expect> converged all\n"
-                     "at +0s    restart <focus>\nat +10ms\nwithin 9s <expect> converged all\n");
+    fuzz_print(fuzz, "at +0s    restart <focus>\nat +10ms\nwithin 9s <expect> converged all\n");
     fuzz_print(fuzz, "within 1s <expect> stored \"0:#\" at <focus>\n", last);
     fuzz_print(fuzz, "within 1s <expect> stored \"state: complete\" at <focus>\n");
 }
