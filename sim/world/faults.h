@@ -18,6 +18,8 @@ void sim_inject(struct sim *sim, uint32_t from, uint32_t to, struct span bytes);
 void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable);
 /* The nth effect from 0 that waits until a replace of `process` is durable; NULL after the last. */
 const struct effect *sim_waiting_effect(const struct sim *sim, uint32_t process, uint32_t nth);
+/* Does a crash of `process` wait for such a replace? Then sim_start takes effect after it. */
+bool sim_is_crash_deferred(const struct sim *sim, uint32_t process);
 
 /* True between sim_reroute and its end. */
 bool sim_is_rerouted(const struct sim *sim, uint32_t from, uint32_t to);

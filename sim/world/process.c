@@ -389,12 +389,17 @@ void sim_make(struct sim *sim, struct sim_process *p)
     }
 }
 
+bool sim_is_crash_deferred(const struct sim *sim, uint32_t process)
+{
+    return sim->processes[process]->crash_after_replace != 0;
+}
+
 void sim_start(struct sim *sim, uint32_t process)
 {
     struct sim_process *p = sim_process_at(sim, process);
 
     if (p->up) {
-        p->reborn = p->pending_crash != 0;
+        p->reborn = p->pending_crash != 0 || p->crash_after_replace != 0;
         return;
     }
     p->incarnation++;

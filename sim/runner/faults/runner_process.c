@@ -13,6 +13,7 @@
 #include "sim/runner/faults/runner_hit.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/runner_hooks.h"
+#include "sim/world/faults.h"
 #include "sim/world/program.h"
 
 /* ---- reports ---- */
@@ -344,7 +345,7 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
         !up) {
         return RUN_NOOP_DOWN;
     }
-    if (fault == SCN_START && up) {
+    if (fault == SCN_START && up && !sim_is_crash_deferred(run->sim, process)) {
         return RUN_NOOP_UP;
     }
     if (fault == SCN_RESUME && !run->processes[process].paused && !sim_is_deaf(run->sim, process) &&
