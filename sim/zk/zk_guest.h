@@ -193,6 +193,7 @@ struct zk_session {
     bool expired;        /* by a leader */
     bool closing;        /* its client has sent closeSession */
     uint64_t sent_us;    /* of the last packet of its client */
+    uint64_t beat_us;    /* of the last one that is a heartbeat: any but an auth packet */
     uint64_t sent_to;    /* the servers to which its client has sent packets */
     bool read_only;      /* created by a read-only server, which may show uncommitted data */
 };

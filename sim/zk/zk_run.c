@@ -151,8 +151,10 @@ struct zk_session *zk_session_add(struct zk_run *zk, int64_t id)
         !zk_families_reserve_session(zk)) {
         return NULL;
     }
-    zk->sessions[zk->session_count] =
-        (struct zk_session){.id = id, .client = SIM_NONE, .sent_us = sim_now(zk->run->sim)};
+    zk->sessions[zk->session_count] = (struct zk_session){.id = id,
+                                                          .client = SIM_NONE,
+                                                          .sent_us = sim_now(zk->run->sim),
+                                                          .beat_us = sim_now(zk->run->sim)};
     return &zk->sessions[zk->session_count++];
 }
 

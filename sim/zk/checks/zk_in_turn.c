@@ -68,7 +68,7 @@ static bool owes_ping(const struct zk_run *zk, const struct zk_client *client)
 {
     const struct zk_session *session = zk_session_find(zk, client->session);
 
-    return session != NULL && session->sent_us < in_turn_client_of(zk, client)->held_us;
+    return session != NULL && session->beat_us < in_turn_client_of(zk, client)->held_us;
 }
 
 static void on_state(struct zk_run *zk, uint32_t process, const struct effect *effect)

@@ -158,7 +158,7 @@ bool zk_leases_await_ping(const struct zk_run *zk, const struct zk_client *clien
                           const struct zk_session *session)
 {
     uint64_t extension_us = session->client == SIM_NONE ? 0 : zk_leases_extension_us(zk, session);
-    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
+    uint64_t silent_us = sim_now(zk->run->sim) - session->beat_us;
 
     return extension_us != 0 && zk->config.confirm_heartbeats && zk_is_server(zk, client->server) &&
            silent_us + zk_slowness_us(zk, client->process, client->server) >

@@ -38,7 +38,7 @@ static struct sessions_session *sessions_session_of(const struct zk_run *zk,
 static bool is_lapsing(const struct zk_run *zk, const struct zk_session *session)
 {
     uint64_t timeout_us = config_us(zk->clients[session->client].timeout_ms);
-    uint64_t silent_us = sim_now(zk->run->sim) - session->sent_us;
+    uint64_t silent_us = sim_now(zk->run->sim) - session->beat_us;
 
     return zk->clients[session->client].pings_late && silent_us > timeout_us / 2u &&
            silent_us + config_us(zk->config.tick_ms) > timeout_us;

@@ -75,7 +75,10 @@ void zk_clients_send(struct zk_run *zk, const struct sim_event *event)
     if (session == NULL) {
         return;
     }
-    ZK_FAMILIES_CALL(zk, on_heartbeat, (zk, client, session));
+    if (strcmp(event->record->name, "AUTH") != 0) {
+        ZK_FAMILIES_CALL(zk, on_heartbeat, (zk, client, session));
+        session->beat_us = sim_now(zk->run->sim);
+    }
     session->sent_us = sim_now(zk->run->sim);
     session->sent_to |= zk_is_server(zk, event->peer) ? 1ull << event->peer : 0;
     session->closing = session->closing || strcmp(event->record->name, "CLOSESESSION") == 0;
