@@ -71,6 +71,15 @@ static bool owes_ping(const struct zk_run *zk, const struct zk_client *client)
     return session != NULL && session->beat_us < in_turn_client_of(zk, client)->held_us;
 }
 
+static bool may_time_out(const struct zk_run *zk, const struct zk_client *client)
+{
+    return client->leaves || !zk_is_well_for(zk, client->moved_us, zk_recovery_us(zk)) ||
+           !zk_in_turn_is_undisturbed(zk, client) ||
+           zk_commits_calm_us(zk, client->server) < config_us(zk->config.tick_ms) ||
+           zk_takeovers_elsewhere(zk, client) || zk_identity_is_refused(zk, client) ||
+           owes_ping(zk, client);
+}
+
 static void on_state(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct zk_client *client = zk_client_of(zk, process);
@@ -85,9 +94,7 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
     }
     if (closed && !guest_lies(zk->run, client->conn.server)) {
         although = "has named no reason for closing it";
-    } else if (!client->leaves && zk_is_well_for(zk, client->moved_us, zk_recovery_us(zk)) &&
-               zk_in_turn_is_undisturbed(zk, client) && !zk_takeovers_elsewhere(zk, client) &&
-               !zk_identity_is_refused(zk, client) && !owes_ping(zk, client)) {
+    } else if (!may_time_out(zk, client)) {
         although = "still serves clients and there was no recent fault";
     } else {
         return;
