@@ -152,8 +152,8 @@ static enum err text_parse(struct span span, uint32_t base, uint64_t *value)
         if (digit >= base) {
             return ERR_FORMAT;
         }
-        over = over || sum > (UINT64_MAX - digit) / base;
-        sum = sum * base + digit;
+        over = over || __builtin_mul_overflow(sum, base, &sum) ||
+               __builtin_add_overflow(sum, digit, &sum);
     }
     if (over) {
         return ERR_RANGE;
