@@ -52,13 +52,16 @@ void fuzz_write_crowd(struct fuzz *fuzz)
     /* Clients may hold twice the budget, which is a quarter of the memory by default. */
     fuzz_add_options(fuzz, " memory=16");
     fuzz_set(fuzz, "terrarium.bufferBytes=[2000000..4000000]");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "terrarium.unreadBytes=[100000..2000000]" : "");
     fuzz_put_calm_clients(fuzz);
     fuzz_print(fuzz,
                "at 1s     c1 create /x0 \"0\" bytes=[200000..900000]\nat +1s    c2 get /x0\n");
     fuzz_put(fuzz, fuzz_one_in(fuzz, 4) ? "" : "          c2 move s1\n");
     for (uint64_t i = 3; i <= fuzz->clients; i++) {
         fuzz_print(fuzz, "          deaf c# for 20s\n          c# get /x0 times=#\n", i, i, times);
-        fuzz_put(fuzz, changes ? "at +20ms  c1 set /x0 \"0\" bytes=400000\nat +30ms\n" : "");
+        if (changes) {
+            fuzz_print(fuzz, "at +20ms  c1 set /x0 \"#,\" bytes=400000\nat +30ms\n", i);
+        }
     }
     fuzz_print(fuzz, "at +[1..500]ms c1 get /x0 as r1\nwithin 5s <expect> r1 is over\n"
                      "at +[1..5000]ms c2 get /x0 as r2\nwithin 5s <expect> r2 is over\n");
