@@ -118,7 +118,7 @@ def failed_calibration():
 def frequent_bug():
     """Every run fails in its first seconds. The calibration must still measure, and no world is cut short."""
     lines = '\nnever expect n1 is up from 1500ms'
-    output = fuzz('--seeds', '1..2', '--plain', '--profile', 'network', more=lines, code=1)
+    output = fuzz('--seeds', '1..2', '--plain', '--probes', '--profile', 'network', more=lines, code=1)
     expect_text('the calibration', output, r'a failover takes \d')
     check('warning' not in output, output)
 
