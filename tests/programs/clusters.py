@@ -52,7 +52,8 @@ def mistakes():
             ('lin-kv', 'cached', 1, 'VIOLATED linearizable'),
             ('lin-kv', 'nobody', 1, 'VIOLATED messages.* has no node or client as its dest'),
             ('lin-kv', 'n0', 1, 'VIOLATED messages.*add first=0'),
-            ('txn-list-append', '', 2, r'echo\|broadcast\|g-set\|lin-kv.*txn-list-append')):
+            ('txn-list-append', '', 2, 'add isolation='),
+            ('no-such-thing', '', 2, r'echo\|broadcast\|g-set\|lin-kv.*no-such-thing')):
         expect_text(mistake or workload, maelstrom(workload, mistake, code=code), text)
     output = run('cluster maelstrom workload=echo nodes=2\nworkload clients=2 until=2s\nrun 5s\n', f'{NODE} one-silent',
                  '--strict', code=2)
