@@ -64,7 +64,7 @@ def causes():
         summary = objects(search('--json', lines=lines, text=text))[-1]
         expect('the groups', sorted(counts(summary)), both)
         expect('shards', counts(merged(lines=lines, text=text)), counts(summary))
-    expect('commands in the report', search().count('sim fuzz'), 2)
+    expect('commands in the report', [part.count('sim fuzz') for part in search().split('\nnext:')], [2, 1])
 
 
 def known():
