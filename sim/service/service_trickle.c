@@ -58,6 +58,7 @@ bool service_trickle_take(struct guest_run *run, const struct service_client *cl
     } else {
         trickle->reads_left--;
         task->key = (trickle->key + keys - trickle->reads_done % keys) % keys;
+        trickle->reads_done += trickle->via != SIM_NONE; /* the next client does not wait */
     }
     trickle->open++;
     return true;
@@ -71,7 +72,10 @@ void service_trickle_ended(struct guest_run *run, const struct service_task *tas
         return;
     }
     trickle->open--;
-    if (ok || trickle->via != SIM_NONE) {
+    if (trickle->via != SIM_NONE) {
+        return;
+    }
+    if (ok) {
         trickle->reads_done += task->trickles_write ? 0 : 1;
     } else if (task->trickles_write) {
         trickle->writes_left++;

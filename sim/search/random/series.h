@@ -16,7 +16,7 @@ struct series {
     bool open; /* the last line is an `at` without an action, and without its line break */
     bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
     bool may_rush;        /* the workload may be sped up */
-    bool may_linger;      /* it is cheap enough for outages of many seconds */
+    bool may_linger;      /* it is cheap enough for an outage of many seconds, and had none */
     bool in_round;        /* an event must come soon, before the current round is over */
     bool at_file;         /* the last event was an operation on a file */
     uint64_t upgraded;    /* the servers with the next version, as bits */
@@ -44,6 +44,7 @@ void series_end_line(struct series *series);
 void series_wait(struct series *series, uint64_t time_ms);
 /* So many writes follow without a pause, so that no line waits long for them or their effects. */
 void series_rush(struct series *series, uint64_t writes);
+void series_await_writes(struct series *series, uint64_t writes, uint64_t limit_ms);
 /* Wait until the service has acknowledged up to so many writes. If it `must`, the line waits for so
  * long that the check `responsive` fails first. */
 void series_await_progress(struct series *series, uint64_t writes, bool must);

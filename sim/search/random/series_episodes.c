@@ -93,17 +93,27 @@ static void put_strikes(struct series *series, bool at_files)
     }
 }
 
-/* Some last until retries have backed off, and sessions and leases have expired. */
-static uint64_t draw_absence(struct series *series)
+/* Some absences last until retries have backed off, and sessions and leases have expired. A crash
+ * needs no timeout to be noticed, so it may end as soon as the server has missed the writes. */
+static void let_absence_last(struct series *series, struct outage outage)
 {
+    const uint64_t writes = draws_spread(&series->world->draws, 20, 79);
     const uint64_t usual_ms = series_draw_outage(series);
 
+    series_rush(series, writes);
     if (series->long_outage_ms > 0) {
-        return series->long_outage_ms;
+        series_wait(series, series->long_outage_ms);
+        series->long_outage_ms = 0;
+        series->may_linger = false;
+    } else if (series->may_linger && series_one_in(series, 4)) {
+        series_wait(series, usual_ms + draws_spread(&series->world->draws, 5000, 30000));
+        series->may_linger = false;
+    } else if (series->may_rush && outage.kinds == BIT(CRASH) && series_one_in(series, 2)) {
+        series_await_writes(series, writes, usual_ms);
+        series_wait(series, series_draw_moment(series));
+    } else {
+        series_wait(series, usual_ms);
     }
-    return series->may_linger && series_one_in(series, 4)
-               ? usual_ms + draws_between(&series->world->draws, 5000, 30000)
-               : usual_ms;
 }
 
 /* The focus misses so much that it may need a snapshot. */
@@ -121,9 +131,7 @@ static void put_absence(struct series *series, bool survivable)
         series_await_progress(
             series, 1, survivable && outage.kinds != BIT(PAUSE) && series->world->survives > 0);
     }
-    series_rush(series, draws_spread(&series->world->draws, 20, 79));
-    series_wait(series, draw_absence(series));
-    series->long_outage_ms = 0;
+    let_absence_last(series, outage);
     series_end_outage(series, outage, series->world->focus);
     put_relapses(series, outage.kinds == BIT(CRASH));
 }
@@ -157,7 +165,8 @@ static struct outage put_exchange(struct series *series, struct cast *cast, stru
     if (gap) {
         focus_on(series, cast, cast->sides[0]);
         next = series_begin_outage(series, false);
-        series_wait(series, series_draw_outage(series));
+        series_wait(series, series_one_in(series, 2) ? series_draw_outage(series)
+                                                     : series_draw_moment(series));
     }
     series_end_outage(series, outage, focus_on(series, cast, returning));
     focus_on(series, cast, cast->sides[0]);

@@ -52,6 +52,14 @@ void series_rush(struct series *series, uint64_t writes)
     }
 }
 
+void series_await_writes(struct series *series, uint64_t writes, uint64_t limit_ms)
+{
+    series_end_line(series);
+    (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
+                        NUMBERS(limit_ms, writes));
+    series->most_ms += limit_ms;
+}
+
 void series_await_progress(struct series *series, uint64_t writes, bool must)
 {
     uint64_t limit_ms =
@@ -65,12 +73,9 @@ void series_await_progress(struct series *series, uint64_t writes, bool must)
         writes = series->failover_ms / series->write_ms + 1;
     }
     limit_ms += must ? 0 : 2 * writes * series->write_ms;
-    series_end_line(series);
-    (void)random_put_if(series->world, 0, "within #ms await progressed writes=#\n",
-                        NUMBERS(limit_ms, writes));
+    series_await_writes(series, writes, limit_ms);
     series->expected_ms +=
         (series->world->servers > 1 ? series->failover_ms / 2 : 0) + writes * series->write_ms;
-    series->most_ms += limit_ms;
 }
 
 void series_await_survival(struct series *series)

@@ -92,6 +92,16 @@ static void put_commit(struct series *series, bool reads)
     stop_all(series, series_one_in(series, 3));
 }
 
+/* A server that has kept its side of a fork answers differently from the others. */
+static void compare_members(struct series *series)
+{
+    trickle_and_wait(series, "trickle reads=2 via=Lone");
+    for (uint64_t left = series->majority; left != 0; left &= left - 1) {
+        series->world->focus = series->world->names[__builtin_ctzll(left)];
+        trickle_and_wait(series, "trickle reads=2 via=<focus>");
+    }
+}
+
 /* The others then go on without that server, so its history and theirs have forked when it
  * returns. */
 static void put_lone_writes(struct series *series)
@@ -121,7 +131,9 @@ static void put_lone_writes(struct series *series)
         give_head_start(series);
     }
     start_majority(series);
-    put_commit(series, series_one_in(series, 4));
+    trickle_and_wait(series, "trickle reads=1");
+    compare_members(series);
+    put_commit(series, false);
 }
 
 /* The other servers take part in the election, but miss the first writes after it. */
