@@ -86,6 +86,7 @@ struct cli_command {
     const char *usage;
     const char *summary;
     const char *example;
+    const char *brief; /* what --help prints if the whole help exceeds a screen; may be NULL */
     const struct cli_option *options;
     uint32_t option_count;
     int (*run)(const struct cli_command *command, int argc,
@@ -112,6 +113,7 @@ struct cli_parse {
 /* The next option (its index in command->options), or one of the above. */
 int cli_next(struct cli_parse *parse, const char **value);
 void cli_help(const struct cli_command *command, FILE *out);
+void cli_help_all(const struct cli_command *command, FILE *out);
 /* `terrarium: what: why` */
 void cli_error(const char *what, const char *why);
 /* Print `terrarium: --OPTION: warning: WHY`, for example about an option that has no effect. */

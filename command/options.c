@@ -126,10 +126,26 @@ static void help_options(const struct cli_command *command, uint64_t shown, FILE
     }
 }
 
+static bool is_for_guest(const struct cli_shared *shared)
+{
+    return shared != NULL && shared->is_for_guest != NULL && shared->is_for_guest();
+}
+
+/* A user who names a protocol asks for its profiles and options. */
 void cli_help(const struct cli_command *command, FILE *out)
 {
+    if (command->brief == NULL || cli_program.own || is_for_guest(command->shared)) {
+        cli_help_all(command, out);
+        return;
+    }
+    fprintf(out, "%s  %-18s%s\n\nexample: %s\nmore: %s\n", command->brief, "--help-all",
+            "print every option", command->example, command->page);
+}
+
+void cli_help_all(const struct cli_command *command, FILE *out)
+{
     const struct cli_shared *shared = command->shared;
-    bool guest = shared != NULL && shared->is_for_guest != NULL && shared->is_for_guest();
+    bool guest = is_for_guest(shared);
     uint64_t common = guest ? ~command->zookeeper_only : UINT64_MAX;
 
     help_usage(out, command->usage);
@@ -168,7 +184,7 @@ void cli_help(const struct cli_command *command, FILE *out)
 static int option_unknown(const struct cli_parse *parse, const char *word)
 {
     char rooms[OPTIONS_MAX][40];
-    const char *names[OPTIONS_MAX + 2];
+    const char *names[OPTIONS_MAX + 3];
     const struct cli_shared *shared = parse->command->shared;
     uint32_t count = 0;
 
@@ -182,6 +198,7 @@ static int option_unknown(const struct cli_parse *parse, const char *word)
         count++;
     }
     names[count++] = "--help";
+    names[count++] = "--help-all";
     names[count] = NULL;
     cli_unknown(parse->command->name, word, names);
     return CLI_BAD;
@@ -234,6 +251,10 @@ static int option_long(struct cli_parse *parse, const char *word, const char **v
     size_t len = equals == NULL ? strlen(word) : (size_t)(equals - word);
     char name[64];
 
+    if (strcmp(word, "help-all") == 0) {
+        cli_help_all(parse->command, stdout);
+        return CLI_HELP;
+    }
     if (len == 4 && strncmp(word, "help", 4) == 0) {
         cli_help(parse->command, stdout);
         return CLI_HELP;

@@ -129,7 +129,8 @@ static void sim_usage(FILE *out)
 
 static bool is_help(const char *word)
 {
-    return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
+    return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0 ||
+           strcmp(word, "--help-all") == 0;
 }
 
 /* ---- finding a command ---- */
@@ -255,7 +256,7 @@ static int run(int count, char **words, bool help)
         return CLI_USAGE;
     }
     if (help) {
-        cli_help(command, stdout);
+        cli_help_all(command, stdout);
         return CLI_OK;
     }
     return command->run(command, count - 1, words + 1);

@@ -572,7 +572,25 @@ const struct cli_command cli_bench = {
                "Exit code 1 means that requests failed or were not answered, that connections\n"
                "broke, or that a bound or the baseline was missed. Exit code 2 means that the\n"
                "benchmark could not start, and 130 or 143 that it was interrupted.",
-    .example = "terrarium bench write --hosts zk1:2181,zk2:2181,zk3:2181/team --sweep 10ms",
+    .brief = "usage: terrarium bench WORKLOAD --hosts LIST   running servers, also Apache's\n"
+             "       terrarium bench WORKLOAD --servers N    temporary local servers\n"
+             "\n"
+             "Measures the throughput and the latency of ZooKeeper servers. The WORKLOAD is\n"
+             "write, read, mixed, create, multi, list, lock, watch or idle, or a mix such as\n"
+             "write=70,list=30. LIST is HOST[:PORT],...[/CHROOT] (default: 127.0.0.1:2181).\n"
+             "Exit code: 0 success, 1 requests or a bound failed, 2 it could not start.\n"
+             "\n"
+             "options:\n"
+             "  --seconds N       duration of the measurement (default: 5)\n"
+             "  --sessions N      number of sessions (default: 32)\n"
+             "  --outstanding N   maximum requests in flight per session (default: 64)\n"
+             "  --size BYTES      data size of each znode (default: 1024)\n"
+             "  --sweep TIME      find the highest rate whose 99th percentile is within TIME\n"
+             "  --kill-leader N   kill the leader of --servers every N seconds\n"
+             "  --against WHAT    compare with other servers: a LIST, or apache\n"
+             "  --report OUT      write the results and a plot as a web page\n"
+             "  --json            print JSON for scripts\n",
+    .example = "terrarium bench write --hosts zk1,zk2,zk3/team --sweep 10ms",
     CLI_OPTIONS(bench_options),
     .run = bench_main,
     .page = "docs/operate/bench.md",

@@ -437,7 +437,8 @@ static int shell_parse(struct shell *shell, const struct cli_command *command, i
         const char **text = shell_find_text_option(options, word);
         bool takes = text != NULL || strcmp(word, "-timeout") == 0;
 
-        if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
+        if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 ||
+            strcmp(word, "--help-all") == 0) {
             cli_help(command, stdout);
             return -1;
         }

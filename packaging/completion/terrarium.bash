@@ -68,12 +68,12 @@ _terrarium() {
         grep -qxF -- "${command[*]}" <<<"$commands" || return
         ;;
     esac
-    help=$("$program" "${command[@]}" --help 2>/dev/null </dev/null)
+    help=$("$program" "${command[@]}" --help-all 2>/dev/null </dev/null)
     options=$(sed -nE 's/^  (-[A-Za-z], )?(--?[A-Za-z][A-Za-z-]*).*/\1\2/p' <<<"$help" | tr -d ,)
     if [[ $before == -* ]] && _terrarium_value "$before" "$help"; then
         return
     elif [[ $word == -* ]]; then
-        _terrarium_words "$options --help"
+        _terrarium_words "$options --help --help-all"
     elif [[ $COMP_CWORD == "$first" && $help =~ ^usage:\ terrarium\ ${command[*]}\ ([a-z]+(\|[a-z]+)+) ]]; then
         _terrarium_words "${BASH_REMATCH[1]//|/ }" # bench write|read|mixed|idle
     elif [[ ${command[0]} == sim ]]; then

@@ -21,7 +21,7 @@ sed -n 's/^  \([a-z][a-z -]*[a-z]\)  .*/\1/p' "$out/help" >"$out/commands"
 [ -s "$out/commands" ] || { echo "pages.sh: terrarium --help lists no commands" >&2; exit 1; }
 while read -r command; do
     # shellcheck disable=SC2086 # "sim run" is two words
-    "$program" $command --help </dev/null >"$out/help-command"
+    "$program" $command --help-all </dev/null >"$out/help-command"
     page "terrarium-$(echo "$command" | tr ' ' -)" command <"$out/help-command"
 done <"$out/commands"
 for script in "$scripts"/*.sh; do

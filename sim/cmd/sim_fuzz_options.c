@@ -294,7 +294,7 @@ static bool guided_check(const struct campaign_settings *settings, uint64_t give
         return false;
     }
     if (settings->guided && !settings->merge && settings->file_count > 0) {
-        cli_error(settings->files[0], "name a corpus directory with --corpus (see --help)");
+        cli_error(settings->files[0], "name a corpus directory with --corpus (see --help-all)");
         return false;
     }
     return true;
@@ -615,6 +615,7 @@ const struct cli_command cli_sim_fuzz = {
     .name = "sim fuzz",
     .usage = "sim fuzz [--profile P] [--with WORDS] [--seeds A..B [--shard I/N]] [--budget 60s] "
              "[--save DIR [--view]]\n"
+             "       terrarium sim fuzz FILE.scn --programs FILE [--save DIR]\n"
              "       terrarium sim fuzz [CHECKS.scn] --program NAME=COMMAND [--save DIR]\n"
              "       terrarium sim fuzz --merge FILE...\n"
              "       terrarium sim fuzz --guided [--corpus DIR] [--seeds A..B] [--budget 60s] "
@@ -631,6 +632,25 @@ const struct cli_command cli_sim_fuzz = {
         "progress,\n"
         "nothing was tested or a shard is missing (--merge), 5 a check is undecided,\n"
         "70 an assertion failed, or the program crashed or hung.",
+    .brief = "usage: terrarium sim fuzz FILE.scn --programs FILE          your own servers\n"
+             "       terrarium sim fuzz [FILE.scn] --program app=COMMAND  a ZooKeeper client\n"
+             "       terrarium sim fuzz --guest PROTOCOL                  a protocol library\n"
+             "       terrarium sim fuzz                                   ZooKeeper itself\n"
+             "\n"
+             "Searches for bugs. Each seed generates a world: one simulated run with a random\n"
+             "workload and random faults. A world that fails a check is a finding.\n"
+             "Exit code: 0 no finding, 1 a finding, 2 invalid input, 3 or 5 no verdict.\n"
+             "\n"
+             "options:\n"
+             "  --profile P       the faults: quiet, network, crash, disk, ... (default: all)\n"
+             "  --omit KINDS      faults to leave out, such as power,tear\n"
+             "  --budget TIME     time limit, such as 10m (default: 60s, or none with --seeds)\n"
+             "  --seeds A..B      the worlds to run (default: from 1)\n"
+             "  --findings N      stop after N findings\n"
+             "  --save DIR        shrink each kind of finding to a scenario file in DIR\n"
+             "  --strict          also fail after a warning, as CI should\n"
+             "  -j, --jobs N      number of worker processes (default: one per core)\n"
+             "  --json            print JSON for scripts\n",
     .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
     CLI_OPTIONS(fuzz_options),
     .page = "docs/simulate/fuzzing.md",

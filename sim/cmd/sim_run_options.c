@@ -71,7 +71,7 @@ static const struct cli_option run_options[] = {
                   "with --check and no command, only report which files can run so"},
     [RUN_KEEP] = {"keep", 0, "DIR",
                   "write the complete output and the files of each program, the history and\n"
-                  "the final znodes into the new folder DIR"},
+                  "the final znodes into the folder DIR, which is new or from an earlier --keep"},
     [RUN_CORE] = {"core", 0, "WHEN",
                   "with --keep: write the programs as core files for gdb, at a simulated time\n"
                   "such as 1500ms, or at the `failure`, and whenever one crashes"},
@@ -379,7 +379,25 @@ const struct cli_command cli_sim_run = {
         "Exit code: 0 all checks and expectations hold, 1 one is violated, 2 invalid input, "
         "3 no progress\n"
         "(an awaited condition never became true), 5 a check is undecided, 70 an assertion failed.",
-    .example = "terrarium sim run scenarios/failover/five_lose_two.scn --plot failover.svg",
+    .brief = "usage: terrarium sim run FILE... --programs FILE         your own servers\n"
+             "       terrarium sim run FILE... --program app=COMMAND   a ZooKeeper client\n"
+             "       terrarium sim run FILE... --guest PROTOCOL        a protocol library\n"
+             "       terrarium sim run FILE...                         ZooKeeper itself\n"
+             "\n"
+             "Runs scenario files, or all of a folder, and prints their timelines and results.\n"
+             "Exit code: 0 all checks hold, 1 a violation, 2 invalid input, 3 or 5 no verdict.\n"
+             "\n"
+             "options:\n"
+             "  --seed N          vary the timing, and the faults of a `fuzz` line\n"
+             "  --seeds A..B      run these seeds, and show the first that fails\n"
+             "  --trace LEVEL     none, roles (the default), messages (with logs) or full\n"
+             "  --keep DIR        save the output and the files of each program in DIR\n"
+             "  --view OUT.html   write a page for stepping through the run\n"
+             "  --plot OUT.svg    draw a space-time diagram\n"
+             "  --strict          also fail after a warning, as CI should\n"
+             "  -q, --quiet       print only the summary lines\n"
+             "  --json            print JSON for scripts\n",
+    .example = "terrarium sim run scenarios/failover/five_lose_two.scn --plot run.svg",
     CLI_OPTIONS(run_options),
     .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,

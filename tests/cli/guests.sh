@@ -21,7 +21,7 @@ for command in run twice fuzz explore shrink explain format mutants list; do
     expect 0 '^usage: ' $command --guest paxos --help
     ! grep -qiE -e 'zookeeper|reconfig|failover|--servers|  --release|--live' out || complain "the help of sim $command speaks of ZooKeeper"
 done
-expect 0 '^  reconfig ' fuzz --help
+expect 0 '^  reconfig ' fuzz --help-all
 expect 0 '^guests/paxos_duel ' list --guest paxos
 ! grep -qv paxos out || complain 'sim list --guest paxos lists other scenarios'
 expect 1 'violates' fuzz --guest paxos --profile damage --seeds 1..2000 --findings 1 --jobs 1 --plain

@@ -36,7 +36,7 @@ def commands():
     """Subcommands, their options, and the commands of the shell."""
     for command in re.findall(r"^  (sim [\w-]+|\w[\w-]*)  ", run("--help")[1], re.M):
         yield "command " + command
-        for letter, name in re.findall(r"^  (?:(-\w), )?(--?[A-Za-z][\w-]*)", run(*command.split(), "--help")[1], re.M):
+        for letter, name in re.findall(r"^  (?:(-\w), )?(--?[A-Za-z][\w-]*)", run(*command.split(), "--help-all")[1], re.M):
             yield "option %s %s" % (command, name)
             if letter:
                 yield "option %s %s" % (command, letter)

@@ -489,6 +489,12 @@ def check_help():
     for command in commands:
         text = subprocess.run([PROGRAM] + command.split() + ["--help"], capture_output=True, text=True, check=True).stdout
         expect(command + " --help", text, "^usage: terrarium " + command, "^example: terrarium " + command)
+        whole = subprocess.check_output([PROGRAM, *command.split(), "--help-all"], text=True)
+        for option in re.findall(r"--(?!help-all)[a-z-]+", text):
+            expect(command + " --help-all", whole, option + r"\b")
+        lines = text.splitlines()
+        if command in ("sim fuzz", "sim run", "bench") and (len(lines) > 23 or max(map(len, lines)) > 80):
+            complain(command + " --help does not fit on a screen:", text)
         for path in re.findall(r"scenarios/[\w/]+\.scn", text):
             if not os.path.exists(os.path.join(SOURCE, path)):
                 complain("%s --help: there is no %s" % (command, path))

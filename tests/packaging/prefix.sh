@@ -48,7 +48,7 @@ while read -r command; do
     page=$prefix/share/man/man1/terrarium-$(echo "$command" | tr ' ' -).1.gz
     [ -s "$page" ] || { complain "there is no $page"; continue; }
     # shellcheck disable=SC2086
-    terrarium $command --help </dev/null | sed -nE 's/^  (-[A-Za-z], )?(--?[A-Za-z][A-Za-z-]*).*/\2/p' >"$work/options"
+    terrarium $command --help-all </dev/null | sed -nE 's/^  (-[A-Za-z], )?(--?[A-Za-z][A-Za-z-]*).*/\2/p' >"$work/options"
     if command -v man >/dev/null; then
         man -l "$page" 2>&1 | col -b >"$work/page"
         while read -r option; do
@@ -82,7 +82,7 @@ completes() { # WANTED WORD...
 completes "$(sed -n 's/^\(s[a-z-]*\).*/\1/p' "$work/commands" | sort -u | paste -sd ' ')" terrarium s
 completes 'shrink' terrarium sim shr
 completes 'recover' terrarium help rec
-completes '--accept-unsupported --check --guest --help --pipe --program --program-memory --programs --release' terrarium sim explain --
+completes '--accept-unsupported --check --guest --help --help-all --pipe --program --program-memory --programs --release' terrarium sim explain --
 completes '--seed --seeds' terrarium sim run --see
 completes '--set --settings' terrarium server --set
 completes 'start start-foreground status stop' zkServer.sh st
