@@ -4,6 +4,7 @@
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/inspect/folder.h"
+#include "sim/inspect/seal.h"
 #include "sim/load/host.h"
 
 #include <dirent.h>
@@ -27,18 +28,32 @@ bool sim_keep_parse_core(const char *value, struct sim_keep *keep)
     return true;
 }
 
-static bool is_empty(const char *path)
+static int count_entries(const char *path)
 {
     DIR *folder = opendir(path);
-    uint32_t count = 0;
+    int count = 0;
 
-    while (folder != NULL && count <= 2 && readdir(folder) != NULL) {
+    while (folder != NULL && readdir(folder) != NULL) {
         count++;
     }
     if (folder != NULL) {
         closedir(folder);
     }
-    return count <= 2;
+    return count > 2 ? count - 2 : 0; /* without . and .. */
+}
+
+static bool may_use(const char *folder)
+{
+    const enum seal_state state = count_entries(folder) == 0 ? SEAL_INTACT : seal_check(folder);
+
+    if (state != SEAL_INTACT) {
+        fprintf(cli_message(),
+                "%s: this folder is not empty, and %s; remove it, or give --keep another one\n",
+                folder,
+                state == SEAL_BROKEN ? "has been changed since --keep wrote it"
+                                     : "--keep has not written it");
+    }
+    return state == SEAL_INTACT;
 }
 
 bool sim_keep_ready(const struct sim_keep *keep)
@@ -47,17 +62,16 @@ bool sim_keep_ready(const struct sim_keep *keep)
         cli_error("--core", "this option requires a --program, and --keep DIR for the core files");
         return false;
     }
-    if (keep->folder != NULL && !is_empty(keep->folder)) {
-        cli_error(keep->folder, "this folder is not empty; remove it, or give --keep another one");
-        return false;
-    }
-    return keep->folder == NULL || cli_can_fill(keep->folder);
+    return keep->folder == NULL || (may_use(keep->folder) && cli_can_fill(keep->folder));
 }
 
 static void begin(void *context, struct run *run)
 {
     const struct sim_keep *keep = context;
 
+    if (seal_check(keep->folder) == SEAL_INTACT) {
+        folder_clear(keep->folder);
+    }
     if (keep->cores) {
         cli_host.programs->cores_begin(run, keep->folder);
     }
@@ -74,12 +88,16 @@ static void end(void *context, struct run *run)
 {
     struct sim_keep *keep = context;
     int cores = keep->cores ? cli_host.programs->cores_end() : 1;
+    /* A file that has appeared during the run belongs to the user. */
+    const bool is_own = count_entries(keep->folder) == (keep->cores ? cores : 0);
     char room[600];
     struct text why;
 
     text_init(&why, room, sizeof(room));
     if (!folder_write(run, keep->folder, &why)) {
         cli_error("--keep", room);
+    } else if (is_own) {
+        seal_write(keep->folder);
     }
     if (cores == 0) {
         cli_error("--core",

@@ -1,4 +1,4 @@
-#define _GNU_SOURCE /* nftw */
+#define _GNU_SOURCE /* environ */
 #include "sim/inspect/checker.h"
 
 #include "command/command.h"
@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <limits.h>
 #include <signal.h>
 #include <spawn.h>
@@ -50,15 +49,6 @@ static bool place_make(struct place *place, struct text *why)
     snprintf(place->errors, PATH_MAX, "%s/errors", place->root);
     (void)mkdir(place->world, 0777);
     return true;
-}
-
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-    (void)status;
-    (void)type;
-    (void)walk;
-    (void)remove(path);
-    return 0;
 }
 
 /* Returns 0 or an errno. */
@@ -189,7 +179,8 @@ static enum run_result judge(struct run *run, struct text *why)
                         pipe_exec_remedy(checker.words[0], error));
         }
     }
-    (void)nftw(place.root, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+    folder_clear(place.root);
+    (void)rmdir(place.root);
     return result;
 }
 

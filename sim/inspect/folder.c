@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* nftw */
 #include "sim/inspect/folder.h"
 
 #include "base/mem.h"
@@ -6,8 +7,10 @@
 #include "sim/world/program.h"
 
 #include <errno.h>
+#include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -171,4 +174,23 @@ bool folder_write(struct run *run, const char *root, struct text *why)
         text_format(why, ": %s", strerror(folder.error));
     }
     return folder.error == 0;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)status;
+    (void)type;
+    if (walk->level > 0) {
+        (void)remove(path);
+    }
+    return 0;
+}
+
+void folder_clear(const char *root)
+{
+    char inside[PATH_MAX];
+
+    if (realpath(root, inside) != NULL) {
+        (void)nftw(inside, remove_entry, 16, FTW_DEPTH | FTW_PHYS);
+    }
 }

@@ -9,6 +9,8 @@
 /* `folder` exists and is empty; docs/simulate/findings.md lists its files. On failure, returns
  * false and sets `why`. */
 bool folder_write(struct run *run, const char *folder, struct text *why);
+/* Remove everything in the folder, without following the links in it. */
+void folder_clear(const char *folder);
 /* Write only the lines of its output.log. */
 void folder_print_log(struct run *run, FILE *file);
 

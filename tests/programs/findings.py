@@ -84,7 +84,16 @@ def kept_folder():
     check(Path('kept/files/c1/sub/file').read_text() == 'kept\n', 'the file is missing')
     check(json.loads(Path('kept/znodes.json').read_text())['/job']['data'] == 'a b', 'the znode is missing')
     expect_text('the history', Path('kept/history.jsonl').read_text(), '/job')
-    expect_text('a used folder', play(lines, 'true', '--keep', 'kept', code=2), 'not empty')
+    play('no such line', 'true', '--keep', 'kept', code=2)
+    check(Path('kept/files/c1/sub/file').exists(), 'a run that has not begun must leave the folder')
+    play(lines, 'sleep 9', '--keep', 'kept')
+    check(Path('kept/output.log').exists() and not Path('kept/files/c1/sub').exists(), 'the folder was not replaced')
+    for folder, name in (('added', 'files/notes'), ('edited', 'output.log')):
+        play(lines, 'sleep 9', '--keep', folder)
+        Path(folder, name).write_text('mine')
+        expect_text(folder, play(lines, 'true', '--keep', folder, code=2), 'not empty, and has been changed')
+        check(Path(folder, name).read_text() == 'mine', 'the file of the user is lost')
+    expect_text('another folder', play(lines, 'true', '--keep', 'added/files', code=2), 'not empty')
 
 
 def cores():
