@@ -6,6 +6,9 @@
 
 #include <strings.h>
 
+#define SEPARATOR_MAX 100u
+#define WORD_BREAK    "\x1f"
+
 const struct programs programs_none = {.memory_mib = PROGRAM_MEMORY_MIB};
 
 static bool has_kind(const struct programs *programs, enum program_kind kind)
@@ -97,6 +100,37 @@ static size_t length_inside(const struct programs *programs, struct span text)
     return len;
 }
 
+/* The SEPARATOR at the start of "(SEPARATOR):" or "(SEPARATOR)}". Without one, `at` is NULL. */
+static struct span find_separator(struct span text)
+{
+    for (size_t end = 1; end + 1 < text.len && end <= SEPARATOR_MAX + 1 && text.at[0] == '(';
+         end++) {
+        if (text.at[end] == ')' && (text.at[end + 1] == ':' || text.at[end + 1] == '}')) {
+            return span_make(text.at + 1, end - 1);
+        }
+    }
+    return (struct span){0};
+}
+
+static struct span after(struct span text, size_t len)
+{
+    return span_make(text.at + len, text.len - len);
+}
+
+/* The length of the placeholder at the start of `text`, or 0. That of a list ends with its name. */
+static size_t match_length(const struct program_placeholder *it, struct span text)
+{
+    const size_t len = strlen(it->name) - 1;
+
+    if (len >= text.len || memcmp(text.at, it->name, len) != 0) {
+        return 0;
+    }
+    if (text.at[len] == (uint8_t)it->name[len]) {
+        return it->each == NULL ? len + 1 : len;
+    }
+    return it->each != NULL && find_separator(after(text, len)).at != NULL ? len : 0;
+}
+
 /* Copy `rest` up to the first placeholder with tables, and return that; NULL at the end. */
 static const struct program_placeholder *fill_plain(const struct programs *programs,
                                                     struct bytes *out, struct span *rest,
@@ -106,22 +140,45 @@ static const struct program_placeholder *fill_plain(const struct programs *progr
         const struct program_placeholder *it = table;
         size_t len;
 
-        while (it->name != NULL && (strlen(it->name) > rest->len ||
-                                    memcmp(rest->at, it->name, strlen(it->name)) != 0)) {
+        while (it->name != NULL && match_length(it, *rest) == 0) {
             it++;
         }
-        len = it->name == NULL ? literal_length(programs, *rest) : strlen(it->name);
+        len = it->name == NULL ? literal_length(programs, *rest) : match_length(it, *rest);
         if (it->name == NULL) {
             bytes_raw(out, rest->at, len);
         } else if (it->each == NULL) {
             bytes_raw(out, it->value.at, it->value.len);
         }
-        *rest = span_make(rest->at + len, rest->len - len);
+        *rest = after(*rest, len);
         if (it->each != NULL) {
             return it;
         }
     }
     return NULL;
+}
+
+/* `rest` follows the name of the list. Returns the text after its closing brace. */
+static struct span fill_list(const struct programs *programs, struct bytes *out, struct span rest,
+                             const struct program_placeholder *list)
+{
+    struct span separator = find_separator(rest);
+    struct span format = span_text("{name}");
+
+    rest = after(rest, separator.at == NULL ? 0 : separator.len + 2);
+    if (rest.at[0] == ':') {
+        format = span_make(rest.at + 1, length_inside(programs, after(rest, 1)));
+        rest = after(rest, 1 + format.len);
+    }
+    if (separator.at == NULL) { /* the lines of a file need no commas */
+        separator = span_text(format.len > 0 && format.at[format.len - 1] == '\n' ? "" : ",");
+    }
+    for (uint32_t i = 0; list->each[i] != NULL; i++) {
+        struct span item = format;
+
+        bytes_raw(out, separator.at, i == 0 ? 0 : separator.len);
+        (void)fill_plain(programs, out, &item, list->each[i]);
+    }
+    return after(rest, rest.len > 0 ? 1 : 0);
 }
 
 static char *fill_word(struct mem *mem, const struct programs *programs, const char *word,
@@ -133,17 +190,7 @@ static char *fill_word(struct mem *mem, const struct programs *programs, const c
 
     bytes_init(&filled, mem);
     while ((list = fill_plain(programs, &filled, &rest, placeholders)) != NULL) {
-        size_t len = length_inside(programs, rest);
-        bool lines = len > 0 && rest.at[len - 1] == '\n'; /* in a file; they need no commas */
-
-        for (uint32_t i = 0; list->each[i] != NULL; i++) {
-            struct span item = span_make(rest.at, len);
-
-            bytes_raw(&filled, ",", i == 0 || lines ? 0 : 1);
-            (void)fill_plain(programs, &filled, &item, list->each[i]);
-        }
-        len += len < rest.len ? 1 : 0;
-        rest = span_make(rest.at + len, rest.len - len);
+        rest = fill_list(programs, &filled, rest, list);
     }
     bytes_u8(&filled, 0);
     return filled.failed ? NULL : (char *)filled.at;
@@ -161,24 +208,58 @@ static char *fill_features(struct guest_run *run, const struct programs *program
     return table[0].value.len == 0 ? word : fill_word(run->mem, programs, word, table);
 }
 
+/* Does the text end inside a list with a separator, as "{peers(" does? */
+static bool ends_in_list(const struct programs *programs, struct span text,
+                         const struct program_placeholder *table)
+{
+    for (; text.len > 0; text = after(text, literal_length(programs, text))) {
+        for (const struct program_placeholder *it = table; it->name != NULL; it++) {
+            const size_t len = strlen(it->name) - 1;
+
+            if (it->each != NULL && len < text.len && text.at[len] == '(' &&
+                memcmp(text.at, it->name, len) == 0 &&
+                length_inside(programs, after(text, len)) == text.len - len) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Unquoted blanks in such a list have split it into words. It is filled in as a whole, and is then
+ * split at the same places. */
 static char **fill_words(struct guest_run *run, const struct programs *programs,
                          const char *const *words, const struct program_placeholder *placeholders)
 {
-    size_t count = 0;
-    char **filled;
+    struct bytes all;
+    struct bytes word;
+    char *piece = NULL;
 
-    while (words[count] != NULL) {
-        count++;
-    }
-    filled = mem_get_zero(run->mem, (count + 1) * sizeof(*filled));
-    for (size_t i = 0; filled != NULL && i < count; i++) {
-        filled[i] =
-            fill_features(run, programs, fill_word(run->mem, programs, words[i], placeholders));
-        if (filled[i] == NULL) {
-            return NULL;
+    bytes_init(&all, run->mem);
+    bytes_init(&word, run->mem);
+    for (; *words != NULL; words++) {
+        const char *breaks = "";
+        char *filled;
+
+        bytes_clear(&word);
+        bytes_raw(&word, *words, strlen(*words));
+        while (words[1] != NULL && ends_in_list(programs, bytes_span(&word), placeholders)) {
+            breaks = WORD_BREAK;
+            words++;
+            bytes_raw(&word, breaks, 1);
+            bytes_raw(&word, *words, strlen(*words));
+        }
+        bytes_u8(&word, 0);
+        filled = word.failed ? NULL : fill_word(run->mem, programs, (char *)word.at, placeholders);
+        filled = fill_features(run, programs, filled);
+        all.failed = all.failed || filled == NULL;
+        while ((piece = strsep(&filled, breaks)) != NULL) {
+            bytes_raw(&all, &piece, sizeof(piece));
         }
     }
-    return filled;
+    bytes_raw(&all, &piece, sizeof(piece));
+    bytes_drop(&word);
+    return all.failed ? NULL : (void *)all.at;
 }
 
 const struct program_setup *programs_fill(struct guest_run *run,

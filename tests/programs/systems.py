@@ -27,7 +27,6 @@ def lines_of(name):
 
 
 def kept(scenario, programs, *words):
-    execute('rm', '-rf', 'kept')
     return run(scenario, programs, '--keep', 'kept', *words)
 
 
@@ -52,7 +51,7 @@ node.file = {config}/a/b.conf
 n2.file = {config}/a/b.conf
 \tits own
 '''
-    for saved in (programs, '\ufeff' + programs.replace('\n', '\r\n')):
+    for saved in (programs, '\ufeff' + programs.replace('\n', '\r\n'), programs.replace('\n', '\r')):
         kept('cluster programs nodes=2\nrun 1s\n', saved)
         expect('a file', lines_of('n1'), ['block { id: 1, $HOME `x` \\n %s \'é" }', '  # indented', '', 'server.1=n1',
                                           'server.2=n2', 'last', 'one # two '])
@@ -72,6 +71,24 @@ n2.file = {config}/a/b.conf
     expect('a `file` line', lines_of('n1'), ['{name}'])
 
 
+def separators():
+    for words, expected in (('{peers(;)}', ['n1;n2']), ('<{peers():{id}}>', ['<12>']),
+                            ('{peers(|):{id}@{name}}/{peers:{id}}', ['1@n1|2@n2/1,2']),
+                            ('"{peers(, ):{name}:1}"', ['n1:1, n2:1']), ('{peers( )} last', ['n1', 'n2', 'last']),
+                            ('{peers( ):-p {name}:1}', ['-p', 'n1:1', '-p', 'n2:1']),
+                            ('{peers(;} {other(;)} {peers( x', ['{peers(;}', '{other(;)}', '{peers(', 'x'])):
+        kept('cluster programs nodes=2\nrun 1s\n', f'node = printf "%s\\n" {words}\n')
+        expect(words, lines_of('n1'), expected)
+
+
+def accepted_features():
+    node = f'node = {PYTHON} -IS -c "import ctypes, time; ctypes.CDLL(None).inotify_init1(0); time.sleep(9)"\n'
+    for entry, code in (('other', 2), ("'two words', inotify_init1  # it polls instead", 0)):
+        output = run('cluster programs nodes=1\nat 1s\nwithin 0s expect not n1 is down\n', f'{node}accept-unsupported = {entry}\n',
+                     '--strict', code=code)
+        expect(entry, 'inotify_init1' in output, code == 2)
+
+
 def mistakes():
     for programs, text in (
             ('# nothing\n', 'test.programs: the file has no line'),
@@ -80,6 +97,12 @@ def mistakes():
             ('node = sh -c "true\n', 'test.programs:1: a quote is not closed'),
             ('node = no-such-program\n', 'test.programs:1: no-such-program'),
             ('\0', 'text'),
+            ('node\xa0= true\n', 'test.programs:1: .*no-break space'),
+            ('node = sleep\u30001\n', 'test.programs:1: .*ideographic space'),
+            (IDLE + '\xa0\xa0--flag\n', 'test.programs:2: .*no-break space'),
+            ('# a comment\u2028node = true\n', 'line separator'),
+            ('node = true\rclient = true\n', 'carriage return'),
+            (IDLE + 'accept-unsupported =\n', 'test.programs:2: expected a name from a warning'),
             (IDLE + 'node.setup = true\n', 'test.programs:2: expected NAME, NAME.file, NAME.prepare, NAME.init'),
             (IDLE + 'node.file = /etc/a.conf\n  a\n', r'test.programs:2: .*\{config\}/NAME or \{data\}/NAME'),
             (IDLE + 'node.file =\n  a\n', 'test.programs:2: expected a path'),
@@ -253,5 +276,5 @@ def ensemble_worlds():
         expect_text('stale reads', str(objects(output)), 'linearizable')
 
 
-main([files, mistakes, steps, prepare_step, spared_steps,
+main([files, separators, accepted_features, mistakes, steps, prepare_step, spared_steps,
       own_random_faults, groups, findings, ensemble, ensemble_worlds])

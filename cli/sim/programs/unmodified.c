@@ -219,15 +219,22 @@ static bool take_memory(const char *mib)
     return true;
 }
 
-static bool take_accepted(const char *feature)
+bool unmodified_accept(const char *place, const char *feature)
 {
     if (feature == NULL || text_trim(span_text(feature)).len == 0 ||
         programs.accepted_count == PROGRAM_ACCEPTED_MAX) {
-        cli_error("--accept-unsupported",
-                  "expected a name from a warning, such as inotify_init1, at most 32 times");
+        cli_error(place, "expected a name from a warning, such as inotify_init1, at most 32 times");
         return false;
     }
     programs.accepted[programs.accepted_count++] = feature;
+    return true;
+}
+
+static bool take_accepted(const char *feature)
+{
+    if (!unmodified_accept("--accept-unsupported", feature)) {
+        return false;
+    }
     note_option("--accept-unsupported", feature);
     return true;
 }

@@ -20,6 +20,8 @@ struct unmodified_source {
 };
 /* Add a command or a part. Prints an error on failure. */
 bool unmodified_take(const struct unmodified_source *source, const char *binding);
+/* Accept an unsupported feature, whose name must stay valid. Prints an error on failure. */
+bool unmodified_accept(const char *place, const char *feature);
 /* The nth file of --programs, or NULL. */
 const char *unmodified_file(uint32_t nth);
 

@@ -3,9 +3,11 @@
  *     NAME = VALUE
  *         further lines of the value
  *     NAME := "the exact value"
+ *     accept-unsupported = FEATURE, FEATURE
  *     {here} := "the folder of the entries below" */
 #include "cli/sim/programs/unmodified.h"
 
+#include "base/array.h"
 #include "command/command.h"
 #include "command/files.h"
 
@@ -170,6 +172,61 @@ static bool take_exact(struct reading *reading, const char *place, char *line, s
     return unmodified_take(&source, line);
 }
 
+/* The warning puts a name with blanks in quotes, which a user may copy. */
+static bool take_accepted(const char *place, char *names)
+{
+    bool good = true;
+
+    for (const char *item; good && (item = strsep(&names, ",")) != NULL;) {
+        struct span name = text_trim(span_text(item));
+        char *copy;
+
+        if (name.len > 1 && strchr("'\"", name.at[0]) != NULL &&
+            name.at[name.len - 1] == name.at[0]) {
+            name = span_make(name.at + 1, name.len - 2);
+        }
+        copy = strndup((const char *)name.at, name.len);
+        good = unmodified_accept(place, copy);
+        if (!good) {
+            free(copy);
+        }
+    }
+    return good;
+}
+
+/* These come from web pages and word processors, and look like ordinary spaces or line ends. */
+static void name_odd_space(const char *place, const char *line)
+{
+    static const char *const odd[][2] = {
+        {"\r", "a carriage return without a line feed"},
+        {"\f", "a form feed"},
+        {"\v", "a vertical tab"},
+        {"\xc2\x85", "a next-line character (U+0085)"},
+        {"\u00a0", "a no-break space (U+00A0)"},
+        {"\u2002", "an en space (U+2002)"},
+        {"\u2003", "an em space (U+2003)"},
+        {"\u2009", "a thin space (U+2009)"},
+        {"\u200b", "a zero-width space (U+200B)"},
+        {"\u2028", "a line separator (U+2028)"},
+        {"\u2029", "a paragraph separator (U+2029)"},
+        {"\u202f", "a narrow no-break space (U+202F)"},
+        {"\u3000", "an ideographic space (U+3000)"},
+        {"\ufeff", "a byte order mark (U+FEFF)"},
+    };
+    const char *end = line + strcspn(line, "\n");
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(odd); i++) {
+        const char *found = strstr(line, odd[i][0]);
+
+        if (found != NULL && found < end) {
+            fprintf(cli_message(),
+                    "%s: note: the text has %s, which separates neither words nor lines; retype "
+                    "it\n",
+                    place, odd[i][1]);
+        }
+    }
+}
+
 static bool take_entry(struct reading *reading, char *line)
 {
     const size_t len = strcspn(line, BLANKS ":=");
@@ -187,6 +244,7 @@ static bool take_entry(struct reading *reading, char *line)
     if (len == 0 || *sign != '=') {
         cli_error(place, "expected NAME = COMMAND at the start of the line; indent only the lines "
                          "that continue a command or a file (docs/simulate/your-servers.md)");
+        name_odd_space(place, line);
         return false;
     }
     out = open_memstream(&binding, &size);
@@ -198,7 +256,12 @@ static bool take_entry(struct reading *reading, char *line)
         cli_error(place, "a quote is not closed");
     }
     reading->source.place = place;
-    good = good && unmodified_take(&reading->source, binding);
+    if (good) {
+        name_odd_space(place, binding);
+        good = span_is(span_make(line, len), "accept-unsupported")
+                   ? take_accepted(place, binding + len + 1)
+                   : unmodified_take(&reading->source, binding);
+    }
     reading->source.place = NULL;
     free(binding);
     return good;
@@ -206,8 +269,14 @@ static bool take_entry(struct reading *reading, char *line)
 
 static bool take_entries(struct reading *reading)
 {
+    const char *start = reading->rest;
     uint32_t count = 0;
 
+    if (strchr(start, '\n') == NULL) { /* the line ends of classic Mac OS */
+        for (char *at = reading->rest; (at = strchr(at, '\r')) != NULL;) {
+            *at = '\n';
+        }
+    }
     while (reading->rest != NULL) {
         char *line = take_line(reading);
         const char first = line[strspn(line, BLANKS)];
@@ -222,6 +291,7 @@ static bool take_entries(struct reading *reading)
     if (count == 0) {
         cli_error(reading->source.file,
                   "the file has no line NAME = COMMAND (docs/simulate/your-servers.md)");
+        name_odd_space(reading->source.file, start);
     }
     return count > 0;
 }
