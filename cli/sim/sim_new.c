@@ -10,14 +10,29 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* sim_new.c - `sim new`: creates a starter project for testing a protocol. It is a renamed copy of
- * examples/lease/ in one of the languages. The project contains a copy of the guest library, so it
+/* sim_new.c - `sim new`: creates a starter project, as a renamed copy of a folder of
+ * examples/lease/. That of a protocol contains a copy of the guest library, so it
  * works at once. With --sdk it depends on the package from sdk/ instead. */
 
 #define NAME_MAX_BYTES 30u
 
 static const char *const languages[] = {"c", "python", "go", "java", "rust", NULL};
 static const char *const clients[] = {"kazoo", "curator", NULL};
+
+static const char *const services[] = {"kv", "set", "g-set", "counter", "log", "lock", "txn", NULL};
+
+/* In the order of `services`. The template is written for the first one. */
+static const struct {
+    const char *options, *check, *client;
+} service_variants[] = {
+    {"service=kv", "expect linearizable", "servers/clients/kv.py"},
+    {"service=set", "expect linearizable", "servers/clients/set.py"},
+    {"service=g-set", "expect eventual", "servers/clients/set.py"},
+    {"service=counter", "expect linearizable", "servers/clients/counter.py"},
+    {"service=log", "expect linearizable", "servers/clients/log.py"},
+    {"service=lock", "expect linearizable", "servers/clients/lock.py"},
+    {"service=txn isolation=strict-serializable", "expect isolated", "servers/clients/txn.py"},
+};
 
 /* How --sdk changes a template. */
 struct sdk_variant {
@@ -50,7 +65,8 @@ static const struct sdk_variant sdk_variants[] = {
 enum new_option {
     NEW_LANG,
     NEW_SDK,
-    NEW_CLIENT
+    NEW_CLIENT,
+    NEW_SERVICE
 };
 static const struct cli_option new_options[] = {
     [NEW_LANG] = {"lang", 0, "c|python|go|java|rust", "the language of the project (default: c)"},
@@ -58,10 +74,18 @@ static const struct cli_option new_options[] = {
                  "use the installed SDK of the language instead of a copy of the library"},
     [NEW_CLIENT] = {"client", 0, "kazoo|curator",
                     "start from a ZooKeeper application with this client library instead"},
+    [NEW_SERVICE] = {"service", 0, "KIND",
+                     "test unmodified servers, which clients use as a kv (key-value store), set,\n"
+                     "g-set (a set with stale reads), counter, log, lock or txn (transactions)"},
+};
+
+struct replacement {
+    const char *from, *to; /* NULL ends a list */
 };
 
 struct project {
-    const struct sdk_variant *sdk;    /* NULL without --sdk */
+    const char *omitted; /* a file or folder of the template, or NULL */
+    struct replacement replacements[3];
     char name[3][NAME_MAX_BYTES + 1]; /* lease, Lease, LEASE */
     uint32_t files;
 };
@@ -108,19 +132,22 @@ static bool text_has_at(struct span text, size_t at, const char *wanted)
 }
 
 /* Replace the template's name in its three spellings. The name must begin a word, so that CMake's
- * build type "Release" stays intact. With --sdk, also replace the import of the library. */
+ * build type "Release" stays intact. Also apply the project's replacements. */
 static void rename_text(const struct project *project, struct span text, FILE *out)
 {
     for (size_t at = 0; at < text.len;) {
-        const struct sdk_variant *sdk = project->sdk;
+        const struct replacement *it = project->replacements;
         uint32_t which = 0;
 
         while (which < 3 && !text_has_at(text, at, names[which])) {
             which++;
         }
-        if (sdk != NULL && sdk->old_import != NULL && text_has_at(text, at, sdk->old_import)) {
-            fputs(sdk->new_import, out);
-            at += strlen(sdk->old_import);
+        while (it->from != NULL && !text_has_at(text, at, it->from)) {
+            it++;
+        }
+        if (it->from != NULL) {
+            fputs(it->to, out);
+            at += strlen(it->from);
         } else if (which == 3 || (at > 0 && isalpha(text.at[at - 1]))) {
             fputc(text.at[at++], out);
         } else {
@@ -172,7 +199,7 @@ static bool is_omitted(const struct project *project, const char *name)
             return true;
         }
     }
-    return project->sdk != NULL && strcmp(name, project->sdk->library) == 0;
+    return project->omitted != NULL && strcmp(name, project->omitted) == 0;
 }
 
 static bool copy_folder(struct project *project, const char *from, const char *to)
@@ -244,6 +271,10 @@ static bool name_take(struct project *project, const char *name)
                   "letter, because it becomes an identifier in the source files");
         return false;
     }
+    if (access(name, F_OK) == 0) {
+        cli_error(name, "already exists; nothing was written");
+        return false;
+    }
     for (size_t i = 0; i <= len; i++) {
         project->name[0][i] = name[i];
         project->name[1][i] = name[i];
@@ -257,7 +288,7 @@ static bool name_take(struct project *project, const char *name)
 static int make_project(const char *name, uint32_t language, bool with_sdk, const char *client)
 {
     const struct sdk_variant *sdk = with_sdk ? &sdk_variants[language] : NULL;
-    struct project project = {.sdk = sdk};
+    struct project project = {0};
 
     if (sdk != NULL && sdk->library == NULL) {
         cli_error("--sdk", "needs --lang python, go, java or rust; a C project always uses the "
@@ -268,9 +299,9 @@ static int make_project(const char *name, uint32_t language, bool with_sdk, cons
     if (!name_take(&project, name)) {
         return CLI_USAGE;
     }
-    if (access(name, F_OK) == 0) {
-        cli_error(name, "already exists; nothing was written");
-        return CLI_USAGE;
+    if (sdk != NULL) {
+        project.omitted = sdk->library;
+        project.replacements[0] = (struct replacement){sdk->old_import, sdk->new_import};
     }
     if (sdk != NULL && sdk->overlay != NULL && !copy_template(&project, sdk->overlay)) {
         return CLI_USAGE;
@@ -287,10 +318,43 @@ static int make_project(const char *name, uint32_t language, bool with_sdk, cons
     return CLI_OK;
 }
 
+static int make_server_project(const char *name, uint32_t service)
+{
+    struct project project = {
+        .omitted = "clients",
+        .replacements = {{service_variants[0].options, service_variants[service].options},
+                         {service_variants[0].check, service_variants[service].check}}};
+    char from[PATH_MAX];
+    char to[PATH_MAX];
+
+    if (!name_take(&project, name) || !copy_template(&project, "servers") ||
+        !find_template(service_variants[service].client, from) || !join(to, name, "client.py") ||
+        !copy_file(&project, from, to)) {
+        return CLI_USAGE;
+    }
+    printf("%s/: %u files, which test a tiny store; README.md shows how to put in your servers\n"
+           "next: cd %s && make test    (this finds the store's bug)\n",
+           name, project.files, name);
+    return CLI_OK;
+}
+
+/* Prints an error if `value` is none of `words`. */
+static bool choose(const char *option, const char *value, const char *const *words, uint32_t *index)
+{
+    for (*index = 0; words[*index] != NULL; ++*index) {
+        if (strcmp(words[*index], value) == 0) {
+            return true;
+        }
+    }
+    (void)cli_unknown(option, value, words);
+    return false;
+}
+
 static int sim_new_main(const struct cli_command *command, int argc, char **argv)
 {
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     uint32_t language = 0;
+    uint32_t service = 0;
     bool with_sdk = false;
     const char *name = NULL;
     const char *client = NULL;
@@ -313,20 +377,20 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
                 return cli_unknown("--client", value, clients);
             }
             client = value;
-        } else {
-            uint32_t i = 0;
-
-            while (languages[i] != NULL && strcmp(languages[i], value) != 0) {
-                i++;
-            }
-            if (languages[i] == NULL) {
-                return cli_unknown("--lang", value, languages);
-            }
-            language = i;
+        } else if (!(option == NEW_SERVICE ? choose("--service", value, services, &service)
+                                           : choose("--lang", value, languages, &language))) {
+            return CLI_USAGE;
         }
     }
     if (name == NULL) {
         cli_error(command->name, "expected a NAME for the project (see --help)");
+        return CLI_USAGE;
+    }
+    if (parse.given == 1u << NEW_SERVICE) {
+        return make_server_project(name, service);
+    }
+    if ((parse.given & 1u << NEW_SERVICE) != 0) {
+        cli_error("--service", "this option cannot be combined with --lang, --sdk or --client");
         return CLI_USAGE;
     }
     if (client != NULL && (parse.given & (1u << NEW_LANG | 1u << NEW_SDK)) != 0) {
@@ -338,15 +402,16 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
 
 const struct cli_command cli_sim_new = {
     .name = "sim new",
-    .usage = "sim new NAME [--lang c|python|go|java|rust] [--sdk]\n"
-             "       terrarium sim new NAME --client kazoo|curator",
+    .usage = "sim new NAME --service kv|set|g-set|counter|log|lock|txn\n"
+             "       terrarium sim new NAME --client kazoo|curator\n"
+             "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =
-        "Creates a starter project for testing a protocol, in the new directory NAME.\n"
-        "It contains an example protocol, its invariant, a scenario and two deliberate bugs.\n"
-        "`make test` runs its tests. The project does not need Terrarium's source code.\n"
-        "With --client, it contains an ordinary ZooKeeper application instead, which takes a lock\n"
-        "(docs/how-to/test-your-application.md).",
-    .example = "terrarium sim new lease && cd lease && make test",
+        "Creates a starter project for testing your own code, in the new directory NAME.\n"
+        "With --service, it tests unmodified servers, such as a database. With --client, it tests\n"
+        "a ZooKeeper application (docs/how-to/test-your-application.md). Otherwise, it tests a\n"
+        "protocol through an SDK. Each has an example with a deliberate bug, and `make test` runs\n"
+        "its tests. The project does not need Terrarium's source code.",
+    .example = "terrarium sim new mydb --service kv && cd mydb && make test",
     CLI_OPTIONS(new_options),
     .page = "docs/how-to/test-your-protocol.md",
     .run = sim_new_main,

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Follows docs/how-to/test-your-application.md with a copy of the installed files, as a user without privileges.
+"""Uses the starters for programs with a copy of the installed files, as a user without privileges.
 
-usage: starters.py PROGRAM [kazoo|curator]
+usage: starters.py PROGRAM [kazoo|curator|servers]
 """
 import os
 import resource
@@ -25,7 +25,7 @@ def shell(command, code=0):
     return execute('sh', '-c', command, code=code, env=environment, **USER), cpu_seconds() - before
 
 
-def start(client):
+def install(client):
     home = Path.cwd()
     (home / 'prefix/bin').mkdir(parents=True, exist_ok=True)
     shutil.copy(PROGRAM, home / 'prefix/bin/terrarium')
@@ -34,6 +34,11 @@ def start(client):
     os.mkdir(client)
     os.chmod(client, 0o777)
     os.chdir(client)
+    return home
+
+
+def start(client):
+    home = install(client)
     shell(f'terrarium sim new worker --client {client}')
     return home
 
@@ -88,4 +93,23 @@ def curator():
     os.chdir(home)
 
 
-main([redirection, kazoo, curator])
+def servers():
+    home = install('servers')
+    for service in 'kv', 'set', 'g-set', 'counter', 'log', 'lock', 'txn':
+        name = 'my' + service.replace('-', '')
+        shell(f'terrarium sim new {name} --service {service} && make -C {name} smoke')
+        expect_text('the scenario', Path(name, 'search.scn').read_text(), f'service={service}')
+        if service == 'kv' or LONG:
+            search = f'cd {name} && terrarium sim fuzz search.scn --programs {name}.programs --strict --plain --jobs 1'
+            output, _ = shell(f'{search} --findings 1 --seeds 1..20', code=1)
+            expect_text(service, output, '(?s)violates (linearizable|eventual|isolated).*values.json')
+            shell(f'sed -i "/^node/s/$/ --fixed/" {name}/{name}.programs && {search} --seeds 1..{8 if LONG else 1}')
+    output, _ = shell('sed -i s/store.execute/stor.execute/ mykv/client.py && make -C mykv smoke', code=2)
+    expect_text('a mistake in the client', output, 'NameError')
+    for words, text in (('a --service sets', 'nearest: "set"'), ('a --service kv --lang go', 'cannot be combined'),
+                        ('mykv --service kv', 'already exists')):
+        expect_text(words, shell(f'terrarium sim new {words}', code=2)[0], text)
+    os.chdir(home)
+
+
+main([redirection, kazoo, curator, servers])

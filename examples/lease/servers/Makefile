@@ -1,0 +1,20 @@
+# `make test` runs the next three targets, and fails if one of them does. README.md explains them.
+TERRARIUM ?= terrarium
+# The faults that your system promises to survive, such as: --profile crash --omit tear
+FAULTS ?= --profile all
+BUDGET ?= 2m
+PROGRAMS = --programs lease.programs
+
+test: smoke replay search
+
+smoke:
+	$(TERRARIUM) sim run smoke.scn $(PROGRAMS) --keep smoke-run
+
+replay:
+	$(if $(wildcard found/*.scn),$(TERRARIUM) sim run found $(PROGRAMS) --quiet)
+
+search:
+	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --budget $(BUDGET) --strict --findings 1 --save found
+
+.PHONY: test smoke replay search
+.NOTPARALLEL:

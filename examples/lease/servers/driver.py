@@ -1,0 +1,26 @@
+"""Reads the simulator's requests, passes each to the function `call` of client.py, and prints its reply."""
+import json
+import sys
+from typing import Any, Callable
+
+Message = dict[str, Any]
+# The error codes are those of Maelstrom.
+REFUSED, UNKNOWN, MISMATCH = 11, 13, 22
+
+
+class Refused(Exception):
+    """The request has certainly had no effect, and never will. The simulator retries it, also at other servers."""
+
+
+def run(call: Callable[[str, Message, float], Message]) -> None:
+    replies, sys.stdout = sys.stdout, sys.stderr  # so a print() in `call` goes to the log
+    for line in sys.stdin:
+        message = json.loads(line)
+        request = message['body']
+        try:
+            reply = call(message['dest'], request, request['timeout_ms'] / 1000)
+        except (NameError, TypeError, AttributeError):
+            raise  # a mistake in the client must not pass as a failed request
+        except Exception as error:
+            reply = {'type': 'error', 'code': REFUSED if isinstance(error, Refused) else UNKNOWN, 'text': repr(error)}
+        print(json.dumps({'body': {**reply, 'in_reply_to': request['msg_id']}}), file=replies, flush=True)
