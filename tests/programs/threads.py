@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests docs/simulate/threads.md: stalls, switches at locks, and incidental calls.
+"""Tests docs/simulate/linux.md: stalls, switches at locks, and incidental calls.
 
 usage: threads.py PROGRAM [CHECK...]
 """
