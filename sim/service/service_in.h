@@ -113,6 +113,7 @@ struct service_streak {
     uint32_t count;
     uint64_t calm_from_us; /* the start of the period without faults in which it has waited */
     uint64_t waited_us;
+    uint64_t first_us; /* the end of the first of these operations */
 };
 
 struct service_client {

@@ -7,7 +7,8 @@
 #include "sim/world/program.h"
 
 /* Above this fraction of the bound, the latency of a link or a disk excuses slow service. */
-#define SLOW_DIVISOR 20u
+#define SLOW_DIVISOR        20u
+#define FAILURES_PER_SERVER 10u /* so many in a row are no bad luck */
 
 /* ---- failed servers ---- */
 
@@ -168,7 +169,18 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
 }
 
 /* Only the time in which the client has really waited counts, so that a few unlucky operations in
- * a long and quiet run are no violation. */
+ * a long and quiet run are no violation. Quick failures are left to the final reads and writes, except
+ * in an outage, which is over by then. */
+static bool has_waited_too_long(const struct guest_run *run, const struct service_streak *streak,
+                                bool in_outage)
+{
+    const struct service_run *service = service_run(run);
+
+    return streak->waited_us >= service->recovery_us ||
+           (in_outage && streak->count >= FAILURES_PER_SERVER * service->server_count &&
+            sim_now(run->sim) - streak->first_us >= service->recovery_us);
+}
+
 void service_checks_waited(struct guest_run *run, struct service_client *client,
                            const struct service_task *task, struct span problem)
 {
@@ -195,9 +207,9 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
     }
     waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
     streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
-    streak->count++;
-    if (streak->waited_us >= service->recovery_us && calm_us >= service->recovery_us &&
-        !service_report_stuck(run, client)) {
+    streak->first_us = streak->count++ == 0 ? sim_now(run->sim) : streak->first_us;
+    if (has_waited_too_long(run, streak, guest_set_count(&failed) > 0) &&
+        calm_us >= service->recovery_us && !service_report_stuck(run, client)) {
         report_unresponsive(run, task, streak, problem);
     }
 }

@@ -96,6 +96,9 @@ def survives():
         outage(fault)
         expect_text(fault, outage(fault, mode='rigid', code=1), r'only n1 has been down or cut off \(survives=1\)')
     outage('crash n1', option='', mode='rigid')
+    quick = 'survives=1 timeout=50ms\nworkload clients=1 every={}\nat 9s crash n1 for 25s\nrun 45s'
+    expect_text('quick failures', run(quick.format('300ms'), mode='curt', code=1), 'only n1 has been down')
+    run(quick.format('4s'), mode='curt')
     for excused in ('crash {n1, n2}', 'pause n1', 'cut n1 <-> {n2, c1}', 'crash n1\n cut c1 -> n2',
                     'crash n1\n jump n2 +1m', 'crash n1 for 8s'):
         outage(excused, mode='rigid')

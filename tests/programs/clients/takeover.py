@@ -1,6 +1,7 @@
 """A Maelstrom node for `echo`. The lowest node that was heard in the last two seconds leads, and the others forward.
 
-usage: takeover.py FOLDER [rigid|fragile]    it never takes over from n1, or cannot start after a crash in a checkpoint
+usage: takeover.py FOLDER [rigid|curt|fragile]
+It then never takes over from n1, fails at once without n1, or cannot start after a crash in a checkpoint.
 """
 import json
 import os
@@ -37,7 +38,9 @@ class Node:
             self.served += 1
             if self.served % 10 == 0:
                 self.checkpoint()
-            self.send(body.get('client', sender), type='echo_ok', echo=body['echo'], in_reply_to=body['msg_id'])
+            fails = self.mode == 'curt' and self.name != 'n1'
+            reply = {'type': 'error', 'code': 13} if fails else {'type': 'echo_ok', 'echo': body['echo']}
+            self.send(body.get('client', sender), **reply, in_reply_to=body['msg_id'])
 
     def tick(self, first):
         patience = 1e9 if self.mode == 'rigid' else 2
