@@ -407,10 +407,11 @@ const struct cli_command cli_sim_new = {
              "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =
         "Creates a starter project for testing your own code, in the new directory NAME.\n"
-        "With --service, it tests unmodified servers, such as a database. With --client, it tests\n"
-        "a ZooKeeper application (docs/how-to/test-your-application.md). Otherwise, it tests a\n"
-        "protocol through an SDK. Each has an example with a deliberate bug, and `make test` runs\n"
-        "its tests. The project does not need Terrarium's source code.",
+        "With --service, it tests unmodified servers (docs/simulate/your-servers.md).\n"
+        "With --client, it tests a ZooKeeper application (docs/how-to/test-your-application.md).\n"
+        "Otherwise, it tests a protocol through an SDK. Each has an example with a deliberate "
+        "bug,\n"
+        "and `make test` runs its tests. The project does not need Terrarium's source code.",
     .example = "terrarium sim new mydb --service kv && cd mydb && make test",
     CLI_OPTIONS(new_options),
     .page = "docs/how-to/test-your-protocol.md",

@@ -85,7 +85,7 @@ static const struct cli_option fuzz_options[] = {
                      "time limit, such as 60s, 5m or 8h (default: 60s, or none with --seeds)"},
     [FUZZ_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
     [FUZZ_SAVE] = {"save", 0, "DIR",
-                   "shrink the first finding of each kind and save it as a scenario in DIR"},
+                   "shrink the first finding of each group and save it as a scenario in DIR"},
     [FUZZ_VIEW] = {"view", 0, NULL,
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
@@ -647,7 +647,7 @@ const struct cli_command cli_sim_fuzz = {
              "  --budget TIME     time limit, such as 10m (default: 60s, or none with --seeds)\n"
              "  --seeds A..B      the worlds to run (default: from 1)\n"
              "  --findings N      stop after N findings\n"
-             "  --save DIR        shrink each kind of finding to a scenario file in DIR\n"
+             "  --save DIR        shrink each distinct finding to a scenario file in DIR\n"
              "  --strict          also fail after a warning, as CI should\n"
              "  -j, --jobs N      number of worker processes (default: one per core)\n"
              "  --json            print JSON for scripts\n",

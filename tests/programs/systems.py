@@ -82,10 +82,10 @@ def separators():
 
 
 def accepted_features():
-    node = f'node = {PYTHON} -IS -c "import ctypes, time; ctypes.CDLL(None).inotify_init1(0); time.sleep(9)"\n'
+    node = f'node = {PYTHON} -ISuc "import ctypes; ctypes.CDLL(None).inotify_init1(0); print(7); input()"\n'
     for entry, code in (('other', 2), ("'two words', inotify_init1  # it polls instead", 0)):
-        output = run('cluster programs nodes=1\nat 1s\nwithin 0s expect not n1 is down\n', f'{node}accept-unsupported = {entry}\n',
-                     '--strict', code=code)
+        output = run('cluster programs nodes=1\nwithin 1s expect printed n1 "7"\n',
+                     f'{node}accept-unsupported = {entry}\n', '--strict', code=code)
         expect(entry, 'inotify_init1' in output, code == 2)
 
 

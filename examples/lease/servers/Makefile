@@ -14,7 +14,7 @@ replay:
 	$(if $(wildcard found/*.scn),$(TERRARIUM) sim run found $(PROGRAMS) --quiet)
 
 search:
-	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --budget $(BUDGET) --strict --findings 1 --save found
+	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --budget $(BUDGET) --strict --findings 1 --plain --save found
 
 .PHONY: test smoke replay search
 .NOTPARALLEL:
