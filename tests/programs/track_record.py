@@ -3,19 +3,21 @@
 
 The schedule of a program differs between machines, so each scenario has a range of seeds. It runs until the old release
 has shown the bug once, or five times with TERRARIUM_LONG. The release with the fix must pass all those seeds.
+A run shows a bug if it has the symptom of that bug, and of no other bug of the system.
 """
 import re
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Callable
 
 from harness import LONG, PROGRAM, execute, main, objects, sim
 from support.checks import ROOT, check, expect, expect_text
+from symptoms import DIVERGED, repeats_write, reported, reuses_revision, skips_transaction, skips_write, unless
 
 FAILURES = 5 if LONG else 1
 EXAMPLES = {'etcd': Path(ROOT, 'examples/etcd-guarantees'), 'zookeeper': Path(ROOT, 'examples/apache-zookeeper'),
             'raft': Path(ROOT, 'examples/hashicorp-raft')}
 RELEASES = Path(PROGRAM).with_name('track-record')
-DIVERGED = 'there are two values'
 
 
 def make(system, target, release, *words):
@@ -29,7 +31,7 @@ class Bug:
     number: int
     old: str
     fixed: str  # empty if no release has a fix
-    symptom: str
+    symptom: Callable
     client: str = ''
     options: tuple = ()
 
@@ -53,34 +55,42 @@ class Bug:
         while failures < FAILURES:
             last += 1
             check(last <= most, f'{self.old} has failed with only {failures} of {most} seeds')
-            findings = objects(sim(*old, '--seed', last, code=(0, 1)))[0]['findings']
-            failures += self.symptom in str(findings)
+            findings = objects(sim(*old, '--seed', last, '--keep', 'kept', code=(0, 1)))[0]['findings']
+            run = str(findings), Path('kept/output.log').read_text(errors='replace')
+            failures += [bug for bug in BUGS if bug.system == self.system and bug.symptom(*run)] == [self]
         if self.fixed:
             sim(*self.command(self.fixed), '--seeds', f'1..{last}')
         print(f'{self.__name__}: {self.old} fails with {failures} of the seeds 1..{last}')
 
 
+TRANSFERRING = 'leadership transfer in progress'
+IN_NEXT_TERM = reported('responsive', 'transfer timeout', 'entering leader state', TRANSFERRING)
+N1_LEADS, N1_SYNCS, N1_IS_LEFT = 'n1 .*LEADING - ', 'n1 .*Getting a diff', 'n1 .*Exception when following'
+DIFF_ON_SNAPSHOT = reported('divergent reads', 'n1 .*Getting a snapshot', N1_IS_LEFT, N1_SYNCS)
+LOST_LEADER = reported('had completed before', N1_SYNCS + ' from the leader 0x[^0]', N1_IS_LEFT, N1_LEADS)
 BUGS = [
-    Bug('etcd', 13466, '3.5.0', '3.5.2', 'unexpected removal of unknown remote peer',
+    Bug('etcd', 13466, '3.5.0', '3.5.2', reported('unexpected removal of unknown remote peer'),
         options=('--programs', Path(ROOT, 'examples/etcd/actions.programs'))),
-    Bug('etcd', 13766, '3.5.2', '3.5.5', DIVERGED),
-    Bug('etcd', 14370, '3.5.2', '3.5.5', DIVERGED),
-    Bug('etcd', 14571, '3.5.5', '3.5.6', DIVERGED, client='commands.py'),
-    Bug('etcd', 14685, '3.5.5', '3.5.6', DIVERGED),
-    Bug('etcd', 15220, '3.5.7', '3.5.8', 'a progress notification overtook events'),
-    Bug('etcd', 15271, '3.5.7', '3.5.8', 'a watch went back'),
-    Bug('etcd', 17529, '3.5.12', '3.5.13', 'a watch skipped events'),
-    Bug('etcd', 17780, '3.5.13', '3.5.14', 'increasing', client='commands.py'),
-    Bug('etcd', 18089, '3.5.14', '3.5.16', 'a watch began too late'),
-    Bug('etcd', 18667, '3.5.22', '3.7.5', DIVERGED),
-    Bug('etcd', 19179, '3.5.17', '3.5.18', 'the first event has revision 4', client='commands.py'),
-    Bug('etcd', 20221, '3.5.21', '3.5.22', 'a watch began too early'),
-    Bug('raft', 493, '1.3.6', '1.3.7', 'responsive'),
-    Bug('raft', 696, '1.7.3', '', 'responsive'),
-    Bug('zookeeper', 2845, '3.4.11', '3.4.12', 'linearizable'),
-    Bug('zookeeper', 3642, '3.6.2', '3.6.3', 'linearizable'),
-    Bug('zookeeper', 4643, '3.9.1', '3.9.2', 'had completed before'),
-    Bug('zookeeper', 4785, '3.9.1', '3.9.6', 'had completed before'),
+    Bug('etcd', 13766, '3.5.2', '3.5.5', skips_write),
+    Bug('etcd', 14370, '3.5.2', '3.5.5', reuses_revision),
+    Bug('etcd', 14571, '3.5.5', '3.5.6', reported(DIVERGED, 'failed to apply request.*permission denied'),
+        client='commands.py'),
+    Bug('etcd', 14685, '3.5.5', '3.5.6', repeats_write),
+    Bug('etcd', 15220, '3.5.7', '3.5.8', reported('a progress notification overtook events')),
+    Bug('etcd', 15271, '3.5.7', '3.5.8', reported('a watch went back')),
+    Bug('etcd', 17529, '3.5.12', '3.5.13', reported('a watch skipped events')),
+    Bug('etcd', 17780, '3.5.13', '3.5.14', reported('increasing'), client='commands.py'),
+    Bug('etcd', 18089, '3.5.14', '3.5.16', reported('a watch began too late')),
+    Bug('etcd', 18667, '3.5.22', '3.7.5', skips_transaction),
+    Bug('etcd', 19179, '3.5.17', '3.5.18', reported('the first event has revision 4'), client='commands.py'),
+    Bug('etcd', 20221, '3.5.21', '3.5.22', reported('a watch began too early')),
+    Bug('raft', 493, '1.3.6', '1.3.7', unless(reported('responsive', 'transfer timeout', TRANSFERRING), IN_NEXT_TERM)),
+    Bug('raft', 696, '1.7.3', '', IN_NEXT_TERM),
+    Bug('raft', 697, '1.7.3', '', reported('w1', *10 * ['n1 .*Installed remote snapshot', 'n1 .*log term mis-match'])),
+    Bug('zookeeper', 2845, '3.4.11', '3.4.12', unless(reported('divergent reads'), DIFF_ON_SNAPSHOT)),
+    Bug('zookeeper', 3642, '3.6.2', '3.6.3', DIFF_ON_SNAPSHOT),
+    Bug('zookeeper', 4643, '3.9.1', '3.9.2', unless(reported('had completed before', N1_LEADS), LOST_LEADER)),
+    Bug('zookeeper', 4785, '3.9.1', '3.9.6', LOST_LEADER),
 ]
 
 
