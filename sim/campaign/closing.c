@@ -60,6 +60,9 @@ void closing_print(const struct closing *closing)
     if (closing->pairs > 0) {
         printf("; %u %% of the %u pairs of an event and a fault",
                100 * closing->pairs_tried / closing->pairs, closing->pairs);
+        if (closing->verdict->exit_code == CLI_OK && 2 * closing->pairs_tried < closing->pairs) {
+            fputs(", so search longer", stdout);
+        }
     }
     printf("\nnext:   %s\n", closing->next);
 }

@@ -2,6 +2,7 @@
 
 #include "command/command.h"
 #include "sim/load/guests.h"
+#include "sim/load/host.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
@@ -10,6 +11,7 @@
 
 #define BUDGET_US   60000000u
 #define BUDGET_RUNS 100u
+#define REMIND_US   30000000u /* without a terminal */
 
 bool shrink_watch_has_time(struct shrink_watch *watch)
 {
@@ -26,11 +28,13 @@ static bool may_continue(void *context, const struct shrink_state *state)
     struct shrink_watch *watch = context;
     uint64_t now_us = cli_wall_us();
 
-    if (watch->show && now_us - watch->shown_us > 200000) {
+    if ((watch->show || cli_traits().runs_are_costly) &&
+        now_us - watch->shown_us > (watch->show ? 200000 : REMIND_US)) {
         watch->shown_us = now_us;
-        fprintf(stderr, "\r\033[Kshrinking: %llu runs, %u lines, %llu s",
-                (unsigned long long)state->runs, state->lines,
-                (unsigned long long)((now_us - watch->start_us) / 1000000));
+        fprintf(stderr, "%sshrinking: %llu runs, %u lines, %llu s; Ctrl-C keeps the result%s",
+                watch->show ? CLI_PROGRESS_BEGIN : "", (unsigned long long)state->runs,
+                state->lines, (unsigned long long)((now_us - watch->start_us) / 1000000),
+                watch->show ? CLI_PROGRESS_END : "\n");
     }
     return shrink_watch_has_time(watch) && !stop_asked();
 }

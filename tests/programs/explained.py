@@ -115,6 +115,11 @@ def chosen_faults():
     check(texts[0].startswith('twin n3') and texts[1] == 'full n1 (until 3.000s)', f'the faults: {texts}')
     expect('the first error', found['first_error'][0]['text'], 'error: short write')
     expect('the repeats', [line['repeats'] for line in found['output'] if 'stuck' in line['text']], [19])
+    lines = ('on n1 prints "is up"\n crash all\nat +1s start n1\nat +1s start all\nevery 100ms pause n2 for 1ms\n'
+             'run 9s')
+    texts = [fault['text'] for fault in story(lines, node='echo is up; sleep 5; [ $(hostname) = n1 ] && kill -SEGV $$\n'
+                                                          'sleep 99')['faults']]
+    expect_text('restarts in turn', texts[0], r'^crash all \(n1 until 1\.0\d\ds\), on n1 prints "is up"')
 
 
 def power_losses():

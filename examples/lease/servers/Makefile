@@ -13,6 +13,7 @@ smoke:
 replay:
 	$(if $(wildcard found/*.scn),$(TERRARIUM) sim run found $(PROGRAMS) --quiet)
 
+# Without --plain, further runs find out which kinds of faults a finding needs.
 search:
 	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --budget $(BUDGET) --strict --findings 1 --plain --save found
 

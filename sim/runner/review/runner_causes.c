@@ -140,12 +140,15 @@ static bool includes(const struct guest_set *set, const struct guest_set *part)
     return true;
 }
 
+static bool stops(const struct run_fault *fault)
+{
+    return fault->verb->fault == SCN_CRASH || fault->verb->fault == SCN_STOP;
+}
+
 static bool undoes(const struct run_fault *repair, const struct run_fault *fault)
 {
-    const bool stops = fault->verb->fault == SCN_CRASH || fault->verb->fault == SCN_STOP;
-
     if (!is_repair(repair) || repair->verb->area != fault->verb->area ||
-        (repair->verb->fault == SCN_START) != stops) {
+        (repair->verb->fault == SCN_START) != stops(fault)) {
         return false;
     }
     return guest_set_count(&repair->touched) == 0 || includes(&repair->hit, &fault->hit) ||
@@ -153,21 +156,46 @@ static bool undoes(const struct run_fault *repair, const struct run_fault *fault
             includes(&fault->touched, &repair->hit) && includes(&repair->touched, &fault->touched));
 }
 
-/* When a line has undone the whole fault before the failure; 0 if none has. */
-static uint64_t repaired_us(const struct choice *choice, uint32_t index)
+/* The line that has undone the whole fault, which has this index, before the failure; or NULL. */
+static const struct run_fault *find_repair(const struct choice *choice,
+                                           const struct run_fault *fault, uint32_t index)
 {
-    const struct run_fault *fault = run_fault_at(choice->run, index);
-
     for (uint32_t i = index + 1;
          fault->verb != NULL && fault->verb->can_end && i < run_fault_count(choice->run); i++) {
         const struct run_fault *later = run_fault_at(choice->run, i);
 
         if (had_effect(choice, later) && undoes(later, fault)) {
-            return fault->for_us == 0 || later->at_us < fault->at_us + fault->for_us ? later->at_us
-                                                                                     : 0;
+            return fault->for_us == 0 || later->at_us < fault->at_us + fault->for_us ? later : NULL;
         }
     }
-    return 0;
+    return NULL;
+}
+
+/* Processes that have failed together may return one by one. Then the blamed one matters most. */
+static void put_end(const struct choice *choice, uint32_t index, struct text *text)
+{
+    const struct run_fault *fault = run_fault_at(choice->run, index);
+    const uint32_t one = guest_set_has(&fault->hit, choice->blamed)
+                             ? choice->blamed
+                             : guest_set_next(&fault->hit, 0);
+    struct run_fault part = *fault;
+    const struct run_fault *repair;
+
+    if (fault->verb != NULL && stops(fault)) {
+        part.hit = (struct guest_set){0};
+        guest_set_add(&part.hit, one);
+    }
+    repair = find_repair(choice, &part, index);
+    if (repair == NULL) {
+        return;
+    }
+    text_str(text, " (");
+    if (!undoes(repair, fault)) {
+        text_format(text, "%s ", run_process_name(choice->run, one));
+    }
+    text_str(text, "until ");
+    run_put_seconds(repair->at_us, text);
+    text_char(text, ')');
 }
 
 /* ---- their words ---- */
@@ -214,15 +242,20 @@ static void put_losses(const struct choice *choice, const struct run_fault *faul
 static void put_tokens(const struct scn_line *line, struct text *text)
 {
     for (uint32_t i = 0; i < line->token_count; i++) {
+        const char *quote = line->tokens[i].kind == SCN_QUOTED ? "\"" : "";
+
         text_str(text, i == 0 || span_is(line->tokens[i].text, ",") ? "" : " ");
+        text_str(text, quote);
         run_put_printable(line->tokens[i].text, text);
+        text_str(text, quote);
     }
 }
 
 /* "cut c1 -> all for 5s, before c1 receives REPLY" */
-static void put_fault(const struct choice *choice, const struct run_fault *fault, uint64_t end_us,
+static void put_fault(const struct choice *choice, uint32_t index, bool with_end,
                       struct run_story_line *into)
 {
+    const struct run_fault *fault = run_fault_at(choice->run, index);
     const struct scn_line *line = fault->line;
     const struct scn_line *head = line == NULL || line->kind != SCN_ACTION
                                       ? NULL
@@ -241,10 +274,8 @@ static void put_fault(const struct choice *choice, const struct run_fault *fault
         text_str(&text, " for ");
         run_put_seconds(fault->for_us, &text);
     }
-    if (end_us != 0) {
-        text_str(&text, " (until ");
-        run_put_seconds(end_us, &text);
-        text_char(&text, ')');
+    if (with_end) {
+        put_end(choice, index, &text);
     }
     if (head != NULL && head->pattern != NULL) {
         text_str(&text, ", ");
@@ -333,9 +364,7 @@ void run_tell_causes(const struct run *run, uint32_t blamed, struct run_story *s
     }
     story->earlier_faults = count - choice.count;
     for (uint32_t i = 0; i < choice.count; i++) {
-        const struct run_fault *fault = run_fault_at(run, choice.faults[i]);
-
-        put_fault(&choice, fault, count <= choice.room ? 0 : repaired_us(&choice, choice.faults[i]),
+        put_fault(&choice, choice.faults[i], count > choice.room,
                   &story->faults[story->fault_count++]);
     }
     sort_by_time(story);
