@@ -100,7 +100,8 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     if (slot->learned.servers != 0) {
         result->learned.servers = slot->learned.servers;
     }
-    if (slot->learned.cut_short_ms != 0) {
+    /* A run that has seen a failover has done its main job. */
+    if (slot->learned.cut_short_ms != 0 && slot->learned.failover_ms == 0) {
         result->learned.cut_short_ms = slot->learned.cut_short_ms;
     }
     if (slot->learned.failover_ms > result->learned.failover_ms) {
