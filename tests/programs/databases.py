@@ -7,7 +7,7 @@ import shlex
 import shutil
 from pathlib import Path
 
-from harness import PYTHON, execute, main, sim
+from harness import LONG, PYTHON, execute, main, sim
 from support.checks import ROOT, check, expect_text
 
 EXAMPLES = Path(ROOT, 'examples/systems')
@@ -65,19 +65,23 @@ def survives_crash(cluster, *programs, how='power'):
 
 
 def example(name, worlds, loss='still lacks', crash='power'):
-    """Runs the command in the first line of the scenario, with and without its optional part."""
+    """Runs the command in the first line of the scenario, with and without its optional part.
+
+    The short form runs only a tenth of the worlds of the safe set-up.
+    """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
-    survives_crash(cluster, '--programs', f'{name}.programs', how=crash)
-    if unsafe != safe:
+    if LONG:
+        survives_crash(cluster, '--programs', f'{name}.programs', how=crash)
+    if LONG and unsafe != safe:
         before = cpu_seconds()
         output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
         seconds = cpu_seconds() - before
         expect_text('the unsafe set-up', output, loss)
         check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
         print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
-    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}'))
+    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}' if LONG else f'4..{3 + worlds // 10}'))
     os.chdir('..')
 
 
@@ -120,7 +124,7 @@ def fetch_jars(product, folder):
 def bookkeeper():
     fetch_jars('bookkeeper', copy('bookkeeper') / 'lib')
     execute('javac', '-Xlint:all,-path,-try,-classfile', '-Werror', '-cp', 'lib/*', 'Client.java', cwd='bookkeeper')
-    example('bookkeeper', 10, crash='kill')
+    example('bookkeeper', 10)
 
 
 def clickhouse():

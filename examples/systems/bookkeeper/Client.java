@@ -12,7 +12,7 @@ public class Client {
     static LedgerHandle own;
 
     static Map<String, Object> add(String element) throws Exception {
-        LedgerHandle ledger = own != null ? own : keeper.createLedger(3, 3, 2, BookKeeper.DigestType.CRC32, PASSWORD);
+        LedgerHandle ledger = own != null ? own : keeper.createLedger(2, 2, 2, BookKeeper.DigestType.CRC32, PASSWORD);
         own = null; // after an error, the next element needs a new ledger
         ledger.addEntry(element.getBytes());
         own = ledger;

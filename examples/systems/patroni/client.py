@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """A set in a table. usage: client.py SERVERS [create]. The table is created once both replicas stream."""
 import json
+import socket
 import sys
+import threading
 from typing import Any
 
 import psycopg2
@@ -26,6 +28,17 @@ def call(cursor: Any, request: dict[str, Any]) -> dict[str, Any]:
     return {'type': 'add_ok'}
 
 
+def call_in_time(cursor: Any, request: dict[str, Any]) -> dict[str, Any]:
+    """A commit waits for its synchronous replica without a limit."""
+    with socket.socket(fileno=socket.dup(cursor.connection.fileno())) as connection:
+        timer = threading.Timer(request['timeout_ms'] / 1000, connection.shutdown, [socket.SHUT_RD])
+        timer.start()
+        try:
+            return call(cursor, request)
+        finally:
+            timer.cancel()
+
+
 if 'create' in sys.argv:
     primary = connect('n1')
     primary.execute("CREATE TABLE IF NOT EXISTS elements (element bigint);"
@@ -36,7 +49,7 @@ for line in sys.stdin:
     dest, body = message['dest'], message['body']
     try:
         cursors[dest] = cursors.get(dest) or connect(dest)
-        reply = call(cursors[dest], body)
+        reply = call_in_time(cursors[dest], body)
     except psycopg2.Error as error:
         reply = {'type': 'error', 'code': INDEFINITE if cursors.pop(dest, None) else UNAVAILABLE, 'text': str(error)}
     print(json.dumps({'body': {**reply, 'in_reply_to': body['msg_id']}}), flush=True)
