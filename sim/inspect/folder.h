@@ -10,7 +10,7 @@
  * false and sets `why`. */
 bool folder_write(struct run *run, const char *folder, struct text *why);
 /* Remove everything in the folder, without following the links in it. */
-void folder_clear(const char *folder);
+void folder_clear(const char *root);
 /* Write only the lines of its output.log. */
 void folder_print_log(struct run *run, FILE *file);
 

@@ -94,7 +94,8 @@ struct program_placeholder {
     const char *name; /* "{hosts}"; NULL ends a table */
     struct span value;
     /* For a name such as "{peers:": the text up to the matching brace is filled in with each of
-     * these tables, and the results are joined with commas, or with ; after "{peers(;):". Ended by NULL. */
+     * these tables, and the results are joined with commas, or with ; after "{peers(;):".
+     * Ended by NULL. */
     const struct program_placeholder *const *each;
 };
 /* A copy of `setup` with the path, the words and the environment of the command. Returns NULL when

@@ -169,8 +169,8 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
 }
 
 /* Only the time in which the client has really waited counts, so that a few unlucky operations in
- * a long and quiet run are no violation. Quick failures are left to the final reads and writes, except
- * in an outage, which is over by then. */
+ * a long and quiet run are no violation. Quick failures are left to the final reads and writes,
+ * except in an outage, which is over by then. */
 static bool has_waited_too_long(const struct guest_run *run, const struct service_streak *streak,
                                 bool in_outage)
 {
