@@ -22,8 +22,9 @@ uint64_t kind_rules_apply(const struct kind_rule *rules, uint32_t count, uint64_
         kinds |= has_kind(kinds, kind) ? rules[kind].needs : 0;
     }
     for (uint32_t kind = count; kind-- > 0;) { /* the later rows are the rarer kinds */
-        kinds =
-            remove_kinds(rules, count, kinds, has_kind(kinds, kind) ? rules[kind].displaces : 0);
+        if (has_kind(kinds, kind) && rules[kind].displaces != 0) {
+            kinds = remove_kinds(rules, count, kinds, rules[kind].displaces);
+        }
     }
     for (uint32_t kind = 0; kind < count; kind++) {
         const uint64_t others = rules[kind].conflicts;
