@@ -32,6 +32,7 @@ check_corrections() { # OPTION...
 # `sometimes` line true, which the verdicts of the single runs do not depend on.
 check_first_seeds() { # OPTION...
     grep -rlE '^fuzz .*seeds=1\.\.' scenarios | grep -v /canary/ | sort >../worlds
+    [ -s ../worlds ] || return 0
     xargs "$program" sim run --json --seeds 1..5 "$@" <../worlds >../runs || true
     tail -n 1 ../runs
     tail -n 1 ../runs | grep -q "^{\"summary\":true,\"seeds\":$((5 * $(wc -l <../worlds))),.*\"findings\":\[\]" ||
@@ -39,36 +40,54 @@ check_first_seeds() { # OPTION...
     xargs rm <../worlds
 }
 
-check_release() { # COMMIT OPTION...
+# Runs the files with the defaults of their own release, except for the canaries and the files with random faults. A file with
+# a `release` line names its defaults itself, which the option would replace.
+check_own_defaults() {
+    grep -rLE '^(fuzz|release) ' --include='*.scn' scenarios | grep -v /canary/ | sort >../plain
+    xargs "$program" sim run --quiet --jobs "$(nproc)" --release "$release" <../plain ||
+        fail "see the files above, with --release $release"
+}
+
+# A file that the next release has unchanged runs in that release's test, or at last in the tests of scenarios/.
+remove_unchanged() { # COMMIT [NEXT-COMMIT]; the default is the working tree
+    git -C "$source" diff --name-only --no-renames "$@" -- scenarios >../changed
+    find scenarios -type f | grep -vxFf ../changed | xargs -r rm
+}
+
+unpack() { # COMMIT
     commit=$1
-    shift
     git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null || { echo "this clone does not have commit $commit"; exit 77; }
     mkdir "$work/$release"
     cd "$work/$release"
     git -C "$source" archive "$commit" scenarios | tar -x
     grep -q '^RAFT_FOUND:INTERNAL=1' "$(dirname "$program")/CMakeCache.txt" || find scenarios -name 'libraft_*' -delete
+}
 
-    check_corrections "$@"
+check_files() { # OPTION...
     [ -n "${TERRARIUM_LONG:-}" ] || check_first_seeds "$@"
+    [ -n "$(find scenarios -name '*.scn')" ] || return 0
     # In a folder, a canary passes only if it fails the check that its first line names.
     "$program" sim run --quiet --jobs "$(nproc)" "$@" scenarios || fail 'see the files above'
 }
 
+check_release() { # COMMIT [NEXT-COMMIT]
+    unpack "$1"
+    check_corrections
+    [ -z "${TERRARIUM_LONG:-}" ] || check_own_defaults
+    remove_unchanged "$@"
+    check_files
+}
+
 case $release in
 0.1)
-    check_release a0d15da --release 0.1
-    exit
+    unpack a0d15da
+    check_corrections --release 0.1
+    check_files --release 0.1
     ;;
-0.2) check_release 86608249 ;;
-0.3) check_release a9c89745 ;;
-0.4) check_release e2e69bf3 ;;
-0.5) check_release 9b56c942 ;;
+0.2) check_release 86608249 a9c89745 ;;
+0.3) check_release a9c89745 e2e69bf3 ;;
+0.4) check_release e2e69bf3 9b56c942 ;;
+0.5) check_release 9b56c942 d97d4cfa ;;
 0.6) check_release d97d4cfa ;;
 *) fail 'unknown release' ;;
 esac
-
-[ -n "${TERRARIUM_LONG:-}" ] || exit 0
-# With the defaults of their own release, too. This run leaves out the canaries and the files with random faults. A file with
-# a `release` line has just run with the defaults that it names, which the option would replace.
-grep -rLE '^(fuzz|release) ' --include='*.scn' scenarios | grep -v /canary/ | sort >../plain
-xargs "$program" sim run --quiet --jobs "$(nproc)" --release "$release" <../plain || fail "see the files above, with --release $release"
