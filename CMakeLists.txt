@@ -31,10 +31,10 @@ option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module 
 set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders that an unoptimised build compiles with -O1")
 option(TERRARIUM_TESTS "build the tests (requires libcheck) and benchmarks" ON)
 
-# Use ccache, with one cache for all build directories and checkouts.
+# Without its depend mode, ccache preprocesses each new file twice, which makes a first build a quarter slower.
 find_program(CCACHE ccache)
 if(CCACHE AND NOT TERRARIUM_PROFILE AND NOT CMAKE_C_COMPILER_LAUNCHER) # it does not look at profiles
-  set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CCACHE})
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)

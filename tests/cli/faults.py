@@ -3,6 +3,7 @@
 import collections
 import functools
 import itertools
+import os
 import re
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from support.checks import ROOT, finish, verify
 
 BUILD = Path(sys.argv[1])
 SEEDS = range(1, 201)
+WORLDS_FOR_A_VERB = 20 if os.environ.get('TERRARIUM_LONG') else 6
 TABLE = subprocess.run([BUILD / 'tests/list_faults'], stdout=subprocess.PIPE, text=True, check=True).stdout
 VERBS = re.findall(r'^\| `(\S+)`', TABLE, re.M)
 ACTION = re.compile(rf'^(?:at \S+|every \S+(?: until \S+)?)? +({"|".join(VERBS)})(?= |$)', re.M)
@@ -45,7 +47,7 @@ def check_omit(options, themes=()):
             continue
         others = tuple(theme for theme in themes if theme not in kinds)
         having = (seed for seed in SEEDS if count_verbs(options, seed)[verb] and count_verbs(options, seed, others)[verb])
-        seeds = list(itertools.islice(having, 20))
+        seeds = list(itertools.islice(having, WORLDS_FOR_A_VERB))
         before = sum(count_verbs(options, seed, others)[verb] for seed in seeds)
         after = sum(count_verbs(options, seed, others + kinds)[verb] for seed in seeds)
         print(*options, f'{verb}: {before} actions, and {after} with --omit {",".join(kinds)}')

@@ -51,6 +51,7 @@ terrarium_test(shipped.guided shipped 20 NEEDS build.shipped COMMAND ${python} t
 terrarium_test(long.unit.history long 60 COMMAND ${long} CK_RUN_SUITE=history build/tests/test_sim)
 terrarium_test(long.unit.explore long 60 COMMAND ${long} CK_RUN_SUITE=zk_explore build/tests/test_zk)
 terrarium_test(long.cli.mistakes long 60 COMMAND ${long} ${python} tests/cli/mistakes.py build/terrarium .)
+terrarium_test(long.cli.faults long 60 COMMAND ${long} ${python} tests/cli/faults.py build)
 terrarium_test(long.cli.services long 60 COMMAND ${long} ${python} tests/services/services.py build/terrarium . RandomWorlds)
 
 # --- valgrind and libFuzzer ---
@@ -118,6 +119,7 @@ programs_test(guards programs 40 unsupported.py guards LONG)
 programs_test(words simulation 6 words.py)
 programs_test(findings simulation 20 findings.py conditions idle_world checker checker_errors kept_folder cores story
               lost_writes twice shrinking shrinking_ids application_faults explore)
+programs_test(findings.explore programs 70 findings.py explore LONG)
 programs_test(exits simulation 15 exits.py intended announced early disk_faults ignored_fsyncs crashes failed_restarts other_exits
               error_lines variables in_c in_python sanitizers)
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)

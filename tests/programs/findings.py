@@ -9,7 +9,7 @@ import shlex
 import xml.etree.ElementTree
 from pathlib import Path
 
-from harness import HERE, PROGRAM, PYTHON, execute, main, objects, play, sim
+from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, objects, play, sim
 from support.checks import check, expect_text
 
 
@@ -207,7 +207,8 @@ def application_faults():
 def explore():
     example = HERE / '../../examples/lease/kazoo'
     app = f'app={PYTHON} {example}/jobs.py {{hosts}} {{name}} {{data}} --bug duplicate'
-    output = sim('explore', example / 'scenarios/few_jobs.scn', '--findings', '1', '--program', app, code=1)
+    faults = () if LONG else ('--faults', 'break', '--for', '1ms')
+    output = sim('explore', example / 'scenarios/few_jobs.scn', *faults, '--findings', '1', '--program', app, code=1)
     expect_text('the duplicate', output, 'finished c1-')
     start = ('--faults', 'isolate', '--for', '12s', '--window', '100ms..140ms', '--program', app)
     text = (example / 'scenarios/few_jobs.scn').read_text()
