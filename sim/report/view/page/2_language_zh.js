@@ -127,6 +127,10 @@ const ZH_CODES = {
     'leader-changed-vote': '当选的领导者已改投另一台服务器',
     'leader-refuses': '领导者不接受连接', 'leader-connect-timeout': '未能及时连上领导者', 'leader-looking': '当选的领导者仍在选举中',
     'discovery-timeout': '未能及时连上足够的跟随者', 'epoch-ack-timeout': '新纪元未能及时得到法定人数确认', 'sync-timeout': '未能及时与法定人数完成同步',
+    'session-refused': '服务器无法为该客户端建立会话', 'session-ended': '会话已过期或已关闭', 'session-moved': '会话已转移到另一个连接',
+    'client-closed': '客户端已关闭连接', 'client-idle': '客户端在会话超时时间内没有发送任何消息', 'client-reconnected': '同一会话建立了新的连接',
+    'heartbeats-unconfirmed': '客户端的心跳未能及时得到确认', 'no-leader': '服务器未能及时加入领导者', 'cut-off': '服务器无法重新连上领导者',
+    'synced-by-snap': '领导者的快照替换了服务器的节点树', 'synced-by-trunc': '领导者截断了可能与该客户端有关的事务',
     'voter-left': '有投票者不再支持它', connecting: '正在连接', connected: '已连接到', expired: '得知会话已过期', closed: '关闭会话',
     held: '持有', released: '释放', 'in-doubt': '可能失去', lost: '失去',
 };
@@ -171,6 +175,7 @@ const ZH_LINES = {
     'peer-refused': (values, english) => `断开与 ${values.peer} 的连接${zhReason(values, english)}`,
     proposes: '发出提案 {zxid}', logged: '已把日志刷盘到 zxid {zxid}', commits: '提交 {name}（zxid {zxid}）', applies: '应用 {name}（zxid {zxid}）',
     'session-opened': '创建会话 {session}', 'session-closed': '关闭会话 {session}，删除 {ephemerals} 个临时节点', 'session-expired': '判定会话 {session} 过期：超时未收到心跳',
+    disconnects: (values, english) => `关闭会话 ${values.session} 的连接${zhReason(values, english)}`,
     'watch-fired': '向会话 {session} 发送监听事件 {type} {path}', event: '收到监听事件 {type} {path}（zxid {zxid}）',
     client: ({state, server = ''}, english) => english.startsWith('is disconnected') ? '连接断开' :
         `${zhCode(state)} ${state.startsWith('connect') ? server.split(':')[0] : ''}`.trim(),
