@@ -33,8 +33,12 @@ option(TERRARIUM_TESTS "build the tests (requires libcheck) and benchmarks" ON)
 
 # Without its depend mode, ccache preprocesses each new file twice, which makes a first build a quarter slower.
 find_program(CCACHE ccache)
-if(CCACHE AND NOT TERRARIUM_PROFILE AND NOT CMAKE_C_COMPILER_LAUNCHER) # it does not look at profiles
-  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${CCACHE})
+set(compiler_launcher ${CMAKE_C_COMPILER_LAUNCHER})
+if(CCACHE AND NOT compiler_launcher)
+  set(compiler_launcher env CCACHE_DEPEND=1 ${CCACHE})
+endif()
+if(NOT TERRARIUM_PROFILE) # ccache does not look at profiles, which only the native code uses
+  set(CMAKE_C_COMPILER_LAUNCHER ${compiler_launcher})
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)

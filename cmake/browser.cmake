@@ -48,7 +48,7 @@ function(browser_object file)
   get_filename_component(folder ${object} DIRECTORY)
   file(MAKE_DIRECTORY ${folder})
   add_custom_command(OUTPUT ${object}
-    COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${TERRARIUM_BROWSER_CC} ${compile_flags} ${ARGN} -MD -MF ${object}.d -c ${file} -o ${object}
+    COMMAND ${compiler_launcher} ${TERRARIUM_BROWSER_CC} ${compile_flags} ${ARGN} -MD -MF ${object}.d -c ${file} -o ${object}
     DEPENDS ${file} DEPFILE ${object}.d COMMENT "Building WebAssembly object ${name}.o" VERBATIM)
   set(objects ${objects} ${object} PARENT_SCOPE)
 endfunction()
