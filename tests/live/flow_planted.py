@@ -1,9 +1,12 @@
-"""The load tests on real sockets must find planted bugs, also in the driver, which random worlds do not run."""
+"""The load tests on real sockets must find planted bugs, also in the driver, which random worlds do not run.
+
+usage: flow_planted.py PROGRAM flow_load.py|narrow_links.py
+"""
 import subprocess
 import sys
 from pathlib import Path
 
-from support.checks import ROOT, expect_text, run
+from support.checks import ROOT, check, expect_text, run
 
 sys.path.insert(0, ROOT + '/tools')
 import mutation  # noqa: E402
@@ -19,7 +22,9 @@ PLANTED = [
 
 
 def main(_, directory):
-    for patch, test, failure in PLANTED:
+    chosen = [row for row in PLANTED if row[1].split()[0] in sys.argv[2:]]
+    check(chosen, __doc__)
+    for patch, test, failure in chosen:
         script, *options = test.split()
         mutant = mutation.build(patch, Path(directory, patch.stem))
         done = subprocess.run([sys.executable, '-B', HERE / script, mutant, *options], capture_output=True, text=True, check=False)

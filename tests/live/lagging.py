@@ -63,6 +63,10 @@ def memory(server, field):
     return int(re.search(field + r':\s*(\d+) kB', Path(f'/proc/{server.process.pid}/status').read_text())[1]) * 1024
 
 
+def last_zxid(server):
+    return int(re.search(r'Zxid: (\w+)', word(server.port, 'srvr') + 'Zxid: 0')[1], 16)
+
+
 class Run:
     def __init__(self, options, stack):
         self.options, self.stack = options, stack
@@ -121,9 +125,7 @@ class Run:
         self.crowd.run(lambda: now() > end)
 
     def transactions_behind(self):
-        leader, learner = (int(re.search(r'Zxid: (\w+)', word(server.port, 'srvr') + 'Zxid: 0')[1], 16)
-                           for server in (self.leader, self.learner))
-        return leader - learner
+        return last_zxid(self.leader) - last_zxid(self.learner)
 
     def set_rate(self, rate):
         for link in self.links:
@@ -135,12 +137,14 @@ class Run:
     def fall_behind(self):
         began_at, old_files = now(), self.files('log.*') | self.files('snapshot.*')
         self.set_rate(NARROW_RATE)
+        written = []
         while self.behind_mb() < self.options.behind:
             require(now() - began_at < PATIENCE_S + self.options.behind / 5, 'the learner does not fall behind')
             self.wait(0.5)
+            written.append((last_zxid(self.leader), now()))
         if self.options.leaders:
             require(old_files - self.files('*'), 'the leader has purged nothing')
-            self.check_metrics(now() - began_at)
+            self.check_metrics(now() - began_at, written)
 
     def behind_mb(self):
         """By the zxids of the two servers, and the share of large writes among all transactions so far."""
@@ -150,12 +154,14 @@ class Run:
         counter, version = int.from_bytes(reply[8:12], 'big'), int.from_bytes(reply[48:52], 'big')
         return self.transactions_behind() * version / counter * WRITE_BYTES / MB
 
-    def check_metrics(self, lagged_s):
-        behind = self.transactions_behind()
+    def check_metrics(self, lagged_s, written):
+        """`written` has zxids of the leader with their times, because a busy machine does not reach the rate of writes."""
+        behind, applied = self.transactions_behind(), last_zxid(self.learner)
+        oldest_missing_s = now() - min(at for zxid, at in written if zxid > applied)
         lag = {name: float(value) for name, value in re.findall(r'zk_1_learner_lag_(\w+)\t(\S+)', word(self.leader.port, 'mntr'))}
         print(f'{behind} transactions behind after {lagged_s:.1f} s; the leader reports {lag}', flush=True)
         require(0.7 * behind < lag['transactions'] < 1.5 * behind, 'the lag in transactions is wrong')
-        require(0.5 * lagged_s < lag['seconds'] < lagged_s + 2, 'the lag in seconds is wrong')
+        require(0.5 * oldest_missing_s < lag['seconds'] < lagged_s + 2, 'the lag in seconds is wrong')
         require(lag['file_bytes'] > 0 and self.files('lag.*'), 'there is no lag file')
         require(lagged_s < 8 or 'server 1 is ' in self.leader.log(), 'the leader has not logged the lag')
 
