@@ -44,14 +44,14 @@ find_bug() {
 }
 
 echo '== random worlds find the seven deliberate bugs, and the stale read'
-for pair in send-before-sync:4 vote-not-synced:13 local-reads:75 no-checksum:187 no-sync-after-restart:55 applied-twice:1 \
-    vote-forgotten:13; do
+for pair in send-before-sync:7 vote-not-synced:362 local-reads:88 no-checksum:337 no-sync-after-restart:113 applied-twice:7 \
+    vote-forgotten:96; do
     bug=${pair%:*}
     find_bug "bug=$bug" "${pair#*:}"
     check_length "scenarios/$(echo "$bug" | tr - _).scn"
     [ -z "${TERRARIUM_LONG:-}" ] || check_length "$work/bug=$bug"/*.scn
 done
-find_bug retry=on 300105
+find_bug retry=on 300651
 
 # Figure 8 of the Raft paper: the leader commits an entry of an earlier term by counting its replicas.
 echo '== random worlds find the bug of Figure 8 in a copy of the library'
@@ -63,7 +63,7 @@ sed -i 's/ && l.matchTerm(at) {$/ {/' "$work/raft/log.go"
 grep -q 'at.index > l.committed {$' "$work/raft/log.go" || fail 'the bug of Figure 8 was not planted'
 sed -i "s|=> ../../sdk/go|=> $PWD/../../sdk/go\nreplace go.etcd.io/raft/v3 => ../raft|" "$work/copy/go.mod"
 ../../tools/recent_go -C "$work/copy" build -buildvcs=false -o "$work/figure8" .
-for first in ${TERRARIUM_LONG:+1 100001 200001} 1462; do # the last one is only a shortcut
+for first in ${TERRARIUM_LONG:+1 100001 200001} 5660; do # the last one is only a shortcut
     code=0
     "$program" sim fuzz --guest "$work/figure8" --with batch=0 --seeds "$first..$((first + 19999))" --findings 1 --plain >"$work/log" || code=$?
     seed=$(sed -n 's/.*(first: seed \([0-9]*\))$/\1/p' "$work/log")
