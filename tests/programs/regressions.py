@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Tests that a saved finding fails before the fix and passes after it. usage: regressions.py PROGRAM [CHECK...]"""
+import itertools
 import os
 import re
 import shlex
@@ -11,6 +12,8 @@ from harness import HERE, PROGRAM, PYTHON, execute, main, objects, sim
 from support.checks import check, expect, expect_text
 
 SERVICE = f'{PYTHON} -IS {HERE}/clients/service.py'
+BUILT = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'terrarium/releases')
+RELEASES = {'0.5': BUILT / '9b56c942/terrarium', '0.6': BUILT / 'd97d4cfa/terrarium'}
 # It fails with about one seed in three.
 UNLUCKY = ('[ $(od -An -N1 -tu1 /dev/urandom) -lt 85 ] && [ -e $1/a ] && echo BUG\n'
            ': >$1/a; echo up >/dev/udp/n2/9; echo up >/dev/udp/n1/9; sleep 999\n')
@@ -92,14 +95,34 @@ def notes():
     sim(*shlex.split(re.search('run: terrarium sim (.*)', done.stderr)[1]), code=1)
 
 
-def old_release():
-    """A file of release 0.5 has the same run as in that release."""
-    old = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'terrarium/releases/9b56c942/terrarium')
+def old_runs():
+    """A file of an earlier release has the same run as in that release."""
     execute('cc', '-pthread', '-o', 'turns', HERE / 'gaps/turns.c')
-    Path('old.scn').write_text('release 0.5\ncluster programs nodes=2\nat 2ms pause n1 for 1s\nrun 3s\n')
-    for command in './turns noisy', f'{PYTHON} -IS {HERE}/gaps/gap.py call':
-        words = ('sim', 'run', 'old.scn', '--seeds', '1..5', '--program', 'node=' + command)
-        expect(command, *(re.findall('fingerprint .*', execute(program, *words)) for program in (PROGRAM, old)))
+    for release, old in RELEASES.items():
+        Path('old.scn').write_text(f'release {release}\ncluster programs nodes=2\nat 2ms pause n1 for 1s\nrun 3s\n')
+        for command in './turns noisy', f'{PYTHON} -IS {HERE}/gaps/gap.py call':
+            words = ('sim', 'run', 'old.scn', '--seeds', '1..5', '--program', 'node=' + command)
+            expect(f'{release}: {command}',
+                   *(re.findall('fingerprint .*', execute(program, *words)) for program in (PROGRAM, old)))
 
 
-main([needs, commands, fixed_program, early_crash, notes, old_release])
+def old_findings():
+    """A finding that an earlier release has saved still violates the same check at the same time."""
+    Path('unlucky.sh').write_text(UNLUCKY)
+    searches = {
+        'cluster programs nodes=1 service=set\nalways expect linearizable\n':
+            ('--program', f'node={SERVICE} server {{data}} forgetful', '--program', f'client={SERVICE} client'),
+        'cluster programs nodes=2\nnever expect printed n1 "BUG"\n': ('--program', 'node=sh unlucky.sh {data}'),
+    }
+    for (release, old), (lines, programs) in itertools.product(RELEASES.items(), searches.items()):
+        shutil.rmtree('found', ignore_errors=True)
+        Path('base.scn').write_text(lines)
+        execute(old, 'sim', 'fuzz', 'base.scn', '--profile', 'crash', '--findings', '1', '--jobs', '1', '--plain',
+                '--save', 'found', *programs, code=1)
+        file, = Path('found').glob('*.scn')
+        now, then = (re.findall(r'([\d.]+) +-- +VIOLATED: ([\w-]+)', execute(it, 'sim', 'run', file, *programs, code=1))
+                     for it in (PROGRAM, old))
+        check(now == then != [], f'{release} reports {then}, and this build {now}:\n{file.read_text()}')
+
+
+main([needs, commands, fixed_program, early_crash, notes, old_runs, old_findings])
