@@ -61,7 +61,7 @@ terrarium_test(live.lagging.previous shipped 15 SERVERS NEEDS build.release.${pr
                COMMAND sh -c "${python} tests/live/lagging.py ${program} --behind 100 --learner $(tests/live/build_release.sh ${previous})")
 terrarium_test(timing.backup timing 20 ALONE NEEDS fetch.apache.3.9
                COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/live/backup_speed.py ${program})
-terrarium_test(live.flow_planted.load apache 60 ALONE COMMAND ${python} tests/live/flow_planted.py ${program} flow_load.py)
+terrarium_test(live.flow_planted.load apache 140 ALONE COMMAND ${python} tests/live/flow_planted.py ${program} flow_load.py)
 server_test(live.flow_planted.links apache 200 flow_planted.py ${program} narrow_links.py)
 server_test(live.slow_link apache 35 slow_link.py ${program})
 

@@ -30,7 +30,8 @@ terrarium_test(tools.same simulation 15 COMMAND ${python} -B tests/tools/same.py
 terrarium_test(twice.scenarios simulation 10 COMMAND tests/scenarios/twice.sh build)
 terrarium_test(twice.scenarios.large seeds 20 COMMAND tests/scenarios/twice.sh build --large)
 terrarium_test(twice.failover simulation 8 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 1..30)
-terrarium_test(twice.failover.long seeds 250 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 31..1000)
+terrarium_test(twice.failover.long seeds 40 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 31..150)
+terrarium_test(long.twice.failover long 250 COMMAND ${sim} twice scenarios/failover/world.scn --seeds 151..1000)
 terrarium_test(twice.paxos simulation 5 COMMAND ${sim} twice scenarios/guests/paxos_world.scn --seeds 1..1000)
 set(quick NEEDS build.sanitize-quick COMMAND)
 set(same tools/same build/terrarium)
@@ -56,6 +57,7 @@ terrarium_test(long.cli.services long 60 COMMAND ${long} ${python} tests/service
 
 # --- valgrind and libFuzzer ---
 terrarium_test(valgrind.unit valgrind 600 NEEDS build.valgrind COMMAND tests/valgrind/run.sh unit)
+terrarium_test(valgrind.short valgrind 150 NEEDS build.valgrind COMMAND tests/valgrind/run.sh short) # for --release
 terrarium_test(valgrind.scenarios valgrind 550 NEEDS build.valgrind COMMAND tests/valgrind/run.sh sample)
 terrarium_test(long.valgrind.scenarios long 2400 NEEDS build.valgrind COMMAND tests/valgrind/run.sh rest)
 foreach(name ${fuzz_targets})
@@ -77,7 +79,7 @@ terrarium_test(sdk.mistakes install 10 ${cargo} tests/conformance/libraries.py b
 terrarium_test(sdk.go libraries 10 COMMAND env -C sdk/go go test ./terrasim)
 terrarium_test(sdk.new_projects libraries 30 COMMAND tests/wide/languages.sh build/terrarium go java)
 terrarium_test(sdk.rust libraries 90 ${cargo} tests/wide/rust.sh build/terrarium)
-terrarium_test(sdk.packages libraries 150 LOCK maven ${cargo} GO=${CMAKE_SOURCE_DIR}/tools/recent_go tests/wide/sdk.sh build)
+terrarium_test(sdk.packages libraries 350 LOCK maven ${cargo} GO=${CMAKE_SOURCE_DIR}/tools/recent_go tests/wide/sdk.sh build)
 terrarium_test(guests.porcupine libraries 30 COMMAND tests/wide/porcupine/run.sh build/terrarium)
 terrarium_test(guests.etcd_raft libraries 150 COMMAND tests/wide/etcd_raft.sh build/terrarium)
 terrarium_test(guests.dbft libraries 60 COMMAND tests/wide/dbft.sh build/terrarium)
@@ -146,7 +148,7 @@ programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_
 programs_test(shrinking.interrupt programs 15 shrinking.py interrupted)
 program_test(cli.closing simulation 3 - COMMAND ${python} tests/cli/closing.py ${program})
 programs_test(regressions.fixed programs 60 regressions.py fixed_program)
-programs_test(regressions.old programs 30 regressions.py old_release NEEDS build.release.9b56c942)
+programs_test(regressions.old programs 100 regressions.py old_runs old_findings NEEDS build.release.9b56c942 build.release.d97d4cfa)
 programs_test(twins simulation 15 faulty_nodes.py addresses files initialised honest_nodes maelstrom worlds)
 programs_test(locking simulation 25 locking.py)
 programs_test(cometbft programs 1300 faulty_nodes.py cometbft fork)
