@@ -64,10 +64,11 @@ def survives_crash(cluster, *programs, how='power'):
     print(sim('run', 'power.scn', *programs).splitlines()[-1])
 
 
-def example(name, worlds, loss='still lacks', crash='power'):
+def example(name, worlds, loss='still lacks', crash='power', known=None):
     """Runs the command in the first line of the scenario, with and without its optional part.
 
-    The short form runs only a tenth of the worlds of the safe set-up.
+    The short form runs only a tenth of the worlds of the safe set-up. The search for the loss continues past
+    findings with the title `known`.
     """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
@@ -75,6 +76,9 @@ def example(name, worlds, loss='still lacks', crash='power'):
     if LONG:
         survives_crash(cluster, '--programs', f'{name}.programs', how=crash)
     if LONG and unsafe != safe:
+        if known:
+            Path('known.txt').write_text(f'{known}\n')
+            unsafe += ['--known', 'known.txt']
         before = cpu_seconds()
         output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
         seconds = cpu_seconds() - before
@@ -98,7 +102,7 @@ def nats():
             env={**os.environ, 'GOBIN': str(folder)})
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
-    example('nats', 30)
+    example('nats', 30, known='verified')  # a power loss can also leave the unsafe stream without a leader
 
 
 def sqlite():
