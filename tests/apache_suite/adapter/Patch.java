@@ -75,10 +75,17 @@ public final class Patch {
         method("test.JMXEnv", "conn").insertBefore("adapter.Runner.reject(\"the test reads a JMX bean\");");
     }
 
+    /** This watcher must record a state before it wakes the test, or the outcome depends on the thread schedule. */
+    private static void recordBeforeWaking() throws Exception {
+        method("test.SessionTest$DupWatcher", "process")
+            .setBody("{ if ($1.getType().name().equals(\"None\")) states.add($1.getState()); super.process($1); }");
+    }
+
     public static void main(String[] args) throws Exception {
         replaceServers();
         mirrorState();
         switchOffJmx();
+        recordBeforeWaking();
         for (CtClass one : changed) {
             one.writeFile(args[0]);
         }
