@@ -143,7 +143,7 @@ programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops o
               print_triggers random_device)
 programs_test(threads.languages programs 250 threads.py in_c in_go in_python in_java LONG)
 programs_test(regressions simulation 15 regressions.py needs commands early_crash notes)
-programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_server failed_start checker
+programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_server endless_outage failed_start checker
               killed exact_programs)
 programs_test(shrinking.interrupt programs 15 shrinking.py interrupted)
 program_test(cli.closing simulation 3 - COMMAND ${python} tests/cli/closing.py ${program})
@@ -208,7 +208,7 @@ programs_test(hashicorp_raft programs 750 clusters.py hashicorp_raft LONG)
 programs_test(short.etcd programs 40 clusters.py etcd)
 programs_test(short.hashicorp_raft programs 40 clusters.py hashicorp_raft)
 programs_test(short.curator programs 60 starters.py curator)
-programs_test(short.cometbft programs 600 faulty_nodes.py fork)
+programs_test(short.cometbft programs 150 faulty_nodes.py fork)
 foreach(system redis nats kafka patroni bookkeeper clickhouse)
   programs_test(short.${system} databases 120 databases.py ${system})
 endforeach()

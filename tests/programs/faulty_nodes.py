@@ -128,8 +128,18 @@ def cometbft():
     print(f'honest validators logged conflicting votes in {len(Path("conflicts").read_text())} worlds')
 
 
+def use_seeded_keys():
+    """The keys decide the order of the proposers, and so the finding. In the simulator, they depend on the seed."""
+    Path('keys.scn').write_text('cluster programs nodes=1\nrun 1s\n')
+    Path('keys.sh').write_text('ln -s "$PWD/cometbft" "$PWD/Makefile" "$1" && make -C "$1" found/keys && sleep 2\n')
+    sim('run', 'keys.scn', '--seed', 1, '--program', 'node=sh keys.sh {data}', '--keep', 'kept')
+    shutil.rmtree('found/keys')
+    shutil.copytree('kept/files/n1/found/keys', 'found/keys')
+
+
 def fork():
     prepare(4)
+    use_seeded_keys()
     expect_text('two faulty validators', execute('make', 'fork', f'TERRARIUM={PROGRAM}'), 'expected loss: agree')
     saved, = Path('found').glob('*agree*.scn')
     print(saved.read_text())

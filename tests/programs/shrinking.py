@@ -7,13 +7,27 @@ import subprocess
 import time
 from pathlib import Path
 
-from harness import PROGRAM, main, objects, sim
+from harness import PROGRAM, main, objects, script, sim
 from support.checks import check, expect, expect_text
 
 # n2 crashes at the start after the one at which its disk was full.
 FRAGILE = ('[ -e $2/hurt ] && [ $1 = n2 ] && kill -SEGV $$\n'
            'echo x >>$2/log || { sleep 0.2; : >$2/hurt; }; echo ready; exec sleep 9999\n')
 NODE = '--program', 'node=sh node.sh {name} {data}'
+# n1 crashes when n2 has been out of reach for seven seconds in total.
+IMPATIENT = '''
+import os, socket, sys, time
+listener, missed = socket.create_server(('', 7000)), 0
+while sys.argv[1] != 'n1':
+    listener.accept()
+while missed < 70:
+    try:
+        socket.create_connection(('n2', 7000), timeout=0.1).close()
+        time.sleep(0.1)
+    except OSError:
+        missed += 1
+os.abort()
+'''
 CLUSTER = 'cluster programs nodes=2\n'
 
 
@@ -54,6 +68,15 @@ def blamed_server():
     text, runs = shrink(f'{CLUSTER}{noise}at 1s full n2 for 150ms\n crash n2 for 100ms\nat 20s crash n2 for 1ms\n'
                         'run 30s\n', *NODE)
     check('n1' not in text and runs < 8, f'{runs} runs:\n{text}')
+
+
+def endless_outage():
+    """In a world with twins, one endless partition replaces several, even if the failure then comes later."""
+    text, _ = shrink('cluster programs nodes=3 tolerates=1 twins=apart\ntwin n3\n'
+                     'at 500ms partition n1 | rest for 2500ms\nat 4s partition n1 | rest for 2500ms\n'
+                     'at 7s partition n1 | rest for 3s\nat 30s heal\nrun 60s\n',
+                     '--program', 'node=' + script(IMPATIENT))
+    expect('the partitions', re.findall(r'partition.*', text), ['partition n1 | rest'])
 
 
 def failed_start():
@@ -128,4 +151,5 @@ def exact_programs():
         expect_text(value, sim('run', 'short.scn', '--programs', saved, code=2), 'short.programs:1: expected a text')
 
 
-main([episodes, renamed_nodes, blamed_server, failed_start, checker, killed, interrupted, exact_programs])
+main([episodes, renamed_nodes, blamed_server, endless_outage, failed_start, checker, killed, interrupted,
+      exact_programs])

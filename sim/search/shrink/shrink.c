@@ -279,7 +279,7 @@ static uint64_t limit_us(const struct shrink *shrink)
     }
     return (shrink->until_us < shrink->original.sim_us ? shrink->until_us
                                                        : shrink->original.sim_us) +
-           (shrink->control ? CALM_US : SLACK_US);
+           (shrink->control ? CALM_US : SLACK_US) + shrink->grace_us;
 }
 
 /* `exact`: the run must also be identical. */

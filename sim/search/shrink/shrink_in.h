@@ -71,6 +71,7 @@ struct shrink {
      * fault would do so too, so it must be as long without faults, up to a limit. */
     bool at_end;
     uint64_t calm_us;
+    uint64_t grace_us; /* the current candidates may fail so much later than others may */
     bool by_checker;
     /* By so many places the nodes have moved from the original to `text`, and from there to a
      * candidate of shrink_steps. */
@@ -187,8 +188,8 @@ void shrink_triggers(struct shrink *shrink);
  * passes --strict; and count the other seeds with which the result fails. */
 void shrink_waive_idle(struct shrink *shrink);
 void shrink_measure_rate(struct shrink *shrink, const struct scenario *scenario);
-/* "run 500ms": a round time after the failure. */
-struct span shrink_run_line(struct shrink *shrink);
+/* "run 500ms": a round time after `until_us`. */
+struct span shrink_run_line(struct shrink *shrink, uint64_t until_us);
 /* Replace lines that only prolong the run with a single `run` line. */
 void shrink_end(struct shrink *shrink);
 /* Sort lines that begin at a given time by that time, where this changes nothing. */

@@ -168,7 +168,7 @@ bool shrink_lines(struct shrink *shrink)
     return any;
 }
 
-struct span shrink_run_line(struct shrink *shrink)
+struct span shrink_run_line(struct shrink *shrink, uint64_t until_us)
 {
     static const uint8_t steps[] = {1, 2, 5};
     uint64_t power = 1;
@@ -176,7 +176,7 @@ struct span shrink_run_line(struct shrink *shrink)
     char room[64];
     struct text text;
 
-    while (steps[step] * power <= shrink->until_us && power < 1000000000000u) {
+    while (steps[step] * power <= until_us && power < 1000000000000u) {
         step = (step + 1) % 3;
         power *= step == 0 ? 10 : 1;
     }
@@ -196,7 +196,7 @@ void shrink_end(struct shrink *shrink)
         return;
     }
     memcpy(lines, shrink->text.lines, before * sizeof(*lines));
-    lines[before] = shrink_run_line(shrink);
+    lines[before] = shrink_run_line(shrink, shrink->until_us);
     if (lines[before].at == NULL || !shrink_try(shrink, &longer)) {
         return;
     }

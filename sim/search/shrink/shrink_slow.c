@@ -11,6 +11,7 @@
 #define UNITS_MAX   63u          /* the bits of a cut; further units stay */
 #define LINES_LEAST 4u           /* a shorter sequence goes or stays as a whole */
 #define ENDLESS     (1ull << 63) /* in a cut: the outages that stay do not end */
+#define GRACE_US    10000000u    /* time for a few rounds whose proposers are out of reach */
 
 /* A set-up line, or a sequence from an absolute `at` line on. */
 struct unit {
@@ -109,7 +110,7 @@ static void remove_idle(struct shrink *shrink, bool last)
         at += count;
     }
     if (ends && spare->count < shrink->text.count) {
-        spare->lines[spare->count++] = shrink_run_line(shrink);
+        spare->lines[spare->count++] = shrink_run_line(shrink, shrink->until_us);
     }
     if (spare->count < shrink->text.count || (ends && runs_on(shrink))) {
         (void)(last ? shrink_try_anyway : shrink_try)(shrink, spare);
@@ -188,6 +189,10 @@ static struct span without_end(struct shrink *shrink, uint32_t at)
     const struct scn_line *line = shrink_line(shrink, at);
     struct span text = shrink->text.lines[at];
 
+    /* A failure at the very end of the run would only move with it. */
+    if (line->kind == SCN_RUN && shrink->until_us < shrink->course->origin_us + line->time_us) {
+        return shrink_run_line(shrink, shrink->until_us + shrink->grace_us);
+    }
     if (line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0 &&
         line->token_count > 2 && span_is(line->tokens[line->token_count - 2].text, "for")) {
         text.len = line->tokens[line->token_count - 2].column - 1;
@@ -296,16 +301,30 @@ static void keep_suspects(struct step *step)
     (void)try_cuts(step);
 }
 
+/* Twins often need several partitions only because each one is short. A single endless one may
+ * take longer to cause the failure. */
+static bool keep_one_outage(struct step *step)
+{
+    struct shrink *shrink = step->shrink;
+    bool kept;
+
+    if (shrink_needs_repairs(shrink) || all_but_longest(step, 1) == 0 ||
+        shrink->report->claim.faulty == 0) {
+        return false;
+    }
+    step->cut_count = 0;
+    add_cut(step, all_but_longest(step, 1) | repairs(step) | fuzz_line(step) | ENDLESS);
+    shrink->grace_us = GRACE_US;
+    kept = try_cuts(step) == 0;
+    shrink->grace_us = 0;
+    return kept;
+}
+
 /* The cause is mostly among the longest outages, and needs no noise from the `fuzz` line.
- * Otherwise it is mostly among the last faults. Twins often need several partitions only because
- * each one is short. */
+ * Otherwise it is mostly among the last faults. */
 static void keep_likely_faults(struct step *step)
 {
     step->cut_count = 0;
-    if (!shrink_needs_repairs(step->shrink) && all_but_longest(step, 1) != 0 &&
-        step->shrink->report->claim.faulty > 0) {
-        add_cut(step, all_but_longest(step, 1) | repairs(step) | fuzz_line(step) | ENDLESS);
-    }
     for (uint32_t kept = 2; kept <= 16; kept *= 2) {
         if (kept <= 4) {
             add_cut(step, all_but_longest(step, kept) | fuzz_line(step));
@@ -381,7 +400,9 @@ void shrink_slow(struct shrink *shrink)
     shrink_main_sequence(&step);
     keep_suspects(&step);
     shrink_features(shrink);
-    keep_likely_faults(&step);
+    if (!keep_one_outage(&step)) {
+        keep_likely_faults(&step);
+    }
     remove_idle(shrink, false);
     list_units(&step);
     for (uint32_t size = step.count / 4; size > 1; size /= 2) {
