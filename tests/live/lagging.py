@@ -134,6 +134,19 @@ class Run:
     def files(self, pattern):
         return set(glob.glob(f'{self.leader.data}/version-2/{pattern}'))
 
+    def prepare_comparison(self):
+        """Leaves the lag as the only difference between the phases whose latencies are compared."""
+        # On real hosts, the learner and the links (threads of this process) would take no CPU time from the others.
+        for pid in self.learner.process.pid, os.getpid():
+            for thread in os.listdir(f'/proc/{pid}/task'):
+                with contextlib.suppress(ProcessLookupError):
+                    os.sched_setscheduler(int(thread), os.SCHED_IDLE, os.sched_param(0))
+        # Purging a log delays writes without any lag, but only begins after some snapshots.
+        began_at, logs = now(), self.files('log.*')
+        while self.options.leaders and logs <= self.files('log.*'):
+            require(now() - began_at < PATIENCE_S, 'the leader has purged no log')
+            self.wait(0.5)
+
     def fall_behind(self):
         began_at, old_files = now(), self.files('log.*') | self.files('snapshot.*')
         self.set_rate(NARROW_RATE)
@@ -187,6 +200,8 @@ class Run:
         stop, results = multiprocessing.Event(), multiprocessing.Queue()
         writer = self.background(write, self.leader.port, self.options.rate * MB, stop)
         self.background(time_writes, self.follower.port, stop, results)
+        if self.options.calm:
+            self.prepare_comparison()
         marks = [now()]
         for phase in lambda: self.wait(self.options.calm), self.fall_behind, self.catch_up:
             phase()
