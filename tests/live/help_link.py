@@ -44,7 +44,8 @@ class Link:
     def pump(self, source, sink):
         due_at = now()
         with contextlib.suppress(OSError):
-            while data := source.recv(32768):
+            # At a high rate, small pieces would cost CPU time that the servers need.
+            while data := source.recv(max(32768, int(self.rate) // 500)):
                 sink.sendall(data)
                 due_at = max(due_at, now() - 0.1) + len(data) / self.rate
                 time.sleep(max(0, due_at - now()))

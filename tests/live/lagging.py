@@ -43,20 +43,37 @@ def write(port, rate, stop):
     client.call(raw.CREATE, raw.create(b'/last'))
 
 
+def steal_ticks():
+    """How long the hypervisor has kept the CPUs of this machine from running, for example to enforce a CPU quota."""
+    with open('/proc/stat') as stat:
+        return int(stat.readline().split()[8])
+
+
 def time_writes(port, stop, results):
-    """Reports the start and the duration of small writes. It has its own process, so that the relay cannot delay it."""
-    client, times = raw.connect(port), []
+    """Reports the start, duration and steal time of small writes. It has its own process, so that the relay cannot delay it."""
+    client, times, stolen = raw.connect(port), [], steal_ticks()
     while not stop.is_set():
         began_at = now()
         client.call(raw.SET_DATA, raw.sized(b'/') + raw.sized(b'') + raw.ANY_VERSION)
-        times.append((began_at, now() - began_at))
+        took = now() - began_at
         time.sleep(0.003)
+        before, stolen = stolen, steal_ticks()  # after the sleep, because the kernel counts it at its next tick
+        times.append((began_at, took, stolen - before))
     results.put(times)
 
 
-def p99_ms(times, begin, end):
-    durations = sorted(took for at, took in times if begin <= at < end)
-    return durations[len(durations) * 99 // 100] * 1000
+def p99_ms(durations):
+    return sorted(durations)[len(durations) * 99 // 100] * 1000
+
+
+def report_latency(phase, periods, times):
+    """Returns the p99 of the writes without steal time: a pause of the whole machine is no delay by the leader."""
+    writes = [(took, stolen) for at, took, stolen in times if any(begin <= at < end for begin, end in periods)]
+    undisturbed = [took for took, stolen in writes if not stolen]
+    require(len(undisturbed) > 0.9 * len(writes), 'more than a tenth of the writes have steal time; use a quieter machine')
+    print(f'p99 of writes at the other follower {phase}: {p99_ms(undisturbed):.1f} ms for the {len(undisturbed)} without steal time, '
+          f'{p99_ms([took for took, _ in writes]):.1f} ms for all {len(writes)}')
+    return p99_ms(undisturbed)
 
 
 def memory(server, field):
@@ -137,10 +154,13 @@ class Run:
     def prepare_comparison(self):
         """Leaves the lag as the only difference between the phases whose latencies are compared."""
         # On real hosts, the learner and the links (threads of this process) would take no CPU time from the others.
+        # They share one CPU, because a machine with a CPU quota is paused when all of its CPUs are busy.
+        cpu = max(os.sched_getaffinity(0))
         for pid in self.learner.process.pid, os.getpid():
             for thread in os.listdir(f'/proc/{pid}/task'):
                 with contextlib.suppress(ProcessLookupError):
                     os.sched_setscheduler(int(thread), os.SCHED_IDLE, os.sched_param(0))
+                    os.sched_setaffinity(int(thread), {cpu})
         # Purging a log delays writes without any lag, but only begins after some snapshots.
         began_at, logs = now(), self.files('log.*')
         while self.options.leaders and logs <= self.files('log.*'):
@@ -184,6 +204,7 @@ class Run:
         while self.behind_mb() > 1:
             require(now() - began_at < PATIENCE_S + self.options.behind / 5, 'the learner does not catch up')
             self.wait(0.5)
+        print(f'caught up in {now() - began_at:.0f} s', flush=True)
 
     def check_end(self):
         with contextlib.closing(raw.connect(self.learner.port)) as client:
@@ -192,6 +213,19 @@ class Run:
         require(sum(link.answered for link in self.links) == self.connections, 'the learner had to connect again')
         require('igest' not in self.learner.log().replace('digest.enabled', '').replace('DigestAuth', ''), 'the learner has another tree')
         wait_until('the removal of the lag files', lambda: not self.files('lag.*'))
+
+    def run_rounds(self):
+        """Returns for each phase when it began and ended in each round."""
+        phases = {'without a lag': lambda: self.wait(self.options.calm),
+                  'while the learner falls behind': self.fall_behind,
+                  'while it catches up': self.catch_up}
+        periods = {name: [] for name in phases}
+        for _ in range(self.options.rounds):
+            for name, phase in phases.items():
+                began_at = now()
+                phase()
+                periods[name].append((began_at, now()))
+        return periods
 
     def run(self):
         self.start()
@@ -202,21 +236,16 @@ class Run:
         self.background(time_writes, self.follower.port, stop, results)
         if self.options.calm:
             self.prepare_comparison()
-        marks = [now()]
-        for phase in lambda: self.wait(self.options.calm), self.fall_behind, self.catch_up:
-            phase()
-            marks.append(now())
+        periods = self.run_rounds()
         stop.set()
         times = results.get(timeout=PATIENCE_S)
         writer.join(PATIENCE_S)
         self.check_end()
         grown_mb = (memory(self.leader, 'VmHWM') - idle_bytes) / MB
-        print(f'caught up in {marks[3] - marks[2]:.0f} s with all {IDLE_CLIENTS} clients; the leader grew by {grown_mb:.0f} MB')
+        print(f'the learner has kept all {IDLE_CLIENTS} clients; the leader grew by {grown_mb:.0f} MB')
         require(not self.options.leaders or grown_mb <= self.options.budget, 'the leader has exceeded its budget')
         if self.options.calm:
-            calm, lagging, catching = (p99_ms(times, *marks[i:i + 2]) for i in range(3))
-            print(f'p99 of writes at the other follower: {calm:.1f} ms before, {lagging:.1f} ms while the learner falls behind, '
-                  f'{catching:.1f} ms while it catches up')
+            calm, lagging, catching = (report_latency(phase, periods[phase], times) for phase in periods)
             require(not self.options.leaders or max(lagging, catching) <= 2 * calm, 'the latency has more than doubled')
 
 
@@ -236,6 +265,7 @@ def main():
     parser.add_argument('--budget', type=int, default=67, metavar='MB', help='terrarium.bufferBytes (default: as with 256 MiB)')
     parser.add_argument('--rate', type=int, default=25, metavar='MB', help='of writes per second')
     parser.add_argument('--calm', type=int, default=0, metavar='SECONDS', help='measure the latency for so long first, and compare it')
+    parser.add_argument('--rounds', type=int, default=1, help='repeat all phases, and compare the latencies of all rounds together')
     options = parser.parse_args()
     options.learner = getattr(options, 'learner', options.leaders)
     with contextlib.ExitStack() as stack:
