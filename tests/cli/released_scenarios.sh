@@ -88,6 +88,7 @@ case $release in
 0.3) check_release a9c89745 e2e69bf3 ;;
 0.4) check_release e2e69bf3 9b56c942 ;;
 0.5) check_release 9b56c942 d97d4cfa ;;
-0.6) check_release d97d4cfa ;;
+0.6) check_release d97d4cfa 31ca6d44 ;;
+0.7) check_release 31ca6d44 ;;
 *) fail 'unknown release' ;;
 esac

@@ -15,7 +15,7 @@ terrarium_test(worlds.libraft_bug simulation 10 COMMAND tests/scenarios/libraft_
 terrarium_test(worlds.coverage coverage 100 COMMAND tools/fuzz_coverage --check)
 
 # --- scenarios and mutants ---
-foreach(release 0.1 0.2 0.3 0.4 0.5 0.6)
+foreach(release 0.1 0.2 0.3 0.4 0.5 0.6 0.7)
   terrarium_test(scenarios.released.${release} simulation 20 COMMAND tests/cli/released_scenarios.sh build/terrarium ${release})
   terrarium_test(scenarios.released.${release}.long seeds 150 COMMAND ${long} tests/cli/released_scenarios.sh build/terrarium ${release})
 endforeach()
@@ -131,8 +131,8 @@ programs_test(dense simulation 30 dense.py)
 programs_test(aimed simulation 15 aimed.py)
 programs_test(actions simulation 15 actions.py named spared_host input_of_servers membership uncertain_removal checks_of_a_service
               upgrades mistakes random_worlds)
-programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.release.d97d4cfa)
-programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LONG NEEDS build.release.d97d4cfa)
+programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.release.31ca6d44)
+programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LONG NEEDS build.release.31ca6d44)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
 programs_test(explained simulation 10 explained.py)
@@ -148,7 +148,8 @@ programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_
 programs_test(shrinking.interrupt programs 15 shrinking.py interrupted)
 program_test(cli.closing simulation 3 - COMMAND ${python} tests/cli/closing.py ${program})
 programs_test(regressions.fixed programs 60 regressions.py fixed_program)
-programs_test(regressions.old programs 100 regressions.py old_runs old_findings NEEDS build.release.9b56c942 build.release.d97d4cfa)
+programs_test(regressions.old programs 100 regressions.py old_runs old_findings
+              NEEDS build.release.9b56c942 build.release.d97d4cfa build.release.31ca6d44)
 programs_test(twins simulation 15 faulty_nodes.py addresses files initialised honest_nodes maelstrom worlds)
 programs_test(locking simulation 25 locking.py)
 programs_test(cometbft programs 1300 faulty_nodes.py cometbft fork)
