@@ -89,6 +89,9 @@
     X(AWAY_HTTP, "turned_away_http")                                  \
     X(AWAY_NO_CLIENT, "turned_away_other_protocol")                   \
     X(AWAY_LOGIN, "turned_away_sasl_login")                           \
+    X(AWAY_READ_OPS, "turned_away_multi_read_ops")                    \
+    X(AWAY_READ_BYTES, "turned_away_multi_read_bytes")                \
+    X(AWAY_READ_MEMORY, "turned_away_multi_read_memory")              \
     /* connections_login.c */                                         \
     X(SASL_LOGINS, "sasl_logins")                                     \
     /* connections_keep.c */                                          \

@@ -144,6 +144,9 @@ enum turned_away {
     AWAY_HTTP,        /* HTTP on the client port; the first four bytes */
     AWAY_NO_CLIENT,   /* another protocol (detail: its input); the first four bytes */
     AWAY_LOGIN,       /* its SASL login failed (detail: why); enum sasl_failure */
+    AWAY_READ_OPS,    /* only a multiRead fails, for multiRead.maxOps; its operations */
+    AWAY_READ_BYTES,  /* the same for multiRead.maxResponseBytes; the bytes of its values */
+    AWAY_READ_MEMORY, /* the same for the memory budget */
     AWAY_COUNT
 };
 /* What a client's connection waits for. */

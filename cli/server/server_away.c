@@ -68,7 +68,26 @@ static const struct away_line away_lines[AWAY_COUNT] = {
                         NUMBER_NONE, "",
                         ": check which other program is configured to use this port"},
     [AWAY_LOGIN] = {"WARN", "", NUMBER_NONE, "", ""},
+    [AWAY_READ_OPS] =
+        {"WARN", "it has ", NUMBER_WHOLE, " operations",
+         ", which is more than multiRead.maxOps: read in smaller batches, or raise that limit"},
+    [AWAY_READ_BYTES] = {"WARN", "it would return ", NUMBER_WHOLE, " bytes",
+                         ", which is more than multiRead.maxResponseBytes: read in smaller "
+                         "batches, or raise that limit"},
+    [AWAY_READ_MEMORY] =
+        {"WARN", "it would return ", NUMBER_WHOLE, " bytes",
+         ", which is more than a quarter of terrarium.bufferBytes, half of "
+         "terrarium.sendLimitBytes or 1 GiB: read in smaller batches, or raise those settings"},
 };
+
+/* The part that was rejected, if the client itself may stay. */
+static const char *away_subject(uint64_t why)
+{
+    if (why == AWAY_READ_OPS || why == AWAY_READ_BYTES || why == AWAY_READ_MEMORY) {
+        return "a multiRead of ";
+    }
+    return why == AWAY_LOGIN ? "the SASL login of " : "";
+}
 
 const char *server_away_text(const struct effect *trace, char *room, size_t size)
 {
@@ -92,8 +111,8 @@ const char *server_away_text(const struct effect *trace, char *room, size_t size
         snprintf(suppressed, sizeof suppressed, " (%" PRIu64 " more since the last such line)",
                  trace->c);
     }
-    snprintf(room, size, "rejected %sclient %.*s: %s%s%s%.*s%s%s",
-             trace->a == AWAY_LOGIN ? "the SASL login of " : "", host, who, line->before, number,
-             line->after, word, blank == NULL ? "" : blank + 1, line->advice, suppressed);
+    snprintf(room, size, "rejected %sclient %.*s: %s%s%s%.*s%s%s", away_subject(trace->a), host,
+             who, line->before, number, line->after, word, blank == NULL ? "" : blank + 1,
+             line->advice, suppressed);
     return line->level;
 }

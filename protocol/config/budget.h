@@ -15,6 +15,9 @@
 #define BUDGET_SET_LEAST INT64_C(1000000)    /* less would disconnect ordinary clients */
 #define BUDGET_UNTOLD    (INT64_C(64) << 20) /* default when the memory size is unknown */
 
+#define BUDGET_MULTI_READ_FRAMES 8 /* any budget has room for this many times jute.maxbuffer */
+#define BUDGET_MULTI_READ_LEAST  (INT64_C(8) << 20)
+
 /* 1/`part` of the budget, but always enough for `frames` requests of the maximum size. */
 static inline uint64_t budget_part(const struct config *config, uint32_t part, uint32_t frames)
 {
@@ -57,6 +60,19 @@ static inline uint64_t budget_waiting(const struct config *config, uint32_t memb
 static inline uint64_t budget_unread(const struct config *config)
 {
     return config->unread_bytes != 0 ? (uint64_t)config->unread_bytes : budget_part(config, 1, 2);
+}
+
+/* The values in the reply to one multiRead. The reply is copied on its way to the socket, must not
+ * get its connection closed by terrarium.sendLimitBytes, and must fit into a frame. */
+static inline uint64_t budget_multi_read(const struct config *config)
+{
+    int64_t frames = BUDGET_MULTI_READ_FRAMES * config->frame_max;
+    int64_t bytes = config->buffer_bytes / 4;
+
+    bytes = bytes < config->send_limit_bytes / 2 ? bytes : config->send_limit_bytes / 2;
+    bytes = bytes > frames ? bytes : frames;
+    bytes = bytes > BUDGET_MULTI_READ_LEAST ? bytes : BUDGET_MULTI_READ_LEAST;
+    return (uint64_t)(bytes < BUDGET_MOST ? bytes : BUDGET_MOST);
 }
 
 /* The last resort: everything that the server holds for clients. Above it, the connections with the

@@ -200,6 +200,8 @@ static enum err config_take_special(struct config_parser *parser, struct span ke
 
     *taken = true;
     config->has_metrics_port = config->has_metrics_port || span_is(key, "metricsProvider.httpPort");
+    config->has_multi_read_bytes =
+        config->has_multi_read_bytes || span_is(key, "multiRead.maxResponseBytes");
     if (span_is(key, "peerType")) {
         if (config_is_word(value, "observer")) {
             config->peer_type = MEMBER_OBSERVER;

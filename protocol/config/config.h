@@ -65,7 +65,9 @@
     X(purge_hours, "autopurge.purgeInterval", 0, -1, INT32_MAX)   /* resolved: purge_ms */        \
     /* requests */                                                                                \
     X(frame_max, "jute.maxbuffer", 1048575, 1024, INT32_MAX)                                      \
-    X(frame_extra, "jute.maxbuffer.extrasize", -1, -1, INT32_MAX) /* resolved: frame_max */       \
+    X(frame_extra, "jute.maxbuffer.extrasize", -1, -1, INT32_MAX)  /* resolved: frame_max */      \
+    X(multi_read_ops, "multiRead.maxOps", 0, INT64_MIN, INT64_MAX) /* <= 0: no limit */           \
+    X(multi_read_bytes, "multiRead.maxResponseBytes", 67108864, INT64_MIN, INT64_MAX)             \
     X(throttle_requests, "request_throttle_max_requests", 0, 0, INT32_MAX)                        \
     X(throttle_stall_ms, "request_throttle_stall_time", 100, 0, INT32_MAX)                        \
     X(throttled_op_wait_ms, "throttled_op_wait_time", 0, 0, INT32_MAX)                            \
@@ -330,6 +332,7 @@ struct config {
     enum member_role peer_type;   /* as written; this server's own server line overrides it */
     bool has_peer_type;
     bool has_metrics_port;        /* metricsProvider.httpPort is written */
+    bool has_multi_read_bytes;    /* multiRead.maxResponseBytes is written */
     bool has_membership;          /* the file has server lines */
     bool standalone;              /* server lines, if any, are not used */
     int64_t own_id;               /* -1 until known */

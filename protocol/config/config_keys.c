@@ -16,21 +16,20 @@ static const char *const config_used[] = {
 
 /* Why a key that Apache knows changes nothing here; X(NAME, "text").
  * docs/reference/configuration.md lists the keys by these reasons. */
-#define CONFIG_IDLE_MAP(X)                                                                      \
-    X(JAVA, "it tunes the threads, queues, caches or classes of Apache's Java server")          \
-    X(RATE, "only maxCnxns and maxClientCnxns limit new connections")                           \
-    X(COMMIT, "transactions that arrive during an fsync are always written with the next one")  \
-    X(TICKET, "tickets are renewed at half of their lifetime")                                  \
-    X(REQUIRE,                                                                                  \
-      "it enforces nothing, as in Apache ZooKeeper; only sessionRequireClientSASLAuth and "     \
-      "enforce.auth.enabled require a login")                                                   \
-    X(MULTI_READ, "a multiRead is limited only by its reply: 8 MiB, or 8 times jute.maxbuffer") \
-    X(LOOKUP, "the server makes no reverse DNS lookups to verify a certificate")                \
-    X(DELAY, "TCP_NODELAY is always set")                                                       \
-    X(STALE, "the server never executes queued requests of a closed connection")                \
-    X(FORWARDED, "the server always takes a client's address from its connection")              \
-    X(CLIENT, "it is a client setting, which servers do not read")                              \
-    X(ORACLE, "quorum oracles are not supported, so one server out of two is never a quorum")   \
+#define CONFIG_IDLE_MAP(X)                                                                     \
+    X(JAVA, "it tunes the threads, queues, caches or classes of Apache's Java server")         \
+    X(RATE, "only maxCnxns and maxClientCnxns limit new connections")                          \
+    X(COMMIT, "transactions that arrive during an fsync are always written with the next one") \
+    X(TICKET, "tickets are renewed at half of their lifetime")                                 \
+    X(REQUIRE,                                                                                 \
+      "it enforces nothing, as in Apache ZooKeeper; only sessionRequireClientSASLAuth and "    \
+      "enforce.auth.enabled require a login")                                                  \
+    X(LOOKUP, "the server makes no reverse DNS lookups to verify a certificate")               \
+    X(DELAY, "TCP_NODELAY is always set")                                                      \
+    X(STALE, "the server never executes queued requests of a closed connection")               \
+    X(FORWARDED, "the server always takes a client's address from its connection")             \
+    X(CLIENT, "it is a client setting, which servers do not read")                             \
+    X(ORACLE, "quorum oracles are not supported, so one server out of two is never a quorum")  \
     X(BYTES, "terrarium.bufferBytes limits the proposals in flight")
 
 enum config_idle_why {
@@ -98,8 +97,6 @@ static const struct config_idle config_idle[] = {
     {"metricsProvider.maxQueueSize", IDLE_JAVA},
     {"metricsProvider.numWorkerThreads", IDLE_JAVA},
     {"metricsProvider.workerShutdownTimeoutMs", IDLE_JAVA},
-    {"multiRead.maxOps", IDLE_MULTI_READ},
-    {"multiRead.maxResponseBytes", IDLE_MULTI_READ},
     {"netty.advancedFlowControl.enabled", IDLE_JAVA},
     {"netty.server.earlyDropSecureConnectionHandshakes", IDLE_JAVA},
     {"nio.directBufferBytes", IDLE_JAVA},

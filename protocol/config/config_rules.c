@@ -42,6 +42,10 @@ void config_resolve(struct config *config)
     if (config->frame_extra < 1024) {
         config->frame_extra = 1024;
     }
+    if (!config->has_multi_read_bytes &&
+        config->multi_read_bytes < BUDGET_MULTI_READ_FRAMES * config->frame_max) {
+        config->multi_read_bytes = BUDGET_MULTI_READ_FRAMES * config->frame_max;
+    }
     if (config->write_queue_poll_ms == -1) {
         config->write_queue_poll_ms = config->flush_delay_ms / 3;
     }

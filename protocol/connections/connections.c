@@ -24,6 +24,7 @@ struct connections_options connections_options_default(uint32_t tick_ms)
         .large_total_bytes = 100u << 20,
         .locals_max = 1000000,
         .step_work = 16384,
+        .multi_read_memory = BUDGET_MULTI_READ_LEAST,
     };
 }
 
@@ -74,6 +75,10 @@ struct connections_options connections_options_of(const struct config *config)
     options.enforce_leases = config->confirm_heartbeats;
     options.strict_leases = config->strict_leases;
     options.step_work = (uint64_t)config->step_work;
+    options.multi_read_ops = config->multi_read_ops > 0 ? (uint64_t)config->multi_read_ops : 0;
+    options.multi_read_bytes =
+        config->multi_read_bytes > 0 ? (uint64_t)config->multi_read_bytes : 0;
+    options.multi_read_memory = budget_multi_read(config);
     options.local_upgrade = config->local_sessions_upgrade;
     options.eager_acl = config->eager_acl && !config->standalone; /* standalone: no gain */
     options.enforce_auth = config->enforce_auth || config->require_client_sasl;

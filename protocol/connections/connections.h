@@ -90,6 +90,9 @@ struct connections_options {
     uint64_t watches_max;         /* terrarium.maxWatches; 0: no limit */
     uint64_t locals_max;          /* sessions that only this server knows */
     uint64_t step_work;           /* terrarium.stepWork */
+    uint64_t multi_read_ops;      /* multiRead.maxOps; 0: no limit */
+    uint64_t multi_read_bytes;    /* multiRead.maxResponseBytes; 0: no limit */
+    uint64_t multi_read_memory;   /* the same limit from the memory budget (budget.h) */
     bool enforce_leases;          /* terrarium.confirmHeartbeats */
     bool strict_leases;           /* terrarium.strictLeases */
     bool local_upgrade;           /* localSessionsUpgradingEnabled */

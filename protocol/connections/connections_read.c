@@ -1,13 +1,11 @@
 /* connections_read.c - evaluates one read, within the limits of memory and of work in a step. */
 #include "protocol/connections/connections_internal.h"
 
-#define MULTI_READ_FRAMES 8u /* a multiRead may return this many times jute.maxbuffer */
+#define READ_RESULT_BYTES UINT64_C(81) /* a result of a multiRead without its value */
 
 static struct reply_context read_context(const struct connections *connections,
                                          const struct connection *connection)
 {
-    uint64_t frame_max = connections->options.frame_max;
-
     return (struct reply_context){.tree = connections->role.tree,
                                   .watches = connections->watches,
                                   .watches_max = connections->options.watches_max,
@@ -18,10 +16,7 @@ static struct reply_context read_context(const struct connections *connections,
                                   .metrics = connections->options.metrics,
                                   .compat_38 = connections->options.compat_38,
                                   .large_bytes = connections_large_bytes(connections),
-                                  .names_max = connections->options.step_work / WORK_NAME,
-                                  .multi_read_max =
-                                      MULTI_READ_FRAMES *
-                                      (frame_max > WIRE_MAX_BUFFER ? frame_max : WIRE_MAX_BUFFER)};
+                                  .names_max = connections->options.step_work / WORK_NAME};
 }
 
 /* Decide about a large value. Returns false if the read must wait. Otherwise *value is the value to
@@ -69,6 +64,40 @@ static bool read_waits(struct connections *connections, struct connection *conne
            conn_must_wait(connections, connection, fx);
 }
 
+/* A multiRead shows one state of the tree, so it cannot be split, and it can name a large node
+ * thousands of times. Returns the code with which it is refused, or makes room for its reply.
+ * Source: Apache 3.10 FinalRequestProcessor, for the two keys. */
+static int32_t read_admit_multi(struct connections *connections, struct connection *connection,
+                                struct span record, struct fx *fx)
+{
+    const struct connections_options *options = &connections->options;
+    struct reply_context context = read_context(connections, connection);
+    struct wire_request request;
+    uint64_t bytes;
+
+    if (wire_request_decode(OP_MULTI_READ, record, &request) != ERR_OK) {
+        return ZK_OK; /* reply_read answers it */
+    }
+    if (options->multi_read_ops != 0 && request.multi.count > options->multi_read_ops) {
+        conn_turn_away(connections, connection, AWAY_READ_OPS, request.multi.count, wire_empty(),
+                       fx);
+        return ZK_BADARGUMENTS;
+    }
+    bytes = reply_multi_read_bytes(&context, request.multi);
+    if (options->multi_read_bytes != 0 && bytes > options->multi_read_bytes) {
+        conn_turn_away(connections, connection, AWAY_READ_BYTES, bytes, wire_empty(), fx);
+        return ZK_BADARGUMENTS;
+    }
+    if (bytes > options->multi_read_memory) {
+        conn_turn_away(connections, connection, AWAY_READ_MEMORY, bytes, wire_empty(), fx);
+        return ZK_MARSHALLINGERROR;
+    }
+    /* A buffer that grows in steps would copy a large reply once more. */
+    (void)bytes_reserve(fx_out(fx),
+                        (size_t)(bytes + (request.multi.count + 1u) * READ_RESULT_BYTES));
+    return ZK_OK;
+}
+
 bool conn_try_read(struct connections *connections, struct connection *connection,
                    struct conn_item *item, struct span record, struct fx *fx)
 {
@@ -88,8 +117,13 @@ bool conn_try_read(struct connections *connections, struct connection *connectio
     if (may_wait) {
         context.paths_max = (uint32_t)connections_work_slice(connections, WORK_WATCH);
     }
+    code = type == OP_MULTI_READ ? read_admit_multi(connections, connection, record, fx) : ZK_OK;
     out = fx_out(fx);
-    code = reply_read(&context, &item->header, record, out);
+    if (code == ZK_OK) {
+        code = reply_read(&context, &item->header, record, out);
+    } else {
+        reply_header(out, item->header.xid, context.zxid, code);
+    }
     if (code == REPLY_IS_LARGE) {
         if (!read_admit(connections, connection, &context.value, &value, fx)) {
             return false;

@@ -174,8 +174,23 @@ void conn_unread_drained(struct connections *connections, struct connection *con
 
 /* ---- large responses ---- */
 
+/* Each of its operations may return the data of a write that is ahead of it. */
+static uint64_t unread_multi_size(const struct connections *connections,
+                                  const struct connection *connection, struct wire_multi ops)
+{
+    const struct reply_context context = {.tree = connections->role.tree,
+                                          .who = &connection->auth.who};
+    uint64_t bytes = reply_multi_read_bytes(&context, ops);
+
+    if (connection->queue.sent_writes + connection->queue.held_writes > 0) {
+        bytes += (uint64_t)ops.count * connection->queue.largest_write_bytes;
+    }
+    return bytes;
+}
+
 /* Estimate the size of a read's response, and the work for it. */
-static uint64_t unread_size(const struct connections *connections, int32_t type, struct span record,
+static uint64_t unread_size(const struct connections *connections,
+                            const struct connection *connection, int32_t type, struct span record,
                             uint64_t *work)
 {
     const struct node *node;
@@ -196,6 +211,11 @@ static uint64_t unread_size(const struct connections *connections, int32_t type,
         *work = record.len / UNREAD_PATH_BYTES * WORK_WATCH;
         return 0;
     case OP_MULTI_READ:
+        if (wire_request_decode(type, record, &op) == ERR_OK &&
+            unread_multi_size(connections, connection, op.multi) > UNREAD_UNKNOWN_BYTES) {
+            *work = UINT64_MAX; /* later writes wait, so that it can wait for memory and its turn */
+        }
+        return UNREAD_UNKNOWN_BYTES;
     case OP_GET_EPHEMERALS:
         return UNREAD_UNKNOWN_BYTES;
     default:
@@ -208,7 +228,7 @@ void conn_estimate_response(const struct connections *connections,
                             struct span record)
 {
     uint64_t work = 0;
-    uint64_t len = unread_size(connections, item->header.type, record, &work);
+    uint64_t len = unread_size(connections, connection, item->header.type, record, &work);
 
     /* Later writes also wait if the reads before them add up to more than a step. */
     item->is_long =

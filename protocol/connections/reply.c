@@ -296,27 +296,19 @@ static void reply_result(struct reply_context *context, struct wire_request *op,
     }
 }
 
-#define MULTI_READ_NAME_BYTES 64u /* a name takes as long as copying far more than its bytes */
-
-/* A multiRead shows one state of the tree, so it cannot be split. One request can name a large node
- * many thousands of times, so its size is limited. */
-static bool reply_multi_read_fits(const struct reply_context *context, struct wire_multi cursor)
+uint64_t reply_multi_read_bytes(const struct reply_context *context, struct wire_multi ops)
 {
     struct wire_request op;
     uint64_t bytes = 0;
 
-    while (context->multi_read_max != 0 && wire_multi_next(&cursor, &op)) {
+    while (wire_multi_next(&ops, &op)) {
         const struct node *node;
 
         if (reply_find(context, op.path, &node) == ZK_OK) {
-            struct reply_value value = reply_value_of(node, &op);
-            uint64_t least =
-                value.names ? (uint64_t)node_child_count(node) * MULTI_READ_NAME_BYTES : 0;
-
-            bytes += value.len > least ? value.len : least;
+            bytes += reply_value_of(node, &op).len;
         }
     }
-    return bytes <= context->multi_read_max;
+    return bytes;
 }
 
 static int32_t reply_multi_read(struct reply_context *context, const struct wire_request *request,
@@ -325,9 +317,6 @@ static int32_t reply_multi_read(struct reply_context *context, const struct wire
     struct wire_multi cursor = request->multi;
     struct wire_request op;
 
-    if (!reply_multi_read_fits(context, cursor)) {
-        return ZK_MARSHALLINGERROR;
-    }
     context->large = REPLY_COPY;
     while (wire_multi_next(&cursor, &op)) {
         context->work += WORK_WATCH;

@@ -59,8 +59,7 @@ struct reply_context {
     bool compat_38;
     enum reply_large large;
     uint64_t large_bytes, names_max;
-    uint32_t paths_max;      /* of a setWatches in one call; 0: no limit */
-    uint64_t multi_read_max; /* bytes of a multiRead's reply, see reply_multi_read; 0: no limit */
+    uint32_t paths_max; /* of a setWatches in one call; 0: no limit */
 
     /* reply_read sets these. */
     uint32_t paths_done;      /* of a setWatches; the next call continues there */
@@ -80,6 +79,8 @@ int32_t reply_read(struct reply_context *context, const struct wire_request_head
 
 /* The value that a getData or getChildren of `node` returns. */
 struct reply_value reply_value_of(const struct node *node, const struct wire_request *op);
+/* The size of the values that a multiRead returns, without the headers and stats of its results. */
+uint64_t reply_multi_read_bytes(const struct reply_context *context, struct wire_multi ops);
 /* Append a value as a reply has it. */
 void reply_put_value(const struct reply_value *value, struct bytes *out);
 

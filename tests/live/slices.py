@@ -44,7 +44,7 @@ def answers(step_work):
             client.call(raw.SET_WATCHES, raw.set_watches(paths))
         with socket.create_connection(('127.0.0.1', port)) as abandoned:
             abandoned.sendall(b'wchp')
-        clients[0].call(raw.MULTI_READ, raw.multi(raw.GET_DATA, [raw.sized(b'/n0') + b'\0'] * 9), code=-5)
+        clients[0].call(raw.MULTI_READ, raw.multi(raw.GET_DATA, [raw.sized(b'/n0') + b'\0'] * 68), code=-8)
         clients[0].call(raw.MULTI_READ, raw.multi(raw.GET_DATA, [raw.sized(b'/n0') + b'\0'] * 8))
         clients[0].send(raw.GET_CHILDREN, raw.sized(b'/') + b'\0')
         found = {'children': clients[0].frame()[16:],
