@@ -1,6 +1,7 @@
 #include "base/step.h"
 
 #include "base/ensure.h"
+#include "base/splice.h"
 
 #define FX_ROOM_FIRST  16u
 #define FX_ROOM_MAX    (1u << 24)
@@ -13,7 +14,7 @@
 struct fx_chunk {
     struct fx_chunk *next;
     size_t room; /* of `at` */
-    uint8_t at[];
+    uint8_t *at; /* allocated apart, so that fx_take_out can exchange it */
 };
 
 void fx_init(struct fx *fx, struct mem *mem)
@@ -24,7 +25,8 @@ void fx_init(struct fx *fx, struct mem *mem)
 
 static void fx_free_chunk(struct fx *fx, struct fx_chunk *chunk)
 {
-    mem_put(fx->mem, chunk, sizeof(*chunk) + chunk->room);
+    mem_put(fx->mem, chunk->at, chunk->room);
+    mem_put(fx->mem, chunk, sizeof(*chunk));
 }
 
 /* After a step that copied much, free large chunks, and keep the rest only up to a total size. */
@@ -104,8 +106,13 @@ static bool fx_next_chunk(struct fx *fx, size_t len)
         if (room < len) {
             room = len;
         }
-        chunk = mem_get(fx->mem, sizeof(*chunk) + room);
+        chunk = mem_get(fx->mem, sizeof(*chunk));
         if (chunk == NULL) {
+            return false;
+        }
+        chunk->at = mem_get(fx->mem, room);
+        if (chunk->at == NULL) {
+            mem_put(fx->mem, chunk, sizeof(*chunk));
             return false;
         }
         chunk->next = *link;
@@ -128,23 +135,25 @@ static uint8_t *fx_make_room(struct fx *fx, size_t len)
     return fx->chunk->at;
 }
 
+static inline __attribute__((always_inline)) uint8_t *fx_room(struct fx *fx, size_t len)
+{
+    if (__builtin_expect(fx->chunk != NULL && len <= fx->chunk->room - fx->chunk_len, 1)) {
+        uint8_t *at = fx->chunk->at + fx->chunk_len;
+
+        fx->chunk_len += len;
+        return at;
+    }
+    return fx_make_room(fx, len);
+}
+
 /* Inlined into every emitter, like fx_store: passing a 64-byte struct by value costs more than the
  * work itself. */
 static inline __attribute__((always_inline)) struct span fx_keep(struct fx *fx, struct span span)
 {
-    uint8_t *at;
+    uint8_t *at = span.len == 0 ? NULL : fx_room(fx, span.len);
 
-    if (span.len == 0) {
+    if (at == NULL) {
         return span_make(NULL, 0);
-    }
-    if (__builtin_expect(fx->chunk != NULL && span.len <= fx->chunk->room - fx->chunk_len, 1)) {
-        at = fx->chunk->at + fx->chunk_len;
-        fx->chunk_len += span.len;
-    } else {
-        at = fx_make_room(fx, span.len);
-        if (at == NULL) {
-            return span_make(NULL, 0);
-        }
     }
     memcpy(at, span.at, span.len);
     return span_make(at, span.len);
@@ -153,6 +162,39 @@ static inline __attribute__((always_inline)) struct span fx_keep(struct fx *fx, 
 struct span fx_copy(struct fx *fx, struct span span)
 {
     return fx_keep(fx, span);
+}
+
+struct span fx_take_out(struct fx *fx, struct span span)
+{
+    struct bytes full;
+
+    /* A buffer that is mostly empty would hold more memory than the budgets count. */
+    if (span.len < SPLICE_LEAST_BYTES || span.at != fx->out.at || span.len < fx->out.room / 3) {
+        return fx_keep(fx, span);
+    }
+    full = fx->out;
+    if (!fx_next_chunk(fx, span.len < FX_CHUNK_KEEP ? span.len : FX_CHUNK_FIRST)) {
+        fx->failed = true;
+        return span_make(NULL, 0);
+    }
+    fx->out.at = fx->chunk->at;
+    fx->out.room = fx->chunk->room;
+    fx->out.len = 0;
+    fx->chunk->at = full.at;
+    fx->chunk->room = full.room;
+    fx->chunk_len = full.len;
+    return span;
+}
+
+static struct span fx_copy_spliced(struct fx *fx, const struct spliced *message)
+{
+    size_t len = spliced_len(message);
+    struct bytes copy = {.at = len == 0 ? NULL : fx_room(fx, len), .room = len};
+
+    if (copy.at != NULL) {
+        spliced_put(message, 0, &copy);
+    }
+    return bytes_span(&copy);
 }
 
 static bool fx_widen(struct fx *fx)
@@ -204,6 +246,24 @@ static inline __attribute__((always_inline)) void fx_store(struct fx *fx, struct
 void fx_emit(struct fx *fx, struct effect effect)
 {
     fx_store(fx, effect);
+}
+
+void fx_emit_spliced(struct fx *fx, struct effect effect, const struct spliced *message)
+{
+    ENSURE(effect.kind == FX_SEND || (effect.kind == FX_APPEND && effect.tag != 0));
+    if (fx->failed) {
+        return; /* `own` may be a copy that has failed */
+    }
+    if (message->count == 0 || !fx->gathers) {
+        effect.bytes = message->count == 0 ? message->own : fx_copy_spliced(fx, message);
+        fx_store(fx, effect);
+        return;
+    }
+    for (uint32_t i = 0; i < spliced_part_count(message); i++) {
+        effect.bytes = spliced_part(message, i);
+        fx_store(fx, effect);
+        effect.offset += effect.kind == FX_APPEND ? effect.bytes.len : 0;
+    }
 }
 
 void fx_wake(struct fx *fx, uint64_t at_us)

@@ -198,6 +198,7 @@ struct fx {
     size_t chunk_len;        /* bytes used in it */
     bool failed;             /* the driver ran out of memory: it stops the process */
     bool unchecked; /* set by a driver that only logs trace events, so they need no costly detail */
+    bool gathers;   /* set by a driver that accepts one send or append as several effects */
 };
 
 struct digest; /* base/digest.h */

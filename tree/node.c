@@ -1,6 +1,7 @@
 #include "tree/node.h"
 
 #include "base/ensure.h"
+#include "base/prefetch.h"
 #include "tree/path.h"
 #include "tree/state.h"
 
@@ -226,7 +227,7 @@ void node_set_data(struct mem *mem, struct node *node, struct txn_data data, uin
     }
     ENSURE(into != NULL);
     if (data.span.len > 0) {
-        memmove(into, data.span.at, data.span.len);
+        prefetch_copy(into, data.span.at, data.span.len);
     }
     if (into != area) {
         memcpy(area, &into, sizeof(into));

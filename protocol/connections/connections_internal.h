@@ -398,7 +398,8 @@ void conn_evict_if_frozen(struct connections *connections, struct connection *co
 void connections_enforce_memory_limit(struct connections *connections, struct fx *fx);
 
 /* ---- connections_output.c ---- */
-/* Send a frame (copied), or hold it. This closes the connection if too much is held. */
+/* Send a frame (copied), or hold it. This closes the connection if too much is held.
+ * If the frame is the content of fx_out, that buffer may be empty afterwards. */
 void conn_send(struct connections *connections, struct connection *connection, struct span frame,
                struct fx *fx);
 /* conn_send for the response to the request `item`. */

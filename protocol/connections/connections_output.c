@@ -1,6 +1,7 @@
 /* connections_output.c - sends responses and watch events. They are held while the connection is
  * paused, has no lease, or is kept through a failover. */
 #include "base/ensure.h"
+#include "base/splice.h"
 #include "protocol/connections/connections_internal.h"
 
 static void conn_append_held(struct connections *connections, struct connection *connection,
@@ -46,7 +47,7 @@ void conn_send(struct connections *connections, struct connection *connection, s
     ENSURE(connection->phase != CONN_DEAD);
     conn_stats_sent(connections, connection);
     if (!conn_hold(connections, connection, frame, fx)) {
-        conn_send_now(connections, connection, fx_copy(fx, frame), fx);
+        conn_send_now(connections, connection, fx_take_out(fx, frame), fx);
     }
 }
 

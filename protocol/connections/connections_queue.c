@@ -1,6 +1,7 @@
 /* connections_queue.c - stores the unanswered requests of each connection, and counts their bytes
  * against the budgets. connections_order.c decides when a request is submitted or answered. */
 #include "base/ensure.h"
+#include "base/prefetch.h"
 #include "protocol/connections/connections_internal.h"
 
 void conn_queue_init(struct connections *connections, struct connection *connection)
@@ -89,7 +90,7 @@ static enum err queue_copy(struct connections *connections, struct conn_queue *q
     if (item->bytes == NULL) {
         return ERR_MEMORY;
     }
-    memcpy(item->bytes, bytes.at, bytes.len);
+    prefetch_copy(item->bytes, bytes.at, bytes.len);
     item->len = (uint32_t)bytes.len;
     if (!item->for_resend) {
         queue->copied_bytes += bytes.len;

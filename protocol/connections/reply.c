@@ -1,6 +1,7 @@
 #include "protocol/connections/reply.h"
 
 #include "base/ensure.h"
+#include "base/prefetch.h"
 #include "protocol/namespaces.h"
 #include "protocol/request/session.h"
 #include "tree/path.h"
@@ -96,7 +97,10 @@ static int32_t reply_exists(const struct reply_context *context, const struct wi
 void reply_put_value(const struct reply_value *value, struct bytes *out)
 {
     if (!value->names) {
-        bytes_raw(out, node_data(value->node).at, value->len);
+        if (value->len > 0 && bytes_reserve(out, value->len)) {
+            prefetch_copy(out->at + out->len, node_data(value->node).at, value->len);
+            out->len += value->len;
+        }
         return;
     }
     for (const struct node *child = node_first_child(value->node); child != NULL;
@@ -142,6 +146,7 @@ static int32_t reply_get(struct reply_context *context, const struct wire_reques
     if (large) {
         context->omitted_at = out->len;
     } else {
+        (void)bytes_reserve(out, value.len + STAT_BYTES); /* growing later would copy the value */
         reply_put_value(&value, out);
         context->work += count * WORK_NAME;
     }
