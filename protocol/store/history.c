@@ -3,17 +3,19 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "base/prefetch.h"
+#include "base/splice.h"
 #include "tree/txn.h"
 
 #define BLOCK_BYTES_MAX 65536u
 #define BLOCK_PARTS     8u /* a block is at most this part of the history, so little is wasted */
 #define TRIM_AHEAD      8u /* old txns have left the caches, so history_trim fetches them early */
 
-/* Txns come and go in order, and are walked in order. So they lie side by side in blocks. */
+/* Txns come and go in order, and are walked in order. So they lie side by side in blocks. A txn
+ * that can be borrowed has a block of its own. */
 struct history_block {
     struct history_block *next_dead;
     size_t len, room;
-    uint64_t count; /* of its txns that are in the history */
+    uint64_t count; /* of its txns that are in the history, and of loans */
     uint8_t at[];
 };
 
@@ -66,14 +68,9 @@ void history_drop(struct history *history)
     ring_drop(&history->ring);
 }
 
-/* Remove it from the history; it stays readable until the next step begins. */
-static void history_retire(struct history *history, struct history_txn *txn)
+static void history_release(struct history *history, struct history_block *block)
 {
-    struct history_block *block = txn->block;
-
-    ENSURE(history->bytes >= txn->bytes.len);
     ENSURE(block->count > 0);
-    history->bytes -= txn->bytes.len;
     if (--block->count == 0) {
         block->next_dead = history->dead;
         history->dead = block;
@@ -81,25 +78,34 @@ static void history_retire(struct history *history, struct history_txn *txn)
     }
 }
 
+/* Remove it from the history; it stays readable until the next step begins. */
+static void history_retire(struct history *history, struct history_txn *txn)
+{
+    ENSURE(history->bytes >= txn->bytes.len);
+    history->bytes -= txn->bytes.len;
+    history_release(history, txn->block);
+}
+
 /* Memory for a txn of `len` bytes; NULL if there is none. */
 static struct history_txn *history_allocate(struct history *history, size_t len)
 {
     const size_t align = _Alignof(struct history_txn);
     size_t size = (sizeof(struct history_txn) + len + align - 1) / align * align;
-    struct history_block *block = history->filling;
+    bool alone = len >= SPLICE_LEAST_BYTES;
+    struct history_block *block = alone ? NULL : history->filling;
     struct history_txn *txn;
 
     if (block == NULL || block->room - block->len < size) {
         uint64_t part = history->bytes / BLOCK_PARTS;
         size_t room = part < BLOCK_BYTES_MAX ? (size_t)part : BLOCK_BYTES_MAX - sizeof(*block);
 
-        room = room / BLOCK_PARTS > size ? room : size;
+        room = !alone && room / BLOCK_PARTS > size ? room : size;
         block = mem_get(history->mem, sizeof(*block) + room);
         if (block == NULL) {
             return NULL;
         }
         *block = (struct history_block){.room = room};
-        history->filling = block;
+        history->filling = alone ? history->filling : block;
     }
     txn = (struct history_txn *)(void *)(block->at + block->len);
     txn->block = block;
@@ -159,7 +165,7 @@ enum err history_push(struct history *history, struct span bytes, struct history
     }
     head.block = made->block;
     copy = (uint8_t *)(made + 1);
-    memcpy(copy, bytes.at, bytes.len);
+    prefetch_copy(copy, bytes.at, bytes.len);
     head.bytes = span_make(copy, bytes.len);
     head.hash = history->unhashed ? 0 : hash_bytes(head.bytes, 0);
     *made = head;
@@ -167,6 +173,28 @@ enum err history_push(struct history *history, struct span bytes, struct history
     history->bytes += bytes.len;
     *txn = made;
     return ERR_OK;
+}
+
+static struct history_block *history_block_of(struct span bytes)
+{
+    const struct history_txn *txn = (const struct history_txn *)(const void *)bytes.at - 1;
+
+    ENSURE(bytes.len >= SPLICE_LEAST_BYTES);
+    ENSURE(txn->bytes.at == bytes.at);
+    return txn->block;
+}
+
+void history_borrow(struct span bytes)
+{
+    struct history_block *block = history_block_of(bytes);
+
+    ENSURE(block->count > 0);
+    block->count += 1;
+}
+
+void history_give_back(struct history *history, struct span bytes)
+{
+    history_release(history, history_block_of(bytes));
 }
 
 enum err history_commit(struct history *history, int64_t zxid, struct history_txn **txn)

@@ -10,6 +10,7 @@
  *
  * Lifetime. A txn never moves. What is trimmed or reset stays readable until history_begin_step,
  * which the owner calls at the start of every step: so effects of the current step may point to it.
+ * A large txn can be borrowed for longer, so the log and the queues of learners need no copy.
  *
  * Sequence numbers. Every txn has one that counts pushes; it does not change when the front is
  * trimmed, so it can be used as a cursor. After history_cut or history_reset numbers at the end are
@@ -102,6 +103,13 @@ void history_reset(struct history *history, int64_t zxid);
  *         negative; ERR_ORDER when it does not follow the last one (zxid_follows); ERR_MEMORY.
  * Nothing has changed then. */
 enum err history_push(struct history *history, struct span bytes, struct history_txn **txn);
+
+/* Keep the bytes of a txn readable, even if it is trimmed or reset. `bytes` must be those of a
+ * struct history_txn, and at least SPLICE_LEAST_BYTES long. The loan holds no other txn in memory,
+ * so the borrower counts it against its budget like a copy. */
+void history_borrow(struct span bytes);
+/* End a loan, at the latest before history_drop. The bytes stay readable until the next step. */
+void history_give_back(struct history *history, struct span bytes);
 
 /* Move the commit mark over the first pending txn, which must have this zxid.
  *

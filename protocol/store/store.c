@@ -54,14 +54,26 @@ struct store *store_make(struct mem *mem, const struct store_config *config, str
     return store;
 }
 
+static void store_end_loans(struct store *store, struct store_batch *batch)
+{
+    while (batch->loan_count > 0) {
+        history_give_back(store->history, batch->loans[--batch->loan_count].lent);
+    }
+    mem_put(store->mem, batch->loans, batch->loan_room * sizeof(*batch->loans));
+    batch->loans = NULL;
+    batch->loan_room = 0;
+}
+
 static void store_forget_queue(struct store *store)
 {
     while (ring_count(&store->queue) > 0) {
         struct store_batch *batch = ring_at(&store->queue, 0);
 
+        store_end_loans(store, batch);
         bytes_drop(&batch->bytes);
         ring_pop(&store->queue);
     }
+    store_end_loans(store, &store->flying); /* if its file could not be opened */
     store->append_failed = false;
 }
 
@@ -339,7 +351,7 @@ static struct store_batch *store_batch_for(struct store *store, size_t len, int6
     struct store_batch *batch = count == 0 ? NULL : ring_at(&store->queue, count - 1);
     size_t max = store->mark_kept ? LOG_BATCH_BYTES : LOG_BATCH_BYTES_UNMARKED;
 
-    if (batch != NULL && batch->bytes.len + len + LOG_RECORD_BYTES <= max) {
+    if (batch != NULL && batch->bytes.len + batch->loan_bytes + len + LOG_RECORD_BYTES <= max) {
         return batch;
     }
     batch = ring_push(&store->queue);
@@ -349,13 +361,32 @@ static struct store_batch *store_batch_for(struct store *store, size_t len, int6
     *batch = (struct store_batch){.bytes = store->spare, .first_zxid = zxid};
     bytes_init(&store->spare, store->mem);
     bytes_clear(&batch->bytes);
-    if (count > 0 && len < max / SMALL_TXN_PARTS) {
+    if (count > 0 && len < max / SMALL_TXN_PARTS && len < SPLICE_LEAST_BYTES) {
         (void)bytes_reserve(&batch->bytes, max); /* it is likely to fill up like the one before */
     }
     /* Whether the batch begins a file is known only when it is written, so leave space for a
      * header. */
     log_put_header(&batch->bytes);
     return batch;
+}
+
+static void store_put_record(struct store *store, struct store_batch *batch, int64_t zxid,
+                             struct span txn)
+{
+    const struct history_txn *entry =
+        txn.len < SPLICE_LEAST_BYTES ? NULL : history_find(store->history, zxid);
+
+    if (entry == NULL || entry->bytes.at != txn.at) {
+        log_put_record(&batch->bytes, txn);
+    } else if (mem_reserve(store->mem, &batch->loans, &batch->loan_room, batch->loan_count,
+                           sizeof(*batch->loans))) {
+        history_borrow(txn);
+        batch->loans[batch->loan_count++] =
+            (struct splice){.at = log_put_record_around(&batch->bytes, txn), .lent = txn};
+        batch->loan_bytes += txn.len;
+    } else {
+        batch->bytes.failed = true;
+    }
 }
 
 enum err store_append(struct store *store, int64_t zxid, struct span txn)
@@ -368,7 +399,7 @@ enum err store_append(struct store *store, int64_t zxid, struct span txn)
     ENSURE(zxid > store->appended_zxid);
     batch = store_batch_for(store, txn.len, zxid);
     if (batch != NULL) {
-        log_put_record(&batch->bytes, txn);
+        store_put_record(store, batch, zxid, txn);
     }
     if (batch == NULL || batch->bytes.failed) {
         store->append_failed = true;
@@ -392,6 +423,23 @@ static bool store_log_is_long(const struct store *store)
     uint64_t limit = store->config.log_size_bytes;
 
     return limit > 0 && store->log->size > limit;
+}
+
+/* Append the batch in flight, whose bytes are `own`, with or without the file header. */
+static void store_emit_append(struct store *store, struct fx *fx, struct span own)
+{
+    struct store_batch *batch = &store->flying;
+    struct effect append = {.kind = FX_APPEND,
+                            .dir = DIR_LOG,
+                            .name = fx_copy(fx, store_file_name(store->log)),
+                            .offset = store->log->size,
+                            .tag = store->write_tag};
+
+    for (uint32_t i = 0; i < batch->loan_count; i++) {
+        batch->loans[i].at -= batch->bytes.len - own.len;
+    }
+    fx_emit_spliced(fx, append, &(struct spliced){own, batch->loans, batch->loan_count});
+    store_end_loans(store, batch);
 }
 
 /* The next batch becomes the one write in flight. */
@@ -426,14 +474,13 @@ static void store_write(struct store *store, struct fx *fx)
     metrics_add(store->config.metrics, METRIC_LOG_BATCH, store->flying.count);
     metrics_add(store->config.metrics, METRIC_LOG_QUEUE, ring_count(&store->queue));
     store->write_tag = store_tag(store);
-    fx_append_lent(fx, DIR_LOG, store_file_name(store->log), store->log->size, span,
-                   store->write_tag);
+    store_emit_append(store, fx, span);
     if (store->config.force_sync) {
         store->sync_tag = store_tag(store);
         fx_sync(fx, DIR_LOG, store_file_name(store->log), store->sync_tag);
     }
-    store->log->size += span.len;
-    store->roll_bytes += span.len;
+    store->log->size += span.len + store->flying.loan_bytes;
+    store->roll_bytes += span.len + store->flying.loan_bytes;
 }
 
 void store_flush(struct store *store, struct fx *fx)

@@ -140,9 +140,10 @@ int64_t store_fuzzy_zxid(const struct store *store);
 
 /* ---- the log ---- */
 
-/* Queue a txn for the log; bytes are copied. Its zxid must be greater than every earlier one. In
- * state INSTALLING the queue waits until that is done. ERR_REFUSED: the state is neither READY nor
- * INSTALLING, or the server is not trusted; ERR_MEMORY: the next flush fails the store. */
+/* Queue a txn for the log. A large one that lies in the history is borrowed, and others are copied.
+ * Its zxid must be greater than every earlier one. In state INSTALLING the queue waits until that
+ * is done. ERR_REFUSED: the state is neither READY nor INSTALLING, or the server is not trusted;
+ * ERR_MEMORY: the next flush fails the store. */
 enum err store_append(struct store *store, int64_t zxid, struct span txn);
 /* Write and sync what is queued, and begin a periodic snapshot when one is due. Call it at the end
  * of a step. */

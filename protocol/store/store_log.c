@@ -18,17 +18,31 @@ void log_put_header(struct bytes *out)
     bytes_i64(out, 0);
 }
 
-void log_put_record(struct bytes *out, struct span txn)
+static inline void log_put_head(struct bytes *out, struct span txn)
 {
     ENSURE(txn.len >= TXN_HEADER_BYTES && txn.len <= TXN_BYTES_MAX);
+    bytes_u64(out, sums_adler32(1, txn));
+    bytes_u32(out, (uint32_t)txn.len);
+}
+
+void log_put_record(struct bytes *out, struct span txn)
+{
     if (!bytes_reserve(out, txn.len + LOG_RECORD_BYTES)) {
         return;
     }
     prefetch_bytes(out->at + out->len, txn.len);
-    bytes_u64(out, sums_adler32(1, txn));
-    bytes_u32(out, (uint32_t)txn.len);
+    log_put_head(out, txn);
     bytes_raw(out, txn.at, txn.len);
     bytes_u8(out, LOG_RECORD_END);
+}
+
+size_t log_put_record_around(struct bytes *out, struct span txn)
+{
+    size_t at = out->len + LOG_HEAD_BYTES;
+
+    log_put_head(out, txn);
+    bytes_u8(out, LOG_RECORD_END);
+    return at;
 }
 
 void log_reader_init(struct log_reader *reader, struct mem *mem, uint32_t txn_max)

@@ -21,6 +21,8 @@
 
 void log_put_header(struct bytes *out);
 void log_put_record(struct bytes *out, struct span txn);
+/* The same without the txn itself. Returns the offset at which it belongs. */
+size_t log_put_record_around(struct bytes *out, struct span txn);
 
 struct log_record {
     int64_t zxid;

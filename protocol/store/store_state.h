@@ -14,6 +14,7 @@
 #include "base/codec/gzip.h"
 #include "base/ring.h"
 #include "base/sorted.h"
+#include "base/splice.h"
 #include "base/text.h"
 #include "protocol/store/digest_check.h"
 #include "protocol/store/snapshot_reader.h"
@@ -191,6 +192,9 @@ struct store_purge_job {
  * unless it is a single record; the reader uses that limit to recognise torn writes. */
 struct store_batch {
     struct bytes bytes;
+    struct splice *loans; /* large txns, which stay in the history's memory */
+    uint32_t loan_count, loan_room;
+    size_t loan_bytes;
     int64_t first_zxid, last_zxid;
     uint32_t count; /* of records */
 };

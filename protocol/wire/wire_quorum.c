@@ -139,6 +139,16 @@ void wire_packet_put(struct bytes *bytes, enum packet_type type, int64_t zxid, s
     wire_packet_encode(bytes, &packet);
 }
 
+size_t wire_packet_put_around(struct bytes *bytes, enum packet_type type, int64_t zxid, size_t len)
+{
+    size_t at = bytes->len + PACKET_HEAD;
+
+    ENSURE(len <= INT32_MAX);
+    wire_packet_head(bytes, (int32_t)type, zxid, (uint32_t)len);
+    bytes_u32(bytes, NULL_LENGTH);
+    return at;
+}
+
 size_t wire_packet_begin(struct bytes *bytes, enum packet_type type, int64_t zxid)
 {
     size_t mark = bytes->len;

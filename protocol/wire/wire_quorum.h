@@ -76,6 +76,8 @@ enum err wire_packet_next(struct span input, uint32_t max_data, struct wire_pack
 void wire_packet_encode(struct bytes *bytes, const struct wire_packet *packet);
 /* A packet without authinfo; data.at == NULL for none. */
 void wire_packet_put(struct bytes *bytes, enum packet_type type, int64_t zxid, struct span data);
+/* The same without the `len` bytes of data. Returns the offset at which they belong. */
+size_t wire_packet_put_around(struct bytes *bytes, enum packet_type type, int64_t zxid, size_t len);
 /* A packet without authinfo whose data are what is written between begin and end. */
 size_t wire_packet_begin(struct bytes *bytes, enum packet_type type, int64_t zxid);
 void wire_packet_end(struct bytes *bytes, size_t mark);

@@ -18,11 +18,37 @@ int64_t zab_leader_next_zxid(struct zab_leader *leader)
     return leader->proposed + 1;
 }
 
+static void broadcast_proposal(struct zab_leader *leader, struct fx *fx,
+                               const struct history_txn *entry)
+{
+    bool large = entry->bytes.len >= SPLICE_LEAST_BYTES;
+    struct splice txn = {.lent = entry->bytes};
+    struct bytes *out = fx_out(fx);
+    struct span packet;
+
+    if (large) {
+        txn.at = wire_packet_put_around(out, PACKET_PROPOSAL, entry->zxid, entry->bytes.len);
+    } else {
+        wire_packet_put(out, PACKET_PROPOSAL, entry->zxid, entry->bytes);
+    }
+    fx->failed = fx->failed || out->failed;
+    packet = fx_copy(fx, bytes_span(out));
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+        if (peer->phase >= ZAB_PEER_NEWLEADER && !peer->observer) {
+            if (large) {
+                zab_link_send_txn(&peer->wire, fx, &(struct spliced){packet, &txn, 1},
+                                  leader->deps.history);
+            } else {
+                zab_link_send(&peer->wire, fx, packet);
+            }
+        }
+    }
+}
+
 enum err zab_leader_propose(struct zab_leader *leader, struct fx *fx, struct span txn)
 {
     struct history_txn *entry;
-    struct bytes *out;
-    struct span packet;
     enum err err;
 
     ENSURE(leader->phase == LEADER_BROADCAST && !leader->handing_over);
@@ -54,15 +80,7 @@ enum err zab_leader_propose(struct zab_leader *leader, struct fx *fx, struct spa
         metric_sizes_add(&leader->deps.metrics->proposals, (int64_t)entry->bytes.len);
     }
     history_trace(leader->deps.history, fx, TRACE_PROPOSE, entry, (uint64_t)entry->session);
-    out = fx_out(fx);
-    wire_packet_put(out, PACKET_PROPOSAL, entry->zxid, entry->bytes);
-    packet = fx_copy(fx, bytes_span(out));
-    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
-        struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
-        if (peer->phase >= ZAB_PEER_NEWLEADER && !peer->observer) {
-            zab_link_send(&peer->wire, fx, packet);
-        }
-    }
+    broadcast_proposal(leader, fx, entry);
     return ERR_OK;
 }
 

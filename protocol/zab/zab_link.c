@@ -20,16 +20,22 @@ void zab_link_init(struct zab_link *link, struct mem *mem, const struct config *
 
 /* ---- held packets ---- */
 
+static void link_emit(struct zab_link *link, struct fx *fx, const struct spliced *lent)
+{
+    fx_emit_spliced(fx, (struct effect){.kind = FX_SEND, .conn = link->conn}, lent);
+    link->queued_bytes += spliced_len(lent);
+}
+
 /* Returns false if no packet can be sent now. */
 static bool link_release_first(struct zab_link *link, struct fx *fx)
 {
-    struct span packets = zab_queue_first(&link->held);
+    struct spliced packets = zab_queue_first(&link->held);
 
-    if (link->paused || packets.len == 0) {
+    if (link->paused || packets.own.len == 0) {
         return false;
     }
-    fx_send(fx, link->conn, packets);
-    link->queued_bytes += packets.len;
+    packets.own = fx_copy(fx, packets.own); /* a borrowed txn outlives the pop by itself */
+    link_emit(link, fx, &packets);
     zab_queue_pop(&link->held);
     return true;
 }
@@ -97,6 +103,13 @@ static void link_give(struct zab_link *link, struct fx *fx, struct span lent)
     link_request_drain(link, fx);
 }
 
+static void link_check_limit(struct zab_link *link, struct fx *fx)
+{
+    if (!link->spills && zab_link_unsent(link) > (uint64_t)link->config->send_limit_bytes) {
+        zab_link_flush(link, fx); /* the driver enforces that limit, for all connections */
+    }
+}
+
 void zab_link_send(struct zab_link *link, struct fx *fx, struct span lent)
 {
     if (fx->failed) {
@@ -107,16 +120,30 @@ void zab_link_send(struct zab_link *link, struct fx *fx, struct span lent)
     } else {
         link_give(link, fx, lent);
     }
-    if (!link->spills && zab_link_unsent(link) > (uint64_t)link->config->send_limit_bytes) {
-        zab_link_flush(link, fx); /* the driver enforces that limit, for all connections */
-    }
+    link_check_limit(link, fx);
 }
 
 void zab_link_send_out(struct zab_link *link, struct fx *fx, const struct bytes *out)
 {
     fx->failed = fx->failed || out->failed;
     /* Holding makes its own copy. */
-    zab_link_send(link, fx, link_must_hold(link) ? bytes_span(out) : fx_copy(fx, bytes_span(out)));
+    zab_link_send(link, fx,
+                  link_must_hold(link) ? bytes_span(out) : fx_take_out(fx, bytes_span(out)));
+}
+
+void zab_link_send_txn(struct zab_link *link, struct fx *fx, const struct spliced *packet,
+                       struct history *history)
+{
+    if (fx->failed) {
+        return;
+    }
+    if (link_must_hold(link)) {
+        zab_queue_push_txn(&link->held, fx, packet, history);
+    } else {
+        link_emit(link, fx, packet);
+        link_request_drain(link, fx);
+    }
+    link_check_limit(link, fx);
 }
 
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent)

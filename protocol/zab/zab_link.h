@@ -40,8 +40,11 @@ void zab_link_flush(struct zab_link *link, struct fx *fx);
 
 /* Send whole packets after all earlier ones. `lent` is as for fx_send_lent. */
 void zab_link_send(struct zab_link *link, struct fx *fx, struct span lent);
-/* The same for the contents of fx_out. */
+/* The same for the contents of fx_out, which may be empty afterwards. */
 void zab_link_send_out(struct zab_link *link, struct fx *fx, const struct bytes *out);
+/* The same for a packet whose one splice is a large txn of `history`, which is borrowed. */
+void zab_link_send_txn(struct zab_link *link, struct fx *fx, const struct spliced *packet,
+                       struct history *history);
 /* Send them before the held ones, unless one of those is behind a fence. */
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent);
 /* No packet will overtake those that were sent so far. */

@@ -18,24 +18,42 @@ static uint64_t queue_least(uint64_t a, uint64_t b)
 
 /* ---- pieces ---- */
 
+static struct spliced piece_packets(const struct zab_piece *piece)
+{
+    return (struct spliced){.own = span_make(piece->at, piece->len - piece->loan.lent.len),
+                            .splices = &piece->loan,
+                            .count = piece->lender != NULL};
+}
+
+/* A new last piece with room for `len` bytes; NULL if there is no memory. */
+static struct zab_piece *pieces_add(struct zab_queue *queue, struct fx *fx,
+                                    struct zab_pieces *pieces, size_t len)
+{
+    size_t room = len + queue->spare_bytes;
+    struct zab_piece *piece = mem_get(queue->mem, sizeof(*piece) + room);
+
+    if (piece == NULL) {
+        fx->failed = true;
+        return NULL;
+    }
+    *piece = (struct zab_piece){.room = room};
+    *(pieces->last == NULL ? &pieces->first : &pieces->last->next) = piece;
+    pieces->last = piece;
+    return piece;
+}
+
 static void pieces_push(struct zab_queue *queue, struct fx *fx, struct zab_pieces *pieces,
                         struct span packets)
 {
     struct zab_piece *piece = pieces->last;
 
     if (piece == NULL || piece->room - piece->len < packets.len) {
-        size_t room = packets.len + queue->spare_bytes;
-
-        piece = mem_get(queue->mem, sizeof(*piece) + room);
+        piece = pieces_add(queue, fx, pieces, packets.len);
         if (piece == NULL) {
-            fx->failed = true;
             return;
         }
-        *piece = (struct zab_piece){.room = room};
-        *(pieces->last == NULL ? &pieces->first : &pieces->last->next) = piece;
-        pieces->last = piece;
     }
-    memcpy(piece->at + piece->len, packets.at, packets.len);
+    memcpy(piece->at + piece_packets(piece).own.len, packets.at, packets.len);
     piece->len += packets.len;
     pieces->bytes += packets.len;
 }
@@ -49,7 +67,10 @@ static void pieces_pop(struct zab_queue *queue, struct zab_pieces *pieces)
         pieces->last = NULL;
     }
     pieces->bytes -= piece->len;
-    mem_put(queue->mem, piece, sizeof(*piece) + piece->room);
+    if (piece->lender != NULL) {
+        history_give_back(piece->lender, piece->loan.lent);
+    }
+    mem_put(queue->mem, piece, sizeof(*piece) + piece->room - piece->loan.lent.len);
 }
 
 /* ---- the queue ---- */
@@ -81,11 +102,31 @@ void zab_queue_push(struct zab_queue *queue, struct fx *fx, struct span packets)
     }
 }
 
-struct span zab_queue_first(const struct zab_queue *queue)
+void zab_queue_push_txn(struct zab_queue *queue, struct fx *fx, const struct spliced *packet,
+                        struct history *lender)
+{
+    struct zab_pieces *pieces = queue->spill == NULL ? &queue->front : &queue->back;
+    struct zab_piece *piece = pieces_add(queue, fx, pieces, packet->own.len);
+
+    ENSURE(packet->count == 1);
+    if (piece == NULL) {
+        return;
+    }
+    memcpy(piece->at, packet->own.at, packet->own.len);
+    piece->loan = packet->splices[0];
+    piece->lender = lender;
+    history_borrow(piece->loan.lent);
+    piece->room += piece->loan.lent.len;
+    piece->len = spliced_len(packet);
+    pieces->bytes += piece->len;
+    queue->pushed += piece->len;
+}
+
+struct spliced zab_queue_first(const struct zab_queue *queue)
 {
     const struct zab_piece *piece = queue->front.first;
 
-    return piece == NULL ? span_make(NULL, 0) : span_make(piece->at, piece->len);
+    return piece == NULL ? (struct spliced){0} : piece_packets(piece);
 }
 
 void zab_queue_pop(struct zab_queue *queue)
@@ -128,7 +169,9 @@ static void queue_write(struct zab_queue *queue, struct fx *fx,
     struct zab_spill *spill = queue->spill;
 
     while (queue->back.first != NULL && spill->out.len < APPEND_MOST_BYTES) {
-        zab_spill_put(spill, span_make(queue->back.first->at, queue->back.first->len));
+        struct spliced packets = piece_packets(queue->back.first);
+
+        zab_spill_put(spill, &packets);
         pieces_pop(queue, &queue->back);
     }
     zab_spill_write(spill, fx, 4 * queue_least(FILE_BYTES / 4, limits->memory_bytes),

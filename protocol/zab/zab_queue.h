@@ -10,13 +10,17 @@
 #ifndef PROTOCOL_ZAB_ZAB_QUEUE_H
 #define PROTOCOL_ZAB_ZAB_QUEUE_H
 
+#include "base/splice.h"
 #include "protocol/reason.h"
+#include "protocol/store/history.h"
 #include "protocol/zab/zab_spill.h"
 
 /* Whole packets that are sent together. */
 struct zab_piece {
     struct zab_piece *next;
-    size_t len, room;
+    size_t len, room;   /* both include the loan */
+    struct splice loan; /* the txn of the first packet, if `lender` is set */
+    struct history *lender;
     uint8_t at[];
 };
 
@@ -50,8 +54,11 @@ static inline uint64_t zab_queue_bytes(const struct zab_queue *queue)
 }
 /* Add a copy of whole packets. */
 void zab_queue_push(struct zab_queue *queue, struct fx *fx, struct span packets);
+/* Add a packet with one splice: a txn that the queue borrows from `lender`, and counts in full. */
+void zab_queue_push_txn(struct zab_queue *queue, struct fx *fx, const struct spliced *packet,
+                        struct history *lender);
 /* The oldest packets; empty if there are none, or if they have to be read from a file first. */
-struct span zab_queue_first(const struct zab_queue *queue);
+struct spliced zab_queue_first(const struct zab_queue *queue);
 void zab_queue_pop(struct zab_queue *queue);
 
 /* Move the packets that have been read from a file to the front. */

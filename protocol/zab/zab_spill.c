@@ -193,14 +193,22 @@ void zab_spill_close(struct zab_spill *spill)
     mem_put(spill->all->mem, spill, sizeof(*spill));
 }
 
-void zab_spill_put(struct zab_spill *spill, struct span packets)
+void zab_spill_put(struct zab_spill *spill, const struct spliced *packets)
 {
+    size_t len = spliced_len(packets);
+    size_t body;
+    uint64_t hash;
+
     ENSURE(spill->write_tag == 0);
-    ENSURE(packets.len <= UINT32_MAX);
-    bytes_u32(&spill->out, (uint32_t)packets.len);
-    bytes_u64(&spill->out, hash_bytes(packets, spill->put++));
-    bytes_raw(&spill->out, packets.at, packets.len);
-    spill->bytes += packets.len;
+    ENSURE(len <= UINT32_MAX);
+    bytes_u32(&spill->out, (uint32_t)len);
+    bytes_u64(&spill->out, 0); /* the hash needs the packets in one span */
+    body = spill->out.len;
+    spliced_put(packets, 0, &spill->out);
+    hash = hash_bytes(bytes_tail(&spill->out, body), spill->put++);
+    bytes_patch_u32(&spill->out, body - 8, (uint32_t)(hash >> 32));
+    bytes_patch_u32(&spill->out, body - 4, (uint32_t)hash);
+    spill->bytes += len;
 }
 
 void zab_spill_write(struct zab_spill *spill, struct fx *fx, uint64_t file_bytes_max,

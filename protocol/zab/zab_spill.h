@@ -13,6 +13,7 @@
 #define PROTOCOL_ZAB_ZAB_SPILL_H
 
 #include "base/list.h"
+#include "base/splice.h"
 #include "base/step.h"
 
 #define ZAB_SPILL_PREFIX    "lag."
@@ -68,7 +69,7 @@ struct zab_spill *zab_spill_open(struct zab_spills *all);
 void zab_spill_close(struct zab_spill *spill);
 
 /* Add a record to the next append. No append may be in flight (write_tag). */
-void zab_spill_put(struct zab_spill *spill, struct span packets);
+void zab_spill_put(struct zab_spill *spill, const struct spliced *packets);
 /* Append those records, to a new file if the last one has `file_bytes_max`. The append fails if it
  * would leave less than `keep_free` bytes on the disk. */
 void zab_spill_write(struct zab_spill *spill, struct fx *fx, uint64_t file_bytes_max,

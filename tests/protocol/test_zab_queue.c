@@ -70,7 +70,7 @@ static void push(void)
 
 static bool pop(void)
 {
-    struct span first = zab_queue_first(&rig.queue);
+    struct span first = zab_queue_first(&rig.queue).own;
     size_t same = 0;
 
     while (same < first.len && first.at[same] == byte_at(rig.popped + same)) {
