@@ -100,8 +100,8 @@ bool disk_idle(struct disk *disk);
 /* Finish the queued jobs and stop the threads. */
 void disk_stop(struct disk *disk);
 /* Take a file effect other than a barrier. True: it is a quick write, and waits for
- * disk_quick_claim. */
-bool disk_take(struct disk *disk, const struct effect *effect);
+ * disk_quick_claim. If `count` exceeds 1, so many effects are the parts of one append. */
+bool disk_take(struct disk *disk, const struct effect *effect, uint32_t count);
 /* Make the input that answers the next finished job; false: there is none. The input is valid until
  * the next call. */
 bool disk_next_answer(struct disk *disk, struct input *in);

@@ -63,6 +63,8 @@ struct live {
     struct map conns; /* by number */
     struct list all, slow_conns, listeners;
     struct list dirty[2];    /* connections with output: of servers, of clients */
+    struct list borrowers;   /* those whose output refers to the effects of the present step */
+    uint32_t loan_count;     /* of all of them */
     struct list turns[2];    /* net_turn.c: clients with little input, and with much */
     struct list drained[2];  /* connections whose IN_DRAINED is due: servers, clients */
     uint64_t reads_until_ns; /* clients are read until then in this turn; 0: none has been */

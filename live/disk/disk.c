@@ -1,5 +1,6 @@
 #include "live/disk.h"
 
+#include "base/prefetch.h"
 #include "base/strings.h"
 #include "live/live_state.h"
 #include "live/os/log_queue.h"
@@ -359,7 +360,28 @@ static uint32_t disk_lane_of(const struct disk *disk, const struct effect *effec
                : effect->dir;
 }
 
-static struct disk_job *disk_make_job(struct disk *disk, const struct effect *effect)
+static void disk_gather(struct disk *disk, struct disk_job *job, const struct effect *parts,
+                        uint32_t count)
+{
+    size_t done = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        job->len += parts[i].bytes.len;
+    }
+    job->bytes = disk_stage_job(disk, job);
+    if (job->bytes == NULL) {
+        job->bytes = live_need(disk->live, malloc(job->len + DISK_END_BYTES));
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (parts[i].bytes.len > 0) {
+            prefetch_copy(job->bytes + done, parts[i].bytes.at, parts[i].bytes.len);
+            done += parts[i].bytes.len;
+        }
+    }
+}
+
+static struct disk_job *disk_make_job(struct disk *disk, const struct effect *effect,
+                                      uint32_t count)
 {
     struct disk_job *job = live_need(disk->live, malloc(sizeof *job));
 
@@ -383,23 +405,16 @@ static struct disk_job *disk_make_job(struct disk *disk, const struct effect *ef
     if (effect->kind == FX_RENAME) {
         disk_name(disk, job->to, effect->dir, effect->bytes);
     } else if (effect->kind == FX_APPEND || effect->kind == FX_REPLACE) {
-        job->len = effect->bytes.len;
-        job->bytes = disk_stage_job(disk, job);
-        if (job->bytes == NULL) {
-            job->bytes = live_need(disk->live, malloc(job->len + DISK_END_BYTES));
-        }
-        if (job->len > 0) {
-            memcpy(job->bytes, effect->bytes.at, job->len);
-        }
+        disk_gather(disk, job, effect, count);
     } else if (effect->kind == FX_READ) {
         job->bytes = live_need(disk->live, malloc(job->size + 1));
     }
     return job;
 }
 
-bool disk_take(struct disk *disk, const struct effect *effect)
+bool disk_take(struct disk *disk, const struct effect *effect, uint32_t count)
 {
-    struct disk_job *job = disk_make_job(disk, effect);
+    struct disk_job *job = disk_make_job(disk, effect, count);
     bool quick = job->quick;
 
     uv_mutex_lock(&disk->mutex);

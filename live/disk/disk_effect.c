@@ -37,10 +37,26 @@ static bool live_replace(struct live *live, const struct effect *effect)
     return number == 0;
 }
 
+/* Is the step's next effect a further part of this append (fx_emit_spliced)? */
+static bool live_append_continues(const struct live *live, const struct effect *part)
+{
+    const struct effect *next = part + 1;
+
+    return live->fx.gathers && live->next_effect < live->fx.count && part->kind == FX_APPEND &&
+           next->kind == FX_APPEND && part->tag != 0 && next->tag == part->tag &&
+           next->dir == part->dir && span_equal(next->name, part->name);
+}
+
 /* False: the step is suspended. A quick write may block, so only live_loop makes it. */
 static bool live_take_file(struct live *live, const struct effect *effect)
 {
-    if (!disk_take(&live->disk, effect)) {
+    uint32_t count = 1;
+
+    while (live_append_continues(live, &effect[count - 1])) {
+        live->next_effect++;
+        count++;
+    }
+    if (!disk_take(&live->disk, effect, count)) {
         return true;
     }
     if (live->options->witness != NULL) { /* the simulator expects the effect to have happened */

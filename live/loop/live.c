@@ -247,6 +247,10 @@ bool live_carry_out(struct live *live, uint32_t count)
 static void live_end_step(struct live *live)
 {
     if (!live->suspended) {
+        if (live->loan_count > 0) {
+            live_flush_log(live);
+            net_end_loans(live);
+        }
         live->stepping = false;
         live->may_suspend = false;
         live_set_wake(live);
@@ -482,9 +486,11 @@ static void live_open(struct live *live)
     mem_heap_init(&live->own, UINT64_MAX);
     fx_init(&live->fx, &live->own.mem);
     live->fx.unchecked = live->options->witness == NULL;
+    live->fx.gathers = live->options->witness == NULL;
     map_init(&live->conns, &live->own.mem, 0);
     ring_init(&live->later, &live->own.mem, sizeof(struct live_waiting));
     list_init(&live->all);
+    list_init(&live->borrowers);
     for (int i = 0; i < 2; i++) {
         list_init(&live->dirty[i]);
         list_init(&live->turns[i]);

@@ -47,6 +47,7 @@ static void net_free(struct live_conn *conn)
     list_take(&conn->link);
     bytes_drop(&conn->out);
     bytes_drop(&conn->sealed);
+    mem_put(&conn->live->own.mem, conn->loans, conn->loan_room * sizeof *conn->loans);
     tls_drop(conn->tls);
     free(conn->in);
     free(conn);
@@ -172,6 +173,15 @@ static void net_drop_room(struct live_conn *conn)
     conn->in_len = 0;
 }
 
+/* A large remainder from a server gets room for the next read, because growing would copy it again.
+ * Clients can be many, so they get room only when they send more. */
+static size_t net_room_for(const struct live_conn *conn, size_t len)
+{
+    size_t room = len < 2048 ? 2048 : len + len / 2;
+
+    return conn->client || len <= LIVE_REST_SMALL ? room : room + LIVE_READ_BYTES;
+}
+
 /* Buffer the bytes that the process has not consumed; they may already be in conn->in. Returns
  * false if out of memory. */
 static bool net_keep(struct live_conn *conn, const uint8_t *at, size_t len)
@@ -184,7 +194,7 @@ static bool net_keep(struct live_conn *conn, const uint8_t *at, size_t len)
                (!conn->client || conn->in_room <= 4 * len + LIVE_REST_SMALL)) {
         memmove(conn->in, at, len);
     } else {
-        size_t room = len < 2048 ? 2048 : len + len / 2;
+        size_t room = net_room_for(conn, len);
         uint8_t *grown = malloc(room);
 
         if (grown == NULL) {
@@ -518,6 +528,8 @@ void net_close(struct live *live, uint32_t number, bool abort)
     }
     if (abort || !conn->open) {
         net_let_go(conn, abort);
+    } else if (conn->loan_count > 0 && !net_write_loans(conn)) {
+        net_let_go(conn, true);
     } else {
         net_close_after_flush(conn);
     }

@@ -2,6 +2,7 @@
 #ifndef LIVE_NET_NET_H
 #define LIVE_NET_NET_H
 
+#include "base/splice.h"
 #include "live/live_state.h"
 
 /* A connection goes through these states:
@@ -13,7 +14,7 @@
  * knows a connection as long as it is in the map `conns`. */
 struct live_conn {
     struct list link;    /* in live->all */
-    struct list dirty;   /* in the list of connections with output in this turn */
+    struct list dirty;   /* in live->dirty or live->borrowers, while it has output */
     struct list slow;    /* in the list of connections with a deadline */
     struct list turn;    /* net_turn.c: in live->turns, while `parked` or `offering` */
     struct list drained; /* in live->drained, until the process gets its IN_DRAINED */
@@ -38,6 +39,8 @@ struct live_conn {
     size_t in_len, in_room;
     struct bytes out;     /* to be sent in this turn */
     struct bytes sealed;  /* with TLS: the same, encrypted */
+    struct splice *loans; /* large sends of the present step, which belong in `out` */
+    uint32_t loan_count, loan_room;
     bool responded;       /* it has been sent something */
     uint64_t queued;      /* given to libuv and not written yet */
     uint64_t flushed;     /* all bytes that were given to the socket or to libuv */
@@ -203,6 +206,11 @@ void net_hidden_drop(struct live *live, uint32_t number);
 void net_hidden_dialed(struct live *live, int file, const struct sockaddr_storage *peer);
 
 void net_send(struct live *live, const struct effect *effect);
+/* Write the output that refers to the step's effects, and copy what the socket does not accept.
+ * False: there is no memory for that, and the caller must close the connection. */
+bool net_write_loans(struct live_conn *conn);
+/* The same for all connections. Call it before the next step. */
+void net_end_loans(struct live *live);
 /* Write what was sent in this turn. */
 void net_flush(struct live *live);
 /* The same for all servers, but only for as many clients as fit into a slice of time. */

@@ -1,4 +1,6 @@
-/* net_write.c - sends everything of one turn of the loop with one write per connection. */
+/* net_write.c - sends everything of one turn of the loop with one write per connection.
+ *
+ * A large send is borrowed instead of copied, and written at the end of its step. */
 #define _GNU_SOURCE /* POLLRDHUP */
 #include "base/ensure.h"
 #include "live/net/net.h"
@@ -10,8 +12,10 @@
 
 #define NET_FLUSH_NS    4000000u /* for writing to clients in one turn */
 #define NET_FEW_CLIENTS 256u
+#define NET_LOANS_MAX   64u /* of one step, because their writes take no turns */
 #define NET_KEPT_BYTES  4096u
 #define NET_SPARE_BYTES (2u << 20) /* the largest buffer that is kept for reuse */
+#define NET_NO_MEMORY   "are waiting to be sent, and there is no memory for more"
 
 struct net_write {
     uv_write_t request;
@@ -207,6 +211,7 @@ void net_flush_conn(struct live_conn *conn)
     struct bytes *wire = net_seal(conn);
     int written = 0;
 
+    ENSURE(conn->loan_count == 0);
     conn->responded = conn->responded || wire->len > 0;
     conn->flushed += wire->len;
     if (wire->len > 0 && conn->queued == 0) {
@@ -221,6 +226,47 @@ void net_flush_conn(struct live_conn *conn)
         net_clear(conn, wire);
     }
     net_check_drained(conn);
+}
+
+/* The number of bytes that the socket has accepted. */
+static size_t net_try_write(struct live_conn *conn, const struct spliced *output)
+{
+    uv_buf_t buffers[2 * NET_LOANS_MAX + 1];
+    unsigned count = 0;
+    int written;
+
+    ENSURE(output->count <= NET_LOANS_MAX);
+    for (uint32_t i = 0; i < spliced_part_count(output); i++) {
+        struct span part = spliced_part(output, i);
+
+        if (part.len > 0) {
+            buffers[count++] = uv_buf_init((char *)(uintptr_t)part.at, (unsigned)part.len);
+        }
+    }
+    written = uv_try_write((uv_stream_t *)&conn->tcp, buffers, count);
+    return written < 0 ? 0 : (size_t)written;
+}
+
+bool net_write_loans(struct live_conn *conn)
+{
+    struct spliced output = {bytes_span(&conn->out), conn->loans, conn->loan_count};
+    struct bytes rest;
+
+    bytes_init(&rest, &conn->live->own.mem);
+    spliced_put(&output, net_try_write(conn, &output), &rest);
+    conn->responded = true;
+    conn->flushed += spliced_len(&output);
+    conn->loan_count = 0;
+    list_take(&conn->dirty);
+    net_clear(conn, &conn->out);
+    if (rest.failed) {
+        return false;
+    }
+    if (rest.len > 0) {
+        net_queue(conn, &rest, 0);
+    }
+    net_check_drained(conn);
+    return true;
 }
 
 static bool net_flush_first(struct list *dirty)
@@ -238,6 +284,7 @@ static bool net_flush_first(struct list *dirty)
 
 void net_flush(struct live *live)
 {
+    net_end_loans(live);
     while (net_flush_first(&live->dirty[0]) || net_flush_first(&live->dirty[1])) {
     }
 }
@@ -283,6 +330,36 @@ static void net_refuse_more(struct live_conn *conn, const char *why)
     net_give_up(conn);
 }
 
+void net_end_loans(struct live *live)
+{
+    while (!list_empty(&live->borrowers)) {
+        struct live_conn *conn = LIST_ITEM(live->borrowers.next, struct live_conn, dirty);
+
+        if (!net_write_loans(conn)) {
+            net_refuse_more(conn, NET_NO_MEMORY);
+        }
+    }
+    live->loan_count = 0;
+}
+
+/* Returns false if the bytes must be copied. */
+static bool net_borrow(struct live_conn *conn, struct span bytes)
+{
+    struct live *live = conn->live;
+
+    if (bytes.len < SPLICE_LEAST_BYTES || conn->tls != NULL || conn->queued > 0 ||
+        live->loan_count == NET_LOANS_MAX ||
+        !mem_reserve(&live->own.mem, &conn->loans, &conn->loan_room, conn->loan_count,
+                     sizeof *conn->loans)) {
+        return false;
+    }
+    conn->loans[conn->loan_count++] = (struct splice){.at = conn->out.len, .lent = bytes};
+    live->loan_count++;
+    list_take(&conn->dirty);
+    list_push(&live->borrowers, &conn->dirty);
+    return true;
+}
+
 void net_send(struct live *live, const struct effect *effect)
 {
     struct live_conn *conn = net_find(live, effect->conn);
@@ -290,10 +367,12 @@ void net_send(struct live *live, const struct effect *effect)
     if (conn == NULL || !conn->open) {
         return;
     }
-    net_reuse(conn, &conn->out);
-    bytes_raw(&conn->out, effect->bytes.at, effect->bytes.len);
+    if (!net_borrow(conn, effect->bytes)) {
+        net_reuse(conn, &conn->out);
+        bytes_raw(&conn->out, effect->bytes.at, effect->bytes.len);
+    }
     if (conn->out.failed) {
-        net_refuse_more(conn, "are waiting to be sent, and there is no memory for more");
+        net_refuse_more(conn, NET_NO_MEMORY);
         return;
     }
     conn->tell_drained = effect->tell_drained != 0 ? effect->tell_drained : conn->tell_drained;

@@ -1,5 +1,6 @@
 /* The live driver with a minimal process, for rules of the step contract that a server shows only
  * in a race. */
+#include "base/splice.h"
 #include "live/help_rig.h"
 #include "live/live.h"
 
@@ -9,6 +10,7 @@
 
 #define HEARD_OF_FAILURE 10
 #define HEARD_OTHER      11
+#define HEARD_ALL        12
 
 static struct rig rig;
 
@@ -104,6 +106,113 @@ START_TEST(test_an_append_leaves_the_space_that_must_stay_free)
 }
 END_TEST
 
+static void gatherer_step(void *self, const struct input *in, struct fx *fx)
+{
+    struct splice value = {.at = 1, .lent = span_text("value")};
+    struct span name = span_text("log");
+    uint8_t *answers = self;
+
+    if (in->kind == IN_BOOT) {
+        fx_emit_spliced(fx,
+                        (struct effect){.kind = FX_APPEND, .dir = DIR_LOG, .name = name, .tag = 1},
+                        &(struct spliced){span_text("<>"), &value, 1});
+        fx_append_lent(fx, DIR_LOG, name, 7, span_text("next"), 2);
+        fx_read(fx, DIR_LOG, name, 0, 100, 3);
+    } else if (in->kind == IN_DONE) {
+        *answers += 1;
+    } else if (in->kind == IN_DATA) {
+        fx_halt(fx,
+                *answers == 2 && span_is(in->data.span, "<value>next") ? HEARD_ALL : HEARD_OTHER,
+                span_text("done"));
+    }
+}
+
+START_TEST(test_an_append_in_parts_has_one_answer)
+{
+    static const struct process_ops ops = {
+        .name = "gatherer", .make = writer_make, .step = gatherer_step};
+    struct live_options options = {.ops = &ops, .log = ignore_log};
+
+    rig_make(&rig, 1, "");
+    options.directories[DIR_DATA] = rig.directory;
+    options.directories[DIR_LOG] = rig.directory;
+
+    ck_assert_int_eq(live_run(&options), HEARD_ALL);
+}
+END_TEST
+
+#define PAIR_BYTES 100010u /* a small send and a large one */
+#define PAIRS_MAX  100u    /* more than a socket accepts, and than the driver borrows in one step */
+
+static struct {
+    char address[32];
+    uint8_t buffer[PAIRS_MAX * PAIR_BYTES];
+    size_t pairs, steps, lent, sent, received;
+} lender;
+
+static void lender_send(struct fx *fx)
+{
+    for (uint8_t *at = lender.buffer; at < lender.buffer + lender.pairs * PAIR_BYTES;
+         at += PAIR_BYTES) {
+        for (size_t i = 0; i < PAIR_BYTES; i++) {
+            at[i] = (uint8_t)(lender.sent++ % 251);
+        }
+        fx_send_lent(fx, 1, span_make(at, 10));
+        fx_send_lent(fx, 1, span_make(at + 10, PAIR_BYTES - 10));
+    }
+    lender.lent = lender.pairs * PAIR_BYTES;
+    if (--lender.steps == 0) {
+        fx_close(fx, 1, false);
+    } else {
+        fx_tell_queued(fx, 1);
+    }
+}
+
+/* It sends to itself, and overwrites its buffer in the next step. */
+static void lender_step(void *self, const struct input *in, struct fx *fx)
+{
+    (void)self;
+    memset(lender.buffer, 0, lender.lent);
+    lender.lent = 0;
+    if (in->kind == IN_BOOT) {
+        fx_listen(fx, 1, span_text(lender.address));
+    } else if (in->kind == IN_LISTENING) {
+        fx_dial(fx, 1, span_text(lender.address));
+    } else if ((in->kind == IN_OPENED && in->opened.conn == 1) || in->kind == IN_DRAINED) {
+        lender_send(fx);
+    } else if (in->kind == IN_BYTES) {
+        while (fx->taken < in->bytes.span.len &&
+               in->bytes.span.at[fx->taken] == lender.received % 251) {
+            fx->taken++;
+            lender.received++;
+        }
+        ck_assert_uint_eq(fx->taken, in->bytes.span.len);
+    } else if (in->kind == IN_CLOSED) {
+        fx_halt(fx, in->closed.err == ERR_OK ? HEARD_ALL : HEARD_OTHER, span_text("done"));
+    }
+}
+
+START_TEST(test_lent_sends_arrive_in_order_before_a_close)
+{
+    static const struct process_ops ops = {
+        .name = "lender", .make = writer_make, .step = lender_step};
+    struct live_options options = {
+        .ops = &ops, .log = ignore_log, .accepted_max = 10, .send_limit_bytes = UINT64_MAX};
+    size_t steps = _i % 2 == 0 ? 1 : 2;
+
+    rig_make(&rig, 1, "");
+    options.directories[DIR_DATA] = rig.directory;
+    options.directories[DIR_LOG] = rig.directory;
+    snprintf(lender.address, sizeof lender.address, "127.0.0.1:%d", rig.servers[0].client);
+    lender.pairs = _i < 2 ? 1 : PAIRS_MAX;
+    lender.steps = steps;
+    lender.sent = lender.received = 0;
+
+    ck_assert_int_eq(live_run(&options), HEARD_ALL);
+    ck_assert_uint_eq(lender.received, steps * lender.pairs * PAIR_BYTES);
+}
+END_TEST
+
 Suite *suite_driver(void);
 Suite *suite_driver(void)
 {
@@ -114,6 +223,8 @@ Suite *suite_driver(void)
     tcase_add_checked_fixture(tcase, NULL, teardown);
     tcase_add_test(tcase, test_a_failed_replace_is_the_next_input);
     tcase_add_test(tcase, test_an_append_leaves_the_space_that_must_stay_free);
+    tcase_add_test(tcase, test_an_append_in_parts_has_one_answer);
+    tcase_add_loop_test(tcase, test_lent_sends_arrive_in_order_before_a_close, 0, 4);
     suite_add_tcase(suite, tcase);
     return suite;
 }
