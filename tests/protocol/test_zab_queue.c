@@ -1,6 +1,7 @@
 /* The queue of a lagging learner, with a disk that answers at random times. */
 #include "base/rand.h"
 #include "protocol/help_disk.h"
+#include "protocol/help_store.h"
 #include "protocol/zab/zab_queue.h"
 
 #include <check.h>
@@ -236,6 +237,34 @@ START_TEST(test_only_the_names_of_lag_files_are_removed)
 }
 END_TEST
 
+START_TEST(test_a_borrowed_txn_passes_through_a_file)
+{
+    struct history history;
+    struct history_txn *txn;
+    struct bytes packet;
+
+    open_queue(1, 300);
+    fall_behind(2000);
+    history_init(&history, &rig.heap.mem, 0, 0);
+    bytes_init(&packet, &rig.heap.mem);
+    (void)rig_txn(&packet, 1, "/a", "");
+    bytes_fill(&packet, 'x', SPLICE_LEAST_BYTES);
+    ck_assert_int_eq(history_push(&history, bytes_span(&packet), &txn), ERR_OK);
+    zab_queue_push_txn(&rig.queue, &rig.fx,
+                       &(struct spliced){span_text(">"), &(struct splice){0, txn->bytes}, 1},
+                       &history);
+    bytes_u8(&packet, '>');
+    end_step();
+    history_drop(&history);
+    while (answer() || (rig.popped < rig.pushed && pop())) {
+    }
+
+    ck_assert(span_equal(zab_queue_first(&rig.queue).own, bytes_span(&packet)));
+    bytes_drop(&packet);
+    close_queue();
+}
+END_TEST
+
 Suite *suite_zab_queue(void);
 Suite *suite_zab_queue(void)
 {
@@ -248,6 +277,7 @@ Suite *suite_zab_queue(void)
     tcase_add_loop_test(tests, test_any_changed_byte_of_a_file_is_noticed, 0, 16);
     tcase_add_loop_test(tests, test_a_failed_operation_leaves_no_file, 0, 3);
     tcase_add_test(tests, test_only_the_names_of_lag_files_are_removed);
+    tcase_add_test(tests, test_a_borrowed_txn_passes_through_a_file);
     suite_add_tcase(suite, tests);
     return suite;
 }
