@@ -17,8 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. */
-#define METRIC_COUNTERS_39 48u
+/* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. None of them is an O row. */
+#define METRIC_COUNTERS_39 ((uint32_t)(METRIC_COUNTERS - METRIC_SNAPSHOTS_FAILED))
 #define METRIC_COUNTER_MAP(X, O)                                      \
     X(PROPOSALS, "proposal_count")                                    \
     X(WATCH_BYTES, "watch_bytes")                                     \
@@ -97,6 +97,9 @@
     /* connections_keep.c */                                          \
     X(CLIENTS_KEPT, "connections_kept")                               \
     X(CLIENTS_LOST, "connections_lost_with_leader")                   \
+    /* namespaces.c */                                                \
+    X(TTLS_CREATED, "ttl_node_created_count")                         \
+    X(TTLS_DELETED, "ttl_node_deleted_count")                         \
     /* connections_stats.c */                                         \
     X(OP_TOTAL, "op_count_total")                                     \
     X(OP_ADD_WATCH, "op_count_add_watch")                             \

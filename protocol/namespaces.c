@@ -98,6 +98,8 @@ void namespace_applied(struct metrics *metrics, const struct txn *txn,
     struct txn_paths rest;
     struct span path;
 
+    metrics_count(metrics, METRIC_TTLS_CREATED, result->ttls_created);
+    metrics_count(metrics, METRIC_TTLS_DELETED, result->ttls_deleted);
     if (txn->header.type == OP_MULTI) {
         for (uint32_t i = 0; i < result->op_count; i++) {
             namespace_op(metrics, &result->ops[i]);

@@ -41,6 +41,7 @@ static void result_clear(struct tree_result *result)
     result->op = (struct tree_op){0};
     result->op_count = 0;
     result->trigger_count = 0;
+    result->ttls_created = result->ttls_deleted = 0;
     bytes_clear(&result->text);
 }
 
@@ -139,6 +140,7 @@ static enum err apply_created(struct apply *apply, struct node *node, struct spa
     if (err == ERR_OK) {
         err = quota_account(apply->tree, path, change);
     }
+    apply->result->ttls_created += node_kind(node) == NODE_TTL ? 1u : 0u;
     result_trigger(apply->result, EVENT_CREATED, path, node->acl);
     result_trigger(apply->result, EVENT_CHILDREN_CHANGED, path_parent(path), parent->acl);
     return err;
@@ -196,6 +198,7 @@ static enum err apply_remove(struct apply *apply, struct node *node, struct span
 
     result_trigger(apply->result, EVENT_DELETED, path, node->acl);
     result_trigger(apply->result, EVENT_CHILDREN_CHANGED, path_parent(path), parent->acl);
+    apply->result->ttls_deleted += node_kind(node) == NODE_TTL ? 1u : 0u;
     tree_remove_node(apply->tree, node);
     return quota_account(apply->tree, path, change);
 }

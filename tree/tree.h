@@ -61,8 +61,9 @@ struct tree_result {
     uint32_t op_count, op_room;
     struct tree_trigger *triggers;
     uint32_t trigger_count, trigger_room;
-    bool quiet;        /* set by the caller: no triggers wanted (replay) */
-    struct bytes text; /* storage for paths that are not in the transaction */
+    uint32_t ttls_created, ttls_deleted; /* TTL nodes */
+    bool quiet;                          /* set by the caller: no triggers wanted (replay) */
+    struct bytes text;                   /* storage for paths that are not in the transaction */
     struct mem *mem;
 };
 

@@ -35,6 +35,7 @@ terrarium_test(timing.latency timing 30 ALONE COMMAND ${python} tests/live/laten
 terrarium_test(timing.delays timing 150 ALONE COMMAND ${python} bench/delays.py ${program})
 server_test(live.bench servers 30 bench.py ${program})
 server_test(live.slices servers 4 slices.py ${program})
+server_test(live.metrics servers 1 metrics_same.py ${program})
 server_test(live.multi_read servers 4 multi_read.py ${program} defaults keys memory)
 terrarium_test(timing.multi_read timing 15 ALONE COMMAND ${python} tests/live/multi_read.py ${program} leader_stays)
 
