@@ -219,11 +219,15 @@ zk_find_port_in_lines() {
         ;;
     esac
     case "$client" in
-    *';'*) client=${client##*;} ;;
+    *';'*) client=${client#*;} ;;
     *)
         echo "Client port not found in the server configs"
         return
         ;;
+    esac
+    case "$client" in # PLAIN, PLAIN;SECURE or ;SECURE
+    ';'*) client=${client#;} secure=true ;;
+    *) client=${client%%;*} ;;
     esac
     port=${client##*:}
     case "$client" in

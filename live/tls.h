@@ -33,8 +33,16 @@ enum tls_client_auth {
     TLS_AUTH_NONE
 };
 
+/* The end of a connection: the one that accepts it, or the one that dials. */
+enum tls_role_index {
+    TLS_ROLE_SERVER,
+    TLS_ROLE_CLIENT,
+    TLS_ROLE_COUNT
+};
+
 /* A key store or a trust store: PEM, PKCS12 or JKS, regardless of the file name. */
 struct tls_file {
+    const char *name; /* in its keys, such as "client.keyStore"; a literal */
     const char *path;
     const char *password;
     const char *password_path; /* the first line of this file replaces `password` */
@@ -42,9 +50,10 @@ struct tls_file {
 
 /* Values from the configuration; "" if a key is not set. All strings are borrowed. */
 struct tls_settings {
-    const char *prefix;        /* of these keys in the configuration, for messages: "ssl.quorum." */
-    struct tls_file key_store; /* this server's keys and certificates */
-    struct tls_file trust_store; /* trusted certificates */
+    const char *prefix; /* of these keys in the configuration, for messages: "ssl.quorum." */
+    /* The roles share a store if it has the same name in both. */
+    struct tls_file key_stores[TLS_ROLE_COUNT];   /* this side's keys and certificates */
+    struct tls_file trust_stores[TLS_ROLE_COUNT]; /* trusted certificates */
     bool trust_system; /* without a trust store, trust the system's authorities instead of none */
     bool http;         /* for an HTTP port: the server runs even if the stores cannot be used */
     bool reload;       /* the driver reloads the stores when their files change */
@@ -57,6 +66,9 @@ struct tls_settings {
     const char *const *hosts; /* names of all servers, NULL-terminated; borrowed */
 };
 
+/* A shared store is read once, so that both roles see the same version of it. */
+bool tls_store_is_shared(const struct tls_file files[TLS_ROLE_COUNT]);
+
 struct tls_context;
 /* Read the files and build a context; may be called from any thread. On failure, returns NULL and
  * writes "KEY: PROBLEM" to `why`, which has `room` bytes. */
@@ -64,9 +76,13 @@ struct tls_context *tls_context_make(const struct tls_settings *settings, char *
 void tls_context_drop(struct tls_context *context);
 /* Warnings about the settings, in the form of `why`; NULL after the last. */
 const char *tls_context_warning(const struct tls_context *context, uint32_t index);
-/* The earliest expiry of this server's certificates, in seconds since 1970, and that certificate's
- * `name`. INT64_MAX if there is no certificate. */
-int64_t tls_context_end(const struct tls_context *context, char *name, size_t room);
+struct tls_expiring {
+    char name[512];
+    const char *store; /* the name of its tls_file */
+};
+/* The earliest expiry of this server's certificates, in seconds since 1970, and that certificate.
+ * INT64_MAX if there is no certificate. */
+int64_t tls_context_end(const struct tls_context *context, struct tls_expiring *first);
 #define TLS_SOON_S ((int64_t)30 * 86400) /* warn this long before a certificate expires */
 
 struct tls;

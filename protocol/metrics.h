@@ -17,7 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. None of them is an O row. */
+/* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. None of them
+ * is an O row. */
 #define METRIC_COUNTERS_39 ((uint32_t)(METRIC_COUNTERS - METRIC_SNAPSHOTS_FAILED))
 #define METRIC_COUNTER_MAP(X, O)                                      \
     X(PROPOSALS, "proposal_count")                                    \

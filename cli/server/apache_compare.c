@@ -66,6 +66,8 @@ static enum apache_harm compare_harm(const struct compare *compare)
     switch (compare->key.guard) {
     case APACHE_HARMLESS:
         return APACHE_NO_HARM;
+    case APACHE_ALWAYS:
+        break;
     case APACHE_IF_TRUE:
     case APACHE_IF_FALSE:
         harms = harms && (ours != 0) == (compare->key.guard == APACHE_IF_TRUE);
@@ -203,8 +205,10 @@ static void compare_keep(struct compare *compare)
         compare_advise_place(ours, "remove it to keep Apache's behaviour, or ", verdict);
         verdict->harm = compare->they_accept ? compare_harm(compare) : APACHE_NO_HARM;
     } else if (!compare->they_accept) {
-        snprintf(verdict->what, sizeof verdict->what, "%.*s: Apache ZooKeeper rejects \"%.*s\"",
-                 SHOWN(ours->key), SHOWN(compare->theirs->text));
+        snprintf(verdict->what, sizeof verdict->what, "%.*s: Apache ZooKeeper%s rejects \"%.*s\"",
+                 SHOWN(ours->key),
+                 span_is(ours->key, "autopurge.purgeInterval") ? " before 3.10" : "",
+                 SHOWN(compare->theirs->text));
         snprintf(verdict->remedy, sizeof verdict->remedy, "write %s before you switch back",
                  compare->initial.type == CONFIG_FLAG ? "true or false" : "a decimal number");
     } else if (compare->key.odd != NULL && span_is(ours->text, compare->key.odd)) {

@@ -30,6 +30,7 @@ enum apache_guard {
     APACHE_IF_TRUE,
     APACHE_IF_FALSE,
     APACHE_IF_OTHER,
+    APACHE_ALWAYS,      /* even an empty value */
     APACHE_IF_REPLACED, /* any value, but only if Apache has a setting for the key too */
     APACHE_IF_LOWER,
     APACHE_IF_SOONER /* an interval, for which 0 means never */

@@ -12,6 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -32,21 +33,23 @@ static uint32_t security_line(const struct check *check, const char *prefix, con
 static void security_check_expiry(struct check *check, const char *prefix,
                                   const struct tls_context *context)
 {
-    uint32_t line = security_line(check, prefix, "keyStore.location");
-    char name[512];
-    int64_t end_s = tls_context_end(context, name, sizeof name);
+    struct tls_expiring first;
+    int64_t end_s = tls_context_end(context, &first);
     int64_t left_s = end_s == INT64_MAX ? INT64_MAX : end_s - (int64_t)time(NULL);
+    char key[128];
 
+    if (left_s >= TLS_SOON_S) {
+        return;
+    }
+    snprintf(key, sizeof key, "%s%s.location", prefix, first.store);
     if (left_s <= 0) {
-        check_warning(
-            check, line,
-            "%skeyStore.location: the certificate %s has expired, and peers reject it: renew it",
-            prefix, name);
-    } else if (left_s < TLS_SOON_S) {
-        check_warning(check, line,
-                      "%skeyStore.location: the certificate %s expires in %" PRId64
-                      " days: renew it",
-                      prefix, name, left_s / 86400);
+        check_warning(check, check_line_of(check, key),
+                      "%s: the certificate %s has expired, and peers reject it: renew it", key,
+                      first.name);
+    } else {
+        check_warning(check, check_line_of(check, key),
+                      "%s: the certificate %s expires in %" PRId64 " days: renew it", key,
+                      first.name, left_s / 86400);
     }
 }
 
@@ -80,19 +83,62 @@ static bool security_load(struct check *check, const struct tls_settings *settin
 static void security_check_unused(struct check *check, const char *prefix,
                                   const struct config_tls *tls, const char *advice)
 {
-    const char *key = tls->key_store.len > 0 ? "keyStore.location" : "trustStore.location";
-    uint32_t line = security_line(check, prefix, key);
-    char path[4096];
+    const struct {
+        const char *key;
+        struct span path;
+    } stores[] = {{"keyStore.location", tls->key_store},
+                  {"trustStore.location", tls->trust_store},
+                  {"server.trustStore.location", tls->server_trust_store},
+                  {"client.keyStore.location", tls->client_key_store}};
+    const char *key = NULL;
+    char path[4096] = "";
+    uint32_t line;
 
-    check_copy(path, sizeof path, tls->key_store.len > 0 ? tls->key_store : tls->trust_store);
+    for (size_t i = 0; path[0] == '\0' && i < sizeof stores / sizeof stores[0]; i++) {
+        key = stores[i].key;
+        check_copy(path, sizeof path, stores[i].path);
+    }
     if (path[0] == '\0') {
         return;
     }
+    line = security_line(check, prefix, key);
     check_warning(check, line, "%s%s is not used, and connections are not encrypted: %s", prefix,
                   key, advice);
     if (access(path, R_OK) != 0) {
         check_warning(check, line, "%s%s: %s cannot be read: %s", prefix, key, path,
                       strerror(errno));
+    }
+}
+
+/* Without its location, the store of one role is silently replaced by the common one. */
+static void security_check_location(struct check *check, const char *prefix, const char *store,
+                                    struct span location)
+{
+    static const char *const others[] = {"password", "passwordPath", "type"};
+    char key[128];
+
+    for (size_t i = 0; location.len == 0 && i < sizeof others / sizeof others[0]; i++) {
+        snprintf(key, sizeof key, "%s%s.%s", prefix, store, others[i]);
+        if (check_line_of(check, key) > 0) {
+            check_warning(check, check_line_of(check, key),
+                          "%s has no effect without %s%s.location, so the common store applies",
+                          key, prefix, store);
+        }
+    }
+}
+
+/* Apache 3.10 takes the default of the key crl from this property of Java. Source: X509Util. */
+static void security_check_revocation(struct check *check, const char *prefix)
+{
+    static const char key[] = "com.sun.net.ssl.checkRevocation";
+    char value[8];
+
+    check_copy(value, sizeof value, config_other(&check->config, key));
+    if (strcasecmp(value, "true") == 0 && security_line(check, prefix, "crl") == 0) {
+        check_error(check, check_line_of(check, key),
+                    "%s: is not supported, so revoked certificates would be accepted: remove it, "
+                    "or set %scrl=false",
+                    key, prefix);
     }
 }
 
@@ -105,7 +151,8 @@ static void security_check_tls(struct check *check, enum live_keys keys, const c
     uint32_t client_host_line = security_line(check, prefix, "clientHostnameVerification");
     static struct server_tls_texts texts;
     struct tls_settings settings;
-    const char *flaw = server_tls_read(&settings, &texts, tls, prefix);
+    const char *flaw = server_tls_read(&settings, &texts, tls, prefix,
+                                       quorum ? SERVER_TLS_BOTH : SERVER_TLS_ACCEPTS);
     char why[SECURITY_WHY_BYTES];
 
     if (tls->key_store.len == 0) {
@@ -115,7 +162,8 @@ static void security_check_tls(struct check *check, enum live_keys keys, const c
                     enabled_by, prefix);
     }
     /* A server always verifies the servers that it connects to, regardless of clientAuth. */
-    if (tls->trust_store.len == 0 && (quorum || !span_is(tls->client_auth, "none"))) {
+    if (tls->trust_store.len == 0 &&
+        (quorum || (tls->server_trust_store.len == 0 && !span_is(tls->client_auth, "none")))) {
         check_error(check, line,
                     "%s needs trusted certificates: set %strustStore.location; the system's "
                     "certificate authorities are not trusted by default",
@@ -129,6 +177,9 @@ static void security_check_tls(struct check *check, enum live_keys keys, const c
                     prefix, prefix,
                     tls->host_verification ? "clientAuth=none" : "hostnameVerification=false");
     }
+    security_check_location(check, prefix, "client.keyStore", tls->client_key_store);
+    security_check_location(check, prefix, "server.trustStore", tls->server_trust_store);
+    security_check_revocation(check, prefix);
     if (!security_load(check, &settings, flaw, why)) {
         check_error(check, security_line(check, "", why), "%s%s", flaw == NULL ? "TLS: " : "", why);
     }
@@ -299,6 +350,12 @@ static void security_check_admin(struct check *check)
                                        : config->admin_client_auth ? NULL
                                                                    : "the admin port has no TLS");
 
+    if (secure && config->admin_client_auth && config->quorum_tls.server_trust_store.len > 0) {
+        check_warning(
+            check, line,
+            "admin.needClientAuth admits the certificates that ssl.quorum.trustStore.location "
+            "trusts: ssl.quorum.server.trustStore.location does not apply to the admin port");
+    }
     if (!config->admin_enabled || !config->admin_client_auth || config->admin_force_tls) {
         return;
     }

@@ -61,7 +61,7 @@ static bool server_tls_knows_type(struct span type)
     return type.len == 0;
 }
 
-static const char *server_tls_unsupported(const struct config_tls *from)
+static const char *server_tls_unsupported(const struct config_tls *from, enum server_tls_use use)
 {
     if (from->revocation_list) {
         return "crl: is not supported, so revoked certificates would be accepted: remove the key";
@@ -76,12 +76,56 @@ static const char *server_tls_unsupported(const struct config_tls *from)
     if (!server_tls_knows_type(from->key_type)) {
         return "keyStore.type: must be PEM, PKCS12 or JKS";
     }
+    if (use != SERVER_TLS_ACCEPTS && !server_tls_knows_type(from->client_key_type)) {
+        return "client.keyStore.type: must be PEM, PKCS12 or JKS";
+    }
+    if (use != SERVER_TLS_DIALS && !server_tls_knows_type(from->server_trust_type)) {
+        return "server.trustStore.type: must be PEM, PKCS12 or JKS";
+    }
     return server_tls_knows_type(from->trust_type) ? NULL
                                                    : "trustStore.type: must be PEM, PKCS12 or JKS";
 }
 
+static struct tls_file server_tls_file(struct server_tls_texts *texts, const char *name,
+                                       struct span path, struct span password,
+                                       struct span password_path)
+{
+    return (struct tls_file){.name = name,
+                             .path = server_tls_copy(texts, path),
+                             .password = server_tls_copy(texts, password),
+                             .password_path = server_tls_copy(texts, password_path)};
+}
+
+/* A store of one role replaces the common one, and does not inherit its password.
+ * Source: Apache 3.10 X509Util.buildClientKeyManager, buildServerTrustManager. */
+static void server_tls_stores(struct tls_settings *to, struct server_tls_texts *texts,
+                              const struct config_tls *from, enum server_tls_use use)
+{
+    struct tls_file keys = server_tls_file(texts, "keyStore", from->key_store, from->key_password,
+                                           from->key_password_path);
+    struct tls_file trust = server_tls_file(texts, "trustStore", from->trust_store,
+                                            from->trust_password, from->trust_password_path);
+    struct tls_file client_keys = keys;
+    struct tls_file server_trust = trust;
+
+    if (from->client_key_store.len > 0 && use != SERVER_TLS_ACCEPTS) {
+        client_keys = server_tls_file(texts, "client.keyStore", from->client_key_store,
+                                      from->client_key_password, from->client_key_password_path);
+    }
+    if (from->server_trust_store.len > 0 && use != SERVER_TLS_DIALS) {
+        server_trust =
+            server_tls_file(texts, "server.trustStore", from->server_trust_store,
+                            from->server_trust_password, from->server_trust_password_path);
+    }
+    to->key_stores[TLS_ROLE_SERVER] = use == SERVER_TLS_DIALS ? client_keys : keys;
+    to->key_stores[TLS_ROLE_CLIENT] = client_keys;
+    to->trust_stores[TLS_ROLE_SERVER] = server_trust;
+    to->trust_stores[TLS_ROLE_CLIENT] = use == SERVER_TLS_ACCEPTS ? server_trust : trust;
+}
+
 const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *texts,
-                            const struct config_tls *from, const char *prefix)
+                            const struct config_tls *from, const char *prefix,
+                            enum server_tls_use use)
 {
     *to = (struct tls_settings){
         .prefix = prefix,
@@ -92,25 +136,21 @@ const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *te
         .verify_client = from->host_verification && from->client_host_verification,
     };
     texts->used = 0;
-    to->key_store.path = server_tls_copy(texts, from->key_store);
-    to->key_store.password = server_tls_copy(texts, from->key_password);
-    to->key_store.password_path = server_tls_copy(texts, from->key_password_path);
-    to->trust_store.path = server_tls_copy(texts, from->trust_store);
-    to->trust_store.password = server_tls_copy(texts, from->trust_password);
-    to->trust_store.password_path = server_tls_copy(texts, from->trust_password_path);
+    server_tls_stores(to, texts, from, use);
     to->protocol = server_tls_copy(texts, from->protocol);
     to->enabled_protocols = server_tls_copy(texts, from->enabled_protocols);
     to->cipher_suites = server_tls_copy(texts, from->cipher_suites);
-    return server_tls_unsupported(from);
+    return server_tls_unsupported(from, use);
 }
 
-/* The admin port has the stores of the ports between servers. Source: JettyAdminServer. */
+/* The admin port has the common stores of the ports between servers. Source: JettyAdminServer. */
 static struct config_tls server_tls_of_admin(const struct config *config)
 {
     struct config_tls tls = config->quorum_tls;
 
     tls.client_auth = span_text(config->admin_client_auth ? "need" : "none");
     tls.host_verification = false;
+    tls.server_trust_store = tls.server_trust_type = span_text("");
     return tls;
 }
 
@@ -139,8 +179,8 @@ const char *server_tls_read_http(struct tls_settings *to, struct server_tls_text
 {
     bool admin = keys == LIVE_KEYS_ADMIN;
     struct config_tls from = admin ? server_tls_of_admin(config) : server_tls_of_metrics(config);
-    const char *flaw =
-        server_tls_read(to, texts, &from, admin ? "ssl.quorum." : "metricsProvider.ssl.");
+    const char *flaw = server_tls_read(
+        to, texts, &from, admin ? "ssl.quorum." : "metricsProvider.ssl.", SERVER_TLS_ACCEPTS);
 
     to->http = true;
     to->reload = !admin || config->ssl_quorum_reload;
@@ -204,7 +244,8 @@ void server_tls_set(struct server_tls *tls, struct live_options *options,
     server_tls_hosts(tls, config);
     for (uint32_t i = LIVE_KEYS_CLIENT; i <= LIVE_KEYS_QUORUM; i++) {
         (void)server_tls_read(&tls->settings[i], &tls->texts[i], from[i],
-                              i == LIVE_KEYS_CLIENT ? "ssl." : "ssl.quorum.");
+                              i == LIVE_KEYS_CLIENT ? "ssl." : "ssl.quorum.",
+                              i == LIVE_KEYS_CLIENT ? SERVER_TLS_ACCEPTS : SERVER_TLS_BOTH);
     }
     tls->settings[LIVE_KEYS_CLIENT].reload = config->client_reload;
     tls->settings[LIVE_KEYS_QUORUM].reload = config->ssl_quorum_reload;

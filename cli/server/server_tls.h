@@ -7,9 +7,9 @@
 
 #define SERVER_TLS_HOSTS_MAX 256u
 
-/* Storage for the nine strings of one `struct tls_settings`. */
+/* Storage for the strings of one `struct tls_settings`. */
 struct server_tls_texts {
-    char room[9 * (CONFIG_VALUE_MAX + 1)];
+    char room[15 * (CONFIG_VALUE_MAX + 1)];
     size_t used;
 };
 
@@ -21,12 +21,20 @@ struct server_tls {
     char host_room[32768];
 };
 
+/* The roles in which a process uses a set of keys. It reads only the stores of those roles. */
+enum server_tls_use {
+    SERVER_TLS_ACCEPTS,
+    SERVER_TLS_DIALS,
+    SERVER_TLS_BOTH
+};
+
 /* The key that makes this server use `keys`, such as "sslQuorum"; NULL: it does not use them. */
 const char *server_tls_enabled_by(const struct config *config, enum live_keys keys);
 /* Convert the keys that begin with `prefix` ("ssl."). Returns NULL, or an unsupported key without
  * its prefix, a colon and the reason. */
 const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *texts,
-                            const struct config_tls *from, const char *prefix);
+                            const struct config_tls *from, const char *prefix,
+                            enum server_tls_use use);
 /* The same for LIVE_KEYS_ADMIN or LIVE_KEYS_METRICS, which also need their stores to be set. */
 const char *server_tls_read_http(struct tls_settings *to, struct server_tls_texts *texts,
                                  const struct config *config, enum live_keys keys);

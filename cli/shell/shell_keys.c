@@ -51,7 +51,7 @@ static struct tls_context *keys_make(const struct config *config)
     struct tls_context *context;
     char why[1200];
     const char *unsupported =
-        server_tls_read(&settings, &texts, &config->client_tls, "zookeeper.ssl.");
+        server_tls_read(&settings, &texts, &config->client_tls, "zookeeper.ssl.", SERVER_TLS_DIALS);
 
     if (unsupported != NULL) {
         snprintf(why, sizeof why, "%s%s", settings.prefix, unsupported);

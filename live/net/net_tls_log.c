@@ -48,7 +48,7 @@ void net_tls_tell(struct live *live, enum live_keys keys, const char *direction,
 /* ---- certificates ---- */
 
 static void tell_date(struct live *live, enum live_keys keys, int64_t end_s, int64_t now_s,
-                      const char *name)
+                      const struct tls_expiring *first)
 {
     const char *then = live->options->tls[keys]->reload ? "" : ", then send this process SIGHUP";
     const char *prefix = live->options->tls[keys]->prefix;
@@ -61,14 +61,14 @@ static void tell_date(struct live *live, enum live_keys keys, int64_t end_s, int
     }
     if (end_s <= now_s) {
         live_log(live, "ERROR",
-                 "the certificate %s in %skeyStore.location expired on %s UTC, and peers reject "
+                 "the certificate %s in %s%s.location expired on %s UTC, and peers reject "
                  "it: renew it%s",
-                 name, prefix, date, then);
+                 first->name, prefix, first->store, date, then);
     } else if (end_s - now_s < TLS_SOON_S) {
         live_log(live, "WARN",
-                 "the certificate %s in %skeyStore.location expires on %s UTC, in %" PRId64
+                 "the certificate %s in %s%s.location expires on %s UTC, in %" PRId64
                  " days: renew it%s",
-                 name, prefix, date, (end_s - now_s) / 86400, then);
+                 first->name, prefix, first->store, date, (end_s - now_s) / 86400, then);
     }
 }
 
@@ -78,16 +78,15 @@ static void tell_dates(uv_timer_t *timer)
     struct live *live = timer->data;
     int64_t now_s = (int64_t)time(NULL);
     uint64_t next_ms = TELL_DAY_MS;
-    char name[512];
+    struct tls_expiring first;
 
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        int64_t end_s =
-            live->tls[i] == NULL ? INT64_MAX : tls_context_end(live->tls[i], name, sizeof name);
+        int64_t end_s = live->tls[i] == NULL ? INT64_MAX : tls_context_end(live->tls[i], &first);
 
         if (end_s == INT64_MAX) {
             continue;
         }
-        tell_date(live, (enum live_keys)i, end_s, now_s, name);
+        tell_date(live, (enum live_keys)i, end_s, now_s, &first);
         if (end_s > now_s && end_s - now_s < TELL_DAY_MS / 1000) {
             uint64_t left_ms = (uint64_t)(end_s - now_s) * 1000;
 
@@ -125,7 +124,7 @@ void net_tls_put_metrics(const struct live *live, struct bytes *out)
 {
     static const char end[] = "tls_certificate_end_time_seconds";
     static const char failed[] = "tls_connections_failed_total";
-    char name[512];
+    struct tls_expiring first;
     bool any = false;
 
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
@@ -137,8 +136,7 @@ void net_tls_put_metrics(const struct live *live, struct bytes *out)
     put_head(out, end, "gauge",
              "Earliest expiry time of this server's certificates since unix epoch in seconds.");
     for (int i = 0; i < LIVE_KEYS_COUNT; i++) {
-        int64_t end_s =
-            live->tls[i] == NULL ? INT64_MAX : tls_context_end(live->tls[i], name, sizeof name);
+        int64_t end_s = live->tls[i] == NULL ? INT64_MAX : tls_context_end(live->tls[i], &first);
 
         if (end_s != INT64_MAX) {
             put_line(out, end, (enum live_keys)i, end_s < 0 ? 0 : (uint64_t)end_s);

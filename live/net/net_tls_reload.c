@@ -12,11 +12,9 @@
 
 #define RELOAD_POLL_MS 1000u
 
-static uint64_t reload_fingerprint(const struct tls_settings *settings)
+static uint64_t reload_hash_store(const struct tls_file *file, uint64_t fingerprint)
 {
-    const char *paths[] = {settings->key_store.path, settings->key_store.password_path,
-                           settings->trust_store.path, settings->trust_store.password_path};
-    uint64_t fingerprint = 0;
+    const char *paths[] = {file->path, file->password_path};
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         struct stat status;
@@ -28,6 +26,17 @@ static uint64_t reload_fingerprint(const struct tls_settings *settings)
 
             fingerprint = hash_bytes(span_make(facts, sizeof facts), fingerprint);
         }
+    }
+    return fingerprint;
+}
+
+static uint64_t reload_fingerprint(const struct tls_settings *settings)
+{
+    uint64_t fingerprint = 0;
+
+    for (uint32_t i = 0; i < TLS_ROLE_COUNT; i++) {
+        fingerprint = reload_hash_store(&settings->key_stores[i], fingerprint);
+        fingerprint = reload_hash_store(&settings->trust_stores[i], fingerprint);
     }
     return fingerprint;
 }
@@ -47,6 +56,9 @@ static void reload_read(uv_work_t *work)
 static void reload_apply(struct net_tls_watch *watch, struct tls_context *made)
 {
     struct live *live = watch->live;
+    const struct tls_settings *settings = watch->settings;
+    bool separate =
+        !tls_store_is_shared(settings->key_stores) || !tls_store_is_shared(settings->trust_stores);
     const char *warning;
 
     if (made == NULL) {
@@ -59,8 +71,10 @@ static void reload_apply(struct net_tls_watch *watch, struct tls_context *made)
     watch->loaded = watch->seen;
     tls_context_drop(live->tls[watch->keys]); /* open sessions keep what they need of it */
     live->tls[watch->keys] = made;
-    live_log(live, "INFO", "TLS: reloaded %skeyStore.location and %strustStore.location",
-             watch->settings->prefix, watch->settings->prefix);
+    live_log(live, "INFO", "TLS: reloaded %s%s.location and %s%s.location%s", settings->prefix,
+             settings->key_stores[TLS_ROLE_CLIENT].name, settings->prefix,
+             settings->trust_stores[TLS_ROLE_SERVER].name,
+             separate ? ", and the other stores with that prefix" : "");
     for (uint32_t i = 0; (warning = tls_context_warning(made, i)) != NULL; i++) {
         live_log(live, "WARN", "TLS: %s", warning);
     }

@@ -22,7 +22,9 @@ static struct tls *tls_make(struct tls_context *context, enum tls_role_index rol
     tls->in = BIO_new(BIO_s_mem());
     tls->out = BIO_new(BIO_s_mem());
     if (tls->ssl == NULL || tls->in == NULL || tls->out == NULL ||
-        !tls_identity_use(tls->ssl, &context->roles[role])) {
+        !tls_identity_use(tls->ssl, &context->roles[role]) ||
+        (role == TLS_ROLE_SERVER && context->accepted != NULL &&
+         SSL_set1_verify_cert_store(tls->ssl, context->accepted) != 1)) {
         BIO_free(tls->in);
         BIO_free(tls->out);
         SSL_free(tls->ssl);
@@ -35,6 +37,8 @@ static struct tls *tls_make(struct tls_context *context, enum tls_role_index rol
     SSL_set_app_data(tls->ssl, tls);
     snprintf(tls->peer, sizeof tls->peer, "%s", peer);
     snprintf(tls->prefix, sizeof tls->prefix, "%s", context->settings.prefix);
+    tls->key_store = context->settings.key_stores[role].name;
+    tls->trust_store = context->settings.trust_stores[role].name;
     tls->weak = context->weak;
     tls->http = context->settings.http;
     return tls;

@@ -40,8 +40,10 @@ static int tls_allow_weak(const SSL *ssl, const SSL_CTX *context, int operation,
 
 /* Java accepts RSA keys of 1024 bits and SHA-1 signatures; OpenSSL does not. A context accepts them
  * only if the operator's own stores show that the deployment still depends on them. */
-static void tls_note_weak(struct tls_context *context, const char *key, X509 *certificate)
+static void tls_note_weak(struct tls_context *context, const struct tls_file *file,
+                          X509 *certificate)
 {
+    char key[64];
     char name[256];
 
     if (context->weak || (!tls_has_short_key(certificate) && !tls_has_sha1(certificate))) {
@@ -52,6 +54,7 @@ static void tls_note_weak(struct tls_context *context, const char *key, X509 *ce
                                   (void *)(uintptr_t)SSL_CTX_get_security_callback(context->ssl));
     SSL_CTX_set_security_callback(context->ssl, tls_allow_weak);
     (void)tls_print_name(X509_get_subject_name(certificate), name, sizeof name);
+    snprintf(key, sizeof key, "%s.location", file->name);
     tls_warn(context, key, span_text(name),
              "has an RSA key below 2048 bits or a SHA-1 signature. Such weak certificates are "
              "accepted, as by Apache, until this one is replaced");
@@ -65,18 +68,21 @@ static bool tls_use_keys(struct tls_context *context, char *why, size_t room)
     bool good = tls_identity_read(context, why, room);
     X509 *certificate;
 
-    for (int i = 0; good && (certificate = tls_identity_certificate(context, i)) != NULL; i++) {
-        tls_note_weak(context, "keyStore.location", certificate);
-    }
     for (uint32_t i = 0; good && i < TLS_ROLE_COUNT; i++) {
-        SSL *trial = SSL_new(context->ssl);
+        const struct tls_file *file = &context->settings.key_stores[i];
+        SSL *trial;
 
+        for (int k = 0; (certificate = tls_identity_certificate(&context->roles[i], k)) != NULL;
+             k++) {
+            tls_note_weak(context, file, certificate);
+        }
+        trial = SSL_new(context->ssl);
         good = trial != NULL && tls_identity_use(trial, &context->roles[i]);
         if (!good) {
             const char *reason = ERR_reason_error_string(ERR_peek_last_error());
 
-            snprintf(why, room, "%skeyStore.location: %s: cannot be used for TLS: %s",
-                     context->settings.prefix, context->settings.key_store.path,
+            snprintf(why, room, "%s%s.location: %s: cannot be used for TLS: %s",
+                     context->settings.prefix, file->name, file->path,
                      reason != NULL ? reason : "out of memory");
         }
         SSL_free(trial);
@@ -84,22 +90,42 @@ static bool tls_use_keys(struct tls_context *context, char *why, size_t room)
     return good;
 }
 
-static bool tls_trust(struct tls_context *context, char *why, size_t room)
+/* Fill `known` from the trust store of a role. */
+static bool tls_trust(struct tls_context *context, enum tls_role_index role, X509_STORE *known,
+                      char *why, size_t room)
 {
-    X509_STORE *known = SSL_CTX_get_cert_store(context->ssl);
+    const struct tls_settings *settings = &context->settings;
+    const struct tls_file *file = &settings->trust_stores[role];
     struct tls_store store;
-    bool good = tls_store_read(&store, STORE_TRUST, &context->settings, why, room);
+    bool good;
 
+    if (file->path[0] == '\0') {
+        return !settings->trust_system || X509_STORE_set_default_paths(known) == 1;
+    }
+    good = tls_store_read(&store, STORE_TRUST, settings->prefix, file, why, room);
     for (int i = 0; good && i < sk_X509_num(store.trusted); i++) {
         X509 *certificate = sk_X509_value(store.trusted, i);
 
-        tls_note_weak(context, "trustStore.location", certificate);
+        tls_note_weak(context, file, certificate);
         good = X509_STORE_add_cert(known, certificate) == 1 &&
-               SSL_CTX_add_client_CA(context->ssl, certificate) == 1;
+               (role != TLS_ROLE_SERVER || SSL_CTX_add_client_CA(context->ssl, certificate) == 1);
     }
     tls_store_drop(&store);
     /* A trusted certificate need not be a self-signed root. */
     return good && X509_STORE_set_flags(known, X509_V_FLAG_PARTIAL_CHAIN) == 1;
+}
+
+static bool tls_use_trust(struct tls_context *context, char *why, size_t room)
+{
+    X509_STORE *common = SSL_CTX_get_cert_store(context->ssl);
+
+    if (tls_store_is_shared(context->settings.trust_stores)) {
+        return tls_trust(context, TLS_ROLE_SERVER, common, why, room);
+    }
+    context->accepted = X509_STORE_new();
+    return context->accepted != NULL &&
+           tls_trust(context, TLS_ROLE_SERVER, context->accepted, why, room) &&
+           tls_trust(context, TLS_ROLE_CLIENT, common, why, room);
 }
 
 /* ---- contexts ---- */
@@ -127,7 +153,6 @@ static bool tls_set_rules(SSL_CTX *context, const struct tls_settings *settings)
 struct tls_context *tls_context_make(const struct tls_settings *settings, char *why, size_t room)
 {
     struct tls_context *context = calloc(1, sizeof *context);
-    bool has_trust = settings->trust_store.path[0] != '\0';
 
     snprintf(why, room, "out of memory");
     if (context == NULL || (context->ssl = SSL_CTX_new(TLS_method())) == NULL) {
@@ -135,13 +160,10 @@ struct tls_context *tls_context_make(const struct tls_settings *settings, char *
         return NULL;
     }
     context->settings = *settings;
-    if ((settings->key_store.path[0] != '\0' && !tls_use_keys(context, why, room)) ||
-        (has_trust && !tls_trust(context, why, room)) || !tls_rules_apply(context, why, room) ||
-        !tls_set_rules(context->ssl, settings)) {
+    if (!tls_use_keys(context, why, room) || !tls_use_trust(context, why, room) ||
+        !tls_rules_apply(context, why, room) || !tls_set_rules(context->ssl, settings)) {
         tls_context_drop(context);
         context = NULL;
-    } else if (!has_trust && settings->trust_system) {
-        SSL_CTX_set_default_verify_paths(context->ssl);
     }
     ERR_clear_error();
     return context;
@@ -157,6 +179,7 @@ void tls_context_drop(struct tls_context *context)
             tls_identity_drop(&context->roles[role].identities[i]);
         }
     }
+    X509_STORE_free(context->accepted);
     SSL_CTX_free(context->ssl);
     free(context);
 }

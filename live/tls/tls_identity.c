@@ -130,16 +130,26 @@ static bool identity_choose(struct tls_role *role, const struct tls_store *store
 bool tls_identity_read(struct tls_context *context, char *why, size_t room)
 {
     const struct tls_settings *settings = &context->settings;
-    struct tls_store store;
-    bool good = tls_store_read(&store, STORE_KEY, settings, why, room) &&
-                identity_choose(&context->roles[TLS_ROLE_SERVER], &store, XKU_SSL_SERVER) &&
-                identity_choose(&context->roles[TLS_ROLE_CLIENT], &store, XKU_SSL_CLIENT);
+    struct tls_store store = {.key_count = 0};
+    bool good = true;
 
-    if (good && context->roles[TLS_ROLE_SERVER].count == 0) {
-        snprintf(why, room,
-                 "%skeyStore.location: %s: the private key does not match the certificate",
-                 settings->prefix, settings->key_store.path);
-        good = false;
+    for (uint32_t i = 0; good && i < TLS_ROLE_COUNT; i++) {
+        const struct tls_file *file = &settings->key_stores[i];
+
+        if (file->path[0] == '\0') {
+            continue;
+        }
+        if (i == 0 || !tls_store_is_shared(settings->key_stores)) {
+            tls_store_drop(&store);
+            good = tls_store_read(&store, STORE_KEY, settings->prefix, file, why, room);
+        }
+        good = good && identity_choose(&context->roles[i], &store,
+                                       i == TLS_ROLE_SERVER ? XKU_SSL_SERVER : XKU_SSL_CLIENT);
+        if (good && context->roles[i].count == 0) {
+            snprintf(why, room, "%s%s.location: %s: the private key does not match the certificate",
+                     settings->prefix, file->name, file->path);
+            good = false;
+        }
     }
     tls_store_drop(&store);
     ERR_clear_error();
@@ -159,49 +169,49 @@ bool tls_identity_use(SSL *ssl, const struct tls_role *role)
     return true;
 }
 
-X509 *tls_identity_certificate(const struct tls_context *context, int index)
+X509 *tls_identity_certificate(const struct tls_role *role, int index)
 {
-    for (uint32_t role = 0; role < TLS_ROLE_COUNT; role++) {
-        for (uint32_t i = 0; i < context->roles[role].count; i++) {
-            const struct tls_identity *identity = &context->roles[role].identities[i];
+    for (uint32_t i = 0; i < role->count; i++) {
+        const struct tls_identity *identity = &role->identities[i];
 
-            if (index <= sk_X509_num(identity->chain)) {
-                return index == 0 ? identity->certificate
-                                  : sk_X509_value(identity->chain, index - 1);
-            }
-            index -= sk_X509_num(identity->chain) + 1;
+        if (index <= sk_X509_num(identity->chain)) {
+            return index == 0 ? identity->certificate : sk_X509_value(identity->chain, index - 1);
         }
+        index -= sk_X509_num(identity->chain) + 1;
     }
     return NULL;
 }
 
-static bool identity_is_leaf(const struct tls_context *context, const X509 *certificate)
+static bool identity_is_leaf(const struct tls_role *role, const X509 *certificate)
 {
-    for (uint32_t role = 0; role < TLS_ROLE_COUNT; role++) {
-        for (uint32_t i = 0; i < context->roles[role].count; i++) {
-            if (context->roles[role].identities[i].certificate == certificate) {
-                return true;
-            }
+    for (uint32_t i = 0; i < role->count; i++) {
+        if (role->identities[i].certificate == certificate) {
+            return true;
         }
     }
     return false;
 }
 
-int64_t tls_context_end(const struct tls_context *context, char *name, size_t room)
+int64_t tls_context_end(const struct tls_context *context, struct tls_expiring *first)
 {
     int64_t end_s = INT64_MAX;
     X509 *next;
 
-    for (int i = 0; (next = tls_identity_certificate(context, i)) != NULL; i++) {
-        struct tm parts;
+    for (uint32_t k = 0; k < TLS_ROLE_COUNT; k++) {
+        const struct tls_role *role = &context->roles[k];
 
-        /* Peers ignore the dates of a root certificate. */
-        if ((identity_is_leaf(context, next) ||
-             (X509_get_extension_flags(next) & EXFLAG_SS) == 0) &&
-            ASN1_TIME_to_tm(X509_get0_notAfter(next), &parts) == 1 &&
-            (int64_t)timegm(&parts) < end_s) {
-            end_s = (int64_t)timegm(&parts);
-            (void)tls_print_name(X509_get_subject_name(next), name, room);
+        for (int i = 0; (next = tls_identity_certificate(role, i)) != NULL; i++) {
+            struct tm parts;
+
+            /* Peers ignore the dates of a root certificate. */
+            if ((identity_is_leaf(role, next) ||
+                 (X509_get_extension_flags(next) & EXFLAG_SS) == 0) &&
+                ASN1_TIME_to_tm(X509_get0_notAfter(next), &parts) == 1 &&
+                (int64_t)timegm(&parts) < end_s) {
+                end_s = (int64_t)timegm(&parts);
+                first->store = context->settings.key_stores[k].name;
+                (void)tls_print_name(X509_get_subject_name(next), first->name, sizeof first->name);
+            }
         }
     }
     return end_s;

@@ -18,12 +18,6 @@ struct tls_identity {
     STACK_OF(X509) * chain; /* its issuers */
 };
 
-enum tls_role_index {
-    TLS_ROLE_SERVER,
-    TLS_ROLE_CLIENT,
-    TLS_ROLE_COUNT
-};
-
 /* The certificates that this side can present in one role, one for each type of key. */
 struct tls_role {
     struct tls_identity identities[TLS_IDENTITIES_MAX];
@@ -34,7 +28,8 @@ struct tls_context {
     SSL_CTX *ssl;
     struct tls_settings settings;
     struct tls_role roles[TLS_ROLE_COUNT];
-    bool weak; /* certificates may have RSA keys of 1024 bits and SHA-1 signatures */
+    X509_STORE *accepted; /* verifies the peers that connect; NULL: the store of `ssl` does */
+    bool weak;            /* certificates may have RSA keys of 1024 bits and SHA-1 signatures */
     char warnings[TLS_WARNINGS_MAX][512];
     uint32_t warning_count;
 };
@@ -47,8 +42,9 @@ struct tls {
     const char *const *hosts; /* accepted besides `peer`; NULL: none */
     bool http;                /* as in its settings */
     bool open, failed;
-    bool plain;                  /* the peer did not speak TLS */
-    char prefix[TLS_KEYS_BYTES]; /* of its keys in the configuration, for messages */
+    bool plain;                          /* the peer did not speak TLS */
+    char prefix[TLS_KEYS_BYTES];         /* of its keys in the configuration, for messages */
+    const char *key_store, *trust_store; /* the names of those of its role, likewise */
     char peer[TLS_PEER_BYTES];
     char address[TLS_PEER_BYTES]; /* of a peer that was dialed by its name; or "" */
     char why[TLS_WHY_MAX];
@@ -59,13 +55,13 @@ struct tls {
 void tls_warn(struct tls_context *context, const char *key, struct span subject, const char *text);
 
 /* ---- tls_identity.c ---- */
-/* Read the key store and fill in context->roles. On failure, sets `why`. */
+/* Read the key stores and fill in context->roles. On failure, sets `why`. */
 bool tls_identity_read(struct tls_context *context, char *why, size_t room);
 void tls_identity_drop(struct tls_identity *identity);
 /* False: OpenSSL refuses a key or a certificate, or has no memory. */
 bool tls_identity_use(SSL *ssl, const struct tls_role *role);
-/* Every certificate that the context may present, chains included; NULL after the last. */
-X509 *tls_identity_certificate(const struct tls_context *context, int index);
+/* Every certificate that a role may present, chains included; NULL after the last. */
+X509 *tls_identity_certificate(const struct tls_role *role, int index);
 
 /* ---- tls_rules.c ---- */
 /* Apply the settings for protocols and cipher suites. On failure, sets `why`. */

@@ -137,11 +137,10 @@ static const char *store_open(struct tls_store *store, struct span file, const c
     return NULL;
 }
 
-bool tls_store_read(struct tls_store *store, enum tls_store_use use,
-                    const struct tls_settings *settings, char *why, size_t room)
+bool tls_store_read(struct tls_store *store, enum tls_store_use use, const char *prefix,
+                    const struct tls_file *from, char *why, size_t room)
 {
-    const struct tls_file *from = use == STORE_KEY ? &settings->key_store : &settings->trust_store;
-    const char *name = use == STORE_KEY ? "keyStore" : "trustStore";
+    const char *name = from->name;
     char password[STORE_PASSWORD_MAX + 1];
     struct span file;
     const char *reason;
@@ -149,13 +148,13 @@ bool tls_store_read(struct tls_store *store, enum tls_store_use use,
     *store =
         (struct tls_store){.use = use, .own = sk_X509_new_null(), .trusted = sk_X509_new_null()};
     if (!store_find_password(from, password, sizeof password)) {
-        snprintf(why, room, "%s%s.passwordPath: %s: cannot be read: %s", settings->prefix, name,
+        snprintf(why, room, "%s%s.passwordPath: %s: cannot be read: %s", prefix, name,
                  from->password_path, strerror(errno));
         return false;
     }
     if (!store_load(from->path, &file)) {
-        snprintf(why, room, "%s%s.location: %s: cannot be opened: %s", settings->prefix, name,
-                 from->path, strerror(errno));
+        snprintf(why, room, "%s%s.location: %s: cannot be opened: %s", prefix, name, from->path,
+                 strerror(errno));
         OPENSSL_cleanse(password, sizeof password);
         return false;
     }
@@ -164,9 +163,9 @@ bool tls_store_read(struct tls_store *store, enum tls_store_use use,
         snprintf(why, room,
                  "%s%s.location: %s: %s; convert it with: keytool -importkeystore -srckeystore %s "
                  "-destkeystore %s.p12 -deststoretype PKCS12",
-                 settings->prefix, name, from->path, reason, from->path, from->path);
+                 prefix, name, from->path, reason, from->path, from->path);
     } else if (reason != NULL) {
-        snprintf(why, room, "%s%s.location: %s: %s", settings->prefix, name, from->path, reason);
+        snprintf(why, room, "%s%s.location: %s: %s", prefix, name, from->path, reason);
     }
     OPENSSL_cleanse(password, sizeof password);
     store_unload(file);
@@ -182,4 +181,9 @@ void tls_store_drop(struct tls_store *store)
     sk_X509_pop_free(store->own, X509_free);
     sk_X509_pop_free(store->trusted, X509_free);
     *store = (struct tls_store){.key_count = 0};
+}
+
+bool tls_store_is_shared(const struct tls_file files[TLS_ROLE_COUNT])
+{
+    return strcmp(files[TLS_ROLE_SERVER].name, files[TLS_ROLE_CLIENT].name) == 0;
 }

@@ -86,8 +86,8 @@ void tls_explain_certificate(struct tls *tls, X509 *certificate, int error)
         (void)tls_print_name(X509_get_issuer_name(certificate), issuer, sizeof issuer);
         snprintf(tls->why, sizeof tls->why,
                  "the certificate %s has the untrusted issuer %s: add the issuer's certificate to "
-                 "%strustStore.location",
-                 name, issuer, keys);
+                 "%s%s.location",
+                 name, issuer, keys, tls->trust_store);
         break;
     }
     default:
@@ -104,16 +104,17 @@ static void why_refused(struct tls *tls, int alert)
     char issuer[256] = "";
 
     if (own == NULL || alert == SSL_AD_CERTIFICATE_REQUIRED) {
-        snprintf(tls->why, sizeof tls->why,
-                 "the peer requires a certificate: set %skeyStore.location", tls->prefix);
+        snprintf(tls->why, sizeof tls->why, "the peer requires a certificate: set %s%s.location",
+                 tls->prefix, tls->key_store);
         return;
     }
     (void)tls_print_name(X509_get_subject_name(own), name, sizeof name);
     (void)tls_print_name(X509_get_issuer_name(own), issuer, sizeof issuer);
     snprintf(tls->why, sizeof tls->why,
              "the peer rejected the certificate %s (%s): see its log, and check that its "
-             "%strustStore.location contains the certificate of %s",
-             name, SSL_alert_desc_string_long(alert), tls->prefix, issuer);
+             "%strustStore.location contains the certificate of %s%s",
+             name, SSL_alert_desc_string_long(alert), tls->prefix, issuer,
+             SSL_is_server(tls->ssl) ? "" : " (or its server.trustStore, if it has one)");
 }
 
 static const char *why_plain(const struct tls *tls)

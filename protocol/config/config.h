@@ -252,6 +252,14 @@
     X(trust_password, "trustStore.password", "")                                       \
     X(trust_password_path, "trustStore.passwordPath", "")                              \
     X(trust_type, "trustStore.type", "")                                               \
+    X(client_key_store, "client.keyStore.location", "")                                \
+    X(client_key_password, "client.keyStore.password", "")                             \
+    X(client_key_password_path, "client.keyStore.passwordPath", "")                    \
+    X(client_key_type, "client.keyStore.type", "")                                     \
+    X(server_trust_store, "server.trustStore.location", "")                            \
+    X(server_trust_password, "server.trustStore.password", "")                         \
+    X(server_trust_password_path, "server.trustStore.passwordPath", "")                \
+    X(server_trust_type, "server.trustStore.type", "")                                 \
     X(protocol, "protocol", "")                  /* "": TLSv1.2 and up */              \
     X(enabled_protocols, "enabledProtocols", "") /* comma-separated; "": `protocol` */ \
     X(cipher_suites, "ciphersuites", "")         /* Java names, comma-separated */     \

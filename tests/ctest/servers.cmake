@@ -70,6 +70,7 @@ server_test(live.slow_link apache 35 slow_link.py ${program})
 
 # --- security and the shell ---
 server_test(live.tls_settings servers 15 tls_settings.py ${program})
+server_test(live.tls_stores servers 5 tls_stores.py ${program})
 server_test(live.https servers 6 https.py ${program})
 server_test(live.tls_matrix servers 15 tls_matrix.py ${program})
 server_test(live.kerberos servers 60 sasl_kerberos.py ${program})

@@ -118,3 +118,16 @@ def stores(prefix, key='server.pem', trust='ca.crt', password=''):
             lines += f'{prefix}{store}.type=PEM\n' if name.endswith('.crt') else ''
             lines += f'{prefix}{store}.password={password}\n' if password else ''
     return lines
+
+
+def certify_ends():
+    """Make the certificates `acceptor` and `dialer`. Each is valid for one end of a connection, and has its own authority."""
+    for name, usage in ('acceptor', 'serverAuth'), ('dialer', 'clientAuth'):
+        certify(name + 's', extensions=AUTHORITY)
+        certify(name, name + 's', f'{LOOPBACK},DNS:localhost\nextendedKeyUsage={usage}')
+
+
+def end_stores(prefix, key='dialer.pem', trust='dialers.crt'):
+    """The lines for all four stores. `key` and `trust` are the two that Apache 3.10 has added."""
+    return (stores(prefix, 'acceptor.pem', 'acceptors.crt') + stores(prefix + 'client.', key, None)
+            + stores(prefix + 'server.', None, trust))

@@ -17,6 +17,7 @@ from support.checks import PATIENCE_S, check, run, run_checks, wait_until
 ERROR, WARNING, SILENT = 'error', 'warning', None
 SECURE = 'secureClientPort=SECURE\nsecureClientPortAddress=127.0.0.1\n'
 PROVIDERS = 'org.apache.zookeeper.server.auth.'
+REVOCATION = 'com.sun.net.ssl.checkRevocation'
 EXPORTER = ('metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider\n'
             'metricsProvider.httpHost=127.0.0.1\n')
 ADMIN = 'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=SPARE\n'
@@ -60,6 +61,16 @@ def verdicts():
         (metrics + stores('metricsProvider.ssl.', key='absent.pem'), ERROR, 'metricsProvider.ssl.keyStore.location'),
         (metrics + stores('metricsProvider.ssl.') + 'metricsProvider.httpPort=SECURE', WARNING, 'metricsProvider.httpPort'),
         (stores('metricsProvider.ssl.'), WARNING, 'metricsProvider.ssl.keyStore.location'),
+        (SECURE + stores('ssl.', trust=None) + stores('ssl.server.', None), SILENT, 'trustStore'),
+        (clients + 'ssl.client.keyStore.location=absent', SILENT, 'client.keyStore'),
+        ('sslQuorum=true\n' + stores('ssl.quorum.', trust=None) + stores('ssl.quorum.server.', None), ERROR, 'quorum.trustStore'),
+        (quorum + 'ssl.quorum.client.keyStore.location=ca.crt', ERROR, 'ssl.quorum.client.keyStore.location'),
+        (quorum + 'ssl.quorum.client.keyStore.location=sha1.pem', WARNING, 'ssl.quorum.client.keyStore.location'),
+        (quorum + 'ssl.quorum.client.keyStore.location=brief.pem', WARNING, 'ssl.quorum.client.keyStore.location'),
+        (quorum + 'ssl.quorum.client.keyStore.password=secret', WARNING, 'ssl.quorum.client.keyStore.location'),
+        (ADMIN + quorum + stores('ssl.quorum.server.', None) + 'admin.needClientAuth=true\nadmin.forceHttps=true',
+         WARNING, 'ssl.quorum.server.trustStore.location'),
+        (REVOCATION + '=true', WARNING, REVOCATION),
     ]
     rows += [(quorum + line, SILENT, 'hostnameVerification') for line in (
         'terrarium.compat=3.8', 'ssl.quorum.hostnameVerification=false', 'ssl.quorum.clientHostnameVerification=true')]
@@ -69,10 +80,16 @@ def verdicts():
                  (switch + stores(prefix, key='sha1.pem'), WARNING, prefix + 'keyStore.location'),
                  (switch + stores(prefix, key='rsa.pem'), WARNING, prefix + 'ciphersuites'),
                  (switch + stores(prefix, key='rsa.pem') + prefix + 'protocol=TLSv1.3', SILENT, prefix + 'ciphersuites'),
+                 (switch + stores(prefix) + REVOCATION + '=True', ERROR, REVOCATION),
+                 (switch + stores(prefix) + REVOCATION + f'=true\n{prefix}crl=false', WARNING, REVOCATION),
+                 (stores(prefix + 'server.', None), WARNING, prefix + 'server.trustStore.location'),
                  (stores(prefix, key='absent.pem'), WARNING, prefix + 'keyStore.location')]
         for level, *lines in (
                 (ERROR, 'crl=true'), (ERROR, 'ocsp=true'), (ERROR, 'context.supplier.class=org.example.Supplier'),
                 (ERROR, 'keyStore.type=BCFKS'), (ERROR, 'keyStore.passwordPath=absent'), (ERROR, 'trustStore.location=absent'),
+                (ERROR, 'server.trustStore.location=absent'),
+                (ERROR, 'server.trustStore.type=BCFKS', 'server.trustStore.location=ca.crt'),
+                (ERROR, 'server.trustStore.passwordPath=absent', 'server.trustStore.location=ca.crt'),
                 (ERROR, 'enabledProtocols=TLSv1.1'), (WARNING, 'enabledProtocols=TLSv1.1, TLSv1.2'), (SILENT, 'protocol=TLS'),
                 (ERROR, 'ciphersuites=TLS_NONE_SUCH'), (ERROR, 'ciphersuites=TLS_DH_anon_WITH_AES_128_GCM_SHA256'),
                 (WARNING, 'ciphersuites=TLS_NONE_SUCH,TLS_AES_128_GCM_SHA256'),
@@ -249,6 +266,7 @@ def main(program, directory):
     for name, issuer in (('server', 'ca'), ('renewed', 'ca'), ('member', 'ca'), ('stranger', 'other_ca')):
         certify(name, issuer)
     certify('rsa', 'ca', key='rsa:2048')
+    certify('brief', 'ca', options='-days 5')
     certify('sha1', 'ca', options='-days 90 -sha1')
     run_checks((check_verdicts, check_lists, check_host_names, check_roles, check_added_port, check_reload,
                 check_stalled_reload, check_handshake_queue), program)
