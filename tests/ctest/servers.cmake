@@ -141,7 +141,16 @@ foreach(commit ${releases})
 endforeach()
 
 # --- with Apache ZooKeeper from Maven Central ---
-foreach(line 3.8 3.9)
+set(needs fetch.apache.3.10)
+set(variables APACHE_JARS=${CMAKE_BINARY_DIR}/wide/3.10/jars)
+server_test(apache.3.10.rolling_tls apache 50 rolling.py ${program} tls)
+server_test(apache.3.10.tls_stores apache 15 tls_stores.py ${program} apache)
+server_test(apache.3.10.multi_read apache 10 multi_read.py apache defaults keys)
+server_test(apache.3.10.metrics apache 5 metrics_same.py ${program} apache)
+server_test(apache.3.10.bench apache 15 bench.py ${program} against)
+server_test(apache.3.10.sasl_quorum long 120 sasl_quorum.py ${program})
+terrarium_test(apache.3.10.settings apache 60 NEEDS ${needs} COMMAND env ${variables} ${python} tests/wide/settings.py build e2e69bf3)
+foreach(line 3.8 3.10 3.9) # the tests after the loop use the last one
   set(needs fetch.apache.${line})
   set(variables APACHE_JARS=${CMAKE_BINARY_DIR}/wide/${line}/jars)
   server_test(apache.${line}.tls_matrix apache 60 tls_matrix.py ${program} apache)

@@ -1,9 +1,13 @@
 #!/usr/bin/python3
-"""Tests `terrarium bench` against real servers. usage: bench.py [PROGRAM]"""
+"""Tests `terrarium bench` against real servers. usage: bench.py [PROGRAM [against]]
+
+With `against`, it only runs the comparison with Apache, whose release APACHE_JARS can select.
+"""
 import json
 import os
 import signal
 import subprocess
+import sys
 import xml.dom.minidom
 from pathlib import Path
 
@@ -204,7 +208,8 @@ def sweep(lab):
 
 
 def against(lab):
-    tables = lab.bench('write', '--servers', '1', '--against', 'apache', '--jvm-warm', '1',
+    apache = 'apache:' + os.environ['APACHE_JARS'] if 'APACHE_JARS' in os.environ else 'apache'
+    tables = lab.bench('write', '--servers', '1', '--against', apache, '--jvm-warm', '1',
                        '--rounds', '2', *SMALL, '--tsv', '--report', '<b>.html').split('\n\n')
     runs, spreads = ([dict(zip(table.split('\n')[0].split('\t'), line.split('\t'))) for line in table.splitlines()[1:]]
                      for table in tables)
@@ -255,8 +260,9 @@ def wrong_options(lab):
 
 
 def main(program, directory):
-    run_checks((wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, frozen_leader, sweep,
-                interrupted_sweep, interrupted_start, against, baseline), Lab(program, directory))
+    checks = (wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, frozen_leader, sweep,
+              interrupted_sweep, interrupted_start, against, baseline)
+    run_checks([against] if sys.argv[2:] == ['against'] else checks, Lab(program, directory))
 
 
 run(main)

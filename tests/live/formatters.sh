@@ -23,8 +23,8 @@ for name in zookeeper commons-cli commons-io slf4j-api slf4j-nop snappy-java met
     classes=$jars/$name.jar:$classes
 done
 classes=${APACHE_JARS:+$APACHE_JARS/*:}$classes
-compat=3.8
-ls "${APACHE_JARS:-none}"/zookeeper-3.9.* >/dev/null 2>&1 && compat=3.9
+compat=3.8 series=3.8
+for line in 3.9 3.10; do ls "${APACHE_JARS:-none}"/zookeeper-$line.* >/dev/null 2>&1 && compat=3.9 series=$line; done
 apache() { java -Dfile.encoding=UTF-8 -cp "$classes" "$@"; }
 
 work=$(mktemp -d)
@@ -108,7 +108,8 @@ check_log() { # FILE: our `log` against TxnLogToolkit and LogFormatter
         complain "TxnLogToolkit fails on $1: $(tail -n 3 "$work/log.apache")"
     grep -E 'CRC ERROR|Exception' "$work/log.apache" && complain "TxnLogToolkit complains of $1"
     script zkTxnLogToolkit.sh -d "$1" | normalised >"$work/log.script"
-    normalised <"$work/log.apache" | diff -a - "$work/log.script" >"$work/diff" ||
+    # The script keeps the layout of 3.9 (docs/operate/apache-differences.md).
+    [ "$series" = 3.10 ] || normalised <"$work/log.apache" | diff -a - "$work/log.script" >"$work/diff" ||
         { complain "$1: zkTxnLogToolkit.sh and TxnLogToolkit differ:"; head -n 6 "$work/diff"; }
     grep -aoE 'session 0x[0-9a-f]+ cxid 0x[0-9a-f]+ zxid 0x[0-9a-f]+ [a-zA-Z0-9]+' "$work/log.ours" | tr '[:upper:]' '[:lower:]' >"$work/log.a"
     grep -aoE 'session 0x[0-9a-f]+ cxid 0x[0-9a-f]+ zxid 0x[0-9a-f]+ [a-zA-Z0-9]+' "$work/log.apache" | tr '[:upper:]' '[:lower:]' >"$work/log.b"

@@ -1,14 +1,19 @@
-"""Rolling migration from Apache to Terrarium and back, under client load. usage: rolling.py [PROGRAM]
+"""Rolling migration from Apache to Terrarium and back, under client load. usage: rolling.py [PROGRAM [tls]]
 
 Each server keeps its zoo.cfg and data directory; only the program changes. No acknowledged write may be lost, no
-session may expire, and at the end every server must have the same tree.
+session may expire, and at the end every server must have the same tree. With `tls`, which needs Apache 3.10, clients and
+servers use TLS, with separate stores and authorities for the two ends of a connection.
 """
 import logging
+import os
+import sys
 import threading
 import time
 
+from help_tls import certify_ends, end_stores
 from support.checks import PATIENCE_S, cannot_run, run, wait_until
 from support.launcher import QUICK, Ensemble, apache_command, class_path
+from support.ports import free_ports
 
 try:
     from kazoo.client import KazooClient, KazooState
@@ -21,10 +26,22 @@ if class_path() is None:
     cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')
 
 SERVERS = (1, 2, 3)
+SECURE_PORTS = dict(zip(SERVERS, free_ports(3))) if sys.argv[2:] == ['tls'] else {}
 lost_sessions = []
 
 
+def enable_tls(ensemble):
+    os.chdir(ensemble.work)
+    certify_ends()
+    for server, port in SECURE_PORTS.items():
+        ensemble.configure(server, f'secureClientPort={port}\nsslQuorum=true\nssl.quorum.hostnameVerification=true\n'
+                           + end_stores('ssl.') + end_stores('ssl.quorum.'))
+
+
 def client(ensemble, *servers):
+    if SECURE_PORTS:
+        return KazooClient(hosts=','.join(f'127.0.0.1:{SECURE_PORTS[server]}' for server in servers), timeout=10,
+                           use_ssl=True, ca='acceptors.crt', certfile='dialer.crt', keyfile='dialer.key')
     return KazooClient(hosts=','.join(map(ensemble.host, servers)), timeout=10)
 
 
@@ -105,6 +122,8 @@ def compare_trees(ensemble, writer):
 def main(program, directory):
     ours, apache = [program, 'server'], apache_command()
     with Ensemble(directory, program, lines=QUICK + 'snapCount=200\n') as ensemble:
+        if SECURE_PORTS:
+            enable_tls(ensemble)
         for server in SERVERS:
             ensemble.start(server, command=apache + [ensemble.config(server)])
         for server in SERVERS:

@@ -8,7 +8,7 @@ import re
 
 from support import console
 from support.checks import Failure, cannot_run, run
-from support.launcher import Server, class_path, compat
+from support.launcher import Server, class_path, compat, series
 from support.ports import free_ports
 
 SCRIPT = """
@@ -329,7 +329,7 @@ def main(program, directory):
         print("%d lines of output, %d of complaints, exit code %d" % (len(expected[0]), len(expected[1]), expected[2]))
         for name, command, port in [("our shell, our server", ours, ports[2]), ("our shell, Apache's server", ours, ports[1]),
                                     ("Apache's shell, our server", java, ports[3])]:
-            if command == ours and "APACHE_JARS" in os.environ and not IS_NEWER:
+            if command == ours and "APACHE_JARS" in os.environ and series() != "3.9":
                 continue  # it is compared with Debian's release and with 3.9
             found = session(command, port)
             for stream in range(2):

@@ -31,10 +31,14 @@ def class_path() -> str | None:
     return ':'.join(paths) if all(map(os.path.exists, paths)) else None
 
 
+def series() -> str:
+    """The series of the release that class_path() names."""
+    return next((line for line in ('3.9', '3.10') if glob.glob(os.environ.get('APACHE_JARS', '') + f'/zookeeper-{line}.*')), '3.8')
+
+
 def compat() -> str:
-    """The line that makes Terrarium behave as the release that class_path() names."""
-    newer = glob.glob(os.environ.get('APACHE_JARS', '') + '/zookeeper-3.9.*')
-    return 'terrarium.compat=' + ('3.9' if newer else '3.8')
+    """The line that makes Terrarium behave most like that release."""
+    return 'terrarium.compat=' + ('3.8' if series() == '3.8' else '3.9')
 
 
 def apache_command(*options: str) -> list[str]:

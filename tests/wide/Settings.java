@@ -249,7 +249,7 @@ class Probe {
     static Object tls(String key, String name) throws Exception {
         X509Util util = key.startsWith("ssl.quorum.") ? new QuorumX509Util() : new ClientX509Util();
         ZKConfig config = new ZKConfig();
-        return switch (key.replaceFirst("ssl\\.(quorum\\.)?", "")) {
+        return switch (key.replaceFirst("ssl\\.(quorum\\.)?(client\\.|server\\.)?", "")) {
             case "fips-mode" -> X509Util.getFipsMode(config);
             case "hostnameVerification" -> util.isServerHostnameVerificationEnabled(config);
             case "clientHostnameVerification" -> util.isClientHostnameVerificationEnabled(config);
@@ -281,6 +281,11 @@ class Probe {
                 call(ZooKeeperServer.class, server, "initLargeRequestThrottlingSettings");
                 yield get(server, key);
             }
+            case "multiRead.maxOps", "multiRead.maxResponseBytes" -> {
+                ZooKeeperServer server = new ZooKeeperServer();
+                call(ZooKeeperServer.class, server, "initMultiReadThrottlingSettings");
+                yield get(server, key.replace(".m", "M"));
+            }
             case "allowSaslFailedClients" -> call(ZooKeeperServer.class, null, "shouldAllowSaslFailedClientsConnect");
             case "superUser.1" -> call(ZooKeeperServer.class, null, "isSaslSuperUser", "sample");
             case "authProvider.1" -> ProviderRegistry.getProvider("x509") != null;
@@ -290,7 +295,7 @@ class Probe {
                 call(SaslServerCallbackHandler.class, blank(SaslServerCallbackHandler.class), "isSystemPropertyTrue", name);
             case "DigestAuthenticationProvider.enabled" -> DigestAuthenticationProvider.isEnabled();
             case "DigestAuthenticationProvider.digestAlg" -> get(DigestAuthenticationProvider.class, "DIGEST_ALGORITHM");
-            case "audit.enable" -> get(type("zookeeper.audit.ZKAuditProvider"), "auditEnabled");
+            case "audit.enable" -> call(type("zookeeper.audit.ZKAuditProvider"), null, "isAuditEnabled");
             case "extendedTypesEnabled" -> EphemeralType.extendedEphemeralTypesEnabled();
             case "jute.maxbuffer" -> get(type("jute.BinaryInputArchive"), "maxBuffer");
             case "jute.maxbuffer.extrasize" -> get(type("jute.BinaryInputArchive"), "extraMaxBuffer");

@@ -19,6 +19,7 @@ import tempfile
 import zipfile
 
 from support.checks import ROOT, check, complain, finish
+from support.launcher import series
 
 BUILD, RELEASE, PATTERN = os.path.abspath(sys.argv[1]), sys.argv[2], "".join(sys.argv[3:])
 JARS = os.path.abspath(os.environ["APACHE_JARS"])
@@ -27,10 +28,10 @@ JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:+UnlockDiagn
 PROVIDER = "org.apache.zookeeper.server.auth.%sAuthenticationProvider"
 
 # Constants that look like properties, but are facts of the JVM, names of files and classes, or only for embedded test servers.
-NOT_SETTINGS = (r"(os|user|host|line|org|com\.sun\.management|javax\.servlet)\..*|currentEpoch\.tmp|(keyStore|trustStore|context)\..*"
+NOT_SETTINGS = (r"(os|user|host|line|org|com\.sun\.management|(javax|jakarta)\.servlet|jvm\.memory)\..*|currentEpoch\.tmp|(keyStore|trustStore|context)\..*"
                 r"|java\.(class\.path|compiler|home|io\.tmpdir|library\.path|vendor|version|security\.login\.auth\.config)"
                 r"|zookeeper\.(version|configuration|controllerPort|clientPortAddress|authProvider\.x509)|.*\.|group|weight"
-                r"|com\.sun\.security\..*")
+                r"|com\.sun\.security\..*|ocsp\.enable|(client\.keyStore|server\.trustStore)\..*")
 # One example of each family of keys, the keys of the exporter, which is in another jar, and two that Java or Terrarium adds.
 MORE_KEYS = ["server.3", "zookeeper.authProvider.1", "zookeeper.superUser.1", "metricsProvider.httpHost", "metricsProvider.httpPort",
              "metricsProvider.exportJvmInfo", "java.security.krb5.conf", "myid"]
@@ -70,7 +71,9 @@ CONTEXTS = {  # the lines without which a key would be an error, or have no effe
 OFF = (r"maxClientCnxns|autopurge\.purgeInterval|txnLogSizeLimitInKb|largeRequestThreshold|quorumCnxnTimeoutMs|clientPortListenBacklog"
        r"|connectToLearnerMasterLimit|snapSizeLimitInKb|preAllocSize|request_throttle_max_requests|throttled_op_wait_time"
        r"|netty\.server\.outstandingHandshake\.limit")
-OTHER_DEFAULTS = ["leader.maxTimeToWaitForEpoch"]  # docs/operate/apache-differences.md
+OTHER_DEFAULTS = ["leader.maxTimeToWaitForEpoch", "multiRead.maxOps"]  # docs/operate/apache-differences.md
+# Their defaults or syntax have changed in 3.10, as that page says. They are compared with 3.9.
+CHANGED = ["admin.enableServer", "autopurge.purgeInterval", "znode.container.maxNeverUsedIntervalMs"] * (series() == "3.10")
 # When Terrarium's value `a` is less safe than Apache's value `b`. Such a difference must stop a migration. The third argument
 # says whether Apache has a setting for the key.
 HARMFUL = {
@@ -81,6 +84,7 @@ HARMFUL = {
     r".*super(User|Digest|Password).*|letAnySaslUserDoX": lambda a, b, _: a not in ("", "0"),
     r"kerberos\.remove.*|security\.auth_to_local|sasl\.serverconfig|.*digestAlg"
     r"|ssl.*clientAuth|quorum\.auth\..*|data(Log)?Dir": lambda a, b, _: True,
+    r"ssl.*server\.trustStore\.location": lambda a, b, _: a != b,
     r".*(Port|server)Address": lambda a, b, replaces: replaces and a != b and b not in ("", "0.0.0.0"),
     r"enforce\.auth\.schemes|ssl.*trustStore\.location|java\.security\..*|authProvider\.1":
         lambda a, b, replaces: replaces and a != b,
@@ -375,7 +379,7 @@ def main():
 
         names, parsed = apache_names(java, process.stdout.readline().split())
         comparison = Comparison(java, names, parsed)
-        cases = comparison.compare([key for key in names if re.search(PATTERN, key)])
+        cases = comparison.compare([key for key in names if re.search(PATTERN, key) and key not in CHANGED])
     check(compiler.wait() == 0, f"the parser of {RELEASE} does not compile")
     comparison.compare_release(cases)
     print(f"zkServer.sh finds the same {check_variables()} properties as a JVM")
