@@ -48,6 +48,7 @@
     X(LEADER_CLOSED, "leader-closed", "the leader closed the connection")                          \
     X(OBSERVER_MASTER_CLOSED, "observer-master-closed",                                            \
       "the observer master closed the connection")                                                 \
+    X(LEADER_SILENT, "leader-silent", "the leader has sent nothing for terrarium.leaderSilenceMs") \
     X(LEADER_TIMEOUT, "leader-timeout",                                                            \
       "the connection to the leader timed out (syncLimit, or initLimit while synchronising)")      \
     X(EXPECTED_LEADERINFO, "expected-leaderinfo",                                                  \
@@ -264,6 +265,7 @@
     X(LISTING_INTERRUPTED, "listing-interrupted",                                                  \
       "the server has left its role while it listed children for the client")                      \
     X(NO_LEADER, "no-leader", "the server has not joined a leader within a tick")                  \
+    X(DATA_STALE, "data-stale", "a slow disk keeps the data of this server older than syncLimit")  \
     X(CUT_OFF, "cut-off", "the server cannot rejoin its leader, which a quorum still follows")     \
     X(SYNCED_BY_SNAP, "synced-by-snap", "a snapshot from the leader replaces the server's tree")   \
     X(SYNCED_BY_TRUNC, "synced-by-trunc",                                                          \

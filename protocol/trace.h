@@ -44,8 +44,8 @@
     /* storage */                                                                                  \
     X(RECOVERED, "recovered", "zxid", "snapshot_zxid", "epoch", "")                                \
     X(TRUNCATED, "truncated", "zxid", "", "", "")                                                  \
-    X(SNAPSHOT, "snapshot", "zxid", "bytes", "received", "") /* durable */                         \
-    X(DISK_ERROR, "disk-error", "err", "", "", "file")                                             \
+    X(SNAPSHOT, "snapshot", "zxid", "bytes", "received", "")  /* durable */                        \
+    X(DISK_ERROR, "disk-error", "err", "cleanup", "", "file") /* cleanup: the server continues */  \
     /* sessions and watches at a server */                                                         \
     X(SESSION_OPENED, "session-opened", "session", "timeout", "zxid", "")                          \
     X(SESSION_EXPIRED, "session-expired", "session", "", "", "why")                                \
@@ -101,7 +101,8 @@
     X(WAITS, "waits", "session", "for", "", "") /* a connection begins to wait: enum wait_cause */ \
     X(LAGS, "lags", "peer", "ms", "txns", "")   /* a learner is behind; 0 ms: it has caught up */  \
     X(SPILLS, "spills", "peer", "bytes", "", "") /* the packets for a learner go to a lag file */  \
-    X(DISCONNECTS, "disconnects", "session", "conn", "", "why") /* closes a client's connection */
+    X(DISCONNECTS, "disconnects", "session", "conn", "", "why") /* closes a client's connection */ \
+    X(STALE, "stale", "stale", "ms", "", "") /* 1: its data is too old for clients; 0: no longer */
 
 enum trace_kind {
     TRACE_NONE = 0,
@@ -138,7 +139,7 @@ enum turned_away {
     AWAY_SESSION,     /* unknown session or wrong password; the session */
     AWAY_MOVED,       /* the session has moved to another server; the session */
     AWAY_READ_ONLY,   /* it wants to write, and there is no quorum; its session */
-    AWAY_NOT_SERVING, /* there is no leader, or this server is still loading; 0 */
+    AWAY_NOT_SERVING, /* there is no leader, or this server is loading or stale; 0 */
     AWAY_LEADER,      /* leaderServes=no; 0 */
     AWAY_TLS,         /* TLS on the plaintext port; the first four bytes */
     AWAY_HTTP,        /* HTTP on the client port; the first four bytes */

@@ -55,7 +55,8 @@ static const struct away_line away_lines[AWAY_COUNT] = {
         {"INFO", "this server is read-only because it has no quorum", NUMBER_NONE, "",
          ", and the client does not accept read-only mode (canBeReadOnly is not set)"},
     [AWAY_NOT_SERVING] = {"INFO", "this server is not serving clients yet", NUMBER_NONE, "",
-                          ": it is loading its data or has no leader; see the previous log lines"},
+                          ": it is loading its data, has no leader, or is too far behind; see the "
+                          "previous log lines"},
     [AWAY_LEADER] = {"INFO", "this server is the leader, and leaderServes=no", NUMBER_NONE, "",
                      ": clients must connect to the other servers"},
     [AWAY_TLS] = {"WARN", "it uses TLS on the plaintext client port", NUMBER_NONE, "",

@@ -509,6 +509,23 @@ static const char *server_lag_text(const struct effect *trace, char room[SERVER_
     return "WARN";
 }
 
+static const char *server_stale_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+{
+    if (trace->a == 0) {
+        snprintf(room, SERVER_TRACE_MAX,
+                 "accepting clients again, because the data is only %" PRIu64 " ms old", trace->b);
+        return "INFO";
+    }
+    snprintf(
+        room, SERVER_TRACE_MAX,
+        "disconnecting all clients, because the log disk is slower than the writes and the "
+        "data is %" PRIu64 " ms old (syncLimit). The server continues to replicate, and "
+        "accepts clients again below half of that age. Check the disk of dataLogDir, or lower the "
+        "rate of writes",
+        trace->b);
+    return "WARN";
+}
+
 static const char *server_login_text(struct server_log *log, const struct effect *trace,
                                      char room[SERVER_TRACE_MAX])
 {
@@ -519,16 +536,29 @@ static const char *server_login_text(struct server_log *log, const struct effect
                : NULL;
 }
 
+static const char *server_disk_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+{
+    if (trace->b != 0) {
+        snprintf(room, SERVER_TRACE_MAX,
+                 "disk: the removal of old files has failed at %.*s: %s. The server continues, and "
+                 "will try again. If this repeats, correct the cause before the disk fills up",
+                 (int)trace->bytes.len, (const char *)trace->bytes.at,
+                 err_text((enum err)trace->a));
+        return "WARN";
+    }
+    snprintf(room, SERVER_TRACE_MAX, "disk: %.*s%s%s", (int)trace->bytes.len,
+             (const char *)trace->bytes.at, trace->a == ERR_REFUSED ? "" : ": ",
+             trace->a == ERR_REFUSED ? "" : err_text((enum err)trace->a));
+    return "ERROR";
+}
+
 /* The same for trace events about problems with the data or its disk. */
 static const char *server_fault_text(struct server_log *log, const struct effect *trace,
                                      char room[SERVER_TRACE_MAX])
 {
     switch (trace->id) {
     case TRACE_DISK_ERROR:
-        snprintf(room, SERVER_TRACE_MAX, "disk: %.*s%s%s", (int)trace->bytes.len,
-                 (const char *)trace->bytes.at, trace->a == ERR_REFUSED ? "" : ": ",
-                 trace->a == ERR_REFUSED ? "" : err_text((enum err)trace->a));
-        return "ERROR";
+        return server_disk_text(trace, room);
     case TRACE_DIGEST_MISMATCH:
         return server_digest_text(log, trace, room) ? "ERROR" : NULL;
     case TRACE_QUOTA_EXCEEDED:
@@ -551,6 +581,8 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return server_same_id_text(log, trace, room) ? "ERROR" : NULL;
     case TRACE_PEER_SILENT:
         return server_silent_text(trace, room);
+    case TRACE_STALE:
+        return server_stale_text(trace, room);
     case TRACE_LAGS:
         return server_lag_text(trace, room);
     case TRACE_PEER_FAULTY:

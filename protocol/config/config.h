@@ -115,6 +115,7 @@
     X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                   \
     X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */  \
     X(silence_ms, "terrarium.electionSilenceMs", 5000, 100, INT32_MAX)                            \
+    X(leader_silence_ms, "terrarium.leaderSilenceMs", 0, -1, INT32_MAX) /* see below */           \
     X(settle_ms, "terrarium.electionSettleMs", 200, 0, 60000)
 
 /* X(field, "key", default). Values are true/false or yes/no, case-insensitive. As in Apache,
@@ -144,6 +145,7 @@
     X(skip_acl, "skipACL", false)                                                            \
     X(eager_acl, "enableEagerACLCheck", false)                                               \
     X(enforce_quota, "enforceQuota", false)                                                  \
+    X(serve_stale_data, "terrarium.serveStaleData", false)                                   \
     X(validate_quotas, "terrarium.validateQuotas", true)                                     \
     X(extended_types, "extendedTypesEnabled", false)                                         \
     X(emulate_353_ttl, "emulate353TTLNodes", false)                                          \
@@ -412,6 +414,8 @@ bool config_has_x509(const struct config *config);
  * one of them may be in a network that drops all packets. (Apache first tests reachability with
  * ICMP or the echo port; dialing is the better test.) */
 uint64_t config_dial_us(const struct config *config);
+/* For how long a serving learner waits for a totally silent leader; 0 if only syncLimit applies. */
+uint64_t config_leader_silence_us(const struct config *config);
 /* Convert a millisecond field (>= 0) to microseconds, the unit of clocks and deadlines. */
 static inline uint64_t config_us(int64_t ms)
 {

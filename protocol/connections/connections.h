@@ -188,6 +188,8 @@ bool connections_wait(const struct connections *connections);
 uint64_t connections_shed(struct connections *connections, uint32_t percentage, struct fx *fx);
 /* Shed all connections, and turn away every later client. */
 void connections_drain(struct connections *connections, struct fx *fx);
+/* With `stale`, close all connections at once, and turn away clients until the next call. */
+void connections_set_stale(struct connections *connections, bool stale, struct fx *fx);
 
 /* Call it at the start of every step: the functions without a time argument need it for leases. */
 void connections_begin_step(struct connections *connections, uint64_t now_us);

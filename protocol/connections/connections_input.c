@@ -255,12 +255,13 @@ static size_t conn_take(struct connections *connections, struct connection *conn
             conn_word(connections, connection, rest, fx) != WORD_NONE) {
             break;
         }
-        if (!connections->serving || connections->role.turns_away ||
+        if (!connections->serving || connections->role.turns_away || connections->stale ||
             (connections->draining && connection->phase == CONN_FRESH)) {
             metrics_count(connections->options.metrics, METRIC_CONNS_NOT_SERVING, 1);
             conn_turn_away(connections, connection,
-                           connections->serving && !connections->draining ? AWAY_LEADER
-                                                                          : AWAY_NOT_SERVING,
+                           connections->serving && !connections->draining && !connections->stale
+                               ? AWAY_LEADER
+                               : AWAY_NOT_SERVING,
                            0, wire_empty(), fx);
             conn_close(connections, connection, REASON_SESSION_REFUSED, false, fx);
             break;

@@ -356,3 +356,17 @@ void connections_drain(struct connections *connections, struct fx *fx)
     connections->draining = true;
     (void)connections_shed(connections, 100, fx);
 }
+
+void connections_set_stale(struct connections *connections, bool stale, struct fx *fx)
+{
+    struct list *link = connections->table.all.next;
+
+    connections->stale = stale;
+    while (stale && link != &connections->table.all) {
+        struct connection *connection = LIST_ITEM(link, struct connection, link);
+
+        link = link->next;
+        conn_close_now(connections, connection, REASON_DATA_STALE, !connections->failover.active,
+                       fx);
+    }
+}

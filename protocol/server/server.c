@@ -27,6 +27,7 @@ static void *server_make(struct mem *mem, struct span config)
     ring_init(&server->digests, mem, (uint32_t)sizeof(struct admin_digest));
     ring_init(&server->unsure_closes, mem, (uint32_t)sizeof(uint32_t));
     ring_init(&server->syncs, mem, (uint32_t)sizeof(int64_t));
+    ring_init(&server->stale.probes, mem, (uint32_t)sizeof(uint64_t));
     server_turns_init(server);
     map_init(&server->reports, server->mem, 0);
     server_renewals_init(server);
@@ -519,6 +520,7 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
     if (now_us >= zab_learner_wake_us(&server->learner)) {
         zab_learner_on_time(&server->learner, fx, now_us);
     }
+    server_silence_on_time(server, now_us);
     if (server->learner.phase == LEARNER_CONNECT && server->learner.tries > 0 &&
         peers_is_absent(&server->peers, fx, now_us, server->learner.leader)) {
         zab_learner_give_up(&server->learner, REASON_LEADER_DOWN);
@@ -536,6 +538,7 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
         fx_wake(fx, zab_leader_wake_us(&server->leader));
         fx_wake(fx, zab_leader_wake_us(&server->observer_master.leader));
         fx_wake(fx, zab_learner_wake_us(&server->learner));
+        server_silence_set_wake(server, fx);
     }
     if (server_is_in_charge(server) && tree_zxid(server->tree) >= server->expire_after_zxid) {
         uint64_t due_us = session_tracker_due_us(&server->tracker);
@@ -616,6 +619,7 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
     server_check_role(server, fx,
                       in); /* the work may have ended the role, or changed the members */
     server_propagate_members(server, fx);
+    server_stale_on_time(server, fx, in->mono_us);
     server_maintenance_purge(server, fx, in);
     server_backup_continue(server, fx);
     if (server->hand_over_pending) {

@@ -29,7 +29,7 @@ void server_get_admin(void *self, struct admin *admin)
         .mem = server->mem,
         .trace_mask = &server->trace_mask,
         .role = server->role,
-        .serving = server_is_serving(server),
+        .serving = server_is_serving(server) && !server->stale.active,
         .read_only = server->phase == SERVER_READ_ONLY,
         .follows = server->follows,
         .served_by = server->learner.master == -1 ? server->follows : server->learner.master,

@@ -3,7 +3,8 @@
 #include "protocol/server/server_state.h"
 #include "protocol/wire/wire_quorum.h"
 
-void server_start_observer_master(struct server *server, struct fx *fx, const struct input *in)
+/* Where this server accepts observers; empty if it does not. The bytes belong to `fx`. */
+static struct span master_address(const struct server *server, struct fx *fx)
 {
     const struct member *own =
         membership_find(server->members.ensemble.committed, server->config.own_id);
@@ -12,17 +13,34 @@ void server_start_observer_master(struct server *server, struct fx *fx, const st
     char room[ZAB_ADDRESS_MAX];
     struct text text;
 
-    if (server->role != ROLE_FOLLOWING || port == 0 || own == NULL) {
+    text_init(&text, room, sizeof room);
+    if (server->role != ROLE_FOLLOWING || port == 0 || own == NULL ||
+        !zab_master_address(server->config.listen_on_all || own->address_count > 1
+                                ? &everywhere
+                                : &own->addresses[0],
+                            port, &text)) {
+        return span_make(NULL, 0);
+    }
+    return fx_copy(fx, span_make(room, text.len));
+}
+
+void server_admit_observers(struct server *server, struct fx *fx)
+{
+    struct observer_master *master = &server->observer_master;
+    struct span address = master_address(server, fx);
+
+    if (address.len == 0) {
         return;
     }
-    text_init(&text, room, sizeof room);
-    if (zab_master_address(server->config.listen_on_all || own->address_count > 1
-                               ? &everywhere
-                               : &own->addresses[0],
-                           port, &text)) {
-        server->observer_master.leader.confirms = server->learner.confirms;
-        observer_master_start(&server->observer_master, fx, in->mono_us, LISTENER_OBSERVERS,
-                              fx_copy(fx, span_make(room, text.len)));
+    if (server->stale.active) {
+        /* The master keeps running, because replies to its observers are still on their way. */
+        zab_leader_refuse_all(&master->leader, fx, REASON_DATA_STALE);
+        fx_unlisten(fx, LISTENER_OBSERVERS);
+    } else if (observer_master_runs(master)) {
+        fx_listen(fx, LISTENER_OBSERVERS, address);
+    } else if (master->leader.phase == LEADER_IDLE && server_is_serving(server)) {
+        master->leader.confirms = server->learner.confirms;
+        observer_master_start(master, fx, server->metrics.now_us, LISTENER_OBSERVERS, address);
     }
 }
 
@@ -70,6 +88,11 @@ static void master_on_revalidate(struct server *server, struct fx *fx,
         .session = event->revalidate.session, .owner = event->owner, .conn = event->conn};
     struct bytes *out;
 
+    if (waiter.session == WIRE_PROBE_SESSION) {
+        zab_leader_revalidated(&server->observer_master.leader, fx, event->conn,
+                               &event->revalidate);
+        return;
+    }
     if (observer_master_push_ask(&server->observer_master, waiter) != ERR_OK) {
         zab_leader_refuse(&server->observer_master.leader, fx, event->conn,
                           REASON_TOO_MANY_REVALIDATIONS);

@@ -16,8 +16,7 @@
 struct server_renewal {
     int64_t zxid;  /* must be applied first; 0: none */
     uint32_t conn; /* of the requesting learner; 0 for a client of this server */
-    struct wire_revalidate
-        reply; /* session 0: a barrier, which learners of the previous release send */
+    struct wire_revalidate reply;
 };
 
 void server_renewals_init(struct server *server)
@@ -40,7 +39,7 @@ void server_renew(struct server *server, struct fx *fx, const struct input *in,
     metrics_count(&server->metrics, METRIC_REVALIDATIONS, conn != 0);
     *renewal = (struct server_renewal){.conn = conn, .reply = {.session = request->session}};
     renewal->reply.cxid = keeps ? request->cxid : 0;
-    if (request->session == 0) {
+    if (request->session == WIRE_PROBE_SESSION) {
         return;
     }
     renewal->reply.valid =

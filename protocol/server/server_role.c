@@ -493,6 +493,7 @@ void server_leave(struct server *server, struct fx *fx, const struct input *in, 
     }
     server->follows = -1;
     server->held_conn = 0; /* connection numbers are reused */
+    server_stale_reset(server, fx);
     server_set_role(server, fx, ROLE_LOADING);
     if (broken && store_state(server->store) != STORE_FAILED) {
         server->learner.tree_broken = false;
@@ -641,7 +642,7 @@ static void server_check_learner(struct server *server, struct fx *fx, const str
             return; /* that leader may still be alive and hold this server's requests */
         }
         server_serve(server, fx, in);
-        server_start_observer_master(server, fx, in);
+        server_admit_observers(server, fx);
     }
 }
 

@@ -78,6 +78,19 @@ struct server_confirm {
     bool relays_old;      /* one of those observers takes no refusals */
 };
 
+/* server_silence.c */
+struct server_silence {
+    uint64_t length_us;  /* for how long this learner has been reading in vain */
+    uint64_t counted_us; /* when that was last updated */
+};
+
+/* server_stale.c */
+struct server_stale {
+    bool active;          /* this learner serves no clients, because its data is too old */
+    struct ring probes;   /* uint64_t: when each probe without a reply was sent */
+    uint64_t probe_at_us; /* the next one is not sent earlier */
+};
+
 struct server {
     struct mem *mem;
     uint64_t seed;
@@ -145,6 +158,8 @@ struct server {
     struct zab_backlog unlogged;
     struct zab_backlog_place logged;
     uint32_t held_conn; /* the leader's connection while reading is paused for them; else 0 */
+    struct server_silence silence;
+    struct server_stale stale;
 
     bool hand_over_pending;     /* server_hand_over_continue has something to do */
     int64_t successor_sid;      /* target of a leadership transfer; -1 if none is in progress */
@@ -292,6 +307,19 @@ void server_count_unlogged(struct server *server, struct fx *fx, size_t bytes);
 /* More of the log is durable. */
 void server_catch_up(struct server *server, struct fx *fx, const struct input *in);
 
+/* -- server_silence.c: a leader that sends nothing -- */
+/* Bytes of the leader have arrived, or this learner could not read any until now. */
+void server_silence_restart(struct server *server, uint64_t now_us);
+void server_silence_on_time(struct server *server, uint64_t now_us);
+void server_silence_set_wake(const struct server *server, struct fx *fx);
+
+/* -- server_stale.c: a learner whose disk is slower than the writes -- */
+void server_stale_on_time(struct server *server, struct fx *fx, uint64_t now_us);
+/* The oldest probe has its reply, and the commits before it are applied. */
+void server_stale_on_reply(struct server *server, struct fx *fx, uint64_t now_us);
+/* The role has ended. */
+void server_stale_reset(struct server *server, struct fx *fx);
+
 /* -- server_hand_over.c: a planned change of leader -- */
 /* Handle an IN_ASK of hand_over, shed_connections or farewell (admin.h); false for any other. */
 bool server_hand_over_on_ask(struct server *server, struct fx *fx, const struct input *in);
@@ -330,7 +358,8 @@ static inline uint64_t server_changes_max(const struct server *server)
 }
 
 /* -- server_observer_master.c: a follower that serves observers -- */
-void server_start_observer_master(struct server *server, struct fx *fx, const struct input *in);
+/* Call this when the server begins to serve, and when it becomes stale or fresh. */
+void server_admit_observers(struct server *server, struct fx *fx);
 /* Process bytes received from an observer. */
 /* Send a write or sync to the leader. `owner` is that of an observer, or 0 for this server. */
 void server_forward(struct server *server, struct fx *fx, const struct request *request,

@@ -175,6 +175,7 @@ void server_catch_up(struct server *server, struct fx *fx, const struct input *i
     (void)zab_backlog_reach(&server->unlogged, &server->logged, store_durable_zxid(server->store));
     /* The silence was not the leader's: this server had paused reading. */
     server->learner.deadline_us = in->mono_us + config_us(config->tick_ms * config->sync_ticks);
+    server_silence_restart(server, in->mono_us);
     /* Resume at once: pings and confirmations wait in the same connection. */
     if (turn_unlogged(server) <= budget_behind(config)) {
         if (!server->learner.throttled) {

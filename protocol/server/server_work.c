@@ -188,6 +188,11 @@ static void server_on_revalidate(struct server *server, struct fx *fx, const str
                               .body = wire_empty(),
                               .auth_ids = wire_vector_null()};
 
+    /* A probe must not wait for its turn: the learner would take that time for its own lag. */
+    if (ask->session == WIRE_PROBE_SESSION && ask->timeout_ms == WIRE_PROBE_DIRECT) {
+        zab_leader_revalidated(&server->leader, fx, event->conn, ask);
+        return;
+    }
     server_lead_request(server, fx, in, &request, event->conn);
 }
 
@@ -280,7 +285,9 @@ static void server_on_learner_event(struct server *server, struct fx *fx, const 
         return;
     case ZAB_VALIDITY:
         server_apply(server, fx, in); /* earlier commits include this session's move */
-        if (!observer_master_on_validity(&server->observer_master, fx, &event->revalidate)) {
+        if (event->revalidate.session == WIRE_PROBE_SESSION) {
+            server_stale_on_reply(server, fx, in->mono_us);
+        } else if (!observer_master_on_validity(&server->observer_master, fx, &event->revalidate)) {
             server_on_verdict(server, fx, in, &event->revalidate);
         }
         return;
@@ -308,6 +315,7 @@ void server_on_learner_bytes(struct server *server, struct fx *fx, const struct 
     struct zab_event event;
     size_t used;
 
+    server_silence_restart(server, in->mono_us);
     while (rest.len > 0 && !server_holds_leader(server) &&
            (used = zab_learner_on_packet(&server->learner, fx, in->mono_us, rest, &event)) > 0) {
         rest = span_make(rest.at + used, rest.len - used);

@@ -136,6 +136,11 @@ struct wire_revalidate {
     bool valid;         /* of the reply */
     int32_t cxid;       /* 0: absent */
 };
+/* A REVALIDATE for this session, which no client has, is a probe of the age of a learner's data
+ * (server_stale.c). With the timeout WIRE_PROBE_DIRECT, no observer master has relayed it, so its
+ * reply may overtake those for other sessions. */
+#define WIRE_PROBE_SESSION 0
+#define WIRE_PROBE_DIRECT  (-1)
 enum err wire_revalidate_decode(struct span data, struct wire_revalidate *ask);
 void wire_revalidate_put(struct bytes *bytes, const struct wire_revalidate *ask);
 enum err wire_revalidated_decode(struct span data, struct wire_revalidate *reply);

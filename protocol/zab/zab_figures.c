@@ -26,6 +26,28 @@ static bool is_synced_observer(const struct zab_peer *peer)
     return peer->observer && peer->phase >= ZAB_PEER_READY;
 }
 
+/* Apache's leader drops a follower that is syncLimit behind, and alerts rely on that. */
+static bool is_synced_follower(const struct zab_leader *leader, const struct zab_peer *peer)
+{
+    const struct config *config = leader->deps.config;
+
+    return !peer->observer && peer->phase >= ZAB_PEER_READY &&
+           zab_lag_of(leader, peer, metrics_now_us(leader->deps.metrics)).us <=
+               config_us(config->tick_ms * config->sync_ticks);
+}
+
+uint32_t zab_leader_synced(const struct zab_leader *leader, bool observers)
+{
+    uint32_t count = 0;
+
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        const struct zab_peer *peer = LIST_ITEM(link, struct zab_peer, link);
+
+        count += observers ? is_synced_observer(peer) : is_synced_follower(leader, peer);
+    }
+    return count;
+}
+
 const struct zab_peer *zab_leader_next_observer(const struct zab_leader *leader,
                                                 const struct zab_peer *previous)
 {

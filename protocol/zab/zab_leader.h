@@ -205,6 +205,7 @@ size_t zab_leader_on_packet(struct zab_leader *leader, struct fx *fx, const stru
 void zab_leader_on_scanned(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 /* Drop a learner for invalid input. Does nothing if it is already gone. */
 void zab_leader_refuse(struct zab_leader *leader, struct fx *fx, uint32_t conn, enum reason why);
+void zab_leader_refuse_all(struct zab_leader *leader, struct fx *fx, enum reason why);
 /* Check deadlines, send pings and continue streams. */
 void zab_leader_on_time(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 uint64_t zab_leader_wake_us(const struct zab_leader *leader);

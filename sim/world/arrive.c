@@ -509,6 +509,7 @@ bool sim_get_inflow(struct sim *sim, uint32_t process, uint32_t number, struct s
                                   .peer_conn = peer->number,
                                   .peer_open = peer->open,
                                   .peer_closed = peer->closed,
+                                  .throttled = conn->ends[side].throttled,
                                   .dialed_us = conn->dial_us,
                                   .sent = flow->sent,
                                   .taken = flow->taken,

@@ -55,6 +55,7 @@ struct sim_inflow {
     uint32_t peer, peer_conn; /* the sender, and its number for the connection */
     bool peer_open;           /* the sender still uses the connection */
     bool peer_closed;         /* it has closed the connection itself */
+    bool throttled;           /* the process has stopped reading */
     uint64_t dialed_us;       /* tells apart connections with the same number */
     uint64_t sent, taken;     /* bytes in total; the process has consumed `taken` */
     /* The monotonic clock of the process when it was last offered bytes, and when it last consumed

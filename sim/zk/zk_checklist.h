@@ -174,7 +174,8 @@ _Static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(PROGRESS, progress)           \
     X(DISCONNECTS, disconnects)     \
     X(TAKEOVERS, takeovers)         \
-    X(HEARTBEATS, heartbeats)
+    X(HEARTBEATS, heartbeats)       \
+    X(UPSTREAM, upstream)
 
 enum zk_family_id {
 #define X(NAME, name) ZK_FAMILY_##NAME,

@@ -90,6 +90,8 @@ struct zk_server {
     bool serving;
     uint64_t serving_us; /* when it began to serve */
     int64_t serves_epoch;
+    uint64_t
+        stale_us; /* since when it turns clients away because its data is old; 0: it does not */
     uint64_t started_us; /* of its process */
     uint64_t role_us;    /* when it took its present role */
     uint64_t down_us;    /* when its process last ended */

@@ -122,6 +122,12 @@ static bool is_shed(const struct subject *it)
     return zk_planned_disconnects(it->zk, it->client);
 }
 
+/* `clients-released` verifies the age of the data. */
+static bool is_stale(const struct subject *it)
+{
+    return it->server->stale_us != 0;
+}
+
 static bool has_reconnected(const struct subject *it)
 {
     return !it->client->conn.simulated || zk_takeovers_here(it->zk, it->client);
@@ -279,6 +285,7 @@ static const struct rule {
      "it has received input within 2/3 of the session timeout"},
     {REASON_CLIENT_MEMORY, false, is_evicted, "it has reported no limit"},
     {REASON_CLIENT_SHED, false, is_shed, "it was not told to"},
+    {REASON_DATA_STALE, false, is_stale, "it has not reported old data"},
     {REASON_CLIENT_RECONNECTED, true, has_reconnected, "no other connection to it has the session"},
     {REASON_SESSION_MOVED, true, seems_moved, "no later attempt to connect has reached a server"},
     {REASON_SESSION_ENDED, true, has_ended, "the session has neither expired nor been closed"},

@@ -34,7 +34,8 @@ bool zk_stream_from_learner(struct zk_stream *stream, const struct wire_packet *
     struct wire_forward forward;
     struct wire_revalidate ask;
 
-    if (stream->phase != ZK_STREAM_SERVING) {
+    if (stream->phase != ZK_STREAM_SERVING &&
+        (stream->phase != ZK_STREAM_NEWLEADER || packet->type != PACKET_REVALIDATE)) {
         return true;
     }
     if (packet->type == PACKET_REQUEST && wire_forward_decode(packet->data, &forward) == ERR_OK) {
@@ -44,7 +45,9 @@ bool zk_stream_from_learner(struct zk_stream *stream, const struct wire_packet *
     }
     stream->wants_confirm = stream->wants_confirm || packet->type == PACKET_CONFIRM;
     if (packet->type == PACKET_REVALIDATE && wire_revalidate_decode(packet->data, &ask) == ERR_OK) {
-        return stream_push(&stream->revalidations, &ask.session);
+        stream->probes += ask.session == WIRE_PROBE_SESSION;
+        return ask.session == WIRE_PROBE_SESSION ||
+               stream_push(&stream->revalidations, &ask.session);
     }
     return true;
 }
@@ -144,6 +147,10 @@ static const char *stream_on_revalidate(struct zk_stream *stream, const struct w
 
     if (wire_revalidated_decode(packet->data, &reply) != ERR_OK) {
         return "it is malformed";
+    }
+    if (reply.session == WIRE_PROBE_SESSION && stream->probes > 0) {
+        stream->probes--;
+        return NULL;
     }
     if (oldest == NULL || *oldest != reply.session) {
         return "it is not the reply to the oldest REVALIDATE";

@@ -35,6 +35,7 @@ struct zk_stream {
     struct ring proposals;     /* proposals that are not committed, oldest first */
     struct ring forwarded;     /* writes and syncs of the learner that wait for their result */
     struct ring revalidations; /* sessions whose REVALIDATE has no reply yet */
+    uint64_t probes;           /* those for WIRE_PROBE_SESSION, which may overtake the others */
     /* The write that the last packet committed out of turn; client_id 0 if there was none. */
     struct txn_header overtaker;
 };

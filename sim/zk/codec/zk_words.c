@@ -223,7 +223,13 @@ _Static_assert(ARRAY_COUNT(zk_trace_events) == ZK_TRACE_EVENTS, "zk_tables.h kno
 
 const struct sim_trace_event zk_trace_words[] = {
 #define X(name, word, a, b, c, bytes) \
-    {TRACE_##name, word, a, b, c, bytes, (ROLE_LINES >> TRACE_##name & 1) != 0},
+    {TRACE_##name,                    \
+     word,                            \
+     a,                               \
+     b,                               \
+     c,                               \
+     bytes,                           \
+     TRACE_##name < 64 && (ROLE_LINES >> TRACE_##name % 64 & 1) != 0},
     TRACE_MAP(X)
 #undef X
 };

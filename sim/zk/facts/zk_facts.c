@@ -35,7 +35,8 @@ bool zk_facts_begin(struct zk_run *zk)
 bool zk_facts_is_of_server(const struct zk_run *zk, const struct sim_event *event)
 {
     return zk_is_server(zk, event->process) &&
-           (event->effect->id < TRACE_SESSION_OPENED || event->effect->id == TRACE_PEER_REFUSED);
+           (event->effect->id < TRACE_SESSION_OPENED || event->effect->id == TRACE_PEER_REFUSED ||
+            event->effect->id == TRACE_STALE);
 }
 
 bool zk_facts_is_of_txn(uint32_t kind)
@@ -45,7 +46,8 @@ bool zk_facts_is_of_txn(uint32_t kind)
 
 static bool has_proper_source(const struct zk_run *zk, uint32_t process, uint32_t kind)
 {
-    if (kind < TRACE_SESSION_OPENED || kind == TRACE_OVERWRITES || kind == TRACE_DISCONNECTS) {
+    if (kind < TRACE_SESSION_OPENED || kind == TRACE_OVERWRITES || kind == TRACE_DISCONNECTS ||
+        kind == TRACE_STALE) {
         return zk_is_server(zk, process);
     }
     if ((kind >= TRACE_CLIENT_STATE && kind <= TRACE_EVENT) ||

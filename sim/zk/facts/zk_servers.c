@@ -91,6 +91,7 @@ void zk_servers_started(struct zk_run *zk, uint32_t process)
 
     server->role = ROLE_LOADING;
     server->serving = false;
+    server->stale_us = 0;
     server->read_only = false;
     server->syncing = false;
     server->applied = -1;
@@ -125,6 +126,7 @@ void zk_servers_down(struct zk_run *zk, uint32_t process)
     server->died_unsettled = server->syncing || server->role == ROLE_LOADING;
     server->role = ROLE_LOADING;
     server->serving = false;
+    server->stale_us = 0;
     server->read_only = false;
     server->syncing = false;
     server->applied = -1;
@@ -313,6 +315,7 @@ static void record_role(struct zk_run *zk, uint32_t process, enum server_role ro
     server->role = role;
     server->role_us = sim_now(zk->run->sim);
     server->serving = false;
+    server->stale_us = 0;
     server->read_only = false;
     server->dropped = false;
     server->syncing = role == ROLE_FOLLOWING || role == ROLE_OBSERVING;
@@ -437,6 +440,9 @@ void zk_servers_record(struct zk_run *zk, uint32_t process, const struct effect 
         return;
     case TRACE_SERVING:
         record_serving(zk, process, (int64_t)effect->b, (int64_t)effect->c);
+        return;
+    case TRACE_STALE:
+        server->stale_us = effect->a != 0 ? sim_now(zk->run->sim) : 0;
         return;
     case TRACE_RECOVERED:
         record_recovered(zk, process, (int64_t)effect->a);

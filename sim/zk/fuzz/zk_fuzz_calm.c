@@ -342,6 +342,7 @@ static const struct theme {
     {fuzz_write_stale_leader, 3, 5, 2, THEME_USUAL},
     {fuzz_write_readers, 1, 3, 3, THEME_USUAL},
     {fuzz_write_lasting_fault, 3, 5, 3, THEME_USUAL},
+    {fuzz_write_slow_logs, 3, 5, 3, THEME_USUAL},
 };
 
 static uint64_t weight_of(const struct theme *theme, uint32_t asked)

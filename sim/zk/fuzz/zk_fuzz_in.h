@@ -353,6 +353,7 @@ void fuzz_write_resets(struct fuzz *fuzz);
 void fuzz_write_slow_names(struct fuzz *fuzz);
 /* Clients at the limits of a server: zk_fuzz_limits.c. */
 void fuzz_write_burst(struct fuzz *fuzz);
+void fuzz_write_slow_logs(struct fuzz *fuzz);
 void fuzz_write_crowd(struct fuzz *fuzz);
 void fuzz_write_slices(struct fuzz *fuzz);
 void fuzz_write_pipeline(struct fuzz *fuzz);

@@ -42,6 +42,41 @@ void fuzz_write_burst(struct fuzz *fuzz)
     fuzz_expect(fuzz, "always    expect leader == L\nnever     expect halted\n");
 }
 
+/* Steady writes are faster than the disks of some servers, for several times syncLimit. Each fsync
+ * ends within that limit, so every server keeps its role. */
+void fuzz_write_slow_logs(struct fuzz *fuzz)
+{
+    uint64_t limit_ms;
+    uint64_t until_ms;
+
+    fuzz->tick_ms = fuzz_one_in(fuzz, 2) ? 200 : 500;
+    limit_ms = fuzz->tick_ms * 5;
+    until_ms = 2000 + fuzz_between(fuzz, 2 * limit_ms, 5 * limit_ms);
+    fuzz_choose_observers(fuzz);
+    fuzz_set(fuzz, SMALL_BUDGET "\njute.maxbuffer.extrasize=1024");
+    fuzz_print(fuzz, "client    c1 timeout=10s servers=s#\n", (uint64_t)fuzz->voters);
+    fuzz_print(fuzz,
+               "client    c2 timeout=[1000..10000]ms reopen=yes\n"
+               "client    c3 timeout=[1000..10000]ms reopen=yes servers=s#\n",
+               fuzz_between(fuzz, 1, fuzz_servers(fuzz)));
+    fuzz_begin_timeline(fuzz);
+    fuzz_print(fuzz, "when      leader ready as L\nat 1s     c1 create /x0 \"0\"\n"
+                     "          c[2..3] create /lock -e\nat 2s\n");
+    for (uint64_t left = fuzz_between(fuzz, 1, 2); left > 0; left--) {
+        uint64_t sync_ms = fuzz_between(fuzz, limit_ms / 3, limit_ms * 8 / 10);
+
+        fuzz_print(fuzz, "          slow <server> #ms for #ms\n", sync_ms,
+                   fuzz_between(fuzz, 2 * limit_ms, 5 * limit_ms));
+    }
+    fuzz_print(fuzz, "every #ms until #ms c1 set /x0 \"$n,\" bytes=[20000..60000]\n", limit_ms / 20,
+               until_ms);
+    fuzz_print(fuzz, "every [100..900]ms until #ms c2 exists /x0 -w\n", until_ms);
+    fuzz_print(fuzz, "every [100..900]ms until #ms c3 sync\n", until_ms);
+    fuzz_print(fuzz, "at #ms\nwithin 60s of progress <expect> converged all\n",
+               2000 + 8 * limit_ms);
+    fuzz_expect(fuzz, "always    expect leader == L\n");
+}
+
 /* Many clients request large values and do not read the responses; the others do read theirs. */
 void fuzz_write_crowd(struct fuzz *fuzz)
 {

@@ -55,6 +55,7 @@ static const struct {
     {NEEDS_ENSEMBLE | VISIBLE, "leaderServes=no"},
     {NEEDS_ENSEMBLE | VISIBLE, "fastleader.maxNotificationInterval=[200..5000]"},
     {VISIBLE, "terrarium.confirmHeartbeats=false"},
+    {RECOVERS | NEEDS_ENSEMBLE | VISIBLE, "terrarium.leaderSilenceMs=[1..1500]"},
     {VISIBLE, "terrarium.strictLeases=true"},
     {NEEDS_ENSEMBLE, "terrarium.overlapEpochWrites=false"},
     /* listed twice, too */

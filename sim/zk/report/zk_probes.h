@@ -46,6 +46,8 @@
     X(LAG_FILE_LIMIT, "a learner reaches the limit of its lag files", NULL)                 \
     X(LAG_IN_ORDER, "an ordered reply to CONFIRM waits behind lag files", NULL)             \
     X(SNAP_OUTDATED, "a snapshot transfer needs too many copies", NULL)                     \
+    X(LEADER_SILENT, "a learner leaves a silent leader before syncLimit", NULL)             \
+    X(FRESH_AGAIN, "a learner with a slow disk catches up and serves clients again", NULL)  \
     X(PRESSED_ELECTION, "a server looks for a leader while a client is under back pressure", NULL)
 
 enum zk_milestone {
@@ -55,7 +57,7 @@ enum zk_milestone {
     ZK_MILESTONES
 };
 
-#define ZK_PROBES (TRACE_COUNT + 314u)
+#define ZK_PROBES (TRACE_COUNT + 316u)
 /* The name of the probe; returns why thousands of random worlds may not reach it, or NULL. */
 const char *zk_probe_name(uint32_t probe, struct text *name);
 

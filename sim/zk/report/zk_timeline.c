@@ -396,7 +396,8 @@ static void tell_set_aside(struct timeline *timeline)
 
 static void tell_disk_error(struct timeline *timeline)
 {
-    put(timeline, "disk error on ");
+    put(timeline,
+        timeline->effect->b != 0 ? "postpones a cleanup after a disk error on " : "disk error on ");
     text_span(&timeline->text, timeline->effect->bytes);
     put(timeline, ": ");
     put(timeline, err_text((enum err)timeline->effect->a));
@@ -686,6 +687,14 @@ static void tell_lag(struct timeline *timeline)
     say(timeline, GUEST_SAY_DETAIL);
 }
 
+static void tell_stale(struct timeline *timeline)
+{
+    put(timeline, timeline->effect->a != 0 ? "stops serving clients" : "serves clients again");
+    put_number(timeline, ": its data is ", (int64_t)timeline->effect->b);
+    put(timeline, "ms old");
+    say(timeline, GUEST_SAY_ROLE);
+}
+
 static void tell_spill(struct timeline *timeline)
 {
     put_server(timeline, "begins a lag file for ", (int64_t)timeline->effect->a);
@@ -741,6 +750,9 @@ static bool tell_role(struct timeline *timeline)
         return true;
     case TRACE_LAGS:
         tell_lag(timeline);
+        return true;
+    case TRACE_STALE:
+        tell_stale(timeline);
         return true;
     case TRACE_SPILLS:
         tell_spill(timeline);

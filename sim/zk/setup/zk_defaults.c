@@ -16,7 +16,8 @@ static const struct {
     {"0.1", "leader.maxTimeToWaitForEpoch", "-1"},    {"0.1", "terrarium.keepClients", "false"},
     {"0.2", "terrarium.confirmHeartbeats", "false"},  {"0.3", "terrarium.strictLeases", "true"},
     {"0.3", "terrarium.overlapEpochWrites", "false"}, {"0.6", "terrarium.validateQuotas", "false"},
-    {"0.6", "terrarium.lagFileBytes", "0"},
+    {"0.6", "terrarium.lagFileBytes", "0"},           {"0.7", "terrarium.leaderSilenceMs", "-1"},
+    {"0.7", "terrarium.serveStaleData", "true"},
 };
 
 /* Does the text of config= set `key`, with or without Apache's prefix? */
