@@ -72,4 +72,12 @@ bool image_reader_digest(const struct image_reader *reader, int64_t *zxid, uint6
 /* The last zxid that is written in the file, in seal 3 or else in seal 2; -1: in neither. */
 int64_t image_reader_zxid(const struct image_reader *reader);
 
+#define IMAGE_NODE_BYTES 100u /* for each znode, besides its path and data */
+
+/* The approximate size of an uncompressed image of the tree. */
+static inline uint64_t image_estimate_bytes(const struct tree *tree)
+{
+    return tree_data_bytes(tree) + tree_node_count(tree) * IMAGE_NODE_BYTES;
+}
+
 #endif

@@ -38,9 +38,8 @@ static bool quota_take_field(struct span *rest, struct span *field)
     return true;
 }
 
-/* One "key=value". A second '=' ends the value, as in "bytes=5=;byteHardLimit=...". Stored quotas
- * may also have "key=" and "=value", which `strict` refuses. */
-static enum err quota_parse_part(struct span part, bool strict, struct quota *quota)
+/* One "key=value". A second '=' ends the value, as in "bytes=5=;byteHardLimit=...". */
+static enum err quota_parse_part(struct span part, struct quota *quota)
 {
     struct span key;
     struct span value;
@@ -52,7 +51,7 @@ static enum err quota_parse_part(struct span part, bool strict, struct quota *qu
     while (part.len > 0 && part.at[part.len - 1] == '=') {
         part.len--;
     }
-    if (strict && (key.len == 0 || part.len == 0)) {
+    if (key.len == 0 || part.len == 0) {
         return ERR_FORMAT;
     }
     (void)quota_take_field(&part, &value);
@@ -74,9 +73,10 @@ static enum err quota_parse_part(struct span part, bool strict, struct quota *qu
     return ERR_OK;
 }
 
-static enum err quota_parse_parts(struct span text, bool strict, struct quota *quota)
+bool quota_parse(struct span text, struct quota *quota)
 {
     struct quota parsed = {.count = -1, .bytes = -1, .byte_hard_limit = -1, .count_hard_limit = -1};
+    bool valid = true;
     size_t at = 0;
 
     while (text.len > 0 && quota_separator(text.at[text.len - 1])) {
@@ -84,26 +84,19 @@ static enum err quota_parse_parts(struct span text, bool strict, struct quota *q
     }
     while (at < text.len) {
         size_t start = at;
-        enum err err;
 
         while (at < text.len && !quota_separator(text.at[at])) {
             at++;
         }
-        err = quota_parse_part(span_make(text.at + start, at - start), strict, &parsed);
-        if (err != ERR_OK) {
-            return err;
+        if (quota_parse_part(span_make(text.at + start, at - start), &parsed) != ERR_OK) {
+            valid = false;
         }
         while (at < text.len && quota_separator(text.at[at])) {
             at++;
         }
     }
     *quota = parsed;
-    return ERR_OK;
-}
-
-enum err quota_parse(struct span text, struct quota *quota)
-{
-    return quota_parse_parts(text, false, quota);
+    return valid;
 }
 
 static void quota_print(struct text *out, const struct quota *quota)
@@ -149,8 +142,7 @@ bool quota_accepts(struct span path, struct txn_data data)
         !(span_is(name, QUOTA_LIMITS) || span_is(name, QUOTA_STATS))) {
         return true;
     }
-    return !span_is(parent, PATH_QUOTA) && !data.is_null &&
-           quota_parse_parts(data.span, true, &quota) == ERR_OK;
+    return !span_is(parent, PATH_QUOTA) && !data.is_null && quota_parse(data.span, &quota);
 }
 
 /* -- nodes -- */
@@ -242,10 +234,7 @@ static enum err quota_account_one(struct tree *tree, struct span top, struct quo
     if (node == NULL) {
         return tree->scratch.failed ? ERR_MEMORY : ERR_OK;
     }
-    /* Clients can write anything there; a usage that cannot be parsed is not updated. */
-    if (quota_parse(node_data(node), &quota) != ERR_OK) {
-        return ERR_OK;
-    }
+    (void)quota_parse(node_data(node), &quota);
     quota.count = quota_add(quota.count, change.count);
     quota.bytes = quota_add(quota.bytes, change.bytes);
     return quota_store(tree, node, &quota);
@@ -380,13 +369,15 @@ bool quota_exceeds(const struct tree *tree, struct span path, struct quota_chang
     }
     bytes.path = count.path;
     node = quota_node(tree, count.path, QUOTA_LIMITS, scratch);
-    if (node == NULL || quota_parse(node_data(node), &limits) != ERR_OK) {
+    if (node == NULL) {
         return false;
     }
+    (void)quota_parse(node_data(node), &limits);
     node = quota_node(tree, count.path, QUOTA_STATS, scratch);
-    if (node == NULL || quota_parse(node_data(node), &used) != ERR_OK) {
+    if (node == NULL) {
         return false;
     }
+    (void)quota_parse(node_data(node), &used);
     over_count = change.count > 0 && quota_over(quota_add(used.count, change.count), limits.count,
                                                 limits.count_hard_limit, &count);
     over_bytes = change.bytes != 0 && quota_over(quota_add(used.bytes, change.bytes), limits.bytes,

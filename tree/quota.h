@@ -18,9 +18,10 @@ struct quota {
     int64_t count_hard_limit;
 };
 
-/* "count=1,bytes=2", "count=1,bytes=-1=;byteHardLimit=5". Unknown keys are skipped. Errors:
- * ERR_FORMAT. */
-enum err quota_parse(struct span text, struct quota *quota);
+/* "count=1,bytes=2", "count=1,bytes=-1=;byteHardLimit=5". Unknown keys are skipped. So are
+ * malformed entries, which older servers have accepted; the result is false if there are any.
+ * Source: Apache 3.9.7 StatsTrack. */
+bool quota_parse(struct span text, struct quota *quota);
 void quota_write(struct bytes *out, const struct quota *quota);
 
 /* May a client write `data` to `path`? A limits or usage node must belong to a path other than the

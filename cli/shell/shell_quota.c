@@ -60,9 +60,7 @@ static int32_t quota_read(struct shell *shell, const char *node, struct quota *q
     if (code != ZK_OK) {
         return code;
     }
-    if (quota_parse(text, quota) != ERR_OK) {
-        return ZK_DATAINCONSISTENCY;
-    }
+    (void)quota_parse(text, quota);
     if (room != NULL) {
         quota_text(quota, span_contains(text, "byteHardLimit"),
                    span_contains(text, "countHardLimit"), room);

@@ -109,7 +109,8 @@ static void disk_main(void *argument)
 static void disk_tell(struct live *live, const struct disk_job *job)
 {
     bool full = job->err == ERR_NO_SPACE;
-    char room[1024] = "free some disk space; the server will then resume without a restart";
+    const char *advice = "free some disk space; the server will then resume without a restart";
+    char room[1024];
 
     if (full && job->keep_free > 0) {
         live_log(live, "WARN",
@@ -118,9 +119,15 @@ static void disk_tell(struct live *live, const struct disk_job *job)
                  job->path, (unsigned long long)(job->keep_free >> 20));
         return;
     }
-    live_log(live, "ERROR", "%s: %s failed: %s; %s", job->path, fx_kind_name(job->kind),
-             strerror(job->number),
-             full ? room : owner_advice(job->number, job->path, room, sizeof room));
+    if (job->kind == FX_READ && job->number == EIO) {
+        advice = "if an fsync has failed since the file system was mounted, mount it again or "
+                 "reboot; otherwise check the disk";
+    } else if (!full) {
+        advice = owner_advice(job->number, job->path, room, sizeof room);
+    }
+    /* The process logs an error itself if it cannot do without a removal. */
+    live_log(live, job->kind == FX_REMOVE ? "WARN" : "ERROR", "%s: %s failed: %s; %s", job->path,
+             fx_kind_name(job->kind), strerror(job->number), advice);
 }
 
 bool disk_is_read_only_conf(uint32_t dir, int number)

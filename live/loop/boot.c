@@ -9,11 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* A multiple of the largest folio, which Linux drops only as a whole. */
-#define LIVE_EVICT_BYTES (2u << 20)
+#define LIVE_EVICT_BYTES    (2u << 20)
+#define LIVE_PAGE_BYTES_MIN 4096u
 
 struct live_files {
     struct live *live;
@@ -187,6 +189,24 @@ static bool live_rewrite_part(struct live_files *files, const char *path, uint8_
     return good;
 }
 
+/* Is any page of this part in the page cache? True if Linux does not say. */
+static bool live_is_cached(int fd, off_t offset)
+{
+    unsigned char resident[LIVE_EVICT_BYTES / LIVE_PAGE_BYTES_MIN] = {0};
+    void *map = mmap(NULL, LIVE_EVICT_BYTES, PROT_READ, MAP_SHARED, fd, offset);
+    bool cached;
+
+    if (map == MAP_FAILED) {
+        return true;
+    }
+    cached = mincore(map, LIVE_EVICT_BYTES, resident) != 0;
+    munmap(map, LIVE_EVICT_BYTES);
+    for (size_t i = 0; i < sizeof resident; i++) {
+        cached = cached || (resident[i] & 1) != 0;
+    }
+    return cached;
+}
+
 /* After a failed fsync, Linux keeps the unwritten pages readable and marks them as clean. If the
  * last process died before it could repair its log, this one must not take them for durable.
  *
@@ -198,12 +218,19 @@ static bool live_evict(struct live_files *files, const char *path)
     ssize_t len = LIVE_EVICT_BYTES;
     bool good = true;
     uint8_t *cached;
+    off_t size;
 
     if (fd < 0) {
         return true; /* the listing reports it */
     }
     cached = live_need(files->live, malloc(2 * (size_t)LIVE_EVICT_BYTES));
-    for (off_t offset = 0; good && len == LIVE_EVICT_BYTES; offset += LIVE_EVICT_BYTES) {
+    size = lseek(fd, 0, SEEK_END);
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM); /* readahead would cache the next part */
+    for (off_t offset = 0; good && len == LIVE_EVICT_BYTES && offset < size;
+         offset += LIVE_EVICT_BYTES) {
+        if (!live_is_cached(fd, offset)) {
+            continue;
+        }
         len = live_read_part(fd, cached, offset);
         if (len < 0 && errno == EIO) {
             live_log(files->live, "WARN",

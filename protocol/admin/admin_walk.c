@@ -403,9 +403,10 @@ static struct quota_sums sum_quotas(const struct node *space)
          node = tree_next(space, node)) {
         struct quota quota;
 
-        if (node_child_count(node) != 0 || quota_parse(node_data(node), &quota) != ERR_OK) {
+        if (node_child_count(node) != 0) {
             continue;
         }
+        (void)quota_parse(node_data(node), &quota);
         if (span_is(node_name(node), "zookeeper_limits")) {
             sums_add(&sums.count_limit,
                      quota.count_hard_limit >= 0 ? quota.count_hard_limit : quota.count);

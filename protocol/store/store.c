@@ -580,15 +580,25 @@ static void store_job_go(struct store *store, const struct input *in, struct fx 
     }
 }
 
+static void store_other_answer(struct store *store, struct fx *fx, enum err err)
+{
+    if (err == ERR_OK || err == ERR_MISSING) {
+        return;
+    }
+    if (store->purge.phase == PURGE_SNAPSHOTS) {
+        store_purge_fail(store, fx, err);
+    } else {
+        store_fail(store, fx, err, "remove", "snapshot with a different compression");
+    }
+}
+
 static void store_dispatch(struct store *store, const struct input *in, uint64_t tag, struct fx *fx)
 {
     if (store_replace_answer(store, in, fx)) {
         return;
     }
     if (in->kind == IN_DONE && tag == store->other_tag) {
-        if (in->done.err != ERR_OK && in->done.err != ERR_MISSING) {
-            store_fail(store, fx, in->done.err, "remove", "snapshot with a different compression");
-        }
+        store_other_answer(store, fx, in->done.err);
     } else if (in->kind == IN_DONE && tag == store->mark_sync_tag) {
         store_mark_synced(store, in->done.err);
     } else if (in->kind == IN_DONE && (tag == store->write_tag || tag == store->sync_tag)) {

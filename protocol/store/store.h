@@ -212,8 +212,10 @@ struct store_scan; /* belongs to the store; close it */
  * at the beginning of the file that contains `after`, for store_scan_floor.
  *
  * Errors: ERR_REFUSED switched off or not READY; ERR_MISSING no file contains it; ERR_LONG the
- * later files are larger than snapshot_factor_ppm of the newest snapshot (SNAP is cheaper);
- * ERR_MEMORY. Source: Apache LearnerHandler, ZKDatabase.getProposalsFromTxnLog. */
+ * later files are larger than snapshot_factor_ppm of the newest snapshot, or the first one is far
+ * larger than the tree (SNAP is cheaper); ERR_MEMORY. The scan also breaks before its first txn if
+ * the rest of that file is larger than the tree.
+ * Source: Apache LearnerHandler, ZKDatabase.getProposalsFromTxnLog. */
 enum err store_scan_open(struct store *store, int64_t after, struct store_scan **scan);
 enum scan_result store_scan_next(struct store *store, struct store_scan *scan, struct fx *fx,
                                  struct scan_txn *txn);

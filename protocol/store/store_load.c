@@ -104,6 +104,11 @@ static bool load_repair(struct store *store, struct fx *fx)
     if (file == NULL) {
         return false;
     }
+    if (file->kind == FILE_SCRAP) { /* no load reads it, so its removal need not be durable */
+        job->file = file;
+        job->tag = store_emit_remove(store, fx, file);
+        return true;
+    }
     if (load_erases(store, file)) {
         load_sweep(store, fx, file);
         return true;
@@ -132,13 +137,17 @@ static void load_repaired(struct store *store, const struct input *in, struct fx
 {
     struct store_file *file = store->job.file;
     bool cut = file->repair == REPAIR_CUT;
+    bool failed = in->done.err != ERR_OK && in->done.err != ERR_MISSING;
 
-    if (in->done.err != ERR_OK && in->done.err != ERR_MISSING) {
+    if (failed && file->kind != FILE_SCRAP) {
         store_fail(store, fx, in->done.err, cut ? "truncate" : "remove", file->name);
         return;
     }
     file->tidy = REPAIR_NONE;
-    if (file->swept == in->done.tag) {
+    if (failed) { /* store_purge_scraps tries again */
+        store_warn_cleanup(fx, in->done.err, file);
+        file->repair = REPAIR_NONE;
+    } else if (file->swept == in->done.tag) {
         store_sweep_end(store, file->kind, in->done.tag);
     } else if (!cut || in->done.err == ERR_MISSING) {
         store_file_drop(store, file);

@@ -304,6 +304,7 @@ static void replay_log_ended(struct store *store, struct fx *fx)
     } else {
         job->last = file;
         job->last_end = job->log.end;
+        file->records_end = job->log.end;
     }
     replay_open_log(store, fx, store_file_up(store, FILE_LOG, file->zxid + 1));
 }
@@ -403,8 +404,8 @@ static void replay_miss_end(struct store *store, struct fx *fx)
         &text,
         "later transactions are corrupt or missing: the history ends at 0x%" PRIx64
         ", and was synced up to 0x%" PRIx64 " according to " MARK_FILE
-        " (if you restored the logs and snapshots from a backup, stop the server, delete " MARK_FILE
-        " and restart)",
+        " (if these files are a backup or a copy of a running server, stop the server and run "
+        "`terrarium recover --accept-backup` with its zoo.cfg)",
         (uint64_t)job->last_zxid, (uint64_t)store->mark.zxid);
     if (job->last == NULL) {
         store_lose(store, fx, "log.*", UINT64_MAX, why);

@@ -2,6 +2,9 @@
 #include "base/ensure.h"
 #include "protocol/store/store_state.h"
 
+#define SCAN_CHEAP_BYTES  (UINT64_C(1) << 20) /* take less time than the fsyncs of a SNAP */
+#define SCAN_SKIP_SPEEDUP 16u /* skipping records is at least so much faster than sending them */
+
 struct store_scan {
     struct list link; /* in store->scans */
     struct log_reader log;
@@ -25,6 +28,20 @@ static uint64_t scan_bytes_behind(struct store *store, const struct store_file *
     return bytes;
 }
 
+/* Does the first log alone cost more than a SNAP, if its first `skipped` bytes are not sent? Apache
+ * does not count that log, although it can have gigabytes. The newest snapshot may be much smaller
+ * than the tree that a SNAP would send. */
+static bool scan_first_is_long(const struct store *store, const struct store_file *file,
+                               uint64_t skipped)
+{
+    uint64_t size = file->records_end != 0 ? file->records_end : file->size;
+    uint64_t sent = size > skipped ? size - skipped : 0;
+    uint64_t cost = sent + (size - sent) / SCAN_SKIP_SPEEDUP;
+
+    return store->config.snapshot_factor_ppm > 0 && cost > SCAN_CHEAP_BYTES &&
+           cost > image_estimate_bytes(*store->tree);
+}
+
 enum err store_scan_open(struct store *store, int64_t after, struct store_scan **scan)
 {
     struct store_file *file = store_file_down(store, FILE_LOG, after);
@@ -41,6 +58,9 @@ enum err store_scan_open(struct store *store, int64_t after, struct store_scan *
     if (factor > 0 && snapshot != NULL &&
         scan_bytes_behind(store, file) >
             snapshot->size / 1000000 * factor + snapshot->size % 1000000 * factor / 1000000) {
+        return ERR_LONG;
+    }
+    if (scan_first_is_long(store, file, file->size)) {
         return ERR_LONG;
     }
     made = mem_get(store->mem, sizeof(*made));
@@ -127,6 +147,14 @@ static bool scan_take(struct store *store, struct store_scan *scan, const struct
         }
         scan_break(scan);
         return false;
+    }
+    if (scan->last == scan->floor) { /* only now is it known how much the learner lacks */
+        const struct store_file *file = store_file_find(store, FILE_LOG, scan->file_zxid);
+
+        if (file != NULL && scan_first_is_long(store, file, record->offset)) {
+            scan_break(scan);
+            return false;
+        }
     }
     scan->last = record->zxid;
     return true;

@@ -1,4 +1,4 @@
-/* store_snap.c - writes snapshots in the background, and removes old ones.
+/* store_snap.c - writes snapshots in the background.
  *
  *      CLEAR    only if a snapshot at <zxid> was abandoned: remove snapshot.<zxid>.tmp
  *        |
@@ -17,11 +17,6 @@
 #include "base/ensure.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
-
-/* Apache's cheap test of a snapshot: the file ends with the ustring "/"; a compressed one only has
- * to begin with the right bytes. */
-#define SNAPSHOT_BYTES_MIN 10u
-#define SNAPSHOT_END_BYTES 5u
 
 static void snap_write(struct store *store, struct fx *fx);
 
@@ -215,6 +210,7 @@ static void snap_renamed(struct store *store, struct fx *fx)
     switch (snap->purpose) {
     case SNAP_PERIODIC:
         store->events |= STORE_SNAPSHOT;
+        store_purge_scraps(store, fx, target->zxid);
         return;
     case SNAP_FRESH:
         store_load_fresh_done(store, fx);
@@ -237,11 +233,15 @@ void store_snap_go(struct store *store, const struct input *in, struct fx *fx)
     case SNAP_WAIT:
         break;
     case SNAP_CLEAR:
-        if (err != ERR_OK && err != ERR_MISSING) {
-            snap_failed(store, fx, err, "remove");
-        } else {
+        if (err == ERR_OK || err == ERR_MISSING) {
             snap->phase = SNAP_WRITE;
             snap_write(store, fx);
+        } else if (snap->purpose == SNAP_PERIODIC) { /* the next one has another name */
+            store_warn_cleanup(fx, err, snap->scrap);
+            store_snap_drop(store);
+            snap->phase = SNAP_NONE;
+        } else {
+            snap_failed(store, fx, err, "remove");
         }
         return;
     case SNAP_WRITE:
@@ -330,119 +330,4 @@ void store_snapshot(struct store *store, struct fx *fx)
     store->snapshot_due = false;
     store->roll = true;
     store_draw_roll(store);
-}
-
-/* ---- purge ---- */
-
-/* Find the oldest snapshot to keep: walk down from the newest, counting valid ones. */
-static void purge_check(struct store *store, struct fx *fx)
-{
-    struct store_purge_job *purge = &store->purge;
-    struct store_file *file = purge->file;
-
-    while (file != NULL && purge->found < purge->keep) {
-        purge->file = file;
-        if (!file->good && !file->bad) {
-            uint64_t from = file->form != SNAPSHOT_PLAIN || file->size < SNAPSHOT_END_BYTES
-                                ? 0
-                                : file->size - SNAPSHOT_END_BYTES;
-
-            purge->tag = store_tag(store);
-            fx_read(fx, DIR_DATA, store_file_name(file), from, SNAPSHOT_END_BYTES, purge->tag);
-            return;
-        }
-        if (file->good) {
-            purge->found++;
-            purge->limit = file->zxid;
-        }
-        file = store_file_down(store, FILE_SNAPSHOT, file->zxid - 1);
-    }
-    purge->phase = purge->found == 0 ? PURGE_NONE : PURGE_SNAPSHOTS;
-}
-
-static void purge_checked(struct store *store, const struct input *in)
-{
-    static const uint8_t end[SNAPSHOT_END_BYTES] = {0, 0, 0, 1, '/'};
-    struct store_file *file = store->purge.file;
-    struct span read = in->data.span;
-    bool whole =
-        in->data.err == ERR_OK && file->size >= SNAPSHOT_BYTES_MIN &&
-        (file->form != SNAPSHOT_PLAIN ? read.len > 0 && snapshot_form_of(read.at[0]) == file->form
-                                      : span_equal(read, span_make(end, sizeof(end))));
-
-    file->good = whole;
-    file->bad = !whole;
-}
-
-/* Remove the oldest file that nothing needs; false when there is none.
- *
- * First snapshots, the oldest first, then logs in the same order: so at any time the rest has no
- * gap, and each snapshot has the logs after it. The newest log that begins at or before limit + 1
- * is needed, and every later one. */
-static bool purge_remove(struct store *store, struct fx *fx)
-{
-    struct store_purge_job *purge = &store->purge;
-    bool snapshots = purge->phase == PURGE_SNAPSHOTS;
-    enum store_kind kind = snapshots ? FILE_SNAPSHOT : FILE_LOG;
-    struct store_file *file = store_file_up(store, kind, 0);
-    struct store_file *needed = store_file_down(store, FILE_LOG, purge->limit + 1);
-    int64_t limit = snapshots ? purge->limit : (needed == NULL ? 0 : needed->zxid);
-
-    if (file == NULL || file->zxid >= limit || file == store->log) {
-        return false;
-    }
-    ENSURE(store->state == STORE_READY);
-    ENSURE(purge->found > 0); /* a valid snapshot remains */
-    purge->file = file;
-    purge->tag = store_emit_remove(store, fx, file);
-    return true;
-}
-
-static void purge_next(struct store *store, struct fx *fx)
-{
-    struct store_purge_job *purge = &store->purge;
-
-    if (purge->phase == PURGE_CHECK) {
-        purge_check(store, fx);
-    }
-    while ((purge->phase == PURGE_SNAPSHOTS || purge->phase == PURGE_LOGS) &&
-           !purge_remove(store, fx)) {
-        purge->phase = purge->phase == PURGE_SNAPSHOTS ? PURGE_LOGS : PURGE_NONE;
-    }
-}
-
-void store_purge_go(struct store *store, const struct input *in, struct fx *fx)
-{
-    struct store_purge_job *purge = &store->purge;
-
-    if (purge->phase == PURGE_CHECK) {
-        if (in->data.err != ERR_OK && in->data.err != ERR_MISSING) {
-            store_fail(store, fx, in->data.err, "read", purge->file->name);
-            return;
-        }
-        purge_checked(store, in);
-    } else {
-        if (in->done.err != ERR_OK && in->done.err != ERR_MISSING) {
-            store_fail(store, fx, in->done.err, "remove", purge->file->name);
-            return;
-        }
-        store_file_drop(store, purge->file);
-    }
-    purge_next(store, fx);
-}
-
-void store_purge(struct store *store, struct fx *fx, uint32_t keep)
-{
-    struct store_purge_job *purge = &store->purge;
-
-    ENSURE(keep > 0);
-    if (store->state != STORE_READY || purge->phase != PURGE_NONE || !store->trusted) {
-        return;
-    }
-    *purge = (struct store_purge_job){
-        .phase = PURGE_CHECK,
-        .keep = keep,
-        .file = store_file_down(store, FILE_SNAPSHOT, INT64_MAX),
-    };
-    purge_next(store, fx);
 }

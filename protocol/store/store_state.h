@@ -46,6 +46,7 @@ struct store_file {
     int64_t zxid;           /* of the name */
     uint64_t size;          /* bytes, padding included */
     uint64_t durable;       /* bytes that are synced; the rest is in flight */
+    uint64_t records_end;   /* of a log that was replayed: where its padding begins; otherwise 0 */
     uint64_t cut;           /* for REPAIR_CUT */
     enum store_repair tidy; /* action for the end of the load; tidy_cut is its `cut` */
     uint64_t tidy_cut;
@@ -176,7 +177,8 @@ enum purge_phase {
     PURGE_NONE,
     PURGE_CHECK,
     PURGE_SNAPSHOTS,
-    PURGE_LOGS
+    PURGE_LOGS,
+    PURGE_SCRAPS /* on its own, after a snapshot */
 };
 
 struct store_purge_job {
@@ -366,7 +368,15 @@ void store_snap_rename(struct store *store, struct fx *fx);
 /* The log's durable zxid grew: a snapshot may have waited for it. */
 void store_snap_log_grew(struct store *store, struct fx *fx);
 void store_snap_cancel(struct store *store, struct fx *fx);
+
+/* ---- store_purge.c ---- */
 void store_purge_go(struct store *store, const struct input *in, struct fx *fx);
+/* End the purge with a warning about its present file. */
+void store_purge_fail(struct store *store, struct fx *fx, enum err err);
+/* Remove the temporary files that are left of snapshots before the zxid `below`. */
+void store_purge_scraps(struct store *store, struct fx *fx, int64_t below);
+/* Report that a file could not be cleaned up. The store continues. */
+void store_warn_cleanup(struct fx *fx, enum err err, const struct store_file *file);
 
 /* ---- store_scan.c ---- */
 /* True when `in` answers a scan. */

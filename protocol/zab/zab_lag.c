@@ -13,8 +13,7 @@
 
 /* Room for the next extension of the log, and for the small files. */
 #define LAG_KEEP_FREE_BYTES (UINT64_C(64) << 20)
-#define LAG_NODE_BYTES      100u /* of a snapshot for each znode, besides its path and data */
-#define LAG_OBSERVER_PARTS  16u  /* smaller shares of memory would make the file operations slow */
+#define LAG_OBSERVER_PARTS  16u /* smaller shares of memory would make the file operations slow */
 
 #define LAG_SAMPLE_US    100000u
 #define LAG_SAMPLE_PARTS 64u /* a long lag is sampled so much less often, to limit the samples */
@@ -147,9 +146,7 @@ static uint64_t lag_memory_bytes(const struct zab_leader *leader, const struct z
  * So that append fails before the log's does, and their removal frees the disk again. */
 static uint64_t lag_keep_free(const struct zab_leader *leader)
 {
-    const struct tree *tree = *leader->deps.tree;
-
-    return tree_data_bytes(tree) + tree_node_count(tree) * LAG_NODE_BYTES +
+    return image_estimate_bytes(*leader->deps.tree) +
            (uint64_t)leader->deps.config->buffer_bytes / 2u + LAG_KEEP_FREE_BYTES;
 }
 

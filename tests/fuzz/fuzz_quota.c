@@ -33,13 +33,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct bytes text;
 
     check_path(span_make(data, size));
-    if (quota_parse(span_make(data, size), &first) != ERR_OK) {
-        return 0;
-    }
+    (void)quota_parse(span_make(data, size), &first);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
     quota_write(&text, &first);
-    ENSURE(quota_parse(bytes_span(&text), &second) == ERR_OK);
+    ENSURE(quota_parse(bytes_span(&text), &second));
     ENSURE(first.count == second.count && first.bytes == second.bytes);
     ENSURE(limit_of(first.byte_hard_limit) == second.byte_hard_limit);
     ENSURE(limit_of(first.count_hard_limit) == second.count_hard_limit);

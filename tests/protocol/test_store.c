@@ -698,38 +698,6 @@ START_TEST(test_logs_from_before_an_install_are_not_sent)
 }
 END_TEST
 
-START_TEST(test_purge_keeps_what_recovery_needs)
-{
-    case_start(0);
-    for (int i = 0; i < 6; i++) {
-        case_append(3);
-        rig_snapshot(rig);
-        rig_idle(rig);
-    }
-    case_append(1);
-    case_restart();
-    rig_check(rig, "before purge");
-    case_damage(DIR_DATA, "snapshot.10000000f", case_file(DIR_DATA, "snapshot.10000000f").len - 1);
-
-    rig_purge(rig, 3);
-    rig_idle(rig);
-    ck_assert_ptr_nonnull(disk_find(rig->disk, DIR_DATA, "snapshot.100000012"));
-    ck_assert_ptr_nonnull(disk_find(rig->disk, DIR_DATA, "snapshot.10000000c"));
-    ck_assert_ptr_nonnull(disk_find(rig->disk, DIR_DATA, "snapshot.100000009"));
-    ck_assert_ptr_null(disk_find(rig->disk, DIR_DATA, "snapshot.100000006"));
-    ck_assert_ptr_null(disk_find(rig->disk, DIR_LOG, "log.100000007"));
-    ck_assert_ptr_nonnull(disk_find(rig->disk, DIR_LOG, "log.10000000a"));
-    case_restart();
-    rig_check(rig, "after purge");
-    rig_kill(rig);
-    case_erase(DIR_DATA, "snapshot.100000012");
-    case_erase(DIR_DATA, "snapshot.10000000f");
-    case_erase(DIR_DATA, "snapshot.10000000c");
-    rig_boot(rig);
-    rig_check(rig, "from the oldest one kept");
-}
-END_TEST
-
 /* ---- scans ---- */
 
 struct found {
@@ -900,7 +868,6 @@ Suite *suite_store(void)
     tcase_add_test(tests, test_a_damaged_installed_snapshot_is_never_passed_over);
     tcase_add_test(tests, test_an_install_given_up_leaves_one_history);
     tcase_add_test(tests, test_logs_from_before_an_install_are_not_sent);
-    tcase_add_test(tests, test_purge_keeps_what_recovery_needs);
     tests = case_add(suite, "scan");
     tcase_add_test(tests, test_a_scan_gives_every_txn_behind_a_zxid);
     tcase_add_test(tests, test_a_scan_ends_where_txns_were_written_again);

@@ -140,8 +140,8 @@ static void model_account(struct model *model, const char *path, int64_t count, 
             struct model_node *stats = model_quota_node(model, top, "zookeeper_stats");
             struct quota quota;
 
-            if (stats != NULL &&
-                quota_parse(span_make(stats->data, stats->data_len), &quota) == ERR_OK) {
+            if (stats != NULL) {
+                (void)quota_parse(span_make(stats->data, stats->data_len), &quota);
                 quota.count += count;
                 quota.bytes += size;
                 model_store(model, stats, &quota);

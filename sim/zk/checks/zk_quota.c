@@ -82,7 +82,7 @@ static void check_quota(struct zk_run *zk, uint32_t process, const struct tree *
     bytes_raw(&stats, stats_name, sizeof(stats_name) - 1);
     used =
         limits.failed || stats.failed || path.len == 0 ? NULL : tree_find(tree, bytes_span(&stats));
-    if (used != NULL && quota_parse(node_data(used), &told) == ERR_OK) {
+    if (used != NULL && quota_parse(node_data(used), &told)) {
         judge(zk, process, path, told, usage_of(tree, path));
     }
     bytes_drop(&limits);
@@ -162,7 +162,7 @@ static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
     }
     /* The name of a sequential node is longer than its request shows. */
     if ((path.len == part->path.len && part->op != OP_SET_DATA && part->flags != MODE_PERSISTENT) ||
-        quota_parse(node_data(limits), &used) != ERR_OK) {
+        !quota_parse(node_data(limits), &used)) {
         return EXCESS_UNKNOWN;
     }
     count_max = limit_of(node_data(limits), "countHardLimit=");
