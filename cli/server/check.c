@@ -119,6 +119,7 @@ int check_run(char *text, size_t room, const struct server_source *source,
     check_apache(&check);
     if (check.parsed) {
         check_files(&check);
+        check_data(&check);
         check_security(&check);
         check_effects(&check);
         check_net(&check);

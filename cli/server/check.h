@@ -8,6 +8,7 @@
 
 #include "cli/server/apache_compare.h"
 #include "protocol/config/config.h"
+#include "protocol/store/store_mark.h"
 
 struct check {
     const char *path;    /* of the configuration */
@@ -65,6 +66,12 @@ void check_files(struct check *check);
 /* Advice for a dataDir or dataLogDir that is not an absolute path or that includes a comment; NULL
  * if the path is fine. */
 const char *check_path_advice(const char *path);
+/* check_data.c: data that ends before syncedZxid. Call it after check_files. */
+void check_data(struct check *check);
+/* The highest zxid under `below` among the files PREFIX.ZXID in `directory`/version-2; or -1. */
+int64_t check_newest_file(struct span directory, const char *prefix, int64_t below);
+/* False if there is no file syncedZxid. The mark is MARK_NONE if it has no valid line. */
+bool check_read_mark(const struct config *config, struct store_mark *mark);
 /* check_net.c: server lines, names, ports. */
 void check_net(struct check *check);
 /* Compare the server lines with those of another member's configuration. */

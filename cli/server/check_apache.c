@@ -3,41 +3,12 @@
  * Such a setting causes a warning. It is an error at the moment of a migration, if it would weaken
  * authentication or ACLs, or delete data: the operator has never seen it take effect. */
 #include "cli/server/check.h"
-#include "command/files.h"
-#include "protocol/store/store_mark.h"
 
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #define PATH_ROOM 4200u
-
-/* The highest zxid among the files PREFIX.ZXID in `directory`/version-2; -1 if there is none. */
-static int64_t apache_newest(struct span directory, const char *prefix)
-{
-    char path[PATH_ROOM];
-    int64_t newest = -1;
-    struct dirent *entry;
-    DIR *stream;
-
-    snprintf(path, sizeof path, "%.*s/version-2", (int)directory.len, (const char *)directory.at);
-    stream = opendir(path);
-    while (stream != NULL && (entry = readdir(stream)) != NULL) {
-        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0) {
-            int64_t zxid = strtoll(entry->d_name + strlen(prefix), NULL, 16);
-
-            newest = zxid > newest ? zxid : newest;
-        }
-    }
-    if (stream != NULL) {
-        closedir(stream);
-    }
-    return newest;
-}
 
 /* Apache extends a log from its header of 16 bytes in steps of preAllocSize, whose default is 64
  * MiB. Terrarium's padding begins at the last record. Source: FilePadding. */
@@ -59,20 +30,13 @@ static bool apache_padded(const struct config *config, int64_t zxid)
  * Apache, a log of Apache's begins behind the last mark. */
 static bool apache_wrote_last(const struct config *config)
 {
-    int64_t log_zxid = apache_newest(config->log_dir, "log.");
-    char path[PATH_ROOM];
+    int64_t log_zxid = check_newest_file(config->log_dir, "log.", INT64_MAX);
     struct store_mark mark;
-    struct cli_text file;
-    bool later;
 
-    snprintf(path, sizeof path, "%.*s/version-2/" MARK_FILE, (int)config->data_dir.len,
-             (const char *)config->data_dir.at);
-    if (access(path, R_OK) != 0 || !cli_read(path, &file)) {
-        return log_zxid >= 0 || apache_newest(config->data_dir, "snapshot.") >= 0;
+    if (!check_read_mark(config, &mark)) {
+        return log_zxid >= 0 || check_newest_file(config->data_dir, "snapshot.", INT64_MAX) >= 0;
     }
-    later = mark_find(span_make(file.at, file.len), &mark) && log_zxid > mark.zxid;
-    free(file.at);
-    return later && apache_padded(config, log_zxid);
+    return mark.zxid >= 0 && log_zxid > mark.zxid && apache_padded(config, log_zxid);
 }
 
 /* Some differences matter only together with other settings. */

@@ -250,7 +250,8 @@ static void server_advise_on_data(struct server_log *log, const struct live_opti
     snprintf(line, sizeof line,
              "cannot load the data in %s; no files were changed. If the previous line gives no "
              "remedy, do one of the following. (1) If this is a copy taken from a running server, "
-             "delete syncedZxid and restart. (2) If a quorum of the other servers is running, move "
+             "run `terrarium recover --accept-backup` with its zoo.cfg, and restart. (2) If a "
+             "quorum of the other servers is running, move "
              "this directory away and restart; this server will sync from the leader. (3) "
              "Otherwise run `terrarium recover DATADIR`, which lists the transactions that would "
              "be lost and can discard the corrupt part",

@@ -21,6 +21,7 @@
 #define RECOVER_SHOWN 20u /* lost transactions in the text; --json prints all */
 
 enum recover_option {
+    OPTION_ACCEPT_BACKUP,
     OPTION_CONTINUE,
     OPTION_BACK,
     OPTION_REMOVE,
@@ -30,7 +31,7 @@ enum recover_option {
 struct recover_words {
     const char *path;
     uint64_t back, remove; /* 0: not given */
-    bool may_continue, json;
+    bool is_backup, may_continue, json;
     bool configured; /* `path` is a zoo.cfg */
 };
 
@@ -245,6 +246,9 @@ static void recover_show_txn(void *context, const struct txn *txn)
 static void recover_show_loss(const struct recover_state *state, const struct recover_lost *lost,
                               const struct recover_words *words)
 {
+    const char *discards =
+        words->is_backup ? "Accepting this backup gives up" : "Recovery would discard";
+
     if (words->json) {
         struct json json = recover_json("damage");
 
@@ -262,52 +266,60 @@ static void recover_show_loss(const struct recover_state *state, const struct re
     }
     if (lost->known == state->last_zxid) {
         printf("The log is intact up to its last transaction, zxid 0x%" PRIx64
-               ". Recovery would discard no transactions.\n",
-               (uint64_t)state->last_zxid);
+               ". %s no transactions.\n",
+               (uint64_t)state->last_zxid, discards);
         return;
     }
     printf("The log is intact up to zxid 0x%" PRIx64 ".\n", (uint64_t)state->last_zxid);
     if (lost->missing == UINT64_MAX) {
-        printf("Recovery would discard an unknown number of transactions (up to zxid 0x%" PRIx64
-               ")",
+        printf("%s an unknown number of transactions (up to zxid 0x%" PRIx64 ")", discards,
                (uint64_t)lost->known);
     } else {
         uint64_t count = lost->readable + lost->missing;
 
-        printf("Recovery would discard %" PRIu64 " transaction%s (up to zxid 0x%" PRIx64 ")", count,
+        printf("%s %" PRIu64 " transaction%s (up to zxid 0x%" PRIx64 ")", discards, count,
                count == 1 ? "" : "s", (uint64_t)lost->known);
     }
     printf("; %" PRIu64 " of them %s still readable.\n", lost->readable,
            lost->readable == 1 ? "is" : "are");
 }
 
+/* Find and print the transactions after the usable data. */
+static void recover_list_lost(const struct recover_place *place, const struct recover_state *state,
+                              const struct recover_words *words, struct recover_lost *lost)
+{
+    struct recover_shown shown = {.words = words};
+
+    mem_heap_init(&shown.heap, UINT64_MAX);
+    bytes_init(&shown.line, &shown.heap.mem);
+    recover_scan_lost(place, state->last_zxid, recover_show_txn, &shown, lost);
+    bytes_drop(&shown.line);
+    if (words->json || !state->unusable) {
+        recover_show_loss(state, lost, words);
+    }
+}
+
 /* Returns the exit code. */
 static int recover_show_damage(const struct recover_place *place, const struct recover_state *state,
                                const struct recover_words *words)
 {
-    struct recover_shown shown = {.words = words};
     struct recover_lost lost;
 
     if (!words->json) {
         printf("The server cannot start: %s\n", state->why);
     }
-    mem_heap_init(&shown.heap, UINT64_MAX);
-    bytes_init(&shown.line, &shown.heap.mem);
-    recover_scan_lost(place, state->last_zxid, recover_show_txn, &shown, &lost);
-    bytes_drop(&shown.line);
-    if (words->json || !state->unusable) {
-        recover_show_loss(state, &lost, words);
-    }
+    recover_list_lost(place, state, words, &lost);
     if (!words->json && state->unusable) {
         printf("None of the data is usable. Let the server sync from another member of the "
                "ensemble, or restore a backup.\n");
     } else if (!words->json) {
         printf("    If another server of the ensemble may have all transactions, start it. This "
                "server will then sync from it.\n"
+               "    If these files are a backup, run: terrarium recover --accept-backup %s\n"
                "    To accept the loss, run: terrarium recover --go-on %s\n"
                "      In an ensemble, run it on every server with corrupt files. The original "
                "files are kept as replaced-%" PRIu32 ".*\n",
-               words->path, recover_last_set(place) + 1);
+               words->path, words->path, recover_last_set(place) + 1);
     }
     return CLI_VIOLATED;
 }
@@ -410,13 +422,26 @@ static int recover_discard_rest(struct recover_place *place, const struct recove
                                    : state.why);
         return CLI_VIOLATED;
     }
-    if (state.intact) {
+    if (words->is_backup && recover_has_old_epoch(place, state.last_zxid)) {
+        if (!recover_remove_file(place, "acceptedEpoch")) { /* the server derives a higher one */
+            return CLI_USAGE;
+        }
+    } else if (state.intact) {
         return recover_done(words, "The server can start with these files. Nothing was changed.",
                             0);
     }
-    recover_scan_lost(place, state.last_zxid, NULL, NULL, &lost);
-    if (!recover_keep(place, number, lost.known) || !recover_cut(place) ||
-        (state.from_empty && !recover_write_empty_snapshot(place))) {
+    if (words->is_backup) {
+        recover_list_lost(place, &state, words, &lost);
+    } else {
+        recover_scan_lost(place, state.last_zxid, NULL, NULL, &lost);
+    }
+    if (words->is_backup && (state.intact || state.only_mark) && lost.readable == 0) {
+        number = 0; /* every transaction in the files stays, so they need no copy */
+        if (!recover_remove_file(place, MARK_FILE)) {
+            return CLI_USAGE;
+        }
+    } else if (!recover_keep(place, number, lost.known) || !recover_cut(place) ||
+               (state.from_empty && !recover_write_empty_snapshot(place))) {
         return CLI_USAGE;
     }
     snprintf(what, sizeof what,
@@ -468,7 +493,7 @@ static int recover_back(struct recover_place *place, const struct recover_words 
 
 static int recover_run(struct recover_place *place, const struct recover_words *words)
 {
-    if (!words->may_continue && words->back == 0 && words->remove == 0) {
+    if (!words->is_backup && !words->may_continue && words->back == 0 && words->remove == 0) {
         return recover_check(place, words);
     }
     if (words->remove != 0) { /* servers do not read these files */
@@ -485,7 +510,7 @@ static int recover_run(struct recover_place *place, const struct recover_words *
     if (recover_misses_logs(place, words)) {
         return CLI_USAGE;
     }
-    return words->may_continue ? recover_discard_rest(place, words) : recover_back(place, words);
+    return words->back == 0 ? recover_discard_rest(place, words) : recover_back(place, words);
 }
 
 /* CLI_END, or an exit code. */
@@ -502,6 +527,8 @@ static int recover_parse_options(const struct cli_command *command, int argc, ch
         }
         if (option == OPTION_JSON) {
             words->json = true;
+        } else if (option == OPTION_ACCEPT_BACKUP) {
+            words->is_backup = true;
         } else if (option == OPTION_CONTINUE) {
             words->may_continue = true;
         } else if (option == OPTION_BACK || option == OPTION_REMOVE) {
@@ -520,9 +547,10 @@ static int recover_parse_options(const struct cli_command *command, int argc, ch
         cli_error("recover", "expected a data directory or a zoo.cfg file");
         return CLI_USAGE;
     }
-    if ((words->may_continue ? 1 : 0) + (words->back != 0 ? 1 : 0) + (words->remove != 0 ? 1 : 0) >
+    if ((words->is_backup ? 1 : 0) + (words->may_continue ? 1 : 0) + (words->back != 0 ? 1 : 0) +
+            (words->remove != 0 ? 1 : 0) >
         1) {
-        cli_error("recover", "specify only one of --go-on, --back and --remove");
+        cli_error("recover", "specify only one of --accept-backup, --go-on, --back and --remove");
         return CLI_USAGE;
     }
     return CLI_END;
@@ -544,6 +572,10 @@ static int recover_main(const struct cli_command *command, int argc, char **argv
 }
 
 static const struct cli_option recover_options[] = {
+    [OPTION_ACCEPT_BACKUP] = {.name = "accept-backup",
+                              .help = "accept a restored backup, or a copy of a\n"
+                                      "running server, and print which later\n"
+                                      "transactions it lacks"},
     [OPTION_CONTINUE] = {.name = "go-on",
                          .help = "discard the corrupt data and all later\n"
                                  "transactions; the original files are kept\n"
@@ -558,12 +590,12 @@ static const struct cli_option recover_options[] = {
 
 const struct cli_command cli_recover = {
     .name = "recover",
-    .usage = "recover [--json] [--go-on | --back N | --remove N] DATADIR | CONFIG",
+    .usage = "recover [--json] [OPTION] DATADIR | CONFIG",
     .summary = "Checks and recovers the data of a server. If corrupt files prevent the server\n"
                "from starting, the command lists the transactions that recovery would discard.\n"
                "It also lists old data that the server has set aside (replaced-N.*). CONFIG is a\n"
                "zoo.cfg; use it instead of DATADIR if the server has a separate dataLogDir. Only\n"
-               "--go-on, --back and --remove change files.\n"
+               "--accept-backup, --go-on, --back and --remove change files.\n"
                "Exit code 1 means that the server cannot start with the files.",
     .example = "terrarium recover /var/lib/zookeeper",
     CLI_OPTIONS(recover_options),

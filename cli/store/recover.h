@@ -38,6 +38,7 @@ struct recover_place {
 /* The result of loading the files as a server does. */
 struct recover_state {
     bool intact;       /* a server can start with all of the data */
+    bool only_mark;    /* it could start without syncedZxid */
     bool unusable;     /* none of the data is usable */
     bool from_empty;   /* the logs begin with the first transaction, so no snapshot is needed */
     char why[512];     /* the error of the store: file, offset, reason */
@@ -57,6 +58,10 @@ bool recover_read_mark(const struct recover_place *place, struct store_mark *mar
 uint32_t recover_last_set(const struct recover_place *place);
 /* Preserve all files that are in use as the set `number`, before `drop` and `keep` are applied. */
 bool recover_keep(const struct recover_place *place, uint32_t number, int64_t last_zxid);
+/* Is acceptedEpoch older than the other files, as after an election during a copy? */
+bool recover_has_old_epoch(const struct recover_place *place, int64_t last_zxid);
+/* Remove a file of dataDir, durably. */
+bool recover_remove_file(const struct recover_place *place, const char *name);
 /* Truncate or remove the files in use according to `keep` and `drop`, and remove syncedZxid. */
 bool recover_cut(const struct recover_place *place);
 /* Replace the files in use by the set `number`. */

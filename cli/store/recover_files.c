@@ -3,6 +3,7 @@
 #include "cli/cli.h"
 #include "command/files.h"
 #include "live/os/owner.h"
+#include "protocol/store/history.h"
 #include "protocol/store/store_aside.h"
 #include "protocol/store/store_log.h"
 
@@ -173,13 +174,27 @@ static struct span files_read(const struct recover_place *place, const char *nam
     return span_make(room, len < 0 ? 0 : (size_t)len);
 }
 
+/* -1 if the file is missing or has no number. */
+static int64_t files_read_epoch(const struct recover_place *place, const char *name)
+{
+    uint64_t epoch;
+
+    return text_parse_u64(files_read(place, name), &epoch) == ERR_OK ? (int64_t)epoch : -1;
+}
+
 bool recover_read_mark(const struct recover_place *place, struct store_mark *mark)
 {
-    struct span epoch = files_read(place, "acceptedEpoch");
-    uint64_t accepted = 0;
+    int64_t accepted = files_read_epoch(place, "acceptedEpoch");
 
-    (void)text_parse_u64(epoch, &accepted);
-    return mark_find(files_read(place, MARK_FILE), mark) && mark->accepted >= (int64_t)accepted;
+    return mark_find(files_read(place, MARK_FILE), mark) && mark->accepted >= accepted;
+}
+
+bool recover_has_old_epoch(const struct recover_place *place, int64_t last_zxid)
+{
+    int64_t accepted = files_read_epoch(place, "acceptedEpoch");
+
+    return accepted >= 0 &&
+           (accepted < zxid_epoch(last_zxid) || accepted < files_read_epoch(place, "currentEpoch"));
 }
 
 uint32_t recover_last_set(const struct recover_place *place)
@@ -326,15 +341,20 @@ bool recover_keep(const struct recover_place *place, uint32_t number, int64_t la
     return files_describe(place, number, last_zxid, count, bytes) && files_sync(place);
 }
 
+bool recover_remove_file(const struct recover_place *place, const char *name)
+{
+    struct recover_file file = {.dir = DIR_DATA};
+
+    snprintf(file.name, sizeof file.name, "%s", name);
+    return files_unlink(place, &file) && files_sync(place);
+}
+
 /* Remove syncedZxid first, then the files from newest to oldest, so that a crash leaves a history
  * without a gap. */
 bool recover_cut(const struct recover_place *place)
 {
-    for (uint32_t i = 0; i < place->count; i++) {
-        if (strcmp(place->files[i].name, MARK_FILE) == 0 &&
-            !(files_unlink(place, &place->files[i]) && files_sync(place))) {
-            return false;
-        }
+    if (!recover_remove_file(place, MARK_FILE)) {
+        return false;
     }
     for (uint32_t i = place->count; i-- > 0;) {
         const struct recover_file *file = &place->files[i];

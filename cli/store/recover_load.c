@@ -251,6 +251,7 @@ bool recover_load(struct recover_place *place, struct recover_state *state)
     if (end == STORE_REFUSED) {
         load_drop_mark(place); /* transactions are missing: see how much is good */
         end = load_once(place, state);
+        state->only_mark = end == STORE_READY;
     }
     for (uint32_t i = 0; i < LOAD_ROUNDS && end == STORE_REFUSED && !state->unusable; i++) {
         if (load_has_snapshot(place) || state->from_empty) {

@@ -131,7 +131,10 @@ def restored_backup(ensemble):
             'ERROR' in line and 'syncedZxid' in line for line in ensemble.log(server).splitlines()))
     ensemble.stop(1, 2, 3)
     for server in ensemble.servers:
-        os.remove(files(ensemble, server, 'syncedZxid')[0])
+        if server == 1:  # the remedy that earlier releases have documented
+            os.remove(files(ensemble, server, 'syncedZxid')[0])
+        else:
+            ensemble.ask('recover', '--accept-backup', ensemble.config(server), code=0)
     start(ensemble, 1, 2, 3)
     names = shell(ensemble, 1, ['ls /'])
     assert 'yesterday' in names and 'today' not in names, names

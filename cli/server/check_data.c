@@ -1,0 +1,143 @@
+/* check_data.c - detects logs and snapshots that end before syncedZxid, as a restored copy does.
+ *
+ * It reads only the newest log. `terrarium recover` loads all of the data. */
+#include "cli/server/check.h"
+#include "command/files.h"
+#include "protocol/store/store_log.h"
+#include "tree/txn.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PATH_ROOM   4200u
+#define PIECE_BYTES 65536u
+
+static void data_path(char path[PATH_ROOM], struct span directory, const char *name)
+{
+    snprintf(path, PATH_ROOM, "%.*s/version-2/%s", (int)directory.len, (const char *)directory.at,
+             name);
+}
+
+int64_t check_newest_file(struct span directory, const char *prefix, int64_t below)
+{
+    char path[PATH_ROOM];
+    int64_t newest = -1;
+    struct dirent *entry;
+    DIR *stream;
+
+    data_path(path, directory, "");
+    stream = opendir(path);
+    while (stream != NULL && (entry = readdir(stream)) != NULL) {
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 &&
+            strstr(entry->d_name, ".tmp") == NULL) {
+            int64_t zxid = strtoll(entry->d_name + strlen(prefix), NULL, 16);
+
+            newest = zxid > newest && zxid < below ? zxid : newest;
+        }
+    }
+    if (stream != NULL) {
+        closedir(stream);
+    }
+    return newest;
+}
+
+bool check_read_mark(const struct config *config, struct store_mark *mark)
+{
+    char path[PATH_ROOM];
+    struct cli_text file;
+
+    data_path(path, config->data_dir, MARK_FILE);
+    if (access(path, R_OK) != 0 || !cli_read(path, &file)) {
+        return false;
+    }
+    if (!mark_find(span_make(file.at, file.len), mark)) {
+        *mark = MARK_NONE;
+    }
+    free(file.at);
+    return true;
+}
+
+/* The last zxid of the intact part of log.FIRST; 0 if it has no record. */
+static int64_t data_log_end(struct check *check, int64_t first)
+{
+    static uint8_t piece[PIECE_BYTES];
+    char name[32];
+    char path[PATH_ROOM];
+    struct log_reader reader;
+    struct log_record record;
+    enum log_next next = LOG_NEXT_MORE;
+    int64_t last = 0;
+    FILE *file;
+
+    snprintf(name, sizeof name, "log.%" PRIx64, (uint64_t)first);
+    data_path(path, check->config.log_dir, name);
+    file = fopen(path, "rb");
+    if (file == NULL) {
+        return 0;
+    }
+    log_reader_init(&reader, check->mem, TXN_BYTES_MAX);
+    while (next == LOG_NEXT_MORE) {
+        size_t len = fread(piece, 1, sizeof piece, file);
+
+        if (log_reader_feed(&reader, span_make(piece, len), len < sizeof piece) != ERR_OK) {
+            break;
+        }
+        while ((next = log_reader_next(&reader, &record)) == LOG_NEXT_RECORD) {
+            last = record.zxid;
+        }
+    }
+    log_reader_drop(&reader);
+    fclose(file);
+    return last;
+}
+
+static int64_t data_last_zxid(struct check *check)
+{
+    int64_t snapshot = check_newest_file(check->config.data_dir, "snapshot.", INT64_MAX);
+    int64_t log = INT64_MAX;
+    int64_t last = 0;
+
+    while (last == 0 && (log = check_newest_file(check->config.log_dir, "log.", log)) >= 0) {
+        last = data_log_end(check, log);
+    }
+    return snapshot > last ? snapshot : last;
+}
+
+/* A member ignores a mark that another program has outdated (store_mark_load). */
+static bool data_mark_counts(const struct config *config, const struct store_mark *mark)
+{
+    char path[PATH_ROOM];
+    char epoch[32];
+
+    data_path(path, config->data_dir, "acceptedEpoch");
+    return config->standalone || !cli_first_line(path, epoch, sizeof epoch) ||
+           mark->accepted >= strtoll(epoch, NULL, 10);
+}
+
+void check_data(struct check *check)
+{
+    const struct config *config = &check->config;
+    struct store_mark mark;
+    int64_t last;
+
+    /* After an error, the logs may only be unreadable or in the wrong directory. */
+    if (check->running || check->errors > 0 || !check_read_mark(config, &mark) ||
+        !data_mark_counts(config, &mark)) {
+        return;
+    }
+    last = data_last_zxid(check);
+    if (last < mark.zxid) {
+        (config->standalone ? check_error : check_warning)(
+            check, check_line_of(check, "dataDir"),
+            "dataDir: the data ends at zxid 0x%" PRIx64 ", but " MARK_FILE " records 0x%" PRIx64
+            ", so the server %s: if these files are a backup or a copy of a running server, run "
+            "`terrarium recover --accept-backup` with this configuration file; otherwise the disk "
+            "has lost data",
+            (uint64_t)last, (uint64_t)mark.zxid,
+            config->standalone ? "cannot start" : "waits for a leader that has the rest");
+    }
+}
