@@ -21,6 +21,9 @@ server_test(live.damaged servers 15 damaged.py)
 server_test(live.log_ends servers 5 log_ends.py ${program})
 server_test(live.replaced servers 15 replaced.py)
 server_test(live.stalled_disks servers 20 stalled_disks.py)
+server_test(live.slow_follower servers 15 slow_follower.py)
+server_test(live.restored_copy servers 4 restored_copy.py)
+server_test(live.cold_start servers 2 cold_start.py)
 server_test(live.read_only_conf servers 5 read_only_conf.py)
 server_test(live.names servers 25 names.py)
 server_test(live.causes servers 5 causes.py)
@@ -174,6 +177,11 @@ server_test(apache.3.9.sasl_quorum apache 120 sasl_quorum.py ${program})
 terrarium_test(apache.3.9.settings apache 60 NEEDS fetch.apache.3.9
                COMMAND env APACHE_JARS=build/wide/3.9/jars ${python} tests/wide/settings.py build e2e69bf3)
 server_test(apache.3.9.names long 200 names.py ${program} mixed)
+
+# --- a frozen leader and a slow disk, compared with Apache ---
+set(with_apache env APACHE_JARS=build/wide/3.10/jars ${python})
+terrarium_test(timing.silent_leader timing 190 SERVERS NEEDS fetch.apache.3.10 COMMAND ${with_apache} tests/live/silent_leader.py ${program} apache)
+terrarium_test(apache.3.10.slow_follower apache 50 SERVERS NEEDS fetch.apache.3.10 COMMAND ${with_apache} tests/live/slow_follower.py ${program} apache)
 
 # --- Apache's own tests, which run many JVMs at once and have limits on real time ---
 terrarium_test(upstream.zookeeper upstream 600 ALONE NEEDS fetch.apache.tests

@@ -27,6 +27,11 @@ def answer(result, what):
         raise Failure('no response to ' + what) from None
 
 
+def build_library(top):
+    subprocess.run(['cc', '-Wall', '-Wextra', '-O1', '-shared', '-fPIC', '-o', top + '/stall.so',
+                    ROOT + '/tests/live/clients/stall_disk.c'], check=True)
+
+
 def start(ensemble, top, *options):
     for server in ensemble.servers:
         ensemble.start(server, command=['env', f'LD_PRELOAD={top}/stall.so', f'STALL_CONTROL={top}/stall',
@@ -138,8 +143,7 @@ def new_directories(program, top):
 def main(program, directory):
     top = os.path.realpath(directory)
     logging.disable(logging.CRITICAL)
-    subprocess.run(['cc', '-Wall', '-Wextra', '-O1', '-shared', '-fPIC', '-o', top + '/stall.so',
-                    ROOT + '/tests/live/clients/stall_disk.c'], check=True)
+    build_library(top)
     new_directories(program, top)
     data_directory(program, top)
     log_directory(program, top, 1)

@@ -2,7 +2,8 @@
  * root.
  *
  * While the file $STALL_CONTROL exists, writes and syncs block for every file whose path begins
- * with its content. If $STALL_SYNCS is set, the path of each fsync is appended to that file. */
+ * with its content. If $STALL_SYNCS is set, the path of each fsync is appended to that file.
+ * With $STALL_MS, only syncs block, and each for that long. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <limits.h>
@@ -43,9 +44,19 @@ static bool stall_lasts(int fd)
 
 static void stall(int fd)
 {
-    while (stall_lasts(fd)) {
+    while (getenv("STALL_MS") == NULL && stall_lasts(fd)) {
         usleep(20000);
     }
+}
+
+static void stall_sync(int fd)
+{
+    const char *ms = getenv("STALL_MS");
+
+    if (ms != NULL && stall_lasts(fd)) {
+        usleep((useconds_t)strtoul(ms, NULL, 10) * 1000);
+    }
+    stall(fd);
 }
 
 ssize_t write(int fd, const void *buf, size_t n)
@@ -73,7 +84,7 @@ ssize_t pwrite64(int fd, const void *buf, size_t n, off64_t offset)
 
 int fdatasync(int fildes)
 {
-    stall(fildes);
+    stall_sync(fildes);
     return (int)syscall(SYS_fdatasync, fildes);
 }
 
@@ -88,6 +99,6 @@ int fsync(int fd)
         (void)fprintf(syncs, "%s\n", path);
         (void)fclose(syncs);
     }
-    stall(fd);
+    stall_sync(fd);
     return (int)syscall(SYS_fsync, fd);
 }
