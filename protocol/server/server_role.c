@@ -483,6 +483,7 @@ void server_leave(struct server *server, struct fx *fx, const struct input *in, 
     observer_master_stop(&server->observer_master, fx);
     zab_leader_stop(&server->leader, fx);
     zab_learner_stop(&server->learner, fx);
+    server_stale_reset(server, fx);
     if (!server->config.standalone) {
         election_rest(&server->election);
     }
@@ -493,7 +494,6 @@ void server_leave(struct server *server, struct fx *fx, const struct input *in, 
     }
     server->follows = -1;
     server->held_conn = 0; /* connection numbers are reused */
-    server_stale_reset(server, fx);
     server_set_role(server, fx, ROLE_LOADING);
     if (broken && store_state(server->store) != STORE_FAILED) {
         server->learner.tree_broken = false;
