@@ -1,4 +1,4 @@
-# Terrarium's build has one target per folder, including its subfolders. docs/internals/map.md lists which folders may include which.
+# Terrarium's build has one target per folder, including its subfolders. ARCHITECTURE.md lists which folders may include which.
 cmake_minimum_required(VERSION 3.22...3.25)
 project(terrarium VERSION 0.8.0 LANGUAGES C)
 if(NOT PROJECT_IS_TOP_LEVEL)

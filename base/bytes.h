@@ -4,7 +4,7 @@
  * so the caller checks once at the end. A reader sets `err` at the first bad read and returns zeros
  * from then on, so a decoder can read all fields and check once.
  *
- * Source: Apache BinaryOutputArchive, BinaryInputArchive; docs/reference/formats/wire.md. */
+ * Source: Apache BinaryOutputArchive, BinaryInputArchive; protocol/wire/README.md. */
 #ifndef BASE_BYTES_H
 #define BASE_BYTES_H
 

@@ -1,7 +1,7 @@
 /* span.h - a pointer and a length that refer to borrowed bytes.
  *
  * In comments, "lent" means valid for the duration of the call, or as long as the comment states.
- * Copy any bytes that you need to keep (docs/internals/step-contract.md). */
+ * Copy any bytes that you need to keep (docs/reference/step-contract.md). */
 #ifndef BASE_SPAN_H
 #define BASE_SPAN_H
 

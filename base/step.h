@@ -1,7 +1,7 @@
 /* step.h - the contract between a process and its driver: one input in, a list of effects out.
  *
  * A process is a state machine: it sees its state, its input and nothing else. The same object code
- * runs in the simulator (sim/) and on real sockets. docs/internals/step-contract.md has all the
+ * runs in the simulator (sim/) and on real sockets. docs/reference/step-contract.md has all the
  * rules; in
  * short:
  *

@@ -29,7 +29,7 @@ static void warn_of_missing_module(void)
         cli_error("--view",
                   "warning: \"what if\" is off in the page, because this program was built without "
                   "the WebAssembly simulator. `./dev tour` and `./dev install` build it with the "
-                  "simulator (docs/how-to/run-in-a-browser.md).");
+                  "simulator (sim/browser/README.md).");
     }
     warned = true;
 }

@@ -10,7 +10,7 @@ endif()
 set(parts ${CMAKE_BINARY_DIR}/browser)
 set(here ${CMAKE_SOURCE_DIR}/sim/browser)
 
-# The compile and link commands. Users' modules need the same (docs/how-to/run-in-a-browser.md).
+# The compile and link commands. Users' modules need the same (sim/browser/README.md).
 set(target_flags --target=wasm32-wasi -mexception-handling)
 set(compile_flags ${target_flags} -std=gnu11 -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
     -isystem ${here}/libc -isystem ${here}/libs -I${CMAKE_SOURCE_DIR})

@@ -2,7 +2,7 @@
  *
  * The driver executes effects in order and turns their results into inputs. Sends from one
  * iteration of the event loop are batched; separate threads write the files.
- * docs/internals/live.md. */
+ * live/README.md. */
 #ifndef LIVE_LIVE_H
 #define LIVE_LIVE_H
 

@@ -3,7 +3,7 @@
  * A lookup can take half a minute when name servers are down. Each name is therefore resolved in
  * its own thread, so that it delays no other name, and concurrent requests for a name share one
  * lookup. The last result is cached: if lookups are slow it is used immediately, and the next
- * result replaces it. docs/internals/live.md, "Names". */
+ * result replaces it. live/README.md, "Names". */
 #ifndef LIVE_NAMES_H
 #define LIVE_NAMES_H
 

@@ -4,9 +4,9 @@ install(DIRECTORY bin/ DESTINATION bin USE_SOURCE_PERMISSIONS)
 install(FILES conf/zoo_sample.cfg DESTINATION share/terrarium)
 install(DIRECTORY scenarios DESTINATION share/terrarium FILES_MATCHING PATTERN "*.scn")
 install(DIRECTORY packaging/editors DESTINATION share/terrarium)
-install(FILES LICENSE CHANGELOG.md DESTINATION share/doc/terrarium)
+install(FILES LICENSE DESTINATION share/doc/terrarium)
 install(DIRECTORY docs DESTINATION share/doc/terrarium FILES_MATCHING PATTERN "*.svg" PATTERN "*.png" PATTERN "*.gif")
-install(DIRECTORY results DESTINATION share/doc/terrarium)
+install(DIRECTORY results DESTINATION share/doc/terrarium PATTERN "*.md" EXCLUDE)
 install(DIRECTORY examples/client/ DESTINATION share/doc/terrarium/examples)
 include(${CMAKE_CURRENT_LIST_DIR}/sdk.cmake)
 
@@ -23,10 +23,12 @@ endif()
 
 # Links in the Markdown pages are relative to the source tree, so they are rewritten in the installed copies.
 set(pages ${CMAKE_BINARY_DIR}/installed-pages)
-file(GLOB_RECURSE page_sources CONFIGURE_DEPENDS docs/*.md)
+include(${maker}/page_list.cmake)
+list_pages(page_sources ${CMAKE_SOURCE_DIR} CONFIGURE_DEPENDS)
+list(TRANSFORM page_sources PREPEND ${CMAKE_SOURCE_DIR}/)
 add_custom_command(OUTPUT ${pages}/README.md
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${pages} -P ${maker}/relink.cmake
-  DEPENDS ${CMAKE_SOURCE_DIR}/README.md ${page_sources} ${maker}/relink.cmake VERBATIM)
+  DEPENDS ${page_sources} ${maker}/page_list.cmake ${maker}/relink.cmake VERBATIM)
 add_custom_target(installed_pages DEPENDS ${pages}/README.md)
 install(DIRECTORY ${pages}/ DESTINATION share/doc/terrarium)
 

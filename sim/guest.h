@@ -158,7 +158,7 @@ enum guest_level {
 };
 void guest_say(struct guest_run *run, enum guest_level level, uint32_t process, struct span words);
 /* Like guest_say, but with a stable code and values. Tools that read a recording of the run use
- * these, so the words can change freely (docs/reference/formats/run-recording.md). */
+ * these, so the words can change freely (sim/report/view/README.md). */
 struct guest_line {
     enum guest_level level;
     uint32_t process;

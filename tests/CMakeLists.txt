@@ -1,4 +1,4 @@
-# Builds the test programs. ctest/ registers the tests, and docs/internals/testing.md explains how to run them.
+# Builds the test programs. ctest/ registers the tests, and tests/README.md explains how to run them.
 
 # Flags for libcheck's macros and the generated suites. Link this after terrarium_flags, so that these flags take precedence.
 # Optimising the expanded assertions would take longer than running the tests.

@@ -1,7 +1,7 @@
 /* acl_scheme.h - which ids each authentication scheme accepts, and which clients they match.
  *
  * Source: Apache IPAuthenticationProvider (3.9.4), DigestAuthenticationProvider,
- * X509AuthenticationProvider, SASLAuthenticationProvider; docs/internals/tree.md, "Access
+ * X509AuthenticationProvider, SASLAuthenticationProvider; tree/README.md, "Access
  * control". */
 #ifndef TREE_ACL_SCHEME_H
 #define TREE_ACL_SCHEME_H

@@ -1,4 +1,4 @@
-/* apply.c - applies transactions to the tree, following the table in docs/internals/tree.md, "Stat
+/* apply.c - applies transactions to the tree, following the table in tree/README.md, "Stat
  * rules".
  *
  * Every change first calls tree_before_change for the images that are being written. It then

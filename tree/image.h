@@ -8,7 +8,7 @@
  * The reader takes chunks of any size and fills a bare tree. Apache's fuzzy snapshots are read as
  * they are; replaying the log completes them. A file ends with up to three checksummed trailers,
  * called seals: 1 follows the nodes, 2 holds the digest, and 3 holds the last zxid. Source: Apache
- * FileSnap, DataTree.serialize, SerializeUtils; docs/internals/tree.md, "Images". */
+ * FileSnap, DataTree.serialize, SerializeUtils; tree/README.md, "Images". */
 #ifndef TREE_IMAGE_H
 #define TREE_IMAGE_H
 

@@ -6,7 +6,7 @@
  *
  * Every order that clients can see depends on the history alone: children and ephemerals by age,
  * sessions by id. All memory comes from the `struct mem` of tree_make. The cost of a create does
- * not grow with the tree. Source: Apache DataTree, DataNode, ZKDatabase; docs/internals/tree.md. */
+ * not grow with the tree. Source: Apache DataTree, DataNode, ZKDatabase; tree/README.md. */
 #ifndef TREE_TREE_H
 #define TREE_TREE_H
 

@@ -5,7 +5,7 @@
  * exists. Watches on the path itself fire first, then recursive ones on its ancestors, nearest
  * first; on each path the oldest fires first. A connection is notified only once. The caller
  * numbers the connections, from 1. Source: Apache WatchManager, PathParentIterator,
- * DataTree.setWatches; docs/internals/tree.md. */
+ * DataTree.setWatches; tree/README.md. */
 #ifndef TREE_WATCH_H
 #define TREE_WATCH_H
 

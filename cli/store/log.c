@@ -165,7 +165,7 @@ static void log_show(struct log_file *file, const struct log_record *record)
         return;
     }
     if (file->count > 0 && record->zxid <= file->last) {
-        file->again++; /* allowed: servers skip it (docs/internals/storage.md) */
+        file->again++; /* allowed: servers skip it (protocol/store/README.md) */
     } else if (file->count > 0 && !zxid_follows(file->last, record->zxid)) {
         snprintf(why, sizeof why, "zxid 0x%" PRIx64 " does not follow 0x%" PRIx64,
                  (uint64_t)record->zxid, (uint64_t)file->last);

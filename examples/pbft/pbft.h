@@ -14,7 +14,7 @@
  *   pbft_checks.c      the guarantees, as the simulator checks them
  *
  * Source: Castro and Liskov, "Practical Byzantine Fault Tolerance", OSDI 1999, section 4.
- * docs/simulate/pbft.md lists the differences from the paper. */
+ * examples/pbft/README.md lists the differences from the paper. */
 #ifndef EXAMPLES_PBFT_H
 #define EXAMPLES_PBFT_H
 
@@ -29,7 +29,7 @@
 #define PBFT_INTERVAL 2u                  /* sequence numbers between two checkpoints */
 #define PBFT_WINDOW   (2 * PBFT_INTERVAL) /* from the low to the high watermark */
 
-/* Deliberate bugs for `sim mutants`. docs/simulate/pbft.md names the source of each. */
+/* Deliberate bugs for `sim mutants`. examples/pbft/README.md names the source of each. */
 #define PBFT_BUG_MAP(X)                               \
     X(SMALL_QUORUM, "small-quorum")                   \
     X(COUNTS_TWICE, "counts-twice")                   \

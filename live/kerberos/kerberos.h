@@ -2,7 +2,7 @@
  *
  * The server, the shell and the client library share it, so it needs only POSIX threads. MIT's
  * libraries are loaded when they are first needed: a program that does not use Kerberos neither
- * depends on them nor pays for them. docs/internals/live.md, "Kerberos". */
+ * depends on them nor pays for them. live/README.md, "Kerberos". */
 #ifndef LIVE_KERBEROS_KERBEROS_H
 #define LIVE_KERBEROS_KERBEROS_H
 

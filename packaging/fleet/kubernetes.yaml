@@ -1,5 +1,5 @@
 # Runs the fuzzer on a Kubernetes cluster every night, as one Indexed Job whose pods divide that night's seeds among them.
-# docs/how-to/fleet.md explains how to start it and how to read the results.
+# packaging/fleet/README.md explains how to start it and how to read the results.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

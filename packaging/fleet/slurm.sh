@@ -5,7 +5,7 @@
 #SBATCH --mem=4G
 #SBATCH --time=08:30:00
 #SBATCH --output=fuzz-%A-%a.jsonl
-# Runs the fuzzer on a Slurm cluster, as a job array whose tasks divide one range of seeds among them. docs/how-to/fleet.md
+# Runs the fuzzer on a Slurm cluster, as a job array whose tasks divide one range of seeds among them. packaging/fleet/README.md
 # explains how to submit it and how to read the results. You can set PROFILE, BUDGET and WORLDS (the total number of runs)
 # in the environment. The arguments of this script, such as a scenario file and --program, go to `sim fuzz`.
 set -u

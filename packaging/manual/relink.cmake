@@ -1,14 +1,17 @@
-# Copies README.md and the pages of docs/, with links that work in share/doc/terrarium. A link to a file that
+# Copies the pages of page_list.cmake, with links that work in share/doc/terrarium. A link to a file that
 # ../install.cmake installs points to the installed file. A link to any other file, such as a C source, becomes text.
 # usage: cmake -DSOURCE=REPOSITORY -DOUTPUT=DIRECTORY -P relink.cmake
 #
 # Page text is only ever held in quoted strings, because CMake's lists give a meaning to ; [ and ].
 cmake_minimum_required(VERSION 3.22)
 
+include(${CMAKE_CURRENT_LIST_DIR}/page_list.cmake)
+list_pages(pages "${SOURCE}")
+
 # Sets `result` to where `path` of the repository is installed, relative to share/doc/terrarium; "" if it is not.
 function(installed_path result path)
   set(place "")
-  if(path MATCHES "^(README\\.md|CHANGELOG\\.md|LICENSE|docs|docs/.*|results|results/.*)$")
+  if(path IN_LIST pages OR path MATCHES "^(LICENSE|docs|docs/.*|results|results/.*)$")
     set(place "${path}")
   elseif(path MATCHES "^scenarios(/[^.]*|/.*\\.scn)?$")
     set(place "../../terrarium/${path}")
@@ -65,8 +68,7 @@ function(copy_page page)
   file(WRITE "${OUTPUT}/${page}" "${done}${rest}")
 endfunction()
 
-file(REMOVE_RECURSE "${OUTPUT}/docs" "${OUTPUT}/README.md")
-file(GLOB_RECURSE pages RELATIVE "${SOURCE}" "${SOURCE}/docs/*.md")
-foreach(page IN LISTS pages ITEMS README.md) # README.md is last: the build takes it as the sign of success
+file(REMOVE_RECURSE "${OUTPUT}")
+foreach(page IN LISTS pages)
   copy_page("${page}")
 endforeach()

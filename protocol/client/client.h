@@ -32,7 +32,7 @@
  *   login=...                   SASL credentials, as client_login_word writes them
  *
  * Source: Apache ClientCnxn, ClientCnxnSocketNIO, StaticHostProvider, ZKWatchManager;
- * docs/reference/formats/wire.md. */
+ * protocol/wire/README.md. */
 #ifndef PROTOCOL_CLIENT_CLIENT_H
 #define PROTOCOL_CLIENT_CLIENT_H
 

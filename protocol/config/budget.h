@@ -4,7 +4,7 @@
  * followers. A proposal in flight is in memory several times (in the history, for the log, for each
  * follower), so its share is small. The key defaults to a quarter of the memory of the machine or
  * control group, which the driver adds to the configuration (`terrarium.fact.memory`).
- * docs/internals/pipeline.md shows where the bytes go. */
+ * protocol/request/README.md shows where the bytes go. */
 #ifndef PROTOCOL_CONFIG_BUDGET_H
 #define PROTOCOL_CONFIG_BUDGET_H
 

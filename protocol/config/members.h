@@ -32,7 +32,7 @@
  * Each is one FX_REPLACE, so it is durable before anything that follows in the step: before the
  * proposal is logged, and before COMMITANDACTIVATE leaves. Without reconfigEnabled nothing here
  * ever changes. Source: Apache QuorumPeer (setQuorumVerifier, setLastSeenQuorumVerifier,
- * processReconfig), QuorumPeerConfig; docs/internals/reconfig.md. */
+ * processReconfig), QuorumPeerConfig; protocol/config/README.md. */
 #ifndef PROTOCOL_CONFIG_MEMBERS_H
 #define PROTOCOL_CONFIG_MEMBERS_H
 

@@ -8,7 +8,7 @@
  * While a reconfiguration is in flight there are two memberships, the committed one and the last
  * one proposed ("seen"), and a quorum of each is needed: `struct ensemble` and `struct acks` always
  * have both. Source: Apache QuorumMaj, QuorumHierarchical, QuorumPeer.QuorumServer,
- * SyncedLearnerTracker; docs/internals/election.md, "Quorums". */
+ * SyncedLearnerTracker; protocol/election/README.md, "Quorums". */
 #ifndef PROTOCOL_CONFIG_QUORUM_H
 #define PROTOCOL_CONFIG_QUORUM_H
 

@@ -29,7 +29,7 @@
  * (LOOKING, synchronising), a new connection is closed as soon as it has sent the length of a
  * frame, as Apache does.
  *
- * Flow control (docs/internals/pipeline.md has the contract). `fx->taken` counts whole frames only:
+ * Flow control (protocol/request/README.md has the contract). `fx->taken` counts whole frames only:
  * a partial frame stays with the driver. The server stops reading from a connection (FX_THROTTLE)
  * while its session is being opened, and while too many requests or bytes of them wait
  * (connections_flow.c). When reading resumes, the driver offers the remaining bytes again. A
@@ -50,7 +50,7 @@
  * each event. SESSION_EXPIRED comes from the owner.
  *
  * Source: Apache NIOServerCnxn, ZooKeeperServer, CommitProcessor, FinalRequestProcessor;
- * docs/internals/pipeline.md. */
+ * protocol/request/README.md. */
 #ifndef PROTOCOL_CONNECTIONS_CONNECTIONS_H
 #define PROTOCOL_CONNECTIONS_CONNECTIONS_H
 

@@ -2,7 +2,7 @@
  * mode.
  *
  * Source: Apache LocalSessionTracker, UpgradeableSessionTracker, QuorumZooKeeperServer,
- * ReadOnlyRequestProcessor; docs/internals/session.md. */
+ * ReadOnlyRequestProcessor; protocol/connections/README.md. */
 #include "base/ensure.h"
 #include "protocol/connections/connections_internal.h"
 

@@ -1,6 +1,6 @@
 /* connections_session.c - the handshake, which gives a connection a new or an existing session.
  *
- * Source: Apache ZooKeeperServer.processConnectRequest; docs/internals/session.md. */
+ * Source: Apache ZooKeeperServer.processConnectRequest; protocol/connections/README.md. */
 #include "base/ensure.h"
 #include "base/text.h"
 #include "protocol/connections/connections_internal.h"

@@ -4,7 +4,7 @@
  * is evaluated and encoded in one pass, straight from the tree, without an intermediate copy.
  *
  * Source: Apache FinalRequestProcessor, DataTree.setWatches, NIOServerCnxn.process;
- * docs/internals/pipeline.md. */
+ * protocol/request/README.md. */
 #ifndef PROTOCOL_CONNECTIONS_REPLY_H
 #define PROTOCOL_CONNECTIONS_REPLY_H
 

@@ -30,7 +30,7 @@
  *   after ten waits a quorum of the committed membership is enough. (Apache waits forever.)
  * Safety does not depend on either: a leader needs the promises of both quorums before it acts.
  *
- * Source: Apache FastLeaderElection, Vote, SyncedLearnerTracker; docs/internals/election.md. */
+ * Source: Apache FastLeaderElection, Vote, SyncedLearnerTracker; protocol/election/README.md. */
 #ifndef PROTOCOL_ELECTION_ELECTION_H
 #define PROTOCOL_ELECTION_ELECTION_H
 

@@ -5,7 +5,7 @@
  * one is resent on every new connection. So notifications may be lost or duplicated, but the newest
  * one arrives.
  *
- * Intended differences from Apache (docs/internals/election.md, "The election port"): a connection
+ * Intended differences from Apache (protocol/election/README.md, "The election port"): a connection
  * on which the peer never responds is replaced; the numbers of unidentified connections and of
  * unconfigured ids are limited; a nudge is not repeated while its callback is due.
  *

@@ -19,7 +19,7 @@
  * Nothing may be in flight when prep is made, and the tree may change only by transactions that
  * prep_applied is told of.
  *
- * Source: Apache PrepRequestProcessor; docs/internals/pipeline.md. */
+ * Source: Apache PrepRequestProcessor; protocol/request/README.md. */
 #ifndef PROTOCOL_REQUEST_PREP_H
 #define PROTOCOL_REQUEST_PREP_H
 

@@ -4,7 +4,7 @@
  * filled in (except its header) and the change added to the view. Spans of *txn point into the
  * request and into prep's scratch, valid until the next operation. ZK_SYSTEMERROR with prep->failed
  * means out of memory. Source: Apache PrepRequestProcessor.pRequest2Txn;
- * docs/internals/pipeline.md, "Order of checks". */
+ * protocol/request/README.md, "Order of checks". */
 #ifndef PROTOCOL_REQUEST_PREP_OPS_H
 #define PROTOCOL_REQUEST_PREP_OPS_H
 

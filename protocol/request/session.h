@@ -21,7 +21,7 @@
  * prep and the client port call the rest.
  *
  * Source: Apache SessionTrackerImpl, ExpiryQueue, LeaderSessionTracker, LearnerSessionTracker,
- * ZooKeeperServer.generatePasswd; docs/internals/session.md. */
+ * ZooKeeperServer.generatePasswd; protocol/connections/README.md. */
 #ifndef PROTOCOL_REQUEST_SESSION_H
 #define PROTOCOL_REQUEST_SESSION_H
 

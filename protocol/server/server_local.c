@@ -1,7 +1,7 @@
 /* server_local.c - features that need no other server: local sessions and read-only mode.
  *
  * Source: Apache QuorumPeer.run (the timer of read-only mode), ReadOnlyZooKeeperServer,
- * LocalSessionTracker; docs/internals/session.md. */
+ * LocalSessionTracker; protocol/connections/README.md. */
 #include "base/ensure.h"
 #include "protocol/server/server_state.h"
 

@@ -1,7 +1,7 @@
 /* server_members.c - applies the ensemble's membership to the parts of a server: the configuration
  * file at startup, the peers, the client port's address and the next role.
  *
- * Source: Apache QuorumPeer.processReconfig, QuorumPeerConfig; docs/internals/reconfig.md. */
+ * Source: Apache QuorumPeer.processReconfig, QuorumPeerConfig; protocol/config/README.md. */
 #include "base/encoding.h"
 #include "base/ensure.h"
 #include "protocol/config/budget.h"

@@ -26,7 +26,7 @@
  * transactions, which may never have been committed (as in Apache; synchronisation decides). All
  * trace events about files (RECOVERED, LOGGED, SNAPSHOT, TRUNCATED, EPOCH_*, DISK_ERROR) come from
  * here. Source: Apache FileTxnSnapLog, FileTxnLog, FileSnap, SyncRequestProcessor, QuorumPeer;
- * docs/internals/storage.md. */
+ * protocol/store/README.md. */
 #ifndef PROTOCOL_STORE_STORE_H
 #define PROTOCOL_STORE_STORE_H
 

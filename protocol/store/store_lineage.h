@@ -10,7 +10,7 @@
  *      leader     1:a7 up to 1:4,  2:e1 up to 2:31      lacks 1:5 to 1:25
  *
  * A leader sends its lineage with DIFF, TRUNC and SNAP, and the learner adopts it together with the
- * history. It is stored in syncedZxid (docs/reference/formats/files.md). */
+ * history. It is stored in syncedZxid (protocol/store/files.md). */
 #ifndef PROTOCOL_STORE_STORE_LINEAGE_H
 #define PROTOCOL_STORE_STORE_LINEAGE_H
 

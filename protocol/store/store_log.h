@@ -6,7 +6,7 @@
  * The reader takes a file in pieces of any size, and returns one txn after the other, with every
  * check that a single file allows. It classifies what comes after the last good record (enum
  * log_tail); the caller decides whether that is allowed, since it depends on the other files.
- * Source: Apache FileTxnLog; docs/reference/formats/files.md. */
+ * Source: Apache FileTxnLog; protocol/store/files.md. */
 #ifndef PROTOCOL_STORE_STORE_LOG_H
 #define PROTOCOL_STORE_STORE_LOG_H
 

@@ -9,7 +9,7 @@
  * The mark must be lowered before a log is truncated (store_mark_lower), or the next start would
  * report lost data. Apache does not know of the mark, but it joins a later epoch before it
  * truncates anything, and a mark from an epoch before the accepted one is ignored. See
- * docs/reference/formats/files.md. The identifiers in Alagappan et al., "Protocol-Aware Recovery
+ * protocol/store/files.md. The identifiers in Alagappan et al., "Protocol-Aware Recovery
  * for Consensus-Based Storage", have the same purpose.
  *
  * The file also holds notes about the origin of the history (store_note.h). */

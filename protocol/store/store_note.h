@@ -2,7 +2,7 @@
  *
  * It shares that file because it is valid exactly as long as the mark is: anything that makes the
  * mark obsolete (another program, a restored backup) does the same to the note. Older releases skip
- * the line. See docs/reference/formats/files.md. */
+ * the line. See protocol/store/files.md. */
 #ifndef PROTOCOL_STORE_STORE_NOTE_H
 #define PROTOCOL_STORE_STORE_NOTE_H
 

@@ -6,7 +6,7 @@
  * reply header and a reply record (none when err != 0, except for multi), or a connect response.
  * ACL lists travel as they are (tree/acl.h), stats as struct zk_stat.
  * Source: Apache zookeeper.jute, MultiOperationRecord, MultiResponse;
- * docs/reference/formats/wire.md. */
+ * protocol/wire/README.md. */
 #ifndef PROTOCOL_WIRE_WIRE_CLIENT_H
 #define PROTOCOL_WIRE_WIRE_CLIENT_H
 

@@ -11,7 +11,7 @@
  *     struct span name;
  *     while (wire_next_string(&cursor, &name)) { ... }
  *
- * Source: Apache BinaryInputArchive, BinaryOutputArchive; docs/reference/formats/wire.md. */
+ * Source: Apache BinaryInputArchive, BinaryOutputArchive; protocol/wire/README.md. */
 #ifndef PROTOCOL_WIRE_WIRE_JUTE_H
 #define PROTOCOL_WIRE_WIRE_JUTE_H
 

@@ -4,7 +4,7 @@
  * snapshot, which tree/image.h reads. Spans of decoded structs point into the input.
  *
  * Source: Apache QuorumPacket, LearnerInfo, LearnerHandler, Learner;
- * docs/reference/formats/wire.md. */
+ * protocol/wire/README.md. */
 #ifndef PROTOCOL_WIRE_WIRE_QUORUM_H
 #define PROTOCOL_WIRE_WIRE_QUORUM_H
 

@@ -2,7 +2,7 @@
  *
  * A connection of the election port begins with one opening message of the connector; then both
  * sides send frames (wire_jute.h) of one notification each. Source: Apache
- * QuorumCnxManager.InitialMessage, FastLeaderElection.buildMsg; docs/reference/formats/wire.md. */
+ * QuorumCnxManager.InitialMessage, FastLeaderElection.buildMsg; protocol/wire/README.md. */
 #ifndef PROTOCOL_WIRE_WIRE_VOTE_H
 #define PROTOCOL_WIRE_WIRE_VOTE_H
 

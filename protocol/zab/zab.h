@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Which epochs have move markers in the log (docs/internals/session.md): every leader that has
+/* Which epochs have move markers in the log (protocol/connections/README.md): every leader that has
  * served in an epoch from `from` to `epoch` has logged them. A leader passes this knowledge on in
  * LEADERINFO, so it outlives a leader that fails while it synchronises its followers. */
 struct zab_marks {

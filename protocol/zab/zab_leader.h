@@ -28,7 +28,7 @@
  *
  * Intended differences from Apache: a new leader writes no snapshot; `sync` waits for a round of
  * PINGs to a quorum (zab_leader_sync); a leader whose epoch is lower than one that a voter has
- * accepted retires, since that voter could never join it (docs/internals/zab.md).
+ * accepted retires, since that voter could never join it (protocol/zab/README.md).
  *
  * Source: Apache Leader, LearnerHandler; Zab, DSN'11. */
 #ifndef PROTOCOL_ZAB_ZAB_LEADER_H

@@ -6,7 +6,7 @@
  * the voter that has acknowledged most. In the second case this leader commits nothing more, and
  * retires once its successor has received the commit.
  *
- * Differences from Apache (docs/internals/reconfig.md): NEWLEADER of an established leader carries
+ * Differences from Apache (protocol/config/README.md): NEWLEADER of an established leader carries
  * the committed membership, never the one in flight. While a change is in flight, only learners
  * that know the committed membership are synchronised. Discovery also needs quorums of both. */
 #include "base/ensure.h"

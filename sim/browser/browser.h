@@ -23,7 +23,7 @@ struct browser_answer {
 /* A buffer for a text of `bytes` bytes; NULL when out of memory. */
 BROWSER_EXPORT(terrarium_room) uint8_t *terrarium_room(uint32_t bytes);
 /* Run the scenario `text` with the 64-bit seed given in two halves (0: no seed). The response is
- * the recording of the run (docs/reference/formats/run-recording.md). For an invalid scenario it is
+ * the recording of the run (sim/report/view/README.md). For an invalid scenario it is
  *     {"problems": [{"line": 1, "column": 1, "text": "...", "warning": false}, ...]}
  */
 BROWSER_EXPORT(terrarium_play)

@@ -48,9 +48,9 @@ bool guided_program_enter(int argc, char **argv)
         return true;
     }
     if (!find_program(path, sizeof(path))) {
-        cli_option_warn("guided",
-                        "only states and probes guide this search, because the program "
-                        "with edge counters, " PROGRAM ", is missing (docs/simulate/guided.md)");
+        cli_option_warn("guided", "only states and probes guide this search, because the program "
+                                  "with edge counters, " PROGRAM
+                                  ", is missing (sim/search/guided/README.md)");
         return true;
     }
     words = calloc((size_t)argc + 4, sizeof(*words));

@@ -2,7 +2,7 @@
  *
  * The program receives inputs, as lines of JSON or as binary frames, and responds with effects.
  * Time, random numbers, files and messages come only from the world. One program runs all processes
- * of a world, and runs worlds one after another. docs/reference/formats/pipe.md describes the
+ * of a world, and runs worlds one after another. sdk/pipe.md describes the
  * protocol, and sdk/ has libraries for it. */
 #ifndef SIM_PIPE_PIPE_H
 #define SIM_PIPE_PIPE_H

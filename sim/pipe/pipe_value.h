@@ -3,7 +3,7 @@
  * Only the two files behind this header know how a value is encoded. All checks of names and types
  * work on what they return, so that JSON lines and binary frames follow the same rules.
  *
- * Source: docs/reference/formats/pipe.md, "Binary framing". */
+ * Source: sdk/pipe.md, "Binary framing". */
 #ifndef SIM_PIPE_PIPE_VALUE_H
 #define SIM_PIPE_PIPE_VALUE_H
 

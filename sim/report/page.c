@@ -46,7 +46,7 @@ bool cli_view_module(const char *path)
     bool good = cli_read(path, &file);
 
     if (good && (file.len < 4 || memcmp(file.at, "\0asm", 4) != 0)) {
-        cli_error(path, "not a WebAssembly module (see docs/how-to/run-in-a-browser.md)");
+        cli_error(path, "not a WebAssembly module (see sim/browser/README.md)");
         good = false;
     }
     free(file.at);

@@ -7,7 +7,7 @@
  *     runner/  <  evidence/  <  faults/  <  byzantine/  <  lines/  <  review/  <  play/
  *
  * The core knows no protocol and no program. It reaches them through its layers (sim/layers/) and
- * their hooks (runner_hooks.h). docs/internals/runner.md follows one line through all the parts. */
+ * their hooks (runner_hooks.h). sim/runner/README.md follows one line through all the parts. */
 #ifndef SIM_RUNNER_RUN_H
 #define SIM_RUNNER_RUN_H
 

@@ -21,7 +21,7 @@
 #define RUN_EXITED    "exited"  /* the code of a warning about a process that has ended */
 #define RUN_STATES    32768u    /* abstract states are hashed to so many numbers */
 
-/* The codes of the runner's own timeline lines; see docs/reference/formats/run-recording.md. */
+/* The codes of the runner's own timeline lines; see sim/report/view/README.md. */
 #define RUN_CODE_FAULT     "sim.fault"
 #define RUN_CODE_FAULT_END "sim.fault-end"
 #define RUN_CODE_BYZANTINE "sim.byzantine"

@@ -1,4 +1,5 @@
-/* runner_states.h - the abstract states of a run, which guide the fuzzer (docs/simulate/guided.md).
+/* runner_states.h - the abstract states of a run, which guide the fuzzer
+ * (sim/search/guided/README.md).
  *
  * An abstract state combines the state of a process, its most recent fault and the number of
  * waiting client operations. It leaves out times and the identity of the process, so that two runs

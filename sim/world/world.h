@@ -1,7 +1,7 @@
 /* world.h - internal declarations for sim/world/: the world, its processes, connections and disks.
  *
  * Not public; guests include sim/sim.h. Everything here is in the memory of one arena (arena.h), so
- * a save is a plain copy. docs/simulate/simulator.md explains how the parts work together.
+ * a save is a plain copy. sim/world/README.md explains how the parts work together.
  *
  * Sources of events (a process's wake-up, one direction of a connection, a lane of a disk, a
  * scheduled event) have at most one valid entry in the heap each. A source stores the `token` of

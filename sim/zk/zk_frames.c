@@ -12,7 +12,7 @@
  *   o  op code     e  error code              w  event type
  *   S  vector of buffers        P  vector of pairs of buffers        A  ACL
  *
- * Source: Apache zookeeper.jute; docs/reference/formats/wire.md. */
+ * Source: Apache zookeeper.jute; protocol/wire/README.md. */
 #define STAT                                                                                       \
     " czxid=l mzxid=l ctime=t mtime=t version=i cversion=i aversion=i owner=l length=i children=i" \
     " pzxid=l"

@@ -3,7 +3,7 @@
  *   xid=2 create path='/a' data='1' acl=1 31 'world' 'anyone' flags=0
  *
  * Each word encodes itself, so reading needs no knowledge of the operation, and a malformed frame
- * has a text too. docs/simulate/test-server.md lists the words. */
+ * has a text too. cli/testserver/README.md lists the words. */
 #ifndef SIM_ZK_ZK_FRAMES_H
 #define SIM_ZK_ZK_FRAMES_H
 

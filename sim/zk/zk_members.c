@@ -206,7 +206,7 @@ int64_t zk_members_version(const struct zk_run *zk)
 
 /* A leader may know proposed members whose transaction is in no history any more. It sends them
  * with NEWLEADER, and they become active once quorums of the old and of the new members have
- * acknowledged that. Source: Leader.lead, getLastSeenQuorumVerifier; docs/internals/reconfig.md, "A
+ * acknowledged that. Source: Leader.lead, getLastSeenQuorumVerifier; protocol/config/README.md, "A
  * change without its transaction". */
 static bool members_brought(const struct zk_run *zk, uint32_t process,
                             const struct zk_members *members)

@@ -11,7 +11,7 @@
 extern const struct guest zookeeper_guest;
 
 /* The three ports and their codecs (sim_set_codec). Records are named as in
- * docs/reference/formats/wire.md. */
+ * protocol/wire/README.md. */
 #define ZK_PORT_CLIENT   2181u
 #define ZK_PORT_QUORUM   2888u
 #define ZK_PORT_ELECTION 3888u

@@ -184,13 +184,13 @@ def plan(inventory: dict[str, list[str]], wanted: list[str]) -> list[Job]:
 
 def check_manual(inventory: dict[str, list[str]], jobs: list[Job], results: list[Result]) -> None:
     outcomes = Counter(result.outcome for result in results)
-    manual = " ".join(Path(ROOT, "docs/internals/testing.md").read_text(encoding="utf-8").split())
+    manual = " ".join(Path(ROOT, "tests/README.md").read_text(encoding="utf-8").split())
     for statement in (f"{len(inventory)} classes", f"{len({job.name for job in jobs})} of them",
                       f"| Passes after starting a Terrarium server | {outcomes['passed']} |",
                       f"| Fails, with a listed reason | {outcomes['failed']} |",
                       f"| Passes without a server, which proves nothing | {outcomes['serverless']} |"):
         if statement not in manual:
-            complain(f"docs/internals/testing.md must say: {statement}")
+            complain(f"tests/README.md must say: {statement}")
 
 
 def main(program: str, directory: str, *wanted: str) -> None:

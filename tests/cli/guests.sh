@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tests users' protocols: --guest with a name, --guest with a program that follows or violates docs/reference/formats/pipe.md, `sim new`
+# Tests users' protocols: --guest with a name, --guest with a program that follows or violates sdk/pipe.md, `sim new`
 # and `sim mutants`. tests/packaging/library.sh tests shared libraries. usage: guests.sh PROGRAM SOURCE_DIR
 # shellcheck source=tests/cli/help_sim.sh
 . "$(dirname "$0")/help_sim.sh"

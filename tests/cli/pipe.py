@@ -1,4 +1,4 @@
-"""Tests docs/reference/formats/pipe.md with both framings, which must behave the same. usage: pipe.py PROGRAM
+"""Tests sdk/pipe.md with both framings, which must behave the same. usage: pipe.py PROGRAM
 
 The guest is pipe_guest.py. mistakes.py has more invalid responses, for JSON lines.
 """

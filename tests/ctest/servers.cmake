@@ -195,7 +195,7 @@ terrarium_test(kazoo.test_server apache 60 SERVERS NEEDS fetch.apache.3.9 fetch.
                COMMAND tests/live/replayed.sh ${program} 20 tests/wide/kazoo_test_server.sh 2.11.0 ${jars})
 terrarium_test(curator.5.9.0 apache 200 SERVERS LOCK maven COMMAND tests/wide/curator.sh 5.9.0 locks counters)
 
-# --- products that use ZooKeeper (docs/operate/products.md) ---
+# --- products that use ZooKeeper (tests/products/README.md) ---
 foreach(product kafka kafka-tls kafka-sasl kafka-migration bookkeeper hadoop)
   set(needs "")
   if(product STREQUAL "kafka-migration")

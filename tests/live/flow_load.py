@@ -1,4 +1,4 @@
-"""Tests the contract of flow control (docs/internals/pipeline.md) on real sockets, with a memory budget of 64 MiB.
+"""Tests the contract of flow control (protocol/request/README.md) on real sockets, with a memory budget of 64 MiB.
 
 Each mix has groups of fast, slow, bursting, deaf (pinging, but not reading) and frozen clients. A client that reads must
 never be disconnected or time out, and must get every reply and event. One that is frozen, killed, reset or half-closed

@@ -54,7 +54,7 @@ LARGE_TREE = Trial(rate=3000000, nodes=2000000, node_size=0, writes_per_s=1000, 
 
 
 def random_trial(chance):
-    """The buffers of these links hold less than a quarter of the session timeout (docs/internals/session.md)."""
+    """The buffers of these links hold less than a quarter of the session timeout (protocol/connections/README.md)."""
     rate = round(500000 * 6 ** chance.random())
     node_size = round(1000 * 500 ** chance.random())
     return Trial(rate, round(rate * chance.uniform(2, 12) / node_size) + 1, node_size, chance.choice([0, rate // 10000]),

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* How live/disk/disk.c handles files that are appended to without an answer: `syncedZxid`, whose
- * last line begins with the last synced zxid of the log (docs/reference/formats/files.md). */
+ * last line begins with the last synced zxid of the log (protocol/store/files.md). */
 
 static struct rig rig;
 

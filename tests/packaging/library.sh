@@ -29,7 +29,7 @@ grep -q "^terrarium-sim_DIR:PATH=$prefix/" elsewhere/build/CMakeCache.txt || com
 
 # --- in a web page ---
 if [ -n "$whole" ]; then
-    (mkdir page && cd page && /usr/bin/python3 "$source/tests/packaging/play_page.py" "$source/docs/how-to/run-in-a-browser.md" &&
+    (mkdir page && cd page && /usr/bin/python3 "$source/tests/packaging/play_page.py" "$source/sim/browser/README.md" &&
         grep -A 1 'id="simulator"' lock/lock.html | tail -n 1 | base64 -d | gunzip | cmp - lock/lock.wasm) ||
         complain 'the page about browsers shows something else'
 fi

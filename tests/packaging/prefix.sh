@@ -22,7 +22,7 @@ export PKG_CONFIG_PATH="$prefix/lib/pkgconfig"
 
 # --- the manual: every page is there, and every relative link and picture leads to an installed file ---
 manual=$prefix/share/doc/terrarium
-for page in README.md $(find docs -name '*.md'); do
+for page in README.md CHANGELOG.md sdk/pipe.md $(find docs protocol results sim -name '*.md'); do
     [ -s "$manual/$page" ] || { complain "$page is not installed"; continue; }
     # Code can look like a link.
     sed -E '/^ *```/,/^ *```/d; s/`[^`]*`//g' "$manual/$page" | grep -oE '\]\([^)# ]+' | cut -c 3- | grep -vE '^[a-z]+:' >"$work/links"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs a product that depends on ZooKeeper on three Terrarium servers, under load and faults (docs/operate/products.md).
+"""Runs a product that depends on ZooKeeper on three Terrarium servers, under load and faults (see README.md).
 
 usage: run.py PROGRAM NAME. The test kafka-migration needs Apache 3.9 in APACHE_JARS.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the commands of docs/how-to/fleet.md on a private Slurm cluster of two nodes on this machine.
+"""Runs the commands of packaging/fleet/README.md on a private Slurm cluster of two nodes on this machine.
 
 usage: slurm.py PROGRAM
 """

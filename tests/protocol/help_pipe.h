@@ -1,7 +1,7 @@
 /* help_pipe.h - a server's request pipeline for tests: prep, a list in place of the log, the
  * tree, and connections.
  *
- * It calls the modules as docs/internals/pipeline.md describes, either as a standalone server or as
+ * It calls the modules as protocol/request/README.md describes, either as a standalone server or as
  * a learner whose leader is the test. It records everything that is sent to each connection. */
 #ifndef TESTS_PROTOCOL_HELP_PIPE_H
 #define TESTS_PROTOCOL_HELP_PIPE_H

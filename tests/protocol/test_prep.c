@@ -88,7 +88,7 @@ static void try_rows(const struct row *rows, size_t count)
     }
 }
 
-/* docs/internals/pipeline.md, "Order of checks", create. */
+/* protocol/request/README.md, "Order of checks", create. */
 static const struct row create_rows[] = {
     {"flags before session", OP_CREATE, "/b", 7, 0, CLOSED, 0, ZK_BADARGUMENTS},
     {"negative flags", OP_CREATE2, "/b", -1, 0, SESSION, 0, ZK_BADARGUMENTS},

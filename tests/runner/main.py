@@ -1,6 +1,6 @@
 """Runs the chosen tests with ctest, and reports the result and the times of each.
 
-`./dev test` calls it after the build, and docs/internals/testing.md describes the options. --print-groups only prints
+`./dev test` calls it after the build, and tests/README.md describes the options. --print-groups only prints
 the groups of the chosen tests, so that ./dev can install their packages.
 """
 import argparse

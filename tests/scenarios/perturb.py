@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Shows that every expectation in the shipped scenarios can fail (docs/internals/mutants.md).
+"""Shows that every expectation in the shipped scenarios can fail (mutants/README.md).
 
 usage: perturb.py TERRARIUM FILE...
 

@@ -142,7 +142,7 @@ START_TEST(test_only_an_enabled_site_is_taken)
 }
 END_TEST
 
-/* The SDKs implement this formula, which docs/reference/formats/pipe.md specifies. */
+/* The SDKs implement this formula, which sdk/pipe.md specifies. */
 START_TEST(test_the_choices_follow_splitmix64_of_the_boot_seed)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {

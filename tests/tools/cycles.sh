@@ -3,7 +3,7 @@
 set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work/tools" "$work/build" "$work/docs/internals"
+mkdir -p "$work/tools" "$work/build"
 cp "$1/tools/lint_cycles" "$work/tools/"
 cd "$work"
 
@@ -16,7 +16,7 @@ plant() { # FOLDER NAME [CALLEE]: compiles a function without any header, which 
 }
 
 exempt() { # ROW
-    printf '### Cycles\n\n%s\n\n## Folders\n\n| %s | Not an exemption. |\n' "$1" "\`sim/low/\`" >docs/internals/map.md
+    printf '### Cycles\n\n%s\n\n## Folders\n\n| %s | Not an exemption. |\n' "$1" "\`sim/low/\`" >ARCHITECTURE.md
 }
 
 expect() { # CODE [LINE...]: the lint prints these lines, in any order
@@ -55,7 +55,7 @@ expect 1 "$cycle" 'sim/middle/ uses sim/low/: low' 'sim/low/ uses sim/middle/: m
 plant sim/low/part escape
 
 plant sim/low low
-expect 1 'docs/internals/map.md: sim/low/ has no cycle: remove its exemption'
+expect 1 'ARCHITECTURE.md: sim/low/ has no cycle: remove its exemption'
 
 rm build/low.o
 expect 2 'usage: lint_cycles [-h] [BUILD]' "lint_cycles: error: $(pwd -P)/build lacks object files of sim/: build first"

@@ -13,8 +13,8 @@ from support.checks import ROOT, check, expect, expect_text, run_checks
 
 # Each of these pages must be among the first five results.
 SEARCHES = {
-    'session timeout': ['internals/session.html', 'reference/configuration.html'],
-    'fsync': ['internals/storage.html'],
+    'session timeout': ['source/protocol/connections/index.html', 'reference/configuration.html'],
+    'fsync': ['source/protocol/store/index.html'],
     'twins': ['simulate/bft.html'],
     '--strict': ['simulate/verdicts.html'],
     'terrarium.maxNodes': ['reference/configuration.html'],

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A short form of the campaigns in docs/simulate/pbft.md. usage: pbft.sh PROGRAM SOURCE_DIR
+# A short form of the campaigns in examples/pbft/README.md. usage: pbft.sh PROGRAM SOURCE_DIR
 # shellcheck source=tests/cli/help_sim.sh
 . "$(dirname "$0")/../cli/help_sim.sh"
 

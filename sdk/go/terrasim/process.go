@@ -52,7 +52,7 @@ func (p *Process) effect(name string) encoder {
 	return w.out
 }
 
-// Do produces any of the effects that docs/reference/formats/pipe.md lists. Completions go to the Node's Event method.
+// Do produces any of the effects that sdk/pipe.md lists. Completions go to the Node's Event method.
 func (p *Process) Do(effect string, fields Fields) {
 	out := p.effect(effect)
 	out.fields(fields)

@@ -19,7 +19,7 @@
 // The package cannot control the iteration order of maps, goroutines, select, time.Now, hash/maphash or the global
 // functions of math/rand/v2. Sort the keys of a map before you act on them. "sim twice" detects such mistakes.
 //
-// Terrarium's docs/reference/formats/pipe.md describes how this package communicates with the simulator.
+// Terrarium's sdk/pipe.md describes how this package communicates with the simulator.
 package terrasim
 
 import "encoding/json"

@@ -32,7 +32,7 @@
 //! ```
 //!
 //! The crate's `README.md` lists the sources of nondeterminism that the crate removes, and those
-//! that a protocol must avoid. Terrarium's `docs/reference/formats/pipe.md` describes how the crate
+//! that a protocol must avoid. Terrarium's `sdk/pipe.md` describes how the crate
 //! communicates with the simulator.
 
 mod checks;

@@ -1,6 +1,6 @@
 /* view.h - records a whole run as one JSON object, and builds the web page that steps through it.
  *
- * docs/reference/formats/run-recording.md describes the format. A recording holds the messages with
+ * sim/report/view/README.md describes the format. A recording holds the messages with
  * their arrival times, the timeline, states, operations, cuts and disk activity, in the order in
  * which they happened. Equal runs give equal recordings. */
 #ifndef SIM_REPORT_VIEW_VIEW_H

@@ -1,4 +1,4 @@
-/* view_write.c - writes the recording as JSON (docs/reference/formats/run-recording.md). */
+/* view_write.c - writes the recording as JSON (sim/report/view/README.md). */
 #include "sim/report/view/view_in.h"
 
 #include "base/ensure.h"

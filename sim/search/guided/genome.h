@@ -1,6 +1,6 @@
 /* genome.h - a world of guided search, as the random values that generate it, and its corpus file.
  *
- * The file format is described in docs/simulate/guided.md. */
+ * The file format is described in sim/search/guided/README.md. */
 #ifndef SIM_SEARCH_GUIDED_GENOME_H
 #define SIM_SEARCH_GUIDED_GENOME_H
 

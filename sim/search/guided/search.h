@@ -4,7 +4,7 @@
  * each feature, the search keeps the cheapest world that reached it and a random one. It mutates
  * worlds in proportion to the rarity of their features, divided by their cost. It skips most of the
  * new worlds that it expects to be expensive. Nothing here reads a clock: the same calls give the
- * same worlds. See docs/simulate/guided.md.
+ * same worlds. See sim/search/guided/README.md.
  *
  * Source: AFL's favoured inputs and hit counts; the power schedule of AFLFast. */
 #ifndef SIM_SEARCH_GUIDED_SEARCH_H

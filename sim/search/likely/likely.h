@@ -5,7 +5,7 @@
  * that end in the same violation. The first moments are evenly spaced; further ones are added where
  * the share changes most, down to a single instant. All moments use the same seeds for their
  * copies, so that two neighbours differ only by what happened between them.
- * (docs/simulate/fuzzing.md, "When it became likely")
+ * (docs/how-to/walk-through-a-run.md, "When it became likely")
  *
  * The caller may distribute the copies among any number of processes:
  *
@@ -47,7 +47,7 @@ uint32_t likely_done(const struct likely *likely);
 bool likely_is_certain(const struct likely *likely);
 /* The time at which the violation became likely; false if there is no single such moment. */
 bool likely_at(const struct likely *likely, uint64_t *at_us);
-/* Write the result as members of a recording (docs/reference/formats/run-recording.md). */
+/* Write the result as members of a recording (sim/report/view/README.md). */
 void likely_write(const struct likely *likely, struct bytes *out);
 /* Write the result as a sentence. */
 void likely_say(struct likely *likely, struct text *text);

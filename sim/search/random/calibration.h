@@ -1,5 +1,5 @@
 /* calibration.h - what a few fixed worlds have shown about a system of unmodified programs. Its
- * dense worlds are generated from this. See docs/simulate/dense-worlds.md. */
+ * dense worlds are generated from this. See sim/search/random/README.md. */
 #ifndef SIM_SEARCH_RANDOM_CALIBRATION_H
 #define SIM_SEARCH_RANDOM_CALIBRATION_H
 

@@ -2,7 +2,7 @@
  *
  * Such a world costs seconds, so it must make many attempts, with outages that the system notices.
  * Its faults form one sequence of lines, which waits for the events and the progress of the system.
- * See docs/simulate/dense-worlds.md. */
+ * See sim/search/random/README.md. */
 #ifndef SIM_SEARCH_RANDOM_RANDOM_DENSE_H
 #define SIM_SEARCH_RANDOM_RANDOM_DENSE_H
 

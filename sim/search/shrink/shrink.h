@@ -7,7 +7,7 @@
  * if it fails in the same way: by the same check, expectation, assertion or waiting line. Nearly
  * empty files violate expectations trivially, so control runs must pass (shrink_control.c).
  * The result never has more lines, simulated time or events than the original.
- * (docs/simulate/shrinking.md) */
+ * (sim/search/shrink/README.md) */
 #ifndef SIM_SEARCH_SHRINK_SHRINK_H
 #define SIM_SEARCH_SHRINK_SHRINK_H
 

@@ -80,7 +80,7 @@ static bool is_in_snapshot(const struct zk_run *zk, uint32_t process, int64_t zx
 
 /* A server reports that its log is durable up to `zxid`: check this against its newest log file.
  * `wrote` is true if this process wrote the data. If it only found the data at its start, it cannot
- * know of earlier fsync failures (docs/internals/storage.md). */
+ * know of earlier fsync failures (protocol/store/README.md). */
 static void check_log(struct zk_run *zk, uint32_t process, int64_t zxid, bool wrote)
 {
     uint32_t newest = newest_log(zk, process);

@@ -5,7 +5,7 @@
  * the reply's zxid. No change that is passed on the way may match a watch of the client.
  *
  * The list is that of the model's node versions. Version i has the changes 2i, of the node itself,
- * and 2i + 1, of its parent's children. Source: docs/internals/tree.md, "Triggers and watches". */
+ * and 2i + 1, of its parent's children. Source: tree/README.md, "Triggers and watches". */
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_watches.h"
 

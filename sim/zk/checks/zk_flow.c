@@ -1,4 +1,4 @@
-/* zk_flow.c - the check `flow-control`: the contract of docs/internals/pipeline.md, "Flow control".
+/* zk_flow.c - the check `flow-control`: the contract of protocol/request/README.md, "Flow control".
  *
  * Its rules concern one server and its clients, so only a fault in these or between them is an
  * exemption. `expiry`, `in-turn` and `answered` judge the outcome for the client; a slow reader is

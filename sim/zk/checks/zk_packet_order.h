@@ -8,7 +8,7 @@
  * replaced.
  *
  * Source: Apache Learner.syncWithLeader, Follower, Observer, FollowerZooKeeperServer,
- * CommitProcessor, ObserverMaster; docs/internals/zab.md, "Packet order that Apache's learners
+ * CommitProcessor, ObserverMaster; protocol/zab/README.md, "Packet order that Apache's learners
  * need". */
 #ifndef SIM_ZK_CHECKS_ZK_PACKET_ORDER_H
 #define SIM_ZK_CHECKS_ZK_PACKET_ORDER_H

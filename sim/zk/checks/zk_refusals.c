@@ -3,7 +3,7 @@
  *
  * The model of the tree explains codes such as NONODE. Each other code needs a setting or a request
  * that can cause it. Exempt: runs without the model (zk_is_modelled). Source:
- * docs/internals/pipeline.md, "Order of checks". */
+ * protocol/request/README.md, "Order of checks". */
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 

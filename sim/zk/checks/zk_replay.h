@@ -2,7 +2,7 @@
  *
  * `connection` lines repeat the bytes that external clients sent through the door
  * (sim/world/door.h), and list the bytes that they received. The first difference violates the
- * check `replay`. docs/simulate/test-server.md describes the lines. */
+ * check `replay`. cli/testserver/README.md describes the lines. */
 #ifndef SIM_ZK_CHECKS_ZK_REPLAY_H
 #define SIM_ZK_CHECKS_ZK_REPLAY_H
 

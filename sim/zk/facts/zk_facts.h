@@ -47,7 +47,7 @@ void zk_txns_record(struct zk_run *zk, uint32_t process, const struct effect *ef
 void zk_txns_conclude(struct zk_run *zk, uint32_t process, const struct effect *effect);
 /* The error with which its request was refused; otherwise ZK_OK. */
 int32_t zk_txns_code(const struct zk_txn *txn);
-/* Is it the move marker of a client that has reconnected (docs/internals/session.md)? */
+/* Is it the move marker of a client that has reconnected (protocol/connections/README.md)? */
 bool zk_txns_is_marker(const struct zk_txn *txn);
 /* Apache has two encodings of a multi that has failed. */
 bool zk_txns_may_vary(const struct zk_run *zk, const struct zk_txn *txn);

@@ -15,7 +15,7 @@ void fuzz_write_devices(void *context)
     count = fuzz_has(fuzz, 1ull << KIND_DISK_STUCK) ? fuzz_between(fuzz, 1, 4) : 0;
     for (uint64_t i = 0; i < count; i++) {
         /* While dataDir stalls, syncedZxid lags, and corruption of the newest records looks like a
-         * torn write (docs/internals/storage.md). */
+         * torn write (protocol/store/README.md). */
         bool data = !fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_DECAY & 1) == 0;
 
         fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));

@@ -30,7 +30,7 @@ static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
 static const struct kind_rule rules[KIND_COUNT] = {
     /* After a power loss, a disk that ignores fsync may have lost data that the other servers
      * cannot replace. So may a disk that dropped data in a failed fsync, if the process died before
-     * it could truncate the log (docs/internals/storage.md). */
+     * it could truncate the log (protocol/store/README.md). */
     [KIND_POWER] = {.conflicts = BIT(SYNC_LIES) | BIT(SYNC_FAILS)},
     [KIND_TEAR] = {.needs = BIT(POWER)},
     [KIND_SYNC_LIES] = {.uses = BIT(POWER)},
@@ -44,7 +44,7 @@ static const struct kind_rule rules[KIND_COUNT] = {
     /* The formerly standalone server's data is expected at the end, so no fault may destroy it. */
     [KIND_ALONE] = {.displaces = KINDS_LOSS | BIT(RECONFIG)},
     /* Corruption looks like a torn write if it affects the last second before a power loss, or the
-     * last write that a failing or full disk accepted (docs/internals/storage.md). Also, the other
+     * last write that a failing or full disk accepted (protocol/store/README.md). Also, the other
      * copies of the minority's data must be on disks that do not lose data. */
     [KIND_DECAY] = {.displaces = KINDS_LOSS | KINDS_POWER | BIT(SYNC_FAILS) | BIT(DISK_ERROR) |
                                  BIT(DISK_FULL) | BIT(RECONFIG) | BIT(ALONE)},

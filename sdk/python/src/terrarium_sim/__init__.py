@@ -9,7 +9,7 @@ These two commands are equivalent:
     python3 lease.py run scenarios/first.scn
     terrarium sim run --guest "python3 lease.py" scenarios/first.scn
 
-Terrarium's docs/reference/formats/pipe.md describes how this library communicates with the simulator. The library is a
+Terrarium's sdk/pipe.md describes how this library communicates with the simulator. The library is a
 single file, so that a project can keep its own copy.
 """
 
@@ -143,7 +143,7 @@ class Process:
         self.do("state", state=state)
 
     def do(self, effect: str, **fields: Any) -> None:
-        """Produce any of the effects that docs/reference/formats/pipe.md lists."""
+        """Produce any of the effects that sdk/pipe.md lists."""
         for key, value in fields.items():
             if isinstance(value, (bytes, bytearray, memoryview)):
                 fields[key] = _bytes(value)

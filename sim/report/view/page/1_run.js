@@ -1,5 +1,5 @@
 // A recorded run as columns of numbers, with its causal order and the state at any moment.
-// The format of a recording is described in docs/reference/formats/run-recording.md.
+// The format of a recording is described in sim/report/view/README.md.
 'use strict';
 
 const SENT = 0, ARRIVED = 1, SAID = 2, STATE = 3, ASKED = 4, ANSWERED = 5, FIELD = 6, CUT = 7, DISK = 8;

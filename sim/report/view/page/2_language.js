@@ -1,5 +1,5 @@
 // Translation. Every text that the page shows passes through this file, and its English wording is the key of the table.
-// A language is a file 2_language_NAME.js that adds itself to LANGUAGES: see docs/reference/formats/run-recording.md.
+// A language is a file 2_language_NAME.js that adds itself to LANGUAGES: see sim/report/view/README.md.
 'use strict';
 
 /**

@@ -1,4 +1,4 @@
-// The names by which a lesson highlights elements of the cluster view. They are listed in docs/reference/formats/run-recording.md.
+// The names by which a lesson highlights elements of the cluster view. They are listed in sim/report/view/README.md.
 'use strict';
 
 class Targets {

@@ -45,7 +45,7 @@ import java.util.regex.Pattern;
  * terrarium sim run --guest "java -cp build Lease" scenarios/first.scn
  * </pre>
  *
- * <p>Terrarium's docs/reference/formats/pipe.md describes how this class communicates with the simulator. The library is a
+ * <p>Terrarium's sdk/pipe.md describes how this class communicates with the simulator. The library is a
  * single file, so that a project can keep its own copy.
  */
 public final class TerrariumSim {
@@ -131,7 +131,7 @@ public final class TerrariumSim {
          */
         public void event(String kind, Fields fields) {}
 
-        /** Produces any of the effects that docs/reference/formats/pipe.md lists. */
+        /** Produces any of the effects that sdk/pipe.md lists. */
         public final void act(String effect, Fields fields) {
             Fields all = Fields.of("do", effect);
             all.putAll(fields);
