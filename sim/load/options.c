@@ -36,7 +36,8 @@ static const struct cli_option options[OPTIONS] = {
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
      "(docs/simulate/findings.md)"},
     {"release", 0, "RELEASE",
-     "use the server defaults of release " RELEASE_LIST ";\n"
+     "run as in release " RELEASE_LIST ": with its server\n"
+     "defaults and its rules for unmodified programs, which can give wrong verdicts;\n"
      "overrides the `release` line of a scenario file"},
     {"guest", 0, "WHAT",
      "the protocol to test: a shared library (./lease.so), a program\n"
