@@ -111,7 +111,7 @@ static const struct cli_option fuzz_options[] = {
                     "(with --guided: merge and minimise the corpus directories DIR...)"},
     [FUZZ_GUIDED] =
         {"guided", 0, NULL,
-         "mutate the worlds that reach rare code and states (sim/search/guided/README.md);\n"
+         "mutate the worlds that reach rare code and states (docs/simulate/fuzzing.md);\n"
          "--seeds A..B then runs as many worlds as the range has seeds"},
     [FUZZ_CORPUS] = {"corpus", 0, "DIR",
                      "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
@@ -660,8 +660,8 @@ const struct cli_command cli_sim_fuzz = {
         (const struct cli_topic[]){
             {"Byzantine faults (docs/simulate/bft.md)",
              OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
-            {"guided search (sim/search/guided/README.md)", OPTION(GUIDED) | OPTION(CORPUS)},
-            {"many machines (packaging/fleet/README.md)", OPTION(SHARD) | OPTION(MERGE)},
+            {"guided search (docs/simulate/fuzzing.md)", OPTION(GUIDED) | OPTION(CORPUS)},
+            {"many machines (docs/simulate/fuzzing.md)", OPTION(SHARD) | OPTION(MERGE)},
             {0}},
     .help_protocol = help_protocol,
     .run = sim_fuzz_main,

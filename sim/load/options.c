@@ -34,7 +34,7 @@ static const struct cli_option options[OPTIONS] = {
     {"check", 0, "COMMAND",
      "judge each world that passes with this command, which gets a folder with its\n"
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
-     "(docs/simulate/findings.md)"},
+     "(docs/simulate/properties.md)"},
     {"release", 0, "RELEASE",
      "run as in release " RELEASE_LIST ": with its server\n"
      "defaults and its rules for unmodified programs, which can give wrong verdicts;\n"
