@@ -41,7 +41,7 @@ def call_lmdb(request):
 
 def sizes():
     """An example must stay short enough to copy."""
-    for folder in EXAMPLES.iterdir():
+    for folder in filter(Path.is_dir, EXAMPLES.iterdir()):
         client, rest = (sum(len(path.read_text().splitlines()) for path in folder.iterdir() if path.suffix in suffixes)
                         for suffixes in (('.py', '.java'), ('.programs', '.scn', '.options')))
         check(0 < client <= 60 and 0 < rest <= 40, f'{folder.name} has {client} lines of client and {rest} others')
