@@ -178,13 +178,14 @@ class Commands(unittest.TestCase):
         lines = sim("run", "availability/asymmetric_partition").stdout.splitlines()
         self.assertEqual([line.split()[0] for line in lines[-4:-1]], ["workload", "write", "latency"])
         self.assertEqual(lines[-1].split()[1], "holds")
-        manual = (SOURCE / "docs/reference/bounds.md").read_text()
+        manual = (SOURCE / "docs/reference/scenario-language.md").read_text()
         self.assertIn(re.sub(r"\d+", "N", "\n".join(lines[-4:-1])), re.sub(r"\d+", "N", manual))
         self.assertEqual(len(sim("run", "--quiet", "availability/asymmetric_partition").stdout.splitlines()), 1)
 
     def test_the_first_example_of_the_manual_holds(self):
         with tempfile.NamedTemporaryFile("w", suffix=".scn") as file:
-            file.write((SOURCE / "docs/reference/bounds.md").read_text().split("```\n")[1])
+            section = (SOURCE / "docs/reference/scenario-language.md").read_text().split("\n## Bounds on ")[1]
+            file.write(section.split("```\n")[1])
             file.flush()
             done = sim("run", "--strict", "--quiet", file.name)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
