@@ -1,7 +1,7 @@
 /* prep_reconfig.c - a change of the ensemble's members, checked in ZooKeeper's order.
  *
  * Source: Apache PrepRequestProcessor, case reconfig; QuorumServer.checkAddressDuplicate;
- * protocol/config/README.md, "The request". */
+ * docs/operate/admin.md, "The request". */
 #include "base/ensure.h"
 #include "protocol/config/properties.h"
 #include "protocol/request/prep_ops.h"

@@ -5,7 +5,7 @@
  * up with the newest one.
  *
  * Exempt from the first and the last rule: runs without the model (zk_is_modelled). Source:
- * protocol/config/README.md, "The request". */
+ * docs/operate/admin.md, "The request". */
 #include "base/strings.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
