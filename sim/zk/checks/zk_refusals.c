@@ -85,13 +85,51 @@ static bool has_many_watches(const struct zk_run *zk)
     return zk->config.watches_max <= 2 * (int64_t)zk->op_room;
 }
 
-static bool has_reason(const struct zk_run *zk, const struct zk_ask *op, int32_t code)
+/* What a part of a multiRead counts for multiRead.maxResponseBytes, if the ACL permits it. */
+static uint64_t read_bytes(struct zk_model *model, const struct zk_part *part, int64_t zxid)
+{
+    const struct zk_model_node *node = zk_model_node_at(model, part->place, zxid);
+    uint64_t bytes = 0;
+
+    if (part->op == OP_GET_DATA) {
+        return node == NULL ? 0 : node->length;
+    }
+    for (uint32_t i = 1; i < model->places.count; i++) {
+        if (zk_model_node_at(model, i, zxid) != NULL &&
+            zk_places_above(&model->places, i) == part->place) {
+            bytes += sizeof(int32_t) + zk_places_name(zk_places_path(&model->places, i)).len;
+        }
+    }
+    return bytes;
+}
+
+/* The model does not have the state that a read-only server shows. */
+static bool may_exceed_read_limit(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
+{
+    const struct zk_session *session = zk_session_find(zk, op->session);
+    struct zk_model *model = &zk->judge.oracle.model;
+    uint64_t bytes = 0;
+
+    if (zk->config.multi_read_ops > 0 && op->call->part_count > zk->config.multi_read_ops) {
+        return true;
+    }
+    for (uint32_t i = 0; i < op->call->part_count; i++) {
+        if (zk_model_place(model, &op->call->parts[i]) != 0) {
+            bytes += read_bytes(model, &op->call->parts[i], zxid);
+        }
+    }
+    return zk->config.multi_read_bytes > 0 &&
+           (bytes > (uint64_t)zk->config.multi_read_bytes || session == NULL || session->read_only);
+}
+
+static bool has_reason(struct zk_run *zk, const struct zk_ask *op, int64_t zxid)
 {
     const struct zk_session *session = zk_session_find(zk, op->session);
 
-    switch (code) {
+    switch (op->code) {
     case ZK_BADARGUMENTS:
-        return may_be_malformed(zk, op);
+        return may_be_malformed(zk, op) ||
+               (op->op == OP_MULTI_READ && may_exceed_read_limit(zk, op, zxid));
     case ZK_UNIMPLEMENTED:
         return has_ttl(op->call) && !zk->config.extended_types;
     case ZK_MARSHALLINGERROR: /* a kind of watch that ZooKeeper 3.8 does not have */
@@ -215,7 +253,8 @@ static void on_response(struct zk_run *zk, const struct zk_response *response)
     }
     if (has_failed(op) && op->call->part_count > 0 && has_effect(op->call)) {
         report(zk, ZK_CHECK_REFUSALS, op, "is committed, but returns ", zk_code_name(op->code));
-    } else if (has_failed(op) && response->answer->zxid >= 0 && !has_reason(zk, op, op->code)) {
+    } else if (has_failed(op) && response->answer->zxid >= 0 &&
+               !has_reason(zk, op, response->answer->zxid)) {
         report(zk, ZK_CHECK_REFUSALS, op,
                "fails with a code that neither the request nor the settings explain: ",
                zk_code_name(op->code));
