@@ -25,7 +25,8 @@ def main(program, _):
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         ensemble.start(1)
         wait_until('the server to serve', lambda: ensemble.mode(1))
-        times = int(re.search(r'rchar: (\d+)', Path(f'/proc/{ensemble.running[1].pid}/io').read_text())[1]) / log.stat().st_size
+        read = int(re.search(r'rchar: (\d+)', Path(f'/proc/{ensemble.running[1].pid}/io').read_text())[1])
+        times = read / log.stat().st_size
         check(0.5 < times < 1.5, f'the server has read its log {times:.1f} times')
         print(f'ok: the server has read its log {times:.2f} times')
 

@@ -24,8 +24,9 @@ def with_ttl(path):
 def observe(program, directory, *lines):
     """The metrics after some requests, and the admin commands."""
     port, admin = free_ports(2)
-    with Server(program, directory, port, ['extendedTypesEnabled=true', '4lw.commands.whitelist=*', 'admin.enableServer=true',
-                                           'admin.serverAddress=127.0.0.1', f'admin.serverPort={admin}', *lines]) as server:
+    settings = ['extendedTypesEnabled=true', '4lw.commands.whitelist=*', 'admin.enableServer=true',
+                'admin.serverAddress=127.0.0.1', f'admin.serverPort={admin}', *lines]
+    with Server(program, directory, port, settings) as server:
         check(server.starts(), 'no start')
         client = raw.connect(port)
         client.call(raw.CREATE, raw.create(b'/plain'))
@@ -37,14 +38,16 @@ def observe(program, directory, *lines):
             client.call(raw.DELETE, raw.sized(path) + raw.ANY_VERSION)
         check(client.exists(b'/b') and not client.exists(b'/d'), 'the multis')
         with urllib.request.urlopen(f'http://127.0.0.1:{admin}/commands', timeout=PATIENCE_S) as page:
-            return dict(re.findall(r'zk_(\S+)\t(.*)', word(port, 'mntr'))), set(re.findall(r'/commands/(\w+)', page.read().decode()))
+            metrics = dict(re.findall(r'zk_(\S+)\t(.*)', word(port, 'mntr')))
+            return metrics, set(re.findall(r'/commands/(\w+)', page.read().decode()))
 
 
 def main(program, directory):
     metrics, commands = observe(program, directory + '/new')
     expect('TTL znodes', [metrics.get(f'ttl_node_{event}_count') for event in ('created', 'deleted')], ['3', '1'])
     older, _ = observe(program, directory + '/old', 'terrarium.compat=3.8')
-    expect('later counters in 3.8', [name for name in older if re.match('ttl_|op_count|turned_away|snapshot_error', name)], [])
+    expect('later counters in 3.8',
+           [name for name in older if re.match('ttl_|op_count|turned_away|snapshot_error', name)], [])
     if sys.argv[2:] == ['apache']:
         their_metrics, their_commands = observe(None, directory + '/apache')
         check('op_count_total' in their_metrics and 'shed_connections' in their_commands, 'this is not Apache 3.10')

@@ -43,7 +43,8 @@ def expect_refusal(server, client, record, code, key):
     client.call(raw.MULTI_READ, record, code)
     assert client.exists(b'/one')
     if PROGRAM:
-        wait_until(f'a warning that names the client and {key}', lambda: re.search(rf'WARN.*127\.0\.0\.1.*{key}', server.log()))
+        wait_until(f'a warning that names the client and {key}',
+                   lambda: re.search(rf'WARN.*127\.0\.0\.1.*{key}', server.log()))
         assert re.search(r'turned_away_multi_read\w+\t[1-9]', launcher.word(server.port, 'mntr'))
 
 
@@ -62,7 +63,8 @@ def keys():
         client.call(raw.MULTI_READ, batch(*[b'/one'] * 4))
         expect_refusal(server, client, batch(*[b'/none'] * 5), BADARGUMENTS, 'multiRead.maxOps')
         client.call(raw.MULTI_READ, batch(b'/one', b'/one', b'/none', op=raw.GET_CHILDREN))  # a name counts 4 more
-        expect_refusal(server, client, batch(*[b'/one'] * 3, op=raw.GET_CHILDREN), BADARGUMENTS, 'multiRead.maxResponseBytes')
+        expect_refusal(server, client, batch(*[b'/one'] * 3, op=raw.GET_CHILDREN), BADARGUMENTS,
+                       'multiRead.maxResponseBytes')
     with serving('multiRead.maxOps=-1', 'multiRead.maxResponseBytes=0') as (server, client):
         client.call(raw.MULTI_READ, batch(*[b'/half'] * 128, *[b'/one'] * 1000))
 

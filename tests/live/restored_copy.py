@@ -1,4 +1,6 @@
-"""A plain copy of running servers starts after `recover --accept-backup`, and not before. usage: restored_copy.py [PROGRAM]
+"""A plain copy of running servers starts after `recover --accept-backup`, and not before.
+
+usage: restored_copy.py [PROGRAM]
 
 The files are copied in the order of their names, with a write after each, so syncedZxid is ahead of the logs.
 """
@@ -50,11 +52,13 @@ def restore_hot_copy(ensemble):
 
 def expect_refusal(ensemble):
     ensemble.start(*ensemble.servers)
-    wait_until('each log to name the command', lambda: all(COMMAND in ensemble.log(server) for server in ensemble.servers))
+    wait_until('each log to name the command',
+               lambda: all(COMMAND in ensemble.log(server) for server in ensemble.servers))
     check(not any(map(ensemble.mode, ensemble.servers)), 'a server has guessed that its files are a backup')
     ensemble.kill(*ensemble.servers)
     # A member may still get the rest from a leader, so that is only a warning.
-    expect_text('--check', ensemble.ask('server', '--check', ensemble.config(1), code=int(len(ensemble.servers) == 1)), COMMAND)
+    report = ensemble.ask('server', '--check', ensemble.config(1), code=int(len(ensemble.servers) == 1))
+    expect_text('--check', report, COMMAND)
 
 
 def accept(ensemble, server):

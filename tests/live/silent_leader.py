@@ -1,4 +1,6 @@
-"""With syncLimit=30, Curator's owners keep their sessions when the leader freezes. usage: silent_leader.py [PROGRAM [apache]]
+"""With syncLimit=30, Curator's owners keep their sessions when the leader freezes.
+
+usage: silent_leader.py [PROGRAM [apache]]
 
 The owners know all three servers, so some of them use the leader. With `apache`, the test also measures Apache.
 """
@@ -23,7 +25,8 @@ def compile_owners(top):
     if not class_path() or not all(map(os.path.exists, jars)):
         cannot_run('Curator', 'libcurator-recipes-java libzookeeper-java')
     path = ':'.join([top, *jars, class_path()])
-    subprocess.run(['javac', '-nowarn', '-d', top, '-cp', path, ROOT + '/tests/live/clients/CuratorOwners.java'], check=True)
+    subprocess.run(['javac', '-nowarn', '-d', top, '-cp', path, ROOT + '/tests/live/clients/CuratorOwners.java'],
+                   check=True)
     return ['java', *BRIEF_JVM, '-cp', path, 'CuratorOwners']
 
 
@@ -41,12 +44,14 @@ def freeze_leader(name, ensemble, owners):
     """Returns the number of lost sessions for each timeout."""
     leader, = (server for server in ensemble.servers if ensemble.mode(server) == 'leader')
     command = [*owners, ','.join(map(ensemble.host, ensemble.servers)), str(OWNERS), *map(str, TIMEOUTS_S)]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as java:
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                          text=True) as java:
         try:
             expect('the owners', java.stdout.readline(), 'ready\n')
             ensemble.running[leader].send_signal(signal.SIGSTOP)
             frozen_at = time.monotonic()
-            wait_until('another leader', lambda: any(ensemble.mode(server) == 'leader' for server in ensemble.servers if server != leader))
+            wait_until('another leader',
+                       lambda: any(ensemble.mode(other) == 'leader' for other in ensemble.servers if other != leader))
             took = time.monotonic() - frozen_at
             time.sleep(max(TIMEOUTS_S) + 5)  # until every session without a client has expired
             lost = dict(map(int, line.split()) for line in java.communicate(timeout=60)[0].splitlines())

@@ -1,6 +1,9 @@
-"""A learner with a slow disk releases its clients, and serves again under load. usage: slow_follower.py [PROGRAM [apache]]
+"""A learner with a slow disk releases its clients, and serves again under load.
 
-Server 1 is the learner. With `apache`, the test also measures Apache's follower, and a Terrarium observer of Apache's leader.
+usage: slow_follower.py [PROGRAM [apache]]
+
+Server 1 is the learner. With `apache`, the test also measures Apache's follower, and a Terrarium observer of
+Apache's leader.
 """
 import contextlib
 import logging
@@ -31,8 +34,8 @@ def start(ensemble, top, apache=()):
     for group in (2, 3), (1,):
         for server in group:
             command = apache_command() if server in apache else [ensemble.program, 'server']
-            ensemble.start(server, command=['env', f'LD_PRELOAD={top}/stall.so', f'STALL_CONTROL={top}/stall', 'STALL_MS=1000',
-                                            *command, ensemble.config(server)])
+            ensemble.start(server, command=['env', f'LD_PRELOAD={top}/stall.so', f'STALL_CONTROL={top}/stall',
+                                            'STALL_MS=1000', *command, ensemble.config(server)])
         wait_until('the servers to serve', lambda: all(map(ensemble.mode, ensemble.running)))
     return 2 if ensemble.mode(2) == 'leader' else 3
 
@@ -111,10 +114,12 @@ def with_apache(program, top):
         print(f"an observer of Apache's leader: the oldest read was {age:.1f} s old")
     with Ensemble(top + '/apache', program, 3, LINES) as ensemble:
         ages = []
-        with repeated(ensemble, start(ensemble, top, apache=(1, 2, 3)), write_time), reads(ensemble, 1, ages) as changes:
+        with repeated(ensemble, start(ensemble, top, apache=(1, 2, 3)), write_time), \
+                reads(ensemble, 1, ages) as changes:
             with stalled(top, ensemble.directory(1)):
                 time.sleep(4 * LIMIT_S)
-            print(f"Apache's follower: the oldest read was {max(ages):.1f} s old, with {changes.count('SUSPENDED')} disconnections")
+            print(f"Apache's follower: the oldest read was {max(ages):.1f} s old, "
+                  f"with {changes.count('SUSPENDED')} disconnections")
 
 
 def main(program, directory):

@@ -1,6 +1,7 @@
-"""The two ends of a connection can have their own stores: client.keyStore for dialing, and server.trustStore for accepting.
+"""Each end of a connection can have its own store: client.keyStore for dialing, and server.trustStore for accepting.
 
-usage: tls_stores.py PROGRAM [apache]. With `apache`, the release in APACHE_JARS must admit the same peers and present the same certificates.
+usage: tls_stores.py PROGRAM [apache]. With `apache`, the release in APACHE_JARS must admit the same peers and
+present the same certificates.
 """
 import os
 import re
@@ -31,7 +32,8 @@ def check_accepting(program):
 
 def with_peer(program, lines):
     """A server that keeps dialing its port `spare`."""
-    node = Node(program, 'sslQuorum=true\nfastleader.maxNotificationInterval=200\nserver.2=127.0.0.1:SECURE:SPARE\n' + lines)
+    node = Node(program, 'sslQuorum=true\nfastleader.maxNotificationInterval=200\n'
+                'server.2=127.0.0.1:SECURE:SPARE\n' + lines)
     return node, socket.create_server(('127.0.0.1', node.spare))
 
 
@@ -68,8 +70,8 @@ def check_admin_port(program):
         except (ssl.SSLError, ConnectionError):
             return False
 
-    with Node(program, 'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=SPARE\nadmin.forceHttps=true\n'
-              'admin.needClientAuth=true\n' + end_stores('ssl.quorum.')) as node:
+    with Node(program, 'admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=SPARE\n'
+              'admin.forceHttps=true\nadmin.needClientAuth=true\n' + end_stores('ssl.quorum.')) as node:
         check(node.starts(), 'no start with HTTPS')
         expect('HTTPS', admitted(responds, node), ['wrong_dialer'])
 
@@ -102,7 +104,8 @@ def check_shell(program):
 
     with Node(program, SECURE + end_stores('ssl.')) as node:
         check(node.starts(), 'no start with separate stores')
-        check(connects(end_stores('ssl.', trust='absent') + 'ssl.keyStore.location=absent'), 'client.keyStore is not used')
+        check(connects(end_stores('ssl.', trust='absent') + 'ssl.keyStore.location=absent'),
+              'client.keyStore is not used')
         check(not connects(end_stores('ssl.', trust='acceptors.crt') + stores('ssl.', None, 'dialers.crt')),
               'a client trusts server.trustStore')
         check(not connects(end_stores('ssl.', 'wrong_dialer.pem')), 'the wrong authority is trusted')
