@@ -1,8 +1,8 @@
 /* store_purge.c - removes obsolete snapshots, logs and temporary files in the background.
  *
  * No guarantee depends on these removals, so a failure is only a warning, and the next purge tries
- * again. It does not skip the file: a log that stayed while later ones went would leave a gap, which
- * a scan cannot detect at the end of an epoch. */
+ * again. It does not skip the file: a log that stayed while later ones went would leave a gap,
+ * which a scan cannot detect at the end of an epoch. */
 #include "base/ensure.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"

@@ -51,7 +51,7 @@ START_TEST(test_purge_keeps_what_recovery_needs)
 }
 END_TEST
 
-/* The purge reads two snapshots, and then removes snapshot.0 in two forms, two more, and three logs. */
+/* The purge reads two snapshots, and removes snapshot.0 in two forms, two more, and three logs. */
 START_TEST(test_a_failed_purge_leaves_no_gap_and_is_repeated)
 {
     case_start(0);
