@@ -96,6 +96,8 @@ struct election {
     uint64_t grace_until_us;  /* WAKE_NEVER unless only the new membership lacks a quorum */
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
+    uint64_t answered; /* the non-voters that have had a reply: a bit for each id modulo 64 */
+    uint64_t answered_until_us;
     bool decided;
     bool found_established; /* a quorum already followed the leader of `current` */
     bool resting;           /* between a role and the next election: sends no replies */
@@ -148,11 +150,6 @@ bool election_replay_early(struct election *election, struct fx *fx, uint64_t no
 /* A notification came from server `from`; this server may be in any state. */
 void election_on_notification(struct election *election, struct fx *fx, uint64_t now_us,
                               int64_t from, const struct wire_vote *notice);
-/* Does this notification say that `from`, which had voted for this leader, is looking for a leader
- * again, or has another one? After a reconfiguration has designated the leader, any voter
- * counts. */
-bool election_is_deserted(const struct election *election, int64_t from,
-                          const struct wire_vote *notice);
 /* Has `from`, which voted for the same leader as this server, begun a later round? */
 bool election_is_abandoned(const struct election *election, int64_t from,
                            const struct wire_vote *notice);

@@ -268,11 +268,6 @@ static void server_on_votes(struct server *server, struct fx *fx, const struct i
         if (server_adopt_members(server, fx, &notice)) {
             server_look_again(server, fx, in);
         }
-        if (server->config.leader_epoch_wait_ms >= 0 &&
-            election_is_deserted(&server->election, from, &notice)) {
-            zab_leader_on_voter_left(
-                &server->leader, server->role_us + config_us(server->config.leader_epoch_wait_ms));
-        }
         server_on_vote_as_follower(server, in->mono_us, from, &notice);
         election_on_notification(&server->election, fx, in->mono_us, from, &notice);
         server_after_election(server, fx, in);
@@ -454,8 +449,6 @@ void server_route(struct server *server, struct fx *fx, const struct input *in)
 
 /* ---- the step ---- */
 
-#define REDIAL_US 1000000u
-
 /* Context for peers_is_absent. */
 struct server_seek {
     struct server *server;
@@ -468,24 +461,6 @@ static bool server_is_absent(void *context, int64_t sid)
     struct server_seek *seek = context;
 
     return peers_is_absent(&seek->server->peers, seek->fx, seek->now_us, sid);
-}
-
-/* The news that a voter has left can be lost with its connection. The voter repeats it on a new
- * one, but has no reason to dial once it has another leader. */
-static void server_redial_voters(struct server *server, struct fx *fx, uint64_t now_us)
-{
-    const struct membership *members = server->members.ensemble.committed;
-    const uint64_t led_us = now_us - server->role_us;
-
-    for (uint32_t i = 0; i < members->count; i++) {
-        const int64_t sid = members->members[i].sid;
-
-        if (sid != server->config.own_id && membership_is_voter(members, sid) &&
-            !peers_is_connected(&server->peers, sid) &&
-            (led_us < REDIAL_US || !peers_is_absent(&server->peers, fx, now_us, sid))) {
-            fx_wake(fx, now_us + REDIAL_US - led_us % REDIAL_US);
-        }
-    }
 }
 
 static void server_on_time(struct server *server, struct fx *fx, const struct input *in)
@@ -506,12 +481,9 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
             election_try_early(&server->election, fx, now_us, server_is_absent, &seek);
             server_after_election(server, fx, in);
         }
-        if (server->role == ROLE_LEADING && server->leader.phase < LEADER_BROADCAST &&
-            server->config.leader_epoch_wait_ms >= 0) {
-            server_redial_voters(server, fx, now_us);
-        }
     }
     if (now_us >= zab_leader_wake_us(&server->leader)) {
+        server->leader.login_pending = gate_table_has_accepted(&server->gate, LISTENER_QUORUM);
         zab_leader_on_time(&server->leader, fx, now_us);
     }
     if (now_us >= zab_leader_wake_us(&server->observer_master.leader)) {

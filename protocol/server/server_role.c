@@ -331,6 +331,7 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
              span_make(NULL, 0));
     if (!server->config.standalone) {
         election_set_epoch(&server->election, epoch);
+        server->leader.missed_deadlines = 0;
     }
     if (authority) {
         server_close_orphans(server, fx, in);

@@ -109,7 +109,9 @@ struct zab_leader {
     struct zab_backlog_place log_place;    /* of `logged` */
 
     uint64_t phase_deadline_us; /* of discovery, epoch ack and sync */
-    uint64_t deserted_until_us; /* after a voter has left: deadline for a quorum; or NEVER */
+    uint64_t quorum_due_us;     /* from then on, a quorum must be connected; or WAKE_NEVER */
+    uint32_t missed_deadlines;  /* of that kind; the server resets it when it serves */
+    bool login_pending;         /* set by the server: a learner has connected, and is logging in */
     uint64_t ping_at_us;
     bool even_ping; /* the quorum of connected followers is checked at every second ping */
 
@@ -187,9 +189,6 @@ void zab_leader_discard_held(struct zab_leader *leader);
 /* Close every connection and the port, forget all learners. Harmless when idle. */
 void zab_leader_stop(struct zab_leader *leader, struct fx *fx);
 
-/* A voter has left. From `until_us` on, the leader retires unless a quorum is connected. Source:
- * Leader.reportLookingSid. */
-void zab_leader_on_voter_left(struct zab_leader *leader, uint64_t until_us);
 void zab_leader_on_listening(struct zab_leader *leader, enum err err);
 /* A connection was accepted on the quorum port. */
 void zab_leader_on_opened(struct zab_leader *leader, struct fx *fx, const struct input *in);

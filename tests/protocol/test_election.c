@@ -268,6 +268,30 @@ START_TEST(test_observers_follow_and_never_count)
 }
 END_TEST
 
+static uint32_t count_replies(int64_t from, enum vote_state state, uint64_t after_us)
+{
+    const struct wire_vote notice = {.form = VOTE_FULL, .state = state, .leader = 1};
+    struct election *election = &cluster.servers[1].election;
+
+    election_on_notification(election, &cluster.fx, cluster.now_us + after_us, from, &notice);
+    return election->out.count;
+}
+
+START_TEST(test_a_looking_voter_ends_the_exchange_with_a_non_voter)
+{
+    cluster_open(&cluster, 5, 2, 1); /* 4 and 5 observe */
+    cluster_start(&cluster, 3, 0, 0);
+    cluster_start(&cluster, 1, 0, 0);
+
+    ck_assert_uint_eq(count_replies(4, VOTE_OBSERVING, 0), 0);
+    ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 0), 1);
+    ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 199 * MS), 0);
+    ck_assert_uint_eq(count_replies(5, VOTE_LOOKING, 199 * MS), 1);
+    ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 200 * MS), 1);
+    cluster_close(&cluster);
+}
+END_TEST
+
 /* vectors/quorum/election-observer-4-1.txt: an observer is answered at once with the current vote,
  * which during a re-election is that of the old leader. */
 START_TEST(test_an_observer_is_told_the_current_vote)
@@ -859,6 +883,7 @@ Suite *suite_election(void)
     tcase_add_test(tcase, test_followers_alone_prove_no_leader);
     tcase_add_test(tcase, test_nobody_leads_by_votes_of_an_old_round);
     tcase_add_test(tcase, test_observers_follow_and_never_count);
+    tcase_add_test(tcase, test_a_looking_voter_ends_the_exchange_with_a_non_voter);
     tcase_add_test(tcase, test_an_observer_is_told_the_current_vote);
     tcase_add_test(tcase, test_one_server_alone_elects_itself);
     tcase_add_test(tcase, test_who_leads_in_the_same_round_is_followed_at_once);

@@ -69,23 +69,52 @@ START_TEST(test_an_epoch_that_nobody_can_promise_any_more_is_given_up)
 }
 END_TEST
 
-/* leader.maxTimeToWaitForEpoch: counted when it ends a leadership, not when there was a quorum in
- * time. */
-START_TEST(test_a_leader_whose_voter_looks_again_gives_up_early)
+/* Returns how long a leader without followers leads, in ms. */
+static uint64_t lead_alone(void)
 {
+    const uint64_t elected_us = bench.now_us;
+
+    zab_leader_stop(&bench.leader, &bench.fx);
+    zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
+    while (bench.leader.phase != LEADER_RETIRED) {
+        bench.now_us = zab_leader_wake_us(&bench.leader);
+        zab_leader_on_time(&bench.leader, &bench.fx, bench.now_us);
+    }
+    return (bench.now_us - elected_us) / 1000;
+}
+
+START_TEST(test_the_deadline_for_a_quorum_doubles_up_to_init_limit)
+{
+    static const uint64_t waits_ms[] = {1000, 2000, 4000, 8000, 16000, 20000, 20000};
     static struct metrics metrics;
 
     metrics_reset(&metrics);
     bench_open(&bench, 3, 3, 6);
+    bench.config.tick_ms = 2000;
+    bench.config.init_ticks = 10;
     bench.leader.deps.metrics = &metrics;
-    zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
-    zab_leader_on_voter_left(&bench.leader, bench.now_us + 1000);
-    zab_leader_on_time(&bench.leader, &bench.fx, bench.now_us + 999);
-    ck_assert_int_eq(bench.leader.phase, LEADER_DISCOVERY);
-    zab_leader_on_time(&bench.leader, &bench.fx, bench.now_us + 1000);
 
-    ck_assert_int_eq(bench.leader.phase, LEADER_RETIRED);
-    ck_assert_uint_eq(metrics.counters[METRIC_VOTERS_LEFT], 1);
+    for (size_t i = 0; i < sizeof waits_ms / sizeof waits_ms[0]; i++) {
+        ck_assert_uint_eq(lead_alone(), waits_ms[i]);
+    }
+    ck_assert_uint_eq(metrics.counters[METRIC_VOTERS_LEFT], 5);
+    bench_close(&bench);
+}
+END_TEST
+
+START_TEST(test_a_login_or_the_setting_suspends_the_deadline_for_a_quorum)
+{
+    bench_open(&bench, 3, 3, 6);
+    bench.config.tick_ms = 2000;
+    bench.config.init_ticks = 10;
+
+    bench.leader.login_pending = true;
+    ck_assert_uint_eq(lead_alone(), 20000);
+    bench.leader.login_pending = false;
+    bench.config.leader_epoch_wait_ms = -1;
+    ck_assert_uint_eq(lead_alone(), 20000);
+    bench.config.leader_epoch_wait_ms = 0; /* its voters still get the time to settle */
+    ck_assert_uint_eq(lead_alone(), 200);
     bench_close(&bench);
 }
 END_TEST
@@ -641,7 +670,8 @@ Suite *suite_zab(void)
     tcase_add_test(discovery, test_the_epoch_is_above_every_accepted_one_of_a_quorum);
     tcase_add_test(discovery, test_an_epoch_accepted_before_does_not_count_twice);
     tcase_add_test(discovery, test_an_epoch_that_nobody_can_promise_any_more_is_given_up);
-    tcase_add_test(discovery, test_a_leader_whose_voter_looks_again_gives_up_early);
+    tcase_add_test(discovery, test_the_deadline_for_a_quorum_doubles_up_to_init_limit);
+    tcase_add_test(discovery, test_a_login_or_the_setting_suspends_the_deadline_for_a_quorum);
     tcase_add_test(discovery, test_a_follower_with_a_later_history_is_not_led);
     tcase_add_test(discovery, test_a_voter_that_accepted_a_later_epoch_ends_the_leadership);
     tcase_add_test(discovery, test_an_observer_is_never_counted);

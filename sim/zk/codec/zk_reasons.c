@@ -104,6 +104,12 @@ static const char *const released[REASON_COUNT] = {
     [REASON_ELECTED_BY_RECONFIG] = "named by a reconfiguration",
 };
 
+/* The same for release 0.7. */
+static const char *const released_later[REASON_COUNT] = {
+    [REASON_VOTER_LEFT] =
+        "a voter no longer supports this leader, and no quorum of followers has connected",
+};
+
 bool zk_trace_text_matches(struct span bytes, struct span text)
 {
     enum reason reason = reason_of(bytes);
@@ -116,5 +122,5 @@ bool zk_trace_text_matches(struct span bytes, struct span text)
         return true; /* release 0.2 reported only the detail */
     }
     return span_is(text, reason_code(reason)) ||
-           (released[reason] != NULL && span_is(text, released[reason]));
+           (released[reason] != NULL && span_is(text, released[reason])) || (released_later[reason] != NULL && span_is(text, released_later[reason]));
 }
