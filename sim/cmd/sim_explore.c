@@ -49,7 +49,8 @@ static const struct cli_option options_table[] = {
     [OPTION_FAULTS] = {"faults", 0, "KINDS",
                        "a comma-separated list of crash, power, tear, cut, full, eio and\n"
                        "pause for servers, and break, isolate and kill for clients (default:\n"
-                       "the last three for applications, else the others)"},
+                       "the last three for applications, else the others); also reset, which\n"
+                       "breaks the connections between two servers"},
     [OPTION_FOR] = {"for", 0, "TIMES",
                     "up to four durations for each fault (default: 1ms,100ms,12s)"},
     [OPTION_SEED] = {"seed", 0, "N",

@@ -28,3 +28,12 @@ exits_with 0 "$program" sim run "$work/one_write-explored-1.scn"
 exits_with 0 "$mutant" sim shrink "$work/one_write-explored-1.scn" -o "$work/small.scn"
 exits_with 1 "$mutant" sim run "$work/small.scn"
 exits_with 0 "$program" sim run "$work/small.scn"
+
+# This stall needs a reset link: a cut only delays the promise that has to be lost.
+file=scenarios/explore/leader_dies.scn
+mutant=build-mutants/spent_promise_counts/terrarium
+exits_with 0 "$program" sim explore "$file" --faults reset
+exits_with 1 tools/explore_table --mutant spent_promise_counts "$file" --faults reset --findings 1 --save "$work"
+exits_with 1 "$mutant" sim run "$work/leader_dies-explored-1.scn"
+exits_with 0 "$program" sim run "$work/leader_dies-explored-1.scn"
+exits_with 0 "$mutant" sim explore "$file" --faults cut,pause --for 1ms,100ms --window 1s..2s

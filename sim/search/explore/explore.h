@@ -21,7 +21,7 @@
 #define EXPLORE_DEATH_BYTES   64u
 #define EXPLORE_FINDINGS_MAX  16u /* kinds of findings that a tally keeps */
 
-/* X(NAME, "name, as in `sim fuzz`") */
+/* X(NAME, "name in --faults") */
 #define EXPLORE_KIND_MAP(X) \
     X(CRASH, "crash")       \
     X(POWER, "power")       \
@@ -32,7 +32,8 @@
     X(PAUSE, "pause")       \
     X(BREAK, "break")       \
     X(ISOLATE, "isolate")   \
-    X(KILL, "kill")
+    X(KILL, "kill")         \
+    X(RESET, "reset")
 enum explore_kind {
 #define X(name, text) EXPLORE_##name,
     EXPLORE_KIND_MAP(X)
@@ -68,7 +69,7 @@ struct explore_fault {
     struct explore_event event;
     bool after; /* it begins after the event, not before it */
     enum explore_kind kind;
-    uint32_t server, other; /* server: or the client; other: the far end of a cut; else SIM_NONE */
+    uint32_t server, other; /* server: or the client; other: the far end of a link, or SIM_NONE */
     uint32_t group;         /* equivalent points have the same number */
     uint64_t for_us;
 };

@@ -319,10 +319,11 @@ static void note_running(struct explore_tally *tally, const struct explore_fault
     memcpy(tally->running.faults, faults, count * sizeof(*faults));
 }
 
-/* A break has no duration, so it runs with the first one only. */
+/* A break or a reset has no duration, so it runs with the first one only. */
 static bool is_repeated(const struct explore *explore, const struct explore_fault *fault)
 {
-    return fault->kind == EXPLORE_BREAK && fault->for_us != explore->options.durations_us[0];
+    return (fault->kind == EXPLORE_BREAK || fault->kind == EXPLORE_RESET) &&
+           fault->for_us != explore->options.durations_us[0];
 }
 
 /* Each fault of the batch at `from` becomes the last fault of `trial`, with that one's duration. */

@@ -13,6 +13,7 @@
  *     full                       an append or a replace of the server
  *     pause                      the beginning of a step of the server
  *     cut                        data that arrives on the link; a dial or datagram sent on it
+ *     reset                      whatever closes the group of a crash at either end of the link
  *
  * tests/zk/test_zk_explore.c compares the states of all points of each group. */
 #include "sim/search/explore/explore_in.h"
@@ -53,7 +54,7 @@ struct lister {
     struct guest_set paused;
     uint32_t groups;
     uint32_t *uses; /* by direction of a link, at the last event */
-    uint32_t *open; /* by server: a group for each kind, then one for the link to each process */
+    uint32_t *open; /* by server: a group for each kind, for each cut, and for each reset */
 };
 
 static bool is_among(enum sim_at at, uint32_t mask)
@@ -68,15 +69,26 @@ static bool has_kind(const struct lister *lister, enum explore_kind kind)
 
 /* ---- groups ---- */
 
+static size_t groups_per_server(const struct lister *lister)
+{
+    return EXPLORE_KINDS + lister->processes + lister->servers;
+}
+
 static uint32_t *groups_of(const struct lister *lister, uint32_t server)
 {
-    return &lister->open[(size_t)server * (EXPLORE_KINDS + lister->processes)];
+    return &lister->open[server * groups_per_server(lister)];
+}
+
+static uint32_t *reset_group(const struct lister *lister, uint32_t one, uint32_t other)
+{
+    uint32_t *groups = groups_of(lister, one < other ? one : other);
+
+    return &groups[EXPLORE_KINDS + lister->processes + (one < other ? other : one)];
 }
 
 static void close_all(struct lister *lister)
 {
-    memset(lister->open, 0,
-           (size_t)lister->servers * (EXPLORE_KINDS + lister->processes) * sizeof(*lister->open));
+    memset(lister->open, 0, lister->servers * groups_per_server(lister) * sizeof(*lister->open));
 }
 
 static void close_kind(struct lister *lister, uint32_t process, enum explore_kind kind)
@@ -92,6 +104,9 @@ static void close_server(struct lister *lister, uint32_t process)
     close_kind(lister, process, EXPLORE_POWER);
     close_kind(lister, process, EXPLORE_TEAR);
     close_kind(lister, process, EXPLORE_EIO);
+    for (uint32_t other = 0; process < lister->servers && other < lister->servers; other++) {
+        *reset_group(lister, process, other) = GROUP_NONE;
+    }
 }
 
 /* The group of a link belongs to the end with the lower number. */
@@ -276,6 +291,10 @@ static void add_server(struct lister *lister, const struct explore_event *event,
     fault.kind = EXPLORE_CUT;
     for (fault.other = server + 1; fault.other < lister->processes; fault.other++) {
         add_point(lister, fault, &groups[EXPLORE_KINDS + fault.other]);
+    }
+    fault.kind = EXPLORE_RESET;
+    for (fault.other = server + 1; fault.other < lister->servers; fault.other++) {
+        add_point(lister, fault, reset_group(lister, server, fault.other));
     }
 }
 
@@ -478,7 +497,7 @@ static void watch(struct lister *lister)
 
     lister->sim = run_face(lister->run)->sim;
     lister->processes = run_process_count(lister->run);
-    open_bytes = (size_t)lister->servers * (EXPLORE_KINDS + lister->processes) * sizeof(uint32_t);
+    open_bytes = lister->servers * groups_per_server(lister) * sizeof(uint32_t);
     bytes = open_bytes + (size_t)lister->processes * lister->processes * sizeof(uint32_t);
     lister->open = mem_get_zero(mem, bytes);
     if (lister->open == NULL) {

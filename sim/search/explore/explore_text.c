@@ -296,6 +296,11 @@ static void put_action(const struct explore *explore, const struct explore_fault
 {
     bool power = fault->kind == EXPLORE_POWER || fault->kind == EXPLORE_TEAR;
 
+    if (fault->kind == EXPLORE_RESET) {
+        text_format(text, "break %s <-> %s", run_process_name(explore->own, fault->server),
+                    run_process_name(explore->own, fault->other));
+        return;
+    }
     text_format(text, "%s %s",
                 power || fault->kind == EXPLORE_KILL ? "crash" : explore_kind_names[fault->kind],
                 run_process_name(explore->own, fault->server));
