@@ -88,6 +88,13 @@ foreach(name ${fuzz_targets})
   target_link_libraries(${target} PRIVATE simzk terrarium_flags terrarium_test_flags)
 endforeach()
 
+# The bounded search of failovers. Unlike the unit tests, it is optimised.
+file(GLOB failover_sources CONFIGURE_DEPENDS failover/*.c)
+add_executable(failover_search ${failover_sources}
+               "$<FILTER:$<TARGET_OBJECTS:sim_commands>,INCLUDE,/command/[a-z_]*\\.c\\.o$>")
+target_link_libraries(failover_search PRIVATE protocol sim terrarium_flags)
+add_dependencies(checks failover_search)
+
 # The command-line program with the toy protocol from tests/sim, for testing messages and exit codes.
 add_executable(terrarium_pulse cli/pulse_guests.c)
 target_link_libraries(terrarium_pulse PRIVATE help_sim commands sim_commands)

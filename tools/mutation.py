@@ -101,8 +101,8 @@ def command_of(target: str) -> str:
     return capture("ninja", "-C", ROOT / "build", "-t", "commands", target).stdout.strip().rpartition("\n")[2]
 
 
-def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False) -> Path:
-    """Builds a mutant as tools/mutant_build describes, and returns its program."""
+def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False, target: str = "terrarium") -> Path:
+    """Builds a mutant as tools/mutant_build describes, and returns its form of the program build/TARGET."""
     def require(condition: object, problem: str) -> None:
         if not condition:
             fail(problem, 1, f"mutant {patch.stem}")
@@ -110,7 +110,7 @@ def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False)
     def run(command: str, problem: str, directory: Path = ROOT / "build") -> None:
         require(command and subprocess.run(command, shell=True, cwd=directory).returncode == 0, problem)
 
-    at = shlex.quote(str(to))
+    at, name = shlex.quote(str(to)), Path(target).name
     files = sorted(set(re.findall(r"^--- a/(.*)", patch.read_text(), re.MULTILINE)))
     require(files, "the patch changes no file")
     for file in files:
@@ -130,8 +130,7 @@ def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False)
     if not check_only:
         # The mutated objects come first, so the linker does not take the originals from the libraries.
         objects = " ".join(f"{at}/{file}.o" for file in files)
-        run(command_of("terrarium").replace(" -o terrarium ", f" -fno-lto -o {at}/terrarium {objects} "),
-            "does not link")
+        run(command_of(target).replace(f" -o {target} ", f" -fno-lto -o {at}/{name} {objects} "), "does not link")
         (to / "terrarium-guided").unlink(missing_ok=True)  # it may contain another mutant
     if guided:
         # Here the originals of tree/ and protocol/ are objects, so they are replaced in the link command.
@@ -143,7 +142,7 @@ def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False)
                 f"{file} does not compile with edge counters")
             link = link.replace(f" {original} ", f" {at}/{file}.counted.o ")
         run(link, "does not link with edge counters; build the target terrarium_guided first")
-    return to / "terrarium"
+    return to / name
 
 
 def json_lines(text: str) -> list[dict[str, Any]]:

@@ -14,6 +14,14 @@ terrarium_test(long.worlds.byzantine long 900 COMMAND ${sim} fuzz --profile byza
 terrarium_test(worlds.libraft_bug simulation 10 COMMAND tests/scenarios/libraft_bug.sh build)
 terrarium_test(worlds.coverage coverage 100 COMMAND tools/fuzz_coverage --check)
 
+# --- the bounded search of failovers ---
+terrarium_test(failover.pairs simulation 35 COMMAND build/tests/failover_search)
+terrarium_test(failover.mutants simulation 15 COMMAND tools/mutant_failovers deserted_leader_waits spent_promise_counts)
+terrarium_test(failover.triples.death seeds 20 COMMAND build/tests/failover_search --faults 3 death)
+foreach(start election restart hand-over reconfig)
+  terrarium_test(failover.triples.${start} long 600 COMMAND build/tests/failover_search --faults 3 --seconds 600 ${start})
+endforeach()
+
 # --- scenarios and mutants ---
 foreach(release 0.1 0.2 0.3 0.4 0.5 0.6 0.7)
   terrarium_test(scenarios.released.${release} simulation 20 COMMAND tests/cli/released_scenarios.sh build/terrarium ${release})
