@@ -1,27 +1,25 @@
 """Compares the program with released.txt, the list of everything that users' programs, scripts and configurations can use.
 
-usage: /usr/bin/python3 released.py BUILD-DIRECTORY [--names | --update]
+usage: /usr/bin/python3 released.py BUILD-DIRECTORY [--names | --json | --update]
 
 Each entry must still exist, and each command, option, configuration key, scenario word, metric and installed header must
-have an entry. --names also requires an entry for each name in the installed headers, and needs clang. --update adds the
-missing entries; it never removes one."""
-import http.client
-import json
+have an entry. --names also requires an entry for each name in the installed headers, and needs clang. --json compares only
+the simulator's JSON, which the other forms leave out. --update adds all missing entries; it never removes one."""
 import os
 import re
 import subprocess
 import sys
 import tempfile
 
+from released_json import simulator_json
+from released_metrics import ROLES, ensemble_metrics, standalone_metrics
 from released_names import C_KINDS, broken_names, declared_names
-from support.checks import PATIENCE_S, check
-from support.launcher import Server, mode
-from support.ports import free_ports
 
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--names"], ["--update"]):
+if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--names"], ["--json"], ["--update"]):
     sys.exit(__doc__)
 BUILD = os.path.abspath(sys.argv[1])
+OPTION = "".join(sys.argv[2:])
 PROGRAM = BUILD + "/terrarium"
 LIST = SOURCE + "/tests/cli/released.txt"
 
@@ -34,8 +32,11 @@ def run(*arguments):
 
 def commands():
     """Subcommands, their options, and the commands of the shell."""
+    yield from help_options([])
+    yield from help_options(["sim"])
     for command in re.findall(r"^  (sim [\w-]+|\w[\w-]*)  ", run("--help")[1], re.M):
         yield "command " + command
+        yield from help_options(command.split())
         for letter, name in re.findall(r"^  (?:(-\w), )?(--?[A-Za-z][\w-]*)", run(*command.split(), "--help-all")[1], re.M):
             yield "option %s %s" % (command, name)
             if letter:
@@ -46,36 +47,12 @@ def commands():
             yield "shell %s %s" % (line.split()[0], option)
 
 
-def keys_of(value, path):
-    """The names in a JSON value; what stands in lists, and below names that are data, is left out."""
-    if isinstance(value, dict):
-        for key, inner in value.items():
-            yield path + " " + key
-            if isinstance(inner, dict) and not re.search(r"[^\w]", key):
-                yield from keys_of(inner, path + " " + key)
-
-
-def metrics():
-    """What a server tells of itself: lines of mntr and Prometheus, names in answers of the AdminServer."""
-    client, admin, prometheus = free_ports(3)
-    lines = ["admin.serverPort=%d" % admin, "4lw.commands.whitelist=*", "metricsProvider.httpPort=%d" % prometheus,
-             "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"]
-
-    def get(port, path):
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-        connection.request("GET", path)
-        return connection.getresponse().read().decode()
-
-    with tempfile.TemporaryDirectory() as work, Server(PROGRAM, work, client, lines, base="") as server:
-        check(server.starts() and mode(client) == "standalone", "the server does not serve: " + server.log())
-        for line in run("word", "mntr", "127.0.0.1:%d" % client)[1].splitlines():
-            yield "mntr " + line.split()[0]
-        for name in re.findall(r"^(\w+)", get(prometheus, "/metrics"), re.M):
-            yield "metric " + name
-        for command in re.findall(r"/commands/(\w+)", get(admin, "/commands")):
-            yield "json " + command
-            if command not in ("snapshot", "restore", "shed_connections", "hand_over"):
-                yield from keys_of(json.loads(get(admin, "/commands/" + command)), "json " + command)
+def help_options(command):
+    """No help text lists all of these. Each counts if it prints the usage."""
+    for option in ("--help", "--help-all"):
+        code, output = run(*command, option)
+        if code == 0 and "usage: " in output:
+            yield " ".join(["option", *command, option])
 
 
 def unknown_keys(keys):
@@ -92,12 +69,18 @@ def words_and_keys():
     return subprocess.check_output([BUILD + "/tests/list_words"], text=True).splitlines()
 
 
+def in_each_role(entries):
+    """A member of an ensemble reports all that a standalone server does. The list has only what a role adds."""
+    return {role + " " + line for role in ROLES for line in entries if line.startswith(("mntr ", "metric ", "json "))}
+
+
 def gone_entries(released, have, headers):
     of = {}
     for line in released:
         of.setdefault(line.split()[0], []).append(line)
-    gone = [line for kind in ("command", "option", "shell", "mntr", "metric", "json", "word", "header")
+    gone = [line for kind in ("command", "option", "shell", "mntr", "metric", "json", "word", "header", *ROLES)
             for line in of.get(kind, []) if line not in have]
+    gone += sorted(in_each_role(released) - have)
     if not any(line.startswith("word libraft:") for line in have):
         print("skipped: the scenario words of libraft, which this build lacks")
         gone = [line for line in gone if not line.startswith("word libraft:")]
@@ -113,18 +96,24 @@ def gone_entries(released, have, headers):
 def main():
     with open(BUILD + "/tests/installed_headers.txt", encoding="ascii") as file:
         headers = file.read().split()
-    have = {*commands(), *metrics(), *words_and_keys(), *("header " + header for header in headers)}
-    if sys.argv[2:]:
+    with_json, only_json = OPTION in ("--json", "--update"), OPTION == "--json"
+    have = set(simulator_json(PROGRAM) if with_json else ())
+    if not only_json:
+        have.update(commands(), standalone_metrics(PROGRAM), ensemble_metrics(PROGRAM), words_and_keys(),
+                    ("header " + header for header in headers))
+    if OPTION in ("--names", "--update"):
         have.update(declared_names(SOURCE, headers))
     with open(LIST, encoding="ascii") as file:
         released = file.read().splitlines()
-    missing = sorted(have.difference(released))
-    if sys.argv[2:] == ["--update"]:
+    missing = sorted(have.difference(released, in_each_role(have)))
+    if OPTION == "--update":
         released, added, missing = sorted(released + missing), missing, []
         with open(LIST, "w", encoding="ascii") as file:
             file.writelines(line + "\n" for line in released)
         print("added %d entries to tests/cli/released.txt" % len(added))
-    gone = gone_entries(released, have, headers)
+    gone = [] if only_json else gone_entries(released, have, headers)
+    if with_json:
+        gone += [line for line in released if line.startswith("sim-json ") and line not in have]
     for heading, lines in (("released, but gone or changed:", gone),
                            ("not in tests/cli/released.txt; `./dev released` adds them:", missing)):
         if lines:

@@ -77,7 +77,7 @@ program_test(cli.bft fast 14 memory COMMAND ${python} tests/cli/bft.py ${program
 program_test(cli.byzantine_table fast 5 memory COMMAND ${python} tools/byzantine_table --check --program ${program})
 program_test(cli.tour fast 5 memory COMMAND tests/tools/tour.sh ${program} ${source})
 program_test(cli.wording fast 2 memory COMMAND tests/tools/wording.sh ${program} ${source})
-program_test(cli.released fast 2 memory COMMAND ${python} tests/cli/released.py <build>)
+program_test(cli.released fast 4 memory COMMAND ${python} tests/cli/released.py <build>)
 program_test(cli.faults simulation 15 - COMMAND ${python} tests/cli/faults.py <build>)
 program_test(cli.sasl fast 2 memory COMMAND ${python} tests/cli/sasl.py ${program} ${source})
 program_test(cli.without_kerberos fast 1 memory COMMAND tests/cli/without_kerberos.sh <build>/tests/terrarium_without_kerberos)
