@@ -138,9 +138,8 @@ static void on_logged(struct zk_run *zk, uint32_t process, const struct effect *
     }
     state->behind_us = sim_now(zk->run->sim);
     state->paused_us = state->paused_us == 0 ? state->behind_us : state->paused_us;
-    since_us =
-        later(later(current_until_us(zk, process, &inflow), state->paused_us),
-              later(guest_process_well_us(zk->run, process), sender_well_us(zk, process, &inflow)));
+    since_us = later(later(current_until_us(zk, process, &inflow), state->paused_us),
+                     guest_process_well_us(zk->run, process));
     if (zk->servers[process].stale_us == 0 && !zk->config.serve_stale_data &&
         zk_is_well_for(zk, since_us,
                        age_limit_us(zk, sim_get_drift(zk->run->sim, process).slowest_ppm) +
